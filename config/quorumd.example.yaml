@@ -34,8 +34,7 @@ cluster:
 listen:
   # Address for connections from other members. Required.
   peer: 127.0.0.1:2380
-  # Address for client connections. There is no authentication yet, so keep it on a network that you trust.
-  # Required.
+  # Address for client connections. There is no TLS yet, so keep it on a network that you trust. Required.
   client: 127.0.0.1:2379
   # Unix socket for administration. The command line expects it at /run/quorumd/admin.sock. Required. (at most
   # 107 bytes)

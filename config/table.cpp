@@ -44,7 +44,7 @@ const key_spec key_specs[] = {
     {"listen.peer", address_value{AT(listen.peer), true}, "Address for connections from other members", "",
      "127.0.0.1:2380"},
     {"listen.client", address_value{AT(listen.client), true},
-     "Address for client connections. There is no authentication yet, so keep it on a network that you trust", "",
+     "Address for client connections. There is no TLS yet, so keep it on a network that you trust", "",
      "127.0.0.1:2379"},
     {"listen.admin", path_value{AT(listen.admin), socket_path_max},
      "Unix socket for administration. The command line expects it at /run/quorumd/admin.sock", "",

@@ -36,6 +36,8 @@ inline constexpr std::uint64_t feature_pieces = 256;
 inline constexpr std::uint64_t feature_lent_entries = 512;
 /// Skips blocks that the receiver of a snapshot already has.
 inline constexpr std::uint64_t feature_known_blocks = 1024;
+/// It understands users and permissions (kv::auth_level).
+inline constexpr std::uint64_t feature_auth = 2048;
 
 /// A member, from the configuration, which must be equal on all nodes, or from the log.
 struct member {

@@ -63,6 +63,8 @@ enum class bug : std::uint8_t {
   split_revision, ///< the rest of a revision is lost after its first part was delivered
   decide_late,    ///< a nested transaction compares with what the enclosing one has changed
   count_structs,  ///< every second member counts the size of its structs, so that states differ between builds
+  allow_nested,   ///< the operations of nested transactions need no permission
+  keep_tokens,    ///< a token outlives its user
 
   // daemon/node
   complete_by_index,     ///< a request is answered by an entry of another term at its index
@@ -87,6 +89,7 @@ enum class bug : std::uint8_t {
   keep_reserved,         ///< room reserved for an answer is lost when the stream breaks
   promise_from_before,   ///< a follower's promise runs from before the leader's message arrived
   promote_by_last_look,  ///< a learner has caught up only if it holds the log's end of 50 ms ago
+  keep_lost_watches,     ///< a watch goes on after its user has lost the permission
   hand_over_again,       ///< a stopping leader asks the same member to take over until its time is up
 
   // daemon/api

@@ -143,6 +143,7 @@ void client_port::admit(place& p, std::unique_ptr<coro::stream> s, const judge& 
   const bool local = who || from_this_machine(s->remote());
   std::optional<counted> one;
   session_options o = options_.session;
+  if (who) o.own = node::of_the_member();
   if (!refusal) {
     one = enter(connections_, options_.clients_max + (local ? options_.local_clients_more : 0));
     if (!one) {

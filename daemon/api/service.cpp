@@ -53,7 +53,7 @@ bool service::is_good(std::uint64_t id, const kv::command& c, const kv::session_
     protocol_.refuse(id, why...);
     return false;
   };
-  if (kv::is_leaders_own(c)) return refuse(node::request_errc::invalid, "only a leader may propose this command");
+  if (kv::is_members_own(c)) return refuse(node::request_errc::invalid, "only members propose this command");
   if (auto numbers = kv::validate(call); !numbers) return refuse(numbers.error());
   if (auto valid = kv::validate(c, options_.request_bytes_max); !valid) {
     if (valid.error().code() != kv::errc::request_too_large) return refuse(valid.error());
@@ -65,15 +65,23 @@ bool service::is_good(std::uint64_t id, const kv::command& c, const kv::session_
   return true;
 }
 
-void service::write(std::uint64_t id, std::uint32_t slot, time_limits until, const kv::command& c,
-                    const kv::session_call& call) {
+/// The caller to write into the log: nobody, as long as the cluster never had a user.
+kv::caller service::named(const node::credentials_ref& by) const {
+  return by && node_.knows_users() ? by->view() : kv::caller();
+}
+
+void service::write(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
+                    const kv::command& c, const kv::session_call& call) {
   if (!is_good(id, c, call) || !admit(id)) return;
-  proposal command = kv::encode_command(arena_, c, call);
-  const std::size_t bytes = std::as_const(command).payload().size();
-  if (const auto* t = std::get_if<kv::txn>(&c); t != nullptr && kv::only_reads(*t)) {
-    read_transaction(id, slot, until, command);
+  const auto* t = std::get_if<kv::txn>(&c);
+  const bool about_auth = std::holds_alternative<kv::auth_question>(c);
+  if ((t != nullptr && kv::only_reads(*t)) || about_auth) {
+    read_transaction(id, slot, until, by, kv::encode_command(arena_, c, call)).about_auth = about_auth;
     return;
   }
+  const kv::caller who = named(by);
+  proposal command = kv::encode_command(arena_, c, call, who);
+  const std::size_t bytes = std::as_const(command).payload().size();
   writes_.push_back({.to = answer(id, slot, bytes),
                      .deadline = until.deadline,
                      .leader_by = until.leader_by,
@@ -82,19 +90,28 @@ void service::write(std::uint64_t id, std::uint32_t slot, time_limits until, con
                      .answers = node::answers_much(c),
                      .bulk = bulk_,
                      .question = std::holds_alternative<kv::lease_question>(c),
-                     .level = kv::needed_level(c, call)});
+                     .level = kv::needed_level(c, call, who)});
 }
 
-void service::write_for_nobody(const kv::command& c) {
+void service::password(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
+                       node::password_request r) {
+  const std::size_t held = r.name.size() + r.password.size();
+  call(id, slot, held, false, {by, kv::errand::log_in},
+       [until, by, r = std::move(r)](node::group& g, const node::reply_to& to) {
+         g.take_password(to, until.deadline, by, r);
+       });
+}
+
+void service::write_for_nobody(const node::credentials_ref& by, const kv::command& c) {
   submit(); // the earlier requests come first
   read_at_ = loop_.now();
   const time_limits until = limits({});
   writes_.push_back({.to = {},
                      .deadline = until.deadline,
                      .leader_by = until.leader_by,
-                     .command = kv::encode_command(arena_, c, {}),
+                     .command = kv::encode_command(arena_, c, {}, named(by)),
                      .grows = node::may_grow(c),
-                     .level = kv::needed_level(c, {})});
+                     .level = kv::needed_level(c, {}, named(by))});
   for (node::write_request& w : writes_) w.arrival = {.received = read_at_, .handed = read_at_};
   node_.submit(writes_);
 }
@@ -102,7 +119,7 @@ void service::write_for_nobody(const kv::command& c) {
 /// The transaction never enters the log. Any node answers it from its own state, which is at least as new as the
 /// request.
 node::read_request& service::read_transaction(std::uint64_t id, std::uint32_t slot, time_limits until,
-                                              const proposal& encoded) {
+                                              const node::credentials_ref& by, const proposal& encoded) {
   node::read_request read;
   read.to = answer(id, slot, encoded.payload().size());
   read.deadline = until.deadline;
@@ -110,11 +127,12 @@ node::read_request& service::read_transaction(std::uint64_t id, std::uint32_t sl
   read.hold = encoded.chunk();
   read.transaction = encoded.payload();
   read.bulk = bulk_;
+  read.by = by;
   return reads_.emplace_back(std::move(read));
 }
 
-node::read_request& service::read_range(const node::reply_to& to, time_limits until, const client::range_read& r,
-                                        std::string_view after) {
+node::read_request& service::read_range(const node::reply_to& to, time_limits until, const node::credentials_ref& by,
+                                        const client::range_read& r, std::string_view after) {
   node::read_request read{.to = to,
                           .deadline = until.deadline,
                           .leader_by = until.leader_by,
@@ -123,7 +141,8 @@ node::read_request& service::read_range(const node::reply_to& to, time_limits un
                           .keep = r.keep,
                           .max_age = r.max_age,
                           .stale = r.serializable && r.max_age.count() == 0,
-                          .bulk = bulk_};
+                          .bulk = bulk_,
+                          .by = by};
   chunk_arena::piece piece = arena_.allocate(range_bytes(r) + after.size());
   std::byte* at = piece.data;
   read.range.key = copy_into(at, r.request.key);
@@ -133,47 +152,55 @@ node::read_request& service::read_range(const node::reply_to& to, time_limits un
   return reads_.emplace_back(std::move(read));
 }
 
-void service::range(std::uint64_t id, std::uint32_t slot, time_limits until, const client::range_read& r, bool urgent) {
+void service::range(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
+                    const client::range_read& r, bool urgent) {
   if (auto valid = kv::validate(r.request); !valid) return protocol_.refuse(id, valid.error());
   if (!admit(id, urgent)) return;
-  node::read_request& read = read_range(answer(id, slot, range_bytes(r)), until, r);
+  node::read_request& read = read_range(answer(id, slot, range_bytes(r)), until, by, r);
   read.needs_data = !urgent;
   if (read.range.page_bytes_max == 0 || read.range.page_bytes_max > kv::reply_bytes_max)
     read.range.page_bytes_max = kv::reply_bytes_max;
 }
 
-void service::list(std::uint64_t id, std::uint32_t slot, time_limits until, const client::range_read& r,
-                   const kv::paging& how) {
+void service::list(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
+                   const client::range_read& r, const kv::paging& how) {
   if (auto valid = kv::validate(r.request); !valid) return protocol_.refuse(id, valid.error());
   if (!admit(id)) return;
-  read_range(answer(id, slot, range_bytes(r)), until, r).paging = how;
+  read_range(answer(id, slot, range_bytes(r)), until, by, r).paging = how;
 }
 
-void service::list(std::uint64_t id, std::uint32_t slot, time_limits until, const kv::command& txn, bool serializable,
-                   const kv::paging& how) {
+void service::list(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
+                   const kv::command& txn, bool serializable, const kv::paging& how) {
   if (!is_good(id, txn, {}) || !admit(id)) return;
-  node::read_request& read = read_transaction(id, slot, until, kv::encode_command(arena_, txn, {}));
+  node::read_request& read = read_transaction(id, slot, until, by, kv::encode_command(arena_, txn, {}));
   read.stale = serializable;
   read.paging = how;
 }
 
-void service::next_page(std::uint64_t id, std::uint32_t slot, const client::range_read& r, std::string_view after) {
+void service::next_page(std::uint64_t id, std::uint32_t slot, const node::credentials_ref& by,
+                        const client::range_read& r, std::string_view after) {
   const coro::time_point until = loop_.now() + options_.timeout_max;
   admission_.enter_again();
   node::reply_to to = answer(id, slot, range_bytes(r) + after.size());
   to.continues = true;
-  read_range(to, {.deadline = until, .leader_by = until}, r, after);
+  read_range(to, {.deadline = until, .leader_by = until}, by, r, after);
 }
 
 void service::list_ended(std::uint64_t id) {
   node_.call([to = node::reply_to{.sink = this, .id = id}](node::group& g) { g.answer_ended(to); });
 }
 
-bool service::call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool urgent, question ask) {
+bool service::call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool urgent, access a, question ask) {
   if (!admit(id, urgent)) return false;
   ++inflight_;
   const node::reply_to to = answer(id, slot, held);
-  node_.call([to, ask = std::move(ask)](node::group& g) { ask(g, to); });
+  node_.call([this, to, a = std::move(a), ask = std::move(ask)](node::group& g) {
+    g.judge(a.by, a.what, [this, &g, to, ask](const kv::result<void>& allowed) {
+      if (allowed) return ask(g, to);
+      wrote(to, allowed.error());
+      g.flush_later(*this);
+    });
+  });
   return true;
 }
 

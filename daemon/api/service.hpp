@@ -50,6 +50,8 @@ struct session_options {
   bool profiles = false;                  ///< this client may take profiles over HTTP/1.1
   bool only_health =
       false; ///< this client is beyond limits.clients_max: it may ask for health and status, and is closed soon
+  /// The caller of requests that name none: the administrator, or the user of a client certificate.
+  node::credentials_ref own{};
 };
 
 /// Connects one client connection of any protocol with the group. It checks requests and their deadlines, limits their
@@ -107,27 +109,38 @@ class service final : public node::reply_sink {
   /// Bulk requests yield to those of other clients.
   void yields(bool bulk) { bulk_ = bulk; }
 
-  // Each of these requests is answered once. A refusal may come before the call returns.
-  void write(std::uint64_t id, std::uint32_t slot, time_limits until, const kv::command& c,
-             const kv::session_call& call = {});
+  // Each of these requests is answered once. A refusal may come before the call returns. `by` is the caller; his rights
+  // are checked later, together with the state.
+  void write(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
+             const kv::command& c, const kv::session_call& call = {});
+  /// Compares or sets a password.
+  void password(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
+                node::password_request r);
   /// `urgent` is for health checks: the answer says only that this node can serve reads, not what it stores.
-  void range(std::uint64_t id, std::uint32_t slot, time_limits until, const client::range_read& r, bool urgent = false);
+  void range(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
+             const client::range_read& r, bool urgent = false);
   /// Reads whose answers have any size. The reply has the keys for which there is room, and says how much is left
   /// (kv::range_reply::rest).
-  void list(std::uint64_t id, std::uint32_t slot, time_limits until, const client::range_read& r,
-            const kv::paging& how);
+  void list(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
+            const client::range_read& r, const kv::paging& how);
   /// The same for a transaction that only reads.
-  void list(std::uint64_t id, std::uint32_t slot, time_limits until, const kv::command& txn, bool serializable,
-            const kv::paging& how);
+  void list(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
+            const kv::command& txn, bool serializable, const kv::paging& how);
   /// Reads the next page of such an answer: the keys after `after`, at the revision in `r`. It waits only for memory of
   /// all clients, not for this client's share, because the answer has begun.
-  void next_page(std::uint64_t id, std::uint32_t slot, const client::range_read& r, std::string_view after);
+  void next_page(std::uint64_t id, std::uint32_t slot, const node::credentials_ref& by, const client::range_read& r,
+                 std::string_view after);
   /// The list is complete, or its client has given up. The group releases its revision.
   void list_ended(std::uint64_t id);
   /// Runs `ask` with the group, on the group's loop. `ask` must have reply() called once. The request takes `held`
   /// bytes until then. False: it was refused.
   using question = std::function<void(node::group&, const node::reply_to&)>;
-  bool call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool urgent, question ask);
+  /// The caller of a question and the right that it needs. Without that right, the answer is the reason.
+  struct access {
+    node::credentials_ref by;
+    kv::errand what;
+  };
+  bool call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool urgent, access a, question ask);
   /// Takes a place for a call that lasts, until release(). It takes `held` bytes of the memory for watches. Nothing: it
   /// was refused. Such calls do not count towards inflight_max.
   [[nodiscard]] std::optional<node::reply_to> hold_place(std::uint64_t id, std::size_t held);
@@ -138,7 +151,7 @@ class service final : public node::reply_sink {
   [[nodiscard]] bool take_place(std::uint64_t id);
   void leave_place();
   /// Submits a command at once and ignores its answer.
-  void write_for_nobody(const kv::command& c);
+  void write_for_nobody(const node::credentials_ref& by, const kv::command& c);
   /// Passes the gathered requests to the group.
   void submit();
 
@@ -197,10 +210,11 @@ class service final : public node::reply_sink {
 
  private:
   [[nodiscard]] bool is_good(std::uint64_t id, const kv::command& c, const kv::session_call& call);
+  [[nodiscard]] kv::caller named(const node::credentials_ref& by) const;
   node::read_request& read_transaction(std::uint64_t id, std::uint32_t slot, time_limits until,
-                                       const proposal& encoded);
-  node::read_request& read_range(const node::reply_to& to, time_limits until, const client::range_read& r,
-                                 std::string_view after = {});
+                                       const node::credentials_ref& by, const proposal& encoded);
+  node::read_request& read_range(const node::reply_to& to, time_limits until, const node::credentials_ref& by,
+                                 const client::range_read& r, std::string_view after = {});
   /// The slot of held places. Protocols never give it to a request.
   static constexpr std::uint32_t lasting_slot = UINT32_MAX;
 

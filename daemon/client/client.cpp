@@ -154,6 +154,7 @@ coro::task<call_result> client::call(client_body body, coro::time_point deadline
       else if (v.again && e.code != request_errc::overloaded)
         move_on();
     }
+    if (v.error.store().code() == kv::errc::token_unknown && v.again) log_in_again();
     if (!v.again) co_return std::move(v.error);
     co_await back_off(attempt, deadline);
     if (loop_.now() >= deadline || until(deadline, loop_.now()) < least) co_return std::move(v.error);
@@ -184,7 +185,9 @@ client::verdict client::judge(client_call& c) const {
   case call_end::replied: {
     const auto* e = std::get_if<client_error>(&c.reply->body);
     if (e == nullptr) return {.succeeded = true};
-    const bool again = worth_retrying(e->code) || (e->code == request_errc::unknown && !c.once);
+    const bool logged_out = e->code == request_errc::store && e->store.code() == kv::errc::token_unknown;
+    const bool again = worth_retrying(e->code) || (e->code == request_errc::unknown && !c.once) ||
+                       (logged_out && !options_.user.empty());
     return {.again = again, .error = call_error(e->code, endpoint_name_, describe(*e), e->store)};
   }
   case call_end::unsent:

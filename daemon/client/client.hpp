@@ -35,7 +35,9 @@ struct client_endpoint {
 struct client_options {
   std::vector<client_endpoint> endpoints; ///< at least one; if one fails, the client tries the next
   std::string software = "quorumd " QUORUMD_VERSION;
-  bool bulk = false; ///< let other clients go first
+  bool bulk = false;  ///< let other clients go first
+  std::string user{}; ///< logs in on every connection, if authentication is on; empty: does not
+  std::string password{};
   /// Keep dialing until a call's deadline. Otherwise a call fails after every endpoint was tried once.
   bool patient = false;
   std::chrono::milliseconds connect_timeout{2000}; ///< maximum for dialing one endpoint, and for its hello
@@ -154,6 +156,8 @@ class client {
 
   coro::task<std::string> establish(client_endpoint to);
   coro::task<std::string> await_hello();
+  coro::task<std::string> log_in(std::chrono::milliseconds limit);
+  void log_in_again();
   coro::task<std::string> read_replies();
   coro::task<bool> wait_readable(std::shared_ptr<coro::stream> s);
   coro::task<void> wait_for_connection(client_call* c);
@@ -215,6 +219,7 @@ class client {
   std::optional<coro::time_point> hello_deadline_;
   std::string endpoint_name_;
   std::string node_name_;
+  std::string token_; ///< from the last log-in; empty: none is needed
   client_endpoint current_;
 
   // Where to dial next.

@@ -11,8 +11,11 @@
 namespace quorumd::client {
 namespace {
 
-/// The hello's id. Calls have ids from 2^24 on.
+/// The ids of the hello and the log-in. Calls have ids from 2^24 on.
 constexpr std::uint64_t hello_id = 1;
+constexpr std::uint64_t log_in_id = 2;
+/// A log-in takes a tenth of a second of a processor, and others may be before it.
+constexpr std::chrono::seconds log_in_limit{10};
 /// Maximum redirects in a row, in case servers redirect in circles.
 constexpr unsigned redirects_max = 3;
 
@@ -22,7 +25,8 @@ bool has_views(const client_reply& r) {
   if (done == nullptr) return true;
   if (const auto* p = std::get_if<kv::put_reply>(&done->body)) return p->prev.has_value();
   if (const auto* d = std::get_if<kv::delete_range_reply>(&done->body)) return !d->prev.empty();
-  return std::holds_alternative<kv::txn_reply>(done->body);
+  return std::holds_alternative<kv::txn_reply>(done->body) || std::holds_alternative<kv::lease_answer>(done->body) ||
+         std::holds_alternative<kv::auth_answer>(done->body);
 }
 
 } // namespace
@@ -83,6 +87,7 @@ coro::task<std::string> client::establish(client_endpoint to) {
   enqueued_bytes_ = out_.size();
   if (!flush(*stream_)) output_.set();
   std::string failure = co_await await_hello();
+  if (failure.empty() && !options_.user.empty()) failure = co_await log_in(limit);
   hello_deadline_.reset();
   if (!failure.empty()) co_return failure;
 
@@ -99,6 +104,32 @@ coro::task<std::string> client::establish(client_endpoint to) {
   co_return std::string();
 }
 
+coro::task<std::string> client::log_in(std::chrono::milliseconds limit) {
+  hello_deadline_ = loop_.now() + log_in_limit;
+  const auto send = [this](std::uint64_t id, std::chrono::milliseconds most, const auto& body) {
+    const std::size_t before = out_.size();
+    encode_request(out_, id, most, body);
+    enqueued_bytes_ += out_.size() - before;
+    if (!flush(*stream_)) output_.set();
+  };
+  send(log_in_id, log_in_limit,
+       password_request{.what = password_use::log_in, .name = options_.user, .password = options_.password});
+  std::string failure = co_await await_hello();
+  if (!failure.empty() || token_.empty()) co_return failure;
+  hello_deadline_ = loop_.now() + limit;
+  send(hello_id, limit, client_hello{.software = options_.software, .bulk = options_.bulk, .token = token_});
+  failure = co_await await_hello();
+  co_return failure;
+}
+
+/// The token has ended: the next connection has another one.
+void client::log_in_again() {
+  if (moving_ || !up_) return;
+  moving_ = true;
+  finish_move();
+}
+
+/// The answer to a hello, or to a log-in.
 coro::task<std::string> client::await_hello() {
   for (;;) {
     auto frame = reader_.next();
@@ -106,8 +137,18 @@ coro::task<std::string> client::await_hello() {
     if (*frame) {
       auto reply = decode_reply(**frame);
       if (reply.has_error()) co_return "the server does not speak quorumd's client protocol: " + reply.error().what();
-      if (const auto* e = std::get_if<client_error>(&reply->body))
-        co_return std::string(name_of(e->code)) + (e->text.empty() ? "" : ": ") + std::string(e->text);
+      const auto* done = std::get_if<kv::reply>(&reply->body);
+      if (const auto* entered = done == nullptr ? nullptr : std::get_if<kv::log_in_reply>(&done->body)) {
+        token_ = entered->token;
+        co_return std::string();
+      }
+      const auto* e = std::get_if<client_error>(&reply->body);
+      if (e != nullptr && e->code == request_errc::store) {
+        token_.clear();
+        if (e->store.code() == kv::errc::auth_is_off) co_return std::string();
+        co_return "the log-in as '" + options_.user + "' failed: " + e->store.message();
+      }
+      if (e != nullptr) co_return std::string(name_of(e->code)) + (e->text.empty() ? "" : ": ") + std::string(e->text);
       const auto* hello = std::get_if<hello_reply>(&reply->body);
       if (hello == nullptr) co_return std::string("the server did not answer the hello");
       node_name_ = hello->node_name;

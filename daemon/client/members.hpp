@@ -44,6 +44,7 @@ struct member_change {
   std::vector<member_spec> members;
   bool force = false;  ///< change even if the cluster may lose its quorum
   bool promote = true; ///< add, replace: make the new member a voter when it has caught up
+  std::string by{};    ///< between members: who asked (kv::principal_of). A client's word does not count
 };
 
 /// Asks the leader to transfer its leadership.

@@ -88,7 +88,7 @@ std::string read_member_name(capnp::Text::Reader from) {
 }
 
 std::size_t words_behind(const member_change& c) {
-  std::size_t words = list_words<schema::MemberSpec>(c.members.size());
+  std::size_t words = list_words<schema::MemberSpec>(c.members.size()) + text_words(c.by.size());
   for (const member_spec& m : c.members) words += words_behind(m);
   return words;
 }
@@ -97,6 +97,7 @@ void fill(schema::MemberChange::Builder to, const member_change& c) {
   to.setAction(static_cast<std::uint8_t>(c.action));
   to.setForce(c.force);
   to.setPromote(c.promote);
+  copy_text(c.by, [&](unsigned n) { return to.initBy(n); });
   auto members = to.initMembers(static_cast<unsigned>(c.members.size()));
   for (unsigned i = 0; i < members.size(); ++i) fill(members[i], c.members[i]);
 }
@@ -105,7 +106,8 @@ member_change read(schema::MemberChange::Reader from) {
   member_change c{.action = enumerator(from.getAction(), member_action::replace),
                   .members = {},
                   .force = from.getForce(),
-                  .promote = from.getPromote()};
+                  .promote = from.getPromote(),
+                  .by = std::string(text(from.getBy()))};
   const auto members = from.getMembers(); // read the list once, because each access counts against the reader's limit
   require(members.size() <= member_rows_max, codec_errc::count, "a change names more members than allowed");
   c.members.reserve(members.size());

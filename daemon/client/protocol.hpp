@@ -51,7 +51,8 @@ struct client_hello {
   std::uint16_t version_min = client_version_min;
   std::uint16_t version_max = client_version_max;
   std::string_view software;
-  bool bulk = false; ///< let the requests of other clients go first
+  bool bulk = false;        ///< let the requests of other clients go first
+  std::string_view token{}; ///< from a log-in: the caller of all later requests; empty: the caller stays
 };
 
 /// A linearizable read, or a read of this node's own state.
@@ -107,6 +108,15 @@ struct watch_request {
   std::chrono::milliseconds wait{0};
 };
 
+enum class password_use : std::uint8_t { log_in = 0, add_user = 1, set_password = 2 };
+
+/// A request with a password in clear, which the node hashes or compares. A log-in is answered with a token.
+struct password_request {
+  password_use what = password_use::log_in;
+  std::string_view name;
+  std::string_view password;
+};
+
 /// The time limits of a request.
 struct request_limits {
   request_limits() = default;
@@ -128,7 +138,8 @@ struct client_request {
   request_limits limits;
   kv::session_call call; ///< set if the body is a session's command
   std::variant<client_hello, kv::command, range_read, status_request, health_request, metrics_request, profile_request,
-               members_request, member_change, leader_transfer, join_request, snapshot_request, watch_request>
+               members_request, member_change, leader_transfer, join_request, snapshot_request, watch_request,
+               password_request>
       body;
 };
 
@@ -200,6 +211,7 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const join_request& j);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const snapshot_request& s);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const watch_request& w);
+void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const password_request& p);
 void encode_request(byte_buffer& out, const client_request& r);
 
 /// Decodes the content of a request frame (frame.hpp). The views are valid as long as the frame's bytes. Does not

@@ -38,10 +38,12 @@ client_hello read_hello(schema::ClientHello::Reader from) {
   return {.version_min = from.getVersionMin(),
           .version_max = from.getVersionMax(),
           .software = text(from.getSoftware()),
-          .bulk = from.getBulk()};
+          .bulk = from.getBulk(),
+          .token = text(from.getToken())};
 }
 
 void take(kv::logged_command c, client_request& r) {
+  require(!c.by, codec_errc::unknown_kind, "a client cannot say in a command who it is");
   r.call = c.call;
   r.body = std::move(c.what);
 }
@@ -56,13 +58,15 @@ range_read read_range(schema::RangeRead::Reader from) {
 } // namespace
 
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const client_hello& h) {
-  const std::size_t words = struct_words<schema::ClientHello> + text_words(h.software.size());
+  const std::size_t words =
+      struct_words<schema::ClientHello> + text_words(h.software.size()) + text_words(h.token.size());
   append_request(out, id, limits, words, [&](schema::Request::Builder to) {
     schema::ClientHello::Builder hello = to.initHello();
     hello.setVersionMin(h.version_min);
     hello.setVersionMax(h.version_max);
     hello.setBulk(h.bulk);
     copy_text(h.software, [&](unsigned n) { return hello.initSoftware(n); });
+    copy_text(h.token, [&](unsigned n) { return hello.initToken(n); });
   });
 }
 
@@ -139,6 +143,17 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
                  [&](schema::Request::Builder to) { fill(to.initWatch(), w); });
 }
 
+void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const password_request& p) {
+  const std::size_t words =
+      struct_words<schema::PasswordRequest> + text_words(p.name.size()) + text_words(p.password.size());
+  append_request(out, id, limits, words, [&](schema::Request::Builder to) {
+    schema::PasswordRequest::Builder password = to.initPassword();
+    password.setWhat(static_cast<std::uint8_t>(p.what));
+    copy_text(p.name, [&](unsigned n) { return password.initName(n); });
+    copy_text(p.password, [&](unsigned n) { return password.initPassword(n); });
+  });
+}
+
 void encode_request(byte_buffer& out, const client_request& r) {
   if (const auto* c = std::get_if<kv::command>(&r.body))
     encode_request(out, r.id, r.limits, *c, r.call);
@@ -193,6 +208,11 @@ decoded<client_request> decode_request(std::span<const std::byte> frame) {
       return r;
     case schema::Request::WATCH:
       r.body = read(from.getWatch());
+      return r;
+    case schema::Request::PASSWORD:
+      r.body = password_request{.what = enumerator(from.getPassword().getWhat(), password_use::set_password),
+                                .name = text(from.getPassword().getName()),
+                                .password = text(from.getPassword().getPassword())};
       return r;
     }
     refuse(codec_errc::unknown_kind, "the request is of a kind that this version does not know");

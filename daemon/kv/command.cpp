@@ -18,12 +18,15 @@ bool only_reads(const txn& t) {
   return only_reads(t.success) && only_reads(t.failure);
 }
 
-bool is_leaders_own(const command& c) {
+bool is_members_own(const command& c) {
+  if (const auto* a = std::get_if<auth_command>(&c))
+    return std::holds_alternative<log_in>(a->what) || std::holds_alternative<note_tokens>(a->what);
   return std::holds_alternative<pass_time>(c) || std::holds_alternative<raise_level>(c) ||
          std::holds_alternative<expire_lease>(c) || std::holds_alternative<checkpoint_leases>(c);
 }
 
-std::uint16_t needed_level(const command& c, const session_call& call) {
+std::uint16_t needed_level(const command& c, const session_call& call, const caller& by) {
+  if (by || std::holds_alternative<auth_command>(c)) return auth_level;
   if (std::holds_alternative<grant_lease>(c) || std::holds_alternative<revoke_lease>(c) ||
       std::holds_alternative<expire_lease>(c) || std::holds_alternative<checkpoint_leases>(c) ||
       std::holds_alternative<lease_question>(c))

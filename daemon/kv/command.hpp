@@ -1,6 +1,7 @@
 #pragma once
 
 #include "consensus/types/ids.hpp"
+#include "daemon/kv/auth_command.hpp"
 
 #include <boost/container/small_vector.hpp>
 
@@ -221,16 +222,18 @@ struct lease_question {
   std::string_view after{}; ///< `time`: return only keys after this one
 };
 
-/// Everything that is replicated, and lease_question, which only travels like a command.
+/// Everything that is replicated, and the questions, which only travel like commands.
 using command = std::variant<put, delete_range, txn, compact, configure, open_session, close_session, pass_time,
-                             raise_level, grant_lease, revoke_lease, expire_lease, checkpoint_leases, lease_question>;
-/// Whether only a leader may propose the command, never a client.
-[[nodiscard]] bool is_leaders_own(const command& c);
+                             raise_level, grant_lease, revoke_lease, expire_lease, checkpoint_leases, lease_question,
+                             auth_command, auth_question>;
+/// Whether only a member may propose the command, never a client.
+[[nodiscard]] bool is_members_own(const command& c);
 
-/// The levels from which on sessions, leases, and a maximum age of history are available.
+/// The levels from which on sessions, leases, a maximum age of history, and users are available.
 inline constexpr std::uint16_t session_level = 3;
 inline constexpr std::uint16_t lease_level = 4;
 inline constexpr std::uint16_t age_level = 5;
+inline constexpr std::uint16_t auth_level = 6;
 /// Maximum commands of a session that are under way, or whose answers the client has not acknowledged.
 inline constexpr std::uint64_t session_window = 1024;
 
@@ -249,9 +252,10 @@ struct session_call {
 struct logged_command {
   command what;
   session_call call;
+  caller by; ///< nobody, as long as authentication was off where the command was received
 };
 /// The lowest protocol level that a member needs to apply the command; 0: every member can.
-[[nodiscard]] std::uint16_t needed_level(const command& c, const session_call& call);
+[[nodiscard]] std::uint16_t needed_level(const command& c, const session_call& call, const caller& by = {});
 
 /// Whether the transaction changes nothing, whichever list runs.
 [[nodiscard]] bool only_reads(const txn& t);

@@ -9,7 +9,7 @@ namespace quorumd::kv {
 namespace {
 
 /// The bits of all slots before this one.
-constexpr std::uint64_t below(std::size_t slot) {
+constexpr std::uint64_t slots_below(std::size_t slot) {
   return (std::uint64_t{1} << slot) - 1;
 }
 
@@ -93,7 +93,7 @@ key_tree::iterator key_tree::last_live_below(node* n) {
 
 key_tree::iterator key_tree::next_live(iterator at) const {
   if (at.leaf_ == nullptr) return end();
-  if (const std::uint64_t here = at.leaf_->live & ~below(at.slot_))
+  if (const std::uint64_t here = at.leaf_->live & ~slots_below(at.slot_))
     return {at.leaf_, static_cast<std::size_t>(std::countr_zero(here))};
   for (node* n = at.leaf_; n->parent != nullptr; n = n->parent)
     for (std::size_t i = n->slot + 1U; i < n->parent->size; ++i)
@@ -103,7 +103,7 @@ key_tree::iterator key_tree::next_live(iterator at) const {
 
 key_tree::iterator key_tree::previous_live(iterator at) const {
   if (at.leaf_ == nullptr) return end();
-  if (const std::uint64_t here = at.leaf_->live & below(at.slot_))
+  if (const std::uint64_t here = at.leaf_->live & slots_below(at.slot_))
     return {at.leaf_, static_cast<std::size_t>(std::bit_width(here)) - 1};
   for (node* n = at.leaf_; n->parent != nullptr; n = n->parent)
     for (std::size_t i = n->slot; i-- > 0;)
@@ -113,7 +113,7 @@ key_tree::iterator key_tree::previous_live(iterator at) const {
 
 std::uint64_t key_tree::live_before(iterator at) const {
   if (at.leaf_ == nullptr) return 0;
-  auto live = static_cast<std::uint64_t>(std::popcount(at.leaf_->live & below(at.slot_)));
+  auto live = static_cast<std::uint64_t>(std::popcount(at.leaf_->live & slots_below(at.slot_)));
   for (const node* n = at.leaf_; n->parent != nullptr; n = n->parent)
     for (std::size_t i = 0; i < n->slot; ++i) live += n->parent->at[i].live;
   return live;
@@ -170,7 +170,7 @@ key_tree::iterator key_tree::insert(record& r) {
   std::copy_backward(l->at + slot, l->at + l->size, l->at + l->size + 1);
   l->at[slot] = &r;
   ++l->size;
-  l->live = (l->live & below(slot)) | ((l->live & ~below(slot)) << 1);
+  l->live = (l->live & slots_below(slot)) | ((l->live & ~slots_below(slot)) << 1);
   if (slot == 0) set_first(l, &r);
   return {l, slot};
 }
@@ -180,7 +180,7 @@ void key_tree::move_upper(leaf& from, std::size_t keep, leaf& to) {
   to.size = static_cast<std::uint16_t>(from.size - keep);
   to.live = from.live >> keep;
   from.size = static_cast<std::uint16_t>(keep);
-  from.live &= below(keep);
+  from.live &= slots_below(keep);
   to.previous = &from;
   to.next = from.next;
   if (to.next != nullptr) to.next->previous = &to;
@@ -241,7 +241,7 @@ void key_tree::erase(const record& r) {
                     "the record to remove is in its leaf and dead");
   std::copy(l->at + slot + 1, l->at + l->size, l->at + slot);
   --l->size;
-  l->live = (l->live & below(slot)) | ((l->live >> 1) & ~below(slot));
+  l->live = (l->live & slots_below(slot)) | ((l->live >> 1) & ~slots_below(slot));
   if (l->size == 0) {
     unchain(*l);
     remove(l);

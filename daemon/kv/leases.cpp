@@ -80,6 +80,19 @@ std::vector<std::string_view> leases::keys(lease_id id, std::string_view after, 
   return out;
 }
 
+std::optional<std::string_view> leases::key_from(lease_id id, std::string_view from) const {
+  const auto found = all_.find(id);
+  if (found == all_.end()) return std::nullopt;
+  const auto& held = found->second->keys;
+  auto here = held.lower_bound(from);
+  while (here != held.end() && !shows(**here, id)) ++here;
+  std::optional<std::string_view> first;
+  if (here != held.end()) first = (*here)->key();
+  const auto gone = moved_.lower_bound(place{id, from});
+  if (gone != moved_.end() && gone->from == id && (!first || gone->of->key() < *first)) first = gone->of->key();
+  return first;
+}
+
 std::uint64_t leases::recompute_hash() const {
   std::uint64_t sum = 0;
   for (const auto& [id, l] : all_) sum += hash_of_lease(l->is);

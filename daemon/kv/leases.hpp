@@ -62,6 +62,8 @@ class leases {
   /// At most keys_max attached keys after `after`, in order. An empty `after` starts at the first. The views are valid
   /// until the store's next begin or proceed.
   [[nodiscard]] std::vector<std::string_view> keys(lease_id id, std::string_view after, std::size_t keys_max) const;
+  /// The first attached key at or after `from`. The view is valid as long as those of keys().
+  [[nodiscard]] std::optional<std::string_view> key_from(lease_id id, std::string_view from) const;
   /// A hash of the leases without their keys; 0 without leases.
   [[nodiscard]] std::uint64_t hash() const { return hash_; }
   /// The same hash, computed anew. For tests.

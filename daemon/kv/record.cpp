@@ -23,6 +23,10 @@ std::uint64_t hash_of(std::span<const std::uint64_t> numbers) {
   return XXH3_64bits(numbers.data(), numbers.size_bytes());
 }
 
+std::uint64_t hash_of_text(std::string_view bytes) {
+  return XXH3_64bits(bytes.data(), bytes.size());
+}
+
 std::uint64_t version_hash(std::string_view key, const version& v) {
   const std::uint64_t parts[] = {XXH3_64bits(key.data(), key.size()),
                                  XXH3_64bits(v.value.view().data(), v.value.size()),

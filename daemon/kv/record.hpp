@@ -44,6 +44,8 @@ static_assert(sizeof(version) == 56, "a million keys take a million of them");
 [[nodiscard]] std::uint64_t version_hash(std::string_view key, const version& v);
 /// XXH3 of the numbers, each as eight bytes.
 [[nodiscard]] std::uint64_t hash_of(std::span<const std::uint64_t> numbers);
+/// XXH3 of the bytes.
+[[nodiscard]] std::uint64_t hash_of_text(std::string_view bytes);
 
 /// The older versions of a key, oldest first. New ones are added at the back, and old ones removed at the front. A few
 /// versions share one block; many are in a deque, so that no push moves more than a few, even if all history belongs to

@@ -68,6 +68,47 @@ const char* describe(errc code) {
   case errc::sorted_too_large:
     return "the answer takes more than limits.sorted_answer_bytes_max, which bounds those that are not sorted by key: "
            "sort by key, or ask for less";
+  case errc::user_needed:
+    return "authentication is on, and the request names no user: log in, or use a client certificate";
+  case errc::token_unknown:
+    return "the token is unknown, or has ended: log in again";
+  case errc::permission_denied:
+    return "permission denied: no role of this user allows it";
+  case errc::auth_is_off:
+    return "authentication is off, so nobody can log in";
+  case errc::log_in_failed:
+    return "there is no such user, or the password is another one";
+  case errc::password_not_set:
+    return "the user has no password, and is identified by a client certificate only";
+  case errc::user_name_empty:
+    return "the user's name is empty";
+  case errc::user_unknown:
+    return "there is no such user";
+  case errc::user_exists:
+    return "a user of that name exists already";
+  case errc::role_name_empty:
+    return "the role's name is empty";
+  case errc::role_unknown:
+    return "there is no such role";
+  case errc::role_exists:
+    return "a role of that name exists already";
+  case errc::role_not_granted:
+    return "the user does not have that role";
+  case errc::permission_not_given:
+    return "the permission is missing";
+  case errc::permission_not_granted:
+    return "the role has no permission of exactly this range";
+  case errc::permission_invalid:
+    return "the permission's key is empty, its end is not above its key, or its type is unknown";
+  case errc::root_protected:
+    return "the user root, the role root, and the grant of one to the other stay while authentication is on";
+  case errc::root_missing:
+    return "authentication needs the user root: add it first";
+  case errc::root_without_role:
+    return "authentication needs the role root at the user root: grant it first";
+  case errc::too_many_accounts:
+    return "100,000 users, roles, grants and permissions exist; nothing was changed. Delete some, or give permissions "
+           "for prefixes";
   }
   return "unknown";
 }

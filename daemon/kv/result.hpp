@@ -46,6 +46,27 @@ enum class errc : std::uint8_t {
   ttl_too_large,       ///< the time to live exceeds lease_ttl_most_s
   too_many_leases,     ///< leases_max leases exist already
   sorted_too_large,    ///< a sorted reading exceeds paging::sorted_bytes_max; never sent to another node
+  // Users and permissions.
+  user_needed,            ///< authentication is on, and the request names no user
+  token_unknown,          ///< no such token: it ended, or never existed
+  permission_denied,      ///< the user may not do this
+  auth_is_off,            ///< a log-in while authentication is off
+  log_in_failed,          ///< no such user, or another password
+  password_not_set,       ///< a log-in as a user without a password
+  user_name_empty,        ///< a new user without a name
+  user_unknown,           ///< no user of that name
+  user_exists,            ///< a user of that name exists
+  role_name_empty,        ///< a new role without a name
+  role_unknown,           ///< no role of that name
+  role_exists,            ///< a role of that name exists
+  role_not_granted,       ///< the user does not have the role
+  permission_not_given,   ///< a grant without a permission
+  permission_not_granted, ///< the role does not have exactly this permission
+  permission_invalid,     ///< the permission's range has no keys, or its type is unknown
+  root_protected,         ///< root, its role, and this role's grant cannot go while authentication is on
+  root_missing,           ///< authentication needs the user root
+  root_without_role,      ///< authentication needs the role root at the user root
+  too_many_accounts,      ///< accounts_max users, roles, grants and permissions exist already
 };
 
 /// The meaning of the code, in words.
@@ -158,11 +179,24 @@ struct lease_answer {
 /// The reply of commands that return nothing: close_session, revoke_lease, and those that only leaders propose.
 struct done_reply {};
 
+struct log_in_reply {
+  log_index at;             ///< the entry of the log-in, which the token names
+  std::string_view token{}; ///< for the client; the store does not know it
+};
+
+/// The answer to an auth_question.
+struct auth_answer {
+  bool enabled = false;
+  std::uint64_t revision = 0;          ///< grows by one with each change of users, roles and permissions
+  std::vector<std::string_view> names; ///< sorted
+  std::vector<permission> permissions; ///< sorted by key
+};
+
 /// The result of a command. The body's type depends on the command's.
 struct reply {
   quorumd::revision revision; ///< the store's revision after the command
   std::variant<put_reply, delete_range_reply, txn_reply, compact_reply, configure_reply, open_session_reply, done_reply,
-               grant_lease_reply, lease_answer>
+               grant_lease_reply, lease_answer, log_in_reply, auth_answer>
       body;
 };
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <span>
 #include <string_view>
 #include <utility>
 
@@ -49,7 +50,8 @@ bool is_plain_put(const reply& r) {
 // --- hashes ---
 
 std::uint64_t hash_of_head(const session_record& s) {
-  return hash_of(std::array{s.id.value(), s.idle_ms_max, s.used_ms, s.answered});
+  const std::array parts{s.id.value(), s.idle_ms_max, s.used_ms, s.answered, s.user.value()};
+  return hash_of(std::span(parts).first(s.user ? 5 : 4)); // versions without users hash four
 }
 
 std::uint64_t hash_of_kept(session_id id, const kept_answer& k) {
@@ -122,7 +124,7 @@ const kept_answer* session_record::find(std::uint64_t sequence) const {
 
 // --- beginning and end ---
 
-result<session_id> sessions::open(log_index at, const open_session& o) {
+result<session_id> sessions::open(log_index at, const open_session& o, log_index user) {
   if (all_.size() >= sessions_max) {
     const auto idle_longest = std::min_element(
         all_.begin(), all_.end(), [](const auto& a, const auto& b) { return a.second->used_ms < b.second->used_ms; });
@@ -135,6 +137,7 @@ result<session_id> sessions::open(log_index at, const open_session& o) {
   made->id = id;
   made->idle_ms_max = o.idle_ms_max;
   made->used_ms = now_ms_;
+  made->user = user;
   hash_ += hash_of_head(*made);
   all_.emplace(id, std::move(made));
   return id;
@@ -161,6 +164,11 @@ void sessions::end(table::iterator at) {
 }
 
 // --- commands ---
+
+bool sessions::is_of(session_id id, log_index user) const {
+  const auto at = all_.find(id);
+  return at != all_.end() && at->second->user == user;
+}
 
 std::optional<result<reply>> sessions::known(const session_call& c) const {
   const auto at = all_.find(c.session);

@@ -57,6 +57,7 @@ struct session_record {
   std::uint64_t idle_ms_max = 0;
   std::uint64_t used_ms = 0;    ///< the log's time of the session's last command
   std::uint64_t answered = 0;   ///< the client sends no command up to this one again
+  log_index user;               ///< the entry that added the user whose session it is; 0: none was needed
   std::deque<kept_answer> kept; ///< the answers of later commands, ascending
   std::size_t kept_bytes = 0;   ///< the size of the kept replies
 
@@ -71,7 +72,7 @@ class sessions {
   void count_more(std::size_t bytes) { counts_more_ = bytes; }
 
   /// The id derives from the log entry and the nonce, so it is unique.
-  [[nodiscard]] result<session_id> open(log_index at, const open_session& o);
+  [[nodiscard]] result<session_id> open(log_index at, const open_session& o, log_index user = {});
   [[nodiscard]] result<void> close(session_id id);
   /// Advances the log's time and ends the sessions that have expired.
   void pass(std::uint64_t ms);
@@ -81,6 +82,9 @@ class sessions {
   [[nodiscard]] std::optional<result<reply>> known(const session_call& c) const;
   /// Keeps the command's outcome until the client acknowledges the answer.
   void settle(const session_call& c, const result<reply>& r);
+
+  /// Whether there is such a session, and it is this user's.
+  [[nodiscard]] bool is_of(session_id id, log_index user) const;
 
   [[nodiscard]] std::size_t size() const { return all_.size(); }
   /// The log's time: the milliseconds that leaders have counted.

@@ -40,7 +40,8 @@ snapshot_cursor::snapshot_cursor(store& s)
               .time_ms = s.sessions_.now_ms(),
               .content_hash = s.content_hash()}
     , sessions_(s.sessions_.capture())
-    , leases_(s.leases_, s.applied_) {
+    , leases_(s.leases_, s.applied_)
+    , accounts_(s.accounts_.capture()) {
   store_.pinned_floors_.insert(header_.compacted);
 }
 
@@ -128,6 +129,10 @@ result<void> store_builder::add(session_record s) {
   return store_->sessions_.restore(std::move(s));
 }
 
+result<void> store_builder::add(account_item i) {
+  return store_->accounts_.restore(std::move(i));
+}
+
 result<void> store_builder::add(const lease_record& l) {
   return store_->leases_.restore(l, header_.applied);
 }
@@ -191,7 +196,10 @@ result<std::unique_ptr<store>> store_builder::finish() {
   }
   changes_ = {};
   store_->changed_ = store_->now_;
-  if (how_.without_sessions) store_->sessions_ = {};
+  if (how_.without_sessions) {
+    store_->sessions_ = {};
+    store_->accounts_.end_tokens();
+  }
   if (how_.as_of) store_->current_ = how_.as_of;
   store_->current_ = store_->current_ + how_.raise;
   return std::move(store_);

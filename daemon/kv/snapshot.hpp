@@ -57,6 +57,8 @@ class snapshot_cursor {
   [[nodiscard]] const std::vector<std::shared_ptr<const session_record>>& sessions() const { return sessions_; }
   /// The leases at the time of the snapshot. Read them before the records, because builders need them first.
   [[nodiscard]] lease_capture& leases() { return leases_; }
+  /// The users, roles, permissions and tokens then.
+  [[nodiscard]] const std::vector<account_item>& accounts() const { return accounts_; }
   /// Whether all records were yielded.
   [[nodiscard]] bool done() const { return done_; }
   /// The next records, ordered by key and then by revision: everything that can be read at the revisions from
@@ -73,6 +75,7 @@ class snapshot_cursor {
   snapshot_header header_;
   std::vector<std::shared_ptr<const session_record>> sessions_;
   lease_capture leases_;
+  std::vector<account_item> accounts_;
   std::string key_; ///< the next key to yield,
   revision after_;  ///< and only its versions above this revision
   bool done_ = false;
@@ -102,6 +105,7 @@ class store_builder {
   /// At most once, before finish().
   void add(const kv::settings& s) { store_->settings_ = s; }
   [[nodiscard]] result<void> add(session_record s);
+  [[nodiscard]] result<void> add(account_item i);
   /// Add all leases before the first record.
   [[nodiscard]] result<void> add(const lease_record& l);
   /// Copies the record's bytes.

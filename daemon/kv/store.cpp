@@ -31,12 +31,20 @@ void store::skip(log_index index) {
 
 // --- the steps of a command ---
 
-void store::begin(log_index index, const command& c, bool answered, const session_call& call) {
+void store::begin(log_index index, const command& c, bool answered, const session_call& call, const caller& by) {
   QUORUMD_INVARIANT(index > applied_ && !busy(), "log entries are applied in order, each once");
   beginning_ = index;
   call_ = call;
   leases_.tidy();
   outcome_.reset();
+  asker_ = {};
+  if (accounts_.enabled()) {
+    if (const result<void> allowed = admit(c, by); !allowed) {
+      call_ = {}; // the session is not the caller's to spend
+      outcome_ = allowed.error();
+      return;
+    }
+  }
   if (call) {
     outcome_ = sessions_.known(call);
     if (outcome_) return;
@@ -52,6 +60,18 @@ void store::begin(log_index index, const command& c, bool answered, const sessio
   state_->answered = answered || call; // the session keeps the answer
   state_->visits_max = txn_visits_max;
   std::visit([this](const auto& each) { start(each); }, c);
+}
+
+/// Whether the caller may give the command, in this session if it has one. Each member decides so when it applies the
+/// command, whatever was known when the command was received.
+result<void> store::admit(const command& c, const caller& by) {
+  if (result<void> allowed = allows(by, &c); !allowed) return allowed;
+  if (by.how == caller::kind::token) accounts_.use(by.name, sessions_.now_ms());
+  if (const result<identity> who = accounts_.recognise(by)) asker_ = who->user;
+  const auto* closes = std::get_if<close_session>(&c);
+  for (const session_id used : {call_.session, closes == nullptr ? session_id() : closes->session})
+    if (used && !sessions_.is_of(used, asker_)) return error(errc::session_unknown);
+  return {};
 }
 
 bool store::proceed(std::size_t visits_max) {
@@ -70,8 +90,8 @@ result<reply> store::finish() {
   return std::move(*outcome_);
 }
 
-result<reply> store::apply(log_index index, const command& c, const session_call& call) {
-  begin(index, c, true, call);
+result<reply> store::apply(log_index index, const command& c, const session_call& call, const caller& by) {
+  begin(index, c, true, call, by);
   while (!proceed(std::numeric_limits<std::size_t>::max())) {
   }
   return finish();
@@ -134,7 +154,7 @@ void store::start(const configure& c) {
 }
 
 void store::start(const open_session& o) {
-  const result<session_id> made = sessions_.open(beginning_, o);
+  const result<session_id> made = sessions_.open(beginning_, o, asker_);
   outcome_ = made ? result<reply>(reply{current_, open_session_reply{*made}}) : made.error();
 }
 
@@ -145,6 +165,7 @@ void store::start(const close_session& c) {
 
 void store::start(const pass_time& t) {
   sessions_.pass(t.ms);
+  accounts_.pass(sessions_.now_ms());
   outcome_ = reply{current_, done_reply{}};
 }
 
@@ -180,6 +201,21 @@ void store::start(const checkpoint_leases& c) {
 
 /// The leader answers these questions. They never reach the store in the log.
 void store::start(const lease_question&) {
+  outcome_ = error(errc::invalid_option);
+}
+
+void store::start(const auth_command& c) {
+  const result<void> done = accounts_.apply(beginning_, sessions_.now_ms(), c);
+  if (!done)
+    outcome_ = done.error();
+  else if (std::holds_alternative<log_in>(c.what))
+    outcome_ = reply{current_, log_in_reply{.at = beginning_}};
+  else
+    outcome_ = reply{current_, done_reply{}};
+}
+
+/// Questions are answered like reads.
+void store::start(const auth_question&) {
   outcome_ = error(errc::invalid_option);
 }
 
@@ -422,16 +458,18 @@ std::optional<revision> store::due_compaction() const {
 }
 
 std::uint64_t store::content_hash() const {
-  return content_hash(now_.versions_hash, sessions_.hash(), leases_.hash());
+  return content_hash(now_.versions_hash, sessions_.hash(), leases_.hash(), accounts_.hash());
 }
 
-std::uint64_t store::content_hash(std::uint64_t versions, std::uint64_t sessions, std::uint64_t leases) const {
+std::uint64_t store::content_hash(std::uint64_t versions, std::uint64_t sessions, std::uint64_t leases,
+                                  std::uint64_t accounts) const {
   const kv::settings s = settings_.value_or(kv::settings{0, 0, 0, 0});
   const std::uint64_t parts[] = {
-      versions,      current_.value(), compacted_.value(), s.keep_revisions, s.history_bytes_max,
-      s.quota_bytes, level_,           sessions,           leases,           s.keep_for_ms};
+      versions, current_.value(), compacted_.value(), s.keep_revisions, s.history_bytes_max, s.quota_bytes, level_,
+      sessions, leases,           s.keep_for_ms,      accounts};
   // Omits settings that older versions do not know, as long as they are not used. So the hash stays the same.
-  const std::size_t known = s.keep_for_ms != 0             ? 10
+  const std::size_t known = accounts != 0                  ? 11
+                            : s.keep_for_ms != 0           ? 10
                             : leases != 0                  ? 9
                             : level_ != 0 || sessions != 0 ? 8
                             : settings_                    ? 6
@@ -449,7 +487,7 @@ std::uint64_t store::recompute_content_hash() const {
   for (key_tree::iterator r = tree_.begin(); r != tree_.end(); ++r)
     for (std::size_t i = r->first_readable(compacted_), n = r->up_to(current_); i < n; ++i)
       sum += version_hash(r->key(), (*r)[i]);
-  return content_hash(sum, sessions_.recompute_hash(), leases_.recompute_hash());
+  return content_hash(sum, sessions_.recompute_hash(), leases_.recompute_hash(), accounts_.recompute_hash());
 }
 
 } // namespace quorumd::kv

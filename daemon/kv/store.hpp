@@ -1,7 +1,9 @@
 #pragma once
 
 #include "consensus/types/ids.hpp"
+#include "daemon/kv/accounts.hpp"
 #include "daemon/kv/command.hpp"
+#include "daemon/kv/decision.hpp"
 #include "daemon/kv/key_index.hpp"
 #include "daemon/kv/key_tree.hpp"
 #include "daemon/kv/leases.hpp"
@@ -49,8 +51,10 @@ class store {
   /// Begins to apply the command of the log entry `index`, which is above applied(). The command and its bytes must
   /// stay until finish(). Validates it as validate() does; an error changes nothing but applied(). If `answered` is
   /// false, nobody waits for the answer, and the reply may omit what the command read. A session's command that was
-  /// already applied is not applied again: it gets its earlier answer.
-  void begin(log_index index, const command& c, bool answered = true, const session_call& call = {});
+  /// already applied is not applied again: it gets its earlier answer. A command that its caller may not give changes
+  /// nothing but applied() either.
+  void begin(log_index index, const command& c, bool answered = true, const session_call& call = {},
+             const caller& by = {});
   /// Continues the command and visits at most visits_max records. Returns whether it is ready for finish().
   [[nodiscard]] bool proceed(std::size_t visits_max);
   /// The command's result. Call it once. The reply's views are valid until the next begin or compact_step.
@@ -60,7 +64,8 @@ class store {
   /// The records that the latest command has visited.
   [[nodiscard]] std::size_t visits() const { return state_ ? state_->work.visits() : 0; }
   /// begin(), proceed() and finish() in one call.
-  [[nodiscard]] result<reply> apply(log_index index, const command& c, const session_call& call = {});
+  [[nodiscard]] result<reply> apply(log_index index, const command& c, const session_call& call = {},
+                                    const caller& by = {});
   /// Notes a log entry that has no command for the state machine.
   void skip(log_index index);
 
@@ -123,6 +128,11 @@ class store {
   [[nodiscard]] std::uint16_t level() const { return level_; }
   [[nodiscard]] const kv::sessions& sessions() const { return sessions_; }
   [[nodiscard]] const kv::leases& leases() const { return leases_; }
+  [[nodiscard]] const kv::accounts& accounts() const { return accounts_; }
+  /// Whether the caller may do this now (decision.hpp).
+  [[nodiscard]] result<void> allows(const caller& by, const any_request& what) const {
+    return kv::decide(accounts_, leases_, by, what);
+  }
   /// Reports all further changes of the leases to `l`; null: to nobody. There is one listener at a time. It must
   /// outlive the store or be removed. A state from a snapshot is another store, which needs its own call.
   void listen(lease_listener* l) { leases_.listen(l); }
@@ -240,6 +250,9 @@ class store {
   void start(const expire_lease& e);
   void start(const checkpoint_leases& c);
   void start(const lease_question& q);
+  void start(const auth_command& c);
+  void start(const auth_question& q);
+  [[nodiscard]] result<void> admit(const command& c, const caller& by);
   [[nodiscard]] sliced<result<reply>> execute(const delete_range& d);
   [[nodiscard]] sliced<result<reply>> execute(const txn& t);
   [[nodiscard]] sliced<result<reply>> end_lease(lease_id id);
@@ -289,7 +302,8 @@ class store {
   /// Gives the record its next version and updates all sums. `at` is its position in the tree, if known.
   void write(record& r, version next, change& c, std::optional<key_tree::iterator> at = {});
   void complete(const change& c);
-  [[nodiscard]] std::uint64_t content_hash(std::uint64_t versions, std::uint64_t sessions, std::uint64_t leases) const;
+  [[nodiscard]] std::uint64_t content_hash(std::uint64_t versions, std::uint64_t sessions, std::uint64_t leases,
+                                           std::uint64_t accounts) const;
   /// The sums of all versions that changes up to current() replaced.
   [[nodiscard]] const sums& left_behind() const { return making_.main ? making_.sum_before : superseded_sum_; }
   void forget_up_to(revision floor);
@@ -322,6 +336,7 @@ class store {
   std::uint16_t level_ = 0;
   kv::sessions sessions_;
   kv::leases leases_;
+  kv::accounts accounts_;
   totals now_;     ///< at current_
   totals changed_; ///< including the revision that is being made
   std::uint64_t held_bytes_ = 0;
@@ -329,6 +344,7 @@ class store {
   // The command under way.
   log_index beginning_; ///< 0: none
   session_call call_;   ///< set if the command belongs to a session
+  log_index asker_;     ///< the user who gave it, by the entry that added him; 0: none was needed
   change making_;       ///< main is 0 if no revision is being made
   std::optional<run_state> state_;
   std::optional<sliced<result<reply>>> running_;

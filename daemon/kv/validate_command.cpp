@@ -63,12 +63,48 @@ class shape {
     if (q.what > lease_question::kind::list) return error(errc::invalid_option);
     return {};
   }
+  result<void> check(const auth_command& c) {
+    return std::visit([this](const auto& each) { return check_auth(each); }, c.what);
+  }
+  result<void> check(const auth_question& q) {
+    if (q.what > auth_question::kind::role) return error(errc::invalid_option);
+    return bounded(q.name);
+  }
+
   result<void> check(const checkpoint_leases& c) {
     if (c.list.size() > lease_checkpoints_max) return error(errc::too_many_operations);
     return {};
   }
 
  private:
+  /// Checks names and the like. The store knows which of them exist.
+  template <class... Texts>
+  static result<void> bounded(const Texts&... all) {
+    if (((all.size() > auth_text_bytes_max) || ...)) return error(errc::request_too_large);
+    return {};
+  }
+  result<void> check_auth(const enable_auth&) { return {}; }
+  result<void> check_auth(const disable_auth&) { return {}; }
+  result<void> check_auth(const add_user& a) { return bounded(a.name, a.password); }
+  result<void> check_auth(const delete_user& d) { return bounded(d.name); }
+  result<void> check_auth(const set_password& s) { return bounded(s.name, s.password); }
+  result<void> check_auth(const grant_role& g) { return bounded(g.user, g.role); }
+  result<void> check_auth(const revoke_role& r) { return bounded(r.user, r.role); }
+  result<void> check_auth(const add_role& a) { return bounded(a.name); }
+  result<void> check_auth(const delete_role& d) { return bounded(d.name); }
+  result<void> check_auth(const grant_permission& g) {
+    const permission& p = g.what;
+    const bool has_keys = !p.key.empty() && (p.range_end.empty() || below(p.key, p.range_end));
+    if (!has_keys || p.type > permission_type::read_write) return error(errc::permission_invalid);
+    return bounded(g.role, p.key, p.range_end);
+  }
+  result<void> check_auth(const revoke_permission& r) { return bounded(r.role, r.key, r.range_end); }
+  result<void> check_auth(const log_in& l) { return bounded(l.user, l.password, l.token); }
+  result<void> check_auth(const note_tokens& n) {
+    if (n.tokens.size() > noted_tokens_max) return error(errc::too_many_operations);
+    return {};
+  }
+
   result<void> check(const txn& t, std::size_t budget) {
     const std::size_t longest = std::max({t.compares.size(), t.success.size(), t.failure.size()});
     if (longest > budget) return error(errc::too_many_operations);

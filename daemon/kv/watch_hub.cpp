@@ -74,6 +74,12 @@ std::optional<revision> watch_hub::progress(watch_id id) const {
   return std::min(store_->current(), std::max(delivered_, w.next.at.prev()));
 }
 
+std::pair<std::string_view, std::string_view> watch_hub::range_of(watch_id id) const {
+  const auto at = watchers_.find(id);
+  QUORUMD_INVARIANT(at != watchers_.end(), "only a watcher that exists has a range");
+  return {at->second->of->key, at->second->of->range_end};
+}
+
 bool watch_hub::in_step(watch_sink& s) {
   const auto at = audiences_.find(&s);
   if (at == audiences_.end() || delivered_ != store_->current()) return false;

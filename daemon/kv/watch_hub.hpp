@@ -74,6 +74,8 @@ class watch_hub {
   [[nodiscard]] revision delivered() const { return delivered_; }
   /// The watcher has everything up to this revision. Empty: it has ended.
   [[nodiscard]] std::optional<revision> progress(watch_id id) const;
+  /// The watcher's key and range_end. The watcher must exist.
+  [[nodiscard]] std::pair<std::string_view, std::string_view> range_of(watch_id id) const;
   /// Whether the sink has watchers, and all of them are in step, up to date, and have started.
   [[nodiscard]] bool in_step(watch_sink& s);
   [[nodiscard]] std::size_t size() const { return watchers_.size(); }

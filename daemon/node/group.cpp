@@ -39,7 +39,9 @@ group::group(group_options o, seams s, const raft::initial_state& recovered, app
     , peers_inbox_(seams_.loop, wake_)
     , calls_inbox_(seams_.loop, wake_)
     , room_inbox_(seams_.loop, wake_)
-    , parts_(options_, seams_, wake_, recovered, std::move(state), [this](const std::string& why) { judged(why); })
+    , parts_(
+          options_, seams_, wake_, recovered, std::move(state), [this](const std::string& why) { judged(why); },
+          [this](std::function<void()> f) { call(std::move(f)); })
     , peers_(seams_.loop, options_.raft.group, parts_)
     , clock_(seams_.loop, wake_, parts_.tasks, options_.tick) {
   follow_members();
@@ -262,6 +264,7 @@ void group::apply_some() {
   if (!parts_.state.why_stopped().empty()) parts_.fatal.fatal(coro::fatal_cause::version, parts_.state.why_stopped());
   if (parts_.state.applied() == before) return;
   if (parts_.state.members_changed()) follow_members();
+  parts_.accounts.applied();
   parts_.core.applied(parts_.state.applied());
   parts_.reads.applied(parts_.state.applied());
   parts_.forwards.applied(parts_.state.applied());
@@ -274,6 +277,7 @@ void group::replace_state(applier::state received) {
   parts_.leases.detach();
   parts_.snapshots.replace(std::move(received));
   parts_.leases.attach(parts_.state.store());
+  parts_.accounts.applied();
   parts_.core.applied(parts_.state.applied());
   if (!planted(bug::sleep_through_install)) parts_.reads.applied(parts_.state.applied());
   parts_.forwards.applied(parts_.state.applied());
@@ -316,6 +320,7 @@ void group::follow_members() {
 void group::keep_house() {
   parts_.status.expire(now());
   parts_.reads.keep_house();
+  parts_.accounts.keep_house();
   parts_.snapshots.keep_house();
   parts_.admin.keep_house(now());
   parts_.relay.expire(now());
@@ -358,14 +363,15 @@ void group::refuse_all(request_errc why, const std::string& detail) {
   for (request_queue* q : parts_.queues) q->refuse(why, detail);
 }
 
-void group::change_members(const client::member_change& c, coro::time_point deadline, member_admin::receiver done) {
+void group::change_members(const client::member_change& c, const credentials_ref& by, coro::time_point deadline,
+                           member_admin::receiver done) {
   const node_id leader = parts_.writes.reachable_leader();
   const auto its = parts_.peers.find(leader);
   const bool relays = its != parts_.peers.end() && (its->second.features & wire::feature_relayed_changes) != 0;
-  if (parts_.soft.role != raft::role::leader && relays)
-    parts_.relay.ask(leader, c, now(), deadline, std::move(done));
-  else
-    parts_.admin.change(c, deadline, std::move(done));
+  if (parts_.soft.role == raft::role::leader || !relays) return change_here(c, by, deadline, std::move(done));
+  client::member_change passed_on = c;
+  passed_on.by = kv::principal_of(caller_of(by));
+  parts_.relay.ask(leader, passed_on, now(), deadline, std::move(done));
 }
 
 // --- the beginning and the end ---

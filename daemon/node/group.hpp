@@ -16,6 +16,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -44,6 +45,9 @@ class group final : public storage::completion {
   /// A sink that had no room may have some now.
   void room_returned() { room_inbox_.push({}); }
   [[nodiscard]] const leader_presence& leader() const { return parts_.leader; }
+  /// See account_service.
+  [[nodiscard]] bool knows_users() const { return parts_.accounts.knows_users(); }
+  [[nodiscard]] bool needs_users() const { return parts_.accounts.needs_users(); }
 
   // --- on the group's loop ---
   /// Endless: takes a turn whenever something came, and ticks. Cancelled to end; throws nothing else.
@@ -61,7 +65,20 @@ class group final : public storage::completion {
   /// The client needs no further page of that answer (kv::paging).
   void answer_ended(const reply_to& to) { parts_.reads.answer_ended(to); }
   /// Changes the members, if this node leads; else asks the leader to.
-  void change_members(const client::member_change& c, coro::time_point deadline, member_admin::receiver done);
+  void change_members(const client::member_change& c, const credentials_ref& by, coro::time_point deadline,
+                      member_admin::receiver done);
+  /// The same, but only if this node leads: otherwise the answer names the leader.
+  void change_here(const client::member_change& c, const credentials_ref& by, coro::time_point deadline,
+                   member_admin::receiver done) {
+    parts_.change_members(c, by, deadline, std::move(done));
+  }
+  /// See account_service.
+  void judge(const credentials_ref& by, kv::errand what, std::function<void(const kv::result<void>&)> then) {
+    parts_.accounts.judge(by, what, std::move(then));
+  }
+  void take_password(const reply_to& to, coro::time_point deadline, const credentials_ref& by, password_request r) {
+    parts_.accounts.take_password(to, deadline, by, std::move(r));
+  }
 
   [[nodiscard]] coro::time_point now() const { return seams_.loop.now(); }
   [[nodiscard]] status_collector& status() { return parts_.status; }

@@ -4,6 +4,7 @@
 #include "coro/clock.hpp"
 #include "daemon/kv/store.hpp"
 #include "daemon/kv/watch_hub.hpp"
+#include "daemon/node/accounts/password_desk.hpp"
 #include "daemon/node/leases/lease_keeper.hpp"
 #include "daemon/node/snapshots/snapshot_place.hpp"
 #include "daemon/node/snapshots/snapshot_taker.hpp"
@@ -30,6 +31,7 @@ struct group_options : write_limits {
   kv::options store;
   kv::settings initial; ///< the cluster's settings, if this node leads before there are any
   revision_pin_options pins;
+  password_desk::options passwords;
   lease_keeper::options leases;
   kv::watch_hub_options watches;
   coro::duration time_interval = std::chrono::seconds(20);   ///< see session_time

@@ -14,14 +14,15 @@ std::uint64_t first_id(const wire::local_identity& self) {
 
 group_parts::group_parts(const group_options& o, const group_seams& s, coro::event& wake,
                          const raft::initial_state& recovered, applier::state first,
-                         std::function<void(const std::string&)> judged)
+                         std::function<void(const std::string&)> judged,
+                         std::function<void(std::function<void()>)> later)
     : core(o.raft, recovered)
     , soft(core.soft())
     , corrupt(o.corrupt)
     , leader(o.tick * o.raft.election_ticks)
     , tasks(s.loop)
     , fatal(s.fatal)
-    , proposer(core)
+    , proposer(core, state)
     , view(core, o.raft.joined_at)
     , stages(s.loop)
     , failures(sinks, stages.metrics().writes_failed)
@@ -50,8 +51,26 @@ group_parts::group_parts(const group_options& o, const group_seams& s, coro::eve
               .failures = failures,
               .stages = stages},
              o, o.raft.uncommitted_bytes_max)
+    , accounts(o.passwords, s.passwords,
+               {.loop = s.loop,
+                .state = state,
+                .soft = soft,
+                .sinks = sinks,
+                .stages = stages,
+                .wake = wake,
+                .is_current = [this] { return levels.is_known(); },
+                .is_closed = [this] { return door.is_closed(); },
+                .read = [this](read_request r) { door.admit(std::move(r)); },
+                .write = [this](write_request r) { door.admit(std::move(r)); },
+                .later = std::move(later)})
     , leases({.loop = s.loop, .log = proposer, .sinks = sinks, .stages = stages, .wake = wake}, o.leases, o.tick)
-    , reads({.loop = s.loop, .state = state, .leases = leases, .sinks = sinks, .stages = stages, .wake = wake},
+    , reads({.loop = s.loop,
+             .state = state,
+             .accounts = accounts,
+             .leases = leases,
+             .sinks = sinks,
+             .stages = stages,
+             .wake = wake},
             recovered.commit, o.slice_cost, o.pins)
     , incarnations(
           {.self = o.self, .core = core, .state = state, .peers = peers, .log = proposer, .observer = s.observer})
@@ -141,12 +160,24 @@ group_parts::group_parts(const group_options& o, const group_seams& s, coro::eve
     , sessions(state, proposer, o.time_interval)
     , history(s.loop, state, proposer) {
   leases.attach(state.store());
+  state.on_lost_rights([this] { watches.rights_lost(); });
   status.set_corrupt(corrupt);
   admin.begin(recovered.configurations);
 }
 
 group_parts::~group_parts() {
   reads.detach();
+}
+
+void group_parts::change_members(const client::member_change& c, const credentials_ref& by, coro::time_point deadline,
+                                 member_admin::receiver done) {
+  // The leader decides. Other members change nothing, and their answer says so.
+  if (soft.role != raft::role::leader) return admin.change(c, deadline, std::move(done));
+  accounts.judge(by, kv::errand::change_cluster,
+                 [this, c, deadline, done = std::move(done)](const kv::result<void>& allowed) {
+                   if (allowed) return admin.change(c, deadline, done);
+                   done({.error = request_errc::denied, .text = allowed.error().message(), .reply = {}});
+                 });
 }
 
 } // namespace quorumd::node

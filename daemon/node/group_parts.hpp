@@ -7,6 +7,7 @@
 #include "coro/loop.hpp"
 #include "coro/task_group.hpp"
 #include "coro/worker.hpp"
+#include "daemon/node/accounts/account_service.hpp"
 #include "daemon/node/administration/incarnation_recorder.hpp"
 #include "daemon/node/administration/member_admin.hpp"
 #include "daemon/node/administration/member_relay.hpp"
@@ -64,6 +65,8 @@ struct group_seams {
   std::function<void(node_id, const std::string& reason)> refuse;
   /// The members on record, or those to reach, may have changed.
   std::function<void(const membership&, const std::vector<wire::member>& reachable)> members_changed;
+  /// Null: requests with passwords are refused.
+  password_hasher* passwords = nullptr;
   /// Reports that the state is corrupt (why), or sound again (empty). Must survive a restart.
   std::function<void(const std::string& why)> corrupt;
 };
@@ -72,11 +75,17 @@ struct group_seams {
 /// them knows the group. Belongs to the group's loop.
 struct group_parts {
   /// `judged` hears at every comparison of the members' states whether this node's is corrupt (why) or not (empty).
+  /// `later` runs a function in the next turn.
   group_parts(const group_options& o, const group_seams& s, coro::event& wake, const raft::initial_state& recovered,
-              applier::state first, std::function<void(const std::string& why)> judged);
+              applier::state first, std::function<void(const std::string& why)> judged,
+              std::function<void(std::function<void()>)> later);
   group_parts(const group_parts&) = delete;
   group_parts& operator=(const group_parts&) = delete;
   ~group_parts();
+
+  /// Changes the members, if this node leads and the caller may do it.
+  void change_members(const client::member_change& c, const credentials_ref& by, coro::time_point deadline,
+                      member_admin::receiver done);
 
   // Several parts use these.
   raft::core core;
@@ -100,10 +109,11 @@ struct group_parts {
   forward_replies replies;
   forwarder forwards;
   write_path writes;
+  account_service accounts;
   lease_service leases;
   read_path reads;
   /// Every place where requests wait, in the order in which they are given up.
-  const std::array<request_queue*, 5> queues{&pending, &forwards, &reads, &leases, &writes};
+  const std::array<request_queue*, 6> queues{&accounts, &pending, &forwards, &reads, &leases, &writes};
 
   // Members.
   incarnation_recorder incarnations;

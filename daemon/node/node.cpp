@@ -53,7 +53,7 @@ storage::result<void> node::recover(const recovery_progress& progress, const rec
   options_.self.features |= wire::feature_member_changes | wire::feature_sessions | wire::feature_packed_chunks |
                             wire::feature_witnesses | wire::feature_leases | wire::feature_history_age |
                             wire::feature_relayed_changes | wire::feature_delegated_snapshots | wire::feature_pieces |
-                            wire::feature_lent_entries | wire::feature_known_blocks;
+                            wire::feature_lent_entries | wire::feature_known_blocks | wire::feature_auth;
   options_.self.features &= ~options_.hidden_features;
   node_recovery from(recovery(), {.files = seams_.files, .entropy = seams_.entropy, .observer = seams_.observer});
   auto recovered = from.run(progress, repair);
@@ -113,6 +113,7 @@ void node::make_group(const raft::initial_state& recovered, applier::state state
               transport_->set_members(index, members, reachable);
             });
           },
+      .passwords = seams_.passwords,
       .corrupt = [this](const std::string& why) { group_tasks_.spawn(note_doubt(why)); },
   };
   group_ = std::make_unique<group>(options_.group, std::move(parts), recovered, std::move(state));

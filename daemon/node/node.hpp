@@ -49,6 +49,7 @@ struct node_seams {
   coro::worker& log_worker;
   coro::worker& prepare_worker;
   coro::worker& snapshot_worker;
+  password_hasher* passwords = nullptr; ///< null: nobody can log in, or be given a password
   node::observer& observer;
   wire::peer_observer& peer_observer;
 };
@@ -76,6 +77,9 @@ class node final : private wire::peer_handler {
   /// A sink without room (reply_sink::has_room) has some again.
   void room_returned() { group_->room_returned(); }
   [[nodiscard]] const leader_presence& leader() const { return group_->leader(); }
+  /// See group.
+  [[nodiscard]] bool knows_users() const { return group_->knows_users(); }
+  [[nodiscard]] bool needs_users() const { return group_->needs_users(); }
   /// Runs f with the group, on the group's loop.
   void call(std::function<void(group&)> f);
 

@@ -1,7 +1,11 @@
 #include "daemon/node/peer_dispatcher.hpp"
 
+#include "daemon/kv/codec/command_codec.hpp"
+
 #include <chrono>
+#include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 #include <variant>
 
@@ -79,6 +83,16 @@ void peer_dispatcher::receive(node_id from, wire::forward_request m) {
 void peer_dispatcher::receive(node_id from, wire::forward_reply m) {
   parts_.core.learn_commit(m.applied, m.applied_term);
   parts_.forwards.answered(from, std::move(m), parts_.state.applied());
+}
+
+void peer_dispatcher::receive(node_id from, const wire::relay_request& m) {
+  parts_.relay.carry_out(from, m, loop_.now(), [this](const auto& c, coro::time_point deadline, auto done) {
+    const auto by = kv::caller_in(c.by);
+    const credentials_ref who = !by || !*by ? credentials_ref()
+                                            : std::make_shared<const credentials>(credentials{
+                                                  .how = by->how, .name = std::string(by->name), .token_at = {}});
+    parts_.change_members(c, who, deadline, std::move(done));
+  });
 }
 
 void peer_dispatcher::receive(node_id from, const wire::snapshot_credit& m) {

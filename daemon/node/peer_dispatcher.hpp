@@ -41,9 +41,7 @@ class peer_dispatcher {
   }
   void receive(node_id, const wire::entry_answer&) {} // too late: this node runs
   void receive(node_id from, const wire::status_query& m) { parts_.status.asked_by(from, m); }
-  void receive(node_id from, const wire::relay_request& m) {
-    parts_.relay.carry_out(from, m, loop_.now(), parts_.admin);
-  }
+  void receive(node_id from, const wire::relay_request& m);
   void receive(node_id from, const wire::relay_reply& m) { parts_.relay.answered(from, m); }
 
   const coro::loop& loop_;

@@ -8,7 +8,12 @@ namespace quorumd::node {
 
 bool raft_proposer::propose(std::span<const kv::command> commands) {
   batch_.clear();
-  for (const kv::command& c : commands) batch_.push_back(kv::encode_command(arena_, c));
+  // Clients may propose some of these commands too. The caller says that this one is a member's, which needs no user.
+  const bool has_callers = state_.store().level() >= kv::auth_level;
+  for (const kv::command& c : commands) {
+    const bool says_so = has_callers && !kv::is_members_own(c);
+    batch_.push_back(kv::encode_command(arena_, c, {}, says_so ? kv::the_member_itself : kv::caller()));
+  }
   return core_.propose(batch_).has_value();
 }
 

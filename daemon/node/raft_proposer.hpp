@@ -3,6 +3,7 @@
 #include "consensus/raft/core.hpp"
 #include "consensus/types/chunk.hpp"
 #include "daemon/node/requests/proposer.hpp"
+#include "daemon/node/state/applier.hpp"
 
 #include <vector>
 
@@ -11,8 +12,10 @@ namespace quorumd::node {
 /// Appends to the log of a Raft core.
 class raft_proposer final : public proposer {
  public:
-  explicit raft_proposer(raft::core& core)
-      : core_(core) {}
+  /// The state says whether all members understand the caller of a command.
+  raft_proposer(raft::core& core, const applier& state)
+      : core_(core)
+      , state_(state) {}
 
   using proposer::propose;
   [[nodiscard]] bool propose(std::span<const kv::command> commands) override;
@@ -20,6 +23,7 @@ class raft_proposer final : public proposer {
 
  private:
   raft::core& core_;
+  const applier& state_;
   chunk_arena arena_;
   std::vector<proposal> batch_;
 };

@@ -6,6 +6,7 @@
 #include "coro/asio_network.hpp"
 #include "daemon/admin/admin_socket.hpp"
 #include "daemon/api/client_port.hpp"
+#include "daemon/api/passwords.hpp"
 #include "daemon/node/node.hpp"
 #include "daemon/node/recovery/directory_upgrade.hpp"
 #include "daemon/profile/free_memory.hpp"
@@ -157,6 +158,7 @@ class server {
                            .log_worker = log_worker_,
                            .prepare_worker = prepare_worker_,
                            .snapshot_worker = snapshot_worker_,
+                           .passwords = &passwords_,
                            .observer = observer_,
                            .peer_observer = observer_};
     node::recovery_progress progress{
@@ -438,6 +440,7 @@ class server {
   coro::thread_worker log_worker_{"log"};
   coro::thread_worker prepare_worker_{"prepare"};
   coro::thread_worker snapshot_worker_{"snapshot"};
+  api::passwords passwords_{{}};
   std::unique_ptr<node::node> node_;
   std::unique_ptr<api::client_port> clients_;
   std::unique_ptr<telemetry::collector> collector_;

@@ -111,6 +111,8 @@ class watchers::seat final : public node::watch_client {
     if (!left_) complain("its node says that its state counts for nothing");
   }
 
+  void rights_lost() override {}
+
   // --- for checks of the run ---
   void node_gone() { left_ = true; }
   /// The watcher has now read its pending events.

@@ -172,6 +172,32 @@ class out {
     return *this << c.id << c.granted << c.remaining_ms.has_value() << c.remaining_ms.value_or(0);
   }
   out& operator<<(const kv::checkpoint_leases& c) { return *this << "checkpoint_leases" << c.list; }
+  out& operator<<(const kv::permission& p) { return *this << p.type << p.key << p.range_end; }
+  out& operator<<(const kv::enable_auth&) { return *this << "enable_auth"; }
+  out& operator<<(const kv::disable_auth&) { return *this << "disable_auth"; }
+  out& operator<<(const kv::add_user& a) { return *this << "add_user" << a.name << a.password; }
+  out& operator<<(const kv::delete_user& d) { return *this << "delete_user" << d.name; }
+  out& operator<<(const kv::set_password& s) { return *this << "set_password" << s.name << s.password; }
+  out& operator<<(const kv::grant_role& g) { return *this << "grant_role" << g.user << g.role; }
+  out& operator<<(const kv::revoke_role& r) { return *this << "revoke_role" << r.user << r.role; }
+  out& operator<<(const kv::add_role& a) { return *this << "add_role" << a.name; }
+  out& operator<<(const kv::delete_role& d) { return *this << "delete_role" << d.name; }
+  out& operator<<(const kv::grant_permission& g) { return *this << "grant_permission" << g.role << g.what; }
+  out& operator<<(const kv::revoke_permission& r) {
+    return *this << "revoke_permission" << r.role << r.key << r.range_end;
+  }
+  out& operator<<(const kv::log_in& l) { return *this << "log_in" << l.user << l.password << l.token << l.idle_ms_max; }
+  out& operator<<(const kv::note_tokens& n) { return *this << "note_tokens" << n.tokens; }
+  out& operator<<(const kv::auth_command& c) {
+    return std::visit([this](const auto& what) -> out& { return *this << what; }, c.what);
+  }
+  out& operator<<(const kv::auth_question& q) { return *this << "auth_question" << q.what << q.name; }
+  out& operator<<(const kv::log_in_reply& r) { return *this << "log_in_reply" << r.at << r.token; }
+  out& operator<<(const kv::auth_answer& a) {
+    return *this << "auth_answer" << a.enabled << a.revision << a.names << a.permissions;
+  }
+  out& operator<<(const kv::caller& by) { return *this << by.how << by.name; }
+  out& operator<<(const password_request& p) { return *this << "password" << p.what << p.name << p.password; }
   out& operator<<(const kv::session_call& c) { return *this << c.session << c.sequence << c.answered; }
 
   out& operator<<(const kv::key_value_view& k) {
@@ -201,7 +227,7 @@ class out {
   out& operator<<(const kv::error& e) { return *this << "error" << e.code() << e.bound(); }
 
   out& operator<<(const client_hello& h) {
-    return *this << "hello" << h.version_min << h.version_max << h.software << h.bulk;
+    return *this << "hello" << h.version_min << h.version_max << h.software << h.bulk << h.token;
   }
   out& operator<<(const kv::command& c) {
     return std::visit([this](const auto& what) -> out& { return *this << what; }, c);
@@ -287,7 +313,7 @@ std::string dump(const hello& h) {
   return o.text();
 }
 std::string dump(const kv::logged_command& c) {
-  return written(c.what) + written(c.call);
+  return written(c.what) + written(c.call) + written(c.by);
 }
 std::string dump(const kv::range_request& r) {
   return written(r);

@@ -1,4 +1,3 @@
-#include "daemon/api/etcd/downgrade.hpp"
 #include "daemon/api/etcd/first_reads.hpp"
 #include "daemon/api/etcd/open_calls.hpp"
 #include "daemon/api/etcd/requests.hpp"
@@ -30,13 +29,13 @@ void open_calls::dispatch(std::int32_t id, call& c, std::string_view message) {
   const auto number = static_cast<std::uint64_t>(id);
   const std::uint32_t slot = slot_of(c.head.what);
   const service::time_limits until = asks().limits(c.head.timeout);
-  const auto write = [&](const kv::command& command) { asks().write(number, slot, until, command); };
+  const auto write = [&](const kv::command& command) { asks().write(number, slot, until, c.head.by, command); };
   const auto write_if = [&](const auto& request) { return request ? write(*request) : refuse_message(id); };
   switch (c.head.what) {
   case method::range: {
     const auto r = read_of(message);
     if (!r) return refuse_message(id);
-    return asks().list(number, slot, until, *r, measured());
+    return asks().list(number, slot, until, c.head.by, *r, measured());
   }
   case method::put:
     return write_if(put_of(message));
@@ -57,7 +56,7 @@ void open_calls::dispatch(std::int32_t id, call& c, std::string_view message) {
       if (!m.service().empty()) return finish(id, {grpc_code::not_found, "unknown service"});
       if (!asks().node().leader().known()) return say_not_serving(id);
       const auto patience = c.head.timeout.count() > 0 ? c.head.timeout : health_patience;
-      asks().range(number, slot, asks().limits(patience), health_read(), true);
+      asks().range(number, slot, asks().limits(patience), c.head.by, health_read(), true);
     });
   case method::member_list:
   case method::status:
@@ -70,17 +69,26 @@ void open_calls::dispatch(std::int32_t id, call& c, std::string_view message) {
   case method::member_remove:
   case method::member_update:
   case method::member_promote:
-  case method::auth_status:
-  case method::auth_disable:
-    return ask_group(id, c, until, message);
   case method::downgrade:
-    return parse<pb::DowngradeRequest>(id, message,
-                                       [&](const auto& m) { finish(id, downgrade_refusal(m.action(), m.version())); });
-  case method::auth_off:
-    return finish(id, {grpc_code::failed_precondition, "etcdserver: authentication is not enabled"});
-  case method::auth_absent:
-    return finish(id, {grpc_code::unimplemented,
-                       "etcdserver: authentication is not enabled, and quorumd does not support it yet"});
+    return ask_group(id, c, until, message);
+  case method::auth_status:
+  case method::auth_enable:
+  case method::auth_disable:
+  case method::authenticate:
+  case method::user_add:
+  case method::user_get:
+  case method::user_list:
+  case method::user_delete:
+  case method::user_change_password:
+  case method::user_grant_role:
+  case method::user_revoke_role:
+  case method::role_add:
+  case method::role_get:
+  case method::role_list:
+  case method::role_delete:
+  case method::role_grant_permission:
+  case method::role_revoke_permission:
+    return ask_auth(id, c, until, message);
   case method::lease_grant:
     return parse<pb::LeaseGrantRequest>(id, message, [&](const auto& m) {
       write(kv::grant_lease{.id = lease_id(static_cast<std::uint64_t>(m.id())), .ttl_s = m.ttl()});
@@ -132,7 +140,7 @@ bool open_calls::look_first(std::int32_t id, call& c, service::time_limits until
   auto reads = first_reads_of(t);
   if (!reads) return false;
   c.looks = true;
-  asks().list(static_cast<std::uint64_t>(id), slot_of(method::look), until, *std::move(reads), false, {});
+  asks().list(static_cast<std::uint64_t>(id), slot_of(method::look), until, c.head.by, *std::move(reads), false, {});
   return true;
 }
 
@@ -147,8 +155,8 @@ void open_calls::take_txn(std::int32_t id, call& c, service::time_limits until, 
   const bool writes = !kv::only_reads(**t);
   if (writes && look_first(id, c, until, **t)) return;
   const kv::command command = *std::move(*t);
-  return writes ? asks().write(number, slot, until, command)
-                : asks().list(number, slot, until, command, serializable, measured());
+  return writes ? asks().write(number, slot, until, c.head.by, command)
+                : asks().list(number, slot, until, c.head.by, command, serializable, measured());
 }
 
 void open_calls::write_looked(std::int32_t id) {
@@ -158,7 +166,7 @@ void open_calls::write_looked(std::int32_t id) {
   const std::string_view message = std::string_view(c.body).substr(prefix_bytes);
   const kv::command changes =
       c.head.what == method::txn ? kv::command(**txn_of(message)) : kv::command(*delete_of(message));
-  asks().write(static_cast<std::uint64_t>(id), slot_of(c.head.what), asks().limits(c.head.timeout), changes);
+  asks().write(static_cast<std::uint64_t>(id), slot_of(c.head.what), asks().limits(c.head.timeout), c.head.by, changes);
   drop_body(c);
 }
 
@@ -166,9 +174,9 @@ void open_calls::write_looked(std::int32_t id) {
 void open_calls::begin_recipe(std::int32_t id, call& c, std::string_view message) {
   if (!asks().take_lasting_place(static_cast<std::uint64_t>(id), recipe::bytes_of(message.size()))) return;
   const coro::time_point now = asks().loop().now();
-  c.steps = std::make_shared<recipe>(recipe::parts{.asks = asks(), .by = carrier_, .events = events_, .id = id},
-                                     c.head.timeout.count() > 0 ? now + std::min(c.head.timeout, for_ever)
-                                                                : coro::time_point::max());
+  c.steps = std::make_shared<recipe>(
+      recipe::parts{.asks = asks(), .by = carrier_, .events = events_, .id = id, .who = c.head.by},
+      c.head.timeout.count() > 0 ? now + std::min(c.head.timeout, for_ever) : coro::time_point::max());
   carrier_.run(recipe::run(c.steps, c.head.what, std::string(message)));
 }
 

@@ -1,3 +1,5 @@
+#include "daemon/api/etcd/access.hpp"
+#include "daemon/api/etcd/downgrade.hpp"
 #include "daemon/api/etcd/open_calls.hpp"
 
 #include "coro/net.hpp"
@@ -134,8 +136,9 @@ void open_calls::reply_status(node::group& g, const node::reply_to& to, const gr
 }
 
 template <class Response>
-void open_calls::report(std::int32_t id, std::function<std::optional<grpc_status>(node::group&, Response&)> make) {
-  asks().call(static_cast<std::uint64_t>(id), 0, report_bytes, true,
+void open_calls::report(std::int32_t id, const service::access& a,
+                        std::function<std::optional<grpc_status>(node::group&, Response&)> make) {
+  asks().call(static_cast<std::uint64_t>(id), 0, report_bytes, true, a,
               [this, make = std::move(make)](node::group& g, const node::reply_to& to) {
                 Response r;
                 fill(*r.mutable_header(), header_now(asks().node()));
@@ -145,16 +148,17 @@ void open_calls::report(std::int32_t id, std::function<std::optional<grpc_status
 }
 
 /// Only the leader can hand over its leadership.
-void open_calls::move_leader(std::int32_t id, service::time_limits until, std::uint64_t target) {
-  asks().call(static_cast<std::uint64_t>(id), 0, report_bytes, true,
+void open_calls::move_leader(std::int32_t id, const service::access& a, service::time_limits until,
+                             std::uint64_t target) {
+  asks().call(static_cast<std::uint64_t>(id), 0, report_bytes, true, a,
               [this, until, target](node::group& g, const node::reply_to& to) {
                 if (g.soft().role != raft::role::leader)
                   return reply_status(g, to, {grpc_code::failed_precondition, "etcdserver: not leader"});
                 const auto row = row_of(g, target);
                 if (!row || row->role != client::member_role::voter)
                   return reply_status(g, to, {grpc_code::failed_precondition, "etcdserver: bad leader transferee"});
-                g.members().transfer({row->name}, until.deadline, [this, to, &g](const node::member_answer& a) {
-                  if (a.error != wire::request_errc::none) return reply_status(g, to, status_of(a.error, a.text));
+                g.members().transfer({row->name}, until.deadline, [this, to, &g](const node::member_answer& m) {
+                  if (m.error != wire::request_errc::none) return reply_status(g, to, status_of(m.error, m.text));
                   reply_message(g, to, pb::MoveLeaderResponse()); // without a header, as in etcd
                 });
               });
@@ -174,9 +178,9 @@ std::optional<grpc_status> open_calls::objection_to(node::group& g, const client
 }
 
 /// The leader makes the change, so other members pass it on.
-void open_calls::change_members(node::group& g, const node::reply_to& to, service::time_limits until,
-                                const client::member_change& change) {
-  g.change_members(change, until.deadline, [this, to, &g, what = change](const node::member_answer& a) {
+void open_calls::change_members(node::group& g, const node::reply_to& to, const service::access& whose,
+                                service::time_limits until, const client::member_change& change) {
+  g.change_members(change, whose.by, until.deadline, [this, to, &g, what = change](const node::member_answer& a) {
     using client::member_action;
     const bool unfit = a.error == wire::request_errc::refused || a.error == wire::request_errc::invalid;
     if (unfit && what.action == member_action::promote)
@@ -199,28 +203,29 @@ void open_calls::change_members(node::group& g, const node::reply_to& to, servic
   });
 }
 
-void open_calls::change_member(std::int32_t id, service::time_limits until, std::uint64_t member,
-                               client::member_change change) {
-  asks().call(static_cast<std::uint64_t>(id), 0, report_bytes, true,
-              [this, until, member, change = std::move(change)](node::group& g, const node::reply_to& to) {
+void open_calls::change_member(std::int32_t id, const service::access& a, service::time_limits until,
+                               std::uint64_t member, client::member_change change) {
+  asks().call(static_cast<std::uint64_t>(id), 0, report_bytes, true, a,
+              [this, a, until, member, change = std::move(change)](node::group& g, const node::reply_to& to) {
                 const auto row = row_of(g, member);
                 if (!row) return reply_status(g, to, {grpc_code::not_found, "etcdserver: member not found"});
                 if (const auto why = objection_to(g, change, &*row)) return reply_status(g, to, *why);
                 client::member_change c = change;
                 c.members.at(0).name = row->name;
-                change_members(g, to, until, c);
+                change_members(g, to, a, until, c);
               });
 }
 
 /// The new member has no name until it starts. Until then its address is its name.
-void open_calls::add_member(std::int32_t id, service::time_limits until, const std::string& address, bool promote) {
+void open_calls::add_member(std::int32_t id, const service::access& a, service::time_limits until,
+                            const std::string& address, bool promote) {
   client::member_change change{.action = client::member_action::add,
                                .members = {{.name = address, .address = address, .new_name = {}}},
                                .promote = promote};
-  asks().call(static_cast<std::uint64_t>(id), 0, report_bytes, true,
-              [this, until, change = std::move(change)](node::group& g, const node::reply_to& to) {
+  asks().call(static_cast<std::uint64_t>(id), 0, report_bytes, true, a,
+              [this, a, until, change = std::move(change)](node::group& g, const node::reply_to& to) {
                 if (const auto why = objection_to(g, change, nullptr)) return reply_status(g, to, *why);
-                change_members(g, to, until, change);
+                change_members(g, to, a, until, change);
               });
 }
 
@@ -230,63 +235,73 @@ void open_calls::ask_group(std::int32_t id, const call& c, service::time_limits 
     return client::member_change{.action = what,
                                  .members = {{.name = {}, .address = std::move(address), .new_name = {}}}};
   };
+  const service::access access{.by = c.head.by, .what = errand_of(c.head.what).value_or(kv::errand::maintain)};
   switch (c.head.what) {
   case method::member_list:
-    return report<pb::MemberListResponse>(id, [=](node::group& g, auto& r) {
+    return report<pb::MemberListResponse>(id, access, [=](node::group& g, auto& r) {
       add_members(r, g.members().now());
       return nothing;
     });
   case method::status:
-    return report<pb::StatusResponse>(id, [nothing, version = asks().options().etcd->version](node::group& g, auto& r) {
-      fill_status(g, r);
-      r.set_version(version);
-      return nothing;
-    });
+    return report<pb::StatusResponse>(id, access,
+                                      [nothing, version = asks().options().etcd->version](node::group& g, auto& r) {
+                                        fill_status(g, r);
+                                        r.set_version(version);
+                                        return nothing;
+                                      });
   case method::alarm:
-    return parse<pb::AlarmRequest>(id, message, [&](const auto&) {
-      report<pb::AlarmResponse>(id, [nothing, old = asks().options().etcd->before_3_5](node::group& g, auto& r) {
+    return parse<pb::AlarmRequest>(id, message, [&](const auto& m) {
+      const bool lists = m.action() == pb::AlarmRequest::GET;
+      const service::access whose{.by = c.head.by, .what = lists ? access.what : kv::errand::change_cluster};
+      report<pb::AlarmResponse>(id, whose, [nothing, old = asks().options().etcd->before_3_5](node::group& g, auto& r) {
         fill_alarms(g, r);
         if (old) r.clear_header();
         return nothing;
       });
     });
   case method::hash:
-    return report<pb::HashResponse>(id, [=](node::group& g, auto& r) {
+    return report<pb::HashResponse>(id, access, [=](node::group& g, auto& r) {
       r.set_hash(short_hash(g.state().store().content_hash()));
       return nothing;
     });
   case method::hash_kv:
     return parse<pb::HashKVRequest>(id, message, [&](const auto& m) {
-      report<pb::HashKVResponse>(id, [at = m.revision()](node::group& g, auto& r) { return fill_hash(g, at, r); });
+      report<pb::HashKVResponse>(id, access,
+                                 [at = m.revision()](node::group& g, auto& r) { return fill_hash(g, at, r); });
     });
   case method::move_leader:
-    return parse<pb::MoveLeaderRequest>(id, message, [&](const auto& m) { move_leader(id, until, m.targetid()); });
+    return parse<pb::MoveLeaderRequest>(id, message,
+                                        [&](const auto& m) { move_leader(id, access, until, m.targetid()); });
   case method::member_add:
     return parse<pb::MemberAddRequest>(id, message, [&](const auto& m) {
       const std::string address = m.peerurls_size() == 1 ? address_in(m.peerurls(0)) : std::string();
       if (address.empty())
         return finish(id, {grpc_code::invalid_argument, "etcdserver: given member URLs are invalid"});
-      add_member(id, until, address, !m.islearner());
+      add_member(id, access, until, address, !m.islearner());
     });
   case method::member_remove:
-    return parse<pb::MemberRemoveRequest>(
-        id, message, [&](const auto& m) { change_member(id, until, m.id(), change(client::member_action::remove)); });
+    return parse<pb::MemberRemoveRequest>(id, message, [&](const auto& m) {
+      change_member(id, access, until, m.id(), change(client::member_action::remove));
+    });
   case method::member_promote:
-    return parse<pb::MemberPromoteRequest>(
-        id, message, [&](const auto& m) { change_member(id, until, m.id(), change(client::member_action::promote)); });
+    return parse<pb::MemberPromoteRequest>(id, message, [&](const auto& m) {
+      change_member(id, access, until, m.id(), change(client::member_action::promote));
+    });
   case method::member_update:
     return parse<pb::MemberUpdateRequest>(id, message, [&](const auto& m) {
       const std::string address = m.peerurls_size() == 1 ? address_in(m.peerurls(0)) : std::string();
       if (address.empty())
         return finish(id, {grpc_code::invalid_argument, "etcdserver: given member URLs are invalid"});
-      change_member(id, until, m.id(), change(client::member_action::update, address));
+      change_member(id, access, until, m.id(), change(client::member_action::update, address));
     });
-  case method::auth_status:
-    return report<pb::AuthStatusResponse>(id, [=](node::group&, auto&) { return nothing; });
-  case method::auth_disable:
-    return report<pb::AuthDisableResponse>(id, [=](node::group&, auto&) { return nothing; });
+  case method::downgrade:
+    return parse<pb::DowngradeRequest>(id, message, [&](const auto& m) {
+      report<pb::DowngradeResponse>(id, access, [action = m.action(), version = m.version()](node::group&, auto&) {
+        return std::optional(downgrade_refusal(action, version));
+      });
+    });
   default: // defragment: memory is never fragmented
-    return report<pb::DefragmentResponse>(id, [=](node::group&, auto& r) {
+    return report<pb::DefragmentResponse>(id, access, [=](node::group&, auto& r) {
       r.clear_header(); // as in etcd
       return nothing;
     });

@@ -133,6 +133,8 @@ bool grpc_connection::header(std::int32_t id, std::string_view name, std::string
     call->timeout = *t;
   } else if (name == "grpc-encoding" && value != "identity") {
     call->encoding = value;
+  } else if (name == "token" || name == "authorization" || name == "grpc-metadata-token") {
+    call->show_token(value, name != "authorization");
   } else if ((name == "hasleader" || name == "grpc-metadata-hasleader") &&
              value == "true") { // JSON clients send the latter
     call->needs_leader = true;

@@ -46,6 +46,44 @@ grpc_status status_of(const kv::error& e) {
   case kv::errc::too_many_leases:
   case kv::errc::sorted_too_large:
     return says(grpc_code::resource_exhausted, e.message());
+  case kv::errc::user_needed:
+  case kv::errc::user_name_empty:
+    return says(grpc_code::invalid_argument, "user name is empty");
+  case kv::errc::token_unknown:
+    return says(grpc_code::unauthenticated, "invalid auth token");
+  case kv::errc::permission_denied:
+    return says(grpc_code::permission_denied, "permission denied");
+  case kv::errc::auth_is_off:
+    return says(grpc_code::failed_precondition, "authentication is not enabled");
+  case kv::errc::log_in_failed:
+    return says(grpc_code::invalid_argument, "authentication failed, invalid user ID or password");
+  case kv::errc::password_not_set:
+    return {grpc_code::unknown, "auth: authentication failed, password was given for no password user"};
+  case kv::errc::user_unknown:
+    return says(grpc_code::failed_precondition, "user name not found");
+  case kv::errc::user_exists:
+    return says(grpc_code::failed_precondition, "user name already exists");
+  case kv::errc::role_name_empty:
+    return says(grpc_code::invalid_argument, "role name is empty");
+  case kv::errc::role_unknown:
+    return says(grpc_code::failed_precondition, "role name not found");
+  case kv::errc::role_exists:
+    return says(grpc_code::failed_precondition, "role name already exists");
+  case kv::errc::role_not_granted:
+    return says(grpc_code::failed_precondition, "role is not granted to the user");
+  case kv::errc::permission_not_given:
+    return says(grpc_code::invalid_argument, "permission not given");
+  case kv::errc::permission_not_granted:
+    return says(grpc_code::failed_precondition, "permission is not granted to the role");
+  case kv::errc::permission_invalid:
+  case kv::errc::root_protected:
+    return says(grpc_code::invalid_argument, "invalid auth management");
+  case kv::errc::root_missing:
+    return says(grpc_code::failed_precondition, "root user does not exist");
+  case kv::errc::root_without_role:
+    return says(grpc_code::failed_precondition, "root user does not have root role");
+  case kv::errc::too_many_accounts:
+    return says(grpc_code::resource_exhausted, e.message());
   default:
     return says(grpc_code::internal, e.message());
   }

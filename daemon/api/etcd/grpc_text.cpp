@@ -20,7 +20,7 @@ std::optional<std::chrono::milliseconds> parse_timeout(std::string_view text) {
   case 'M':
     return minutes(n);
   case 'S':
-    return seconds(n);
+    return std::chrono::seconds(n);
   case 'm':
     return milliseconds(n);
   case 'u':

@@ -38,9 +38,22 @@ enum class method : std::uint8_t {
   member_update,
   member_promote,
   auth_status,
+  auth_enable,
   auth_disable,
-  auth_off,    ///< calls of Auth that need authentication to be enabled
-  auth_absent, ///< calls of Auth that would enable or prepare authentication
+  authenticate,
+  user_add,
+  user_get,
+  user_list,
+  user_delete,
+  user_change_password,
+  user_grant_role,
+  user_revoke_role,
+  role_add,
+  role_get,
+  role_list,
+  role_delete,
+  role_grant_permission,
+  role_revoke_permission,
   health_check,
   lock,
   unlock,
@@ -97,7 +110,7 @@ inline constexpr std::size_t methods_known = static_cast<std::size_t>(method::sn
 
 /// Finds a call by its path: `/etcdserverpb.KV/Range`.
 [[nodiscard]] method find_method(std::string_view path);
-/// The path without its first slash. Empty for internal calls, and for values that stand for several calls.
+/// The path without its first slash. Empty for internal calls.
 [[nodiscard]] std::string_view path_of(method m);
 /// The error text for a path that names no call. It names the unknown service or method.
 [[nodiscard]] std::string_view unknown_of(std::string_view path);

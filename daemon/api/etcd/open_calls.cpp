@@ -1,5 +1,7 @@
 #include "daemon/api/etcd/open_calls.hpp"
 
+#include "daemon/api/tokens.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -23,6 +25,12 @@ std::size_t message_bytes_max(const session_options& o) {
   return o.request_bytes_max + overhead;
 }
 
+void call_head::show_token(std::string_view text, bool first) {
+  if (by_header == shown::first_token || (by_header == shown::token && !first)) return;
+  by_header = first ? shown::first_token : shown::token;
+  by = credentials_of_token(text);
+}
+
 open_calls::~open_calls() {
   for (auto& [id, c] : calls_) {
     count_end(c, counts_of(c), grpc_code::canceled);
@@ -36,6 +44,7 @@ call_head& open_calls::begin(std::int32_t id) {
   if (spare) spare->key() = id;
   call& c = spare ? calls_.insert(std::move(*spare)).position->second : calls_[id];
   c.since = asks().read_at();
+  c.head.by = asks().options().own;
   if (calls_.size() - lasting_ <= calls_uncharged) return c.head;
   charge(c, &asks().memory().requests);
   if (asks().memory().requests.left() == 0)

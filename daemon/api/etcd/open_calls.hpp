@@ -39,12 +39,18 @@ struct call_head {
   method what = method::none;
   std::chrono::milliseconds timeout{0}; ///< 0: the client gave none
   std::string encoding;                 ///< the compression of the messages, if any
+  node::credentials_ref by{};           ///< the caller
+  enum class shown : std::uint8_t { nothing, token, first_token };
+  shown by_header = shown::nothing; ///< the header that `by` is from
   bool needs_leader = false; ///< the call is refused without a leader. One that lasts ends if there is none for long
   // For the carrier.
   bool is_head = false; ///< the client wants only the answer's head
   std::size_t header_bytes = 0;
   bool is_grpc = false;
   bool is_post = false;
+
+  /// A header with a token, of which the first counts. One that is `first` goes before the others.
+  void show_token(std::string_view text, bool first);
 };
 
 /// The calls of etcd's API that one connection has under way, over any transport. It carries out each call and encodes
@@ -175,19 +181,23 @@ class open_calls {
   void parse(std::int32_t id, std::string_view message, Use use);
   // Calls about the node and its cluster (group_calls.cpp).
   void ask_group(std::int32_t id, const call& c, service::time_limits until, std::string_view message);
-  void move_leader(std::int32_t id, service::time_limits until, std::uint64_t target);
+  void ask_auth(std::int32_t id, const call& c, service::time_limits until, std::string_view message);
+  void move_leader(std::int32_t id, const service::access& a, service::time_limits until, std::uint64_t target);
   [[nodiscard]] static std::optional<grpc_status> objection_to(node::group& g, const client::member_change& c,
                                                                const client::member_row* whose);
-  void change_members(node::group& g, const node::reply_to& to, service::time_limits until,
+  void change_members(node::group& g, const node::reply_to& to, const service::access& a, service::time_limits until,
                       const client::member_change& change);
-  void add_member(std::int32_t id, service::time_limits until, const std::string& address, bool promote);
-  void change_member(std::int32_t id, service::time_limits until, std::uint64_t member, client::member_change change);
+  void add_member(std::int32_t id, const service::access& a, service::time_limits until, const std::string& address,
+                  bool promote);
+  void change_member(std::int32_t id, const service::access& a, service::time_limits until, std::uint64_t member,
+                     client::member_change change);
   template <class Answer>
   void reply_message(node::group& g, const node::reply_to& to, const Answer& r);
   void reply_status(node::group& g, const node::reply_to& to, const grpc_status& s);
   /// Answers with what `make` fills in after the header, or with the status that it returns.
   template <class Response>
-  void report(std::int32_t id, std::function<std::optional<grpc_status>(node::group&, Response&)> make);
+  void report(std::int32_t id, const service::access& a,
+              std::function<std::optional<grpc_status>(node::group&, Response&)> make);
   void say_not_serving(std::int32_t id);
   void begin_recipe(std::int32_t id, call& c, std::string_view message);
   [[nodiscard]] kv::paging measured() const;

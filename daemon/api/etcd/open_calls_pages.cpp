@@ -64,7 +64,7 @@ void open_calls::ask_for_pages() {
     if (!c.pages || c.pages->asked || c.pages->unsent > answer_page_bytes) continue;
     c.pages->asked = true;
     const paged_answer::page next = c.pages->answer.next();
-    asks().next_page(static_cast<std::uint64_t>(id), slot_of(method::page), next.read, next.after);
+    asks().next_page(static_cast<std::uint64_t>(id), slot_of(method::page), c.head.by, next.read, next.after);
   }
 }
 

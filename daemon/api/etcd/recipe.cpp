@@ -51,6 +51,7 @@ recipe::recipe(const parts& p, coro::time_point deadline)
     , carrier_(p.by)
     , events_(p.events)
     , id_(p.id)
+    , who_(p.who)
     , deadline_(deadline)
     , changed_(p.asks.loop()) {}
 
@@ -97,7 +98,7 @@ void recipe::take(const staged& s) {
 }
 
 void recipe::refused(const grpc_status& s) {
-  if (!asks_health_) return fail(unknown(s.text));
+  if (!asks_health_) return fail(says_codes_ ? s : unknown(s.text));
   answer_.emplace();
   changed_.set();
 }
@@ -121,14 +122,14 @@ void recipe::look(coro::time_point now) {
 void recipe::write(const kv::command& c) {
   answer_.reset();
   asks_.read_at(asks_.loop().now());
-  asks_.write(static_cast<std::uint64_t>(id_), slot_of(method::step), asks_.limits({}), c);
+  asks_.write(static_cast<std::uint64_t>(id_), slot_of(method::step), asks_.limits({}), who_, c);
   asks_.submit();
 }
 
 void recipe::read(const kv::range_request& r) {
   answer_.reset();
   asks_.read_at(asks_.loop().now());
-  asks_.range(static_cast<std::uint64_t>(id_), slot_of(method::step, r.limit), asks_.limits({}),
+  asks_.range(static_cast<std::uint64_t>(id_), slot_of(method::step, r.limit), asks_.limits({}), who_,
               {.request = r, .serializable = false});
   asks_.submit();
 }
@@ -162,7 +163,7 @@ void recipe::finish(const google::protobuf::MessageLite& m) {
 
 void recipe::take_back() {
   if (!has_key_) return;
-  asks_.write_for_nobody(kv::delete_range{.key = place_->key(), .range_end = {}});
+  asks_.write_for_nobody(who_, kv::delete_range{.key = place_->key(), .range_end = {}});
 }
 
 coro::task<void> recipe::serve(method what, std::string message) {
@@ -285,7 +286,7 @@ void recipe::watch(std::initializer_list<interest> all) {
   if (!place) return;
   watch_ = std::make_shared<watch_stream>(
       asks_, id_, *place, events_,
-      watch_stream::options{.number = static_cast<unsigned>(id_), .joined_bytes_max = joined_bytes_max});
+      watch_stream::options{.number = static_cast<unsigned>(id_), .joined_bytes_max = joined_bytes_max, .by = who_});
   first_id_ = next_id_;
   std::vector<watch_create> creates;
   for (const interest& w : all)
@@ -446,7 +447,7 @@ coro::task<void> recipe::watch_health(const health::HealthCheckRequest& r) {
     } else if (r.service().empty()) {
       answer_.reset();
       asks_.read_at(asks_.loop().now());
-      asks_.range(static_cast<std::uint64_t>(id_), slot_of(method::step), asks_.limits(look_at_health_every),
+      asks_.range(static_cast<std::uint64_t>(id_), slot_of(method::step), asks_.limits(look_at_health_every), who_,
                   health_read(), true);
       asks_.submit();
       const bool said = co_await answered();

@@ -54,7 +54,8 @@ class recipe {
     service& asks;
     carrier& by;
     event_encoder& events;
-    std::int32_t id = 0; ///< the call's id
+    std::int32_t id = 0;         ///< the call's id
+    node::credentials_ref who{}; ///< the caller, for each of its steps
   };
   recipe(const parts& p, coro::time_point deadline);
 
@@ -123,12 +124,14 @@ class recipe {
   carrier& carrier_;
   event_encoder& events_;
   const std::int32_t id_;
+  const node::credentials_ref who_;
   const coro::time_point deadline_;
 
   coro::event changed_; ///< any of the following state changed
   std::optional<std::string> answer_;
   std::optional<grpc_status> failed_;
   bool asks_health_ = false; ///< a refused step counts as an empty answer
+  bool says_codes_ = false;  ///< a refusal has its own code, and not that of etcd's Lock and Election
   bool cancelled_ = false;
   bool renewal_due_ = false;
 

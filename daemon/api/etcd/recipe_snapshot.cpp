@@ -77,7 +77,7 @@ piece_of_snapshot piece_in(std::string_view answer) {
 
 coro::task<bool> recipe::ask_snapshot(client::snapshot_request r) {
   answer_.reset();
-  asks_.call(static_cast<std::uint64_t>(id_), slot_of(method::step), 0, false,
+  asks_.call(static_cast<std::uint64_t>(id_), slot_of(method::step), 0, false, {who_, kv::errand::copy_state},
              [&asks = asks_, r](node::group& g, const node::reply_to& to) {
                g.copies().ask(r, [&asks, &g, to](const node::snapshot_answer& a) {
                  asks.reply(g, to, [&](wire::byte_buffer& b) {
@@ -107,8 +107,11 @@ coro::task<bool> recipe::say_blob(std::string_view bytes, std::uint64_t remainin
 
 coro::task<void> recipe::copy_snapshot(const etcdserverpb::SnapshotRequest&) {
   // The snapshot must have everything that was acknowledged before this call.
-  const client::range_read any = health_read();
-  read(any.request);
+  says_codes_ = true;
+  answer_.reset();
+  asks_.read_at(asks_.loop().now());
+  asks_.range(static_cast<std::uint64_t>(id_), slot_of(method::step), asks_.limits({}), who_, health_read(), true);
+  asks_.submit();
   const bool heard = co_await answered();
   if (!heard) co_return;
   piece_of_snapshot opened;

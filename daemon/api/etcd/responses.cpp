@@ -50,6 +50,21 @@ void put_body(Sink& s, method what, const kv::lease_answer& a) {
   for (const std::string_view key : a.keys) s.bytes(5, key);
 }
 
+template <class Sink>
+void put_body(Sink& s, method what, const kv::auth_answer& a) {
+  if (what == method::auth_status) {
+    s.number(2, a.enabled ? 1 : 0);
+    s.number(3, a.revision);
+  }
+  for (const std::string_view name : a.names) s.bytes(2, name);
+  for (const kv::permission& p : a.permissions)
+    s.message(2, [&](auto& m) {
+      m.number(1, static_cast<std::uint64_t>(p.type));
+      m.bytes(2, p.key);
+      m.bytes(3, p.range_end);
+    });
+}
+
 /// Whether the operation changed something.
 bool changed(const kv::operation_reply& o);
 
@@ -118,6 +133,8 @@ std::uint64_t response_writer::append(wire::byte_buffer& out, response_header h,
     if (const auto* put = std::get_if<kv::put_reply>(&r.body)) put_body(s, *put);
     if (const auto* granted = std::get_if<kv::grant_lease_reply>(&r.body)) put_body(s, *granted);
     if (const auto* lease = std::get_if<kv::lease_answer>(&r.body)) put_body(s, what, *lease);
+    if (const auto* auth = std::get_if<kv::auth_answer>(&r.body)) put_body(s, what, *auth);
+    if (const auto* entered = std::get_if<kv::log_in_reply>(&r.body)) s.bytes(2, entered->token);
     if (const auto* erased = std::get_if<kv::delete_range_reply>(&r.body)) put_body(s, *erased);
     if (const auto* t = std::get_if<kv::txn_reply>(&r.body)) {
       const std::uint64_t after = r.revision.value();

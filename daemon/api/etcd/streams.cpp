@@ -73,9 +73,12 @@ void open_calls::begin_watches(std::int32_t id, call& c) {
   const watch_stream::options o{.progress_interval = asks().options().progress_interval,
                                 .number = static_cast<unsigned>(id) / 2,
                                 .joined_bytes_max = asks().options().queue_bytes_max / 2,
-                                .needs_leader = c.head.needs_leader};
+                                .needs_leader = c.head.needs_leader,
+                                .by = c.head.by};
   c.watches = std::make_shared<watch_stream>(asks(), id, *place, events_, o);
-  asks().node().call([w = c.watches](node::group&) { w->begin(); });
+  asks().node().call([w = c.watches](node::group& g) {
+    g.judge(w->by(), kv::errand::open_stream, [w](const kv::result<void>&) { w->begin(); });
+  });
 }
 
 void open_calls::take_message(std::int32_t id, call& c, std::string_view message) {
@@ -89,7 +92,7 @@ void open_calls::take_message(std::int32_t id, call& c, std::string_view message
 void open_calls::take_renewal(std::int32_t id, call& c, std::string_view message) {
   parse<pb::LeaseKeepAliveRequest>(id, message, [&](const pb::LeaseKeepAliveRequest& r) {
     ++c.unanswered;
-    asks().write(static_cast<std::uint64_t>(id), slot_of(c.head.what), asks().limits({}),
+    asks().write(static_cast<std::uint64_t>(id), slot_of(c.head.what), asks().limits({}), c.head.by,
                  kv::lease_question{.what = kv::lease_question::kind::renew,
                                     .id = lease_id(static_cast<std::uint64_t>(r.id()))});
   });
@@ -126,7 +129,7 @@ void open_calls::take_watch_message(std::int32_t id, call& c, std::string_view m
 
 template <class Do>
 void open_calls::ask_watches(std::int32_t id, call& c, std::size_t held, Do act, std::optional<std::int64_t> cancels) {
-  asks().call(static_cast<std::uint64_t>(id), 0, held, false,
+  asks().call(static_cast<std::uint64_t>(id), 0, held, false, {c.head.by, kv::errand::open_stream},
               [this, w = c.watches, act = std::move(act), cancels](node::group& g, const node::reply_to& to) {
                 w->ask(
                     [this, w, act, &g, to] {

@@ -2,6 +2,7 @@
 
 #include "consensus/types/invariant.hpp"
 #include "consensus/types/planted.hpp"
+#include "daemon/api/etcd/call_counts.hpp"
 #include "daemon/api/etcd/responses.hpp"
 #include "daemon/kv/key_ranges.hpp"
 #include "daemon/node/group.hpp"
@@ -9,6 +10,7 @@
 #include <algorithm>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace quorumd::api::etcd {
 namespace {
@@ -21,6 +23,12 @@ constexpr std::size_t response_overhead = 128;
 constexpr auto progress_pause = std::chrono::milliseconds(20);
 /// The id in responses that belong to the stream, not to a watch.
 constexpr std::int64_t no_watch = -1;
+
+/// As etcd has it in a watch's cancel_reason.
+std::string reason_of(const kv::error& e) {
+  const grpc_status s = status_of(e);
+  return std::string("rpc error: code = ") + code_name(static_cast<std::size_t>(s.code)) + " desc = " + s.text;
+}
 
 } // namespace
 
@@ -42,8 +50,42 @@ void watch_stream::ask(std::function<void()> act, std::optional<std::int64_t> ca
     end({grpc_code::unavailable, "etcdserver: too many requests wait because the client does not read a response"});
 }
 
+kv::result<void> watch_stream::allows(std::string_view key, std::string_view range_end) {
+  const kv::store& s = the_group().state().store();
+  if (!s.accounts().enabled()) return {};
+  const kv::key_read what{.key = key.empty() ? std::string_view("\0", 1) : key, .range_end = range_end};
+  if (!who_) {
+    if (const auto allowed = s.allows(node::caller_of(options_.by), what); !allowed) return allowed;
+    who_ = *s.accounts().recognise(node::caller_of(options_.by));
+  }
+  return kv::decide(s.accounts(), s.leases(), *who_, what);
+}
+
+void watch_stream::rights_lost() {
+  std::vector<std::pair<std::int64_t, std::string>> lost;
+  for (const auto& [id, w] : watches_) {
+    const auto [key, range_end] = the_group().watching().hub().range_of(w.id);
+    if (const auto allowed = allows(key, range_end); !allowed) lost.emplace_back(id, reason_of(allowed.error()));
+  }
+  std::sort(lost.begin(), lost.end());
+  for (const auto& [id, reason] : lost) end_watch(id, reason);
+}
+
+/// It was not the client who ended it.
+void watch_stream::end_watch(std::int64_t id, const std::string& reason) {
+  the_group().watching().hub().cancel(watches_.find(id)->second.id);
+  forget(id);
+  const auto tell = [this, id, reason] {
+    respond({.revision = current(), .id = id, .canceled = true, .reason = reason});
+  };
+  if (!turn_.admits(id)) return turn_.wait(tell);
+  tell();
+  if (turn_.is_of(id)) end_turn();
+}
+
 void watch_stream::create(const watch_create& w) {
   if (ended()) return;
+  if (const auto allowed = allows(w.key, w.range_end); !allowed) return refuse(reason_of(allowed.error()));
   if (!w.range_end.empty() && !kv::below(w.key, w.range_end)) return refuse("mvcc: watcher range is empty");
   if (w.id != 0 && watches_.contains(w.id)) return refuse("mvcc: duplicate watch ID provided on the WatchStream");
   const std::size_t held = w.key.size() + w.range_end.size() + watch_overhead;

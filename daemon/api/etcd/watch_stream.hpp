@@ -47,11 +47,14 @@ class watch_stream final : public call_stream, private node::watch_client {
     unsigned number = 0;              ///< spreads the streams over that tenth
     std::size_t joined_bytes_max = 0; ///< for one revision's events, for a watch without `fragment`
     bool needs_leader = false;        ///< the stream ends if there is no leader for long
+    node::credentials_ref by{};       ///< the caller
   };
   watch_stream(service& asks, std::int32_t id, const node::reply_to& place, event_encoder& events, const options& o)
       : call_stream(asks, id, place)
       , options_(o)
       , encoder_(events) {}
+
+  [[nodiscard]] const node::credentials_ref& by() const { return options_.by; }
 
   // On the group's loop.
   void begin();
@@ -85,6 +88,7 @@ class watch_stream final : public call_stream, private node::watch_client {
   void time_came(coro::time_point now) override;
   void leader_lost() override;
   void state_lost() override;
+  void rights_lost() override;
 
   /// The fields of a WatchResponse.
   struct notice {
@@ -99,6 +103,8 @@ class watch_stream final : public call_stream, private node::watch_client {
   };
   void respond(const notice& n);
   void refuse(std::string_view reason);
+  [[nodiscard]] kv::result<void> allows(std::string_view key, std::string_view range_end);
+  void end_watch(std::int64_t id, const std::string& reason);
   [[nodiscard]] std::int64_t name_for(std::int64_t asked);
   void deliver_to(std::int64_t id, watch& w, const kv::delivery& d, std::span<const std::byte> events);
   [[nodiscard]] bool join(std::span<const std::byte> events, revision of);
@@ -116,6 +122,7 @@ class watch_stream final : public call_stream, private node::watch_client {
   event_encoder& encoder_;
   message_writer writer_;
   absl::flat_hash_map<std::int64_t, watch> watches_;
+  std::optional<kv::identity> who_; ///< once he was recognised: the stream outlives his token, but not him
   std::int64_t next_id_ = 0;
   response_turn turn_;
   wire::byte_buffer joined_{0};   ///< events that are being joined for the current watch

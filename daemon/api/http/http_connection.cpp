@@ -243,7 +243,7 @@ void http_connection::ask_health(asked how, bool serializable) {
   const client::range_read any{.request = {.key = std::string_view("\0", 1), .count_only = true, .skip_count = true},
                                .serializable = serializable};
   const auto patience = std::min(health_patience, asks().options().timeout_default);
-  asks().range(health_id, static_cast<std::uint32_t>(how), asks().limits(patience), any, true);
+  asks().range(health_id, static_cast<std::uint32_t>(how), asks().limits(patience), {}, any, true);
 }
 
 void http_connection::ask_metrics(bool etcd_too) {

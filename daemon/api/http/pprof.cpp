@@ -115,6 +115,11 @@ std::string pprof_file_lines(client::profile_kind what) {
 
 void http_connection::take_pprof(bool is_read, std::string_view path, std::string_view query) {
   if (profiles_ == nullptr) return answer_pprof(pprof_is_off());
+  // Requests for profiles name no user, and only root may have one.
+  if (asks().node().needs_users() && !asks().options().only_watched && !asks().options().own)
+    return answer_pprof({.status = 403,
+                         .body = "while authentication is on, profiles are taken at listen.metrics, or with 'quorumd "
+                                 "profile' on the admin socket\n"});
   if (foreign_) return answer_pprof({.status = 403, .body = "pages of this origin may not take profiles\n"});
   if (!is_read && !is_pprof_symbol(path)) return answer_pprof({.status = 405, .body = "this path accepts only GET\n"});
   const pprof_request asked = pprof_request_of(path, query);

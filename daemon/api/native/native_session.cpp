@@ -1,5 +1,8 @@
 #include "daemon/api/native/native_session.hpp"
 
+#include "daemon/api/native/errands.hpp"
+#include "daemon/api/tokens.hpp"
+
 #include <algorithm>
 #include <cstring>
 #include <string>
@@ -14,12 +17,22 @@ constexpr std::size_t status_row_bytes = std::size_t{2} * 1024;
 /// How long a client may pause within a request while other clients need its memory.
 constexpr auto stall_when_full = std::chrono::seconds(1);
 
+/// A password in clear, on its way to the group.
+node::password_request owned(const client::password_request& p) {
+  using kind = node::password_request::kind;
+  const kind what = p.what == client::password_use::log_in     ? kind::log_in
+                    : p.what == client::password_use::add_user ? kind::add_user
+                                                               : kind::set_password;
+  return {.what = what, .name = std::string(p.name), .password = std::string(p.password)};
+}
+
 } // namespace
 
 native_session::native_session(const service::parts& p, std::unique_ptr<coro::stream> s, const session_options& o,
                                observer& watcher, const helpers& h, std::span<const std::byte> begun)
     : connection(p, std::move(s), o, watcher)
     , helpers_(h)
+    , by_(o.own)
     , waits_(std::make_shared<watch_waits>(asks()))
     , reader_(client::client_request_frame_max, read_bytes)
     , listens_since_(since())
@@ -136,30 +149,33 @@ void native_session::take(const client::client_request& r) {
   const service::time_limits until = asks().limits(r.limits.remaining, r.limits.leader_wait);
   constexpr auto plain = static_cast<std::uint32_t>(asked::plain);
   if (const auto* c = std::get_if<kv::command>(&r.body)) {
-    asks().write(r.id, plain, until, *c, r.call);
+    asks().write(r.id, plain, until, by_, *c, r.call);
   } else if (const auto* read = std::get_if<client::range_read>(&r.body)) {
-    asks().range(r.id, plain, until, *read);
+    asks().range(r.id, plain, until, by_, *read);
   } else if (const auto* s = std::get_if<client::status_request>(&r.body)) {
     take_status(r.id, s->all);
   } else if (std::holds_alternative<client::metrics_request>(r.body)) {
     take_metrics(r.id);
   } else if (take_members(r, until)) {
     return;
-  } else if (const auto* p = std::get_if<client::profile_request>(&r.body)) {
-    take_profile(r.id, *p);
+  } else if (const auto* profile = std::get_if<client::profile_request>(&r.body)) {
+    take_profile(r.id, *profile);
   } else if (const auto* copy = std::get_if<client::snapshot_request>(&r.body)) {
     take_snapshot(r.id, *copy);
+  } else if (const auto* p = std::get_if<client::password_request>(&r.body)) {
+    asks().password(r.id, plain, until, by_, owned(*p));
   } else if (const auto* w = std::get_if<client::watch_request>(&r.body)) {
     take_watch(r.id, *w);
   } else if (std::holds_alternative<client::health_request>(r.body)) {
     const client::range_read any{.request = {.key = std::string_view("\0", 1), .count_only = true, .skip_count = true},
                                  .serializable = false};
-    asks().range(r.id, static_cast<std::uint32_t>(asked::health), until, any, true);
+    asks().range(r.id, static_cast<std::uint32_t>(asked::health), until, by_, any, true);
   } else {
     const auto& h = std::get<client::client_hello>(r.body);
     if (h.version_min > client::client_version_max || h.version_max < client::client_version_min)
       return refuse(r.id, wire::request_errc::invalid, "this node does not support the client's protocol versions");
     asks().yields(h.bulk);
+    if (!h.token.empty()) by_ = credentials_of_token(h.token);
     const wire::local_identity& self = asks().node().self();
     reply_at_once(r.id, client::hello_reply{.version = std::min(h.version_max, client::client_version_max),
                                             .software = self.software,
@@ -170,16 +186,18 @@ void native_session::take(const client::client_request& r) {
 
 void native_session::take_status(std::uint64_t id, bool all) {
   const std::size_t held = asks().node().members().size() * status_row_bytes;
-  asks().call(id, 0, held, true, [this, all](node::group& g, const node::reply_to& to) {
-    const auto reply = [this, to, &g](const std::vector<client::status_row>& rows) {
-      asks().reply(g, to,
-                   [&](wire::byte_buffer& b) { client::encode_reply(b, to.id, client::status_reply{.rows = rows}); });
-    };
-    if (all)
-      g.status().collect(g.now(), reply);
-    else
-      reply({g.status().own_row()});
-  });
+  asks().call(id, 0, held, true, {by_, errand_of(client::status_request())},
+              [this, all](node::group& g, const node::reply_to& to) {
+                const auto reply = [this, to, &g](const std::vector<client::status_row>& rows) {
+                  asks().reply(g, to, [&](wire::byte_buffer& b) {
+                    client::encode_reply(b, to.id, client::status_reply{.rows = rows});
+                  });
+                };
+                if (all)
+                  g.status().collect(g.now(), reply);
+                else
+                  reply({g.status().own_row()});
+              });
 }
 
 /// How long the client may pause within a large request.

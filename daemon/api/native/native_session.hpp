@@ -72,6 +72,7 @@ class native_session final : public connection {
   void bad(const std::string& why);
 
   const helpers helpers_;
+  node::credentials_ref by_; ///< the caller, from the last hello with a token
   const std::shared_ptr<watch_waits> waits_;
   wire::frame_reader reader_;
   std::size_t frame_bytes_ = 0;    ///< size of the large frame that is being read

@@ -1,3 +1,4 @@
+#include "daemon/api/native/errands.hpp"
 #include "daemon/api/native/native_session.hpp"
 
 #include <optional>
@@ -24,26 +25,28 @@ bool native_session::take_members(const client::client_request& r, service::time
       r.body);
   if (!what) return false;
   const std::size_t held = asks().node().members().size() * member_row_bytes;
-  asks().call(r.id, 0, held, true, [this, until, what = std::move(*what)](node::group& g, const node::reply_to& to) {
-    const auto reply = [this, to, &g](const node::member_answer& a) {
-      asks().reply(g, to, [&](wire::byte_buffer& b) {
-        const bool elsewhere = a.error == wire::request_errc::not_leader;
-        if (a.error == wire::request_errc::none)
-          client::encode_reply(b, to.id, a.reply);
-        else
-          encode(b, to, a.error, a.text, elsewhere ? g.leader_address() : std::string_view());
-      });
-    };
-    node::member_admin& admin = g.members();
-    if (const auto* c = std::get_if<client::member_change>(&what))
-      admin.change(*c, until.deadline, reply);
-    else if (const auto* t = std::get_if<client::leader_transfer>(&what))
-      admin.transfer(*t, until.deadline, reply);
-    else if (const auto* j = std::get_if<client::join_request>(&what))
-      reply(admin.join(*j));
-    else
-      reply({.error = wire::request_errc::none, .text = {}, .reply = admin.now()});
-  });
+  const auto needed = std::visit([](const auto& each) { return errand_of(each); }, *what);
+  asks().call(r.id, 0, held, true, {by_, needed},
+              [this, until, by = by_, what = std::move(*what)](node::group& g, const node::reply_to& to) {
+                const auto reply = [this, to, &g](const node::member_answer& a) {
+                  asks().reply(g, to, [&](wire::byte_buffer& b) {
+                    const bool elsewhere = a.error == wire::request_errc::not_leader;
+                    if (a.error == wire::request_errc::none)
+                      client::encode_reply(b, to.id, a.reply);
+                    else
+                      encode(b, to, a.error, a.text, elsewhere ? g.leader_address() : std::string_view());
+                  });
+                };
+                node::member_admin& admin = g.members();
+                if (const auto* c = std::get_if<client::member_change>(&what))
+                  g.change_here(*c, by, until.deadline, reply);
+                else if (const auto* t = std::get_if<client::leader_transfer>(&what))
+                  admin.transfer(*t, until.deadline, reply);
+                else if (const auto* j = std::get_if<client::join_request>(&what))
+                  reply(admin.join(*j));
+                else
+                  reply({.error = wire::request_errc::none, .text = {}, .reply = admin.now()});
+              });
   return true;
 }
 

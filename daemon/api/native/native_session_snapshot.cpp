@@ -1,10 +1,11 @@
+#include "daemon/api/native/errands.hpp"
 #include "daemon/api/native/native_session.hpp"
 
 /// Copies a snapshot for the client.
 namespace quorumd::api {
 
 void native_session::take_snapshot(std::uint64_t id, const client::snapshot_request& r) {
-  asks().call(id, 0, 0, false, [this, r](node::group& g, const node::reply_to& to) {
+  asks().call(id, 0, 0, false, {by_, errand_of(r)}, [this, r](node::group& g, const node::reply_to& to) {
     const auto reply = [this, to, &g](const node::snapshot_answer& a) {
       asks().reply(g, to, [&](wire::byte_buffer& b) {
         if (a.error == wire::request_errc::none)

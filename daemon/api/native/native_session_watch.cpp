@@ -1,3 +1,4 @@
+#include "daemon/api/native/errands.hpp"
 #include "daemon/api/native/native_session.hpp"
 
 #include <memory>
@@ -33,13 +34,15 @@ constexpr std::size_t wait_bytes = 512;
 void native_session::take_watch(std::uint64_t id, const client::watch_request& w) {
   auto kept = std::make_shared<const kept_watch>(w);
   const std::size_t held = 2 * (w.key.size() + w.range_end.size()) + wait_bytes;
-  asks().call(id, 0, held, false, [this, waits = waits_, kept](node::group& g, const node::reply_to& to) {
-    if (g.state().is_witness())
-      return asks().reply(g, to, [&](wire::byte_buffer& b) {
-        encode(b, to, wire::request_errc::refused, "this node is a witness, which holds no data to watch", {});
-      });
-    waits->begin(g, to, kept->request());
-  });
+  asks().call(id, 0, held, false, {by_, errand_of(w)},
+              [this, waits = waits_, by = by_, kept](node::group& g, const node::reply_to& to) {
+                if (g.state().is_witness())
+                  return asks().reply(g, to, [&](wire::byte_buffer& b) {
+                    encode(b, to, wire::request_errc::refused, "this node is a witness, which holds no data to watch",
+                           {});
+                  });
+                waits->begin(g, to, by, kept->request());
+              });
 }
 
 void native_session::reply_room_came() {

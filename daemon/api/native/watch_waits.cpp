@@ -13,10 +13,12 @@ constexpr std::chrono::milliseconds wait_max{60'000};
 
 class watch_waits::wait final : public node::watch_client {
  public:
-  wait(std::shared_ptr<watch_waits> all, node::group& g, const node::reply_to& to, kv::change_place start)
+  wait(std::shared_ptr<watch_waits> all, node::group& g, const node::reply_to& to, const node::credentials_ref& by,
+       kv::change_place start)
       : all_(std::move(all))
       , group_(g)
       , to_(to)
+      , by_(by)
       , start_(start) {}
 
   std::list<std::unique_ptr<wait>>::iterator self;
@@ -62,6 +64,18 @@ class watch_waits::wait final : public node::watch_client {
   }
   void time_came(coro::time_point) override { leave(); }
   void leader_lost() override {}
+  void rights_lost() override {
+    if (answered_ || !id) return;
+    const auto [key, range_end] = group_.watching().hub().range_of(id);
+    const auto allowed = allows(key, range_end);
+    if (allowed) return;
+    fail(allowed.error());
+    leave_soon();
+  }
+  [[nodiscard]] kv::result<void> allows(std::string_view key, std::string_view range_end) const {
+    const kv::key_read what{.key = key.empty() ? std::string_view("\0", 1) : key, .range_end = range_end};
+    return group_.state().store().allows(node::caller_of(by_), what);
+  }
   void state_lost() override {
     if (!answered_) refuse();
     leave_soon();
@@ -79,6 +93,7 @@ class watch_waits::wait final : public node::watch_client {
   std::shared_ptr<watch_waits> all_;
   node::group& group_;
   const node::reply_to to_;
+  const node::credentials_ref by_;
   const kv::change_place start_;
   bool answered_ = false;
 };
@@ -88,15 +103,20 @@ watch_waits::watch_waits(service& asks)
 
 watch_waits::~watch_waits() = default;
 
-void watch_waits::begin(node::group& g, const node::reply_to& to, client::watch_request w) {
+void watch_waits::begin(node::group& g, const node::reply_to& to, const node::credentials_ref& by,
+                        client::watch_request w) {
   const bool asks_where = !w.start.at;
   if (asks_where) w.start = {g.state().store().current().next()};
-  waits_.push_front(std::make_unique<wait>(shared_from_this(), g, to, w.start));
+  waits_.push_front(std::make_unique<wait>(shared_from_this(), g, to, by, w.start));
   wait& one = *waits_.front();
   one.self = waits_.begin();
   g.watching().add(one);
   if (!g.corrupt().empty()) {
     one.refuse();
+    return one.leave();
+  }
+  if (const auto allowed = one.allows(w.key, w.range_end); !allowed) {
+    one.fail(allowed.error());
     return one.leave();
   }
   const auto added = g.watching().hub().add({.key = w.key,

@@ -20,7 +20,7 @@ class watch_waits : public std::enable_shared_from_this<watch_waits> {
   watch_waits& operator=(const watch_waits&) = delete;
   ~watch_waits();
 
-  void begin(node::group& g, const node::reply_to& to, client::watch_request w);
+  void begin(node::group& g, const node::reply_to& to, const node::credentials_ref& by, client::watch_request w);
   /// Continues requests whose client has room again.
   void resume(node::group& g);
   /// Answers all waiting requests with what they have.

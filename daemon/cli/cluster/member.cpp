@@ -153,7 +153,7 @@ coro::task<int> change(command_context* s, member_order o, std::optional<std::ch
   co_return code;
 }
 
-coro::task<int> list(command_context* s) {
+coro::task<int> list_members(command_context* s) {
   client::client_body body = client::members_request{};
   const coro::time_point deadline = s->deadline();
   const client::call_result answer = co_await s->client.call(std::move(body), deadline);
@@ -166,7 +166,7 @@ coro::task<int> list(command_context* s) {
 int run_member(const invocation& in) {
   auto order = read_member_order(in);
   if (order.has_error()) return complain(order.error());
-  if (!order->change) return run_client(in, [](command_context& s) { return list(&s); });
+  if (!order->change) return run_client(in, [](command_context& s) { return list_members(&s); });
   std::optional<std::chrono::milliseconds> limit;
   if (in.has("timeout")) limit = in.duration("timeout", default_timeout);
   return run_client(in, [&](command_context& s) { return change(&s, *order, limit); });

@@ -17,7 +17,7 @@ namespace po = boost::program_options;
 
 namespace {
 
-const std::array<option_spec, 9> globals{{
+const std::array<option_spec, 11> globals{{
     {.name = "endpoint",
      .value = "HOST[:PORT][,…]",
      .kind = option_kind::text,
@@ -31,6 +31,8 @@ const std::array<option_spec, 9> globals{{
      .kind = option_kind::flag,
      .help = "use TLS, and trust every server",
      .also = "insecure-skip-tls-verify"},
+    {"user", "NAME[:PASSWORD]", option_kind::text, "log in as this user, if authentication is on"},
+    {"password", "PASSWORD", option_kind::text, "the user's password; QUORUMD_PASSWORD keeps it out of sight"},
     {.name = "timeout",
      .value = "5s",
      .kind = option_kind::duration,
@@ -46,7 +48,7 @@ const std::array<option_spec, 9> globals{{
 }};
 
 bool applies(const option_spec& o, const common_options& wanted) {
-  for (const std::string_view name : {"endpoint", "socket", "cacert", "cert", "key", "insecure-skip-verify"})
+  for (const std::string_view name : {"endpoint", "socket", "cacert", "cert", "key", "insecure-skip-verify", "user", "password"})
     if (o.name == name) return wanted.endpoints;
   if (o.name == "timeout") return wanted.timeout;
   return o.name != "output" || wanted.output;

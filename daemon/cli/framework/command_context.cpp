@@ -5,6 +5,7 @@
 #include "coro/clock.hpp"
 #include "coro/entropy.hpp"
 #include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/password_input.hpp"
 #include "daemon/cli/framework/target.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/framework/tls_target.hpp"
@@ -65,6 +66,33 @@ std::string advice_for(const client::call_error& e) {
   return {};
 }
 
+/// --user and --password, or else their variables. The admin socket needs no user, so there the variables do not count.
+result<void> find_user(const invocation& in, client::client_options& options) {
+  const bool local = !options.endpoints.front().socket_path.empty();
+  const char* const from_variable = local ? nullptr : std::getenv("QUORUMD_USER");
+  if (!in.has("user") && from_variable == nullptr) {
+    if (in.has("password")) return usage("--password is for --user NAME");
+    return {};
+  }
+  named_user u = parse_user(in.has("user") ? in.text("user") : std::string(from_variable));
+  if (const char* const secret = std::getenv("QUORUMD_PASSWORD"); secret != nullptr && !u.has_password) {
+    u.password = secret;
+    u.has_password = true;
+  }
+  if (in.has("password")) {
+    u.password = in.text("password");
+    u.has_password = true;
+  }
+  if (!u.has_password) {
+    auto typed = read_password(u.name);
+    if (typed.has_error()) return typed.error();
+    u.password = std::move(*typed);
+  }
+  options.user = std::move(u.name);
+  options.password = std::move(u.password);
+  return {};
+}
+
 } // namespace
 
 int run_client(const invocation& in, const std::function<coro::task<int>(command_context&)>& body, bool patient) {
@@ -82,6 +110,8 @@ int run_client(const invocation& in, const std::function<coro::task<int>(command
   options.endpoints = std::move(*endpoints);
   options.patient = patient;
   options.bulk = in.command().bulk;
+
+  if (const auto who = find_user(in, options); who.has_error()) return complain(who.error());
 
   const coro::steady_clock clock;
   coro::loop loop("client", clock);

@@ -27,6 +27,9 @@ namespace quorumd::cli {
 [[nodiscard]] command_spec hash_command();
 [[nodiscard]] command_spec member_command();
 [[nodiscard]] command_spec leader_command();
+[[nodiscard]] command_spec user_command();
+[[nodiscard]] command_spec role_command();
+[[nodiscard]] command_spec auth_command();
 [[nodiscard]] command_spec health_command();
 [[nodiscard]] command_spec latency_command();
 [[nodiscard]] command_spec top_command();

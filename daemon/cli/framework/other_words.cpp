@@ -35,8 +35,8 @@ constexpr std::array<entry, 29> commands{{
     {" subscribe ", "to follow changes, use 'watch' (see 'quorumd help watch')"},
     {" election campaign ", "to stand for election, use 'elect' (see 'quorumd help elect')"},
     {" mutex semaphore ", "to hold a lock, use 'lock' (see 'quorumd help lock')"},
-    {" auth user role login acl ",
-     "users and passwords are not in this version: keep the client port within a network that you trust"},
+    {" login acl users roles permission ",
+     "to change users, use 'user', and 'role' for permissions (see 'quorumd help user')"},
     {" move-leader transfer stepdown ", "to transfer the leadership, use 'leader transfer [NODE]'"},
     {" defrag downgrade upgrade ", "quorumd does not need this step"},
     {" check perf benchmark ", "to measure throughput and latency, use 'bench' (see 'quorumd help bench')"},
@@ -49,11 +49,10 @@ constexpr std::array<entry, 29> commands{{
                                                "'restart quorumd', and 'journalctl -u quorumd' for its log"},
 }};
 
-constexpr std::array<entry, 9> options{{
+constexpr std::array<entry, 8> options{{
     {" insecure-transport tls ssl ca cafile capath ",
      "TLS is used with --cacert, --cert, --insecure-skip-verify or an endpoint that begins with https://"},
     {" discovery-srv ", "the nodes to talk to are named with --endpoint HOST:PORT, several with commas between"},
-    {" user password ", "users and passwords are not in this version"},
     {" consistency serializable ", "to read a node's own state, which may lag, use --stale"},
     {" host port hosts server ", "to name the nodes to ask, use --endpoint HOST:PORT"},
     {" json format-json ", "to print JSON, use --output json"},

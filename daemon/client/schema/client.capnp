@@ -9,6 +9,7 @@ struct ClientHello {
   versionMax @1 :UInt16;
   software @2 :Text;
   bulk @3 :Bool;  # other clients' requests go first
+  token @4 :Text;  # from a log-in: the caller of all later requests; empty: the caller stays
 }
 
 struct RangeRead {
@@ -36,6 +37,7 @@ struct MemberChange {
   members @1 :List(MemberSpec);
   force @2 :Bool;
   promote @3 :Bool;  # add, replace: make it a voter when it has caught up
+  by @4 :Text;  # between members: who asked, as in Context.principal. It does not count from a client
 }
 
 struct JoinRequest {
@@ -60,6 +62,12 @@ struct WatchRequest {
   waitMs @7 :UInt32;
 }
 
+struct PasswordRequest {
+  what @0 :UInt8;  # 0 log in, 1 add a user, 2 set a password
+  name @1 :Text;
+  password @2 :Text;
+}
+
 struct Request {
   id @0 :UInt64;
   remainingMs @1 :UInt32;
@@ -77,6 +85,7 @@ struct Request {
     join @13 :JoinRequest;
     snapshot @14 :SnapshotRequest;
     watch @15 :WatchRequest;
+    password @16 :PasswordRequest;
   }
   leaderWaitMs @9 :UInt32;
 }

@@ -22,9 +22,9 @@ void check_version(std::uint16_t version) {
                                        ", and this quorumd knows 1 to " + std::to_string(command_version));
 }
 
-std::uint16_t needed_version(const command& c, const session_call& call) {
-  const std::uint16_t level = needed_level(c, call);
-  return level >= age_level ? 4 : level >= lease_level ? 3 : level >= session_level ? 2 : 1;
+std::uint16_t needed_version(const command& c, const session_call& call, const caller& by) {
+  const std::uint16_t level = needed_level(c, call, by);
+  return level >= auth_level ? 5 : level >= age_level ? 4 : level >= lease_level ? 3 : level >= session_level ? 2 : 1;
 }
 
 bool within(revision r) {
@@ -56,26 +56,27 @@ result<void> check_items(const txn& t, std::size_t depth, std::size_t& left) {
 
 } // namespace
 
-result<void> check_encodable(const command& c, const session_call& call) {
+result<void> check_encodable(const command& c, const session_call& call, const caller& by) {
+  if (by.name.size() > auth_text_bytes_max) return error(errc::request_too_large);
   const auto* k = std::get_if<compact>(&c);
   if (k != nullptr && !within(k->revision)) return error(errc::future_revision);
   const txn* const t = std::get_if<txn>(&c);
   if (t == nullptr) return {}; // only its keys and values can be large, and validate() limits them
   std::size_t left = txn_items_max;
   if (result<void> ok = check_items(*t, 1, left); !ok) return ok;
-  const std::size_t words = root_words<schema::Command> + words_behind(c, call);
+  const std::size_t words = root_words<schema::Command> + words_behind(c, call, by);
   if (words * word_bytes > entry_payload_max) return error(errc::request_too_large);
   return {};
 }
 
-proposal encode_command(chunk_arena& arena, const command& c, const session_call& call) {
-  QUORUMD_INVARIANT(check_encodable(c, call).has_value(),
+proposal encode_command(chunk_arena& arena, const command& c, const session_call& call, const caller& by) {
+  QUORUMD_INVARIANT(check_encodable(c, call, by).has_value(),
                     "a command that is proposed can be read by whoever applies it");
-  const std::size_t words = root_words<schema::Command> + words_behind(c, call);
+  const std::size_t words = root_words<schema::Command> + words_behind(c, call, by);
   proposal p(arena, words * word_bytes);
   const std::size_t used = build_at<schema::Command>(p.payload().data(), words, 0, [&](schema::Command::Builder to) {
-    fill(to, c, call);
-    to.setVersion(needed_version(c, call));
+    fill(to, c, call, by);
+    to.setVersion(needed_version(c, call, by));
   });
   QUORUMD_INVARIANT(used == words * word_bytes, "a command takes what was computed for it");
   p.finish();

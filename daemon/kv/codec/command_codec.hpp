@@ -9,14 +9,17 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
+#include <string>
+#include <string_view>
 
 namespace quorumd::kv {
 
 /// The version of the commands' meaning. Raise it with every change of what a command does, because a node that ignored
 /// the change would apply the command wrongly. Each command carries the lowest version that covers everything it uses.
 inline constexpr std::uint16_t command_version =
-    4; ///< 2: sessions, and commands that only leaders propose; 3: leases; 4: maximum age of history
+    5; ///< 2: sessions, and commands that only leaders propose; 3: leases; 4: maximum age of history; 5: users
 
 /// Maximum depth of nested transactions.
 inline constexpr std::size_t txn_depth_max = 8;
@@ -32,15 +35,21 @@ inline constexpr std::size_t encoded_result_max = std::size_t{4} * 1024 * 1024 -
 /// Whether a validated command can be encoded and decoded. Errors: request_too_large if it has too many operations, is
 /// nested too deeply or exceeds an entry of the log; future_revision if a revision is above the possible maximum. Check
 /// every command from outside before it enters the log: an entry that cannot be read stops every member.
-[[nodiscard]] result<void> check_encodable(const command& c, const session_call& call = {});
+[[nodiscard]] result<void> check_encodable(const command& c, const session_call& call = {}, const caller& by = {});
 /// Writes a command directly into the payload of a new, finished proposal. The command must be encodable.
-[[nodiscard]] proposal encode_command(chunk_arena& arena, const command& c, const session_call& call = {});
+[[nodiscard]] proposal encode_command(chunk_arena& arena, const command& c, const session_call& call = {},
+                                      const caller& by = {});
 /// Decodes the payload of an entry or proposal, which must be 8-byte aligned. The views are valid as long as the
 /// payload. Only transactions allocate. Refuses every command that a later version wrote.
 [[nodiscard]] wire::decoded<logged_command> decode_command(std::span<const std::byte> payload);
 
 /// Decodes a command without a version, as entries of version 1 have it. It can only use the members of version 1.
 [[nodiscard]] wire::decoded<command> decode_first_command(std::span<const std::byte> payload);
+
+/// The caller as a text between members. Empty: nobody.
+[[nodiscard]] std::string principal_of(const caller& by);
+/// The view is valid as long as the text. Empty: a later version wrote it.
+[[nodiscard]] std::optional<caller> caller_in(std::string_view principal);
 
 /// Encodes a command's result for a reply that is sent later or by another node. Call it before the store's next
 /// mutation. Returns at most encoded_result_max bytes.

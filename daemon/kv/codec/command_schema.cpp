@@ -163,14 +163,15 @@ void fill_question(schema::LeaseQuestion::Builder to, const lease_question& q) {
   if (!q.after.empty()) to.setAfter(data(q.after));
 }
 
-void fill_context(schema::Context::Builder to, const session_call& c) {
+void fill_context(schema::Context::Builder to, const session_call& c, const caller& by) {
+  fill(to, by);
   to.setSession(c.session.value());
   to.setSequence(c.sequence);
   to.setAnswered(c.answered);
 }
 
 session_call read_context(schema::Context::Reader from) {
-  require(!from.hasPrincipal() && from.getTimeMs() == 0, codec_errc::unknown_kind,
+  require(from.getTimeMs() == 0, codec_errc::unknown_kind,
           "a command has a context that this version does not support");
   return {.session = session_id(from.getSession()), .sequence = from.getSequence(), .answered = from.getAnswered()};
 }
@@ -279,6 +280,10 @@ command read_command(schema::Command::Reader from) {
                           .keys = q.getKeys(),
                           .after = view(q.getAfter())};
   }
+  case schema::Command::AUTH_COMMAND:
+    return codec::read(from.getAuthCommand());
+  case schema::Command::AUTH_QUESTION:
+    return codec::read(from.getAuthQuestion());
   }
   refuse(codec_errc::unknown_kind, "a command is of an unknown kind");
 }
@@ -337,8 +342,8 @@ range_request read(schema::Range::Reader from) {
           .skip_count = from.getSkipCount()};
 }
 
-std::size_t words_behind(const command& c, const session_call& call) {
-  const std::size_t context = call ? struct_words<schema::Context> : 0;
+std::size_t words_behind(const command& c, const session_call& call, const caller& by) {
+  const std::size_t context = call || by ? struct_words<schema::Context> + words_behind(by) : 0;
   if (const auto* p = std::get_if<put>(&c)) return context + struct_words<schema::Put> + behind(*p);
   if (const auto* d = std::get_if<delete_range>(&c)) return context + struct_words<schema::DeleteRange> + behind(*d);
   if (const auto* t = std::get_if<txn>(&c)) return context + struct_words<schema::Txn> + behind(*t, 1);
@@ -351,10 +356,14 @@ std::size_t words_behind(const command& c, const session_call& call) {
     return context + list_words<schema::LeaseCheckpoint>(l->list.size());
   if (const auto* q = std::get_if<lease_question>(&c))
     return context + struct_words<schema::LeaseQuestion> + data_words(q->after.size());
+  if (const auto* a = std::get_if<auth_command>(&c))
+    return context + struct_words<schema::AuthCommand> + words_behind(*a);
+  if (const auto* q = std::get_if<auth_question>(&c))
+    return context + struct_words<schema::AuthQuestion> + words_behind(*q);
   return context;
 }
 
-void fill(schema::Command::Builder to, const command& c, const session_call& call) {
+void fill(schema::Command::Builder to, const command& c, const session_call& call, const caller& by) {
   if (const auto* p = std::get_if<put>(&c)) fill_put(to.initPut(), *p);
   if (const auto* d = std::get_if<delete_range>(&c)) fill_delete(to.initDeleteRange(), *d);
   if (const auto* t = std::get_if<txn>(&c)) fill_txn(to.initTxn(), *t);
@@ -370,12 +379,16 @@ void fill(schema::Command::Builder to, const command& c, const session_call& cal
   if (const auto* l = std::get_if<checkpoint_leases>(&c))
     fill_checkpoints(to.initCheckpointLeases(static_cast<unsigned>(l->list.size())), *l);
   if (const auto* q = std::get_if<lease_question>(&c)) fill_question(to.initLeaseQuestion(), *q);
-  if (call) fill_context(to.initContext(), call);
+  if (const auto* a = std::get_if<auth_command>(&c)) fill(to.initAuthCommand(), *a);
+  if (const auto* q = std::get_if<auth_question>(&c)) fill(to.initAuthQuestion(), *q);
+  if (call || by) fill_context(to.initContext(), call, by);
 }
 
 logged_command read(schema::Command::Reader from) {
-  logged_command c{read_command(from), {}};
-  if (from.hasContext()) c.call = read_context(from.getContext());
+  logged_command c{read_command(from), {}, {}};
+  if (!from.hasContext()) return c;
+  c.call = read_context(from.getContext());
+  c.by = read_caller(from.getContext());
   return c;
 }
 

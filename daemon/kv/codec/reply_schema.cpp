@@ -167,6 +167,11 @@ lease_answer read_lease(schema::LeaseAnswer::Reader from) {
   return a;
 }
 
+void fill_log_in(schema::LogInReply::Builder to, const log_in_reply& r) {
+  to.setAt(r.at.value());
+  copy_text(r.token, [&](unsigned n) { return to.initToken(n); });
+}
+
 void fill_grant(schema::GrantLeaseReply::Builder to, const grant_lease_reply& r) {
   to.setId(r.id.value());
   to.setTtlS(r.ttl_s);
@@ -195,9 +200,11 @@ range_reply read(schema::RangeReply::Reader from) {
 }
 
 error read(schema::StoreError::Reader from) {
-  const errc last = errc::too_many_leases;
+  const errc last = errc::too_many_accounts;
   const std::uint8_t code = from.getCode();
-  require(code != 0 && code <= static_cast<std::uint8_t>(last), codec_errc::unknown_kind, "a store's error is unknown");
+  const bool travels =
+      code != 0 && code <= static_cast<std::uint8_t>(last) && code != static_cast<std::uint8_t>(errc::sorted_too_large);
+  require(travels, codec_errc::unknown_kind, "a store's error is unknown");
   return error(static_cast<errc>(code), number<revision>(from.getBound()));
 }
 
@@ -216,6 +223,9 @@ std::size_t words_behind(const result<reply>& r) {
   if (std::holds_alternative<configure_reply>(body)) return struct_words<schema::Settings>;
   if (std::holds_alternative<grant_lease_reply>(body)) return struct_words<schema::GrantLeaseReply>;
   if (const auto* l = std::get_if<lease_answer>(&body)) return struct_words<schema::LeaseAnswer> + behind(*l);
+  if (const auto* l = std::get_if<log_in_reply>(&body))
+    return struct_words<schema::LogInReply> + text_words(l->token.size());
+  if (const auto* a = std::get_if<auth_answer>(&body)) return struct_words<schema::AuthAnswer> + words_behind(*a);
   return 0;
 }
 
@@ -235,6 +245,8 @@ void fill(schema::Outcome::Builder to, const result<reply>& r) {
   if (std::holds_alternative<done_reply>(reply.body)) to.setDone();
   if (const auto* g = std::get_if<grant_lease_reply>(&reply.body)) fill_grant(to.initGrantLease(), *g);
   if (const auto* l = std::get_if<lease_answer>(&reply.body)) fill_lease(to.initLease(), *l);
+  if (const auto* l = std::get_if<log_in_reply>(&reply.body)) fill_log_in(to.initLogIn(), *l);
+  if (const auto* a = std::get_if<auth_answer>(&reply.body)) fill(to.initAuth(), *a);
 }
 
 result<reply> read(schema::Outcome::Reader from) {
@@ -267,6 +279,12 @@ result<reply> read(schema::Outcome::Reader from) {
     return r;
   case schema::Outcome::LEASE:
     r.body = read_lease(from.getLease());
+    return r;
+  case schema::Outcome::LOG_IN:
+    r.body = log_in_reply{.at = number<log_index>(from.getLogIn().getAt()), .token = text(from.getLogIn().getToken())};
+    return r;
+  case schema::Outcome::AUTH:
+    r.body = read(from.getAuth());
     return r;
   case schema::Outcome::ERROR:
     return read(from.getError());

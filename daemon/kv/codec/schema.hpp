@@ -3,6 +3,7 @@
 #include "wire/message_build.hpp"
 #include "wire/message_read.hpp"
 
+#include "daemon/kv/accounts.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/codec/schema/command.capnp.h"
 #include "daemon/kv/command.hpp"
@@ -23,9 +24,23 @@ using namespace wire::detail;
 inline constexpr int command_nesting_max = 8 + 3 * static_cast<int>(txn_depth_max);
 
 // words_behind() returns the words that the struct's pointers refer to, without the struct itself.
-[[nodiscard]] std::size_t words_behind(const command& c, const session_call& call);
-void fill(schema::Command::Builder to, const command& c, const session_call& call);
+[[nodiscard]] std::size_t words_behind(const command& c, const session_call& call, const caller& by = {});
+void fill(schema::Command::Builder to, const command& c, const session_call& call, const caller& by = {});
 [[nodiscard]] logged_command read(schema::Command::Reader from);
+
+// Users and permissions (auth_schema.cpp).
+[[nodiscard]] std::size_t words_behind(const caller& by);
+void fill(schema::Context::Builder to, const caller& by);
+[[nodiscard]] caller read_caller(schema::Context::Reader from);
+[[nodiscard]] std::size_t words_behind(const auth_command& c);
+void fill(schema::AuthCommand::Builder to, const auth_command& c);
+[[nodiscard]] auth_command read(schema::AuthCommand::Reader from);
+[[nodiscard]] std::size_t words_behind(const auth_question& q);
+void fill(schema::AuthQuestion::Builder to, const auth_question& q);
+[[nodiscard]] auth_question read(schema::AuthQuestion::Reader from);
+[[nodiscard]] std::size_t words_behind(const auth_answer& a);
+void fill(schema::AuthAnswer::Builder to, const auth_answer& a);
+[[nodiscard]] auth_answer read(schema::AuthAnswer::Reader from);
 
 /// The encoded value of a lease's remaining time if none is recorded.
 inline constexpr std::uint64_t all_remains = std::numeric_limits<std::uint64_t>::max();

@@ -91,6 +91,97 @@ kept_answer read_answer(schema::SnapshotAnswer::Reader from) {
   return k;
 }
 
+// --- users, roles, permissions and tokens ---
+
+struct account_words {
+  std::size_t operator()(const account_item::status&) const { return 0; }
+  std::size_t operator()(const account_item::user& u) const {
+    return struct_words<schema::SnapshotUser> + text_words(u.name.size()) + text_words(u.password.size());
+  }
+  std::size_t operator()(const account_item::role& r) const { return text_words(r.name.size()); }
+  std::size_t operator()(const account_item::grant& g) const {
+    return struct_words<schema::SnapshotGrant> + text_words(g.user.size()) + text_words(g.role.size());
+  }
+  std::size_t operator()(const account_item::permission& p) const {
+    return struct_words<schema::SnapshotPermission> + text_words(p.role.size()) + struct_words<schema::Permission> +
+           data_words(p.key.size()) + data_words(p.range_end.size());
+  }
+  std::size_t operator()(const account_item::token& t) const {
+    return struct_words<schema::SnapshotToken> + data_words(t.digest.size());
+  }
+};
+
+struct account_filler {
+  schema::SnapshotAccount::Builder to;
+
+  void operator()(const account_item::status& s) {
+    to.setRevision(s.revision);
+    to.setEnabled(s.enabled);
+  }
+  void operator()(const account_item::user& u) {
+    schema::SnapshotUser::Builder made = to.initUser();
+    copy_text(u.name, [&](unsigned n) { return made.initName(n); });
+    copy_text(u.password, [&](unsigned n) { return made.initPassword(n); });
+    made.setAdded(u.added.value());
+    made.setPasswordSet(u.password_set.value());
+  }
+  void operator()(const account_item::role& r) {
+    copy_text(r.name, [&](unsigned n) { return to.initRole(n); });
+  }
+  void operator()(const account_item::grant& g) {
+    schema::SnapshotGrant::Builder made = to.initGrant();
+    copy_text(g.user, [&](unsigned n) { return made.initUser(n); });
+    copy_text(g.role, [&](unsigned n) { return made.initRole(n); });
+  }
+  void operator()(const account_item::permission& p) {
+    schema::SnapshotPermission::Builder made = to.initPermission();
+    copy_text(p.role, [&](unsigned n) { return made.initRole(n); });
+    schema::Permission::Builder what = made.initPermission();
+    what.setType(static_cast<std::uint8_t>(p.type));
+    what.setKey(data(std::string_view(p.key)));
+    if (!p.range_end.empty()) what.setRangeEnd(data(std::string_view(p.range_end)));
+  }
+  void operator()(const account_item::token& t) {
+    schema::SnapshotToken::Builder made = to.initToken();
+    made.setDigest(data(std::string_view(t.digest)));
+    made.setUser(t.user.value());
+    made.setMade(t.made.value());
+    made.setIdleMsMax(t.idle_ms_max);
+    made.setUsedMs(t.used_ms);
+  }
+};
+
+account_item read_account(schema::SnapshotAccount::Reader from) {
+  switch (from.which()) {
+  case schema::SnapshotAccount::ENABLED:
+    return {account_item::status{.enabled = from.getEnabled(), .revision = from.getRevision()}};
+  case schema::SnapshotAccount::USER:
+    return {account_item::user{.name = std::string(text(from.getUser().getName())),
+                               .password = std::string(text(from.getUser().getPassword())),
+                               .added = number<log_index>(from.getUser().getAdded()),
+                               .password_set = number<log_index>(from.getUser().getPasswordSet())}};
+  case schema::SnapshotAccount::ROLE:
+    return {account_item::role{std::string(text(from.getRole()))}};
+  case schema::SnapshotAccount::GRANT:
+    return {account_item::grant{.user = std::string(text(from.getGrant().getUser())),
+                                .role = std::string(text(from.getGrant().getRole()))}};
+  case schema::SnapshotAccount::PERMISSION: {
+    const schema::Permission::Reader p = from.getPermission().getPermission();
+    return {account_item::permission{.role = std::string(text(from.getPermission().getRole())),
+                                     .type = enumerator(p.getType(), permission_type::read_write),
+                                     .key = std::string(view(p.getKey())),
+                                     .range_end = std::string(view(p.getRangeEnd()))}};
+  }
+  case schema::SnapshotAccount::TOKEN:
+    return {account_item::token{.digest = std::string(view(from.getToken().getDigest())),
+                                .user = number<log_index>(from.getToken().getUser()),
+                                .made = number<log_index>(from.getToken().getMade()),
+                                .idle_ms_max = from.getToken().getIdleMsMax(),
+                                .used_ms = from.getToken().getUsedMs()}};
+  }
+  refuse(codec_errc::unknown_kind, "a part of the users and roles is of an unknown kind");
+}
+
 } // namespace
 
 void encode_snapshot_section(byte_buffer& out, snapshot_section kind, std::span<const std::byte> body) {
@@ -110,7 +201,7 @@ decoded<snapshot_section_view> take_snapshot_section(std::span<const std::byte>&
     const std::size_t bytes = load_le<std::uint32_t>(rest.data() + 4);
     const bool settings = kind == static_cast<std::uint16_t>(snapshot_section::settings);
     if (kind < static_cast<std::uint16_t>(snapshot_section::state) ||
-        kind > static_cast<std::uint16_t>(snapshot_section::leases) || version < snapshot_section_version ||
+        kind > static_cast<std::uint16_t>(snapshot_section::accounts) || version < snapshot_section_version ||
         version > (settings ? snapshot_settings_version : snapshot_section_version))
       refuse(codec_errc::unknown_kind, "a section of kind " + std::to_string(kind) + ", version " +
                                            std::to_string(version) + ", which this quorumd does not know");
@@ -165,6 +256,7 @@ void encode_snapshot_session(byte_buffer& out, const session_record& s) {
                                             to.setIdleMsMax(s.idle_ms_max);
                                             to.setUsedMs(s.used_ms);
                                             to.setAnswered(s.answered);
+                                            to.setUser(s.user.value());
                                             auto list = to.initAnswers(static_cast<unsigned>(s.kept.size()));
                                             for (unsigned i = 0; i < list.size(); ++i) fill_answer(list[i], s.kept[i]);
                                           });
@@ -176,6 +268,7 @@ decoded<session_record> decode_snapshot_session(std::span<const std::byte> body)
                      .idle_ms_max = from.getIdleMsMax(),
                      .used_ms = from.getUsedMs(),
                      .answered = from.getAnswered(),
+                     .user = number<log_index>(from.getUser()),
                      .kept = {}};
     const auto list = from.getAnswers();
     require(list.size() <= session_window, codec_errc::count, "a session has more answers than it may");
@@ -209,6 +302,30 @@ decoded<std::vector<lease_record>> decode_snapshot_leases(std::span<const std::b
                         .granted = number<log_index>(l.getGranted()),
                         .remaining_ms = lease_remaining(l.getRemainingMs())});
     return leases;
+  });
+}
+
+void encode_snapshot_accounts(byte_buffer& out, std::span<const account_item> items) {
+  std::size_t words = root_words<schema::SnapshotAccounts> + list_words<schema::SnapshotAccount>(items.size());
+  for (const account_item& i : items) words += std::visit(account_words(), i.what);
+  append_message<schema::SnapshotAccounts>(out, snapshot_section::accounts, words,
+                                           [&](schema::SnapshotAccounts::Builder to) {
+                                             auto list = to.initItems(static_cast<unsigned>(items.size()));
+                                             for (unsigned i = 0; i < list.size(); ++i) {
+                                               account_filler f{list[i]};
+                                               std::visit([&f](const auto& each) { f(each); }, items[i].what);
+                                             }
+                                           });
+}
+
+decoded<std::vector<account_item>> decode_snapshot_accounts(std::span<const std::byte> body) {
+  return decode_segment<schema::SnapshotAccounts>(body, nesting_max, [&](schema::SnapshotAccounts::Reader from) {
+    const auto list = from.getItems();
+    require(list.size() <= body.size() / word_bytes, codec_errc::count, "a block has more users than fit it");
+    std::vector<account_item> items;
+    items.reserve(list.size());
+    for (const schema::SnapshotAccount::Reader i : list) items.push_back(read_account(i));
+    return items;
   });
 }
 

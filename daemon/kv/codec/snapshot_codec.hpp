@@ -21,6 +21,7 @@ enum class snapshot_section : std::uint16_t {
   settings = 4, ///< one message; absent if there are no settings. Version 2 if history has a maximum age
   session = 5,  ///< one message for each session
   leases = 6,   ///< any number of messages, before the sessions; at least one from lease_level on
+  accounts = 7, ///< the same, from auth_level on
 };
 /// Versions of sections. Raise them with every change of their content.
 inline constexpr std::uint16_t snapshot_section_version = 1;
@@ -41,6 +42,7 @@ void encode_snapshot_records(wire::byte_buffer& out, std::span<const record_view
 
 void encode_snapshot_session(wire::byte_buffer& out, const session_record& s);
 void encode_snapshot_leases(wire::byte_buffer& out, std::span<const lease_record> leases);
+void encode_snapshot_accounts(wire::byte_buffer& out, std::span<const account_item> items);
 
 /// Removes the first section from the rest of a block, which must be 8-byte aligned and not empty. `unknown_kind`: a
 /// later version wrote it.
@@ -51,6 +53,7 @@ void encode_snapshot_leases(wire::byte_buffer& out, std::span<const lease_record
 /// The returned session owns its bytes.
 [[nodiscard]] wire::decoded<session_record> decode_snapshot_session(std::span<const std::byte> body);
 [[nodiscard]] wire::decoded<std::vector<lease_record>> decode_snapshot_leases(std::span<const std::byte> body);
+[[nodiscard]] wire::decoded<std::vector<account_item>> decode_snapshot_accounts(std::span<const std::byte> body);
 /// Replaces `out`. The views are valid as long as the body.
 [[nodiscard]] wire::decoded<void> decode_snapshot_records(std::span<const std::byte> body,
                                                           std::vector<record_view>& out);

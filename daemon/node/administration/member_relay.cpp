@@ -63,14 +63,14 @@ void member_relay::answered(node_id from, const wire::relay_reply& m) {
   done(read_answer(m));
 }
 
-void member_relay::carry_out(node_id from, const wire::relay_request& m, coro::time_point now, member_admin& admin) {
+void member_relay::carry_out(node_id from, const wire::relay_request& m, coro::time_point now, const changer& change) {
   const auto answer = [&transport = transport_, from, id = m.id](const member_answer& a) {
     transport.send(from, relayed_answer(id, a));
   };
   const auto c = m.group == group_ ? relayed_change(m) : std::nullopt;
   if (!c)
     return answer({.error = request_errc::invalid, .text = "it is no change of this group's members", .reply = {}});
-  admin.change(*c, now + m.remaining, answer);
+  change(*c, now + m.remaining, answer);
 }
 
 template <class Over>

@@ -24,8 +24,9 @@ class member_relay {
   void ask(node_id leader, const client::member_change& c, coro::time_point now, coro::time_point deadline,
            member_admin::receiver done);
   void answered(node_id from, const wire::relay_reply& m);
+  using changer = std::function<void(const client::member_change&, coro::time_point deadline, member_admin::receiver)>;
   /// Another member passes a change on to this one.
-  void carry_out(node_id from, const wire::relay_request& m, coro::time_point now, member_admin& admin);
+  void carry_out(node_id from, const wire::relay_request& m, coro::time_point now, const changer& change);
   void broken(node_id leader);
   void expire(coro::time_point now);
   /// Whether a request waits for its answer.

@@ -14,6 +14,8 @@ using std::chrono::milliseconds;
 
 /// Leases in one answer.
 constexpr std::size_t listed_max = 20'000;
+/// Leases that one answer looks at, with those that the caller may not see.
+constexpr std::size_t looked_at_max = 4 * listed_max;
 /// Keys that are read from the store at a time.
 constexpr std::size_t keys_step = 1024;
 
@@ -194,8 +196,10 @@ void lease_keeper::not_proposed(const kv::checkpoint_leases& c) {
   }
 }
 
-std::optional<kv::result<kv::reply>> lease_keeper::answer(const kv::lease_question& q) {
-  if (q.what == kv::lease_question::kind::list) return list(q);
+std::optional<kv::result<kv::reply>> lease_keeper::answer(const kv::lease_question& q, const kv::caller& by) {
+  const kv::command asked = q;
+  if (const auto allowed = store_->allows(by, &asked); !allowed) return allowed.error();
+  if (q.what == kv::lease_question::kind::list) return list(q, by);
   const auto l = store_->leases().find(q.id);
   if (!l) return kv::reply{.revision = store_->current(), .body = kv::lease_answer{.id = q.id, .ttl_s = -1}};
   if (q.what == kv::lease_question::kind::renew) return renew(*l);
@@ -235,12 +239,16 @@ kv::reply lease_keeper::tell_time(const kv::lease_record& l, const kv::lease_que
   return {.revision = store_->current(), .body = std::move(a)};
 }
 
-kv::reply lease_keeper::list(const kv::lease_question& q) {
+/// Only those whose keys the caller may read.
+kv::reply lease_keeper::list(const kv::lease_question& q, const kv::caller& by) {
   kv::lease_answer a;
   lease_id after = q.id;
-  for (auto l = store_->leases().next(after); l && !a.more; l = store_->leases().next(after)) {
-    a.more = a.leases.size() == listed_max;
-    if (!a.more) a.leases.push_back(after = l->id);
+  std::size_t looked_at = 0;
+  for (auto l = store_->leases().next(after); l; l = store_->leases().next(after)) {
+    a.more = a.leases.size() == listed_max || ++looked_at > looked_at_max;
+    if (a.more) break;
+    after = l->id;
+    if (kv::may_read_keys(store_->accounts(), store_->leases(), by, l->id)) a.leases.push_back(l->id);
   }
   return {.revision = store_->current(), .body = std::move(a)};
 }

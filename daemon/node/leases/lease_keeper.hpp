@@ -61,7 +61,7 @@ class lease_keeper final : private kv::lease_listener {
   void not_proposed(const kv::checkpoint_leases& c);
 
   /// Answers as the leader. Nothing: ask again once changed() is true.
-  [[nodiscard]] std::optional<kv::result<kv::reply>> answer(const kv::lease_question& q);
+  [[nodiscard]] std::optional<kv::result<kv::reply>> answer(const kv::lease_question& q, const kv::caller& by = {});
   /// Whether waiting questions may have an answer now, since the last call.
   [[nodiscard]] bool changed() { return std::exchange(changed_, false); }
   [[nodiscard]] std::size_t size() const { return times_.size(); }
@@ -86,7 +86,7 @@ class lease_keeper final : private kv::lease_listener {
   void look_at(lease_id id, time_left& t);
   [[nodiscard]] std::optional<kv::result<kv::reply>> renew(const kv::lease_record& l);
   [[nodiscard]] kv::reply tell_time(const kv::lease_record& l, const kv::lease_question& q);
-  [[nodiscard]] kv::reply list(const kv::lease_question& q);
+  [[nodiscard]] kv::reply list(const kv::lease_question& q, const kv::caller& by);
   [[nodiscard]] bool worth_telling(const kv::lease_record& l, const time_left& t) const;
 
   const options options_;

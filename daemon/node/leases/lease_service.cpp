@@ -30,7 +30,7 @@ std::optional<write_request> lease_service::as_write(const read_request& questio
   return write_request{.to = question.to,
                        .deadline = question.deadline,
                        .leader_by = question.leader_by,
-                       .command = kv::encode_command(arena_, command->what),
+                       .command = kv::encode_command(arena_, command->what, {}, command->by),
                        .arrival = question.arrival,
                        .grows = false,
                        .bulk = question.bulk,
@@ -45,7 +45,7 @@ void lease_service::answer(read_request& question) {
     return;
   }
   seams_.loop.worked(1);
-  const auto answer = keeper_.leads() ? keeper_.answer(*q) : std::nullopt;
+  const auto answer = keeper_.leads() ? keeper_.answer(*q, command->by) : std::nullopt;
   if (answer) {
     seams_.sinks.wrote(question.to, *answer);
     seams_.stages.read_served(question);

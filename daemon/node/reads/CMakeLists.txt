@@ -2,4 +2,4 @@
 quorumd_library(node_reads
   SOURCES read_path.cpp read_queue.cpp read_server.cpp
   USES quorumd_types quorumd_coro quorumd_node_requests quorumd_node_measuring quorumd_node_state
-       quorumd_node_leases)
+       quorumd_node_accounts quorumd_node_leases)

@@ -21,7 +21,9 @@ read_path::read_path(const seams& s, log_index recovered, std::size_t slice_cost
              [this](const read_request& r, request_errc why) { seams_.sinks.failed(r.to, why); }) {}
 
 void read_path::add(read_request r, coro::boot_point now) {
-  if (r.stale && seams_.state.applied() < recovered_ && !planted(bug::stale_after_start))
+  if (r.stale && seams_.accounts.is_late(r.by))
+    queue_.add(std::move(r)); // this member has yet to apply the log-in
+  else if (r.stale && seams_.state.applied() < recovered_ && !planted(bug::stale_after_start))
     queue_.wait_for(recovered_, std::move(r));
   else if (r.stale || (r.max_age.count() > 0 && queue_.has_all_since(now - r.max_age)))
     ready_.add(std::move(r));
@@ -40,14 +42,23 @@ read_server::slice read_path::serve(read_request& r) {
     seams_.leases.answer(r);
     return {};
   }
+  if (r.about_auth) {
+    seams_.accounts.answer(r);
+    return {};
+  }
   kv::store& store = seams_.state.store();
   if (!r.under_way && r.transaction.empty() && r.range.range_end.empty()) { // one key
     seams_.loop.worked(1);
+    if (const auto denied = seams_.accounts.objection_to(r, nullptr)) return refuse(r, *denied);
     return answer(r, store.range(r.range));
   }
   if (!r.under_way) {
     pins_.keep(store, r, store.current(), seams_.loop.now());
     r.under_way = std::make_unique<read_under_way>(store, r);
+    if (const auto denied = seams_.accounts.objection_to(r, r.under_way->transaction())) {
+      r.under_way.reset();
+      return refuse(r, *denied);
+    }
   }
   kv::reading& reading = r.under_way->reading();
   const std::size_t before = reading.visits();
@@ -69,6 +80,14 @@ read_server::slice read_path::serve(read_request& r) {
   }
   r.under_way.reset();
   return s;
+}
+
+read_server::slice read_path::refuse(const read_request& r, const kv::error& why) {
+  if (r.transaction.empty())
+    seams_.sinks.ranged(r.to, why);
+  else
+    seams_.sinks.wrote(r.to, why);
+  return {};
 }
 
 read_server::slice read_path::answer(const read_request& r, const kv::result<kv::range_reply>& found) {

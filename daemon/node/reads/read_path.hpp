@@ -3,6 +3,7 @@
 #include "coro/boot_time.hpp"
 #include "coro/event.hpp"
 #include "coro/loop.hpp"
+#include "daemon/node/accounts/account_service.hpp"
 #include "daemon/node/leases/lease_service.hpp"
 #include "daemon/node/measuring/stage_recorder.hpp"
 #include "daemon/node/reads/read_queue.hpp"
@@ -24,7 +25,8 @@ class read_path final : public request_queue {
   struct seams {
     const coro::loop& loop;
     applier& state;
-    lease_service& leases; ///< answers the questions among the reads
+    account_service& accounts; ///< checks the callers, and answers questions about users
+    lease_service& leases;     ///< answers questions about leases
     sink_set& sinks;
     stage_recorder& stages;
     coro::event& wake; ///< another turn is due
@@ -66,6 +68,7 @@ class read_path final : public request_queue {
 
  private:
   [[nodiscard]] read_server::slice serve(read_request& r);
+  [[nodiscard]] read_server::slice refuse(const read_request& r, const kv::error& why);
   read_server::slice answer(const read_request& r, const kv::result<kv::range_reply>& found);
 
   const seams seams_;

@@ -6,6 +6,7 @@
 #include "daemon/kv/command.hpp"
 #include "daemon/kv/result.hpp"
 #include "daemon/kv/store.hpp"
+#include "daemon/node/requests/credentials.hpp"
 #include "wire/request_error.hpp"
 
 #include <chrono>
@@ -93,6 +94,10 @@ class read_under_way {
  public:
   read_under_way(kv::store& s, const read_request& r);
   [[nodiscard]] kv::reading& reading() { return *reading_; }
+  /// The transaction that is read, if it is one.
+  [[nodiscard]] const kv::command* transaction() const {
+    return std::holds_alternative<kv::txn>(transaction_) ? &transaction_ : nullptr;
+  }
 
  private:
   kv::range_request range_;
@@ -116,6 +121,8 @@ struct read_request {
   bool bulk = false;                         ///< its client yields to others
   bool needs_data = true;                    ///< no: the client only checks that this node answers
   bool question = false;                     ///< `transaction` is a lease_question
+  bool about_auth = false;                   ///< `transaction` is an auth_question
+  credentials_ref by{};                      ///< the caller
   bool begun = false;                        ///< for read_server: a part of it is done
   std::unique_ptr<read_under_way> under_way; ///< for read_path: what was read so far
 };

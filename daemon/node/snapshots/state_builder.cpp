@@ -69,6 +69,13 @@ storage::result<void> state_builder::take(const kv::snapshot_section_view& secti
       if (const auto added = store_->add(l); !added) return damaged(path_, added.error().message());
     return {};
   }
+  case kv::snapshot_section::accounts: {
+    auto accounts = kv::decode_snapshot_accounts(section.body);
+    if (!accounts) return damaged(path_, accounts.error().what());
+    for (kv::account_item& i : *accounts)
+      if (const auto added = store_->add(std::move(i)); !added) return damaged(path_, added.error().message());
+    return {};
+  }
   case kv::snapshot_section::records:
     return take_records(section.body);
   }

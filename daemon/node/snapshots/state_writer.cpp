@@ -3,11 +3,14 @@
 #include "daemon/kv/codec/snapshot_codec.hpp"
 
 #include <algorithm>
+#include <span>
 
 namespace quorumd::node {
 namespace {
 constexpr std::size_t slice_bytes = std::size_t{256} * 1024;
 constexpr std::size_t lease_bytes = 32; // an encoded lease
+// The most that a user, role, grant, permission or token takes. A block has room for unusually long names.
+constexpr std::size_t account_bytes = 512;
 } // namespace
 
 state_blocks::state_blocks(kv::store& store, const membership& members)
@@ -28,6 +31,19 @@ void state_blocks::next_leases(wire::byte_buffer& out, std::size_t bytes_max) {
   kv::encode_snapshot_leases(out, some);
 }
 
+/// Likewise.
+bool state_blocks::has_accounts() const {
+  return next_account_ != cursor_.accounts().size() && header().level >= kv::auth_level;
+}
+
+void state_blocks::next_accounts(wire::byte_buffer& out, std::size_t bytes_max) {
+  const std::span all(cursor_.accounts());
+  const std::size_t n = std::min(all.size() - next_account_, std::max<std::size_t>(1, bytes_max / account_bytes));
+  kv::encode_snapshot_accounts(out, all.subspan(next_account_, n));
+  next_account_ += n;
+  visits_ = n;
+}
+
 void state_blocks::next(wire::byte_buffer& out, std::size_t bytes_max) {
   out.clear();
   if (!begun_) {
@@ -38,6 +54,7 @@ void state_blocks::next(wire::byte_buffer& out, std::size_t bytes_max) {
     return;
   }
   if (has_leases()) return next_leases(out, bytes_max);
+  if (has_accounts()) return next_accounts(out, bytes_max);
   const auto& sessions = cursor_.sessions();
   if (next_session_ != sessions.size()) {
     visits_ = 0;

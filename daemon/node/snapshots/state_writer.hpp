@@ -28,11 +28,14 @@ class state_blocks {
  private:
   [[nodiscard]] bool has_leases();
   void next_leases(wire::byte_buffer& out, std::size_t bytes_max);
+  [[nodiscard]] bool has_accounts() const;
+  void next_accounts(wire::byte_buffer& out, std::size_t bytes_max);
 
   kv::snapshot_cursor cursor_;
   const std::vector<std::byte> members_;
   bool begun_ = false;
   bool told_leases_ = false; ///< see has_leases()
+  std::size_t next_account_ = 0;
   std::size_t next_session_ = 0;
   std::size_t visits_ = 0;
 };

@@ -92,7 +92,7 @@ bool applier::begin(const entry& e) {
     command_ = std::move(*command);
     if (planted(bug::ignore_sessions) || (planted(bug::forget_answered) && has_answer(command_->call)))
       command_->call = {};
-    state_.store->begin(e.index(), command_->what, somebody_waits(e), command_->call);
+    state_.store->begin(e.index(), command_->what, somebody_waits(e), command_->call, command_->by);
     return true;
   }
   }
@@ -119,6 +119,7 @@ void applier::finish(const entry& e) {
     observer_.entry_applied(e);
     answer(e, r);
     command_.reset();
+    look_for_lost_rights();
     return;
   }
   state_.store->skip(e.index());
@@ -128,6 +129,12 @@ void applier::finish(const entry& e) {
     QUORUMD_INVARIANT(waiting->term != e.term(), "only commands have someone who waits for them");
     sinks_.failed(waiting->to, request_errc::not_applied);
   }
+}
+
+void applier::look_for_lost_rights() {
+  const std::uint64_t losses = store().accounts().losses();
+  if (std::exchange(losses_seen_, losses) == losses || !rights_lost_) return;
+  if (!planted(bug::keep_lost_watches)) rights_lost_();
 }
 
 bool applier::somebody_waits(const entry& e) const {
@@ -155,6 +162,8 @@ applier::state applier::replace(state s) {
   told_ = false;
   command_.reset();
   pending_.covered(applied());
+  losses_seen_ = store().accounts().losses();
+  if (rights_lost_) rights_lost_(); // users may have changed in what the snapshot covers
   return s;
 }
 

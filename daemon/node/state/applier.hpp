@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -52,6 +53,9 @@ class applier {
   /// A snapshot replaces the state, and every entry that was taken. Returns the old state, which may take long to free.
   /// Nothing may pin it any more.
   [[nodiscard]] state replace(state s);
+  /// Calls `tell` after each command that took rights from users, before watches get the changes of the next command.
+  /// `tell` may change the watches.
+  void on_lost_rights(std::function<void()> tell) { rights_lost_ = std::move(tell); }
   /// Whether the members or their incarnations may have changed since the last call.
   [[nodiscard]] bool members_changed() { return std::exchange(members_changed_, false); }
 
@@ -72,6 +76,7 @@ class applier {
   [[nodiscard]] bool has_answer(const kv::session_call& c) const;
   [[nodiscard]] bool stop_at(const entry& e, const std::string& what);
   void finish(const entry& e);
+  void look_for_lost_rights();
   [[nodiscard]] client::state_mark mark_now() const;
   void mark();
   [[nodiscard]] std::size_t tell(std::size_t visits_max, bool entries_wait);
@@ -88,6 +93,8 @@ class applier {
   std::deque<entry> waiting_;                 ///< taken and not applied
   std::optional<kv::logged_command> command_; ///< the first one's, while it is being applied
   bool members_changed_ = false;
+  std::function<void()> rights_lost_;
+  std::uint64_t losses_seen_ = 0; ///< see kv::accounts::losses()
   std::string why_stopped_;
   std::deque<client::state_mark> marks_;
 };

@@ -57,6 +57,10 @@ void watches::state_lost() {
   for (watch_client* const c : std::vector(all_)) c->state_lost(); // a copy, because they may call forget()
 }
 
+void watches::rights_lost() {
+  for (watch_client* const c : std::vector(all_)) c->rights_lost(); // likewise
+}
+
 void watches::leader_lost() {
   for (watch_client* const c : std::exchange(need_leader_, {})) c->leader_lost();
 }

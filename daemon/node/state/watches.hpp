@@ -23,6 +23,8 @@ class watch_client : public kv::watch_sink {
   virtual void leader_lost() = 0;
   /// This node's state is corrupt: the client gets no more events.
   virtual void state_lost() = 0;
+  /// Some users have lost rights. A watch whose user may no longer read its keys must end at once.
+  virtual void rights_lost() = 0;
 
  private:
   friend class watches;
@@ -54,6 +56,7 @@ class watches {
   /// Wakes those whose time came.
   void keep_time(coro::time_point now);
   void state_lost();
+  void rights_lost();
   /// Wakes the clients whose time came, and brings changes to those that lag, for that long at most. Whether all have
   /// every change. `leaderless`: no leader has been known for long.
   [[nodiscard]] bool serve(const coro::loop& loop, bool leaderless, coro::duration at_most);

@@ -8,12 +8,14 @@ constexpr std::uint64_t meeting_ticks = 200; // that a new leader waits for the 
 } // namespace
 
 feature_levels::objection feature_levels::objection_to(std::uint16_t level) const {
+  const bool users = level >= kv::auth_level;
   const bool age = level >= kv::age_level;
   const bool leases = level >= kv::lease_level;
-  const std::uint64_t feature = age      ? wire::feature_history_age
+  const std::uint64_t feature = users    ? wire::feature_auth
+                                : age    ? wire::feature_history_age
                                 : leases ? wire::feature_leases
                                          : wire::feature_sessions;
-  const std::string what = age ? "history.keep_for" : leases ? "leases" : "sessions";
+  const std::string what = users ? "users and permissions" : age ? "history.keep_for" : leases ? "leases" : "sessions";
   for (const auto& [id, record] : seams_.members.in_force().records) {
     if (id == seams_.self || !raft::is_member(seams_.core.members(), id)) continue;
     const auto p = seams_.peers.find(id);

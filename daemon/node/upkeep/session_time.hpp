@@ -8,8 +8,8 @@
 
 namespace quorumd::node {
 
-/// As leader: tells the log how much time has passed, by which the sessions of clients end on every member. A pause of
-/// the process ends no session at once. Belongs to the group's loop.
+/// As leader: tells the log how much time has passed, by which sessions of clients and their tokens end on every
+/// member. A pause of the process ends no session at once. Belongs to the group's loop.
 class session_time {
  public:
   /// `interval`: between two entries.
@@ -27,7 +27,7 @@ class session_time {
   const applier& state_;
   proposer& log_;
   const coro::duration interval_;
-  std::optional<coro::time_point> counted_to_; ///< nothing: there is no session
+  std::optional<coro::time_point> counted_to_; ///< nothing: there are no sessions and tokens
 };
 
 } // namespace quorumd::node

@@ -36,7 +36,6 @@ TEST_CASE("leases over the client port") {
         kv::error(kv::errc::lease_not_found).message());
   CHECK(answer_of(rig, kv::revoke_lease{lease_id(7)}) == "r3");
   CHECK(answer_of(rig, kv::revoke_lease{lease_id(7)}) == kv::error(kv::errc::lease_not_found).message());
-  CHECK(
-      answer_of(rig, kv::expire_lease{lease_id(7), log_index(1)}).ends_with("only a leader may propose this command"));
-  CHECK(answer_of(rig, kv::checkpoint_leases{}).ends_with("only a leader may propose this command"));
+  CHECK(answer_of(rig, kv::expire_lease{lease_id(7), log_index(1)}).ends_with("only members propose this command"));
+  CHECK(answer_of(rig, kv::checkpoint_leases{}).ends_with("only members propose this command"));
 }

@@ -58,8 +58,8 @@ TEST_CASE("invalid commands of a session are refused") {
   CHECK(send(rig, put, {s, 2000, 0}) == kv::error(kv::errc::session_call).message());
   CHECK(send(rig, put, {session_id(s.value() + 1), 1, 0}) == kv::error(kv::errc::session_unknown).message());
   CHECK(send(rig, kv::open_session{.nonce = 1, .idle_ms_max = 5}, {}) == kv::error(kv::errc::session_idle).message());
-  CHECK(send(rig, kv::pass_time{5}, {}) == "only a leader may propose this command");
-  CHECK(send(rig, kv::raise_level{9}, {}) == "only a leader may propose this command");
+  CHECK(send(rig, kv::pass_time{5}, {}) == "only members propose this command");
+  CHECK(send(rig, kv::raise_level{9}, {}) == "only members propose this command");
   CHECK(send(rig, kv::close_session{s}, {}) == "r1");
   CHECK(send(rig, put, {s, 1, 0}) == kv::error(kv::errc::session_unknown).message());
 }

@@ -144,7 +144,7 @@ TEST_CASE("words of other tools") {
       {"delete", "'del'"},
       {"ls", "'get PREFIX --prefix --keys-only'"},
       {"subscribe", "'watch'"},
-      {"auth", "not in this version"},
+      {"login", "'user'"},
       {"mutex", "'lock'"},
       {"members", "'member'"},
       {"move-leader", "'leader transfer [NODE]'"},
@@ -164,10 +164,7 @@ TEST_CASE("words of other tools") {
   for (const auto& c : all_commands()) CHECK(other_command(c.name).empty());
   CHECK(other_command("").empty());
   CHECK(other_command("set insert").empty());
-  CHECK(mistake({"put", "k", "v", "--user", "5"}).find("users and passwords are not in this version") !=
-        std::string::npos);
-  CHECK(mistake({"put", "k", "v", "--user=5"}).find("users and passwords are not in this version") !=
-        std::string::npos);
+  CHECK(understood({"put", "k", "v", "--user", "alice:secret"}).text("user") == "alice:secret");
   CHECK(mistake({"--insecure-transport", "get", "k"}).find("TLS is used with --cacert") != std::string::npos);
 }
 

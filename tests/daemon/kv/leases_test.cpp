@@ -483,10 +483,10 @@ TEST_CASE("the leases are bounded and counted") {
 
 // Clients grant and revoke leases. Only leaders propose the other commands. All of them need lease_level.
 TEST_CASE("clients and leaders propose different commands for leases") {
-  CHECK_FALSE(is_leaders_own(grant(1)));
-  CHECK_FALSE(is_leaders_own(revoke(1)));
-  CHECK(is_leaders_own(expire_lease{}));
-  CHECK(is_leaders_own(checkpoint_leases{}));
+  CHECK_FALSE(is_members_own(grant(1)));
+  CHECK_FALSE(is_members_own(revoke(1)));
+  CHECK(is_members_own(expire_lease{}));
+  CHECK(is_members_own(checkpoint_leases{}));
   const session_call call{.session = session_id(1), .sequence = 1};
   for (const command& c : std::vector<command>{grant(1), revoke(1), expire_lease{}, checkpoint_leases{}}) {
     CHECK(needed_level(c, {}) == lease_level);

@@ -32,6 +32,8 @@ struct printer {
     return "lease " + std::to_string(g.id.value()) + " for " + std::to_string(g.ttl_s) + " s";
   }
   std::string operator()(const lease_answer&) const { return "an answer about leases"; }
+  std::string operator()(const log_in_reply& r) const { return "logged in at " + std::to_string(r.at.value()); }
+  std::string operator()(const auth_answer&) const { return "an answer about users"; }
   std::string operator()(const configure_reply& r) const {
     return "settings " + std::to_string(r.now.keep_revisions) + " " + std::to_string(r.now.history_bytes_max) + " " +
            std::to_string(r.now.quota_bytes) + " " + std::to_string(r.now.keep_for_ms);

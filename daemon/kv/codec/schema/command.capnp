@@ -60,13 +60,12 @@ struct Txn {
 }
 
 struct Context {
-  # The user, session and time of a request. The principal and the time are reserved: no version writes them yet, and
-  # this one stops at a command that has one, since it could not honour it.
-  principal @0 :Text;
+  # The command's sender and session. No version writes a time.
+  principal @0 :Text;  # t and the digest of a token, u and a user's name, or m alone: a member
   session @1 :UInt64;
   sequence @2 :UInt64;
   timeMs @3 :UInt64;  # since 1970, by the clock of the node that accepted the command
-  answered @4 :UInt64;  # the client has the answers of all up to this sequence
+  answered @4 :UInt64;  # the client has the answers up to this sequence number
 }
 
 struct OpenSession {
@@ -110,6 +109,43 @@ struct Configure {
   initial @2 :Bool;   # apply only if there are no settings yet
 }
 
+struct Permission {
+  type @0 :UInt8;  # 0 read, 1 write, 2 both
+  key @1 :Data;
+  rangeEnd @2 :Data;
+}
+
+struct AuthCommand {
+  name @0 :Text;      # the user's, or the role's if the command has no user
+  role @1 :Text;      # the role that the user gets or loses
+  password @2 :Text;  # hashed
+  union {
+    enable @3 :Void;
+    disable @4 :Void;
+    addUser @5 :Void;
+    deleteUser @6 :Void;
+    setPassword @7 :Void;
+    grantRole @8 :Void;
+    revokeRole @9 :Void;
+    addRole @10 :Void;
+    deleteRole @11 :Void;
+    grantPermission @12 :Permission;
+    revokePermission @13 :Permission;  # its type does not count
+    logIn @14 :LogIn;            # only a member proposes it
+    noteTokens @15 :List(Data);  # only a member proposes it: digests
+  }
+}
+
+struct LogIn {
+  token @0 :Data;  # a digest
+  idleMsMax @1 :UInt64;
+}
+
+struct AuthQuestion {
+  what @0 :UInt8;  # 0 status, 1 all users, 2 all roles, 3 a user's roles, 4 a role's permissions
+  name @1 :Text;
+}
+
 struct Command {
   union {
     put @0 :Put;
@@ -126,6 +162,8 @@ struct Command {
     expireLease @13 :ExpireLease;                   # only leaders propose it
     checkpointLeases @14 :List(LeaseCheckpoint);  # only leaders propose it
     leaseQuestion @15 :LeaseQuestion;               # never in the log
+    authCommand @16 :AuthCommand;
+    authQuestion @17 :AuthQuestion;                 # never in the log
   }
   version @4 :UInt16;    # in the log: the lowest version of commands in which everything here is known; a client's is 0
   context @5 :Context;   # null: none
@@ -189,6 +227,18 @@ struct LeaseAnswer {
   more @5 :Bool;
 }
 
+struct LogInReply {
+  at @0 :UInt64;    # the entry of the log-in
+  token @1 :Text;   # for the client; members do not tell it to each other
+}
+
+struct AuthAnswer {
+  enabled @0 :Bool;
+  revision @1 :UInt64;
+  names @2 :List(Text);
+  permissions @3 :List(Permission);
+}
+
 struct Outcome {
   # The result of a command.
   revision @0 :UInt64;
@@ -203,5 +253,7 @@ struct Outcome {
     done @8 :Void;
     grantLease @9 :GrantLeaseReply;
     lease @10 :LeaseAnswer;
+    logIn @11 :LogInReply;
+    auth @12 :AuthAnswer;
   }
 }

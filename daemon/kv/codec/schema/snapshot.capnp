@@ -26,6 +26,48 @@ struct SnapshotSession {
   usedMs @2 :UInt64;
   answered @3 :UInt64;
   answers @4 :List(SnapshotAnswer);
+  user @5 :UInt64;  # the entry that added the user whose session it is; 0: none was needed
+}
+
+struct SnapshotUser {
+  name @0 :Text;
+  password @1 :Text;  # hashed
+  added @2 :UInt64;        # by the entry of this index
+  passwordSet @3 :UInt64;  # likewise
+}
+
+struct SnapshotGrant {
+  user @0 :Text;
+  role @1 :Text;
+}
+
+struct SnapshotPermission {
+  role @0 :Text;
+  permission @1 :Shared.Permission;
+}
+
+struct SnapshotToken {
+  digest @0 :Data;
+  user @1 :UInt64;  # the entry that added the user
+  made @2 :UInt64;  # the entry of the log-in
+  idleMsMax @3 :UInt64;
+  usedMs @4 :UInt64;
+}
+
+struct SnapshotAccount {
+  revision @0 :UInt64;  # with `enabled`: counts the changes of users, roles and permissions
+  union {
+    enabled @1 :Bool;
+    user @2 :SnapshotUser;
+    role @3 :Text;
+    grant @4 :SnapshotGrant;
+    permission @5 :SnapshotPermission;
+    token @6 :SnapshotToken;
+  }
+}
+
+struct SnapshotAccounts {
+  items @0 :List(SnapshotAccount);
 }
 
 struct SnapshotLease {

@@ -344,21 +344,14 @@ TEST_CASE("fields: the status of a member") {
   CHECK_FALSE(s.islearner());
 }
 
-TEST_CASE("auth: it is off, and calls that would enable it are refused") {
+TEST_CASE("auth: while it is off, nobody logs in") {
   fields_rig f;
-  CHECK(f.client.call("/etcdserverpb.Auth/AuthDisable", pb::AlarmRequest()).ok());
+  CHECK(f.client.call("/etcdserverpb.Auth/AuthDisable", pb::AuthDisableRequest()).ok());
+  CHECK_FALSE(f.ask<pb::AuthStatusResponse>("/etcdserverpb.Auth/AuthStatus", pb::AuthStatusRequest()).enabled());
   pb::AuthenticateRequest who;
   who.set_name("root");
   who.set_password("secret");
   const auto nobody = f.client.call("/etcdserverpb.Auth/Authenticate", who);
   CHECK(nobody.code == "9");
   CHECK(nobody.text == "etcdserver: authentication is not enabled");
-  for (const std::string_view name : {"AuthEnable", "UserAdd", "UserGet", "UserList", "UserDelete",
-                                      "UserChangePassword", "UserGrantRole", "UserRevokeRole", "RoleAdd", "RoleGet",
-                                      "RoleList", "RoleDelete", "RoleGrantPermission", "RoleRevokePermission"}) {
-    CAPTURE(name);
-    const auto a = f.client.call("/etcdserverpb.Auth/" + std::string(name), pb::AlarmRequest());
-    CHECK(a.code == "12");
-    CHECK(a.text == "etcdserver: authentication is not enabled, and quorumd does not support it yet");
-  }
 }

@@ -103,9 +103,11 @@ std::int32_t grpc_client::begin(std::string_view path, std::string body, const h
               {":authority", "test"},
               {"content-type", "application/grpc"},
               {"te", "trailers"}};
+  const std::size_t own = all.size(); // a header may come more than once, but replaces one of these
   for (const auto& [name, value] : more) {
-    const auto same = std::find_if(all.begin(), all.end(), [&](const auto& h) { return h.first == name; });
-    if (same != all.end())
+    const auto end = all.begin() + static_cast<std::ptrdiff_t>(own);
+    const auto same = std::find_if(all.begin(), end, [&](const auto& h) { return h.first == name; });
+    if (same != end)
       same->second = value;
     else
       all.emplace_back(name, value);

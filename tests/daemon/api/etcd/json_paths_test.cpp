@@ -31,7 +31,6 @@ TEST_CASE("json: every path") {
     std::string_view status;
     std::string_view part;
   };
-  constexpr std::string_view no_auth = "authentication is not enabled, and quorumd does not support it yet";
   const row rows[] = {
       {"kv/put", R"({"key":"YQ==","value":"MQ=="})", "200", R"("revision":"2")"},
       {"kv/range", R"({"key":"YQ=="})", "200", R"("kvs":[{"key":"YQ==")"},
@@ -70,20 +69,20 @@ TEST_CASE("json: every path") {
       {"auth/status", "{}", "200", R"("header":{)"},
       {"auth/authenticate", "{}", "400", "etcdserver: authentication is not enabled\""},
       {"auth/disable", "{}", "200", R"("header":{)"},
-      {"auth/enable", "{}", "501", no_auth},
-      {"auth/user/add", "{}", "501", no_auth},
-      {"auth/user/get", "{}", "501", no_auth},
-      {"auth/user/list", "{}", "501", no_auth},
-      {"auth/user/delete", "{}", "501", no_auth},
-      {"auth/user/changepw", "{}", "501", no_auth},
-      {"auth/user/grant", "{}", "501", no_auth},
-      {"auth/user/revoke", "{}", "501", no_auth},
-      {"auth/role/add", "{}", "501", no_auth},
-      {"auth/role/get", "{}", "501", no_auth},
-      {"auth/role/list", "{}", "501", no_auth},
-      {"auth/role/delete", "{}", "501", no_auth},
-      {"auth/role/grant", "{}", "501", no_auth},
-      {"auth/role/revoke", "{}", "501", no_auth},
+      {"auth/enable", "{}", "400", "root user does not exist"},
+      {"auth/user/add", R"({"name":"u","password":"p"})", "200", R"("header":{)"},
+      {"auth/role/add", R"({"name":"r"})", "200", R"("header":{)"},
+      {"auth/user/grant", R"({"user":"u","role":"r"})", "200", R"("header":{)"},
+      {"auth/user/get", R"({"name":"u"})", "200", R"("roles":["r"])"},
+      {"auth/user/list", "{}", "200", R"("users":["u"])"},
+      {"auth/role/grant", R"({"name":"r","perm":{"permType":"READWRITE","key":"a2s="}})", "200", R"("header":{)"},
+      {"auth/role/get", R"({"role":"r"})", "200", R"("perm":[{"permType":"READWRITE","key":"a2s="}])"},
+      {"auth/role/list", "{}", "200", R"("roles":["r"])"},
+      {"auth/role/revoke", R"({"role":"r","key":"a2s="})", "200", R"("header":{)"},
+      {"auth/user/revoke", R"({"name":"u","role":"r"})", "200", R"("header":{)"},
+      {"auth/user/changepw", R"({"name":"u","password":"q"})", "200", R"("header":{)"},
+      {"auth/role/delete", R"({"role":"r"})", "200", R"("header":{)"},
+      {"auth/user/delete", R"({"name":"u"})", "200", R"("header":{)"},
   };
   node_rig rig(with(1));
   REQUIRE(served(rig.call(client::health_request{})));

@@ -1,0 +1,73 @@
+#pragma once
+
+#include "daemon/client/protocol.hpp"
+#include "daemon/kv/decision.hpp"
+
+#include <type_traits>
+
+namespace quorumd::api {
+
+// The right that each request of quorumd's own protocol needs. Commands and reads of keys are decided by their
+// contents. A new request does not compile without a decision.
+
+[[nodiscard]] constexpr kv::errand errand_of(const client::client_hello&) {
+  return kv::errand::log_in;
+}
+[[nodiscard]] constexpr kv::errand errand_of(const client::password_request&) {
+  return kv::errand::log_in;
+}
+[[nodiscard]] constexpr kv::errand errand_of(const client::health_request&) {
+  return kv::errand::see_health;
+}
+[[nodiscard]] constexpr kv::errand errand_of(const client::metrics_request&) {
+  return kv::errand::see_health;
+}
+[[nodiscard]] constexpr kv::errand errand_of(const client::status_request&) {
+  return kv::errand::see_cluster;
+}
+[[nodiscard]] constexpr kv::errand errand_of(const client::members_request&) {
+  return kv::errand::see_cluster;
+}
+[[nodiscard]] constexpr kv::errand errand_of(const client::member_change&) {
+  return kv::errand::change_cluster;
+}
+[[nodiscard]] constexpr kv::errand errand_of(const client::leader_transfer&) {
+  return kv::errand::change_cluster;
+}
+[[nodiscard]] constexpr kv::errand errand_of(const client::join_request&) {
+  return kv::errand::join_cluster;
+}
+[[nodiscard]] constexpr kv::errand errand_of(const client::snapshot_request&) {
+  return kv::errand::copy_state;
+}
+/// Only the admin socket takes one.
+[[nodiscard]] constexpr kv::errand errand_of(const client::profile_request&) {
+  return kv::errand::maintain;
+}
+/// The watch itself is a read of its keys.
+[[nodiscard]] constexpr kv::errand errand_of(const client::watch_request&) {
+  return kv::errand::open_stream;
+}
+
+namespace detail {
+
+/// Whether somebody decides about every alternative.
+template <class Body>
+struct all_decided;
+template <class... Bodies>
+struct all_decided<std::variant<Bodies...>> {
+  template <class Body>
+  static constexpr bool decided() {
+    if constexpr (std::is_same_v<Body, kv::command> || std::is_same_v<Body, client::range_read>)
+      return true;
+    else
+      return requires(const Body& b) { errand_of(b); };
+  }
+  static constexpr bool value = (decided<Bodies>() && ...);
+};
+static_assert(all_decided<decltype(client::client_request::body)>::value,
+              "every request of the client protocol has a decision");
+
+} // namespace detail
+
+} // namespace quorumd::api

@@ -1,0 +1,204 @@
+#include "daemon/api/passwords.hpp"
+
+#include "consensus/types/invariant.hpp"
+#include "daemon/api/tokens.hpp"
+
+#include <crypt.h>
+#include <openssl/crypto.h>
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+#include <openssl/rand.h>
+
+#include <algorithm>
+#include <charconv>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace quorumd::api {
+namespace {
+
+constexpr std::string_view method = "$scrypt$";
+// Maximums for hashes from outside, which must take neither all memory nor a thread for hours.
+constexpr unsigned log_cost_max = 17;
+constexpr std::string_view bcrypt_cost_max = "16";
+constexpr std::uint64_t block_size = 8;
+constexpr std::size_t salt_bytes = 16;
+constexpr std::size_t key_bytes = 32;
+constexpr std::size_t token_letters = 16;
+
+std::string random_bytes(std::size_t n) {
+  std::string out(n, '\0');
+  const int drawn = RAND_bytes(reinterpret_cast<unsigned char*>(out.data()), static_cast<int>(n));
+  QUORUMD_INVARIANT(drawn == 1, "OpenSSL has random numbers");
+  return out;
+}
+
+std::string hex(std::string_view bytes) {
+  static constexpr char digits[] = "0123456789abcdef";
+  std::string out;
+  for (const char c : bytes) {
+    out += digits[static_cast<unsigned char>(c) >> 4];
+    out += digits[static_cast<unsigned char>(c) & 15];
+  }
+  return out;
+}
+
+std::optional<std::string> bytes_of_hex(std::string_view text) {
+  std::string out(text.size() / 2, '\0');
+  for (std::size_t i = 0; i < out.size(); ++i) {
+    unsigned value = 0;
+    const auto [end, wrong] = std::from_chars(text.data() + 2 * i, text.data() + 2 * i + 2, value, 16);
+    if (wrong != std::errc() || end != text.data() + 2 * i + 2) return std::nullopt;
+    out[i] = static_cast<char>(value);
+  }
+  return text.size() % 2 == 0 ? std::optional(out) : std::nullopt;
+}
+
+/// Empty if there is not enough memory.
+std::string scrypt(std::string_view password, std::string_view salt, unsigned log_cost) {
+  std::string key(key_bytes, '\0');
+  const std::uint64_t cost = std::uint64_t{1} << log_cost;
+  const std::uint64_t memory = 128 * block_size * (cost + 2) + 1024 * 1024; // OpenSSL's own limit is just too small
+  const int made =
+      EVP_PBE_scrypt(password.data(), password.size(), reinterpret_cast<const unsigned char*>(salt.data()), salt.size(),
+                     cost, block_size, 1, memory, reinterpret_cast<unsigned char*>(key.data()), key.size());
+  return made == 1 ? key : std::string();
+}
+
+bool same(std::string_view a, std::string_view b) {
+  return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
+}
+
+/// `$scrypt$15$SALT$KEY`, both hexadecimal.
+struct scrypt_hash {
+  unsigned log_cost = 0;
+  std::string salt;
+  std::string key;
+};
+std::optional<scrypt_hash> parse(std::string_view text) {
+  if (!text.starts_with(method)) return std::nullopt;
+  text.remove_prefix(method.size());
+  const std::size_t first = text.find('$');
+  const std::size_t second = first == std::string_view::npos ? first : text.find('$', first + 1);
+  if (second == std::string_view::npos) return std::nullopt;
+  scrypt_hash h;
+  const auto [end, wrong] = std::from_chars(text.data(), text.data() + first, h.log_cost);
+  const auto salt = bytes_of_hex(text.substr(first + 1, second - first - 1));
+  const auto key = bytes_of_hex(text.substr(second + 1));
+  const bool sound = wrong == std::errc() && end == text.data() + first && h.log_cost >= 1 &&
+                     h.log_cost <= log_cost_max && salt && key && key->size() == key_bytes;
+  if (!sound) return std::nullopt;
+  h.salt = *salt;
+  h.key = *key;
+  return h;
+}
+
+} // namespace
+
+std::string hash_password(std::string_view password, unsigned log_cost) {
+  const std::string salt = random_bytes(salt_bytes);
+  const std::string key = scrypt(password, salt, log_cost);
+  QUORUMD_INVARIANT(!key.empty(), "scrypt has memory");
+  return std::string(method) + std::to_string(log_cost) + "$" + hex(salt) + "$" + hex(key);
+}
+
+bool matches_password(std::string_view password, const std::string& hashed) {
+  if (const auto own = parse(hashed)) return same(scrypt(password, own->salt, own->log_cost), own->key);
+  const bool is_bcrypt = hashed.starts_with("$2a$") || hashed.starts_with("$2b$") || hashed.starts_with("$2y$");
+  if (!is_bcrypt || std::string_view(hashed).substr(4, 2) > bcrypt_cost_max) return false;
+  auto data = std::make_unique<crypt_data>();
+  const std::string text(password);
+  const char* const made = crypt_r(text.c_str(), hashed.c_str(), data.get());
+  const bool matches = made != nullptr && same(made, hashed);
+  OPENSSL_cleanse(data.get(), sizeof(crypt_data));
+  return matches;
+}
+
+passwords::passwords(const options& o)
+    : options_(o) {
+  const std::string key = random_bytes(key_.size());
+  std::copy(key.begin(), key.end(), key_.begin());
+  for (std::size_t i = 0; i < std::max<std::size_t>(o.threads, 1); ++i)
+    threads_.push_back(std::make_unique<coro::thread_worker>("password-" + std::to_string(i)));
+}
+
+passwords::~passwords() = default;
+
+struct passwords::listed_job : coro::worker::job {
+  passwords* of = nullptr;
+  std::list<std::unique_ptr<listed_job>>::iterator self;
+};
+
+template <class Result>
+struct passwords::one_job final : listed_job {
+  std::function<Result()> work;
+  std::function<void(Result)> tell;
+  std::optional<Result> result;
+
+  void run() override { result.emplace(work()); }
+  void done() override {
+    const std::unique_ptr<listed_job> me = std::move(*self);
+    of->jobs_.erase(self);
+    tell(std::move(*result));
+  }
+};
+
+template <class Result>
+void passwords::run(std::function<Result()> work, coro::loop& back, std::function<void(Result)> done) {
+  auto j = std::make_unique<one_job<Result>>();
+  j->work = std::move(work);
+  j->tell = std::move(done);
+  j->of = this;
+  one_job<Result>& submitted = *j;
+  submitted.self = jobs_.insert(jobs_.end(), std::move(j));
+  threads_[next_++ % threads_.size()]->submit(submitted, back);
+}
+
+void passwords::hash(std::string password, coro::loop& back, std::function<void(std::string)> done) {
+  run<std::string>(
+      [password = std::move(password), cost = options_.log_cost]() mutable {
+        std::string hashed = hash_password(password, cost);
+        OPENSSL_cleanse(password.data(), password.size());
+        return hashed;
+      },
+      back, std::move(done));
+}
+
+void passwords::compare(std::string password, std::string hashed, coro::loop& back, std::function<void(bool)> done) {
+  run<bool>(
+      [password = std::move(password), hashed = std::move(hashed), cost = options_.log_cost]() mutable {
+        const bool matches = !hashed.empty() && matches_password(password, hashed);
+        if (hashed.empty()) (void)scrypt(password, "nobody", cost); // as long as for a user that there is
+        OPENSSL_cleanse(password.data(), password.size());
+        return matches;
+      },
+      back, std::move(done));
+}
+
+std::string passwords::keyed_digest(std::string_view password) {
+  std::string digest(EVP_MAX_MD_SIZE, '\0');
+  unsigned size = 0;
+  HMAC(EVP_sha256(), key_.data(), static_cast<int>(key_.size()),
+       reinterpret_cast<const unsigned char*>(password.data()), password.size(),
+       reinterpret_cast<unsigned char*>(digest.data()), &size);
+  digest.resize(size);
+  return digest;
+}
+
+node::password_hasher::token passwords::new_token() {
+  static constexpr std::string_view alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+  std::string letters;
+  while (letters.size() < token_letters)
+    for (const char c : random_bytes(token_letters)) {
+      const auto drawn = static_cast<unsigned char>(c);
+      // Each letter is as likely as the others.
+      if (drawn < 256 / alphabet.size() * alphabet.size() && letters.size() < token_letters)
+        letters += alphabet[drawn % alphabet.size()];
+    }
+  return {.letters = letters, .digest = token_digest(letters)};
+}
+
+} // namespace quorumd::api

@@ -1,0 +1,51 @@
+#pragma once
+
+#include "coro/worker.hpp"
+#include "daemon/node/accounts/password_hasher.hpp"
+
+#include <array>
+#include <cstddef>
+#include <list>
+#include <memory>
+#include <vector>
+
+namespace quorumd::api {
+
+/// Hashes passwords with scrypt (RFC 7914), and compares them also with the bcrypt hashes of etcd. The loop of those
+/// who ask is stopped before this ends.
+class passwords final : public node::password_hasher {
+ public:
+  struct options {
+    std::size_t threads = 2;
+    unsigned log_cost = 15; ///< new hashes use 2^15 blocks: 32 MiB and a tenth of a second
+  };
+  explicit passwords(const options& o);
+  ~passwords() override;
+
+  [[nodiscard]] std::size_t width() const override { return threads_.size(); }
+  void hash(std::string password, coro::loop& back, std::function<void(std::string)> done) override;
+  void compare(std::string password, std::string hashed, coro::loop& back, std::function<void(bool)> done) override;
+  [[nodiscard]] std::string keyed_digest(std::string_view password) override;
+  [[nodiscard]] token new_token() override;
+
+ private:
+  /// A job that knows its place among all.
+  struct listed_job;
+  template <class Result>
+  struct one_job;
+  template <class Result>
+  void run(std::function<Result()> work, coro::loop& back, std::function<void(Result)> done);
+
+  const options options_;
+  std::array<unsigned char, 32> key_{};
+  // The group's loop.
+  std::list<std::unique_ptr<listed_job>> jobs_;
+  std::size_t next_ = 0;
+  std::vector<std::unique_ptr<coro::thread_worker>> threads_; ///< they end first
+};
+
+/// The same at once, for tests and the worker threads. The hash names its cost and its salt.
+[[nodiscard]] std::string hash_password(std::string_view password, unsigned log_cost);
+[[nodiscard]] bool matches_password(std::string_view password, const std::string& hashed);
+
+} // namespace quorumd::api

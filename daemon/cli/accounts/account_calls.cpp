@@ -1,0 +1,66 @@
+#include "daemon/cli/accounts/account_calls.hpp"
+
+#include "daemon/cli/cluster/member_order.hpp"
+#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/keys/range_pages.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorumd::cli {
+
+coro::task<int> change_accounts(command_context* s, kv::auth_command c, std::string said) {
+  const client::call_result answer = co_await send(s, kv::command(std::move(c)), again::no);
+  if (answer.has_error()) co_return complain(answer.error());
+  const auto* done = body_of<kv::reply>(answer);
+  if (done == nullptr) co_return complain(unexpected_answer(*s));
+  if (!s->json) co_return print(said + "\n");
+  std::string out;
+  json_writer(out).begin_object().key("revision").number(done->revision.value()).end_object();
+  co_return print(out + "\n");
+}
+
+coro::task<int> ask_accounts(command_context* s, kv::auth_question q, shown_answer show) {
+  const coro::time_point deadline = s->deadline();
+  client::client_body body = kv::command(q);
+  const client::call_result answer =
+      co_await s->client.call(std::move(body), deadline, client::client::repeat::idempotent);
+  if (answer.has_error()) co_return complain(answer.error());
+  const auto* reply = body_of<kv::reply>(answer);
+  const auto* found = reply == nullptr ? nullptr : std::get_if<kv::auth_answer>(&reply->body);
+  if (found == nullptr) co_return complain(unexpected_answer(*s));
+  co_return print(show(*found, s->json));
+}
+
+std::string names_text(const kv::auth_answer& a, bool json) {
+  std::string out;
+  if (json) {
+    json_writer w(out);
+    w.begin_array();
+    for (const std::string_view name : a.names) w.text(name);
+    w.end_array();
+    return out + "\n";
+  }
+  for (const std::string_view name : a.names) {
+    append_escaped(out, name);
+    out += '\n';
+  }
+  return out;
+}
+
+result<const account_action*> find_action(const invocation& in, const std::vector<account_action>& all) {
+  const std::string& word = in.argument(0);
+  const auto found =
+      std::find_if(all.begin(), all.end(), [&](const auto& a) { return a.name == word || a.also == word; });
+  if (found == all.end()) return no_such_action(in.command(), word);
+  const std::string name = std::string(in.command().name) + " " + std::string(found->name) + ": ";
+  const std::size_t given = in.argument_count() - 1;
+  if (given > found->arguments.size())
+    return usage(name + shown(in.argument(found->arguments.size() + 1)) + " is one argument too many");
+  if (given < found->arguments.size()) return usage(name + std::string(found->arguments[given]) + " is missing");
+  return &*found;
+}
+
+} // namespace quorumd::cli

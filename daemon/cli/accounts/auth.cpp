@@ -1,0 +1,68 @@
+#include "daemon/cli/accounts/account_calls.hpp"
+#include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/kv/result.hpp"
+
+#include <string>
+#include <utility>
+
+namespace quorumd::cli {
+namespace {
+
+const std::vector<account_action>& auth_actions() {
+  static const std::vector<account_action> all{{"status", {}, {}}, {"enable", {}, {}}, {"disable", {}, {}}};
+  return all;
+}
+
+std::string status_text(const kv::auth_answer& a, bool json) {
+  if (!json) return a.enabled ? "Authentication is on\n" : "Authentication is off\n";
+  std::string out;
+  json_writer(out).begin_object().key("enabled").boolean(a.enabled).key("revision").number(a.revision).end_object();
+  return out + "\n";
+}
+
+/// As etcdctl does it: the user root gets the role root if it lacks only that.
+coro::task<int> enable(command_context* s) {
+  const client::call_result first = co_await send(s, kv::auth_command{kv::enable_auth{}}, again::no);
+  if (first.has_error() && first.error().store().code() == kv::errc::root_without_role) {
+    const kv::auth_command grant{kv::grant_role{.user = kv::root_name, .role = kv::root_name}};
+    const client::call_result granted = co_await send(s, grant, again::no);
+    if (granted.has_error()) co_return complain(granted.error());
+  } else if (first.has_error() && first.error().store().code() == kv::errc::root_missing) {
+    complain(first.error().message() + ", with 'quorumd user add root'");
+    co_return complain(usage("authentication stays off"));
+  } else if (first.has_error()) {
+    co_return complain(first.error());
+  }
+  const int code = co_await change_accounts(s, {kv::enable_auth{}}, "Authentication is on");
+  co_return code;
+}
+
+int run_auth(const invocation& in) {
+  const auto found = find_action(in, auth_actions());
+  if (found.has_error()) return complain(found.error());
+  if ((*found)->name == "enable") return run_client(in, [](command_context& s) { return enable(&s); });
+  if ((*found)->name == "disable")
+    return run_client(in, [](command_context& s) {
+      return change_accounts(&s, {kv::disable_auth{}}, "Authentication is off: everybody may do everything");
+    });
+  return run_client(
+      in, [](command_context& s) { return ask_accounts(&s, {.what = kv::auth_question::kind::status}, status_text); });
+}
+
+} // namespace
+
+command_spec auth_command() {
+  return {.name = "auth",
+          .summary = "switch authentication on and off",
+          .arguments = {{.name = "status|enable|disable"}},
+          .details = "While authentication is on, every request needs a user: --user NAME, QUORUMD_USER, or a client\n"
+                     "certificate. Add the user root first; enable gives it the role root. Whoever may use the admin\n"
+                     "socket needs no user, and can give root another password with\n"
+                     "'quorumd user password root --socket PATH'.",
+          .examples = {"quorumd user add root", "quorumd auth enable", "quorumd auth status --user root"},
+          .run = run_auth};
+}
+
+} // namespace quorumd::cli

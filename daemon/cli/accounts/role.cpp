@@ -1,0 +1,152 @@
+#include "daemon/cli/accounts/account_calls.hpp"
+#include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/kv/key_ranges.hpp"
+
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace quorumd::cli {
+namespace {
+
+const std::vector<account_action>& role_actions() {
+  static const std::vector<account_action> all{
+      {"list", {}, {}},
+      {"show", "get", {"NAME"}},
+      {"add", {}, {"NAME"}},
+      {"delete", {}, {"NAME"}},
+      {"grant", "grant-permission", {"NAME", "read|write|readwrite", "KEY"}},
+      {"revoke", "revoke-permission", {"NAME", "KEY"}},
+  };
+  return all;
+}
+
+const char* name_of(kv::permission_type t) {
+  return t == kv::permission_type::read ? "read" : t == kv::permission_type::write ? "write" : "readwrite";
+}
+
+std::optional<kv::permission_type> type_named(std::string_view word) {
+  for (const auto t : {kv::permission_type::read, kv::permission_type::write, kv::permission_type::read_write})
+    if (word == name_of(t)) return t;
+  return std::nullopt;
+}
+
+/// `app/ and all keys below`, and the like.
+std::string range_text(const kv::permission& p) {
+  std::string key;
+  append_escaped(key, p.key);
+  if (p.range_end.empty()) return key;
+  if (p.range_end == kv::no_end) return p.key == kv::no_end ? "every key" : "every key from " + key + " on";
+  if (p.range_end == kv::prefix_end(p.key)) return "every key that begins with " + key;
+  std::string end;
+  append_escaped(end, p.range_end);
+  return "every key from " + key + " up to, and without, " + end;
+}
+
+std::string permissions_text(const kv::auth_answer& a, bool json) {
+  std::string out;
+  if (!json) {
+    std::vector<std::vector<std::string>> lines;
+    for (const kv::permission& p : a.permissions) lines.push_back({name_of(p.type), range_text(p)});
+    return lines.empty() ? std::string() : in_columns(lines);
+  }
+  json_writer w(out);
+  w.begin_array();
+  for (const kv::permission& p : a.permissions) {
+    w.begin_object().key("type").text(name_of(p.type)).bytes("key", p.key);
+    if (!p.range_end.empty()) w.bytes("range_end", p.range_end);
+    w.end_object();
+  }
+  w.end_array();
+  return out + "\n";
+}
+
+struct permitted_range {
+  std::string key;
+  std::string end;
+};
+
+/// The same options as of `get`, but KEY is another argument.
+result<permitted_range> range_of(const invocation& in, const std::string& key) {
+  const bool prefix = in.has("prefix");
+  const bool from = in.has("from-key");
+  const bool to = in.has("range-end");
+  if (prefix + from + to > 1) return usage("role: --prefix, --range-end and --from-key exclude each other");
+  const std::string least(1, '\0');
+  permitted_range r{.key = key.empty() && (prefix || from) ? least : key, .end = {}};
+  if (r.key.empty()) return usage("role: the key is empty; every key is '' --prefix");
+  if (prefix) r.end = kv::prefix_end(key);
+  if (from) r.end = least;
+  if (to) r.end = in.text("range-end");
+  if (!r.end.empty() && !kv::below(r.key, r.end))
+    return usage("role: --range-end is not behind KEY, so that the range is empty");
+  return r;
+}
+
+int run_grant_permission(const invocation& in) {
+  const auto type = type_named(in.argument(2));
+  if (!type) return complain(usage("role grant: expected read, write or readwrite, not " + shown(in.argument(2))));
+  const std::string& key = in.argument(3);
+  const auto range = range_of(in, key);
+  if (range.has_error()) return complain(range.error());
+  if (in.has("prefix") && !key.empty() && !key.ends_with('/'))
+    remark("this covers " + shown(key + "…") + " too, whatever follows; a prefix that ends with / covers one folder");
+  const std::string& role = in.argument(1);
+  const kv::permission what{.type = *type, .key = range->key, .range_end = range->end};
+  const std::string said = "Role " + shown(role) + " may " + in.argument(2) + " " + range_text(what);
+  return run_client(in, [&](command_context& s) {
+    return change_accounts(&s, {kv::grant_permission{role, what}}, said);
+  });
+}
+
+int run_role(const invocation& in) {
+  const auto found = find_action(in, role_actions());
+  if (found.has_error()) return complain(found.error());
+  const std::string_view action = (*found)->name;
+  const bool has_range = in.has("prefix") || in.has("range-end") || in.has("from-key");
+  if (has_range && action != "grant" && action != "revoke")
+    return complain(usage("role " + std::string(action) + ": ranges are for 'role grant' and 'role revoke'"));
+  if (action == "list")
+    return run_client(
+        in, [](command_context& s) { return ask_accounts(&s, {.what = kv::auth_question::kind::roles}, names_text); });
+  if (action == "grant") return run_grant_permission(in);
+  const std::string& name = in.argument(1);
+  if (action == "show")
+    return run_client(in, [&](command_context& s) {
+      return ask_accounts(&s, {.what = kv::auth_question::kind::role, .name = name}, permissions_text);
+    });
+  const auto change = [&](auto what, const std::string& said) {
+    return run_client(in, [&](command_context& s) { return change_accounts(&s, {what}, said); });
+  };
+  if (action == "add") return change(kv::add_role{name}, "Role " + shown(name) + " was added");
+  if (action == "delete") return change(kv::delete_role{name}, "Role " + shown(name) + " was deleted");
+  const auto range = range_of(in, in.argument(2));
+  if (range.has_error()) return complain(range.error());
+  return change(kv::revoke_permission{.role = name, .key = range->key, .range_end = range->end},
+                "The permission of role " + shown(name) + " was revoked");
+}
+
+} // namespace
+
+command_spec role_command() {
+  return {.name = "role",
+          .summary = "list and change roles and what they permit",
+          .arguments = {{.name = "list|show|add|delete|grant|revoke"},
+                        {.name = "NAME", .optional = true},
+                        {.name = "read|write|readwrite", .optional = true},
+                        {.name = "KEY", .optional = true}},
+          .options = {{"prefix", "", option_kind::flag, "every key that begins with KEY; '' is every key"},
+                      {"range-end", "END", option_kind::text, "every key from KEY up to, and without, END"},
+                      {"from-key", "", option_kind::flag, "every key from KEY on"}},
+          .details = "grant gives a role a permission for a key or a range, and replaces one of exactly this range.\n"
+                     "revoke NAME KEY takes the permission of exactly this range. Users have the permissions of all\n"
+                     "of their roles together. The role root may do everything, and needs no permissions.",
+          .examples = {"quorumd role add reader", "quorumd role grant reader read app/ --prefix",
+                       "quorumd role show reader", "quorumd role revoke reader app/ --prefix"},
+          .run = run_role};
+}
+
+} // namespace quorumd::cli

@@ -1,0 +1,99 @@
+#include "daemon/cli/accounts/account_calls.hpp"
+#include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/password_input.hpp"
+#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/keys/range_pages.hpp"
+
+#include <string>
+#include <utility>
+
+namespace quorumd::cli {
+namespace {
+
+const std::vector<account_action>& user_actions() {
+  static const std::vector<account_action> all{
+      {"list", {}, {}},
+      {"show", "get", {"NAME"}},
+      {"add", {}, {"NAME"}},
+      {"delete", {}, {"NAME"}},
+      {"password", "passwd", {"NAME"}},
+      {"grant", "grant-role", {"NAME", "ROLE"}},
+      {"revoke", "revoke-role", {"NAME", "ROLE"}},
+  };
+  return all;
+}
+
+/// The node hashes the password: it is not to be in the log.
+coro::task<int> send_password(command_context* s, const named_user* u, client::password_use what, std::string said) {
+  client::client_body body = client::password_request{.what = what, .name = u->name, .password = u->password};
+  const coro::time_point deadline = s->deadline();
+  const client::call_result answer = co_await s->client.call(std::move(body), deadline);
+  if (answer.has_error()) co_return complain(answer.error());
+  const auto* done = body_of<kv::reply>(answer);
+  if (done == nullptr) co_return complain(unexpected_answer(*s));
+  if (!s->json) co_return print(said + "\n");
+  std::string out;
+  json_writer(out).begin_object().key("revision").number(done->revision.value()).end_object();
+  co_return print(out + "\n");
+}
+
+int run_with_password(const invocation& in, client::password_use what) {
+  named_user u = parse_user(in.argument(1));
+  if (!u.has_password) {
+    auto password = read_password(u.name);
+    if (password.has_error()) return complain(password.error());
+    u.password = std::move(*password);
+  }
+  const bool adds = what == client::password_use::add_user;
+  const std::string said = adds ? "User " + shown(u.name) + " was added" : "The password was changed";
+  return run_client(in, [&](command_context& s) { return send_password(&s, &u, what, said); });
+}
+
+int run_user(const invocation& in) {
+  const auto found = find_action(in, user_actions());
+  if (found.has_error()) return complain(found.error());
+  const std::string_view action = (*found)->name;
+  if (in.has("no-password") && action != "add") return complain(usage("user: --no-password is for 'user add'"));
+  if (action == "list")
+    return run_client(
+        in, [](command_context& s) { return ask_accounts(&s, {.what = kv::auth_question::kind::users}, names_text); });
+  const std::string& name = in.argument(1);
+  if (action == "show")
+    return run_client(in, [&](command_context& s) {
+      return ask_accounts(&s, {.what = kv::auth_question::kind::user, .name = name}, names_text);
+    });
+  if (action == "add" && !in.has("no-password")) return run_with_password(in, client::password_use::add_user);
+  if (action == "password") return run_with_password(in, client::password_use::set_password);
+  const auto change = [&](auto what, const std::string& said) {
+    return run_client(in, [&](command_context& s) { return change_accounts(&s, {what}, said); });
+  };
+  if (action == "add") return change(kv::add_user{.name = name, .password = {}}, "User " + shown(name) + " was added");
+  if (action == "delete") return change(kv::delete_user{name}, "User " + shown(name) + " was deleted");
+  const std::string& role = in.argument(2);
+  if (action == "grant")
+    return change(kv::grant_role{.user = name, .role = role}, "User " + shown(name) + " has role " + shown(role));
+  return change(kv::revoke_role{.user = name, .role = role},
+                "User " + shown(name) + " no longer has role " + shown(role));
+}
+
+} // namespace
+
+command_spec user_command() {
+  return {.name = "user",
+          .summary = "list and change users, their passwords and roles",
+          .arguments = {{.name = "list|show|add|delete|password|grant|revoke"},
+                        {.name = "NAME", .optional = true},
+                        {.name = "ROLE", .optional = true}},
+          .options = {{"no-password", "", option_kind::flag, "add: only a client certificate identifies the user"}},
+          .details = "add and password read the password from the terminal, or a line from standard input;\n"
+                     "NAME:PASSWORD gives it at once, and shows it to everybody who lists the processes. show prints\n"
+                     "the user's roles. Permissions belong to roles: see 'quorumd help role'. They count once\n"
+                     "authentication is on: see 'quorumd help auth'.",
+          .examples = {"quorumd user add alice", "quorumd user grant alice reader", "quorumd user show alice",
+                       "quorumd user password alice < new-password"},
+          .run = run_user};
+}
+
+} // namespace quorumd::cli

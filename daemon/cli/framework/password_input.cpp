@@ -1,0 +1,63 @@
+#include "daemon/cli/framework/password_input.hpp"
+
+#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/terminal.hpp"
+
+#include <termios.h>
+#include <unistd.h>
+
+#include <cstdio>
+
+namespace quorumd::cli {
+namespace {
+
+/// Hides the typed letters while this object exists.
+class silent_terminal {
+ public:
+  silent_terminal() {
+    if (::tcgetattr(STDIN_FILENO, &before_) != 0) return;
+    termios silent = before_;
+    silent.c_lflag &= ~static_cast<tcflag_t>(ECHO);
+    changed_ = ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &silent) == 0;
+  }
+  silent_terminal(const silent_terminal&) = delete;
+  silent_terminal& operator=(const silent_terminal&) = delete;
+  ~silent_terminal() {
+    if (!changed_) return;
+    ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &before_);
+    std::fputc('\n', stderr);
+  }
+
+ private:
+  termios before_{};
+  bool changed_ = false;
+};
+
+} // namespace
+
+named_user parse_user(std::string_view text) {
+  const std::size_t colon = text.find(':');
+  if (colon == std::string_view::npos) return {.name = std::string(text), .password = {}};
+  return {.name = std::string(text.substr(0, colon)),
+          .password = std::string(text.substr(colon + 1)),
+          .has_password = true};
+}
+
+result<std::string> read_password(std::string_view of) {
+  const bool asks = can_ask();
+  if (asks) {
+    std::fprintf(stderr, "Password of %s: ", shown(of).c_str());
+    std::fflush(stderr);
+  }
+  std::string password;
+  {
+    const silent_terminal silent;
+    for (char c = 0; ::read(STDIN_FILENO, &c, 1) == 1 && c != '\n';) password += c;
+  }
+  if (password.empty())
+    return usage("the password of " + shown(of) +
+                 " is missing: write NAME:PASSWORD, set QUORUMD_PASSWORD, or give it on standard input");
+  return password;
+}
+
+} // namespace quorumd::cli

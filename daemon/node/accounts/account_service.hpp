@@ -1,0 +1,89 @@
+#pragma once
+
+#include "consensus/raft/core.hpp"
+#include "coro/event.hpp"
+#include "coro/loop.hpp"
+#include "daemon/kv/decision.hpp"
+#include "daemon/node/accounts/current_waits.hpp"
+#include "daemon/node/accounts/password_desk.hpp"
+#include "daemon/node/measuring/stage_recorder.hpp"
+#include "daemon/node/requests/credentials.hpp"
+#include "daemon/node/requests/request.hpp"
+#include "daemon/node/requests/request_queue.hpp"
+#include "daemon/node/requests/sink_set.hpp"
+#include "daemon/node/state/applier.hpp"
+
+#include <atomic>
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+namespace quorumd::node {
+
+/// Users and their rights, for requests that are not in the log: reads, log-ins, questions about users, and calls about
+/// the cluster. The state machine decides about the log, with the same function. Belongs to the group's loop.
+class account_service final : public request_queue {
+ public:
+  struct seams {
+    coro::loop& loop;
+    const applier& state;
+    const raft::soft_state& soft; ///< as the group has announced it
+    sink_set& sinks;
+    stage_recorder& stages;
+    coro::event& wake; ///< another turn is due
+    /// Whether this node has applied everything that earlier leaders did.
+    std::function<bool()> is_current;
+    std::function<bool()> is_closed; ///< the node stops
+    // Both let a request in, as one of a client.
+    std::function<void(read_request)> read;
+    std::function<void(write_request)> write;
+    /// Runs the function in the next turn.
+    std::function<void(std::function<void()>)> later;
+  };
+  /// Without a hasher, requests with passwords are refused.
+  account_service(const password_desk::options& o, password_hasher* h, seams s);
+
+  // --- from any thread ---
+  /// Whether all members understand callers in commands.
+  [[nodiscard]] bool knows_users() const { return knows_users_.load(std::memory_order_relaxed); }
+  /// Whether requests need a user, as far as this member has applied the log.
+  [[nodiscard]] bool needs_users() const { return needs_users_.load(std::memory_order_relaxed); }
+
+  // --- on the group's loop ---
+  /// The state goes further, or is another one.
+  void applied();
+  /// Runs `then` with the decision whether the caller may do this: at once, or when this member has applied a log-in at
+  /// another one.
+  void judge(const credentials_ref& by, kv::errand what, std::function<void(const kv::result<void>&)> then);
+  /// Takes a request with a password.
+  void take_password(const reply_to& to, coro::time_point deadline, const credentials_ref& by, password_request r);
+  /// Whether the token is from a log-in that this member has yet to apply.
+  [[nodiscard]] bool is_late(const credentials_ref& by) const;
+  /// Why the caller may not read this; nothing if he may. `transaction`: null for a range.
+  [[nodiscard]] std::optional<kv::error> objection_to(const read_request& r, const kv::command* transaction);
+  /// Answers a question about users and roles.
+  void answer(const read_request& r);
+  /// Tells the log which tokens were used; called a few times a second.
+  void keep_house();
+
+  [[nodiscard]] std::size_t size() const override { return passwords_.size(); }
+  void expire(coro::time_point now) override { passwords_.expire(now); }
+  void refuse(request_errc why, std::string_view detail) override;
+  void end() override;
+
+ private:
+  void note_use(const credentials_ref& by);
+
+  const seams seams_;
+  chunk_arena arena_;
+  current_waits current_;
+  password_desk passwords_;
+  std::set<std::string> used_tokens_; ///< by requests that are not in the log
+  std::atomic<bool> knows_users_{false};
+  std::atomic<bool> needs_users_{false};
+};
+
+} // namespace quorumd::node

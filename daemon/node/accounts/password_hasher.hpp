@@ -1,0 +1,33 @@
+#pragma once
+
+#include "coro/loop.hpp"
+
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <string_view>
+
+namespace quorumd::node {
+
+/// The cryptography of passwords and tokens. Hashing a password takes a tenth of a second and 32 MiB on purpose, so it
+/// runs on threads of its own.
+class password_hasher {
+ public:
+  struct token {
+    std::string letters; ///< for the client, who adds to it the log-in's place in the log
+    std::string digest;  ///< for the log
+  };
+
+  virtual ~password_hasher() = default;
+  /// How many passwords can be worked on at a time. More than these only wait.
+  [[nodiscard]] virtual std::size_t width() const = 0;
+  /// Calls `done` on the loop with the hash, which names its method and its salt.
+  virtual void hash(std::string password, coro::loop& back, std::function<void(std::string)> done) = 0;
+  /// Calls `done` on the loop: whether the hash is of that password. An empty hash is of none, and takes as long.
+  virtual void compare(std::string password, std::string hashed, coro::loop& back, std::function<void(bool)> done) = 0;
+  /// A digest that only this process can compute, at once. From the group's loop.
+  [[nodiscard]] virtual std::string keyed_digest(std::string_view password) = 0;
+  [[nodiscard]] virtual token new_token() = 0;
+};
+
+} // namespace quorumd::node

@@ -1,0 +1,420 @@
+#include "daemon/api/etcd/methods.hpp"
+#include "tests/daemon/api/etcd/rights_rig.hpp"
+
+#include "election.pb.h"
+#include "health.pb.h"
+#include "lock.pb.h"
+
+#include <array>
+#include <chrono>
+
+// Each caller tries every method of etcd's API. Callers without the right get etcd's error.
+namespace quorumd::testing {
+namespace {
+
+namespace pb = etcdserverpb;
+using api::etcd::method;
+using message = std::unique_ptr<google::protobuf::MessageLite>;
+
+enum class needs : std::uint8_t {
+  nobody,  ///< anybody may
+  a_user,  ///< every user may
+  of_keys, ///< callers with the right to the key
+  root,
+  no_call, ///< it is none of its own
+};
+
+/// There is no default: a method that is not here does not compile.
+constexpr needs needs_of(method m) {
+  switch (m) {
+  case method::none:
+  case method::page:
+  case method::step:
+  case method::look:
+    return needs::no_call;
+  case method::authenticate:
+  case method::auth_status:
+  case method::health_check:
+  case method::health_watch:
+    return needs::nobody;
+  case method::lease_grant:
+  case method::lease_leases:
+  case method::member_list:
+  case method::status:
+  case method::alarm:
+    return needs::a_user;
+  case method::range:
+  case method::put:
+  case method::delete_range:
+  case method::txn:
+  case method::watch:
+  case method::lease_revoke:
+  case method::lease_keep_alive:
+  case method::lease_time_to_live:
+  case method::lock:
+  case method::unlock:
+  case method::campaign:
+  case method::proclaim:
+  case method::resign:
+  case method::leader:
+  case method::observe:
+    return needs::of_keys;
+  case method::compact:
+  case method::defragment:
+  case method::hash:
+  case method::hash_kv:
+  case method::move_leader:
+  case method::member_add:
+  case method::downgrade:
+  case method::member_remove:
+  case method::member_update:
+  case method::member_promote:
+  case method::auth_enable:
+  case method::auth_disable:
+  case method::user_add:
+  case method::user_get:
+  case method::user_list:
+  case method::user_delete:
+  case method::user_change_password:
+  case method::user_grant_role:
+  case method::user_revoke_role:
+  case method::role_add:
+  case method::role_get:
+  case method::role_list:
+  case method::role_delete:
+  case method::role_grant_permission:
+  case method::role_revoke_permission:
+  case method::snapshot:
+    return needs::root;
+  }
+  return needs::root;
+}
+
+template <class Message, class Fill>
+message made(Fill fill) {
+  auto m = std::make_unique<Message>();
+  fill(*m);
+  return m;
+}
+template <class Message>
+message plain() {
+  return std::make_unique<Message>();
+}
+
+/// A request about the key, or about lease 7, which has the key `k/leased`. Even if root sends it, it changes nothing
+/// that others need.
+message message_for(method m, const std::string& key) {
+  const std::string own = "/" + std::string(api::etcd::path_of(m));
+  const auto keyed = [&](auto& r) { r.set_key(key); };
+  const auto named = [&](auto& r) { r.set_name(key); };
+  const auto of_lease = [](auto& r) { r.set_id(7); };
+  const auto absent = [](auto& r) { r.set_name("absent"); };
+  const auto led = [&](auto& r) {
+    r.mutable_leader()->set_key(key);
+    r.mutable_leader()->set_rev(99);
+  };
+  const auto member = [](auto& r) {
+    r.set_id(99);
+    r.add_peerurls("http://127.0.0.1:1");
+  };
+  switch (m) {
+  case method::range:
+    return made<pb::RangeRequest>(keyed);
+  case method::put:
+    return made<pb::PutRequest>(keyed);
+  case method::delete_range:
+    return made<pb::DeleteRangeRequest>(keyed);
+  case method::txn:
+    return made<pb::TxnRequest>([&](auto& r) { r.add_failure()->mutable_request_put()->set_key(key); });
+  case method::watch:
+    return made<pb::WatchRequest>([&](auto& r) { r.mutable_create_request()->set_key(key); });
+  case method::lease_grant:
+    return made<pb::LeaseGrantRequest>([](auto& r) { r.set_ttl(60); });
+  case method::lease_revoke:
+    return made<pb::LeaseRevokeRequest>([&](auto& r) { r.set_id(key.starts_with('k') ? 99 : 7); });
+  case method::lease_keep_alive:
+    return made<pb::LeaseKeepAliveRequest>(of_lease);
+  case method::lease_time_to_live:
+    return made<pb::LeaseTimeToLiveRequest>([&](auto& r) {
+      r.set_id(7);
+      r.set_keys(true);
+    });
+  case method::lock:
+    return made<v3lockpb::LockRequest>([&](auto& r) { r.set_name(key + "-lock"); }); // Campaign has the name itself
+  case method::unlock:
+    return made<v3lockpb::UnlockRequest>(keyed);
+  case method::campaign:
+    return made<v3electionpb::CampaignRequest>(named);
+  case method::proclaim:
+    return made<v3electionpb::ProclaimRequest>(led);
+  case method::resign:
+    return made<v3electionpb::ResignRequest>(led);
+  case method::leader:
+  case method::observe:
+    return made<v3electionpb::LeaderRequest>(named);
+  case method::member_add:
+    return made<pb::MemberAddRequest>([](auto& r) { r.add_peerurls("http://127.0.0.1:1"); }); // is there already
+  case method::member_update:
+    return made<pb::MemberUpdateRequest>(member);
+  case method::member_remove:
+    return made<pb::MemberRemoveRequest>([](auto& r) { r.set_id(99); });
+  case method::member_promote:
+    return made<pb::MemberPromoteRequest>([](auto& r) { r.set_id(99); });
+  case method::move_leader:
+    return made<pb::MoveLeaderRequest>([](auto& r) { r.set_targetid(99); });
+  case method::auth_disable: // is asked as root at the end
+  case method::auth_enable:
+    return plain<pb::AuthEnableRequest>();
+  case method::authenticate:
+    return made<pb::AuthenticateRequest>([](auto& r) {
+      r.set_name("u");
+      r.set_password("password of u");
+    });
+  case method::user_add:
+    return made<pb::AuthUserAddRequest>([](auto& r) {
+      r.set_name("u");
+      r.set_password("p");
+    });
+  case method::user_get:
+    return made<pb::AuthUserGetRequest>(absent);
+  case method::user_delete:
+    return made<pb::AuthUserDeleteRequest>(absent);
+  case method::user_change_password:
+    return made<pb::AuthUserChangePasswordRequest>([](auto& r) {
+      r.set_name("root");
+      r.set_password("password of root");
+    });
+  case method::user_grant_role:
+    return made<pb::AuthUserGrantRoleRequest>([](auto& r) { r.set_user("absent"); });
+  case method::user_revoke_role:
+    return made<pb::AuthUserRevokeRoleRequest>(absent);
+  case method::role_add:
+    return made<pb::AuthRoleAddRequest>([](auto& r) { r.set_name("r"); });
+  case method::role_get:
+    return made<pb::AuthRoleGetRequest>([](auto& r) { r.set_role("absent"); });
+  case method::role_delete:
+    return made<pb::AuthRoleDeleteRequest>([](auto& r) { r.set_role("absent"); });
+  case method::role_grant_permission:
+    return made<pb::AuthRoleGrantPermissionRequest>([](auto& r) {
+      r.set_name("absent");
+      r.mutable_perm()->set_key("k");
+    });
+  case method::role_revoke_permission:
+    return made<pb::AuthRoleRevokePermissionRequest>([](auto& r) { r.set_role("absent"); });
+  default: // those without fields, and those whose fields do not matter
+    return plain<pb::AuthStatusRequest>();
+  }
+}
+
+/// The refusal for want of a right: one of etcd's three, or nothing.
+std::string refusal_of(rights_rig& r, method m, const std::string& key, const grpc_client::headers& by) {
+  const std::string path = "/" + std::string(api::etcd::path_of(m));
+  const std::int32_t id = r.client.begin(path, grpc_client::framed(*message_for(m, key)), by);
+  const auto answered = [&] {
+    r.client.turn(std::chrono::milliseconds(5));
+    return r.client.so_far(id).closed || r.client.so_far(id).body.size() >= 5;
+  };
+  CHECK(comes_true(answered));
+  const grpc_client::answer a = r.client.so_far(id);
+  if (!a.closed) r.client.reset(id);
+  for (const std::string_view refusal : {permission_denied, user_needed, bad_token}) {
+    const std::string in_watch = " desc = " + std::string(refusal);
+    if (a.text == refusal || a.body.find(in_watch) != std::string::npos) return std::string(refusal);
+  }
+  return {};
+}
+
+/// A full store refuses these before it checks rights. Observe waits for a leader, which Campaign would have made.
+bool grows(method m) {
+  return m == method::put || m == method::txn || m == method::lease_grant || m == method::lock ||
+         m == method::campaign || m == method::proclaim || m == method::observe;
+}
+
+void check_matrix(rights_rig& r, bool full = false) {
+  const grpc_client::headers nobody;
+  const grpc_client::headers stranger{{"token", "abcdefghijklmnop.3"}};
+  for (std::size_t i = 0; i < api::etcd::methods_known; ++i) {
+    const auto m = static_cast<method>(i);
+    const needs n = needs_of(m);
+    if (n == needs::no_call || (full && grows(m))) continue;
+    CAPTURE(api::etcd::path_of(m));
+    REQUIRE_FALSE(api::etcd::path_of(m).empty());
+    const bool open = n == needs::nobody;
+    const bool by_keys = n == needs::of_keys;
+    CHECK(refusal_of(r, m, "k/e", nobody) == (open ? "" : user_needed));
+    CHECK(refusal_of(r, m, "k/e", stranger) == (open ? "" : bad_token));
+    CHECK(refusal_of(r, m, "z", r.none) == (n == needs::root || by_keys ? permission_denied : ""));
+    CHECK(refusal_of(r, m, "k/e", r.u) == (n == needs::root ? permission_denied : ""));
+    if (m == method::auth_disable || m == method::user_change_password) continue; // others need root's token
+    CHECK(refusal_of(r, m, "k/root", r.root) == "");
+  }
+}
+
+/// Lease 7 and its key.
+void add_lease(rights_rig& r) {
+  pb::LeaseGrantRequest lease;
+  lease.set_id(7);
+  lease.set_ttl(600);
+  r.must("Lease/LeaseGrant", lease);
+  pb::PutRequest leased;
+  leased.set_key("k/leased");
+  leased.set_lease(7);
+  r.must("KV/Put", leased);
+}
+
+} // namespace
+
+TEST_CASE("rights: every method, asked by everybody") {
+  rights_rig r;
+  add_lease(r);
+  check_matrix(r);
+}
+
+// In etcd, the alarm of a full store took the checks away.
+TEST_CASE("rights: a full store changes nobody's") {
+  rights_rig r(kv::configure{
+      .keep_revisions = {}, .history_bytes_max = kv::history_bytes_least, .quota_bytes = 2 * kv::history_bytes_least});
+  add_lease(r);
+  int keys = 0;
+  for (const std::size_t bytes : {100'000, 1'000, 0})
+    while (r.put("k/full" + std::to_string(keys++), r.root, std::string(bytes, 'v')).ok()) REQUIRE(keys < 10'000);
+  check_matrix(r, true);
+}
+
+// Tokens in headers, as etcd's clients send them.
+TEST_CASE("rights: the first token counts, in either header") {
+  rights_rig r;
+  const std::string good = r.u.at(0).second;
+  pb::RangeRequest read;
+  read.set_key("k");
+  const auto says = [&](const grpc_client::headers& h) { return r.ask("KV/Range", read, h).text; };
+  CHECK(says({{"token", good}, {"token", good}}).empty());
+  CHECK(says({{"token", good}, {"token", "bad.1"}}).empty());
+  CHECK(says({{"token", "bad.1"}, {"token", good}}) == bad_token);
+  CHECK(says({{"authorization", good}}).empty());
+  CHECK(says({{"authorization", "Bearer " + good}}).empty());
+  CHECK(says({{"token", "bad.1"}, {"authorization", good}}) == bad_token);
+  CHECK(says({{"authorization", "bad.1"}, {"token", good}}).empty());
+  CHECK(says({{"token", ""}}) == bad_token);
+  CHECK(says({{"token", "bad.999999999"}}) == bad_token); // a log-in that has not happened: refused at once
+  pb::AuthenticateRequest who;
+  who.set_name("u");
+  who.set_password("password of u");
+  CHECK(r.ask("Auth/Authenticate", who, {{"token", "dead.1"}}).ok());
+}
+
+TEST_CASE("rights: one text for a wrong password and for no such user, and nobody gets in with an empty one") {
+  rights_rig r;
+  constexpr std::string_view failed = "etcdserver: authentication failed, invalid user ID or password";
+  CHECK(r.try_log_in("u", "wrong").text == failed);
+  CHECK(r.try_log_in("nobody", "wrong").text == failed);
+  pb::AuthUserAddRequest empty;
+  empty.set_name("empty");
+  r.must("Auth/UserAdd", empty);
+  CHECK(r.try_log_in("empty", "").text == failed);
+  pb::AuthUserAddRequest certified;
+  certified.set_name("certified");
+  certified.mutable_options()->set_no_password(true);
+  r.must("Auth/UserAdd", certified);
+  CHECK(r.try_log_in("certified", "x").text == "auth: authentication failed, password was given for no password user");
+  // This is etcd's bcrypt hash of "secret".
+  pb::AuthUserAddRequest moved;
+  moved.set_name("moved");
+  moved.set_hashedpassword("JDJhJDA0JGFiY2RlZmdoaWprbG1ub3BxcnN0dXUycjlPZkpuZkNzZG5lQVhBR0huUzRVcEZGUDhXSXJX");
+  r.must("Auth/UserAdd", moved);
+  CHECK(r.try_log_in("moved", "secret").ok());
+  CHECK_FALSE(r.try_log_in("moved", "Secret").ok());
+}
+
+namespace {
+
+/// A stream with a watch of the key.
+std::int32_t watching(rights_rig& r, const std::string& key, const grpc_client::headers& by) {
+  pb::WatchRequest w;
+  w.mutable_create_request()->set_key(key);
+  const std::int32_t id = r.client.begin("/etcdserverpb.Watch/Watch", grpc_client::framed(w), by, false);
+  const auto created = r.client.next<pb::WatchResponse>(id);
+  REQUIRE(created.created());
+  REQUIRE_FALSE(created.canceled());
+  return id;
+}
+
+} // namespace
+
+// In etcd a watch went on after the right, the user or the password was gone.
+TEST_CASE("rights: a watch ends with its right, at once, and the stream goes on") {
+  rights_rig r;
+  const std::int32_t lost = watching(r, "k", r.u);
+  const std::int32_t kept = watching(r, "k", r.root);
+  pb::AuthUserRevokeRoleRequest revoke;
+  revoke.set_name("u");
+  revoke.set_role("r");
+  r.must("Auth/UserRevokeRole", revoke);
+  const auto ended = r.client.next<pb::WatchResponse>(lost);
+  CHECK(ended.canceled());
+  CHECK(ended.watch_id() == 0);
+  CHECK(ended.cancel_reason() == "rpc error: code = PermissionDenied desc = etcdserver: permission denied");
+  REQUIRE(r.put("k", r.root).ok());
+  CHECK(r.client.next<pb::WatchResponse>(kept).events_size() == 1);
+  CHECK(r.client.silent(lost, std::chrono::milliseconds(50)));
+  // Another one is refused on the same stream, and allowed with the right.
+  pb::WatchRequest again;
+  again.mutable_create_request()->set_key("k");
+  r.client.say(lost, again);
+  CHECK(r.client.next<pb::WatchResponse>(lost).watch_id() == -1);
+  pb::AuthUserGrantRoleRequest grant;
+  grant.set_user("u");
+  grant.set_role("r");
+  r.must("Auth/UserGrantRole", grant);
+  r.client.say(lost, again);
+  CHECK_FALSE(r.client.next<pb::WatchResponse>(lost).canceled());
+}
+
+TEST_CASE("rights: a watch ends with its user, his password, and when authentication begins") {
+  rights_rig r;
+  const std::int32_t by_password = watching(r, "k", r.u);
+  pb::AuthUserChangePasswordRequest change;
+  change.set_name("u");
+  change.set_password("password of u");
+  r.must("Auth/UserChangePassword", change);
+  CHECK(r.client.next<pb::WatchResponse>(by_password).cancel_reason().ends_with(bad_token));
+  const std::int32_t of_user = watching(r, "k", r.log_in("u"));
+  pb::AuthUserDeleteRequest erase;
+  erase.set_name("u");
+  r.must("Auth/UserDelete", erase);
+  CHECK(r.client.next<pb::WatchResponse>(of_user).cancel_reason().ends_with(bad_token));
+  r.must("Auth/AuthDisable", pb::AuthDisableRequest());
+  const std::int32_t of_nobody = watching(r, "k", {});
+  r.root.clear();
+  r.must("Auth/AuthEnable", pb::AuthEnableRequest());
+  CHECK(r.client.next<pb::WatchResponse>(of_nobody).cancel_reason().ends_with(user_needed));
+}
+
+// A Lock that is refused takes back its place in line. That must not delete what its user may not delete.
+TEST_CASE("rights: a refused Lock deletes nothing") {
+  rights_rig r;
+  REQUIRE(r.put("z/7", r.root).ok());
+  v3lockpb::LockRequest lock;
+  lock.set_name("z");
+  lock.set_lease(7);
+  const auto refused = r.client.call("/v3lockpb.Lock/Lock", lock, r.u);
+  CHECK(refused.code == "2"); // as etcd has it
+  CHECK(refused.text == permission_denied);
+  pb::RangeRequest read;
+  read.set_key("z/7");
+  CHECK(r.ask("KV/Range", read, r.root).as<pb::RangeResponse>().count() == 1);
+}
+
+// In etcd, nobody saw the other leases, or everybody saw all.
+TEST_CASE("rights: leases are listed to those who may read their keys") {
+  rights_rig r;
+  add_lease(r);
+  const auto listed = [&](const grpc_client::headers& by) {
+    return r.ask("Lease/LeaseLeases", pb::LeaseLeasesRequest(), by).as<pb::LeaseLeasesResponse>().leases_size();
+  };
+  CHECK(listed(r.u) == 1);
+  CHECK(listed(r.root) == 1);
+  CHECK(listed(r.none) == 0);
+}
+
+} // namespace quorumd::testing
