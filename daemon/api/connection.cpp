@@ -30,7 +30,7 @@ connection::connection(const service::parts& p, std::unique_ptr<coro::stream> s,
                        observer& watcher)
     : loop_(p.loop)
     , observer_(watcher)
-    , service_(p, o, *this)
+    , service_(p, o, *this, s->remote())
     , stream_(std::move(s))
     , tls_(coro::as_secured(*stream_))
     , reading_(p.loop)

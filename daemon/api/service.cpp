@@ -30,7 +30,7 @@ std::string_view copy_into(std::byte*& at, std::string_view text) {
 
 } // namespace
 
-service::service(const parts& p, const session_options& o, protocol& by)
+service::service(const parts& p, const session_options& o, protocol& by, std::string client)
     : loop_(p.loop)
     , node_(p.node)
     , admission_(p.admission)
@@ -38,6 +38,7 @@ service::service(const parts& p, const session_options& o, protocol& by)
     , metrics_(p.measured)
     , options_(o)
     , protocol_(by)
+    , client_(std::move(client))
     , channel_(p.loop, [this] { protocol_.replies_came(); }) {}
 
 service::time_limits service::limits(std::chrono::milliseconds remaining, std::chrono::milliseconds leader_wait) const {

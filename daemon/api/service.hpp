@@ -19,6 +19,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -97,7 +98,8 @@ class service final : public node::reply_sink {
     session_metrics& measured;
   };
 
-  service(const parts& p, const session_options& o, protocol& by);
+  /// `client` is the client's address, for people.
+  service(const parts& p, const session_options& o, protocol& by, std::string client);
 
   // --- on the connection's loop ---
   /// The deadlines of a request. 0 means that the client gave no time.
@@ -175,6 +177,7 @@ class service final : public node::reply_sink {
   /// The client has left: no more answers are encoded.
   void client_gone() { gone_ = true; }
   [[nodiscard]] const session_options& options() const { return options_; }
+  [[nodiscard]] const std::string& client() const { return client_; } // from either loop
   [[nodiscard]] node::node& node() const { return node_; }
   [[nodiscard]] coro::loop& loop() const { return loop_; }
   [[nodiscard]] shared_memory& memory() const { return memory_; }
@@ -234,6 +237,7 @@ class service final : public node::reply_sink {
   session_metrics& metrics_;
   const session_options options_;
   protocol& protocol_;
+  const std::string client_;
 
   // The connection's loop.
   coro::time_point read_at_; ///< when the socket was read last

@@ -7,6 +7,7 @@
 #include "daemon/kv/command.hpp"
 #include "daemon/kv/key_event.hpp"
 #include "daemon/kv/result.hpp"
+#include "daemon/kv/watch.hpp"
 #include "wire/byte_buffer.hpp"
 #include "wire/codec_error.hpp"
 #include "wire/request_error.hpp"
@@ -117,6 +118,11 @@ struct password_request {
   std::string_view password;
 };
 
+/// Asks which clients of the answering node watch a key.
+struct watchers_request {
+  std::string_view key;
+};
+
 /// The time limits of a request.
 struct request_limits {
   request_limits() = default;
@@ -139,7 +145,7 @@ struct client_request {
   kv::session_call call; ///< set if the body is a session's command
   std::variant<client_hello, kv::command, range_read, status_request, health_request, metrics_request, profile_request,
                members_request, member_change, leader_transfer, join_request, snapshot_request, watch_request,
-               password_request>
+               password_request, watchers_request>
       body;
 };
 
@@ -181,6 +187,13 @@ struct watch_reply {
   std::vector<kv::event> events;
 };
 
+/// How many clients of a range a reply names.
+inline constexpr std::size_t watchers_named_max = 32;
+struct watchers_reply {
+  std::vector<kv::watched_range> ranges; ///< those that contain the key
+  bool more = false;                     ///< some ranges are left out
+};
+
 struct client_error {
   request_errc code = request_errc::internal;
   std::string_view text;   ///< for people
@@ -191,7 +204,7 @@ struct client_error {
 struct client_reply {
   std::uint64_t id = 0;
   std::variant<client_error, hello_reply, kv::reply, kv::range_reply, status_reply, health_reply, metrics_reply,
-               profile_reply, members_reply, snapshot_reply, watch_reply>
+               profile_reply, members_reply, snapshot_reply, watch_reply, watchers_reply>
       body;
 };
 
@@ -212,6 +225,7 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const snapshot_request& s);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const watch_request& w);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const password_request& p);
+void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const watchers_request& w);
 void encode_request(byte_buffer& out, const client_request& r);
 
 /// Decodes the content of a request frame (frame.hpp). The views are valid as long as the frame's bytes. Does not
@@ -240,6 +254,8 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const snapshot_reply& s);
 /// The events are views of the store, as above.
 void encode_reply(byte_buffer& out, std::uint64_t id, kv::change_place next, std::span<const kv::event> events);
 void encode_reply(byte_buffer& out, std::uint64_t id, const watch_reply& w);
+/// Leaves out ranges beyond kv::reply_bytes_max, and sets `more`.
+void encode_reply(byte_buffer& out, std::uint64_t id, const watchers_reply& w);
 /// Encodes the output of encode_result() (command_codec.hpp), from here or from another node. Returns an error if it is
 /// invalid.
 [[nodiscard]] decoded<void> encode_reply(byte_buffer& out, std::uint64_t id, std::span<const std::byte> encoded_result);

@@ -167,6 +167,12 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const watch_reply& w) {
   encode_reply(out, id, w.next, w.events);
 }
 
+void encode_reply(byte_buffer& out, std::uint64_t id, const watchers_reply& w) {
+  const std::size_t fitting = count_fitting(w);
+  append_reply(out, id, struct_words<schema::WatchersReply> + words_behind(w, fitting),
+               [&](schema::Reply::Builder to) { fill(to.initWatchers(), w, fitting); });
+}
+
 decoded<void> encode_reply(byte_buffer& out, std::uint64_t id, std::span<const std::byte> encoded_result) {
   const decoded<void> done =
       decode_segment<kv::schema::Outcome>(encoded_result, command_nesting_max, [&](kv::schema::Outcome::Reader from) {
@@ -236,6 +242,9 @@ decoded<client_reply> decode_reply(std::span<const std::byte> frame) {
     }
     case schema::Reply::WATCH:
       r.body = read(from.getWatch());
+      return r;
+    case schema::Reply::WATCHERS:
+      r.body = read(from.getWatchers());
       return r;
     }
     refuse(codec_errc::unknown_kind, "the reply is of a kind that this version does not know");

@@ -154,6 +154,11 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
   });
 }
 
+void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const watchers_request& w) {
+  append_request(out, id, limits, data_words(w.key.size()),
+                 [&](schema::Request::Builder to) { to.setWatchers(data(w.key)); });
+}
+
 void encode_request(byte_buffer& out, const client_request& r) {
   if (const auto* c = std::get_if<kv::command>(&r.body))
     encode_request(out, r.id, r.limits, *c, r.call);
@@ -213,6 +218,9 @@ decoded<client_request> decode_request(std::span<const std::byte> frame) {
       r.body = password_request{.what = enumerator(from.getPassword().getWhat(), password_use::set_password),
                                 .name = text(from.getPassword().getName()),
                                 .password = text(from.getPassword().getPassword())};
+      return r;
+    case schema::Request::WATCHERS:
+      r.body = watchers_request{view(from.getWatchers())};
       return r;
     }
     refuse(codec_errc::unknown_kind, "the request is of a kind that this version does not know");

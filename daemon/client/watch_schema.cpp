@@ -8,6 +8,14 @@ namespace {
 /// Above the number of events that fit into a reply.
 constexpr std::size_t reply_events_max = client_reply_frame_max / word_bytes / struct_words<schema::WatchEvent>;
 
+constexpr std::size_t reply_ranges_max = client_reply_frame_max / word_bytes / struct_words<schema::WatchedRange>;
+
+std::size_t range_words(const kv::watched_range& r) {
+  std::size_t words = struct_words<schema::WatchedRange> + data_words(r.key.size()) + data_words(r.range_end.size());
+  for (const std::string_view name : r.clients) words += 1 + text_words(name.size());
+  return words;
+}
+
 } // namespace
 
 std::size_t words_behind(const watch_request& w) {
@@ -59,6 +67,52 @@ watch_reply read(schema::WatchReply::Reader from) {
   for (const schema::WatchEvent::Reader e : list) {
     kv::event& to = w.events.emplace_back(kv::event{.kv = read_item(e.getKv()), .prev = {}});
     if (e.hasPrev()) to.prev = read_item(e.getPrev());
+  }
+  return w;
+}
+
+std::size_t count_fitting(const watchers_reply& w) {
+  std::size_t bytes = 0;
+  std::size_t n = 0;
+  for (; n < w.ranges.size(); ++n) {
+    bytes += range_words(w.ranges[n]) * word_bytes;
+    if (n != 0 && bytes > kv::reply_bytes_max) break;
+  }
+  return n;
+}
+
+std::size_t words_behind(const watchers_reply& w, std::size_t ranges) {
+  std::size_t words = 1;
+  for (std::size_t i = 0; i < ranges; ++i) words += range_words(w.ranges[i]);
+  return words;
+}
+
+void fill(schema::WatchersReply::Builder to, const watchers_reply& w, std::size_t ranges) {
+  to.setMore(w.more || ranges < w.ranges.size());
+  auto list = to.initRanges(static_cast<unsigned>(ranges));
+  for (unsigned i = 0; i < list.size(); ++i) {
+    const kv::watched_range& r = w.ranges[i];
+    list[i].setKey(data(r.key));
+    if (!r.range_end.empty()) list[i].setRangeEnd(data(r.range_end));
+    list[i].setWatches(r.watches);
+    if (r.clients.empty()) continue;
+    auto clients = list[i].initClients(static_cast<unsigned>(r.clients.size()));
+    for (unsigned c = 0; c < clients.size(); ++c)
+      copy_text(r.clients[c], [&](unsigned n) { return clients.init(c, n); });
+  }
+}
+
+watchers_reply read(schema::WatchersReply::Reader from) {
+  watchers_reply w{.ranges = {}, .more = from.getMore()};
+  const auto list = from.getRanges();
+  require(list.size() <= reply_ranges_max, codec_errc::count, "a reply has more watched ranges than fit it");
+  w.ranges.reserve(list.size());
+  for (const schema::WatchedRange::Reader r : list) {
+    kv::watched_range& to = w.ranges.emplace_back(kv::watched_range{
+        .key = view(r.getKey()), .range_end = view(r.getRangeEnd()), .watches = r.getWatches(), .clients = {}});
+    const auto clients = r.getClients(); // once: what a reader visits is bounded
+    require(clients.size() <= watchers_named_max, codec_errc::count, "a watched range has too many clients");
+    for (const capnp::Text::Reader name : clients) to.clients.push_back(text(name));
   }
   return w;
 }

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <span>
 #include <string_view>
+#include <vector>
 
 namespace quorumd::kv {
 
@@ -52,6 +53,16 @@ class watch_sink {
   /// The watcher has ended, because the next changes that it needs were compacted. The sink may add it again from
   /// `floor` on.
   virtual void cancelled(std::uint64_t tag, revision floor) = 0;
+  /// The client's address, for people. Empty if unknown.
+  [[nodiscard]] virtual std::string_view name() const { return {}; }
+};
+
+/// The watches of one range. The views are valid until the hub changes.
+struct watched_range {
+  std::string_view key;
+  std::string_view range_end;
+  std::uint64_t watches = 0;
+  std::vector<std::string_view> clients; ///< watch_sink::name() of some of them, without duplicates
 };
 
 } // namespace quorumd::kv

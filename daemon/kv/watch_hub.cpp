@@ -88,6 +88,27 @@ bool watch_hub::in_step(watch_sink& s) {
   return a.in_step == a.size && a.starts.empty();
 }
 
+/// Names only watchers in step. The count includes the others.
+std::vector<watched_range> watch_hub::watching(std::string_view key, std::size_t clients_max) {
+  std::vector<watched_range> found;
+  const auto take = [&](const groups& all) {
+    if (all.empty()) return;
+    watched_range r{.key = all.front()->key, .range_end = all.front()->range_end, .clients = {}};
+    for (const std::unique_ptr<group>& g : all) {
+      r.watches += g->size;
+      for (std::size_t i = 0; i < std::min(g->in_step.size(), clients_max); ++i) {
+        const std::string_view name = g->in_step[i]->to->sink->name();
+        const bool is_new = std::find(r.clients.begin(), r.clients.end(), name) == r.clients.end();
+        if (!name.empty() && is_new && r.clients.size() < clients_max) r.clients.push_back(name);
+      }
+    }
+    if (r.watches != 0) found.push_back(std::move(r));
+  };
+  if (const auto one = by_key_.find(key); one != by_key_.end()) take(one->second->value);
+  by_range_.for_each_at(key, take);
+  return found;
+}
+
 // --- groups ---
 
 watch_hub::group& watch_hub::group_of(std::string_view key, const watch_options& o) {

@@ -79,6 +79,8 @@ class watch_hub {
   /// Whether the sink has watchers, and all of them are in step, up to date, and have started.
   [[nodiscard]] bool in_step(watch_sink& s);
   [[nodiscard]] std::size_t size() const { return watchers_.size(); }
+  /// The watched ranges that contain a key. Each names at most `clients_max` clients.
+  [[nodiscard]] std::vector<watched_range> watching(std::string_view key, std::size_t clients_max);
 
  private:
   struct group;

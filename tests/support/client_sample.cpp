@@ -37,7 +37,7 @@ client_request sampler::request() {
   client_request r;
   r.id = random_();
   r.limits = {std::chrono::milliseconds(below(UINT32_MAX)), std::chrono::milliseconds(below(UINT32_MAX))};
-  switch (below(13)) {
+  switch (below(14)) {
   case 0:
     r.body = client_hello{.version_min = static_cast<std::uint16_t>(below(65536)),
                           .version_max = static_cast<std::uint16_t>(below(65536)),
@@ -89,6 +89,9 @@ client_request sampler::request() {
                            .prev_kv = coin(),
                            .wait = std::chrono::milliseconds(below(UINT32_MAX))};
     break;
+  case 12:
+    r.body = watchers_request{.key = kept_.emplace_back(text(20))};
+    break;
   default:
     r.body = command();
     r.call = session_call();
@@ -115,7 +118,7 @@ metrics_reply sampler::report() {
 client_reply sampler::reply() {
   client_reply r;
   r.id = random_();
-  switch (below(11)) {
+  switch (below(12)) {
   case 0: {
     client_error e;
     e.code = static_cast<request_errc>(1 + below(request_errc_last));
@@ -169,6 +172,18 @@ client_reply sampler::reply() {
     for (std::size_t n = below(5); n > 0; --n) {
       w.events.push_back({.kv = key_value(), .prev = {}});
       if (coin()) w.events.back().prev = key_value();
+    }
+    r.body = std::move(w);
+    break;
+  }
+  case 10: {
+    watchers_reply w{.ranges = {}, .more = coin()};
+    for (std::size_t n = below(4); n > 0; --n) {
+      w.ranges.push_back({.key = kept_.emplace_back(text(20)),
+                          .range_end = kept_.emplace_back(text(20)),
+                          .watches = random_(),
+                          .clients = {}});
+      for (std::size_t c = below(3); c > 0; --c) w.ranges.back().clients.push_back(kept_.emplace_back(text(20)));
     }
     r.body = std::move(w);
     break;

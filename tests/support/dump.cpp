@@ -248,6 +248,9 @@ class out {
     return e.prev ? *this << *e.prev : *this;
   }
   out& operator<<(const watch_reply& w) { return *this << "watch_reply" << w.next.at << w.next.sub << w.events; }
+  out& operator<<(const watchers_request& w) { return *this << "watchers" << w.key; }
+  out& operator<<(const kv::watched_range& r) { return *this << r.key << r.range_end << r.watches << r.clients; }
+  out& operator<<(const watchers_reply& w) { return *this << "watchers_reply" << w.ranges << w.more; }
   out& operator<<(const health_request&) { return *this << "health"; }
   out& operator<<(const members_request&) { return *this << "members"; }
   out& operator<<(const member_spec& m) { return *this << m.name << m.address << m.new_name; }

@@ -166,6 +166,8 @@ void native_session::take(const client::client_request& r) {
     asks().password(r.id, plain, until, by_, owned(*p));
   } else if (const auto* w = std::get_if<client::watch_request>(&r.body)) {
     take_watch(r.id, *w);
+  } else if (const auto* who = std::get_if<client::watchers_request>(&r.body)) {
+    take_watchers(r.id, std::string(who->key));
   } else if (std::holds_alternative<client::health_request>(r.body)) {
     const client::range_read any{.request = {.key = std::string_view("\0", 1), .count_only = true, .skip_count = true},
                                  .serializable = false};

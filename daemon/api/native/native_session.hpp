@@ -61,6 +61,7 @@ class native_session final : public connection {
   bool take_members(const client::client_request& r, service::time_limits until);
   void take_profile(std::uint64_t id, const client::profile_request& p);
   void take_watch(std::uint64_t id, const client::watch_request& w);
+  void take_watchers(std::uint64_t id, std::string key);
   void end_watches();
   void take_snapshot(std::uint64_t id, const client::snapshot_request& r);
   template <class Body>

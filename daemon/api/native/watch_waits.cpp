@@ -62,6 +62,7 @@ class watch_waits::wait final : public node::watch_client {
     if (!answered_) fail(kv::error(kv::errc::compacted, floor));
     leave_soon();
   }
+  [[nodiscard]] std::string_view name() const override { return all_->asks_.client(); }
   void time_came(coro::time_point) override { leave(); }
   void leader_lost() override {}
   void rights_lost() override {

@@ -82,7 +82,7 @@ coro::task<int> console(command_context* s, console_options o) {
   fleet all(looking, {});
   cluster_view view(looking, all, members->cluster_name);
   const gate doorkeeper(s->entropy);
-  console_service service(session, bulk, view, doorkeeper, o.write);
+  console_service service(session, bulk, all, view, doorkeeper, o.write);
   const std::string address = "http://" + coro::to_string((*listening)->local()) + doorkeeper.page_path();
   http_server server(s->loop, std::move(*listening), service);
 

@@ -69,10 +69,11 @@ http_response outcome_of(const client::call_result& answer, const command_contex
 
 } // namespace
 
-console_service::console_service(command_context& s, command_context& bulk, const cluster_view& v, const gate& g,
-                                 bool may_write)
+console_service::console_service(command_context& s, command_context& bulk, fleet& f, const cluster_view& v,
+                                 const gate& g, bool may_write)
     : session_(s)
     , bulk_(bulk)
+    , fleet_(f)
     , view_(v)
     , gate_(g)
     , may_write_(may_write) {}
@@ -119,13 +120,14 @@ coro::task<http_response> console_service::read(std::string path, url_query q) {
     http_response page = co_await search(text, q.text("from").value_or(""));
     co_return page;
   }
-  const bool of_a_key = path == "key" || path == "history";
+  const bool of_a_key = path == "key" || path == "history" || path == "watchers";
   if (!of_a_key) co_return refusal(404, "there is no such request");
   std::string key = q.text("key").value_or("");
   if (key.empty()) co_return refusal(400, "which key?");
   const revision at(q.number("revision").value_or(0));
-  auto asked = path == "key" ? describe_key(&session_, std::move(key), at, stale)
-                             : describe_history(&session_, std::move(key), at, stale);
+  auto asked = path == "key"       ? describe_key(&session_, std::move(key), at, stale)
+               : path == "history" ? describe_history(&session_, std::move(key), at, stale)
+                                   : describe_watchers(&fleet_, std::move(key));
   json_result r = co_await std::move(asked);
   co_return from(std::move(r));
 }

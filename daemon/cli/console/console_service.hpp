@@ -15,7 +15,8 @@ namespace quorumd::cli {
 class console_service final : public http_handler {
  public:
   /// `bulk` is for searches. Its client yields to other clients of the cluster.
-  console_service(command_context& s, command_context& bulk, const cluster_view& v, const gate& g, bool may_write);
+  console_service(command_context& s, command_context& bulk, fleet& f, const cluster_view& v, const gate& g,
+                  bool may_write);
 
   [[nodiscard]] coro::task<http_response> answer(http_request r) override;
 
@@ -30,6 +31,7 @@ class console_service final : public http_handler {
 
   command_context& session_;
   command_context& bulk_;
+  fleet& fleet_;
   const cluster_view& view_;
   const gate& gate_;
   const bool may_write_;

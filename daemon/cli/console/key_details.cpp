@@ -15,6 +15,7 @@ namespace {
 /// The versions in one answer. Each takes a read of its own.
 constexpr std::size_t versions_max = 20;
 constexpr std::size_t preview_bytes = 120;
+constexpr std::string_view zero_key("\0", 1); // as a key the lowest one, as a range_end the end of all keys
 
 coro::task<client::call_result> read_one(command_context* s, std::string key, revision at, bool stale) {
   client::client_body body = client::range_read{.request = {.key = key, .revision = at}, .serializable = stale};
@@ -119,6 +120,39 @@ coro::task<json_result> describe_history(command_context* s, std::string key, re
   else
     w.null().key("end").text(ended);
   w.end_object();
+  co_return std::move(out);
+}
+
+coro::task<json_result> describe_watchers(fleet* f, std::string key) {
+  auto answers = co_await f->ask_each(client::watchers_request{key});
+  if (answers.has_error()) co_return answers.error();
+  std::string out;
+  json_writer w(out);
+  w.begin_object().key("members").begin_array();
+  for (const member_answer& m : *answers) {
+    w.begin_object().key("member").text(m.name);
+    const auto* found = m.answer.has_error() ? nullptr : body_of<client::watchers_reply>(m.answer);
+    if (found == nullptr) {
+      w.key("error").text(m.answer.has_error() ? m.answer.error().message() : "it answered another question");
+      w.end_object();
+      continue;
+    }
+    w.key("watches").begin_array();
+    for (const kv::watched_range& r : found->ranges) {
+      const bool all = r.key == zero_key && r.range_end == zero_key;
+      const bool prefix = !r.range_end.empty() && kv::prefix_end(r.key) == r.range_end;
+      std::string end;
+      append_escaped(end, r.range_end);
+      w.begin_object();
+      append_key(w, r.key, r.key);
+      w.key("kind").text(r.range_end.empty() ? "key" : all ? "all" : prefix ? "prefix" : "range").key("end").text(end);
+      w.key("count").number(r.watches).key("clients").begin_array();
+      for (const std::string_view client : r.clients) w.text(client);
+      w.end_array().end_object();
+    }
+    w.end_array().key("more").boolean(found->more).end_object();
+  }
+  w.end_array().end_object();
   co_return std::move(out);
 }
 

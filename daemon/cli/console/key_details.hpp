@@ -3,6 +3,7 @@
 #include "coro/task.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/measuring/node_metrics.hpp"
 
 #include <boost/system/result.hpp>
 
@@ -22,6 +23,9 @@ using json_result = boost::system::result<std::string, client::call_error>;
 /// `next` is the revision to continue from, or null.
 [[nodiscard]] coro::task<json_result> describe_history(command_context* s, std::string key, revision before,
                                                        bool stale);
+
+/// An object with the watches of the key on each member.
+[[nodiscard]] coro::task<json_result> describe_watchers(fleet* f, std::string key);
 
 /// Appends `name`, which people read (with escapes for control characters and invalid UTF-8), and `id` for addresses.
 void append_key(json_writer& w, std::string_view key, std::string_view shown_part);

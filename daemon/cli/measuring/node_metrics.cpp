@@ -57,7 +57,7 @@ coro::task<sights> fleet::look() {
 }
 
 coro::task<void> fleet::ask(node_sight* n) {
-  client::client* const client = client_of(*n);
+  client::client* const client = client_of(n->row);
   if (client == nullptr) {
     n->error = "its client address is unknown";
     co_return;
@@ -76,11 +76,35 @@ coro::task<void> fleet::ask(node_sight* n) {
     n->error = "another node answered at " + n->row.address;
 }
 
-client::client* fleet::client_of(const node_sight& n) {
-  if (session_.client.connected() && session_.client.node_name() == n.row.name) return &session_.client;
-  const auto at = coro::parse_endpoint(n.row.address);
+coro::task<boost::system::result<std::vector<member_answer>, client::call_error>>
+fleet::ask_each(client::client_body body) {
+  const auto rows = co_await ask_members(&session_);
+  if (rows.has_error()) co_return rows.error();
+  std::vector<member_answer> all;
+  for (const client::status_row& row : *rows)
+    all.push_back({row.name, client::call_error(wire::request_errc::none, "", row.error)});
+  coro::task_group asking(session_.loop);
+  for (std::size_t i = 0; i < all.size(); ++i)
+    if ((*rows)[i].error.empty()) asking.spawn(ask_one(&(*rows)[i], body, &all[i]));
+  co_await asking.join();
+  co_return std::move(all);
+}
+
+coro::task<void> fleet::ask_one(const client::status_row* row, client::client_body body, member_answer* into) {
+  client::client* const client = client_of(*row);
+  if (client == nullptr) {
+    into->answer = client::call_error(wire::request_errc::none, "", "its address for clients is not known");
+    co_return;
+  }
+  const coro::time_point deadline = session_.deadline();
+  into->answer = co_await client->call(std::move(body), deadline);
+}
+
+client::client* fleet::client_of(const client::status_row& row) {
+  if (session_.client.connected() && session_.client.node_name() == row.name) return &session_.client;
+  const auto at = coro::parse_endpoint(row.address);
   if (!at || at->port == 0) return nullptr;
-  auto& client = clients_[n.row.address];
+  auto& client = clients_[row.address];
   if (!client) {
     client::client_options o = session_.options;
     o.endpoints = {{*at, {}}};

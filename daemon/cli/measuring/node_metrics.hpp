@@ -19,6 +19,12 @@ struct node_sight {
   std::string error; ///< why there are no metrics
 };
 
+/// The answer of one member to a request that went to all.
+struct member_answer {
+  std::string name;
+  client::call_result answer;
+};
+
 /// Asks every member for its metrics. Uses the session's connection for the member at its other end, and a connection
 /// of its own for each other member, which it keeps. Belongs to the session's loop. Call stop() before destroying it.
 class fleet {
@@ -29,11 +35,15 @@ class fleet {
 
   /// Fails only if no node knows the members, or none has the name `only`.
   [[nodiscard]] coro::task<boost::system::result<std::vector<node_sight>, client::call_error>> look();
+  /// Sends the same request to every member. The data behind the views of `body` must live until the end.
+  [[nodiscard]] coro::task<boost::system::result<std::vector<member_answer>, client::call_error>>
+  ask_each(client::client_body body);
   [[nodiscard]] coro::task<void> stop();
 
  private:
   coro::task<void> ask(node_sight* n);
-  [[nodiscard]] client::client* client_of(const node_sight& n);
+  coro::task<void> ask_one(const client::status_row* row, client::client_body body, member_answer* into);
+  [[nodiscard]] client::client* client_of(const client::status_row& row);
 
   command_context& session_;
   const std::string only_;

@@ -86,6 +86,7 @@ struct Request {
     snapshot @14 :SnapshotRequest;
     watch @15 :WatchRequest;
     password @16 :PasswordRequest;
+    watchers @17 :Data;  # of that key
   }
   leaderWaitMs @9 :UInt32;
 }
@@ -219,6 +220,18 @@ struct WatchReply {
   events @2 :List(WatchEvent);
 }
 
+struct WatchedRange {
+  key @0 :Data;
+  rangeEnd @1 :Data;
+  watches @2 :UInt64;
+  clients @3 :List(Text);  # some of them
+}
+
+struct WatchersReply {
+  ranges @0 :List(WatchedRange);  # those that the key is in
+  more @1 :Bool;
+}
+
 struct Error {
   code @0 :UInt8;
   text @1 :Text;
@@ -240,5 +253,6 @@ struct Reply {
     members @9 :MembersReply;
     snapshot @10 :SnapshotReply;
     watch @11 :WatchReply;
+    watchers @12 :WatchersReply;
   }
 }

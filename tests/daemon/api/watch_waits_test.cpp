@@ -132,3 +132,35 @@ TEST_CASE("waiting clients that leave or fall silent free all memory") {
   rig.stop_node(5s);
   rig.stop_clients(5s);
 }
+
+// The ranges that hold the key, and where their clients are. Another key's watches do not count.
+TEST_CASE("the watches of a key") {
+  node_rig rig(with(2));
+  REQUIRE(served(rig.call(client::health_request{})));
+  const auto watched = [&](std::string_view key) {
+    const auto r = rig.call(client::watchers_request{key});
+    REQUIRE(r.has_value());
+    std::string out;
+    for (const kv::watched_range& w : std::get<client::watchers_reply>(r->reply.body).ranges) {
+      out += std::string(w.key) + ".." + std::string(w.range_end) + " x" + std::to_string(w.watches);
+      CHECK(w.clients.size() == 1); // one connection
+      for (const std::string_view name : w.clients) CHECK(name.starts_with("127."));
+      out += "; ";
+    }
+    return out;
+  };
+  CHECK(watched("k").empty());
+  {
+    raw_connection c(at(rig));
+    client::watch_request one = from(100, 60s);
+    one.key = "k";
+    one.range_end = {};
+    ask(c, 1, one);
+    ask(c, 2, from(100, 60s));
+    ask(c, 3, from(100, 60s));
+    CHECK(comes_true([&] { return watched("k") == "k.. x1; a..z x2; "; }));
+    CHECK(watched("b") == "a..z x2; ");
+    CHECK(watched("~").empty());
+  }
+  CHECK(comes_true([&] { return watched("k").empty(); }));
+}

@@ -160,7 +160,7 @@ coro::task<http_response> ask(test_loop* t, script_server* s, bool may_write, st
   cli::fleet all(context, {});
   const cli::cluster_view view(context, all, "test");
   const cli::gate g(t->entropy);
-  cli::console_service service(context, context, view, g, may_write);
+  cli::console_service service(context, context, all, view, g, may_write);
   http_request r{
       .method = std::move(method), .target = g.page_path() + what, .host = "localhost", .origin = {}, .body = "v"};
   http_response answered = co_await service.answer(std::move(r));

@@ -1,5 +1,5 @@
-// One key: its value, lease and history.
-import { ask, bytesText, grouped, h, say, spanText } from "./dom.js";
+// One key: its value, lease, history and watchers.
+import { ask, bytesText, counted, grouped, h, say, spanText } from "./dom.js";
 import { askDelete, createKey, editKey } from "./editor.js";
 import { formsOf, hex_max, inForm, text_max } from "./values.js";
 
@@ -20,7 +20,7 @@ export class Details {
   close() {
     this.forget(null, null);
     this.onopen(null);
-    this.root.replaceChildren(h("p", { class: "empty" }, "Choose a key to see its value, lease and history."));
+    this.root.replaceChildren(h("p", { class: "empty" }, "Choose a key to see its value, history and watchers."));
   }
 
   forget(id, at) {
@@ -28,6 +28,7 @@ export class Details {
     this.at = at; // a revision, or null: as it is now
     this.key = null;
     this.history = null;
+    this.watchers = null;
     this.editing = false;
   }
 
@@ -46,7 +47,7 @@ export class Details {
       if (this.id !== id || this.at !== at) return;
       this.take(key);
       this.show();
-      this.readHistory();
+      this.readMore();
     } catch (why) {
       if (this.id !== id) return;
       const again = this.button("Try again", () => this.open(id, at));
@@ -63,12 +64,14 @@ export class Details {
     this.read = Date.now();
   }
 
-  async readHistory() {
+  async readMore() {
     const { id } = this;
-    const history = await ask("history", { key: id }).catch((why) => ({ error: why.message }));
+    const [history, watchers] = await Promise.allSettled([ask("history", { key: id }), ask("watchers", { key: id })]);
     if (this.id !== id || this.editing) return;
-    this.history = history;
+    this.history = history.value ?? { error: history.reason.message };
+    this.watchers = watchers.value ?? { error: watchers.reason.message };
     this.showHistory();
+    this.showWatchers();
   }
 
   /** The key may have changed. What somebody edits stays as it is. */
@@ -85,7 +88,7 @@ export class Details {
     this.take(key);
     if (same) return;
     this.show();
-    this.readHistory();
+    this.readMore();
   }
 
   tell(text) {
@@ -107,13 +110,15 @@ export class Details {
     const head = [h("h3", { class: "path" }, h("bdi", {}, k.name)), past, this.facts()];
     const message = h("p", { class: "message", role: "status" });
     this.historyPart = h("section", { class: "history" });
+    this.watchersPart = h("section", { class: "watchers" });
     const value = k.found
       ? this.value()
       : h("p", { class: "empty" }, "The key does not exist: it was deleted, or its lease ended.");
-    const parts = [...head, message, value, this.historyPart];
+    const parts = [...head, message, value, this.historyPart, this.watchersPart];
     this.root.replaceChildren(...parts.filter(Boolean));
     this.tick();
     this.showHistory();
+    this.showWatchers();
     if (focused) this.root.querySelector(`[data-role="${focused}"]`)?.focus();
   }
 
@@ -233,6 +238,33 @@ export class Details {
     if (this.history !== history) return;
     this.history = { ...more, versions: [...history.versions, ...(more.versions ?? [])] };
     this.showHistory();
+  }
+
+  showWatchers() {
+    if (!this.watchersPart || !this.watchers) return;
+    const { members = [], error } = this.watchers;
+    const what = {
+      key: () => ["this key"],
+      all: () => ["every key"],
+      prefix: (w) => ["keys that begin with ", h("bdi", {}, w.name)],
+      range: (w) => ["keys from ", h("bdi", {}, w.name), " up to ", h("bdi", {}, w.end)],
+    };
+    const rows = members.flatMap((m) =>
+      (m.watches ?? []).map((w) => {
+        const who = w.clients.length > 0 ? w.clients.join(", ") : "Unnamed clients";
+        const times = w.count > w.clients.length ? ` (${counted(w.count, "watch").replace(/hs$/, "hes")})` : "";
+        return h("li", {}, who, h("span", { class: "quiet" }, times, ": ", what[w.kind](w), `, on ${m.member}`));
+      }),
+    );
+    const silent = members.filter((m) => m.error).map((m) => m.member);
+    const parts = [
+      h("h4", {}, "Watchers"),
+      error && h("p", { class: "quiet" }, error),
+      rows.length > 0 && h("ul", {}, rows),
+      rows.length === 0 && !error && h("p", { class: "quiet" }, "Nobody watches this key."),
+      silent.length > 0 && h("p", { class: "quiet" }, `Not known of ${silent.join(", ")}.`),
+    ];
+    this.watchersPart.replaceChildren(...parts.filter(Boolean));
   }
 
   /** A form for a key that does not exist yet. */
