@@ -2,7 +2,6 @@
 add_subdirectory(members)
 add_subdirectory(requests)
 add_subdirectory(measuring)
-add_subdirectory(accounts)
 add_subdirectory(state)
 add_subdirectory(accounts)
 add_subdirectory(leases)

@@ -44,6 +44,10 @@ namespace quorumd::api {
 [[nodiscard]] constexpr kv::errand errand_of(const client::profile_request&) {
   return kv::errand::maintain;
 }
+/// The answer names other clients and their ranges.
+[[nodiscard]] constexpr kv::errand errand_of(const client::watchers_request&) {
+  return kv::errand::maintain;
+}
 /// The watch itself is a read of its keys.
 [[nodiscard]] constexpr kv::errand errand_of(const client::watch_request&) {
   return kv::errand::open_stream;
