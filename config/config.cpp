@@ -75,16 +75,22 @@ void throw_exception_from_error(const mistakes& e, const boost::source_location&
   boost::throw_exception(std::runtime_error(e.text()), where);
 }
 
-result<settings> load(const std::filesystem::path& file, overrides set, environment env) {
+result<std::string> read_text(const std::filesystem::path& file) {
   auto read = read_file(file);
   if (auto* why = std::get_if<mistake>(&read); why != nullptr) return mistakes({std::move(*why)});
-  return parse(std::get<std::string>(read), file.string(), set, env);
+  return std::get<std::string>(std::move(read));
+}
+
+result<settings> load(const std::filesystem::path& file, overrides set, environment env) {
+  const auto text = read_text(file);
+  if (!text) return text.error();
+  return parse(*text, file.string(), set, env);
 }
 
 result<std::vector<value_origin>> explain(const std::filesystem::path& file, overrides set, environment env) {
-  auto read = read_file(file);
-  if (auto* why = std::get_if<mistake>(&read); why != nullptr) return mistakes({std::move(*why)});
-  return explain_text(std::get<std::string>(read), file.string(), set, env);
+  const auto text = read_text(file);
+  if (!text) return text.error();
+  return explain_text(*text, file.string(), set, env);
 }
 
 } // namespace quorumd::config

@@ -182,7 +182,25 @@ struct tls_settings {
   friend bool operator==(const tls_settings&, const tls_settings&) = default;
 };
 
-/// The users, besides root and the daemon's own, that may use the admin socket. Names or numbers.
+/// Log-ins and tokens. The users themselves are in the cluster's state.
+struct auth_settings {
+  std::chrono::milliseconds token_lifetime{300'000};
+  std::string jwt_method = "RS256";
+  std::filesystem::path jwt_signing_key; ///< empty: log-ins get simple tokens
+  std::vector<std::string> jwt_keys;
+  bool open_members_and_renewals = false;
+  [[nodiscard]] bool has_jwt() const { return !jwt_signing_key.empty() || !jwt_keys.empty(); }
+  friend bool operator==(const auth_settings&, const auth_settings&) = default;
+};
+
+struct audit_settings {
+  std::filesystem::path file; ///< empty: none
+  bool journal = false;
+  friend bool operator==(const audit_settings&, const audit_settings&) = default;
+};
+
+/// The users, besides root and the daemon's own, that may use the admin socket: names or numbers, each with or without
+/// `:LEVEL`.
 struct admin_settings {
   std::vector<std::string> users;
   std::vector<std::string> groups;
@@ -207,6 +225,8 @@ struct settings {
   listen_settings listen;
   advertise_settings advertise;
   tls_settings tls;
+  auth_settings auth;
+  audit_settings audit;
   raft_settings raft;
   storage_settings storage;
   history_settings history;
@@ -269,6 +289,8 @@ using environment = std::span<const std::string>;
 /// The variables in `environ` whose names begin with QUORUMD_.
 [[nodiscard]] std::vector<std::string> quorumd_variables(const char* const* all);
 
+/// The text of a file of at most 256 KiB.
+[[nodiscard]] result<std::string> read_text(const std::filesystem::path& file);
 /// Reads and checks the file. An unreadable file is also an error of the configuration.
 [[nodiscard]] result<settings> load(const std::filesystem::path& file, overrides set = {}, environment env = {});
 /// The same for a text. Errors use `name` as the file's name.

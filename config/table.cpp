@@ -44,8 +44,7 @@ const key_spec key_specs[] = {
     {"listen.peer", address_value{AT(listen.peer), true}, "Address for connections from other members", "",
      "127.0.0.1:2380"},
     {"listen.client", address_value{AT(listen.client), true},
-     "Address for client connections. There is no TLS yet, so keep it on a network that you trust", "",
-     "127.0.0.1:2379"},
+     "Address for client connections. Without tls.clients, keep it on a network that you trust", "", "127.0.0.1:2379"},
     {"listen.admin", path_value{AT(listen.admin), socket_path_max},
      "Unix socket for administration. The command line expects it at /run/quorumd/admin.sock", "",
      "/run/quorumd/admin.sock"},
@@ -92,6 +91,23 @@ const key_spec key_specs[] = {
     {"tls.client_user", tls_user_value{AT(tls.client_user)},
      "The name in a client's certificate that is its user: the common name, or the first DNS name, e-mail address or "
      "URI among the alternative names"},
+
+    {"auth.token_lifetime", duration_value{AT(auth.token_lifetime), seconds(60), seconds(2'592'000)},
+     "A simple token ends after about this time without use. A JWT ends this long after its log-in"},
+    {"auth.jwt_method", name_value{AT(auth.jwt_method)},
+     "The signature method of all JWTs: RS256, PS256 or ES256, the same with 384 or 512, or EdDSA"},
+    {"auth.jwt_signing_key", path_value{AT(auth.jwt_signing_key), 4000},
+     "A private key in PEM. With it, a log-in gets a JWT. The file's name without its extension is the `kid`",
+     "none: simple tokens", "", "/etc/quorumd/jwt/2027.key"},
+    {"auth.jwt_keys", list_value{AT(auth.jwt_keys), "a file's path", "[/etc/quorumd/jwt/2026.pub]", true},
+     "Further keys in PEM whose JWTs are valid: an earlier signing key, or the public key of another issuer"},
+    {"auth.open_members_and_renewals", switch_value{AT(auth.open_members_and_renewals)},
+     "Lets clients of etcd's API list the members and renew leases without a user. Patroni before 4.1.1 needs it"},
+
+    {"audit.file", path_value{AT(audit.file), 4000}, "The file to which the audit log is appended, as JSON lines",
+     "none", "", "/var/log/quorumd/audit.log"},
+    {"audit.journal", switch_value{AT(audit.journal)},
+     "Writes the audit log to standard error, which is the journal under systemd"},
 
     {"raft.tick", duration_value{AT(raft.tick), ms(1), seconds(1)}, "The unit of Raft's timers"},
     {"raft.heartbeat", duration_value{AT(raft.heartbeat), ms(1), seconds(10)},
@@ -221,9 +237,11 @@ const key_spec key_specs[] = {
      "Serves profiles of this process under /debug/pprof/ on the client port, to every client that reaches it. "
      "listen.metrics and the admin socket always serve them"},
 
-    {"admin.users", list_value{AT(admin.users)},
-     "Users, by name or number, that may use the admin socket besides root and the daemon's own user"},
-    {"admin.groups", list_value{AT(admin.groups)}, "Groups whose members may use the admin socket"},
+    {"admin.users", list_value{.at = AT(admin.users), .colons = true},
+     "Users, by name or number, that may use the admin socket besides root and the daemon's own user. `ann:read` "
+     "changes nothing, and `ann:operate` changes no keys and no users"},
+    {"admin.groups", list_value{.at = AT(admin.groups), .colons = true},
+     "Groups whose members may use the admin socket, with the same levels"},
 
     {"log.level", level_value{AT(log.level)}, "Minimum level of log messages. They go to standard error"},
 
@@ -243,6 +261,8 @@ constexpr std::array sections{
     section_spec{"listen", "Addresses and sockets of this node"},
     section_spec{"advertise", "Addresses that others use, if they differ from the ones above"},
     section_spec{"tls", "Encryption and certificates. The node reads changed files again while it runs"},
+    section_spec{"auth", "Log-ins and tokens. 'quorumd auth enable' switches authentication on"},
+    section_spec{"audit", "A record of log-ins, refusals, and changes of users, members, certificates and settings"},
     section_spec{"raft", "Timing and limits of replication. Use the same timing on every member"},
     section_spec{"storage", "Log, snapshots and quota"},
     section_spec{"history", "Old revisions"},

@@ -25,6 +25,9 @@ class checker {
     addresses();
     peer_address();
     tls();
+    jwt_method();
+    admin_levels("admin.users", s_.admin.users);
+    admin_levels("admin.groups", s_.admin.groups);
     timing();
     sizes();
   }
@@ -137,6 +140,20 @@ class checker {
     if (!s_.listen.has_client_plain()) return;
     rule(t.clients != tls_use::off, {"listen.client_plain", "tls.clients"},
          "expected tls.clients beside it: without it listen.client is plain");
+  }
+
+  void jwt_method() {
+    const std::string methods = " RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512, EdDSA,";
+    rule(methods.find(" " + s_.auth.jwt_method + ",") != std::string::npos, {"auth.jwt_method"},
+         "expected one of" + methods + " got " + in_quotes(s_.auth.jwt_method));
+  }
+
+  void admin_levels(std::string_view key, const std::vector<std::string>& items) {
+    for (const std::string& item : items) {
+      const std::string level = item.substr(std::min(item.find(':'), item.size()));
+      rule(level.empty() || level == ":read" || level == ":operate" || level == ":all", {key},
+           "expected NAME, NAME:read, NAME:operate or NAME:all, got " + in_quotes(item));
+    }
   }
 
   void timing() {

@@ -12,6 +12,7 @@
 #include <boost/asio/post.hpp>
 
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/types.h>
 
@@ -131,6 +132,12 @@ class asio_stream final : public stream {
       const int value = static_cast<int>(bytes);
       ::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &value, sizeof value);
     }
+  }
+
+  std::size_t undelivered_bytes() override {
+    int bytes = 0;
+    if (!std::is_same_v<Protocol, tcp> || *reset_ || ::ioctl(socket_.native_handle(), TIOCOUTQ, &bytes) != 0) return 0;
+    return static_cast<std::size_t>(bytes);
   }
 
   const std::string& remote() const override { return remote_; }

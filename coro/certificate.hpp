@@ -28,6 +28,8 @@ class secured {
   [[nodiscard]] virtual const certificate* peer_certificate() const = 0;
   /// Whether that certificate was revoked after the handshake. Cheap to ask often.
   [[nodiscard]] virtual bool revoked() const = 0;
+  /// Whether the other end has no certificate although one is required. It may only fetch an invitation.
+  [[nodiscard]] virtual bool lacks_certificate() const { return false; }
   /// Whether bytes are encrypted. A listener that takes both kinds of connection also has plain streams of this class.
   [[nodiscard]] virtual bool encrypted() const = 0;
 };

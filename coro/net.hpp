@@ -60,6 +60,9 @@ class stream {
   virtual void heed_abort() = 0;
   /// Limits the unsent data in the kernel. Urgent data then waits for little other data.
   virtual void limit_unsent(std::size_t bytes) = 0;
+  /// Written bytes that the other machine has not acknowledged. They are lost if the stream is closed while the other
+  /// end still sends, because TCP then resets the connection.
+  [[nodiscard]] virtual std::size_t undelivered_bytes() { return 0; }
   /// The address of the other end, for messages.
   [[nodiscard]] virtual const std::string& remote() const = 0;
   /// Nothing if this is not a local socket.

@@ -67,6 +67,7 @@ enum class bug : std::uint8_t {
   keep_tokens,    ///< a token outlives its user
 
   // daemon/node
+  decide_when_proposed,  ///< a write is allowed by the rights at its arrival, not by those at its place in the log
   complete_by_index,     ///< a request is answered by an entry of another term at its index
   ignore_sessions,       ///< a command that is sent again takes effect again
   join_anywhere,         ///< any member lets a node join, even as a voter

@@ -1,1 +1,1 @@
-quorumd_library(admin SOURCES admin_socket.cpp USES quorumd_coro)
+quorumd_library(admin SOURCES admin_socket.cpp USES quorumd_kv quorumd_coro)

@@ -30,6 +30,14 @@ std::optional<std::uint32_t> number(const std::string& text) {
   return value;
 }
 
+/// Splits `NAME:LEVEL`. The configuration has checked the level.
+std::pair<std::string, kv::admin_level> split_level(const std::string& item) {
+  using enum kv::admin_level;
+  const std::size_t colon = item.find(':');
+  const bool everything = colon == std::string::npos || item.ends_with(":all");
+  return {item.substr(0, colon), everything ? all : item.ends_with(":operate") ? operate : read};
+}
+
 } // namespace
 
 admin_socket::opened admin_socket::open(coro::loop& owner, coro::network& net, const std::string& path) {
@@ -65,34 +73,35 @@ admin_socket::~admin_socket() {
 
 std::vector<std::string> admins::add(const std::vector<std::string>& users, const std::vector<std::string>& groups) {
   std::vector<std::string> unknown;
-  for (const std::string& user : users) {
-    if (const auto id = number(user))
-      users_.push_back(*id);
-    else if (const passwd* found = ::getpwnam(user.c_str()))
-      users_.push_back(found->pw_uid);
-    else
-      unknown.push_back("admin.users: this machine has no user '" + user + "'");
-  }
-  for (const std::string& name : groups) {
+  for (const std::string& item : users) {
+    const auto [name, level] = split_level(item);
     if (const auto id = number(name))
-      groups_.push_back(*id);
+      users_.push_back({*id, level});
+    else if (const passwd* found = ::getpwnam(name.c_str()))
+      users_.push_back({found->pw_uid, level});
+    else
+      unknown.push_back("admin.users: this machine has no user '" + name + "'");
+  }
+  for (const std::string& item : groups) {
+    const auto [name, level] = split_level(item);
+    if (const auto id = number(name))
+      groups_.push_back({*id, level});
     else if (const ::group* found = ::getgrnam(name.c_str()))
-      groups_.push_back(found->gr_gid);
+      groups_.push_back({found->gr_gid, level});
     else
       unknown.push_back("admin.groups: this machine has no group '" + name + "'");
   }
   return unknown;
 }
 
-std::optional<std::string> admins::judge(const coro::credentials& c) const {
-  const auto listed = [](const std::vector<std::uint32_t>& list, std::uint32_t id) {
-    return std::find(list.begin(), list.end(), id) != list.end();
-  };
-  if (c.uid == 0 || c.uid == ::geteuid() || listed(users_, c.uid) || listed(groups_, c.gid)) return std::nullopt;
-  if (std::any_of(c.groups.begin(), c.groups.end(), [&](std::uint32_t g) { return listed(groups_, g); }))
-    return std::nullopt;
-  return "user " + std::to_string(c.uid) +
-         " is neither root, the daemon's user, nor named in admin.users or admin.groups";
+std::optional<kv::admin_level> admins::judge(const coro::credentials& c) const {
+  if (c.uid == 0 || c.uid == ::geteuid()) return kv::admin_level::all;
+  std::optional<kv::admin_level> best;
+  for (const grant& g : users_)
+    if (g.id == c.uid) best = std::max(best, {g.level});
+  for (const grant& g : groups_)
+    if (g.id == c.gid || std::ranges::count(c.groups, g.id) != 0) best = std::max(best, {g.level});
+  return best;
 }
 
 } // namespace quorumd::admin

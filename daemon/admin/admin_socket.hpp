@@ -2,6 +2,7 @@
 
 #include "coro/loop.hpp"
 #include "coro/net.hpp"
+#include "daemon/kv/decision.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -40,15 +41,19 @@ struct admin_socket::opened {
 /// The users who may use the admin socket: root, the daemon's own user, and those in the configuration.
 class admins {
  public:
-  /// Looks the names up at once. Returns a sentence for each unknown one.
+  /// Takes `NAME` or `NAME:LEVEL`, and looks the names up at once. Returns a sentence for each unknown one.
   [[nodiscard]] std::vector<std::string> add(const std::vector<std::string>& users,
                                              const std::vector<std::string>& groups);
-  /// Empty if the user may use the socket. Otherwise a text that names the user.
-  [[nodiscard]] std::optional<std::string> judge(const coro::credentials& c) const;
+  /// The highest level of the user and the user's groups. Nothing: the user may not use the socket.
+  [[nodiscard]] std::optional<kv::admin_level> judge(const coro::credentials& c) const;
 
  private:
-  std::vector<std::uint32_t> users_;
-  std::vector<std::uint32_t> groups_;
+  struct grant {
+    std::uint32_t id;
+    kv::admin_level level;
+  };
+  std::vector<grant> users_;
+  std::vector<grant> groups_;
 };
 
 } // namespace quorumd::admin

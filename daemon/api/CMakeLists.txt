@@ -4,6 +4,7 @@ find_package(Boost 1.81 REQUIRED COMPONENTS json)
 find_package(PkgConfig REQUIRED)
 find_package(Protobuf REQUIRED)
 pkg_check_modules(CRYPTO REQUIRED IMPORTED_TARGET libcrypto)
+pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt) # compares etcd's bcrypt hashes
 
 # The generated code is compiled once, without this project's warnings, and seen by etcd/ alone.
 set(protos)
@@ -23,11 +24,11 @@ target_link_libraries(quorumd_etcd_messages PUBLIC quorumd_flags protobuf::libpr
 target_include_directories(quorumd_etcd_messages SYSTEM INTERFACE ${CMAKE_CURRENT_BINARY_DIR}/proto)
 
 quorumd_library(api
-  SOURCES client_port.cpp connection.cpp passwords.cpp service.cpp tokens.cpp
+  SOURCES client_port.cpp connection.cpp service.cpp auth/jwt.cpp auth/passwords.cpp auth/tokens.cpp
           native/native_session.cpp native/native_session_members.cpp native/native_session_reports.cpp native/native_session_snapshot.cpp native/native_session_watch.cpp native/watch_waits.cpp
           http/etcd_metrics.cpp http/gateway.cpp http/http_connection.cpp http/http_text.cpp http/pprof.cpp http/prometheus.cpp http/websocket.cpp
           etcd/auth_calls.cpp etcd/call_stream.cpp etcd/open_calls.cpp etcd/dispatch.cpp etcd/downgrade.cpp etcd/event_encoder.cpp etcd/group_calls.cpp etcd/grpc_connection.cpp etcd/grpc_text.cpp etcd/json_call.cpp etcd/json_enumerators.cpp etcd/json_pieces.cpp etcd/message_reader.cpp etcd/methods.cpp etcd/paged_answer.cpp etcd/open_calls_pages.cpp etcd/recipe.cpp etcd/recipe_snapshot.cpp
           etcd/requests.cpp etcd/responses.cpp etcd/staging.cpp etcd/grpc_status.cpp etcd/streams.cpp etcd/watch_stream.cpp etcd/first_reads.cpp
   USES quorumd_types quorumd_storage quorumd_metrics quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire quorumd_http2 quorumd_node
-       quorumd_node_accounts quorumd_node_requests quorumd_node_state)
-target_link_libraries(quorumd_api PRIVATE quorumd_etcd_messages PkgConfig::CRYPTO crypt Boost::json absl::strings)
+       quorumd_tls quorumd_node_accounts quorumd_node_requests quorumd_node_state)
+target_link_libraries(quorumd_api PRIVATE quorumd_etcd_messages PkgConfig::CRYPTO PkgConfig::CRYPT Boost::json absl::strings)

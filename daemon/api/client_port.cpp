@@ -1,9 +1,11 @@
 #include "daemon/api/client_port.hpp"
 
 #include "coro/certificate.hpp"
+#include "coro/whole_io.hpp"
 #include "daemon/api/etcd/grpc_connection.hpp"
 #include "daemon/api/http/http_connection.hpp"
 #include "daemon/api/native/native_session.hpp"
+#include "wire/tls/invitation.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/error.hpp>
@@ -46,33 +48,28 @@ bool from_this_machine(const std::string& remote) {
 /// So many bytes tell the protocols apart.
 constexpr std::size_t first_bytes = 4;
 
-enum class spoken : std::uint8_t { native, http_2, http_1 };
+enum class spoken : std::uint8_t { native, http_2, http_1, invitation };
 
 /// Frames of quorumd's own protocol begin with a zero byte.
 spoken protocol_of(std::span<const std::byte> first) {
   const std::string_view text(reinterpret_cast<const char*>(first.data()), first.size());
+  if (text == tls::invitation_greeting) return spoken::invitation;
   if (text == "PRI ") return spoken::http_2;
   for (const std::string_view method : {"GET ", "POST", "PUT ", "HEAD", "DELE", "OPTI", "PATC", "CONN", "TRAC"})
     if (text == method) return spoken::http_1;
   return spoken::native;
 }
 
-/// Reads exactly so many bytes. An error: the connection ended before.
-coro::task<boost::system::error_code> read_first(coro::stream* s, std::span<std::byte> into) {
-  try {
-    while (!into.empty()) {
-      const auto n = s->read_some(into);
-      if (n) {
-        into = into.subspan(*n);
-        continue;
-      }
-      if (n.error() != boost::asio::error::would_block) co_return n.error();
-      co_await s->readable();
-    }
-  } catch (const boost::system::system_error&) { // the stream was closed meanwhile
-    co_return boost::asio::error::make_error_code(boost::asio::error::eof);
+/// The caller of a connection's requests without a token: the user in its certificate, or nobody.
+node::credentials_ref owner_of(const coro::stream& s) {
+  node::credentials own{.name = {}, .token_at = {}, .from = s.remote()};
+  const coro::secured* const tls = coro::as_secured(s);
+  const coro::certificate* const c = tls != nullptr ? tls->peer_certificate() : nullptr;
+  if (c != nullptr && !c->user.empty() && c->user.size() <= kv::auth_text_bytes_max) {
+    own.how = kv::caller::kind::user;
+    own.name = c->user;
   }
-  co_return boost::system::error_code();
+  return std::make_shared<const node::credentials>(std::move(own));
 }
 
 coro::task<void> join_on_its_loop(coro::task_group* sessions, coro::task_group* looking) {
@@ -130,20 +127,23 @@ coro::task<void> client_port::run_accepting(std::shared_ptr<coro::acceptor> a, j
 
 void client_port::admit(place& p, std::unique_ptr<coro::stream> s, const judge& who) {
   std::optional<std::pair<wire::request_errc, std::string>> refusal;
+  session_options o = options_.session;
   if (who) {
     const auto c = s->peer_credentials();
-    const auto why =
-        c ? who(*c)
-          : std::optional<std::string>("the user of the connection is unknown, because its credentials cannot be read");
-    if (why) {
-      observer_.denied(*why);
-      refusal.emplace(wire::request_errc::denied, *why);
+    if (c) o.admin = who(*c);
+    if (o.admin) {
+      o.own = std::make_shared<const node::credentials>(
+          node::credentials{kv::caller::kind::member, "uid " + std::to_string(c->uid), {}, "admin socket"});
+    } else {
+      const std::string why = c ? "user " + std::to_string(c->uid) +
+                                      " is neither root, the daemon's user, nor named in admin.users or admin.groups"
+                                : "the user of the connection is unknown, because its credentials cannot be read";
+      observer_.denied(why);
+      refusal.emplace(wire::request_errc::denied, why);
     }
   }
   const bool local = who || from_this_machine(s->remote());
   std::optional<counted> one;
-  session_options o = options_.session;
-  if (who) o.own = node::of_the_member();
   if (!refusal) {
     one = enter(connections_, options_.clients_max + (local ? options_.local_clients_more : 0));
     if (!one) {
@@ -160,13 +160,12 @@ void client_port::admit(place& p, std::unique_ptr<coro::stream> s, const judge& 
     leaving_.fetch_add(1);
     one.emplace(leaving_);
   }
-  p.loop.post([this, &p, stream = std::move(s), refusal = std::move(refusal), one = std::move(one), o,
-               operator_here = static_cast<bool>(who)]() mutable {
+  p.loop.post([this, &p, stream = std::move(s), refusal = std::move(refusal), one = std::move(one), o]() mutable {
     if (p.closing) return;
     if (refusal)
       p.sessions.spawn(turn_away(std::move(stream), refusal->first, refusal->second, std::move(*one)));
     else
-      p.sessions.spawn(serve_counted(&p, std::move(stream), o, operator_here, std::move(*one)));
+      p.sessions.spawn(serve_counted(&p, std::move(stream), o, std::move(*one)));
   });
 }
 
@@ -189,7 +188,7 @@ void client_port::admit_watched(place& p, std::unique_ptr<coro::stream> s) {
   o.only_watched = true;
   o.profiles = true;
   p.loop.post([this, &p, stream = std::move(s), one = std::move(one), o]() mutable {
-    if (!p.closing) p.sessions.spawn(serve_counted(&p, std::move(stream), o, false, std::move(*one)));
+    if (!p.closing) p.sessions.spawn(serve_counted(&p, std::move(stream), o, std::move(*one)));
   });
 }
 
@@ -221,11 +220,10 @@ void client_port::look_after_all(place& p) {
   for (connection* c : p.open) c->look_after(now);
 }
 
-coro::task<void> client_port::serve_counted(place* p, std::unique_ptr<coro::stream> s, session_options o,
-                                            bool operator_here, counted one) {
+coro::task<void> client_port::serve_counted(place* p, std::unique_ptr<coro::stream> s, session_options o, counted one) {
   const counted here = std::move(one);
   if (!std::exchange(p->looked_after, true)) p->looking.spawn(run_looking_after(p));
-  auto welcomed = welcome(p, std::move(s), o, operator_here);
+  auto welcomed = welcome(p, std::move(s), o);
   const std::unique_ptr<connection> c = co_await std::move(welcomed);
   if (!c) co_return;
   const auto among = p->open.insert(p->open.end(), c.get());
@@ -234,37 +232,65 @@ coro::task<void> client_port::serve_counted(place* p, std::unique_ptr<coro::stre
   p->open.erase(among);
 }
 
+coro::task<void> client_port::hand_out_invitation(place* p, coro::stream* s) {
+  std::string proof(tls::invitation_proof_bytes, '\0');
+  auto reading = coro::transfer_all(s, std::as_writable_bytes(std::span(proof)));
+  const coro::transferred read = co_await std::move(reading);
+  if (read.error) co_return;
+  const auto found = invited_.take(tls::invitation_id(proof), p->loop.now());
+  node_.audit({.action = "take an invitation",
+               .object = found ? found->name : "",
+               .from = s->remote(),
+               .missing = found ? "" : "a valid token"});
+  const std::string answer = std::string(tls::invitation_greeting) + (found ? found->sealed : "");
+  auto writing = coro::transfer_all(s, std::as_bytes(std::span(answer)));
+  co_await std::move(writing);
+  s->close();
+}
+
 /// Nothing: the connection ended, or was refused.
 coro::task<std::unique_ptr<connection>> client_port::welcome(place* p, std::unique_ptr<coro::stream> s,
-                                                             session_options o, bool operator_here) {
+                                                             session_options o) {
   const coro::time_point now = p->loop.now();
   newcomer here{.stream = *s, .since = now, .until = now + o.handshake_timeout};
   std::array<std::byte, first_bytes> first{};
   const auto among = p->arriving.insert(p->arriving.end(), &here);
-  auto reading = read_first(s.get(), first);
-  const boost::system::error_code silent = co_await std::move(reading);
+  auto reading = coro::transfer_all<std::byte>(s.get(), first);
+  const coro::transferred read = co_await std::move(reading);
+  const boost::system::error_code silent = read.error;
+  const spoken protocol = protocol_of(first);
+  if (!silent && protocol == spoken::invitation && !o.only_watched) co_await hand_out_invitation(p, s.get());
   p->arriving.erase(among);
   if (silent && silent != boost::asio::error::eof && coro::as_secured(*s))
     observer_.bad_client(s->remote(), silent.message());
   if (silent || p->closing) co_return nullptr;
   const service::parts parts{
       .loop = p->loop, .node = node_, .admission = admission_, .memory = memory_, .measured = p->measured};
-  const spoken protocol = protocol_of(first);
   if (o.only_watched && protocol != spoken::http_1) {
     observer_.bad_client(s->remote(), "only HTTP/1.1 is spoken at listen.metrics");
     co_return nullptr;
   }
+  const coro::secured* const secured = coro::as_secured(*s);
+  if (secured != nullptr && secured->lacks_certificate() && protocol != spoken::invitation) {
+    observer_.bad_client(s->remote(), "it has no certificate, and one is required");
+    co_return nullptr;
+  }
+  if (secured != nullptr && secured->encrypted()) o.https_clients = true;
+  if (!o.own) o.own = owner_of(*s);
   switch (protocol) {
+  case spoken::invitation:
+    break;
   case spoken::native:
     co_return std::make_unique<native_session>(
         parts, std::move(s), o, observer_,
-        native_session::helpers{.reports = reporter_, .profiles = operator_here ? profiler_ : nullptr}, first);
+        native_session::helpers{.reports = reporter_, .profiles = o.admin ? profiler_ : nullptr, .invited = invited_},
+        first);
   case spoken::http_2:
     co_return std::make_unique<etcd::grpc_connection>(parts, std::move(s), o, observer_, *events_, first);
   case spoken::http_1:
     co_return std::make_unique<http_connection>(
         parts, std::move(s), o, observer_,
-        http_connection::helpers{.reports = reporter_, .profiles = operator_here || o.profiles ? profiler_ : nullptr},
+        http_connection::helpers{.reports = reporter_, .profiles = o.admin || o.profiles ? profiler_ : nullptr},
         *events_, first);
   }
   co_return nullptr;

@@ -5,6 +5,7 @@
 #include "coro/task.hpp"
 #include "coro/task_group.hpp"
 #include "daemon/api/admission.hpp"
+#include "daemon/api/auth/invitations.hpp"
 #include "daemon/api/connection.hpp"
 #include "daemon/api/port_observer.hpp"
 #include "daemon/api/profiler.hpp"
@@ -45,8 +46,8 @@ class client_port {
   static constexpr std::size_t watched_max = 64;
   /// At most so many refused connections wait to be closed. Beyond that, the port accepts no connection.
   static constexpr std::size_t leaving_max = 16;
-  /// Judges the user of a local socket. Returns the reason for a refusal, or nothing.
-  using judge = std::function<std::optional<std::string>(const coro::credentials&)>;
+  /// Judges the user of a local socket. Nothing: the user is refused.
+  using judge = std::function<std::optional<kv::admin_level>(const coro::credentials&)>;
 
   /// Connections are accepted on the loop `home`.
   client_port(coro::loop& home, std::vector<coro::loop*> loops, node::node& n, options o, observer& watcher);
@@ -74,6 +75,7 @@ class client_port {
   /// Sets the source of profiles. Call it before serve(). Users of the admin socket may take them, and clients over
   /// HTTP/1.1 with session_options::profiles.
   void set_profiler(profiler& p) { profiler_ = &p; }
+  [[nodiscard]] invitations& invited() { return invited_; }
   /// Adds the measurements of the sessions on the calling loop.
   void add_to(session_metrics& sum) const;
   /// Requests of all clients that are under way.
@@ -127,10 +129,10 @@ class client_port {
   /// Takes one of `most` places, if one is free.
   [[nodiscard]] static std::optional<counted> enter(std::atomic<std::size_t>& places, std::size_t most);
   coro::task<void> run_looking_after(place* p);
-  coro::task<void> serve_counted(place* p, std::unique_ptr<coro::stream> s, session_options o, bool operator_here,
-                                 counted one);
+  coro::task<void> serve_counted(place* p, std::unique_ptr<coro::stream> s, session_options o, counted one);
   [[nodiscard]] coro::task<std::unique_ptr<connection>> welcome(place* p, std::unique_ptr<coro::stream> s,
-                                                                session_options o, bool operator_here);
+                                                                session_options o);
+  [[nodiscard]] coro::task<void> hand_out_invitation(place* p, coro::stream* s);
   void look_after_all(place& p);
   [[nodiscard]] bool places_are_scarce() const { return connections_.load() * 8 > options_.clients_max * 7; }
   coro::task<void> tell_connections(void (connection::*what)());
@@ -141,6 +143,7 @@ class client_port {
   observer& observer_;
   admission admission_;
   shared_memory memory_;
+  invitations invited_;
   reporter* reporter_ = nullptr;
   profiler* profiler_ = nullptr;
   std::unique_ptr<etcd::event_encoder> events_; ///< used on the group's loop

@@ -21,6 +21,9 @@ constexpr std::size_t reply_slack = client::client_reply_frame_max / 2;
 constexpr auto reply_patience = std::chrono::seconds(1);
 /// The time for which a client with too many unsent replies may take nothing.
 constexpr auto stall_max = std::chrono::milliseconds(200);
+/// How long a node that stops waits for the kernel to deliver a connection's last bytes.
+constexpr auto delivery_max = std::chrono::seconds(2);
+constexpr auto delivery_look_every = std::chrono::milliseconds(2);
 /// How long a connection beyond limits.clients_max may ask for health.
 constexpr auto health_only_for = std::chrono::seconds(10);
 
@@ -54,16 +57,16 @@ coro::task<void> connection::serve() {
   while (!settled()) co_await settled_.wait();
   writing_.cancel();
   co_await writing_.join();
+  // The node stops, and the client may still send. A close would then discard the end of the last answer.
+  const coro::time_point until = loop_.now() + delivery_max;
+  while (stopped_ && !broken_ && stream_->undelivered_bytes() != 0 && loop_.now() < until)
+    co_await loop_.timers().sleep_for(delivery_look_every);
   stream_->close();
   answers_hold(0); // a client may leave without having taken everything
 }
 
-std::string_view connection::certificate_user() const {
-  const coro::certificate* const c = tls_ != nullptr ? tls_->peer_certificate() : nullptr;
-  return c != nullptr ? std::string_view(c->user) : std::string_view();
-}
-
 void connection::stop_reading() {
+  stopped_ = true;
   reading_.cancel();
 }
 

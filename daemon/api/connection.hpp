@@ -37,8 +37,7 @@ class connection : protected service::protocol {
   virtual void stop_reading();
   /// Reads and writes nothing more. serve() returns when the requests under way have ended.
   void break_off();
-  /// The user in the client's certificate, which the handshake verified. Empty without a certificate.
-  [[nodiscard]] std::string_view certificate_user() const;
+
   /// Checks regularly that the client sends whole requests and reads its replies, and lets the reader continue if there
   /// is room.
   void look_after(coro::time_point now);
@@ -122,6 +121,7 @@ class connection : protected service::protocol {
   std::size_t held_ = 0; ///< bytes that the service counts for this connection
   coro::time_point stalled_since_;
   bool heard_ = false;
+  bool stopped_ = false;  ///< stop_reading() was called
   bool all_read_ = false; ///< the last read emptied the socket
   bool stalled_ = false;  ///< the socket takes no more bytes
   bool broken_ = false;   ///< nothing can be written any more

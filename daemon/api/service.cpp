@@ -3,6 +3,7 @@
 #include "consensus/types/planted.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/validate_command.hpp"
+#include "daemon/node/state/audit_events.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -48,8 +49,20 @@ service::time_limits service::limits(std::chrono::milliseconds remaining, std::c
   return {.deadline = read_at_ + remaining, .leader_by = read_at_ + wait};
 }
 
+bool service::is_within_level(std::uint64_t id, const kv::any_request& what) {
+  if (!options_.admin || kv::decide(*options_.admin, what)) return true;
+  node::audit_record r = node::audit_of(what);
+  r.user = options_.own->name;
+  r.from = options_.own->from;
+  r.missing = kv::decide(kv::admin_level::operate, what) ? "the level operate" : "the level all";
+  node_.audit(r);
+  protocol_.refuse(id, node::request_errc::refused,
+                   r.user + " needs " + r.missing + " in admin.users or admin.groups for this");
+  return false;
+}
+
 /// False: the command was refused.
-bool service::is_good(std::uint64_t id, const kv::command& c, const kv::session_call& call) {
+bool service::is_good(std::uint64_t id, const kv::command& c, const kv::session_call& call, const kv::caller& by) {
   const auto refuse = [&](const auto&... why) {
     protocol_.refuse(id, why...);
     return false;
@@ -62,25 +75,26 @@ bool service::is_good(std::uint64_t id, const kv::command& c, const kv::session_
                   "the request's keys and values are larger than limits.request_bytes_max, which is " +
                       std::to_string(options_.request_bytes_max) + " bytes");
   }
-  if (auto fits = kv::check_encodable(c, call); !fits) return refuse(fits.error());
-  return true;
+  if (auto fits = kv::check_encodable(c, call, by); !fits) return refuse(fits.error());
+  return is_within_level(id, &c);
 }
 
-/// The caller to write into the log: nobody, as long as the cluster never had a user.
+/// The caller to write into the log: nobody, as long as the cluster never had a user. A token of a log-in shows that it
+/// has some, also to a witness and to a member that lags.
 kv::caller service::named(const node::credentials_ref& by) const {
-  return by && node_.knows_users() ? by->view() : kv::caller();
+  return by && (by->token_at || node_.knows_users()) ? by->view() : kv::caller();
 }
 
 void service::write(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
                     const kv::command& c, const kv::session_call& call) {
-  if (!is_good(id, c, call) || !admit(id)) return;
+  const kv::caller who = named(by);
+  if (!is_good(id, c, call, who) || !admit(id)) return;
   const auto* t = std::get_if<kv::txn>(&c);
   const bool about_auth = std::holds_alternative<kv::auth_question>(c);
   if ((t != nullptr && kv::only_reads(*t)) || about_auth) {
     read_transaction(id, slot, until, by, kv::encode_command(arena_, c, call)).about_auth = about_auth;
     return;
   }
-  const kv::caller who = named(by);
   proposal command = kv::encode_command(arena_, c, call, who);
   const std::size_t bytes = std::as_const(command).payload().size();
   writes_.push_back({.to = answer(id, slot, bytes),
@@ -96,14 +110,17 @@ void service::write(std::uint64_t id, std::uint32_t slot, time_limits until, con
 
 void service::password(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
                        node::password_request r) {
+  const kv::command change = kv::auth_command{kv::set_password{.name = r.name, .password = {}}};
+  if (r.what != node::password_request::kind::log_in && !is_within_level(id, &change)) return;
   const std::size_t held = r.name.size() + r.password.size();
   call(id, slot, held, false, {by, kv::errand::log_in},
        [until, by, r = std::move(r)](node::group& g, const node::reply_to& to) {
-         g.take_password(to, until.deadline, by, r);
+         g.accounts().take_password(to, until.deadline, by, r);
        });
 }
 
 void service::write_for_nobody(const node::credentials_ref& by, const kv::command& c) {
+  if (options_.admin && !kv::decide(*options_.admin, &c)) return;
   submit(); // the earlier requests come first
   read_at_ = loop_.now();
   const time_limits until = limits({});
@@ -172,7 +189,7 @@ void service::list(std::uint64_t id, std::uint32_t slot, time_limits until, cons
 
 void service::list(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
                    const kv::command& txn, bool serializable, const kv::paging& how) {
-  if (!is_good(id, txn, {}) || !admit(id)) return;
+  if (!is_good(id, txn, {}, {}) || !admit(id)) return;
   node::read_request& read = read_transaction(id, slot, until, by, kv::encode_command(arena_, txn, {}));
   read.stale = serializable;
   read.paging = how;
@@ -192,11 +209,11 @@ void service::list_ended(std::uint64_t id) {
 }
 
 bool service::call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool urgent, access a, question ask) {
-  if (!admit(id, urgent)) return false;
+  if (!is_within_level(id, a.what) || !admit(id, urgent)) return false;
   ++inflight_;
   const node::reply_to to = answer(id, slot, held);
   node_.call([this, to, a = std::move(a), ask = std::move(ask)](node::group& g) {
-    g.judge(a.by, a.what, [this, &g, to, ask](const kv::result<void>& allowed) {
+    g.accounts().judge(a.by, a.what, [this, &g, to, ask](const kv::result<void>& allowed) {
       if (allowed) return ask(g, to);
       wrote(to, allowed.error());
       g.flush_later(*this);

@@ -3,6 +3,7 @@
 #include "consensus/types/chunk.hpp"
 #include "coro/loop.hpp"
 #include "daemon/api/admission.hpp"
+#include "daemon/api/auth/tokens.hpp"
 #include "daemon/api/emulated.hpp"
 #include "daemon/api/reply_channel.hpp"
 #include "daemon/api/session_metrics.hpp"
@@ -53,6 +54,11 @@ struct session_options {
       false; ///< this client is beyond limits.clients_max: it may ask for health and status, and is closed soon
   /// The caller of requests that name none: the administrator, or the user of a client certificate.
   node::credentials_ref own{};
+  std::optional<kv::admin_level> admin{}; ///< set on the admin socket
+  const live_jwt_keys* jwt = nullptr;
+  bool open_members_and_renewals = false; ///< etcd's MemberList and LeaseKeepAlive need no user
+  bool https_clients = false;             ///< the scheme of the members' client URLs
+  bool https_peers = false;               ///< the scheme of their peer URLs
 };
 
 /// Connects one client connection of any protocol with the group. It checks requests and their deadlines, limits their
@@ -111,8 +117,15 @@ class service final : public node::reply_sink {
   /// Bulk requests yield to those of other clients.
   void yields(bool bulk) { bulk_ = bulk; }
 
-  // Each of these requests is answered once. A refusal may come before the call returns. `by` is the caller; his rights
-  // are checked later, together with the state.
+  /// The caller who shows this token.
+  [[nodiscard]] const node::credentials_ref& caller_with(std::string_view token) {
+    return tokens_.read(token, read_at_);
+  }
+  /// Refuses a request that is beyond the level of an admin socket's user, and then returns false.
+  [[nodiscard]] bool is_within_level(std::uint64_t id, const kv::any_request& what);
+
+  // Each of these requests is answered once. A refusal may come before the call returns. `by` is the caller, whose
+  // rights are checked later, together with the state.
   void write(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
              const kv::command& c, const kv::session_call& call = {});
   /// Compares or sets a password.
@@ -212,7 +225,8 @@ class service final : public node::reply_sink {
   [[nodiscard]] bool gone(const node::reply_to& to) const override;
 
  private:
-  [[nodiscard]] bool is_good(std::uint64_t id, const kv::command& c, const kv::session_call& call);
+  [[nodiscard]] bool is_good(std::uint64_t id, const kv::command& c, const kv::session_call& call,
+                             const kv::caller& by);
   [[nodiscard]] kv::caller named(const node::credentials_ref& by) const;
   node::read_request& read_transaction(std::uint64_t id, std::uint32_t slot, time_limits until,
                                        const node::credentials_ref& by, const proposal& encoded);
@@ -240,6 +254,7 @@ class service final : public node::reply_sink {
   const std::string client_;
 
   // The connection's loop.
+  token_reader tokens_{options_.jwt, client_};
   coro::time_point read_at_; ///< when the socket was read last
   chunk_arena arena_;
   std::vector<node::write_request> writes_;

@@ -44,6 +44,7 @@ bool is_too_large(const client_body& body) {
 /// Whether the request may change something, so that its outcome can be unknown.
 bool may_change(const client_body& body) {
   if (std::holds_alternative<member_change>(body) || std::holds_alternative<leader_transfer>(body)) return true;
+  if (const auto* p = std::get_if<password_request>(&body)) return p->what != password_use::log_in;
   const auto* c = std::get_if<kv::command>(&body);
   if (c == nullptr) return false;
   const auto* t = std::get_if<kv::txn>(c);

@@ -38,6 +38,7 @@ struct client_options {
   bool bulk = false;  ///< let other clients go first
   std::string user{}; ///< logs in on every connection, if authentication is on; empty: does not
   std::string password{};
+  std::string token{}; ///< shown instead of a log-in
   /// Keep dialing until a call's deadline. Otherwise a call fails after every endpoint was tried once.
   bool patient = false;
   std::chrono::milliseconds connect_timeout{2000}; ///< maximum for dialing one endpoint, and for its hello

@@ -83,7 +83,8 @@ coro::task<std::string> client::establish(client_endpoint to) {
   endpoint_name_ = to.name();
   hello_deadline_ = loop_.now() + limit;
   sweep_wanted_.set();
-  encode_request(out_, hello_id, limit, client_hello{.software = options_.software, .bulk = options_.bulk});
+  encode_request(out_, hello_id, limit,
+                 client_hello{.software = options_.software, .bulk = options_.bulk, .token = options_.token});
   enqueued_bytes_ = out_.size();
   if (!flush(*stream_)) output_.set();
   std::string failure = co_await await_hello();

@@ -2,6 +2,7 @@
 
 #include "consensus/types/ids.hpp"
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -56,6 +57,18 @@ struct leader_transfer {
 struct join_request {
   std::string name;
   std::string address; ///< the new node's address for the other members
+};
+
+/// Leaves a sealed invitation with the answering node (wire/tls/invitation.hpp).
+struct invitation_request {
+  std::string name; ///< the new member's
+  std::string id;
+  std::string sealed;
+  std::chrono::seconds valid{0};
+};
+struct invitation_reply {
+  std::string address; ///< the client address at which the new member gets it
+  std::string terms;   ///< the node's use of TLS, for the token
 };
 
 enum class member_role : std::uint8_t {

@@ -145,7 +145,7 @@ struct client_request {
   kv::session_call call; ///< set if the body is a session's command
   std::variant<client_hello, kv::command, range_read, status_request, health_request, metrics_request, profile_request,
                members_request, member_change, leader_transfer, join_request, snapshot_request, watch_request,
-               password_request, watchers_request>
+               password_request, watchers_request, invitation_request>
       body;
 };
 
@@ -204,7 +204,7 @@ struct client_error {
 struct client_reply {
   std::uint64_t id = 0;
   std::variant<client_error, hello_reply, kv::reply, kv::range_reply, status_reply, health_reply, metrics_reply,
-               profile_reply, members_reply, snapshot_reply, watch_reply, watchers_reply>
+               profile_reply, members_reply, snapshot_reply, watch_reply, watchers_reply, invitation_reply>
       body;
 };
 
@@ -226,6 +226,7 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const watch_request& w);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const password_request& p);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const watchers_request& w);
+void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const invitation_request& i);
 void encode_request(byte_buffer& out, const client_request& r);
 
 /// Decodes the content of a request frame (frame.hpp). The views are valid as long as the frame's bytes. Does not
@@ -256,6 +257,7 @@ void encode_reply(byte_buffer& out, std::uint64_t id, kv::change_place next, std
 void encode_reply(byte_buffer& out, std::uint64_t id, const watch_reply& w);
 /// Leaves out ranges beyond kv::reply_bytes_max, and sets `more`.
 void encode_reply(byte_buffer& out, std::uint64_t id, const watchers_reply& w);
+void encode_reply(byte_buffer& out, std::uint64_t id, const invitation_reply& i);
 /// Encodes the output of encode_result() (command_codec.hpp), from here or from another node. Returns an error if it is
 /// invalid.
 [[nodiscard]] decoded<void> encode_reply(byte_buffer& out, std::uint64_t id, std::span<const std::byte> encoded_result);

@@ -167,6 +167,16 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const watch_reply& w) {
   encode_reply(out, id, w.next, w.events);
 }
 
+void encode_reply(byte_buffer& out, std::uint64_t id, const invitation_reply& i) {
+  const std::size_t words =
+      struct_words<schema::InvitationReply> + text_words(i.address.size()) + text_words(i.terms.size());
+  append_reply(out, id, words, [&](schema::Reply::Builder to) {
+    schema::InvitationReply::Builder made = to.initInvitation();
+    copy_text(i.address, [&](unsigned n) { return made.initAddress(n); });
+    copy_text(i.terms, [&](unsigned n) { return made.initTerms(n); });
+  });
+}
+
 void encode_reply(byte_buffer& out, std::uint64_t id, const watchers_reply& w) {
   const std::size_t fitting = count_fitting(w);
   append_reply(out, id, struct_words<schema::WatchersReply> + words_behind(w, fitting),
@@ -242,6 +252,10 @@ decoded<client_reply> decode_reply(std::span<const std::byte> frame) {
     }
     case schema::Reply::WATCH:
       r.body = read(from.getWatch());
+      return r;
+    case schema::Reply::INVITATION:
+      r.body = invitation_reply{std::string(text(from.getInvitation().getAddress())),
+                                std::string(text(from.getInvitation().getTerms()))};
       return r;
     case schema::Reply::WATCHERS:
       r.body = read(from.getWatchers());

@@ -159,6 +159,18 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
                  [&](schema::Request::Builder to) { to.setWatchers(data(w.key)); });
 }
 
+void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const invitation_request& i) {
+  const std::size_t words = struct_words<schema::Invitation> + text_words(i.name.size()) + data_words(i.id.size()) +
+                            data_words(i.sealed.size());
+  append_request(out, id, limits, words, [&](schema::Request::Builder to) {
+    schema::Invitation::Builder made = to.initInvitation();
+    copy_text(i.name, [&](unsigned n) { return made.initName(n); });
+    made.setId(data(std::string_view(i.id)));
+    made.setSealed(data(std::string_view(i.sealed)));
+    made.setValidS(static_cast<std::uint32_t>(i.valid.count()));
+  });
+}
+
 void encode_request(byte_buffer& out, const client_request& r) {
   if (const auto* c = std::get_if<kv::command>(&r.body))
     encode_request(out, r.id, r.limits, *c, r.call);
@@ -219,6 +231,12 @@ decoded<client_request> decode_request(std::span<const std::byte> frame) {
                                 .name = text(from.getPassword().getName()),
                                 .password = text(from.getPassword().getPassword())};
       return r;
+    case schema::Request::INVITATION: {
+      const schema::Invitation::Reader i = from.getInvitation();
+      r.body = invitation_request{std::string(text(i.getName())), std::string(view(i.getId())),
+                                  std::string(view(i.getSealed())), std::chrono::seconds(i.getValidS())};
+      return r;
+    }
     case schema::Request::WATCHERS:
       r.body = watchers_request{view(from.getWatchers())};
       return r;

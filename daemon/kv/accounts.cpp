@@ -113,7 +113,7 @@ void accounts::derive_rights(const user& u) const {
   u.writes.clear();
   for (const std::string& name : u.roles) {
     const role* r = find_role(name);
-    if (r == nullptr) continue; // root need not exist as a role
+    if (r == nullptr) continue; // a ready-made role
     for (const account_item::permission& p : r->permissions) {
       if (p.type != permission_type::write) u.reads.add(p.key, p.range_end);
       if (p.type != permission_type::read) u.writes.add(p.key, p.range_end);
@@ -239,7 +239,7 @@ result<void> accounts::apply(const set_password& c) {
   const auto at = users_.find(c.name);
   if (at == users_.end()) return error(errc::user_unknown);
   user& u = at->second;
-  if (u.password.empty()) return {}; // a certificate identifies him, as in etcd
+  if (u.password.empty()) return {}; // a certificate identifies this user, as in etcd
   remove(item_of(u));
   u.password = c.password;
   u.password_set = at_;
@@ -252,7 +252,7 @@ result<void> accounts::apply(const set_password& c) {
 result<void> accounts::apply(const grant_role& c) {
   const auto at = users_.find(c.user);
   if (at == users_.end()) return error(errc::user_unknown);
-  if (c.role != root_name && !roles_.contains(c.role)) return error(errc::role_unknown);
+  if (!is_ready_made(c.role) && !roles_.contains(c.role)) return error(errc::role_unknown);
   if (at->second.roles.contains(c.role)) return {};
   if (items_ >= accounts_max) return error(errc::too_many_accounts);
   at->second.roles.emplace(c.role);
@@ -470,7 +470,7 @@ result<void> accounts::restore(account_item i) {
     by_entry_.emplace(u->added, &users_.emplace(u->name, std::move(made)).first->second);
   } else if (const auto* g = std::get_if<account_item::grant>(&i.what)) {
     const auto of = users_.find(g->user);
-    const bool known = g->role == root_name || roles_.contains(g->role);
+    const bool known = is_ready_made(g->role) || roles_.contains(g->role);
     if (of == users_.end() || !known || !of->second.roles.insert(g->role).second) return refused;
   }
   ++items_;

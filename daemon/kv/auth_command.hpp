@@ -14,6 +14,13 @@ namespace quorumd::kv {
 
 /// The user without whom authentication cannot be on, and the role that may do everything.
 inline constexpr std::string_view root_name = "root";
+/// Ready-made roles. Their prefix keeps them apart from the roles of clusters that come from etcd.
+inline constexpr std::string_view backup_role = "quorumd:backup";   ///< may copy snapshots
+inline constexpr std::string_view monitor_role = "quorumd:monitor"; ///< may see hashes and watchers
+/// Whether the role can be granted without having been added.
+[[nodiscard]] constexpr bool is_ready_made(std::string_view role) {
+  return role == root_name || role == backup_role || role == monitor_role;
+}
 
 /// Maximum bytes of a user's or role's name, of a hashed password, and of a permission's key or range_end. Constants:
 /// every node must judge a command in the log alike.
@@ -36,7 +43,7 @@ struct enable_auth {};
 struct disable_auth {};
 struct add_user {
   std::string_view name;
-  std::string_view password; ///< hashed; empty: the user has none, and only a certificate identifies him
+  std::string_view password; ///< hashed; empty: the user has none, and only a certificate identifies the user
 };
 struct delete_user {
   std::string_view name;
@@ -68,7 +75,7 @@ struct revoke_permission {
   std::string_view key;
   std::string_view range_end;
 };
-/// A member has compared a user's password, and gives him a token. Only members propose it.
+/// A member has compared a user's password, and issues a token. Only members propose it.
 struct log_in {
   std::string_view user;
   std::string_view password;     ///< hashed, as it was compared: it may have changed since
@@ -105,8 +112,8 @@ struct caller {
   enum class kind : std::uint8_t {
     nobody = 0,
     token = 1,  ///< `name` is a token's digest
-    user = 2,   ///< a certificate names the user
-    member = 3, ///< a member itself, or its administrator on the admin socket
+    user = 2,   ///< a certificate, or a JWT of another issuer, names the user
+    member = 3, ///< a member itself, or an administrator on its admin socket, whom `name` describes
   };
   kind how = kind::nobody;
   std::string_view name{};

@@ -11,13 +11,18 @@
 namespace quorumd::kv {
 namespace {
 
+/// Logs show so many bytes of a key.
+constexpr std::size_t key_shown_max = 256;
+
 /// The permissions of one user other than root.
 class judge {
  public:
-  judge(const accounts& a, const leases& l, const accounts::user& u)
+  /// `missing`, if given, gets the right that a refused request lacks, unless that is the role root.
+  judge(const accounts& a, const leases& l, const accounts::user& u, std::string* missing = nullptr)
       : accounts_(a)
       , leases_(l)
-      , user_(u) {}
+      , user_(u)
+      , missing_(missing) {}
 
   /// A request that is not listed here needs root.
   template <class Unknown>
@@ -46,24 +51,27 @@ class judge {
     return q.what == lease_question::kind::list || !q.keys || reads_keys_of(q.id); // a list leaves out what one may not
   }
 
-  /// Everybody may change his own password.
+  /// Users may change their own passwords.
   [[nodiscard]] bool allows(const auth_command& c) const {
     const auto* own = std::get_if<set_password>(&c.what);
     return own != nullptr && own->name == user_.name;
   }
-  /// Everybody may see his own roles, and what they allow.
+  /// Users may see their own roles, and what these allow.
   [[nodiscard]] bool allows(const auth_question& q) const {
     return q.what == auth_question::kind::status || (q.what == auth_question::kind::user && q.name == user_.name) ||
            (q.what == auth_question::kind::role && user_.roles.contains(q.name));
   }
 
   [[nodiscard]] bool allows(const key_read& r) const { return reads(r.key, r.range_end); }
-  [[nodiscard]] bool allows(errand e) const { return e == errand::see_cluster; }
+  [[nodiscard]] bool allows(errand e) const {
+    return e == errand::see_cluster || (e == errand::inspect && has(monitor_role)) ||
+           (e == errand::copy_state && has(backup_role));
+  }
   [[nodiscard]] bool allows(const command* c) const {
     return std::visit([this](const auto& each) { return allows(each); }, *c);
   }
 
-  [[nodiscard]] bool reads_keys_of(lease_id id) const { return covers_keys_of(accounts_.reads_of(user_), id); }
+  [[nodiscard]] bool reads_keys_of(lease_id id) const { return covers_keys_of("read", accounts_.reads_of(user_), id); }
 
  private:
   [[nodiscard]] bool allows(const std::vector<operation>& list) const {
@@ -73,22 +81,39 @@ class judge {
     });
   }
   [[nodiscard]] bool reads(std::string_view key, std::string_view range_end = {}) const {
-    return accounts_.reads_of(user_).cover(key, range_end);
+    return accounts_.reads_of(user_).cover(key, range_end) || lacks("read", key, range_end);
   }
   [[nodiscard]] bool writes(std::string_view key, std::string_view range_end = {}) const {
-    return accounts_.writes_of(user_).cover(key, range_end);
+    return accounts_.writes_of(user_).cover(key, range_end) || lacks("write", key, range_end);
   }
-  [[nodiscard]] bool writes_keys_of(lease_id id) const { return covers_keys_of(accounts_.writes_of(user_), id); }
+  [[nodiscard]] bool writes_keys_of(lease_id id) const {
+    return covers_keys_of("write", accounts_.writes_of(user_), id);
+  }
+  [[nodiscard]] bool has(std::string_view role) const {
+    if (user_.roles.contains(role)) return true;
+    if (missing_ != nullptr) *missing_ = "the role " + std::string(role);
+    return false;
+  }
+  /// Always false.
+  [[nodiscard]] bool lacks(const char* right, std::string_view key, std::string_view range_end = {}) const {
+    if (missing_ == nullptr) return false;
+    missing_->assign(right).append(" on ").append(key.substr(0, key_shown_max));
+    if (range_end == no_end)
+      missing_->append(" and all later keys");
+    else if (!range_end.empty())
+      missing_->append(" up to ").append(range_end.substr(0, key_shown_max));
+    return false;
+  }
 
   /// Goes from one covered range to the next, and not from key to key: a lease may have very many.
-  [[nodiscard]] bool covers_keys_of(const key_rights& rights, lease_id id) const {
+  [[nodiscard]] bool covers_keys_of(const char* right, const key_rights& rights, lease_id id) const {
     if (!id) return true;
     std::string from;
     for (;;) {
       const std::optional<std::string_view> key = leases_.key_from(id, from);
       if (!key) return true;
       const std::optional<std::string_view> end = rights.end_after(*key);
-      if (!end) return false;
+      if (!end) return lacks(right, *key);
       if (*end == no_end) return true;
       from = *end;
     }
@@ -97,6 +122,24 @@ class judge {
   const accounts& accounts_;
   const leases& leases_;
   const accounts::user& user_;
+  std::string* const missing_;
+};
+
+/// The lowest level of the admin socket that allows a request.
+struct needed_admin_level {
+  using enum admin_level;
+  template <class Unknown>
+  admin_level operator()(const Unknown&) const {
+    return all;
+  }
+  admin_level operator()(const command* c) const { return std::visit(*this, *c); }
+  admin_level operator()(const key_read&) const { return read; }
+  admin_level operator()(errand e) const { return e <= errand::inspect ? read : operate; }
+  admin_level operator()(const txn& t) const { return only_reads(t) ? read : all; }
+  admin_level operator()(const lease_question& q) const { return q.what == lease_question::kind::renew ? all : read; }
+  admin_level operator()(const auth_question&) const { return read; }
+  admin_level operator()(const configure&) const { return operate; }
+  admin_level operator()(const compact&) const { return operate; }
 };
 
 bool is_open(errand e) {
@@ -142,6 +185,20 @@ result<void> decide(const accounts& a, const leases& l, const caller& by, const 
   // As in etcd: a certificate whose name is no user's.
   const bool foreign = who.error().code() == errc::user_unknown && !is_about_auth(what);
   return foreign ? error(errc::permission_denied) : who.error();
+}
+
+result<void> decide(admin_level level, const any_request& what) {
+  if (level >= std::visit(needed_admin_level(), what)) return {};
+  return error(errc::permission_denied);
+}
+
+std::string missing_right(const accounts& a, const leases& l, const caller& by, const any_request& what) {
+  const result<identity> who = a.recognise(by);
+  const accounts::user* u = who ? a.user_of(*who) : nullptr;
+  if (u == nullptr) return by.how == caller::kind::token ? "a valid token" : "a user";
+  std::string missing = "the role root";
+  const judge j(a, l, *u, &missing);
+  return std::visit([&j](const auto& each) { return j.allows(each); }, what) ? std::string() : missing;
 }
 
 bool may_read_keys(const accounts& a, const leases& l, const caller& by, lease_id id) {

@@ -6,6 +6,7 @@
 #include "daemon/kv/result.hpp"
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <variant>
 
@@ -27,10 +28,19 @@ enum class errand : std::uint8_t {
   join_cluster, ///< a node that was added asks who the members are: it has no user yet
   // Every user.
   see_cluster, ///< the members, their status, and alarms
+  // Root, and the ready-made roles.
+  inspect,    ///< hashes of the state, and the watchers of keys
+  copy_state, ///< snapshots
   // Root.
   change_cluster, ///< the members, the leader, alarms
-  copy_state,     ///< snapshots and hashes of all keys
   maintain,       ///< other work on a whole node: defragmentation, downgrades, profiles
+};
+
+/// The rights of a user of the admin socket. Each level includes the earlier ones.
+enum class admin_level : std::uint8_t {
+  read,    ///< sees keys, users and the cluster, and changes nothing
+  operate, ///< also members, the leader, settings, compaction, snapshots and profiles
+  all,     ///< also changes keys, leases and users
 };
 
 /// A client's request, in any protocol.
@@ -48,6 +58,12 @@ using any_request = std::variant<const command*, key_read, errand>;
 [[nodiscard]] result<void> decide(const accounts& a, const leases& l, const caller& by, const any_request& what);
 /// The same for a caller that was recognised before, as of a watch. token_unknown: the user or the password changed.
 [[nodiscard]] result<void> decide(const accounts& a, const leases& l, const identity& who, const any_request& what);
+
+/// The same for a user of the admin socket. It holds whether authentication is on or off.
+[[nodiscard]] result<void> decide(admin_level level, const any_request& what);
+
+/// The first right that a refused caller lacks, for logs: `write on app/a`. It may contain any bytes.
+[[nodiscard]] std::string missing_right(const accounts& a, const leases& l, const caller& by, const any_request& what);
 
 /// Whether the caller may read all keys of the lease.
 [[nodiscard]] bool may_read_keys(const accounts& a, const leases& l, const caller& by, lease_id id);

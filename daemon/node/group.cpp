@@ -2,6 +2,7 @@
 
 #include "consensus/types/invariant.hpp"
 #include "consensus/types/planted.hpp"
+#include "daemon/kv/codec/command_codec.hpp"
 
 #include <boost/asio/error.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -123,7 +124,10 @@ void group::take_inbox(std::uint32_t ticks_owed) {
   // Peers first: they decide whether this node may propose.
   peers_inbox_.handle([this](peer_event& e) { peers_.take(e); });
   calls_inbox_.take([](const std::function<void()>& f) { f(); });
-  writes_inbox_.take([this](write_request& r) { parts_.door.admit(std::move(r)); });
+  writes_inbox_.take([this](write_request& r) {
+    if (planted(bug::decide_when_proposed)) parts_.accounts.decide_early(r);
+    parts_.door.admit(std::move(r));
+  });
   reads_inbox_.take([this](read_request& r) { parts_.door.admit(std::move(r)); });
   if (room_inbox_.take([](std::monostate) {})) parts_.reads.room_returned();
 }

@@ -72,16 +72,16 @@ class group final : public storage::completion {
                    member_admin::receiver done) {
     parts_.change_members(c, by, deadline, std::move(done));
   }
-  /// See account_service.
-  void judge(const credentials_ref& by, kv::errand what, std::function<void(const kv::result<void>&)> then) {
-    parts_.accounts.judge(by, what, std::move(then));
-  }
-  void take_password(const reply_to& to, coro::time_point deadline, const credentials_ref& by, password_request r) {
-    parts_.accounts.take_password(to, deadline, by, std::move(r));
+  /// Hands the leadership over for a caller who has the right.
+  void transfer_leadership(const client::leader_transfer& t, const credentials_ref& by, coro::time_point deadline,
+                           member_admin::receiver done) {
+    parts_.admin.transfer(t, deadline,
+                          parts_.with_audit(by, {.action = "leader transfer", .object = t.to}, std::move(done)));
   }
 
   [[nodiscard]] coro::time_point now() const { return seams_.loop.now(); }
   [[nodiscard]] status_collector& status() { return parts_.status; }
+  [[nodiscard]] account_service& accounts() { return parts_.accounts; }
   [[nodiscard]] member_admin& members() { return parts_.admin; }
   [[nodiscard]] snapshot_copies& copies() { return parts_.snapshots.copies(); }
   [[nodiscard]] node::watches& watching() { return parts_.watches; }

@@ -1,5 +1,7 @@
 #include "daemon/node/group_parts.hpp"
 
+#include "daemon/node/state/audit_events.hpp"
+
 #include <utility>
 
 namespace quorumd::node {
@@ -55,6 +57,7 @@ group_parts::group_parts(const group_options& o, const group_seams& s, coro::eve
                {.loop = s.loop,
                 .state = state,
                 .soft = soft,
+                .observer = s.observer,
                 .sinks = sinks,
                 .stages = stages,
                 .wake = wake,
@@ -160,6 +163,7 @@ group_parts::group_parts(const group_options& o, const group_seams& s, coro::eve
     , sessions(state, proposer, o.time_interval)
     , history(s.loop, state, proposer) {
   leases.attach(state.store());
+  state.audit_after(recovered.commit);
   state.on_lost_rights([this] { watches.rights_lost(); });
   status.set_corrupt(corrupt);
   admin.begin(recovered.configurations);
@@ -174,10 +178,18 @@ void group_parts::change_members(const client::member_change& c, const credentia
   // The leader decides. Other members change nothing, and their answer says so.
   if (soft.role != raft::role::leader) return admin.change(c, deadline, std::move(done));
   accounts.judge(by, kv::errand::change_cluster,
-                 [this, c, deadline, done = std::move(done)](const kv::result<void>& allowed) {
-                   if (allowed) return admin.change(c, deadline, done);
+                 [this, c, by, deadline, done = std::move(done)](const kv::result<void>& allowed) {
+                   if (allowed) return admin.change(c, deadline, with_audit(by, audit_of(c), done));
                    done({.error = request_errc::denied, .text = allowed.error().message(), .reply = {}});
                  });
+}
+
+member_admin::receiver group_parts::with_audit(const credentials_ref& by, audit_record r, member_admin::receiver done) {
+  return [this, by, r = std::move(r), done = std::move(done)](const member_answer& a) mutable {
+    if (a.error != request_errc::none) r.error = a.text.empty() ? std::string(describe(a.error)) : a.text;
+    if (a.error != request_errc::not_leader) accounts.guard().audit(by, r);
+    done(a);
+  };
 }
 
 } // namespace quorumd::node

@@ -86,6 +86,9 @@ struct group_parts {
   /// Changes the members, if this node leads and the caller may do it.
   void change_members(const client::member_change& c, const credentials_ref& by, coro::time_point deadline,
                       member_admin::receiver done);
+  /// Returns a receiver that also reports the outcome to the audit log.
+  [[nodiscard]] member_admin::receiver with_audit(const credentials_ref& by, audit_record r,
+                                                  member_admin::receiver done);
 
   // Several parts use these.
   raft::core core;

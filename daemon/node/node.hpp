@@ -80,6 +80,7 @@ class node final : private wire::peer_handler {
   /// See group.
   [[nodiscard]] bool knows_users() const { return group_->knows_users(); }
   [[nodiscard]] bool needs_users() const { return group_->needs_users(); }
+  void audit(const audit_record& r) const { seams_.observer.audited(r); }
   /// Runs f with the group, on the group's loop.
   void call(std::function<void(group&)> f);
 

@@ -5,13 +5,15 @@
 #include "consensus/storage/posix_files.hpp"
 #include "coro/asio_network.hpp"
 #include "daemon/admin/admin_socket.hpp"
+#include "daemon/api/auth/passwords.hpp"
 #include "daemon/api/client_port.hpp"
-#include "daemon/api/passwords.hpp"
 #include "daemon/node/node.hpp"
 #include "daemon/node/recovery/directory_upgrade.hpp"
 #include "daemon/profile/free_memory.hpp"
 #include "daemon/profile/gperf_profiler.hpp"
 #include "daemon/server/join.hpp"
+#include "daemon/server/join_token.hpp"
+#include "daemon/server/jwt_files.hpp"
 #include "daemon/server/log_observer.hpp"
 #include "daemon/server/open_files.hpp"
 #include "daemon/server/options.hpp"
@@ -36,6 +38,7 @@
 #include <future>
 #include <memory>
 #include <optional>
+#include <sstream>
 #include <utility>
 #include <vector>
 
@@ -88,7 +91,8 @@ class server {
   }
 
   int run() {
-    if (const std::string wrong = security_.open(settings_); !wrong.empty()) {
+    for (const std::string& wrong : {security_.open(settings_), jwt_.open(settings_.auth), audit_.check()}) {
+      if (wrong.empty()) continue;
       spdlog::critical("{}", wrong);
       return config::exit_code::configuration;
     }
@@ -232,10 +236,12 @@ class server {
     std::vector<coro::loop*> loops;
     for (auto& l : loops_) loops.push_back(l.get());
     api::client_port::options port = client_options_of(settings_);
+    port.session.jwt = &jwt_.keys();
     port.clients_max = open_files_.clients;
     clients_ = std::make_unique<api::client_port>(home(), loops, *node_, std::move(port), observer_);
     collector_ = std::make_unique<telemetry::collector>(*node_, *clients_, loops, clock_);
     collector_->set_certificate_days(security_.days_left());
+    clients_->invited().set_terms(join_token::terms_of(settings_.tls));
     clients_->set_reporter(*collector_);
     profiler_ = std::make_unique<profile::gperf_profiler>(home());
     clients_->set_profiler(*profiler_);
@@ -361,10 +367,11 @@ class server {
   void announce() {
     for (const std::string& warning : exposures(settings_)) spdlog::warn("{}", warning);
     const config::tls_settings& t = settings_.tls;
-    if (t.clients == config::tls_use::required && t.client_certs != config::tls_use::required &&
-        !settings_.listen.client.loopback())
-      spdlog::warn("every client that reaches {} can read and change everything: tls.client_certs=required lets only "
-                   "those in that have a certificate",
+    const bool needs_certificates =
+        t.clients == config::tls_use::required && t.client_certs == config::tls_use::required;
+    if (!needs_certificates && !node_->needs_users() && !settings_.listen.client.loopback())
+      spdlog::warn("every client that reaches {} can read and change everything. Run 'quorumd auth enable', or set "
+                   "tls.client_certs=required",
                    settings_.listen.client.text());
     spdlog::info("ready: clients at {}, peers at {}, admin socket {}", settings_.listen.client.text(),
                  settings_.listen.peer.text(), settings_.listen.admin.string());
@@ -373,18 +380,28 @@ class server {
 
   int wait_for_stop() {
     for (;;) {
-      const auto at_most = security_.any() ? look_at_files_every : std::chrono::hours(24);
+      const auto at_most = security_.any() || settings_.auth.has_jwt() ? look_at_files_every : std::chrono::hours(24);
       const int signal = signals_.wait(at_most);
-      if (signal == 0) security_.look();
-      if (signal == 0) continue;
-      if (signal != SIGHUP) return signal;
-      manager_.reloading();
-      reloaded done = reload(settings_, reread_);
-      if (done.admins) reload_admins();
-      security_.reload(settings_.tls, done);
-      telemetry::set_log_level(settings_.log.level);
-      manager_.ready("serving clients at " + settings_.listen.client.text());
+      if (signal != 0 && signal != SIGHUP) return signal;
+      reloaded done = signal == SIGHUP ? reload_all() : reloaded();
+      security_.look(done);
+      jwt_.look(settings_.auth, done);
+      std::istringstream report(done.report);
+      for (std::string line; std::getline(report, line);)
+        audit_.add({.action = "reload", .object = line, .error = done.refused ? "a part was refused" : ""});
     }
+  }
+
+  reloaded reload_all() {
+    manager_.reloading();
+    reloaded done = reload(settings_, reread_);
+    if (done.admins) reload_admins();
+    security_.reload(settings_.tls, done);
+    jwt_.reload(settings_.auth, done);
+    clients_->invited().set_terms(join_token::terms_of(settings_.tls));
+    telemetry::set_log_level(settings_.log.level);
+    manager_.ready("serving clients at " + settings_.listen.client.text());
+    return done;
   }
 
   void reload_admins() {
@@ -432,15 +449,18 @@ class server {
   coro::system_entropy entropy_;
   coro::asio_network network_;
   security security_{network_};
+  jwt_files jwt_;
+  audit_log audit_{settings_.audit, settings_.node.name};
   storage::posix_files files_{storage::posix_files::owner::directory};
   exit_on_fatal fatal_;
-  log_observer observer_{node_options_of(settings_).self.members, node_options_of(settings_).group.initial};
+  log_observer observer_{node_options_of(settings_).self.members, node_options_of(settings_).group.initial, audit_};
   std::vector<std::unique_ptr<coro::loop>> loops_;
   std::unique_ptr<profile::gperf_profiler> profiler_;
   coro::thread_worker log_worker_{"log"};
   coro::thread_worker prepare_worker_{"prepare"};
   coro::thread_worker snapshot_worker_{"snapshot"};
-  api::passwords passwords_{{}};
+  api::passwords passwords_{
+      {.threads = std::clamp(std::thread::hardware_concurrency() / 2, 1U, 4U), .jwt = &jwt_.keys()}};
   std::unique_ptr<node::node> node_;
   std::unique_ptr<api::client_port> clients_;
   std::unique_ptr<telemetry::collector> collector_;

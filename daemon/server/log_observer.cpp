@@ -3,7 +3,7 @@
 #include "config/values.hpp"
 #include "daemon/client/cluster_status.hpp"
 
-#include <spdlog/fmt/ranges.h>
+#include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 
 #include <unistd.h>
@@ -54,8 +54,9 @@ std::string log_observer::name(node_id id) const {
   return found == names_.end() ? fmt::format("{:016x}", id.value()) : found->second;
 }
 
-log_observer::log_observer(const std::vector<wire::member>& members, const kv::settings& configured)
-    : configured_(configured) {
+log_observer::log_observer(const std::vector<wire::member>& members, const kv::settings& configured, audit_log& audit)
+    : configured_(configured)
+    , audit_(audit) {
   for (const wire::member& m : members) names_[m.id] = m.name;
 }
 
@@ -74,6 +75,15 @@ void log_observer::members_changed(const node::roster& now) {
   if (!now.members.learners.empty()) line += fmt::format(", learners {}", names(now.members.learners));
   if (now.members.joint()) line += fmt::format("; voters before the change {}", names(now.members.outgoing));
   spdlog::info("{}", line);
+}
+
+void log_observer::audited(const node::audit_record& r) {
+  audit_.add(r);
+  if (r.missing.empty()) return;
+  const std::string who = r.user.empty() ? "a client" : printable(r.user);
+  say(spdlog::level::info, "rights", who + r.action,
+      fmt::format("refused '{}' to {}{}: it needs {}", r.action, who, r.from.empty() ? "" : " at " + r.from,
+                  printable(r.missing)));
 }
 
 void log_observer::role_changed(const raft::soft_state& s) {
@@ -222,6 +232,7 @@ void log_observer::slow_client(const std::string& remote, std::size_t queued_byt
       fmt::format("closed the client {}: it does not read its replies, and {} bytes wait", remote, queued_bytes));
 }
 void log_observer::denied(const std::string& who) {
+  audit_.add({.action = "connect", .from = "admin socket", .missing = "a place in admin.users", .error = who});
   say(spdlog::level::warn, "denied", who, fmt::format("denied on the admin socket: {}", who));
 }
 void log_observer::accept_failed(const std::string& where, const std::string& why) {

@@ -2,6 +2,7 @@
 
 #include "daemon/api/port_observer.hpp"
 #include "daemon/node/members/node_observer.hpp"
+#include "daemon/server/audit_log.hpp"
 #include "daemon/telemetry/repeat_filter.hpp"
 #include "wire/handshake.hpp"
 #include "wire/transport.hpp"
@@ -22,8 +23,9 @@ namespace quorumd::daemon {
 class log_observer final : public node::observer, public wire::peer_observer, public api::observer {
  public:
   /// `configured` has the settings of this node's configuration, which can differ from the cluster's.
-  log_observer(const std::vector<wire::member>& members, const kv::settings& configured);
+  log_observer(const std::vector<wire::member>& members, const kv::settings& configured, audit_log& audit);
 
+  void audited(const node::audit_record& r) override;
   void role_changed(const raft::soft_state& s) override;
   void snapshot_taken(log_index index, std::uint64_t bytes) override;
   void snapshot_failed(const std::string& why) override;
@@ -67,6 +69,7 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
   mutable std::mutex mutex_; ///< several loops read the names, and one changes them
   std::map<node_id, std::string> names_;
   const kv::settings configured_;
+  audit_log& audit_;
   telemetry::repeat_filter repeats_;
 };
 

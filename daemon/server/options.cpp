@@ -64,6 +64,7 @@ node::node_options node_options_of(const config::settings& s) {
   // The log can reuse this many segments until the next snapshot.
   o.wal.recycle_keep = s.storage.snapshot_every_bytes / s.storage.segment_bytes + 1;
   o.group.raft = raft_options_of(s.raft);
+  o.group.passwords.token_idle_max = s.auth.token_lifetime;
   o.group.tick = s.raft.tick;
   o.group.initial = {.keep_revisions = s.history.keep_revisions,
                      .history_bytes_max = s.history.bytes_max,
@@ -103,7 +104,10 @@ api::client_port::options client_options_of(const config::settings& s) {
                       .etcd = s.etcd.version == config::etcd_version::v3_4_23 ? &api::etcd_3_4 : &api::etcd_3_5,
                       .web = std::make_shared<const api::web_rules>(
                           api::web_rules{.origins = s.http.cors_origins, .hosts = s.http.host_whitelist}),
-                      .profiles = s.http.pprof},
+                      .profiles = s.http.pprof,
+                      .open_members_and_renewals = s.auth.open_members_and_renewals,
+                      .https_clients = s.tls.clients == config::tls_use::required,
+                      .https_peers = s.tls.members == config::tls_use::required},
           .clients_max = {}, // depends on the open files: see share_files
           .inflight_max = s.limits.inflight_requests_max,
           .queues_bytes_max = s.limits.client_queues_bytes_max,

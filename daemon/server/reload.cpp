@@ -18,6 +18,10 @@ bool take(const std::string& path, config::settings& current, const config::sett
   } else if (path == "admin.users" || path == "admin.groups") {
     current.admin = fresh.admin;
     out.admins = true;
+  } else if (path.starts_with("auth.jwt_")) {
+    current.auth.jwt_method = fresh.auth.jwt_method;
+    current.auth.jwt_signing_key = fresh.auth.jwt_signing_key;
+    current.auth.jwt_keys = fresh.auth.jwt_keys;
   } else if (path.starts_with("tls.") && path != "tls.clients" && path != "tls.members" && path != "tls.metrics") {
     const config::tls_settings before = std::exchange(current.tls, fresh.tls);
     current.tls.clients = before.clients;

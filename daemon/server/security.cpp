@@ -2,10 +2,8 @@
 
 #include "wire/tls/authority.hpp"
 
-#include <spdlog/fmt/ranges.h>
+#include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
-
-#include <sys/stat.h>
 
 #include <algorithm>
 #include <thread>
@@ -42,7 +40,7 @@ tls::context_options client_port_options(const config::tls_settings& s) {
   o.user =
       s.client_user == config::tls_user::common_name ? tls::user_name::common_name : tls::user_name::alternative_name;
   // gRPC's clients offer h2 alone. Those that also offer HTTP/1.1 may ask for /health or /metrics, which HTTP/2 lacks.
-  o.protocols = {"http/1.1", "h2", tls::native_protocol};
+  o.protocols = {"http/1.1", "h2", tls::native_protocol, tls::invitation_protocol};
   return o;
 }
 
@@ -95,7 +93,7 @@ std::string security::open(const config::settings& s) {
   settings_ = s.tls;
   name_ = s.node.name;
   if (!settings_.any()) return {};
-  seen_ = sign(settings_);
+  watch_files();
   workers_ = std::make_unique<tls::handshake_workers>(std::clamp(std::thread::hardware_concurrency() / 2, 1U, 4U));
   std::string wrong = check_own_name(settings_);
   if (settings_.clients != tls_use::off) {
@@ -148,7 +146,7 @@ std::string security::read_all(const config::tls_settings& s) {
 void security::reload(const config::tls_settings& s, reloaded& out) {
   if (!any()) return;
   settings_ = s; // also if they cannot be used now: their files may be corrected
-  seen_ = sign(s);
+  watch_files();
   if (const std::string wrong = read_all(s); !wrong.empty()) {
     out.refuse("TLS: the files were not taken, and those read before stay in use: " + wrong);
     return;
@@ -161,13 +159,9 @@ void security::reload(const config::tls_settings& s, reloaded& out) {
                        days_left_.load()));
 }
 
-void security::look() {
+void security::look(reloaded& out) {
   if (!any()) return;
-  // A certificate and its key are two files: they are read once both have stopped changing.
-  signature now = sign(settings_);
-  reloaded out;
-  if (now != seen_ && now == changed_) reload(settings_, out);
-  changed_ = std::move(now);
+  if (files_.have_changed()) reload(settings_, out);
   count_days();
 }
 
@@ -186,17 +180,11 @@ void security::count_days() {
                  settings_.cert.string(), days);
 }
 
-security::signature security::sign(const config::tls_settings& s) {
-  signature out;
+void security::watch_files() {
+  const config::tls_settings& s = settings_;
   std::vector<std::string> paths{s.cert.string(), s.key.string(), s.ca.string(), s.client_ca.string()};
   paths.insert(paths.end(), s.crl.begin(), s.crl.end());
-  for (const std::string& path : paths) {
-    struct stat file {};
-    if (path.empty() || ::stat(path.c_str(), &file) != 0) file = {};
-    out.insert(out.end(),
-               {file.st_mtim.tv_sec, file.st_mtim.tv_nsec, file.st_size, static_cast<std::int64_t>(file.st_ino)});
-  }
-  return out;
+  files_.watch(std::move(paths));
 }
 
 std::unique_ptr<coro::acceptor> security::for_clients(std::unique_ptr<coro::acceptor> a) {
@@ -214,7 +202,7 @@ std::vector<std::string> exposures(const config::settings& s) {
   const auto check = [&](const config::address& at, tls_use use, const char* advice) {
     if (at.host.empty() || at.loopback() || use == tls_use::required) return;
     out.push_back("LISTENING ON " + at.text() +
-                  " WITHOUT TLS OR PASSWORDS: whoever reaches this port can read and change everything. " + advice);
+                  " WITHOUT TLS: others on the network can read and change its traffic. " + advice);
   };
   check(s.listen.client, s.tls.clients, "Set tls.clients=required, or keep it on a trusted network");
   check(s.listen.client_plain, tls_use::off, "Keep it on a trusted network");

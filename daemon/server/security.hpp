@@ -3,6 +3,7 @@
 #include "config/config.hpp"
 #include "coro/net.hpp"
 #include "daemon/server/reload.hpp"
+#include "daemon/server/watched_files.hpp"
 #include "wire/tls/context.hpp"
 #include "wire/tls/network.hpp"
 
@@ -29,7 +30,7 @@ class security {
   /// stay in force. tls.clients, tls.members and tls.metrics stay as they were.
   void reload(const config::tls_settings& s, reloaded& out);
   /// To be called every now and then: reads files that have changed, and warns of certificates that expire.
-  void look();
+  void look(reloaded& out);
   [[nodiscard]] bool any() const { return workers_ != nullptr; }
 
   /// For the members' transport, and to ask a member at its client port.
@@ -47,14 +48,12 @@ class security {
     tls::context_options (*options)(const config::tls_settings&);
     std::shared_ptr<tls::live_context> live;
   };
-  /// When each file was changed, and its size.
-  using signature = std::vector<std::int64_t>;
 
   [[nodiscard]] std::shared_ptr<const tls::live_context>
   use(tls::context_options (*options)(const config::tls_settings&), std::string& wrong);
   [[nodiscard]] std::string read_all(const config::tls_settings& s);
   [[nodiscard]] std::string check_own_name(const config::tls_settings& s) const;
-  [[nodiscard]] static signature sign(const config::tls_settings& s);
+  void watch_files();
   void count_days();
 
   coro::network& plain_;
@@ -66,8 +65,7 @@ class security {
   std::shared_ptr<const tls::live_context> metrics_port_;
   std::unique_ptr<coro::network> members_;
   std::unique_ptr<coro::network> clients_;
-  signature seen_;    ///< the files that were read
-  signature changed_; ///< the files at the last look, which may still change
+  watched_files files_;
   std::chrono::steady_clock::time_point warned_{};
   std::atomic<std::int64_t> days_left_{-1};
 };

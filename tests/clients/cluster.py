@@ -1,5 +1,6 @@
 """Clusters of real nodes for tests of real clients. Each test file is a program that runs unittest."""
 
+import atexit
 import os
 import shutil
 import signal
@@ -92,6 +93,7 @@ class Cluster:
             words += ["--set", setting.replace("{node}", f"{self.folder}/n{i + 1}")]
         with open(os.path.join(self.folder, f"n{i + 1}.log"), "ab") as log:
             self.processes[i] = subprocess.Popen(words, stdout=log, stderr=log)
+        atexit.register(self.processes[i].kill)  # also if the cluster never becomes ready
 
     def kill(self, i):
         self.processes[i].kill()
@@ -134,14 +136,62 @@ class Cluster:
             shutil.rmtree(self.folder, ignore_errors=True)
 
 
+class SecureCluster(Cluster):
+    """Each node has a certificate of the cluster's own CA. `ann` is a client's."""
+
+    def file(self, name):
+        return os.path.join(self.folder, name)
+
+    def cert(self, *words):
+        return run([QUORUMD, "cert", *words, "--dir", self.folder])
+
+    def prepare(self):
+        self.cert("ca")
+        for i in range(self.nodes):
+            self.cert("issue", f"n{i + 1}", "--host", self.ip, "--host", "127.0.0.1")
+        self.cert("issue", "ann")
+        self.settings = ("tls.cert={node}.crt", "tls.key={node}.key", f"tls.ca={self.file('ca.crt')}", *self.settings)
+
+    def secure(self):
+        return any(s in self.settings for s in ("tls.clients=required", "tls.clients=optional"))
+
+    def options(self):
+        return ("--cacert", self.file("ca.crt"), *self.ann()) if self.secure() else ()
+
+    def ann(self):
+        return ("--cert", self.file("ann.crt"), "--key", self.file("ann.key"))
+
+
+class GuardedCluster(SecureCluster):
+    """TLS and authentication are on. `app` has the password `secret`, and may use the keys with this prefix. `ann` has
+    the same right by her certificate. Root's password is `sesame`."""
+
+    def __init__(self, name, nodes=3, settings=(), prefix="app/", ip_offset=0):
+        super().__init__(name, nodes, ("tls.clients=required", "tls.members=required", "tls.client_certs=optional",
+                                       "audit.file={node}.audit", *settings), ip_offset)
+        self.ca = self.file("ca.crt")
+        self.admin("role", "add", "app")
+        self.admin("role", "grant", "app", "readwrite", prefix, "--prefix")
+        for line in ("user add root:sesame", "user add app:secret", "user add ann --no-password", "user grant app app",
+                     "user grant ann app", "auth enable"):
+            self.admin(*line.split())
+
+    def admin(self, *words, node=0, **how):
+        return run([QUORUMD, "--socket", self.file(f"n{node + 1}.sock"), *words], **how)
+
+    def urls(self):
+        return ",".join(f"https://{self.client(i)}" for i in range(self.nodes))
+
+
 class ClusterTest(unittest.TestCase):
     """Tests that share a cluster of three nodes in `self.cluster`."""
 
     SETTINGS = ()
+    KIND = Cluster
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster(cls.__name__.lower(), settings=cls.SETTINGS)
+        cls.cluster = cls.KIND(cls.__name__.lower(), settings=cls.SETTINGS)
         cls.failed = False
 
     @classmethod

@@ -88,7 +88,10 @@ class ConsoleTest(unittest.TestCase):
             console.end()
 
     def test_1_reading(self):
-        self.in_a_console(["markup", "many", "reading", "keyboard"])
+        watch = subprocess.Popen([QUORUMD, "--endpoint", self.cluster.client(1), "watch", "greet", "--prefix"])
+        self.addCleanup(watch.wait)
+        self.addCleanup(watch.kill)
+        self.in_a_console(["markup", "many", "reading", "keyboard", "watchers"])
         got = run([QUORUMD, "--endpoint", self.cluster.endpoints(), "get", "greeting"])
         self.assertEqual(got.stdout, "hello\n")
 

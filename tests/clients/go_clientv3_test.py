@@ -8,7 +8,7 @@ import tempfile
 import time
 import unittest
 
-from cluster import Cluster, eventually, free_port, need, run
+from cluster import Cluster, GuardedCluster, eventually, free_port, need, run
 
 need("go", "etcd", "etcdctl")
 if not os.path.isdir("/usr/share/gocode/src/go.etcd.io/etcd/clientv3"):
@@ -78,6 +78,17 @@ class GoClientv3(unittest.TestCase):
         said = run([self.program, self.cluster.endpoints(), "elections", "0"]).stdout.splitlines()
         self.assertEqual(said[0], "leads three")
         self.assertEqual(said[-1], "seen three")
+        self.good = True
+
+    def test_tls_and_users(self):
+        c = GuardedCluster("gousers", prefix="", ip_offset=1)
+        self.addCleanup(c.close)
+        words = [self.program, c.urls(), "elections", "0"]
+        self.assertIn("user name is empty", run(words, check=False, env={"CLIENT_CA": c.ca}).stderr)
+        for who in ({"CLIENT_USER": "app", "CLIENT_PASSWORD": "secret"},
+                    {"CLIENT_CERT": c.file("ann.crt"), "CLIENT_KEY": c.file("ann.key")}):
+            self.assertEqual(run(words, env={"CLIENT_CA": c.ca, **who}).stdout.splitlines()[-1], "seen three")
+            c.admin("del", "--from-key", "!")
         self.good = True
 
     def test_watches(self):

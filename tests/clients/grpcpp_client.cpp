@@ -1,5 +1,6 @@
 // A client with gRPC's C++ library, which has another HTTP/2 implementation than Go's. Run it as `grpcpp_client
-// HOST:PORT`. It exits with 0 and prints "good", or prints what is wrong.
+// HOST:PORT`. It exits with 0 and prints "good", or prints what is wrong. With CA (in PEM) and PASSWORD in its
+// environment, it uses TLS and logs in as `app`.
 #include "rpc.pb.h"
 
 #include <grpcpp/generic/generic_stub.h>
@@ -53,13 +54,27 @@ struct call {
 class client {
  public:
   client(const std::string& at, const grpc::ChannelArguments& arguments)
-      : stub_(grpc::CreateCustomChannel(at, grpc::InsecureChannelCredentials(), arguments)) {}
+      : stub_(grpc::CreateCustomChannel(at,
+                                        std::getenv("CA") != nullptr
+                                            ? grpc::SslCredentials({.pem_root_certs = std::getenv("CA")})
+                                            : grpc::InsecureChannelCredentials(),
+                                        arguments)) {}
+
+  void log_in(const char* password) {
+    require(!refused("/etcdserverpb.Maintenance/Status", pb::StatusRequest()).ok(),
+            "a client without a user is served");
+    pb::AuthenticateRequest r;
+    r.set_name("app");
+    r.set_password(password);
+    token_ = ask<pb::AuthenticateResponse>("/etcdserverpb.Auth/Authenticate", r).token();
+  }
 
   std::unique_ptr<call> begin(const char* path, const google::protobuf::MessageLite& m,
                               std::chrono::milliseconds at_most = std::chrono::seconds(20),
                               grpc_compression_algorithm packing = GRPC_COMPRESS_NONE) {
     auto c = std::make_unique<call>();
     c->context.set_deadline(std::chrono::system_clock::now() + at_most);
+    if (!token_.empty()) c->context.AddMetadata("token", token_);
     c->context.set_compression_algorithm(packing);
     c->reader = stub_.PrepareUnaryCall(&c->context, path, buffer_of(m), &queue_);
     c->reader->StartCall();
@@ -91,6 +106,7 @@ class client {
     return c->status;
   }
   std::unique_ptr<grpc::GenericClientAsyncReaderWriter> stream(grpc::ClientContext& context, const char* path) {
+    if (!token_.empty()) context.AddMetadata("token", token_);
     auto s = stub_.PrepareCall(&context, path, &queue_);
     s->StartCall(nullptr);
     require(step(), "the stream does not begin");
@@ -98,6 +114,7 @@ class client {
   }
 
  private:
+  std::string token_;
   grpc::GenericStub stub_;
   grpc::CompletionQueue queue_;
 };
@@ -188,6 +205,7 @@ int main(int count, char** words) {
   arguments.SetInt(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   client c(words[1], arguments);
+  if (const char* password = std::getenv("PASSWORD")) c.log_in(password);
   keys(c);
   many_at_once(c);
   large(c);

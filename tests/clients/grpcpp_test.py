@@ -4,7 +4,7 @@ import os
 import sys
 import unittest
 
-from cluster import ClusterTest, run
+from cluster import ClusterTest, GuardedCluster, run
 
 CLIENT = os.environ.get("GRPCPP_CLIENT", "")
 if not os.path.exists(CLIENT):
@@ -16,6 +16,12 @@ class GrpcCpp(ClusterTest):
     def test_client(self):
         for i in range(3):
             self.assertEqual(run([CLIENT, self.cluster.client(i)]).stdout, "good\n")
+
+    def test_tls_and_password(self):
+        c = GuardedCluster("grpcppusers", nodes=1, prefix="", ip_offset=1)
+        self.addCleanup(c.close)
+        with open(c.ca, encoding="utf-8") as ca:
+            self.assertEqual(run([CLIENT, c.client(0)], env={"CA": ca.read(), "PASSWORD": "secret"}).stdout, "good\n")
 
 
 if __name__ == "__main__":

@@ -6,7 +6,7 @@ import sys
 import tempfile
 import unittest
 
-from cluster import Cluster, need, run
+from cluster import Cluster, GuardedCluster, need, run
 
 need("node", "npm")
 
@@ -28,8 +28,11 @@ class NpmEtcd3(unittest.TestCase):
                 print(f"npm cannot fetch the client: {got.stderr}")
                 good = True
                 sys.exit(77)
-            said = run(["node", os.path.join(folder, "client.js"), cluster.endpoints()]).stdout
-            self.assertEqual(said.splitlines(), [f"{part}: good" for part in PARTS])
+            guarded = GuardedCluster("npmusers", ip_offset=1)
+            self.addCleanup(guarded.close)
+            for words in ([cluster.endpoints()], [guarded.urls(), guarded.ca]):
+                said = run(["node", os.path.join(folder, "client.js"), *words]).stdout
+                self.assertEqual(said.splitlines(), [f"{part}: good" for part in PARTS])
             good = True
         finally:
             cluster.close(failed=not good)

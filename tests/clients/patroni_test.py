@@ -1,4 +1,4 @@
-"""Patroni with etcd's API: two PostgreSQL servers. The test kills quorumd's leader, then the primary."""
+"""Patroni with TLS and a user: two PostgreSQL servers. The test kills quorumd's leader, then the primary."""
 
 import glob
 import os
@@ -10,7 +10,7 @@ import sys
 import tempfile
 import unittest
 
-from cluster import Cluster, eventually, need, run
+from cluster import GuardedCluster, eventually, need, run
 
 BIN = sorted(glob.glob("/usr/lib/postgresql/*/bin"))
 need("/usr/bin/patroni", "/usr/bin/patronictl")
@@ -23,6 +23,10 @@ scope: shop
 name: {name}
 etcd3:
   hosts: {hosts}
+  protocol: https
+  cacert: {folder}/../ca.crt
+  username: app
+  password: secret
 restapi:
   listen: {ip}:{rest}
   connect_address: {ip}:{rest}
@@ -110,8 +114,9 @@ class Server:
 
 class Patroni(unittest.TestCase):
     def setUp(self):
-        self.cluster = Cluster("patroni")
+        self.cluster = GuardedCluster("patroni", settings=("auth.open_members_and_renewals=true",), prefix="/service/")
         self.folder = tempfile.mkdtemp(prefix="quorumd-postgresql-")
+        shutil.copy(self.cluster.ca, self.folder)
         hosts = self.cluster.endpoints()
         self.a = Server("a", self.cluster.ip, hosts, 0, self.folder)
         self.b = Server("b", self.cluster.ip, hosts, 1, self.folder)

@@ -7,13 +7,18 @@ import unittest
 import urllib.parse
 import urllib.request
 
-from cluster import ClusterTest, eventually, free_port, need
+from cluster import ClusterTest, GuardedCluster, eventually, free_port, need
 
 need("prometheus")
 ALERTS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../docs/monitoring/alerts.yml")
 
 
 class Prometheus(ClusterTest):
+    """One job uses TLS and the other does not. Neither needs a user."""
+
+    KIND = GuardedCluster
+    SETTINGS = ("tls.clients=optional",)
+
     def setUp(self):
         folder = os.path.join(self.cluster.folder, "prometheus")
         os.mkdir(folder)
@@ -24,6 +29,7 @@ class Prometheus(ClusterTest):
             out.write("global: {scrape_interval: 1s, scrape_timeout: 1s, evaluation_interval: 1s}\n"
                       "rule_files: [alerts.yml]\nscrape_configs:\n"
                       f"- job_name: quorumd\n  static_configs: [{{targets: {targets}, labels: {{cluster: test}}}}]\n"
+                      f"  scheme: https\n  tls_config: {{ca_file: {self.cluster.ca}}}\n"
                       f"- job_name: etcd\n  params: {{compat: [etcd]}}\n  static_configs: [{{targets: {targets}}}]\n")
         self.at = f"{self.cluster.ip}:{free_port(self.cluster.ip)}"
         with open(f"{folder}/log", "wb") as log:

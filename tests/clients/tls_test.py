@@ -10,36 +10,9 @@ import threading
 import time
 import unittest
 
-from cluster import QUORUMD, Cluster, eventually, free_port, need, run
+from cluster import QUORUMD, SecureCluster, eventually, free_port, need, run
 
 need("curl", "openssl", "etcdctl")
-FILES = ("tls.cert={node}.crt", "tls.key={node}.key")
-
-
-class SecureCluster(Cluster):
-    """Each node has a certificate of the cluster's own CA. `ann` is a client's."""
-
-    def file(self, name):
-        return os.path.join(self.folder, name)
-
-    def cert(self, *words):
-        return run([QUORUMD, "cert", *words, "--dir", self.folder])
-
-    def prepare(self):
-        self.cert("ca")
-        for i in range(self.nodes):
-            self.cert("issue", f"n{i + 1}", "--host", self.ip, "--host", "127.0.0.1")
-        self.cert("issue", "ann")
-        self.settings = (*FILES, f"tls.ca={self.file('ca.crt')}", *self.settings)
-
-    def secure(self):
-        return any(s in self.settings for s in ("tls.clients=required", "tls.clients=optional"))
-
-    def options(self):
-        return ("--cacert", self.file("ca.crt"), *self.ann()) if self.secure() else ()
-
-    def ann(self):
-        return ("--cert", self.file("ann.crt"), "--key", self.file("ann.key"))
 
 
 class Clients(unittest.TestCase):

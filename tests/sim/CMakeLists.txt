@@ -2,8 +2,8 @@
 quorumd_library(sim_world
   SOURCES seeds.cpp words.cpp coverage.cpp scheduler.cpp fiber.cpp sim_worker.cpp sim_network.cpp connection.cpp checkers/history.cpp checkers/model.cpp
           checkers/linearizability.cpp checkers/cluster_checkers.cpp checkers/change_history.cpp
-          checkers/watch_checker.cpp checkers/list_checker.cpp checkers/lease_checker.cpp checkers/service_checker.cpp checkers/members_checker.cpp
-  USES quorumd_types quorumd_coro quorumd_model)
+          checkers/watch_checker.cpp checkers/list_checker.cpp checkers/lease_checker.cpp checkers/service_checker.cpp checkers/members_checker.cpp checkers/rights_checker.cpp
+  USES quorumd_types quorumd_coro quorumd_kv quorumd_model)
 
 # Clients of etcd's API for a node's client port.
 find_package(PkgConfig REQUIRED)
@@ -17,7 +17,7 @@ target_link_libraries(quorumd_sim_etcd PRIVATE quorumd_etcd_messages PkgConfig::
 quorumd_library(sim_cluster
   SOURCES disk_trials.cpp sim_files.cpp sim_disk.cpp mutants.cpp plan.cpp process.cpp cluster.cpp situation.cpp member.cpp committed_changes.cpp commands.cpp
           clients.cpp client_sessions.cpp port_clients.cpp load.cpp renewals.cpp lease_cycles.cpp watchers.cpp member_changes.cpp nemesis.cpp edited_file.cpp
-          etcd/dialer.cpp etcd/callers.cpp etcd/informers.cpp looks.cpp surroundings.cpp
+          etcd/dialer.cpp etcd/callers.cpp etcd/informers.cpp looks.cpp surroundings.cpp tenants.cpp
           overrides.cpp run.cpp children.cpp sweep.cpp corpus.cpp guided.cpp shrink.cpp explain.cpp arguments.cpp
   USES quorumd_sim_world quorumd_sim_etcd quorumd_types quorumd_coro quorumd_raft quorumd_storage quorumd_kv quorumd_kv_codec
        quorumd_client quorumd_api quorumd_wire quorumd_node quorumd_memory_files quorumd_bug_names)

@@ -41,6 +41,9 @@ seen_change change_of(const kv::event& e) {
 complaint committed_changes::applied(const entry& e, const kv::store& s, coro::time_point now) {
   if (e.index() <= last_) return {};
   last_ = e.index();
+  if (on_command_ && e.kind() == entry_kind::command)
+    if (complaint wrong = on_command_(kv::decode_command(e.payload())->what, s.current().value()); !wrong.empty())
+      return wrong;
   const bool bounded = s.settings() && (s.settings()->keep_revisions != 0 || s.settings()->keep_for_ms != 0);
   if (s.compacted() != compacted_ && !bounded && !compactions_.contains(s.compacted()))
     return "history was compacted at " + std::to_string(s.compacted().value()) + " without a request";

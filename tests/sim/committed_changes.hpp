@@ -24,6 +24,9 @@ class committed_changes {
 
   /// A store has just applied the entry.
   [[nodiscard]] complaint applied(const entry& e, const kv::store& s, coro::time_point now);
+  /// Hears of each command once, in the log's order, with the revision after it.
+  using on_command = std::function<complaint(const kv::command&, std::uint64_t revision)>;
+  void set_on_command(on_command f) { on_command_ = std::move(f); }
   void set_on_expired(on_expired f) { on_expired_ = std::move(f); }
 
   [[nodiscard]] const change_history& history() const { return history_; }
@@ -47,6 +50,7 @@ class committed_changes {
   std::set<revision> compactions_;
   revision compacted_;
   on_expired on_expired_;
+  on_command on_command_;
 };
 
 [[nodiscard]] seen_change change_of(const kv::event& e);

@@ -176,7 +176,11 @@ void cluster::compare_state(member& m) {
   const node::applier& a = m.group().state();
   const std::uint64_t members = hash_of(a.members().encode());
   complain(rosters_.holds(m.name(), a.applied(), members));
-  if (!a.is_witness()) complain(states_.holds(m.name(), a.applied(), mix(a.store().content_hash() ^ mix(members))));
+  if (a.is_witness()) return;
+  // The state's hash shows a difference in these counts only when it lets a session reach its limit on one member.
+  std::uint64_t kept_bytes = 0;
+  for (const auto& session : a.store().sessions().capture()) kept_bytes += session->kept_bytes;
+  complain(states_.holds(m.name(), a.applied(), mix(a.store().content_hash() ^ mix(members + kept_bytes))));
 }
 
 /// A broken transfer may leave a file to be resumed. There may be only one in total.

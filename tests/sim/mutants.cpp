@@ -51,9 +51,9 @@ constexpr std::array mutants{
     mutant{bug::commit_by_all, 55},
     mutant{bug::yield_to_slow_disk, 4},
     mutant{bug::stand_again_soon, 28},
-    mutant{bug::keep_backlog, 0, 400},
-    mutant{bug::promise_from_before, 0, 400},
-    mutant{bug::promote_by_last_look, 0, 400},
+    mutant{bug::keep_backlog},
+    mutant{bug::promise_from_before},
+    mutant{bug::promote_by_last_look},
     mutant{bug::lease_in_transfer, 0, 10000},
     mutant{bug::torn_anywhere, 1},
     mutant{bug::skip_checksum, 1},
@@ -74,7 +74,7 @@ constexpr std::array mutants{
     mutant{bug::bulk_first, 8},
     mutant{bug::whole_frames, 6},
     mutant{bug::decide_late, 6},
-    mutant{bug::count_structs, 0, 400},
+    mutant{bug::count_structs},
     mutant{bug::newest_members, 7},
     mutant{bug::promote_early, 0, 10000},
     mutant{bug::half_is_enough, 0, 10000},
@@ -84,6 +84,10 @@ constexpr std::array mutants{
     mutant{bug::recycle_in_use, 0, 10000},
     mutant{bug::keep_watches, 1},
     mutant{bug::keep_truncated_members, 41},
+    mutant{bug::decide_when_proposed, 15},
+    mutant{bug::allow_nested, 15},
+    mutant{bug::keep_tokens, 15},
+    mutant{bug::keep_lost_watches, 15},
 };
 
 } // namespace

@@ -68,6 +68,7 @@ struct load_plan {
   std::uint64_t leases = 0; ///< grants, renewals, revocations and expiries of leases, which puts refer to
   bool fixed_lease = false; ///< one of them has a fixed id, which is granted and revoked repeatedly
   std::uint64_t watchers = 0;
+  bool tenants = false; ///< authentication is on, and tenants are the only clients
 
   /// Hosts that are not nodes.
   [[nodiscard]] std::uint64_t hosts() const { return lines + api_clients + informers; }

@@ -10,6 +10,7 @@
 #include "tests/sim/member_changes.hpp"
 #include "tests/sim/nemesis.hpp"
 #include "tests/sim/renewals.hpp"
+#include "tests/sim/tenants.hpp"
 #include "tests/sim/watchers.hpp"
 
 #include <algorithm>
@@ -47,9 +48,14 @@ class run final : private cluster::listener {
   }
 
   run_result result() {
-    trouble();
-    if (good()) recovery();
-    if (good()) end();
+    std::optional<tenants> users;
+    if (plan_.load.tenants) {
+      try_rights(users.emplace(clock_, cluster_, counters_));
+    } else {
+      trouble();
+      if (good()) recovery();
+      if (good()) end();
+    }
     run_result r;
     cluster_.gather(counters_);
     clients_.gather(counters_);
@@ -125,9 +131,27 @@ class run final : private cluster::listener {
     take_turns(seeds_);
     clock_.after(plan_.trouble / 9, [this] { some_leave(); });
     go_on(plan_.trouble);
-    // The rest is similar in all runs.
+    end_coverage();
+  }
+
+  /// The rest is similar in all runs.
+  void end_coverage() {
     if (coverage_ != nullptr) coverage_->end(clock_.elapsed(), counters_);
     clock_.set_coverage(coverage_ = nullptr);
+  }
+
+  void try_rights(tenants& users) {
+    cluster_.boot_all();
+    nemesis_.start();
+    take_turns(seeds_);
+    go_on(plan_.trouble);
+    end_coverage();
+    nemesis_.stop();
+    cluster_.heal();
+    users.stop();
+    if (!until([&] { return users.idle(); }, 60s)) cluster_.complain("the administrator waits for ever");
+    if (!until([&] { return cluster_.why_ports_hold().empty(); }, 10s)) cluster_.complain(cluster_.why_ports_hold());
+    if (!until([&] { return cluster_.why_not_settled().empty(); }, 20s)) cluster_.complain(cluster_.why_not_settled());
   }
 
   /// Some members leave, including the leader.

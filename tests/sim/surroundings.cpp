@@ -79,9 +79,18 @@ void become_uneven(plan& o, prng p) {
   o.group.raft.committed_bytes_max = 16384;
 }
 
+/// Users come and go in a cluster whose members stay the same.
+void have_tenants(plan& o) {
+  o.load.tenants = true;
+  o.load.clients = o.load.session_clients = o.load.watchers = 0;
+  o.load.lines = o.load.api_clients = o.load.informers = 0;
+  o.spares = 0;
+}
+
 } // namespace
 
 void draw_surroundings(plan& o, const seeds::of_plan& root) {
+  if (o.seed % 16 == 15) return have_tenants(o);
   const bool plain_lines = o.network.bytes_a_second == 0 && o.load.large_per_mille == 0 && o.absent == 0;
   prng which = root.fork(70);
   const std::uint64_t drawn = which.below(16);

@@ -62,6 +62,7 @@ constexpr std::array names{
     named_bug{bug::count_structs, "count-structs"},
     named_bug{bug::allow_nested, "allow-nested"},
     named_bug{bug::keep_tokens, "keep-tokens"},
+    named_bug{bug::decide_when_proposed, "decide-when-proposed"},
     named_bug{bug::complete_by_index, "complete-by-index"},
     named_bug{bug::ignore_sessions, "ignore-sessions"},
     named_bug{bug::join_anywhere, "join-anywhere"},

@@ -37,7 +37,7 @@ client_request sampler::request() {
   client_request r;
   r.id = random_();
   r.limits = {std::chrono::milliseconds(below(UINT32_MAX)), std::chrono::milliseconds(below(UINT32_MAX))};
-  switch (below(14)) {
+  switch (below(15)) {
   case 0:
     r.body = client_hello{.version_min = static_cast<std::uint16_t>(below(65536)),
                           .version_max = static_cast<std::uint16_t>(below(65536)),
@@ -89,6 +89,9 @@ client_request sampler::request() {
                            .prev_kv = coin(),
                            .wait = std::chrono::milliseconds(below(UINT32_MAX))};
     break;
+  case 13:
+    r.body = invitation_request{text(20), text(32), text(200), std::chrono::seconds(below(UINT32_MAX))};
+    break;
   case 12:
     r.body = watchers_request{.key = kept_.emplace_back(text(20))};
     break;
@@ -118,7 +121,7 @@ metrics_reply sampler::report() {
 client_reply sampler::reply() {
   client_reply r;
   r.id = random_();
-  switch (below(12)) {
+  switch (below(13)) {
   case 0: {
     client_error e;
     e.code = static_cast<request_errc>(1 + below(request_errc_last));
@@ -176,6 +179,9 @@ client_reply sampler::reply() {
     r.body = std::move(w);
     break;
   }
+  case 11:
+    r.body = invitation_reply{text(20), text(4)};
+    break;
   case 10: {
     watchers_reply w{.ranges = {}, .more = coin()};
     for (std::size_t n = below(4); n > 0; --n) {

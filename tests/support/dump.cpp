@@ -248,6 +248,10 @@ class out {
     return e.prev ? *this << *e.prev : *this;
   }
   out& operator<<(const watch_reply& w) { return *this << "watch_reply" << w.next.at << w.next.sub << w.events; }
+  out& operator<<(const invitation_request& i) {
+    return *this << "invitation" << i.name << i.id << i.sealed << static_cast<std::uint64_t>(i.valid.count());
+  }
+  out& operator<<(const invitation_reply& i) { return *this << "invitation_reply" << i.address << i.terms; }
   out& operator<<(const watchers_request& w) { return *this << "watchers" << w.key; }
   out& operator<<(const kv::watched_range& r) { return *this << r.key << r.range_end << r.watches << r.clients; }
   out& operator<<(const watchers_reply& w) { return *this << "watchers_reply" << w.ranges << w.more; }

@@ -56,14 +56,17 @@ int verify(int good, X509_STORE_CTX* chain) {
   return wrong == X509_V_OK ? 1 : 0;
 }
 
-int choose_protocol(SSL*, const unsigned char** out, unsigned char* out_bytes, const unsigned char* offered,
+int choose_protocol(SSL* ssl, const unsigned char** out, unsigned char* out_bytes, const unsigned char* offered,
                     unsigned int offered_bytes, void* own) {
   const auto& ours = *static_cast<const std::string*>(own);
   unsigned char* chosen = nullptr;
   const int how = SSL_select_next_proto(&chosen, out_bytes, reinterpret_cast<const unsigned char*>(ours.data()),
                                         static_cast<unsigned>(ours.size()), offered, offered_bytes);
   *out = chosen;
-  return how == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_ALERT_FATAL;
+  if (how != OPENSSL_NPN_NEGOTIATED) return SSL_TLSEXT_ERR_ALERT_FATAL;
+  if (std::string_view(reinterpret_cast<const char*>(chosen), *out_bytes) == invitation_protocol)
+    SSL_set_verify(ssl, SSL_VERIFY_NONE, nullptr);
+  return SSL_TLSEXT_ERR_OK;
 }
 
 } // namespace

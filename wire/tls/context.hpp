@@ -26,6 +26,8 @@ enum class user_name : std::uint8_t { common_name, alternative_name };
 /// Names of protocols for ALPN.
 inline constexpr const char* native_protocol = "quorumd";
 inline constexpr const char* member_protocol = "quorumd-member";
+/// A new member fetches its certificate, so a server that offers this asks for none (coro::secured::lacks_certificate).
+inline constexpr const char* invitation_protocol = "quorumd-invitation";
 
 struct context_options {
   bool server = false;

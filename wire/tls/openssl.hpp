@@ -9,6 +9,8 @@
 #include <openssl/x509v3.h>
 
 #include <memory>
+#include <string>
+#include <string_view>
 
 /// OpenSSL's objects as C++ owns them. Only for sources of this folder.
 namespace quorumd::tls {
@@ -22,6 +24,13 @@ struct freed {
 };
 inline void free_names(GENERAL_NAMES* names) {
   GENERAL_NAMES_free(names);
+}
+
+inline const unsigned char* bytes_of(std::string_view text) {
+  return reinterpret_cast<const unsigned char*>(text.data());
+}
+inline unsigned char* room_of(std::string& text) {
+  return reinterpret_cast<unsigned char*>(text.data());
 }
 
 using bio_ptr = std::unique_ptr<BIO, freed<BIO_free_all>>;

@@ -1,5 +1,9 @@
 #include "wire/tls/pem.hpp"
 
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <sys/stat.h>
 
 #include <array>
@@ -7,6 +11,7 @@
 #include <cstdio>
 #include <cstring>
 #include <ctime>
+#include <filesystem>
 #include <string_view>
 
 namespace quorumd::tls {
@@ -48,6 +53,24 @@ std::string read_file(const std::string& path, std::string& into) {
   return {};
 }
 
+std::string write_file(const std::string& path, std::string_view text, bool secret) {
+  const std::string part = path + ".part";
+  ::unlink(part.c_str());
+  const int folder = ::open(std::filesystem::absolute(path).parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  const int fd = folder < 0 ? -1 : ::open(part.c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, secret ? 0600 : 0644);
+  struct stat owner {};
+  const bool written = fd >= 0 && ::fstat(folder, &owner) == 0 &&
+                       (::geteuid() != 0 || owner.st_uid == 0 || ::fchown(fd, owner.st_uid, owner.st_gid) == 0) &&
+                       ::write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) && ::fsync(fd) == 0 &&
+                       ::rename(part.c_str(), path.c_str()) == 0 && ::fsync(folder) == 0;
+  const int why = errno;
+  for (const int open : {fd, folder})
+    if (open >= 0) ::close(open);
+  if (written) return {};
+  ::unlink(part.c_str());
+  return path + ": " + std::strerror(why);
+}
+
 std::string read_certificates(const std::string& path, std::vector<certificate_ptr>& into) {
   std::string bytes;
   if (std::string wrong = read_file(path, bytes); !wrong.empty()) return wrong;
@@ -72,6 +95,18 @@ std::string read_key(const std::string& path, key_ptr& into) {
   if (into) return {};
   if (passphrase) return path + ": the key has a passphrase, which nobody can enter here: store it without one";
   return path + ": expected a private key in PEM (-----BEGIN PRIVATE KEY-----), found none";
+}
+
+std::string read_public_key(const std::string& path, key_ptr& into) {
+  std::string bytes;
+  if (std::string wrong = read_file(path, bytes); !wrong.empty()) return wrong;
+  if (bytes.find("PRIVATE KEY-----") != std::string::npos) return read_key(path, into);
+  bool passphrase = false;
+  const certificate_ptr certificate(PEM_read_bio_X509(over(bytes).get(), nullptr, give_no_passphrase, &passphrase));
+  into.reset(certificate ? X509_get_pubkey(certificate.get())
+                         : PEM_read_bio_PUBKEY(over(bytes).get(), nullptr, give_no_passphrase, &passphrase));
+  ERR_clear_error();
+  return into ? "" : path + ": expected a public key in PEM (-----BEGIN PUBLIC KEY-----), found none";
 }
 
 std::string read_revocation_lists(const std::string& path, std::vector<crl_ptr>& into) {

@@ -51,6 +51,7 @@ class secure_stream final : public coro::stream, public coro::secured {
   void abort() override { below_->abort(); }
   void heed_abort() override { below_->heed_abort(); }
   void limit_unsent(std::size_t bytes) override { below_->limit_unsent(bytes); }
+  [[nodiscard]] std::size_t undelivered_bytes() override { return below_->undelivered_bytes(); }
   [[nodiscard]] const std::string& remote() const override { return below_->remote(); }
   [[nodiscard]] std::optional<coro::credentials> peer_credentials() const override {
     return below_->peer_credentials();
@@ -61,6 +62,9 @@ class secure_stream final : public coro::stream, public coro::secured {
     return certificate_ ? &*certificate_ : nullptr;
   }
   [[nodiscard]] bool revoked() const override;
+  [[nodiscard]] bool lacks_certificate() const override {
+    return encrypted() && !certificate_ && options_.context->current()->options().peer_certificate == demand::required;
+  }
   [[nodiscard]] bool encrypted() const override { return state_ == state::open; }
 
  private:

@@ -68,6 +68,7 @@ namespace quorumd::api::etcd {
     return kv::errand::change_cluster;
   case method::hash:
   case method::hash_kv:
+    return kv::errand::inspect;
   case method::snapshot:
     return kv::errand::copy_state;
   case method::defragment:

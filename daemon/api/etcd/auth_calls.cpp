@@ -1,10 +1,11 @@
 #include "daemon/api/etcd/open_calls.hpp"
 
+#include "daemon/api/auth/passwords.hpp"
 #include "daemon/api/etcd/access.hpp"
 
 #include "rpc.pb.h"
 
-#include <openssl/evp.h>
+#include <absl/strings/escaping.h>
 
 #include <algorithm>
 #include <string>
@@ -15,16 +16,6 @@ namespace quorumd::api::etcd {
 namespace {
 
 namespace pb = etcdserverpb;
-
-/// etcd's clients may hash a password themselves. They send the hash in base64.
-std::string bytes_of_base64(const std::string& text) {
-  std::string out(text.size() / 4 * 3 + 3, '\0');
-  const int n = EVP_DecodeBlock(reinterpret_cast<unsigned char*>(out.data()),
-                                reinterpret_cast<const unsigned char*>(text.data()), static_cast<int>(text.size()));
-  out.resize(n < 0 ? 0 : static_cast<std::size_t>(n));
-  while (!out.empty() && out.back() == '\0') out.pop_back(); // the padding's
-  return out;
-}
 
 kv::permission permission_of(const authpb::Permission& p) {
   return {.type = static_cast<kv::permission_type>(std::clamp<int>(p.permtype(), 0, UINT8_MAX)),
@@ -46,6 +37,15 @@ void open_calls::ask_auth(std::int32_t id, const call& c, service::time_limits u
   const auto password = [&](node::password_request::kind what, const std::string& name, const std::string& text) {
     asks().password(number, slot, until, c.head.by, {.what = what, .name = name, .password = text});
   };
+  // etcd's clients may hash a password themselves. They send the hash in base64.
+  const auto with_hash = [&](auto what, const std::string& base64) {
+    std::string hashed;
+    if (!absl::Base64Unescape(base64, &hashed) || !is_password_hash(hashed))
+      return finish(id, {grpc_code::invalid_argument,
+                         "etcdserver: hashedPassword is not a bcrypt hash with a cost of at most 14"});
+    what.password = hashed;
+    change(what);
+  };
   using asked = kv::auth_question::kind;
   using secret = node::password_request::kind;
   switch (c.head.what) {
@@ -63,15 +63,13 @@ void open_calls::ask_auth(std::int32_t id, const call& c, service::time_limits u
       if (m.options().no_password()) return change(kv::add_user{.name = m.name(), .password = {}});
       if (!m.password().empty() || m.hashedpassword().empty())
         return password(secret::add_user, m.name(), m.password());
-      const std::string hashed = bytes_of_base64(m.hashedpassword());
-      change(kv::add_user{.name = m.name(), .password = hashed});
+      with_hash(kv::add_user{.name = m.name(), .password = {}}, m.hashedpassword());
     });
   case method::user_change_password:
     return parse<pb::AuthUserChangePasswordRequest>(id, message, [&](const auto& m) {
       if (!m.password().empty() || m.hashedpassword().empty())
         return password(secret::set_password, m.name(), m.password());
-      const std::string hashed = bytes_of_base64(m.hashedpassword());
-      change(kv::set_password{.name = m.name(), .password = hashed});
+      with_hash(kv::set_password{.name = m.name(), .password = {}}, m.hashedpassword());
     });
   case method::user_get:
     return parse<pb::AuthUserGetRequest>(id, message, [&](const auto& m) { question(asked::user, m.name()); });

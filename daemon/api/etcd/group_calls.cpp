@@ -41,18 +41,18 @@ std::uint32_t short_hash(std::uint64_t h) {
   return static_cast<std::uint32_t>(h ^ h >> 32);
 }
 
-void fill(pb::Member& m, const client::member_row& row) {
+void fill(pb::Member& m, const client::member_row& row, const session_options& o) {
   m.set_id(row.id.value());
   if (row.name != row.address) m.set_name(row.name); // a member without a name has not started yet
-  m.add_peerurls("http://" + row.address);
-  if (!row.client_address.empty()) m.add_clienturls("http://" + row.client_address);
+  m.add_peerurls((o.https_peers ? "https://" : "http://") + row.address);
+  if (!row.client_address.empty()) m.add_clienturls((o.https_clients ? "https://" : "http://") + row.client_address);
   m.set_islearner(row.role == client::member_role::learner);
 }
 
 template <class Response>
-void add_members(Response& to, const client::members_reply& all) {
+void add_members(Response& to, const client::members_reply& all, const session_options& o) {
   to.mutable_header()->set_revision(0); // as in etcd
-  for (const client::member_row& row : all.rows) fill(*to.add_members(), row);
+  for (const client::member_row& row : all.rows) fill(*to.add_members(), row, o);
 }
 
 /// The corrupt members that this node knows, including itself.
@@ -151,13 +151,13 @@ void open_calls::report(std::int32_t id, const service::access& a,
 void open_calls::move_leader(std::int32_t id, const service::access& a, service::time_limits until,
                              std::uint64_t target) {
   asks().call(static_cast<std::uint64_t>(id), 0, report_bytes, true, a,
-              [this, until, target](node::group& g, const node::reply_to& to) {
+              [this, by = a.by, until, target](node::group& g, const node::reply_to& to) {
                 if (g.soft().role != raft::role::leader)
                   return reply_status(g, to, {grpc_code::failed_precondition, "etcdserver: not leader"});
                 const auto row = row_of(g, target);
                 if (!row || row->role != client::member_role::voter)
                   return reply_status(g, to, {grpc_code::failed_precondition, "etcdserver: bad leader transferee"});
-                g.members().transfer({row->name}, until.deadline, [this, to, &g](const node::member_answer& m) {
+                g.transfer_leadership({row->name}, by, until.deadline, [this, to, &g](const node::member_answer& m) {
                   if (m.error != wire::request_errc::none) return reply_status(g, to, status_of(m.error, m.text));
                   reply_message(g, to, pb::MoveLeaderResponse()); // without a header, as in etcd
                 });
@@ -192,13 +192,13 @@ void open_calls::change_members(node::group& g, const node::reply_to& to, const 
     if (a.error != wire::request_errc::none) return reply_status(g, to, status_of(a.error, a.text));
     const auto answered = [&](auto r) {
       fill(*r.mutable_header(), header_now(asks().node()));
-      add_members(r, a.reply);
+      add_members(r, a.reply, asks().options());
       return r;
     };
     if (what.action != member_action::add) return reply_message(g, to, answered(pb::MembersResponse()));
     auto r = answered(pb::MemberAddResponse());
     for (const client::member_row& row : a.reply.rows)
-      if (row.address == what.members.at(0).address) fill(*r.mutable_member(), row);
+      if (row.address == what.members.at(0).address) fill(*r.mutable_member(), row, asks().options());
     reply_message(g, to, r);
   });
 }
@@ -238,10 +238,12 @@ void open_calls::ask_group(std::int32_t id, const call& c, service::time_limits 
   const service::access access{.by = c.head.by, .what = errand_of(c.head.what).value_or(kv::errand::maintain)};
   switch (c.head.what) {
   case method::member_list:
-    return report<pb::MemberListResponse>(id, access, [=](node::group& g, auto& r) {
-      add_members(r, g.members().now());
-      return nothing;
-    });
+    return report<pb::MemberListResponse>(
+        id, {asks().options().open_members_and_renewals ? node::of_the_member() : access.by, access.what},
+        [this, nothing](node::group& g, auto& r) {
+          add_members(r, g.members().now(), asks().options());
+          return nothing;
+        });
   case method::status:
     return report<pb::StatusResponse>(id, access,
                                       [nothing, version = asks().options().etcd->version](node::group& g, auto& r) {

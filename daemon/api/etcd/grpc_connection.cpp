@@ -134,7 +134,7 @@ bool grpc_connection::header(std::int32_t id, std::string_view name, std::string
   } else if (name == "grpc-encoding" && value != "identity") {
     call->encoding = value;
   } else if (name == "token" || name == "authorization" || name == "grpc-metadata-token") {
-    call->show_token(value, name != "authorization");
+    call->show_token(asks(), value, name != "authorization");
   } else if ((name == "hasleader" || name == "grpc-metadata-hasleader") &&
              value == "true") { // JSON clients send the latter
     call->needs_leader = true;

@@ -117,6 +117,12 @@ method find_json_method(std::string_view path) {
   return found != json_paths.end() ? found->what : method::none;
 }
 
+std::string_view json_path_of(method m) {
+  for (const auto& [path, what] : json_paths)
+    if (what == m) return path;
+  return {};
+}
+
 bool is_json_path(std::string_view path) {
   return below_version(path).has_value();
 }

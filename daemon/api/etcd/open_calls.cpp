@@ -1,7 +1,5 @@
 #include "daemon/api/etcd/open_calls.hpp"
 
-#include "daemon/api/tokens.hpp"
-
 #include <algorithm>
 #include <utility>
 
@@ -25,10 +23,10 @@ std::size_t message_bytes_max(const session_options& o) {
   return o.request_bytes_max + overhead;
 }
 
-void call_head::show_token(std::string_view text, bool first) {
+void call_head::show_token(service& asks, std::string_view text, bool first) {
   if (by_header == shown::first_token || (by_header == shown::token && !first)) return;
   by_header = first ? shown::first_token : shown::token;
-  by = credentials_of_token(text);
+  by = asks.caller_with(text);
 }
 
 open_calls::~open_calls() {

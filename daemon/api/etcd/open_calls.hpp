@@ -50,7 +50,7 @@ struct call_head {
   bool is_post = false;
 
   /// A header with a token, of which the first counts. One that is `first` goes before the others.
-  void show_token(std::string_view text, bool first);
+  void show_token(service& asks, std::string_view text, bool first);
 };
 
 /// The calls of etcd's API that one connection has under way, over any transport. It carries out each call and encodes

@@ -77,7 +77,7 @@ void open_calls::begin_watches(std::int32_t id, call& c) {
                                 .by = c.head.by};
   c.watches = std::make_shared<watch_stream>(asks(), id, *place, events_, o);
   asks().node().call([w = c.watches](node::group& g) {
-    g.judge(w->by(), kv::errand::open_stream, [w](const kv::result<void>&) { w->begin(); });
+    g.accounts().judge(w->by(), kv::errand::open_stream, [w](const kv::result<void>&) { w->begin(); });
   });
 }
 
@@ -92,6 +92,7 @@ void open_calls::take_message(std::int32_t id, call& c, std::string_view message
 void open_calls::take_renewal(std::int32_t id, call& c, std::string_view message) {
   parse<pb::LeaseKeepAliveRequest>(id, message, [&](const pb::LeaseKeepAliveRequest& r) {
     ++c.unanswered;
+    if (asks().options().open_members_and_renewals) c.head.by = node::of_the_member();
     asks().write(static_cast<std::uint64_t>(id), slot_of(c.head.what), asks().limits({}), c.head.by,
                  kv::lease_question{.what = kv::lease_question::kind::renew,
                                     .id = lease_id(static_cast<std::uint64_t>(r.id()))});

@@ -54,11 +54,12 @@ kv::result<void> watch_stream::allows(std::string_view key, std::string_view ran
   const kv::store& s = the_group().state().store();
   if (!s.accounts().enabled()) return {};
   const kv::key_read what{.key = key.empty() ? std::string_view("\0", 1) : key, .range_end = range_end};
-  if (!who_) {
-    if (const auto allowed = s.allows(node::caller_of(options_.by), what); !allowed) return allowed;
-    who_ = *s.accounts().recognise(node::caller_of(options_.by));
-  }
-  return kv::decide(s.accounts(), s.leases(), *who_, what);
+  if (!who_)
+    if (const auto known = s.accounts().recognise(node::caller_of(options_.by))) who_ = *known;
+  node::access_guard& guard = the_group().accounts().guard();
+  const kv::accounts::user* u = who_ ? s.accounts().user_of(*who_) : nullptr;
+  if (u == nullptr) return guard.check(options_.by, what);
+  return guard.check({.how = kv::caller::kind::user, .name = u->name}, options_.by->from, what);
 }
 
 void watch_stream::rights_lost() {

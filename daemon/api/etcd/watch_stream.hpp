@@ -123,7 +123,7 @@ class watch_stream final : public call_stream, private node::watch_client {
   event_encoder& encoder_;
   message_writer writer_;
   absl::flat_hash_map<std::int64_t, watch> watches_;
-  std::optional<kv::identity> who_; ///< once he was recognised: the stream outlives his token, but not him
+  std::optional<kv::identity> who_; ///< the stream outlives its token, but not its user or the password
   std::int64_t next_id_ = 0;
   response_turn turn_;
   wire::byte_buffer joined_{0};   ///< events that are being joined for the current watch

@@ -31,7 +31,7 @@ void http_connection::begin_call(etcd::method what) {
   if (const auto t = etcd::parse_timeout({timeout.data(), timeout.size()})) head.timeout = *t;
   for (const char* const name : {"Grpc-Metadata-Token", "Authorization"})
     if (const auto header = request.find(name); header != request.end())
-      head.show_token({header->value().data(), header->value().size()}, true);
+      head.show_token(asks(), {header->value().data(), header->value().size()}, true);
   head.needs_leader = request["Grpc-Metadata-Hasleader"] == "true";
   if (!goes_on()) return;
   under_way_ = true;

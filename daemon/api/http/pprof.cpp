@@ -116,7 +116,10 @@ std::string pprof_file_lines(client::profile_kind what) {
 void http_connection::take_pprof(bool is_read, std::string_view path, std::string_view query) {
   if (profiles_ == nullptr) return answer_pprof(pprof_is_off());
   // Requests for profiles name no user, and only root may have one.
-  if (asks().node().needs_users() && !asks().options().only_watched && !asks().options().own)
+  const session_options& o = asks().options();
+  if (o.admin && !kv::decide(*o.admin, kv::errand::maintain))
+    return answer_pprof({.status = 403, .body = "profiles need the level operate in admin.users or admin.groups\n"});
+  if (asks().node().needs_users() && !o.only_watched && !o.admin)
     return answer_pprof({.status = 403,
                          .body = "while authentication is on, profiles are taken at listen.metrics, or with 'quorumd "
                                  "profile' on the admin socket\n"});

@@ -46,7 +46,10 @@ namespace quorumd::api {
 }
 /// The answer names other clients and their ranges.
 [[nodiscard]] constexpr kv::errand errand_of(const client::watchers_request&) {
-  return kv::errand::maintain;
+  return kv::errand::inspect;
+}
+[[nodiscard]] constexpr kv::errand errand_of(const client::invitation_request&) {
+  return kv::errand::change_cluster;
 }
 /// The watch itself is a read of its keys.
 [[nodiscard]] constexpr kv::errand errand_of(const client::watch_request&) {

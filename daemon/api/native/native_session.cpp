@@ -1,7 +1,7 @@
 #include "daemon/api/native/native_session.hpp"
 
+#include "daemon/api/auth/jwt.hpp"
 #include "daemon/api/native/errands.hpp"
-#include "daemon/api/tokens.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -147,6 +147,7 @@ bool native_session::has_place(const client::client_request& r) {
 
 void native_session::take(const client::client_request& r) {
   const service::time_limits until = asks().limits(r.limits.remaining, r.limits.leader_wait);
+  if (!token_.empty()) by_ = asks().caller_with(token_); // a JWT may have expired meanwhile
   constexpr auto plain = static_cast<std::uint32_t>(asked::plain);
   if (const auto* c = std::get_if<kv::command>(&r.body)) {
     asks().write(r.id, plain, until, by_, *c, r.call);
@@ -166,6 +167,8 @@ void native_session::take(const client::client_request& r) {
     asks().password(r.id, plain, until, by_, owned(*p));
   } else if (const auto* w = std::get_if<client::watch_request>(&r.body)) {
     take_watch(r.id, *w);
+  } else if (const auto* invitation = std::get_if<client::invitation_request>(&r.body)) {
+    take_invitation(r.id, *invitation);
   } else if (const auto* who = std::get_if<client::watchers_request>(&r.body)) {
     take_watchers(r.id, std::string(who->key));
   } else if (std::holds_alternative<client::health_request>(r.body)) {
@@ -177,7 +180,7 @@ void native_session::take(const client::client_request& r) {
     if (h.version_min > client::client_version_max || h.version_max < client::client_version_min)
       return refuse(r.id, wire::request_errc::invalid, "this node does not support the client's protocol versions");
     asks().yields(h.bulk);
-    if (!h.token.empty()) by_ = credentials_of_token(h.token);
+    if (!h.token.empty()) token_ = h.token.substr(0, 2 * jwt_keys::token_bytes_max); // still too long to be valid
     const wire::local_identity& self = asks().node().self();
     reply_at_once(r.id, client::hello_reply{.version = std::min(h.version_max, client::client_version_max),
                                             .software = self.software,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/api/auth/invitations.hpp"
 #include "daemon/api/connection.hpp"
 #include "daemon/api/native/watch_waits.hpp"
 #include "daemon/api/profiler.hpp"
@@ -20,6 +21,7 @@ class native_session final : public connection {
   struct helpers {
     reporter* reports = nullptr;  ///< null: the node serves no metrics
     profiler* profiles = nullptr; ///< for operators
+    invitations& invited;
   };
   /// `begun` has the bytes that were read before.
   native_session(const service::parts& p, std::unique_ptr<coro::stream> s, const session_options& o, observer& watcher,
@@ -59,6 +61,7 @@ class native_session final : public connection {
   void take_status(std::uint64_t id, bool all);
   void take_metrics(std::uint64_t id);
   bool take_members(const client::client_request& r, service::time_limits until);
+  void take_invitation(std::uint64_t id, const client::invitation_request& r);
   void take_profile(std::uint64_t id, const client::profile_request& p);
   void take_watch(std::uint64_t id, const client::watch_request& w);
   void take_watchers(std::uint64_t id, std::string key);
@@ -73,7 +76,8 @@ class native_session final : public connection {
   void bad(const std::string& why);
 
   const helpers helpers_;
-  node::credentials_ref by_; ///< the caller, from the last hello with a token
+  std::string token_;        ///< from the last hello that had one
+  node::credentials_ref by_; ///< the caller
   const std::shared_ptr<watch_waits> waits_;
   wire::frame_reader reader_;
   std::size_t frame_bytes_ = 0;    ///< size of the large frame that is being read

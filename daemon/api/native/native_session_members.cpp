@@ -1,5 +1,6 @@
 #include "daemon/api/native/errands.hpp"
 #include "daemon/api/native/native_session.hpp"
+#include "wire/tls/invitation.hpp"
 
 #include <optional>
 #include <utility>
@@ -38,16 +39,39 @@ bool native_session::take_members(const client::client_request& r, service::time
                   });
                 };
                 node::member_admin& admin = g.members();
-                if (const auto* c = std::get_if<client::member_change>(&what))
+                const auto* c = std::get_if<client::member_change>(&what);
+                if (c != nullptr && asks().options().admin) // the leader's port may want a certificate or a user
+                  g.change_members(*c, by, until.deadline, reply);
+                else if (c != nullptr)
                   g.change_here(*c, by, until.deadline, reply);
                 else if (const auto* t = std::get_if<client::leader_transfer>(&what))
-                  admin.transfer(*t, until.deadline, reply);
+                  g.transfer_leadership(*t, by, until.deadline, reply);
                 else if (const auto* j = std::get_if<client::join_request>(&what))
                   reply(admin.join(*j));
                 else
                   reply({.error = wire::request_errc::none, .text = {}, .reply = admin.now()});
               });
   return true;
+}
+
+void native_session::take_invitation(std::uint64_t id, const client::invitation_request& r) {
+  if (r.id.size() != tls::invitation_proof_bytes || r.sealed.size() > tls::invitation_bytes_max ||
+      r.name.size() > client::member_name_max)
+    return refuse(id, wire::request_errc::invalid, "the invitation is malformed, or its certificates are too large");
+  asks().call(
+      id, 0, r.sealed.size(), false, {by_, errand_of(r)},
+      [this, r, by = by_](node::group& g, const node::reply_to& to) {
+        const bool witness = g.state().is_witness();
+        const bool kept = !witness && helpers_.invited.keep(r.id, {r.name, r.sealed, g.now() + r.valid}, g.now());
+        if (kept) g.accounts().guard().audit(by, {.action = "invite", .object = r.name});
+        asks().reply(g, to, [&](wire::byte_buffer& b) {
+          if (kept)
+            return client::encode_reply(
+                b, to.id, client::invitation_reply{asks().node().self().client_address, helpers_.invited.terms()});
+          encode(b, to, wire::request_errc::refused,
+                 witness ? "this node is a witness. Ask another member" : "too many invitations wait at this node", {});
+        });
+      });
 }
 
 } // namespace quorumd::api

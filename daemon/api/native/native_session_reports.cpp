@@ -1,3 +1,4 @@
+#include "daemon/api/native/errands.hpp"
 #include "daemon/api/native/native_session.hpp"
 
 /// Requests that a session answers without its group: measurements and profiles.
@@ -20,6 +21,7 @@ void native_session::take_metrics(std::uint64_t id) {
 void native_session::take_profile(std::uint64_t id, const client::profile_request& p) {
   if (helpers_.profiles == nullptr)
     return refuse(id, wire::request_errc::denied, "profiles are available only on the admin socket");
+  if (!asks().is_within_level(id, errand_of(p))) return;
   if (!asks().take_place(id)) return;
   const auto refused = helpers_.profiles->begin(this, p, asks().loop(), [this, id](const profiler::outcome& o) {
     asks().leave_place();

@@ -47,10 +47,12 @@ void native_session::take_watch(std::uint64_t id, const client::watch_request& w
 
 void native_session::take_watchers(std::uint64_t id, std::string key) {
   const std::size_t held = key.size() + wait_bytes;
-  asks().call(id, 0, held, false, {by_, errand_of(client::watchers_request())}, [this, key = std::move(key)](node::group& g, const node::reply_to& to) {
-    const client::watchers_reply found{.ranges = g.watching().hub().watching(key, client::watchers_named_max)};
-    asks().reply(g, to, [&](wire::byte_buffer& b) { client::encode_reply(b, to.id, found); });
-  });
+  asks().call(id, 0, held, false, {by_, errand_of(client::watchers_request())},
+              [this, key = std::move(key)](node::group& g, const node::reply_to& to) {
+                const client::watchers_reply found{.ranges =
+                                                       g.watching().hub().watching(key, client::watchers_named_max)};
+                asks().reply(g, to, [&](wire::byte_buffer& b) { client::encode_reply(b, to.id, found); });
+              });
 }
 
 void native_session::reply_room_came() {

@@ -75,7 +75,7 @@ class watch_waits::wait final : public node::watch_client {
   }
   [[nodiscard]] kv::result<void> allows(std::string_view key, std::string_view range_end) const {
     const kv::key_read what{.key = key.empty() ? std::string_view("\0", 1) : key, .range_end = range_end};
-    return group_.state().store().allows(node::caller_of(by_), what);
+    return group_.accounts().guard().check(by_, what);
   }
   void state_lost() override {
     if (!answered_) refuse();

@@ -22,19 +22,13 @@ std::string status_text(const kv::auth_answer& a, bool json) {
   return out + "\n";
 }
 
-/// As etcdctl does it: the user root gets the role root if it lacks only that.
+/// The user root gets the role root first, as with etcdctl.
 coro::task<int> enable(command_context* s) {
-  const client::call_result first = co_await send(s, kv::auth_command{kv::enable_auth{}}, again::no);
-  if (first.has_error() && first.error().store().code() == kv::errc::root_without_role) {
-    const kv::auth_command grant{kv::grant_role{.user = kv::root_name, .role = kv::root_name}};
-    const client::call_result granted = co_await send(s, grant, again::no);
-    if (granted.has_error()) co_return complain(granted.error());
-  } else if (first.has_error() && first.error().store().code() == kv::errc::root_missing) {
-    complain(first.error().message() + ", with 'quorumd user add root'");
-    co_return complain(usage("authentication stays off"));
-  } else if (first.has_error()) {
-    co_return complain(first.error());
-  }
+  const kv::auth_command grant{kv::grant_role{.user = kv::root_name, .role = kv::root_name}};
+  const client::call_result granted = co_await send(s, grant, again::no);
+  if (granted.has_error() && granted.error().store().code() == kv::errc::user_unknown)
+    co_return complain(usage("authentication needs the user root. Add it with 'quorumd user add root'"));
+  if (granted.has_error()) co_return complain(granted.error());
   const int code = co_await change_accounts(s, {kv::enable_auth{}}, "Authentication is on");
   co_return code;
 }
@@ -58,7 +52,7 @@ command_spec auth_command() {
           .summary = "switch authentication on and off",
           .arguments = {{.name = "status|enable|disable"}},
           .details = "While authentication is on, every request needs a user: --user NAME, QUORUMD_USER, or a client\n"
-                     "certificate. Add the user root first; enable gives it the role root. Whoever may use the admin\n"
+                     "certificate. Add the user root first; enable gives it the role root. The admin\n"
                      "socket needs no user, and can give root another password with\n"
                      "'quorumd user password root --socket PATH'.",
           .examples = {"quorumd user add root", "quorumd auth enable", "quorumd auth status --user root"},

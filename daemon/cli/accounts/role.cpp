@@ -82,7 +82,7 @@ result<permitted_range> range_of(const invocation& in, const std::string& key) {
   if (from) r.end = least;
   if (to) r.end = in.text("range-end");
   if (!r.end.empty() && !kv::below(r.key, r.end))
-    return usage("role: --range-end is not behind KEY, so that the range is empty");
+    return usage("role: --range-end is not after KEY, so the range is empty");
   return r;
 }
 
@@ -143,7 +143,8 @@ command_spec role_command() {
                       {"from-key", "", option_kind::flag, "every key from KEY on"}},
           .details = "grant gives a role a permission for a key or a range, and replaces one of exactly this range.\n"
                      "revoke NAME KEY takes the permission of exactly this range. Users have the permissions of all\n"
-                     "of their roles together. The role root may do everything, and needs no permissions.",
+                     "of their roles together. Three roles are ready-made: root may do everything, quorumd:backup may\n"
+                     "save snapshots, and quorumd:monitor may see hashes and who watches a key.",
           .examples = {"quorumd role add reader", "quorumd role grant reader read app/ --prefix",
                        "quorumd role show reader", "quorumd role revoke reader app/ --prefix"},
           .run = run_role};

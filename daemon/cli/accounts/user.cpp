@@ -46,6 +46,8 @@ int run_with_password(const invocation& in, client::password_use what) {
     if (password.has_error()) return complain(password.error());
     u.password = std::move(*password);
   }
+  if (u.password.empty())
+    return complain(usage("user: the password is empty. For a user with a certificate, use 'user add --no-password'"));
   const bool adds = what == client::password_use::add_user;
   const std::string said = adds ? "User " + shown(u.name) + " was added" : "The password was changed";
   return run_client(in, [&](command_context& s) { return send_password(&s, &u, what, said); });

@@ -17,13 +17,14 @@ namespace po = boost::program_options;
 
 namespace {
 
-const std::array<option_spec, 11> globals{{
+const std::array<option_spec, 13> globals{{
     {.name = "endpoint",
      .value = "HOST[:PORT][,…]",
      .kind = option_kind::text,
      .help = "the nodes to ask, in this order",
      .also = "endpoints"},
     {"socket", "PATH", option_kind::text, "ask a node on this machine through its admin socket"},
+    {"context", "NAME", option_kind::text, "take these options from ~/.config/quorumd/client.yaml"},
     {"cacert", "FILE", option_kind::text, "use TLS, and trust the CAs in this file"},
     {"cert", "FILE", option_kind::text, "use TLS, and show the nodes this certificate"},
     {"key", "FILE", option_kind::text, "the private key of --cert"},
@@ -33,6 +34,11 @@ const std::array<option_spec, 11> globals{{
      .also = "insecure-skip-tls-verify"},
     {"user", "NAME[:PASSWORD]", option_kind::text, "log in as this user, if authentication is on"},
     {"password", "PASSWORD", option_kind::text, "the user's password; QUORUMD_PASSWORD keeps it out of sight"},
+    {.name = "jwt",
+     .value = "TOKEN",
+     .kind = option_kind::text,
+     .help = "show this JWT instead of a user; or QUORUMD_JWT",
+     .also = "auth-jwt-token"},
     {.name = "timeout",
      .value = "5s",
      .kind = option_kind::duration,
@@ -48,7 +54,8 @@ const std::array<option_spec, 11> globals{{
 }};
 
 bool applies(const option_spec& o, const common_options& wanted) {
-  for (const std::string_view name : {"endpoint", "socket", "cacert", "cert", "key", "insecure-skip-verify", "user", "password"})
+  for (const std::string_view name :
+       {"endpoint", "socket", "cacert", "cert", "key", "insecure-skip-verify", "user", "password", "jwt", "context"})
     if (o.name == name) return wanted.endpoints;
   if (o.name == "timeout") return wanted.timeout;
   return o.name != "output" || wanted.output;

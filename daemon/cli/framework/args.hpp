@@ -82,6 +82,8 @@ class invocation {
   /// All values of an option that may be repeated, in order.
   [[nodiscard]] std::vector<std::string> all(std::string_view option) const;
   [[nodiscard]] bool json() const { return text("output") == "json"; }
+  /// Gives the option a value, unless it has one.
+  void add_default(const std::string& option, const std::string& value) { options_.try_emplace(option, 1, value); }
   /// Notes for the user about the command line.
   [[nodiscard]] const std::vector<std::string>& remarks() const { return remarks_; }
 

@@ -5,6 +5,7 @@
 #include "coro/clock.hpp"
 #include "coro/entropy.hpp"
 #include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/named_context.hpp"
 #include "daemon/cli/framework/password_input.hpp"
 #include "daemon/cli/framework/target.hpp"
 #include "daemon/cli/framework/terminal.hpp"
@@ -53,6 +54,9 @@ coro::task<int> run_session(const room* r) {
 
 /// A remedy for an error that new users often see; empty for others.
 std::string advice_for(const client::call_error& e) {
+  if (e.store().code() == kv::errc::user_needed) return ". Name a user with --user NAME or QUORUMD_USER";
+  if (e.store().code() == kv::errc::permission_denied) return ". The node's log names the missing right";
+  if (e.message().find("the log-in as") != std::string::npos) return {};
   if (e.code() == wire::request_errc::denied)
     return ". Use the client port, which serves every user, with --endpoint HOST:PORT or QUORUMD_ENDPOINT";
   if (e.message().find("is from a CA that is not trusted here") != std::string::npos)
@@ -69,8 +73,11 @@ std::string advice_for(const client::call_error& e) {
 /// --user and --password, or else their variables. The admin socket needs no user, so there the variables do not count.
 result<void> find_user(const invocation& in, client::client_options& options) {
   const bool local = !options.endpoints.front().socket_path.empty();
+  const char* const jwt = local || in.has("user") ? nullptr : std::getenv("QUORUMD_JWT");
+  options.token = in.text("jwt", jwt == nullptr ? "" : jwt);
+  if (!options.token.empty()) return in.has("user") ? usage("use either --user or --jwt") : result<void>();
   const char* const from_variable = local ? nullptr : std::getenv("QUORUMD_USER");
-  if (!in.has("user") && from_variable == nullptr) {
+  if (!in.has("user") && (from_variable == nullptr || *from_variable == '\0')) {
     if (in.has("password")) return usage("--password is for --user NAME");
     return {};
   }
@@ -95,7 +102,10 @@ result<void> find_user(const invocation& in, client::client_options& options) {
 
 } // namespace
 
-int run_client(const invocation& in, const std::function<coro::task<int>(command_context&)>& body, bool patient) {
+int run_client(const invocation& given, const std::function<coro::task<int>(command_context&)>& body, bool patient) {
+  const auto whole = with_context(given);
+  if (whole.has_error()) return complain(whole.error());
+  const invocation& in = *whole;
   const endpoint_variables variables{std::getenv(endpoint_variable), std::getenv(endpoints_variable)};
   auto endpoints = find_endpoints(in, variables, ::access(default_socket, F_OK) == 0);
   if (endpoints.has_error()) return complain(endpoints.error());

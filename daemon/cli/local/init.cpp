@@ -3,6 +3,7 @@
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/local/ca_folder.hpp"
 #include "daemon/cli/local/member_files.hpp"
 
 #include <fcntl.h>
@@ -30,20 +31,36 @@ result<void> write_new(const member_file& file) {
   return {};
 }
 
+/// Uses the CA in the folder, or makes one.
+result<void> write_certificates(const cluster_files& all, const ca_folder& ca) {
+  if (::access(ca.file("ca.crt").c_str(), F_OK) != 0)
+    if (auto made = ca.create("quorumd CA"); made.has_error()) return made;
+  for (const member_file& f : all.files) {
+    if (f.member != "ca" && ::access(ca.file(f.member + ".crt").c_str(), F_OK) == 0) continue;
+    const auto made = ca.issue(f.member, {f.host, "localhost", "127.0.0.1"});
+    if (made.has_error()) return made.error();
+    if (auto written = ca.write(f.member, *made); written.has_error()) return written;
+  }
+  return {};
+}
+
 /// Writes all files or, if one of them exists, none.
-result<void> write_all(const cluster_files& all, const std::filesystem::path& folder) {
+result<void> write_all(const cluster_files& all, const std::filesystem::path& folder,
+                       const std::optional<ca_folder>& ca) {
   std::error_code failed;
   std::filesystem::create_directories(folder, failed);
   if (failed) return not_written(folder, failed.message());
   for (const member_file& file : all.files)
     if (std::filesystem::exists(file.path, failed))
       return usage("init: " + file.path.string() + " exists already. Remove it, or name another folder with --dir");
+  if (ca)
+    if (auto written = write_certificates(all, *ca); written.has_error()) return written;
   for (const member_file& file : all.files)
     if (auto written = write_new(file); written.has_error()) return written;
   return {};
 }
 
-std::string next_steps(const cluster_files& all) {
+std::string next_steps(const cluster_files& all, const std::optional<ca_folder>& ca) {
   const std::size_t members = all.files.size();
   const std::string files = members == 1 ? "this file" : "these files";
   std::string out;
@@ -54,13 +71,20 @@ std::string next_steps(const cluster_files& all) {
     out = "Wrote and checked " + files + ". Copy each to its machine:\n";
     for (const member_file& f : all.files) {
       const bool ipv6 = f.host.find(':') != std::string::npos;
-      out += "  scp " + f.path.string() + " " + (ipv6 ? "[" + f.host + "]" : f.host) + ":/etc/quorumd/quorumd.yaml\n";
+      const std::string there = " " + (ipv6 ? "[" + f.host + "]" : f.host) + ":/etc/quorumd/";
+      out += "  scp " + f.path.string() + there + "quorumd.yaml\n";
+      if (ca)
+        out +=
+            "  scp " + ca->file("ca.crt ") + ca->file(f.member + ".crt ") + ca->file(f.member + ".key") + there + "\n";
     }
-    out += "Then start quorumd on every machine:\n  systemctl enable --now quorumd\n";
+    out += "Then start quorumd on every machine:\n";
+    if (ca) out += "  chown quorumd /etc/quorumd/*.key\n";
+    out += "  systemctl enable --now quorumd\n";
   }
   if (members > 1)
     out += "The cluster serves as soon as " + std::to_string(members / 2 + 1) + " of " + std::to_string(members) +
            " members run.\n";
+  if (ca) out += "Clients need --cacert " + ca->file("ca.crt") + ". Keep " + ca->file("ca.key") + " to yourself.\n";
   return out;
 }
 
@@ -79,13 +103,14 @@ int run_init(const invocation& in) {
   std::vector<std::string> members;
   for (std::size_t i = 0; i < in.argument_count(); ++i) members.push_back(in.argument(i));
   const std::filesystem::path folder = in.text("dir", ".");
-  const auto all = make_member_files(in.text("name"), members, folder);
+  const auto all = make_member_files(in.text("name"), members, folder, in.has("tls"));
+  const auto ca = in.has("tls") ? std::optional(ca_folder(folder)) : std::nullopt;
   if (all.has_error()) return complain(all.error());
-  if (const auto written = write_all(*all, folder); written.has_error()) return complain(written.error());
+  if (const auto written = write_all(*all, folder, ca); written.has_error()) return complain(written.error());
   if (members.size() % 2 == 0)
     remark(counted(members.size(), "member") + " survive no more failures than " + std::to_string(members.size() - 1) +
            ". Odd numbers are better");
-  return print(in.json() ? files_json(in.text("name"), *all) : next_steps(*all));
+  return print(in.json() ? files_json(in.text("name"), *all) : next_steps(*all, ca));
 }
 
 } // namespace
@@ -96,13 +121,14 @@ command_spec init_command() {
       .summary = "write the configuration files of a new cluster",
       .arguments = {{.name = "NAME=HOST", .repeated = true}},
       .options = {{"name", "CLUSTER", option_kind::text, "the cluster's name, which no other cluster should have"},
+                  {"tls", "", option_kind::flag, "also make a CA and the members' certificates, and require TLS"},
                   {"dir", "D", option_kind::text, "the folder for the files; the current one without it"}},
       .details =
           "Writes D/NAME.yaml for each member, checks it, and prints what to copy where. HOST is the address that\n"
           "the other machines use. Members use port 2380 and clients port 2379. HOST:PORT gives the members another\n"
           "port, and the clients the one below it. To try a cluster on one machine, use localhost for each HOST.\n"
           "Existing files are never replaced.",
-      .examples = {"quorumd init --name demo n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3 --dir demo",
+      .examples = {"quorumd init --name demo n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3 --dir demo --tls",
                    "quorumd init --name test n1=localhost n2=localhost n3=localhost --dir test"},
       .run = run_init,
       .common = {.endpoints = false, .timeout = false}};

@@ -101,10 +101,15 @@ std::string text_of(const std::string& cluster, const std::vector<config::member
   return out;
 }
 
+std::string tls_section(const std::filesystem::path& folder, const std::string& name) {
+  return "\ntls:\n  members: required\n  clients: required\n  ca: " + yaml(folder / "ca.crt") +
+         "\n  cert: " + yaml(folder / (name + ".crt")) + "\n  key: " + yaml(folder / (name + ".key")) + "\n";
+}
+
 } // namespace
 
 result<cluster_files> make_member_files(const std::string& cluster, std::span<const std::string> members,
-                                        const std::filesystem::path& folder) {
+                                        const std::filesystem::path& folder, bool tls) {
   if (!config::valid_name(cluster))
     return wrong("--name: " + shown(cluster) + " is not a cluster's name: letters, digits, '.', '_' and '-'");
   std::vector<config::member> all;
@@ -121,6 +126,7 @@ result<cluster_files> make_member_files(const std::string& cluster, std::span<co
         out.one_machine ? std::filesystem::absolute(folder) / m.name : "/var/lib/quorumd";
     const std::filesystem::path socket = out.one_machine ? data / "admin.sock" : "/run/quorumd/admin.sock";
     member_file file{m.name, m.peer.host, folder / (m.name + ".yaml"), text_of(cluster, all, m, data, socket)};
+    if (tls) file.text += tls_section(out.one_machine ? std::filesystem::absolute(folder) : "/etc/quorumd", m.name);
     if (const auto read = config::parse(file.text, file.path.string()); read.has_error())
       return error(config::exit_code::configuration, read.error().list().front().text());
     out.files.push_back(std::move(file));

@@ -27,6 +27,6 @@ struct cluster_files {
 /// Makes a file for each member, given as NAME=HOST or NAME=HOST:PORT. Peers use that port, or 2380, and clients the
 /// one below it. Checks each file. The files get their places in `folder`, but are not written.
 [[nodiscard]] result<cluster_files> make_member_files(const std::string& cluster, std::span<const std::string> members,
-                                                      const std::filesystem::path& folder);
+                                                      const std::filesystem::path& folder, bool tls = false);
 
 } // namespace quorumd::cli

@@ -15,13 +15,13 @@ std::vector<option_spec> node_options() {
           {"set", "KEY=VALUE", option_kind::text, "override a key of the configuration; may be repeated", true}};
 }
 
-result<settings_source> settings_of(const invocation& in) {
+result<settings_source> settings_of(const invocation& in, std::vector<std::string> set) {
   const std::string command(in.command().name);
   if (in.has("config") && in.has("data-dir"))
     return usage(command +
                  ": use either --config or --data-dir. To override the file's directory, use --set node.data_dir=D");
   if (!in.has("config") && !in.has("data-dir")) return usage(command + ": --config FILE or --data-dir D is missing");
-  std::vector<std::string> set = in.all("set");
+  for (std::string& one : in.all("set")) set.push_back(std::move(one));
   if (in.has("name")) set.push_back("node.name=" + in.text("name"));
   if (in.has("join")) set.push_back("cluster.join=" + in.text("join"));
   const bool file = in.has("config");

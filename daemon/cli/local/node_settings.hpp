@@ -18,7 +18,8 @@ using settings_source = std::function<config::result<config::settings>()>;
 
 /// Returns a function that reads the configuration each time it is called. Returns an error if the options contradict
 /// each other.
-[[nodiscard]] result<settings_source> settings_of(const invocation& in);
+/// `set` has further overrides, which --set overrides in turn.
+[[nodiscard]] result<settings_source> settings_of(const invocation& in, std::vector<std::string> set = {});
 
 /// Prints the mistakes and returns the exit code.
 [[nodiscard]] int complain(const config::mistakes& m);

@@ -1,25 +1,49 @@
+#include "config/exit_codes.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/local/node_settings.hpp"
 #include "daemon/server/daemon.hpp"
+#include "daemon/server/join_token.hpp"
 
+#include <cstdlib>
 #include <vector>
 
 namespace quorumd::cli {
 namespace {
+
+int serve_invited(const invocation& in, const std::string& text, const config::settings& configured) {
+  const auto refuse = [](const std::string& why) {
+    return complain(error(config::exit_code::configuration, "--token: " + why));
+  };
+  const auto token = daemon::join_token::parse(text);
+  if (!token) return refuse("expected the whole token that 'quorumd invite' printed");
+  const bool has_tls = !configured.tls.cert.empty();
+  if (!has_tls && token->has_more_rules)
+    return refuse("the cluster uses tls.crl, tls.client_ca, tls.client_names or tls.client_user. Copy a member's "
+                  "section tls into this node's configuration. The token then fills tls.ca, tls.cert and tls.key");
+  const auto read = *settings_of(in, has_tls ? std::vector<std::string>() : token->settings(configured.node.data_dir));
+  const auto settings = read();
+  if (settings.has_error()) return complain(settings.error());
+  if (const std::string wrong = daemon::accept_invitation(*token, *settings); !wrong.empty()) return refuse(wrong);
+  return daemon::serve(*settings, read);
+}
 
 int run_serve(const invocation& in) {
   const auto read = settings_of(in);
   if (read.has_error()) return complain(read.error());
   const auto settings = (*read)();
   if (settings.has_error()) return complain(settings.error());
-  return daemon::serve(*settings, *read);
+  const char* const variable = std::getenv("QUORUMD_TOKEN");
+  const std::string token = in.text("token", variable == nullptr ? "" : variable);
+  return token.empty() ? daemon::serve(*settings, *read) : serve_invited(in, token, *settings);
 }
 
 std::vector<option_spec> serve_options() {
   std::vector<option_spec> all = node_options();
   all.push_back(
       {"join", "HOST:PORT", option_kind::text, "join the cluster that serves clients at this address (cluster.join)"});
+  all.push_back(
+      {"token", "TOKEN", option_kind::text, "get the CA and a certificate: see 'quorumd invite'; or QUORUMD_TOKEN"});
   return all;
 }
 

@@ -86,7 +86,8 @@ struct Request {
     snapshot @14 :SnapshotRequest;
     watch @15 :WatchRequest;
     password @16 :PasswordRequest;
-    watchers @17 :Data;  # of that key
+    watchers @17 :Data;  # the key
+    invitation @18 :Invitation;
   }
   leaderWaitMs @9 :UInt32;
 }
@@ -232,6 +233,18 @@ struct WatchersReply {
   more @1 :Bool;
 }
 
+struct Invitation {
+  name @0 :Text;
+  id @1 :Data;
+  sealed @2 :Data;
+  validS @3 :UInt32;
+}
+
+struct InvitationReply {
+  address @0 :Text;
+  terms @1 :Text;
+}
+
 struct Error {
   code @0 :UInt8;
   text @1 :Text;
@@ -254,5 +267,6 @@ struct Reply {
     snapshot @10 :SnapshotReply;
     watch @11 :WatchReply;
     watchers @12 :WatchersReply;
+    invitation @13 :InvitationReply;
   }
 }

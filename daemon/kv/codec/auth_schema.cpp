@@ -142,7 +142,7 @@ std::optional<caller> caller_in(std::string_view principal) {
   const std::string_view name = principal.substr(1);
   if (principal[0] == codec::by_token) return caller{.how = caller::kind::token, .name = name};
   if (principal[0] == codec::by_user) return caller{.how = caller::kind::user, .name = name};
-  if (principal == std::string_view(&codec::by_member, 1)) return the_member_itself;
+  if (principal[0] == codec::by_member) return caller{.how = caller::kind::member, .name = name};
   return std::nullopt;
 }
 
@@ -255,10 +255,12 @@ void fill(schema::AuthAnswer::Builder to, const auth_answer& a) {
 
 auth_answer read(schema::AuthAnswer::Reader from) {
   auth_answer a{.enabled = from.getEnabled(), .revision = from.getRevision(), .names = {}, .permissions = {}};
-  const bool fits = from.getNames().size() <= accounts_max && from.getPermissions().size() <= accounts_max;
+  const auto names = from.getNames();
+  const auto permissions = from.getPermissions();
+  const bool fits = names.size() <= accounts_max && permissions.size() <= accounts_max;
   require(fits, codec_errc::count, "an answer has more users or permissions than there can be");
-  for (const capnp::Text::Reader name : from.getNames()) a.names.push_back(text(name));
-  for (const schema::Permission::Reader p : from.getPermissions()) a.permissions.push_back(read_permission(p));
+  for (const capnp::Text::Reader name : names) a.names.push_back(text(name));
+  for (const schema::Permission::Reader p : permissions) a.permissions.push_back(read_permission(p));
   return a;
 }
 

@@ -151,33 +151,40 @@ struct account_filler {
   }
 };
 
+/// Follows each pointer once, because every visit counts against Cap'n Proto's traversal limit.
 account_item read_account(schema::SnapshotAccount::Reader from) {
   switch (from.which()) {
   case schema::SnapshotAccount::ENABLED:
     return {account_item::status{.enabled = from.getEnabled(), .revision = from.getRevision()}};
-  case schema::SnapshotAccount::USER:
-    return {account_item::user{.name = std::string(text(from.getUser().getName())),
-                               .password = std::string(text(from.getUser().getPassword())),
-                               .added = number<log_index>(from.getUser().getAdded()),
-                               .password_set = number<log_index>(from.getUser().getPasswordSet())}};
+  case schema::SnapshotAccount::USER: {
+    const schema::SnapshotUser::Reader u = from.getUser();
+    return {account_item::user{.name = std::string(text(u.getName())),
+                               .password = std::string(text(u.getPassword())),
+                               .added = number<log_index>(u.getAdded()),
+                               .password_set = number<log_index>(u.getPasswordSet())}};
+  }
   case schema::SnapshotAccount::ROLE:
     return {account_item::role{std::string(text(from.getRole()))}};
-  case schema::SnapshotAccount::GRANT:
-    return {account_item::grant{.user = std::string(text(from.getGrant().getUser())),
-                                .role = std::string(text(from.getGrant().getRole()))}};
+  case schema::SnapshotAccount::GRANT: {
+    const schema::SnapshotGrant::Reader g = from.getGrant();
+    return {account_item::grant{.user = std::string(text(g.getUser())), .role = std::string(text(g.getRole()))}};
+  }
   case schema::SnapshotAccount::PERMISSION: {
-    const schema::Permission::Reader p = from.getPermission().getPermission();
-    return {account_item::permission{.role = std::string(text(from.getPermission().getRole())),
+    const schema::SnapshotPermission::Reader granted = from.getPermission();
+    const schema::Permission::Reader p = granted.getPermission();
+    return {account_item::permission{.role = std::string(text(granted.getRole())),
                                      .type = enumerator(p.getType(), permission_type::read_write),
                                      .key = std::string(view(p.getKey())),
                                      .range_end = std::string(view(p.getRangeEnd()))}};
   }
-  case schema::SnapshotAccount::TOKEN:
-    return {account_item::token{.digest = std::string(view(from.getToken().getDigest())),
-                                .user = number<log_index>(from.getToken().getUser()),
-                                .made = number<log_index>(from.getToken().getMade()),
-                                .idle_ms_max = from.getToken().getIdleMsMax(),
-                                .used_ms = from.getToken().getUsedMs()}};
+  case schema::SnapshotAccount::TOKEN: {
+    const schema::SnapshotToken::Reader t = from.getToken();
+    return {account_item::token{.digest = std::string(view(t.getDigest())),
+                                .user = number<log_index>(t.getUser()),
+                                .made = number<log_index>(t.getMade()),
+                                .idle_ms_max = t.getIdleMsMax(),
+                                .used_ms = t.getUsedMs()}};
+  }
   }
   refuse(codec_errc::unknown_kind, "a part of the users and roles is of an unknown kind");
 }

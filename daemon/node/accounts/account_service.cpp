@@ -11,18 +11,23 @@ namespace {
 /// How long a request waits until this member has applied the log-in that its token is from.
 constexpr auto late_max = std::chrono::seconds(1);
 
+/// An upper bound, for every protocol.
+std::size_t encoded_bytes(const kv::auth_answer& a) {
+  std::size_t bytes = 256;
+  for (const std::string_view name : a.names) bytes += name.size() + 16;
+  for (const kv::permission& p : a.permissions) bytes += p.key.size() + p.range_end.size() + 48;
+  return bytes;
+}
+
 } // namespace
 
 account_service::account_service(const password_desk::options& o, password_hasher* h, seams s)
     : seams_(std::move(s))
     , current_(seams_.read, seams_.later)
-    , passwords_(o, h,
-                 {.loop = seams_.loop,
-                  .state = [this]() -> const kv::store& { return seams_.state.store(); },
-                  .propose = seams_.write,
-                  .wrote = [this](const reply_to& to, const auto& r) { seams_.sinks.wrote(to, r); },
-                  .failed = [this](const reply_to& to, request_errc why) { seams_.sinks.failed(to, why); },
-                  .wake = [this] { seams_.wake.set(); }}) {
+    , guard_(seams_.state, seams_.observer)
+    , passwords_(
+          o, h,
+          {.loop = seams_.loop, .guard = guard_, .sinks = seams_.sinks, .wake = seams_.wake, .propose = seams_.write}) {
   applied();
 }
 
@@ -40,10 +45,7 @@ bool account_service::is_late(const credentials_ref& by) const {
 
 void account_service::judge(const credentials_ref& by, kv::errand what,
                             std::function<void(const kv::result<void>&)> then) {
-  auto say = [this, by, what, then = std::move(then)] {
-    note_use(by);
-    then(seams_.state.store().allows(caller_of(by), what));
-  };
+  auto say = [this, by, what, then = std::move(then)] { then(guard_.check(by, what)); };
   // A new leader may have yet to apply a permission that was given or taken before: it decides for the others, too.
   const bool leads = seams_.soft.role == raft::role::leader;
   const bool is_new = what == kv::errand::change_cluster && leads && !seams_.is_current();
@@ -57,7 +59,12 @@ void account_service::judge(const credentials_ref& by, kv::errand what,
 
 void account_service::take_password(const reply_to& to, coro::time_point deadline, const credentials_ref& by,
                                     password_request r) {
-  auto ask = [this, to, deadline, by, what = std::move(r)] { passwords_.ask(to, deadline, by, what); };
+  if (seams_.state.is_witness())
+    return seams_.sinks.failed(to, request_errc::not_leader, "this node is a witness, which knows no users");
+  auto ask = [this, to, deadline, by, what = std::move(r)] {
+    if (seams_.is_closed()) return seams_.sinks.failed(to, request_errc::shutting_down);
+    passwords_.ask(to, deadline, by, what);
+  };
   if (seams_.soft.role == raft::role::leader && seams_.is_current())
     ask();
   else
@@ -67,12 +74,24 @@ void account_service::take_password(const reply_to& to, coro::time_point deadlin
 std::optional<kv::error> account_service::objection_to(const read_request& r, const kv::command* transaction) {
   const kv::store& s = seams_.state.store();
   if (!s.accounts().enabled() || !r.needs_data) return std::nullopt;
-  note_use(r.by);
   const kv::any_request what = transaction != nullptr
                                    ? kv::any_request(transaction)
                                    : kv::any_request(kv::key_read{.key = r.range.key, .range_end = r.range.range_end});
-  const auto allowed = s.allows(caller_of(r.by), what);
+  const auto allowed = guard_.check(r.by, what);
   return allowed ? std::nullopt : std::optional(allowed.error());
+}
+
+std::optional<kv::error> account_service::objection_to_question(const read_request& r) {
+  if (!needs_users()) return std::nullopt;
+  const auto asked = kv::decode_command(r.transaction);
+  const auto allowed = asked ? guard_.check(asked->by, {}, &asked->what) : kv::result<void>();
+  return allowed ? std::nullopt : std::optional(allowed.error());
+}
+
+void account_service::decide_early(write_request& r) {
+  const auto asked = kv::decode_command(std::as_const(r.command).payload());
+  if (needs_users() && asked && guard_.store().allows(asked->by, &asked->what))
+    r.command = kv::encode_command(arena_, asked->what, asked->call, kv::the_member_itself);
 }
 
 void account_service::answer(const read_request& r) {
@@ -81,34 +100,27 @@ void account_service::answer(const read_request& r) {
   const auto command = kv::decode_command(r.transaction);
   const auto* q = command ? std::get_if<kv::auth_question>(&command->what) : nullptr;
   if (q == nullptr) return seams_.sinks.failed(r.to, request_errc::invalid);
-  note_use(r.by);
-  auto good = s.allows(caller_of(r.by), &command->what);
+  auto good = guard_.check(r.by, &command->what);
   if (good) good = s.accounts().check(*q);
-  if (good)
-    seams_.sinks.wrote(r.to, kv::reply{.revision = s.current(), .body = s.accounts().answer(*q)});
-  else
-    seams_.sinks.wrote(r.to, good.error());
+  if (!good) return seams_.sinks.wrote(r.to, good.error());
+  kv::auth_answer found = s.accounts().answer(*q);
+  if (encoded_bytes(found) > kv::encoded_result_max)
+    return seams_.sinks.failed(r.to, request_errc::too_large, "the list of names or permissions is larger than 4 MiB");
+  seams_.sinks.wrote(r.to, kv::reply{.revision = s.current(), .body = std::move(found)});
   seams_.stages.read_served(r);
 }
 
 /// Commands keep their token alive by themselves. The log learns of other requests now and then.
-void account_service::note_use(const credentials_ref& by) {
-  if (!by || by->how != kv::caller::kind::token || used_tokens_.size() >= kv::noted_tokens_max) return;
-  const kv::store& s = seams_.state.store();
-  if (s.accounts().wants_note(by->name, s.sessions().now_ms())) used_tokens_.insert(by->name);
-}
-
 void account_service::keep_house() {
-  if (used_tokens_.empty() || seams_.is_closed()) return;
-  kv::note_tokens n;
-  for (const std::string& digest : used_tokens_) n.tokens.push_back(digest);
+  const std::set<std::string> used = guard_.take_used_tokens();
+  if (used.empty() || seams_.is_closed()) return;
+  kv::note_tokens n{.tokens = {used.begin(), used.end()}};
   const kv::command c = kv::auth_command{std::move(n)};
   seams_.write({.to = {},
                 .deadline = seams_.loop.now() + late_max,
                 .command = kv::encode_command(arena_, c),
                 .grows = false,
                 .level = kv::auth_level});
-  used_tokens_.clear();
 }
 
 void account_service::refuse(request_errc why, std::string_view /*detail*/) {

@@ -17,7 +17,6 @@
 #include <cstddef>
 #include <functional>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 
@@ -31,6 +30,7 @@ class account_service final : public request_queue {
     coro::loop& loop;
     const applier& state;
     const raft::soft_state& soft; ///< as the group has announced it
+    node::observer& observer;
     sink_set& sinks;
     stage_recorder& stages;
     coro::event& wake; ///< another turn is due
@@ -53,6 +53,7 @@ class account_service final : public request_queue {
   [[nodiscard]] bool needs_users() const { return needs_users_.load(std::memory_order_relaxed); }
 
   // --- on the group's loop ---
+  [[nodiscard]] access_guard& guard() { return guard_; }
   /// The state goes further, or is another one.
   void applied();
   /// Runs `then` with the decision whether the caller may do this: at once, or when this member has applied a log-in at
@@ -62,26 +63,30 @@ class account_service final : public request_queue {
   void take_password(const reply_to& to, coro::time_point deadline, const credentials_ref& by, password_request r);
   /// Whether the token is from a log-in that this member has yet to apply.
   [[nodiscard]] bool is_late(const credentials_ref& by) const;
-  /// Why the caller may not read this; nothing if he may. `transaction`: null for a range.
+  /// Why the caller may not read this; nothing if the read is allowed. `transaction` is null for a range.
   [[nodiscard]] std::optional<kv::error> objection_to(const read_request& r, const kv::command* transaction);
+  /// The same for a question about leases.
+  [[nodiscard]] std::optional<kv::error> objection_to_question(const read_request& r);
+  /// For bug::decide_when_proposed.
+  void decide_early(write_request& r);
   /// Answers a question about users and roles.
   void answer(const read_request& r);
   /// Tells the log which tokens were used; called a few times a second.
   void keep_house();
 
   [[nodiscard]] std::size_t size() const override { return passwords_.size(); }
+  /// Clients that guess passwords must not delay a stop.
+  [[nodiscard]] std::size_t finishing() const override { return 0; }
   void expire(coro::time_point now) override { passwords_.expire(now); }
   void refuse(request_errc why, std::string_view detail) override;
   void end() override;
 
  private:
-  void note_use(const credentials_ref& by);
-
   const seams seams_;
   chunk_arena arena_;
   current_waits current_;
+  access_guard guard_;
   password_desk passwords_;
-  std::set<std::string> used_tokens_; ///< by requests that are not in the log
   std::atomic<bool> knows_users_{false};
   std::atomic<bool> needs_users_{false};
 };

@@ -3,177 +3,220 @@
 #include "daemon/kv/codec/command_codec.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace quorumd::node {
 namespace {
 
-/// Users whose passwords are kept as proven. Beyond it, all are forgotten.
+/// Maximum users whose passwords are kept as proven. Beyond it, all are forgotten.
 constexpr std::size_t proven_max = 10'000;
+
+std::string host_of(const credentials_ref& by) {
+  return by ? by->from.substr(0, by->from.rfind(':')) : std::string();
+}
+
+kv::command command_of(const password_request& r, std::string_view hashed) {
+  if (r.what == password_request::kind::add_user)
+    return kv::auth_command{kv::add_user{.name = r.name, .password = hashed}};
+  return kv::auth_command{kv::set_password{.name = r.name, .password = hashed}};
+}
 
 } // namespace
 
 password_desk::password_desk(const options& o, password_hasher* h, seams s)
     : options_(o)
     , hasher_(h)
-    , seams_(std::move(s))
-    , alive_(std::make_shared<password_desk*>(this)) {}
-
-password_desk::~password_desk() {
-  *alive_ = nullptr;
-}
+    , seams_(std::move(s)) {}
 
 /// Finds the errors that need no look at the password.
 kv::result<void> password_desk::check(job& j) const {
-  const kv::store& state = seams_.state();
+  const kv::accounts& accounts = seams_.guard.store().accounts();
   const password_request& r = j.what;
+  if (r.name.size() > kv::auth_text_bytes_max || r.password.size() > kv::auth_text_bytes_max)
+    return kv::error(kv::errc::request_too_large);
+  const kv::accounts::user* u = accounts.find_user(r.name);
   if (r.what == password_request::kind::log_in) {
-    if (!state.accounts().enabled()) return kv::error(kv::errc::auth_is_off);
-    const kv::accounts::user* u = state.accounts().find_user(r.name);
+    if (!accounts.enabled()) return kv::error(kv::errc::auth_is_off);
     if (u == nullptr) return {}; // takes as long as a wrong password
     if (u->password.empty()) return kv::error(kv::errc::password_not_set);
     j.hashed = u->password;
     return {};
   }
+  const kv::command c = command_of(r, {});
+  if (auto allowed = seams_.guard.check(j.by, &c); !allowed) return allowed;
   const bool adds = r.what == password_request::kind::add_user;
-  const kv::command c = adds ? kv::auth_command{kv::add_user{.name = r.name, .password = {}}}
-                             : kv::auth_command{kv::set_password{.name = r.name, .password = {}}};
-  if (auto allowed = state.allows(caller_of(j.by), &c); !allowed) return allowed;
-  const bool exists = state.accounts().find_user(r.name) != nullptr;
   if (adds && r.name.empty()) return kv::error(kv::errc::user_name_empty);
-  if (adds && exists) return kv::error(kv::errc::user_exists);
-  if (!adds && !exists) return kv::error(kv::errc::user_unknown);
+  if (adds && u != nullptr) return kv::error(kv::errc::user_exists);
+  if (!adds && u == nullptr) return kv::error(kv::errc::user_unknown);
   return {};
 }
 
 void password_desk::ask(const reply_to& to, coro::time_point deadline, const credentials_ref& by, password_request r) {
-  if (hasher_ == nullptr) return seams_.failed(to, request_errc::internal);
-  const auto j =
-      std::make_shared<job>(job{.to = to, .deadline = deadline, .by = by, .what = std::move(r), .hashed = {}});
-  if (j->what.name.size() > kv::auth_text_bytes_max || j->what.password.size() > kv::auth_text_bytes_max)
-    return seams_.wrote(to, kv::error(kv::errc::request_too_large));
-  if (const auto good = check(*j); !good) return seams_.wrote(to, good.error());
-  if (waiting_.size() >= options_.waiting_max) return seams_.failed(to, request_errc::overloaded);
-  waiting_.push_back(j);
+  if (hasher_ == nullptr) return seams_.sinks.failed(to, request_errc::internal);
+  job j{.to = to, .deadline = deadline, .by = by, .what = std::move(r)};
+  if (const auto good = check(j); !good) return seams_.sinks.wrote(to, good.error());
+  const lane_table::key_type key(host_of(by), j.what.name);
+  const bool guesses = by_host_.count(key.first, seams_.loop.now()) != 0;
+  if (size() >= options_.waiting_max / (guesses ? 2 : 1)) return seams_.sinks.failed(to, request_errc::overloaded);
+  const auto [at, is_new] = lanes_.try_emplace(key);
+  at->second.jobs.push_back(std::move(j));
+  ++waiting_;
+  if (is_new) advance(at);
   work();
 }
 
+bool password_desk::is_proven(const job& j) const {
+  const auto known = proven_.find(j.what.name);
+  return known != proven_.end() && known->second.hashed == j.hashed &&
+         known->second.digest == hasher_->keyed_digest(j.what.password);
+}
+
+/// Logs in the lane's first jobs as far as their passwords are proven.
+void password_desk::advance(lane_table::iterator at) {
+  std::list<job>& jobs = at->second.jobs;
+  for (; !jobs.empty() && is_proven(jobs.front()); jobs.pop_front(), --waiting_) log_in(jobs.front());
+  at->second.since = ++last_id_;
+  if (jobs.empty()) lanes_.erase(at);
+}
+
+password_desk::lane_table::iterator password_desk::next_lane() {
+  const auto rank = [this, now = seams_.loop.now()](const auto& each) {
+    return std::tuple(each.second.hashing, by_host_.count(each.first.first, now), each.second.since);
+  };
+  return std::ranges::min_element(lanes_, {}, rank);
+}
+
 void password_desk::work() {
-  while (!waiting_.empty() && worked_on_.size() < hasher_->width()) {
-    const std::shared_ptr<job> next = std::move(waiting_.front());
-    waiting_.pop_front();
-    begin(next);
+  while (hashing_ < std::min(hasher_->width(), lanes_.size())) {
+    const auto at = next_lane();
+    const job& j = at->second.jobs.front();
+    at->second.hashing = true;
+    ++hashing_;
+    const std::weak_ptr<bool> alive = alive_;
+    if (j.what.what == password_request::kind::log_in)
+      hasher_->compare(j.what.password, j.hashed, seams_.loop, [this, alive, at](bool same) {
+        if (!alive.expired()) compared(at, same);
+      });
+    else
+      hasher_->hash(j.what.password, seams_.loop, [this, alive, at](const std::string& password) {
+        if (!alive.expired()) hashed(at, password);
+      });
   }
 }
 
-/// The job that the hasher has done with; null: it was refused meanwhile.
-std::shared_ptr<password_desk::job> password_desk::take_back(std::uint64_t id) {
-  const auto at = std::find_if(worked_on_.begin(), worked_on_.end(), [id](const auto& j) { return j->id == id; });
-  if (at == worked_on_.end()) return nullptr;
-  std::shared_ptr<job> done = std::move(*at);
-  worked_on_.erase(at);
-  return done;
+void password_desk::hashed(lane_table::iterator at, std::string_view password) {
+  const job& j = at->second.jobs.front();
+  if (j.to.sink != nullptr) propose(j.to, j, command_of(j.what, password));
+  finish(at);
 }
 
-void password_desk::begin(const std::shared_ptr<job>& j) {
-  const password_request& r = j->what;
-  if (r.what == password_request::kind::log_in) {
-    const auto known = proven_.find(r.name);
-    const bool same = known != proven_.end() && !j->hashed.empty() && known->second.hashed == j->hashed &&
-                      known->second.digest == hasher_->keyed_digest(r.password);
-    if (same) return log_in(*j);
+void password_desk::compared(lane_table::iterator at, bool same) {
+  const job& j = at->second.jobs.front();
+  if (same && !j.what.password.empty()) { // etcd takes an empty password
+    if (proven_.size() >= proven_max) proven_.clear();
+    proven_[j.what.name] = {.hashed = j.hashed, .digest = hasher_->keyed_digest(j.what.password)};
+    log_in(j);
+    for (auto next = lanes_.begin(); next != lanes_.end();) { // other hosts may wait with the same password
+      const auto other = next++;
+      if (!other->second.hashing && other->first.second == j.what.name) advance(other);
+    }
+    return finish(at);
   }
-  j->id = ++last_id_;
-  worked_on_.push_back(j);
-  if (r.what == password_request::kind::log_in) {
-    hasher_->compare(r.password, j->hashed, seams_.loop, [alive = alive_, id = j->id](bool same) {
-      password_desk* const desk = *alive;
-      if (desk == nullptr) return;
-      if (const auto done = desk->take_back(id)) desk->compared(*done, same);
-      desk->work();
-      desk->seams_.wake();
-    });
-    return;
-  }
-  hasher_->hash(r.password, seams_.loop, [alive = alive_, id = j->id](const std::string& hashed) {
-    password_desk* const desk = *alive;
-    if (desk == nullptr) return;
-    if (const auto done = desk->take_back(id)) desk->hashed(*done, hashed);
-    desk->work();
-    desk->seams_.wake();
-  });
-}
-
-void password_desk::hashed(const job& j, std::string_view password) {
-  const std::string_view name = j.what.name;
-  if (j.what.what == password_request::kind::add_user)
-    propose(j, kv::auth_command{kv::add_user{.name = name, .password = password}});
+  // The name of no user may be a password in the wrong field.
+  seams_.guard.audit(
+      j.by, {.action = "log in", .user = j.hashed.empty() ? "" : j.what.name, .missing = "the right password"});
+  const coro::time_point now = seams_.loop.now();
+  const coro::duration delay = std::max(by_host_.add(at->first.first, now), by_user_.add(j.what.name, now));
+  // The client must hear the reason before its deadline.
+  if (delay != coro::duration::zero())
+    delayed_.emplace(now + std::min(delay, (j.deadline - now) * 3 / 4), j.to);
   else
-    propose(j, kv::auth_command{kv::set_password{.name = name, .password = password}});
+    seams_.sinks.wrote(j.to, kv::error(kv::errc::log_in_failed));
+  finish(at);
 }
 
-void password_desk::compared(const job& j, bool same) {
-  // etcd takes an empty password. Here nobody gets in with it.
-  if (!same || j.hashed.empty() || j.what.password.empty())
-    return seams_.wrote(j.to, kv::error(kv::errc::log_in_failed));
-  if (proven_.size() >= proven_max) proven_.clear();
-  proven_[j.what.name] = {.hashed = j.hashed, .digest = hasher_->keyed_digest(j.what.password)};
-  log_in(j);
+/// The hasher is done with the lane's first job.
+void password_desk::finish(lane_table::iterator at) {
+  at->second.jobs.pop_front();
+  at->second.hashing = false;
+  --waiting_;
+  --hashing_;
+  advance(at);
+  work();
+  seams_.wake.set();
 }
 
 void password_desk::log_in(const job& j) {
+  if (j.to.sink == nullptr) return;
   const password_hasher::token made = hasher_->new_token();
-  logging_in_.emplace(++last_id_, log_in_under_way{.to = j.to, .letters = made.letters});
-  job mine = j;
-  mine.to = {.sink = this, .id = last_id_};
-  propose(mine,
-          kv::auth_command{kv::log_in{.user = j.what.name,
-                                      .password = j.hashed,
-                                      .token = made.digest,
-                                      .idle_ms_max = static_cast<std::uint64_t>(options_.token_idle_max.count())}});
+  logging_in_[++last_id_] = {.to = j.to,
+                             .made = {.secret = made, .user = j.what.name, .lifetime = options_.token_idle_max}};
+  seams_.guard.audit(j.by, {.action = "log in", .user = j.what.name});
+  const auto idle_ms_max = static_cast<std::uint64_t>(options_.token_idle_max.count());
+  propose({.sink = this, .id = last_id_}, j,
+          kv::auth_command{kv::log_in{j.what.name, j.hashed, made.digest, idle_ms_max}});
 }
 
-void password_desk::propose(const job& j, const kv::command& c) {
-  const kv::caller by = caller_of(j.by);
-  seams_.propose({.to = j.to,
+void password_desk::propose(const reply_to& to, const job& j, const kv::command& c) {
+  seams_.propose({.to = to,
                   .deadline = j.deadline,
                   .leader_by = j.deadline,
-                  .command = kv::encode_command(arena_, c, {}, by),
+                  .command = kv::encode_command(arena_, c, {}, caller_of(j.by)),
                   .grows = false,
-                  .level = kv::needed_level(c, {}, by)});
+                  .level = kv::auth_level});
+}
+
+/// Returns where the answer goes: nowhere, if clear() has given one.
+reply_to password_desk::end_log_in(std::uint64_t id) {
+  const auto ended = logging_in_.extract(id);
+  return ended ? ended.mapped().to : reply_to();
 }
 
 void password_desk::wrote(const reply_to& to, const kv::result<kv::reply>& r) {
   const auto at = logging_in_.find(to.id);
-  if (at == logging_in_.end()) return;
-  const log_in_under_way whose = std::move(at->second);
-  logging_in_.erase(at);
-  const auto* made = r ? std::get_if<kv::log_in_reply>(&r->body) : nullptr;
-  if (made == nullptr) return seams_.wrote(whose.to, r);
-  const std::string token = whose.letters + "." + std::to_string(made->at.value());
-  seams_.wrote(whose.to, kv::reply{.revision = r->revision, .body = kv::log_in_reply{.at = made->at, .token = token}});
+  const auto* done = r ? std::get_if<kv::log_in_reply>(&r->body) : nullptr;
+  if (at == logging_in_.end() || done == nullptr) return seams_.sinks.wrote(end_log_in(to.id), r);
+  at->second.made.at = done->at;
+  at->second.made.auth_revision = seams_.guard.store().accounts().revision();
+  hasher_->write_token(
+      at->second.made, seams_.loop,
+      [this, alive = std::weak_ptr(alive_), id = to.id, current = r->revision,
+       entry = done->at](const std::string& token) {
+        if (alive.expired()) return;
+        seams_.sinks.wrote(end_log_in(id), kv::reply{current, kv::log_in_reply{.at = entry, .token = token}});
+        seams_.wake.set();
+      });
 }
 
-void password_desk::failed(const reply_to& to, request_errc why, std::string_view) {
-  const auto at = logging_in_.find(to.id);
-  if (at == logging_in_.end()) return;
-  const log_in_under_way whose = std::move(at->second);
-  logging_in_.erase(at);
-  seams_.failed(whose.to, why);
+void password_desk::failed(const reply_to& to, request_errc why, std::string_view detail) {
+  seams_.sinks.failed(end_log_in(to.id), why, detail);
+}
+
+/// A first job that was compared with a proven password stays, without its client, until it was hashed. Otherwise a
+/// client that gives up at once could guess for free.
+void password_desk::drop(request_errc why, const std::function<bool(const job&)>& which) {
+  for (auto at = lanes_.begin(); at != lanes_.end();) {
+    std::list<job>& jobs = at->second.jobs;
+    for (job& j : jobs)
+      if (j.to.sink != nullptr && which(j)) seams_.sinks.failed(std::exchange(j.to, {}), why);
+    const job* stays = at->second.hashing || proven_.contains(at->first.second) ? &jobs.front() : nullptr;
+    waiting_ -= jobs.remove_if([stays](const job& j) { return j.to.sink == nullptr && &j != stays; });
+    at = jobs.empty() ? lanes_.erase(at) : std::next(at);
+  }
 }
 
 void password_desk::expire(coro::time_point now) {
-  std::erase_if(waiting_, [&](const std::shared_ptr<job>& j) {
-    const bool gone = j->to.sink != nullptr && j->to.sink->gone(j->to);
-    if (j->deadline > now && !gone) return false;
-    seams_.failed(j->to, request_errc::timeout);
-    return true;
-  });
+  drop(request_errc::timeout, [now](const job& j) { return j.deadline <= now || j.to.sink->gone(j.to); });
+  for (; !delayed_.empty() && delayed_.begin()->first <= now; delayed_.erase(delayed_.begin()))
+    seams_.sinks.wrote(delayed_.begin()->second, kv::error(kv::errc::log_in_failed));
 }
 
 void password_desk::clear(request_errc why) {
-  for (const auto& j : std::exchange(waiting_, {})) seams_.failed(j->to, why);
-  for (const auto& j : std::exchange(worked_on_, {})) seams_.failed(j->to, why);
+  proven_.clear();
+  drop(why, [](const job&) { return true; });
+  expire(coro::time_point::max());
+  for (const auto& [id, l] : std::exchange(logging_in_, {})) seams_.sinks.failed(l.to, why);
 }
 
 } // namespace quorumd::node

@@ -1,22 +1,24 @@
 #pragma once
 
 #include "coro/clock.hpp"
+#include "coro/event.hpp"
 #include "coro/loop.hpp"
-#include "daemon/kv/store.hpp"
+#include "daemon/node/accounts/access_guard.hpp"
 #include "daemon/node/accounts/password_hasher.hpp"
+#include "daemon/node/accounts/wrong_passwords.hpp"
 #include "daemon/node/requests/credentials.hpp"
 #include "daemon/node/requests/request.hpp"
-
-#include <absl/container/flat_hash_map.h>
+#include "daemon/node/requests/sink_set.hpp"
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
+#include <list>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
+#include <utility>
 
 namespace quorumd::node {
 
@@ -28,38 +30,36 @@ struct password_request {
   std::string password;
 };
 
-/// Takes requests with passwords. It compares or hashes the password, and then proposes the command. Passwords wait in
-/// order, a few are worked on at a time, and one whose client has stopped waiting is not worked on. A password that was
-/// proven once is kept as a keyed digest until it changes. Belongs to the group's loop.
+/// Takes requests with passwords. It compares or hashes the password, and then proposes the command.
+///
+/// The requests of one host about one user form a lane, and only a lane's first request is looked at. If its password
+/// was proven before, a keyed digest shows that at once. Every other password waits for the hasher, which serves hosts
+/// with few wrong passwords first. So each guess costs its lane one hash, however many a client sends at a time, and
+/// guesses do not hold up other lanes. Belongs to the group's loop.
 class password_desk final : public reply_sink {
  public:
   struct options {
     std::chrono::milliseconds token_idle_max = std::chrono::minutes(5);
-    std::size_t waiting_max = 10'000;
+    std::size_t waiting_max = 10'000; ///< hosts with recent wrong passwords may fill only half of it
   };
   struct seams {
     coro::loop& loop;
-    /// The state that is applied now.
-    std::function<const kv::store&()> state;
+    access_guard& guard;
+    sink_set& sinks;
+    coro::event& wake; ///< another turn is due
     /// Takes the command as a client's.
     std::function<void(write_request)> propose;
-    /// Answers requests and flushes their sinks.
-    std::function<void(const reply_to&, const kv::result<kv::reply>&)> wrote;
-    std::function<void(const reply_to&, request_errc)> failed;
-    /// Sees to a turn of the group: a password was worked on, and what came of it is to leave.
-    std::function<void()> wake;
   };
   /// Without a hasher, every request is refused.
   password_desk(const options& o, password_hasher* h, seams s);
-  ~password_desk() override;
 
   /// The state must have everything that was acknowledged before the request (current_waits).
   void ask(const reply_to& to, coro::time_point deadline, const credentials_ref& by, password_request r);
-  /// Refuses what is not worked on and past its deadline.
+  /// Fails the requests that are past their deadline, and answers wrong passwords whose delay is over.
   void expire(coro::time_point now);
-  /// Refuses everything.
+  /// Fails all requests.
   void clear(request_errc why);
-  [[nodiscard]] std::size_t size() const { return waiting_.size() + worked_on_.size(); }
+  [[nodiscard]] std::size_t size() const { return waiting_ + delayed_.size() + logging_in_.size(); }
 
   // The answers of log-ins: the token is added to them.
   void wrote(const reply_to& to, const kv::result<kv::reply>& r) override;
@@ -69,41 +69,54 @@ class password_desk final : public reply_sink {
 
  private:
   struct job {
-    std::uint64_t id = 0;
-    reply_to to;
+    reply_to to; ///< without a sink once it has failed
     coro::time_point deadline;
     credentials_ref by;
     password_request what;
-    std::string hashed; ///< log_in: the user's password, as the state has it
+    std::string hashed{}; ///< log_in: the user's password, as the state has it
   };
+  struct lane {
+    std::list<job> jobs;     ///< never empty
+    std::uint64_t since = 0; ///< orders the lanes that wait for the hasher
+    bool hashing = false;    ///< the hasher has the first job
+  };
+  using lane_table = std::map<std::pair<std::string, std::string>, lane>; ///< by host and user
   struct proven {
     std::string hashed;
     std::string digest;
   };
   struct log_in_under_way {
     reply_to to;
-    std::string letters;
+    password_hasher::grant made;
   };
 
   [[nodiscard]] kv::result<void> check(job& j) const;
+  [[nodiscard]] bool is_proven(const job& j) const;
+  void advance(lane_table::iterator at);
   void work();
-  void begin(const std::shared_ptr<job>& j);
-  [[nodiscard]] std::shared_ptr<job> take_back(std::uint64_t id);
-  void compared(const job& j, bool same);
-  void hashed(const job& j, std::string_view password);
+  [[nodiscard]] lane_table::iterator next_lane();
+  void compared(lane_table::iterator at, bool same);
+  void hashed(lane_table::iterator at, std::string_view password);
+  void finish(lane_table::iterator at);
+  void drop(request_errc why, const std::function<bool(const job&)>& which);
   void log_in(const job& j);
-  void propose(const job& j, const kv::command& c);
+  void propose(const reply_to& to, const job& j, const kv::command& c);
+  [[nodiscard]] reply_to end_log_in(std::uint64_t id);
 
   const options options_;
   password_hasher* const hasher_;
   const seams seams_;
   chunk_arena arena_;
-  std::deque<std::shared_ptr<job>> waiting_;
-  std::vector<std::shared_ptr<job>> worked_on_;     ///< as many as the hasher is wide
-  absl::flat_hash_map<std::string, proven> proven_; ///< by user; never iterated
-  absl::flat_hash_map<std::uint64_t, log_in_under_way> logging_in_;
+  lane_table lanes_;
+  std::size_t waiting_ = 0; ///< jobs in all lanes
+  std::size_t hashing_ = 0; ///< at most the hasher's width
+  wrong_passwords by_host_;
+  wrong_passwords by_user_;
+  std::multimap<coro::time_point, reply_to> delayed_; ///< wrong passwords, by the time of their answer
+  std::map<std::string, proven> proven_;              ///< by user
+  std::map<std::uint64_t, log_in_under_way> logging_in_;
   std::uint64_t last_id_ = 0;
-  std::shared_ptr<password_desk*> alive_; ///< null once this is gone: the hasher may answer later
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(); ///< the hasher may answer after this is gone
 };
 
 } // namespace quorumd::node

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "consensus/types/ids.hpp"
 #include "coro/loop.hpp"
 
 #include <cstddef>
@@ -14,8 +15,17 @@ namespace quorumd::node {
 class password_hasher {
  public:
   struct token {
-    std::string letters; ///< for the client, who adds to it the log-in's place in the log
+    std::string letters; ///< for the client
     std::string digest;  ///< for the log
+  };
+
+  /// A log-in that the log has.
+  struct grant {
+    token secret;
+    std::string user;
+    std::chrono::milliseconds lifetime{};
+    log_index at{};
+    std::uint64_t auth_revision = 0;
   };
 
   virtual ~password_hasher() = default;
@@ -28,6 +38,8 @@ class password_hasher {
   /// A digest that only this process can compute, at once. From the group's loop.
   [[nodiscard]] virtual std::string keyed_digest(std::string_view password) = 0;
   [[nodiscard]] virtual token new_token() = 0;
+  /// Calls `done` on the loop, perhaps at once, with the text that the client shows from now on.
+  virtual void write_token(grant g, coro::loop& back, std::function<void(std::string)> done) = 0;
 };
 
 } // namespace quorumd::node

@@ -3,6 +3,7 @@
 #include "consensus/types/entry.hpp"
 #include "consensus/types/ids.hpp"
 #include "daemon/kv/command.hpp"
+#include "daemon/node/members/audit_record.hpp"
 #include "daemon/node/members/roster.hpp"
 
 #include <string>
@@ -20,6 +21,8 @@ class observer {
   virtual void role_changed(const raft::soft_state&) {}
   /// The entry was applied, and its client is not answered yet. Called for every write: keep it cheap.
   virtual void entry_applied(const entry&) {}
+  /// A client changed users, members or settings, logged in, or was refused. Called on any loop.
+  virtual void audited(const audit_record&) {}
   virtual void snapshot_taken(log_index, std::uint64_t /*bytes*/) {}
   virtual void snapshot_failed(const std::string& /*why*/) {}
   /// A part of the log that is not needed any more is damaged on the disk.

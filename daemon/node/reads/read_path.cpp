@@ -39,6 +39,7 @@ void read_path::serve(coro::duration at_most) {
 
 read_server::slice read_path::serve(read_request& r) {
   if (r.question) {
+    if (const auto denied = seams_.accounts.objection_to_question(r)) return refuse(r, *denied);
     seams_.leases.answer(r);
     return {};
   }

@@ -187,7 +187,7 @@ cluster_id number_of(const snapshot_contents& c, const restore_plan& plan) {
 /// The state that the new cluster begins with, at the mark's index.
 void begin_with(applier::state& s, const restore_plan& plan, const snapshot_mark& mark) {
   if (plan.compact)
-    (void)s.store->apply(mark.index, kv::compact{.revision = s.store->current()});
+    (void)s.store->apply(mark.index, kv::compact{.revision = s.store->current()}, {}, kv::the_member_itself);
   else
     s.store->skip(mark.index);
   while (s.store->compact_step(1000)) {

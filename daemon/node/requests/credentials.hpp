@@ -13,6 +13,7 @@ struct credentials {
   kv::caller::kind how = kv::caller::kind::nobody;
   std::string name;   ///< as in kv::caller
   log_index token_at; ///< the log-in of which a token says that it is from: this member may not have applied it yet
+  std::string from{}; ///< the client's address, if this member knows it
 
   [[nodiscard]] kv::caller view() const { return {.how = how, .name = name}; }
 };
@@ -24,7 +25,7 @@ using credentials_ref = std::shared_ptr<const credentials>;
   return by ? by->view() : kv::caller();
 }
 
-/// For requests of the member itself, and of its administrator on the admin socket.
+/// For requests of the member itself.
 [[nodiscard]] inline const credentials_ref& of_the_member() {
   static const credentials_ref itself =
       std::make_shared<const credentials>(credentials{.how = kv::caller::kind::member, .name = {}, .token_at = {}});

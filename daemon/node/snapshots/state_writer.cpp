@@ -8,9 +8,8 @@
 namespace quorumd::node {
 namespace {
 constexpr std::size_t slice_bytes = std::size_t{256} * 1024;
-constexpr std::size_t lease_bytes = 32; // an encoded lease
-// The most that a user, role, grant, permission or token takes. A block has room for unusually long names.
-constexpr std::size_t account_bytes = 512;
+constexpr std::size_t lease_bytes = 32;                                  // an encoded lease
+constexpr std::size_t account_bytes = 3 * kv::auth_text_bytes_max + 128; // the largest item, a permission
 } // namespace
 
 state_blocks::state_blocks(kv::store& store, const membership& members)

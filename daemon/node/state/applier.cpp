@@ -3,6 +3,7 @@
 #include "consensus/types/invariant.hpp"
 #include "consensus/types/planted.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
+#include "daemon/node/state/audit_events.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -92,6 +93,8 @@ bool applier::begin(const entry& e) {
     command_ = std::move(*command);
     if (planted(bug::ignore_sessions) || (planted(bug::forget_answered) && has_answer(command_->call)))
       command_->call = {};
+    audited_user_.reset();
+    if (is_audited(command_->what)) audited_user_ = name_of_caller(store(), command_->by);
     state_.store->begin(e.index(), command_->what, somebody_waits(e), command_->call, command_->by);
     return true;
   }
@@ -117,6 +120,7 @@ void applier::finish(const entry& e) {
   if (command_) {
     const kv::result<kv::reply> r = state_.store->finish();
     observer_.entry_applied(e);
+    if (audited_user_ || !r) audit(e, r);
     answer(e, r);
     command_.reset();
     look_for_lost_rights();
@@ -129,6 +133,17 @@ void applier::finish(const entry& e) {
     QUORUMD_INVARIANT(waiting->term != e.term(), "only commands have someone who waits for them");
     sinks_.failed(waiting->to, request_errc::not_applied);
   }
+}
+
+void applier::audit(const entry& e, const kv::result<kv::reply>& r) {
+  const bool refused = !r && is_refusal(r.error());
+  if (e.index() <= audited_ || (!refused && !audited_user_)) return;
+  const kv::command* what = &command_->what;
+  audit_record record = refused ? audit_of_refusal(store(), command_->by, what) : audit_of(what);
+  if (audited_user_) record.user = *audited_user_;
+  if (!r && !refused) record.error = r.error().message();
+  record.entry = e.index();
+  observer_.audited(record);
 }
 
 void applier::look_for_lost_rights() {

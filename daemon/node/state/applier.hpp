@@ -56,6 +56,8 @@ class applier {
   /// Calls `tell` after each command that took rights from users, before watches get the changes of the next command.
   /// `tell` may change the watches.
   void on_lost_rights(std::function<void()> tell) { rights_lost_ = std::move(tell); }
+  /// The audit log hears only of entries after this one. It heard of the others before the node's restart.
+  void audit_after(log_index recovered) { audited_ = recovered; }
   /// Whether the members or their incarnations may have changed since the last call.
   [[nodiscard]] bool members_changed() { return std::exchange(members_changed_, false); }
 
@@ -76,6 +78,7 @@ class applier {
   [[nodiscard]] bool has_answer(const kv::session_call& c) const;
   [[nodiscard]] bool stop_at(const entry& e, const std::string& what);
   void finish(const entry& e);
+  void audit(const entry& e, const kv::result<kv::reply>& r);
   void look_for_lost_rights();
   [[nodiscard]] client::state_mark mark_now() const;
   void mark();
@@ -92,6 +95,8 @@ class applier {
   observer& observer_;
   std::deque<entry> waiting_;                 ///< taken and not applied
   std::optional<kv::logged_command> command_; ///< the first one's, while it is being applied
+  std::optional<std::string> audited_user_;   ///< its caller, if the audit log has it. The command may delete that user
+  log_index audited_;
   bool members_changed_ = false;
   std::function<void()> rights_lost_;
   std::uint64_t losses_seen_ = 0; ///< see kv::accounts::losses()

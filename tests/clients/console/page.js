@@ -165,7 +165,13 @@ async function leader(page) {
   await state(page, 'The console has ended');
 }
 
-const parts = { markup, many, reading, writing, keyboard, leader };
+/** A key's page names the clients that watch it, and their members. */
+async function watchers(page) {
+  await row(page, 'greeting').click();
+  await page.locator('.watchers li', { hasText: /127\..*keys that begin with greet, on n2/ }).waitFor();
+}
+
+const parts = { watchers, markup, many, reading, writing, keyboard, leader };
 
 (async () => {
   // Chromium's own sandbox does not run as root, nor in most containers. It shows only what this test wrote.

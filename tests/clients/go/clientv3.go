@@ -18,6 +18,7 @@ import (
 	"go.etcd.io/etcd/clientv3/concurrency"
 	"go.etcd.io/etcd/etcdserver/api/v3lock/v3lockpb"
 	"go.etcd.io/etcd/etcdserver/etcdserverpb"
+	"go.etcd.io/etcd/pkg/transport"
 	"google.golang.org/grpc"
 )
 
@@ -28,7 +29,14 @@ func must(err error) {
 }
 
 func dial(endpoints string) *clientv3.Client {
-	c, err := clientv3.New(clientv3.Config{Endpoints: strings.Split(endpoints, ","), DialTimeout: 5 * time.Second})
+	config := clientv3.Config{Endpoints: strings.Split(endpoints, ","), DialTimeout: 5 * time.Second}
+	if ca := os.Getenv("CLIENT_CA"); ca != "" {
+		files := transport.TLSInfo{TrustedCAFile: ca, CertFile: os.Getenv("CLIENT_CERT"), KeyFile: os.Getenv("CLIENT_KEY")}
+		secure, err := files.ClientConfig()
+		must(err)
+		config.TLS, config.Username, config.Password = secure, os.Getenv("CLIENT_USER"), os.Getenv("CLIENT_PASSWORD")
+	}
+	c, err := clientv3.New(config)
 	must(err)
 	return c
 }

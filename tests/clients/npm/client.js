@@ -3,7 +3,12 @@
 const assert = require('assert');
 const { Etcd3, STMConflictError, EtcdLockFailedError } = require('etcd3');
 
-const client = new Etcd3({ hosts: process.argv[2].split(',') });
+const [hosts, ca] = process.argv.slice(2);
+const guarded = ca && {
+  credentials: { rootCertificate: require('fs').readFileSync(ca) },
+  auth: { username: 'root', password: 'sesame' },
+};
+const client = new Etcd3({ hosts: hosts.split(','), ...guarded });
 const soon = (ms) => new Promise((done) => setTimeout(done, ms));
 const once = (emitter, event) => new Promise((done) => emitter.once(event, done));
 

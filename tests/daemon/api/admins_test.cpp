@@ -5,20 +5,27 @@
 #include <unistd.h>
 
 using quorumd::admin::admins;
+using quorumd::kv::admin_level;
 
 // Root, the daemon's own user, and users who are named themselves or through one of their groups may use the admin
-// socket. Others get an error that names them.
+// socket.
 TEST_CASE("the admin socket is for root, the daemon's user and named users") {
   admins a;
   CHECK(a.add({"4001"}, {"5001"}).empty());
-  CHECK_FALSE(a.judge({.uid = 0, .gid = 77, .groups = {}}));
-  CHECK_FALSE(a.judge({.uid = ::geteuid(), .gid = 77, .groups = {}}));
-  CHECK_FALSE(a.judge({.uid = 4001, .gid = 77, .groups = {}}));
-  CHECK_FALSE(a.judge({.uid = 4002, .gid = 5001, .groups = {}}));
-  CHECK_FALSE(a.judge({.uid = 4002, .gid = 77, .groups = {78, 5001}}));
-  const auto why = a.judge({.uid = 4002, .gid = 77, .groups = {78}});
-  REQUIRE(why);
-  CHECK(why->find("4002") != std::string::npos);
+  CHECK(a.judge({.uid = 0, .gid = 77, .groups = {}}) == admin_level::all);
+  CHECK(a.judge({.uid = ::geteuid(), .gid = 77, .groups = {}}) == admin_level::all);
+  CHECK(a.judge({.uid = 4001, .gid = 77, .groups = {}}) == admin_level::all);
+  CHECK(a.judge({.uid = 4002, .gid = 5001, .groups = {}}) == admin_level::all);
+  CHECK(a.judge({.uid = 4002, .gid = 77, .groups = {78, 5001}}) == admin_level::all);
+  CHECK_FALSE(a.judge({.uid = 4002, .gid = 77, .groups = {78}}));
+}
+
+TEST_CASE("a user of the admin socket has the highest of the levels that apply") {
+  admins a;
+  CHECK(a.add({"4001:read", "4003:all"}, {"5001:operate"}).empty());
+  CHECK(a.judge({.uid = 4001, .gid = 77, .groups = {}}) == admin_level::read);
+  CHECK(a.judge({.uid = 4001, .gid = 77, .groups = {5001}}) == admin_level::operate);
+  CHECK(a.judge({.uid = 4003, .gid = 5001, .groups = {}}) == admin_level::all);
 }
 
 // A name without a user is reported, and admits nobody.

@@ -146,6 +146,15 @@ TEST_CASE("users in a snapshot come back as they were") {
   const auto back = decode_snapshot_accounts(section->body);
   REQUIRE(back.has_value());
   CHECK(*back == all);
+
+  // A reader that follows a pointer several times reaches its traversal limit only with many items.
+  for (const account_item& item : all) {
+    const std::vector<account_item> many(1000, item);
+    out.clear();
+    encode_snapshot_accounts(out, many);
+    rest = out.bytes();
+    CHECK(decode_snapshot_accounts(take_snapshot_section(rest)->body).value() == many);
+  }
 }
 
 } // namespace quorumd::testing

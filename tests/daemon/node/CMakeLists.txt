@@ -1,7 +1,7 @@
 quorumd_test(node
   SOURCES administration/catch_up_rounds_test.cpp administration/hand_over_test.cpp
           administration/incarnation_recorder_test.cpp administration/member_tracker_test.cpp
-          admission_test.cpp log_driver_test.cpp turn_clock_test.cpp
+          accounts/password_desk_test.cpp admission_test.cpp log_driver_test.cpp turn_clock_test.cpp
           leases/lease_keeper_test.cpp leases/lease_service_test.cpp
           measuring/stage_recorder_test.cpp
           members/beginning_test.cpp members/leader_presence_test.cpp members/membership_test.cpp

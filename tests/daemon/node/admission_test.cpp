@@ -42,7 +42,13 @@ struct door_rig : members_world {
                     {},
                     1'000'000};
   lease_service leases{{.loop = loop, .log = log, .sinks = sinks, .stages = stages, .wake = wake}, {}, 10ms};
-  read_path reads{{.loop = loop, .state = state, .leases = leases, .sinks = sinks, .stages = stages, .wake = wake},
+  read_path reads{{.loop = loop,
+                   .state = state,
+                   .accounts = accounts,
+                   .leases = leases,
+                   .sinks = sinks,
+                   .stages = stages,
+                   .wake = wake},
                   log_index(),
                   256,
                   {}};

@@ -2,6 +2,7 @@
 
 #include "consensus/raft/core.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
+#include "daemon/node/accounts/account_service.hpp"
 #include "daemon/node/measuring/stage_recorder.hpp"
 #include "daemon/node/members/membership.hpp"
 #include "daemon/node/members/node_observer.hpp"
@@ -108,6 +109,16 @@ struct state_world : coro::test::manual, observer {
   pending_table pending{[this](const pending_table::record& r, request_errc why) { sinks.failed(r.to, why); }};
   chunk_arena arena;
   applier state;
+  const raft::soft_state no_leader{};
+  account_service accounts{{},
+                           nullptr,
+                           {.loop = loop,
+                            .state = state,
+                            .soft = no_leader,
+                            .observer = *this,
+                            .sinks = sinks,
+                            .stages = stages,
+                            .wake = wake}};
 
   void apply(entry_kind kind, std::span<const std::byte> payload, term in = term(1)) {
     std::vector<entry> committed{entry::make(g1, in, state.applied().next(), kind, payload)};

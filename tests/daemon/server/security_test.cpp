@@ -24,8 +24,8 @@ TEST_CASE("a port beyond this machine without TLS is a warning") {
   const std::string client = "listen.client=10.0.0.1:2379";
   CHECK(exposed({peer, client}).size() == 2);
   CHECK(exposed({peer, client, "tls.members=required", "tls.clients=optional"}) ==
-        std::vector<std::string>{"LISTENING ON 10.0.0.1:2379 WITHOUT TLS OR PASSWORDS: whoever reaches this port can "
-                                 "read and change everything. Set tls.clients=required, or keep it on a trusted "
+        std::vector<std::string>{"LISTENING ON 10.0.0.1:2379 WITHOUT TLS: others on the network can "
+                                 "read and change its traffic. Set tls.clients=required, or keep it on a trusted "
                                  "network"});
   const std::vector<std::string> secured{peer, client, "tls.members=required", "tls.clients=required"};
   CHECK(exposed(secured).empty());

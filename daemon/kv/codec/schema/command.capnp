@@ -61,7 +61,7 @@ struct Txn {
 
 struct Context {
   # The command's sender and session. No version writes a time.
-  principal @0 :Text;  # t and the digest of a token, u and a user's name, or m alone: a member
+  principal @0 :Text;  # t and the digest of a token, u and a user's name, or m and an administrator (none: the member)
   session @1 :UInt64;
   sequence @2 :UInt64;
   timeMs @3 :UInt64;  # since 1970, by the clock of the node that accepted the command

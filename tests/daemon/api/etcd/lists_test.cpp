@@ -441,10 +441,15 @@ TEST_CASE("lists: a node that stops sends the rest of its answers") {
   served_rig s(with(1));
   fill(s.client, 40, 300'000);
   const std::int32_t id = s.client.begin(range_path, grpc_client::framed(list_of("k")));
-  REQUIRE(s.client.turn(20ms));
+  while (s.client.so_far(id).body.empty()) REQUIRE(s.client.turn(20ms));
   s.rig.stop_reading();
   std::thread stopper([&] { s.rig.stop_node(20s); });
-  const auto a = s.client.wait(id, 20s);
+  // The client is slower than the node and keeps sending, so the node is done while the kernel still has bytes.
+  for (std::int32_t window = 17 << 20; !s.client.so_far(id).closed && s.client.turn(20ms);) {
+    s.client.open_window(id, ++window);
+    std::this_thread::sleep_for(5ms);
+  }
+  const auto a = s.client.so_far(id);
   CHECK_MESSAGE(a.ok(), a.text);
   CHECK(a.as<pb::RangeResponse>().kvs_size() == 40);
   stopper.join();

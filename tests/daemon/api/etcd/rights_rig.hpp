@@ -22,8 +22,8 @@ class rights_rig {
  public:
   using metadata = grpc_client::headers;
 
-  explicit rights_rig(const std::optional<kv::configure>& settings = {})
-      : rig(with(2))
+  explicit rights_rig(const std::optional<kv::configure>& settings = {}, const api::session_options& o = {})
+      : rig(with(2, o))
       , client(at(rig)) {
     REQUIRE(served(rig.call(client::health_request{})));
     if (settings) REQUIRE(served(rig.call(kv::command(*settings))));
@@ -91,6 +91,11 @@ class rights_rig {
   metadata u;
   metadata none;
 };
+
+/// Every connection is as one whose certificate names the user u.
+inline api::session_options certified_as_u() {
+  return {.own = std::make_shared<const node::credentials>(node::credentials{kv::caller::kind::user, "u", {}})};
+}
 
 inline constexpr std::string_view permission_denied = "etcdserver: permission denied";
 inline constexpr std::string_view user_needed = "etcdserver: user name is empty";

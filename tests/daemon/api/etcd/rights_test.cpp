@@ -1,9 +1,12 @@
+#include "daemon/api/etcd/json_call.hpp"
 #include "daemon/api/etcd/methods.hpp"
 #include "tests/daemon/api/etcd/rights_rig.hpp"
 
 #include "election.pb.h"
 #include "health.pb.h"
 #include "lock.pb.h"
+
+#include <google/protobuf/util/json_util.h>
 
 #include <array>
 #include <chrono>
@@ -14,7 +17,7 @@ namespace {
 
 namespace pb = etcdserverpb;
 using api::etcd::method;
-using message = std::unique_ptr<google::protobuf::MessageLite>;
+using message = std::unique_ptr<google::protobuf::Message>;
 
 enum class needs : std::uint8_t {
   nobody,  ///< anybody may
@@ -207,9 +210,15 @@ message message_for(method m, const std::string& key) {
 }
 
 /// The refusal for want of a right: one of etcd's three, or nothing.
-std::string refusal_of(rights_rig& r, method m, const std::string& key, const grpc_client::headers& by) {
-  const std::string path = "/" + std::string(api::etcd::path_of(m));
-  const std::int32_t id = r.client.begin(path, grpc_client::framed(*message_for(m, key)), by);
+std::string refusal_in(bool json, rights_rig& r, method m, const std::string& key, grpc_client::headers by) {
+  const std::string path =
+      json ? "/v3/" + std::string(api::etcd::json_path_of(m)) : "/" + std::string(api::etcd::path_of(m));
+  std::string body = json ? "" : grpc_client::framed(*message_for(m, key));
+  if (json) {
+    REQUIRE(google::protobuf::util::MessageToJsonString(*message_for(m, key), &body).ok());
+    by.emplace_back("content-type", "application/json");
+  }
+  const std::int32_t id = r.client.begin(path, body, by);
   const auto answered = [&] {
     r.client.turn(std::chrono::milliseconds(5));
     return r.client.so_far(id).closed || r.client.so_far(id).body.size() >= 5;
@@ -218,7 +227,7 @@ std::string refusal_of(rights_rig& r, method m, const std::string& key, const gr
   const grpc_client::answer a = r.client.so_far(id);
   if (!a.closed) r.client.reset(id);
   for (const std::string_view refusal : {permission_denied, user_needed, bad_token}) {
-    const std::string in_watch = " desc = " + std::string(refusal);
+    const std::string in_watch = (json ? "" : " desc = ") + std::string(refusal);
     if (a.text == refusal || a.body.find(in_watch) != std::string::npos) return std::string(refusal);
   }
   return {};
@@ -230,13 +239,14 @@ bool grows(method m) {
          m == method::campaign || m == method::proclaim || m == method::observe;
 }
 
-void check_matrix(rights_rig& r, bool full = false) {
+void check_matrix(rights_rig& r, bool json, bool full = false) {
+  const auto refusal_of = [json](auto&&... all) { return refusal_in(json, all...); };
   const grpc_client::headers nobody;
   const grpc_client::headers stranger{{"token", "abcdefghijklmnop.3"}};
   for (std::size_t i = 0; i < api::etcd::methods_known; ++i) {
     const auto m = static_cast<method>(i);
     const needs n = needs_of(m);
-    if (n == needs::no_call || (full && grows(m))) continue;
+    if (n == needs::no_call || (full && grows(m)) || (json && api::etcd::json_path_of(m).empty())) continue;
     CAPTURE(api::etcd::path_of(m));
     REQUIRE_FALSE(api::etcd::path_of(m).empty());
     const bool open = n == needs::nobody;
@@ -267,7 +277,26 @@ void add_lease(rights_rig& r) {
 TEST_CASE("rights: every method, asked by everybody") {
   rights_rig r;
   add_lease(r);
-  check_matrix(r);
+  SUBCASE("gRPC") {
+    check_matrix(r, false);
+  }
+  SUBCASE("JSON") {
+    check_matrix(r, true);
+  }
+}
+
+TEST_CASE("rights: every method, asked by the user of a certificate") {
+  for (const bool json : {false, true}) {
+    rights_rig r({}, certified_as_u());
+    add_lease(r);
+    for (std::size_t i = 0; i < api::etcd::methods_known; ++i) {
+      const auto m = static_cast<method>(i);
+      if (needs_of(m) == needs::no_call || (json && api::etcd::json_path_of(m).empty())) continue;
+      CAPTURE(api::etcd::path_of(m));
+      CHECK(refusal_in(json, r, m, "k/e", {}) == (needs_of(m) == needs::root ? permission_denied : ""));
+      CHECK(refusal_in(json, r, m, "k/e", {{"token", "bad.1"}}) == (needs_of(m) == needs::nobody ? "" : bad_token));
+    }
+  }
 }
 
 // In etcd, the alarm of a full store took the checks away.
@@ -278,7 +307,8 @@ TEST_CASE("rights: a full store changes nobody's") {
   int keys = 0;
   for (const std::size_t bytes : {100'000, 1'000, 0})
     while (r.put("k/full" + std::to_string(keys++), r.root, std::string(bytes, 'v')).ok()) REQUIRE(keys < 10'000);
-  check_matrix(r, true);
+  check_matrix(r, false, true);
+  check_matrix(r, true, true);
 }
 
 // Tokens in headers, as etcd's clients send them.
@@ -324,6 +354,8 @@ TEST_CASE("rights: one text for a wrong password and for no such user, and nobod
   r.must("Auth/UserAdd", moved);
   CHECK(r.try_log_in("moved", "secret").ok());
   CHECK_FALSE(r.try_log_in("moved", "Secret").ok());
+  moved.set_hashedpassword("bm8gaGFzaA==");
+  CHECK(r.ask("Auth/UserAdd", moved, r.root).code == "3");
 }
 
 namespace {
@@ -370,7 +402,7 @@ TEST_CASE("rights: a watch ends with its right, at once, and the stream goes on"
   CHECK_FALSE(r.client.next<pb::WatchResponse>(lost).canceled());
 }
 
-TEST_CASE("rights: a watch ends with its user, his password, and when authentication begins") {
+TEST_CASE("rights: a watch ends with its user, the password, and when authentication begins") {
   rights_rig r;
   const std::int32_t by_password = watching(r, "k", r.u);
   pb::AuthUserChangePasswordRequest change;

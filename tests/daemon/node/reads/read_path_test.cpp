@@ -18,7 +18,13 @@ struct path_rig : state_world {
   read_path reads;
 
   explicit path_rig(std::uint64_t recovered = 0, std::size_t slice_cost = 256)
-      : reads({.loop = loop, .state = state, .leases = leases, .sinks = sinks, .stages = stages, .wake = wake},
+      : reads({.loop = loop,
+               .state = state,
+               .accounts = accounts,
+               .leases = leases,
+               .sinks = sinks,
+               .stages = stages,
+               .wake = wake},
               log_index(recovered), slice_cost, {}) {
     leases.attach(state.store());
   }

@@ -11,13 +11,16 @@
 
 namespace quorumd::api {
 
-/// Hashes passwords with scrypt (RFC 7914), and compares them also with the bcrypt hashes of etcd. The loop of those
-/// who ask is stopped before this ends.
+class live_jwt_keys;
+
+/// Hashes passwords with scrypt (RFC 7914), and also compares them with etcd's bcrypt hashes. Stop the callers' loop
+/// before this is destroyed.
 class passwords final : public node::password_hasher {
  public:
   struct options {
     std::size_t threads = 2;
-    unsigned log_cost = 15; ///< new hashes use 2^15 blocks: 32 MiB and a tenth of a second
+    unsigned log_cost = 15;             ///< new hashes use 2^15 blocks: 32 MiB and a tenth of a second
+    const live_jwt_keys* jwt = nullptr; ///< tokens are JWTs while these keys can sign
   };
   explicit passwords(const options& o);
   ~passwords() override;
@@ -27,6 +30,7 @@ class passwords final : public node::password_hasher {
   void compare(std::string password, std::string hashed, coro::loop& back, std::function<void(bool)> done) override;
   [[nodiscard]] std::string keyed_digest(std::string_view password) override;
   [[nodiscard]] token new_token() override;
+  void write_token(grant g, coro::loop& back, std::function<void(std::string)> done) override;
 
  private:
   /// A job that knows its place among all.
@@ -34,7 +38,8 @@ class passwords final : public node::password_hasher {
   template <class Result>
   struct one_job;
   template <class Result>
-  void run(std::function<Result()> work, coro::loop& back, std::function<void(Result)> done);
+  void run(coro::worker& by, std::function<Result()> work, coro::loop& back, std::function<void(Result)> done);
+  [[nodiscard]] coro::worker& next_thread() { return *threads_[next_++ % threads_.size()]; }
 
   const options options_;
   std::array<unsigned char, 32> key_{};
@@ -42,10 +47,13 @@ class passwords final : public node::password_hasher {
   std::list<std::unique_ptr<listed_job>> jobs_;
   std::size_t next_ = 0;
   std::vector<std::unique_ptr<coro::thread_worker>> threads_; ///< they end first
+  std::unique_ptr<coro::thread_worker> signer_; ///< made for the first JWT. Signatures do not wait for passwords
 };
 
 /// The same at once, for tests and the worker threads. The hash names its cost and its salt.
 [[nodiscard]] std::string hash_password(std::string_view password, unsigned log_cost);
+/// Whether this is a hash that matches_password() can compare with, at a bounded cost.
+[[nodiscard]] bool is_password_hash(std::string_view hashed);
 [[nodiscard]] bool matches_password(std::string_view password, const std::string& hashed);
 
 } // namespace quorumd::api

@@ -1,7 +1,8 @@
-#include "daemon/api/passwords.hpp"
+#include "daemon/api/auth/passwords.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "daemon/api/tokens.hpp"
+#include "daemon/api/auth/jwt.hpp"
+#include "daemon/api/auth/tokens.hpp"
 
 #include <crypt.h>
 #include <openssl/crypto.h>
@@ -23,7 +24,7 @@ namespace {
 constexpr std::string_view method = "$scrypt$";
 // Maximums for hashes from outside, which must take neither all memory nor a thread for hours.
 constexpr unsigned log_cost_max = 17;
-constexpr std::string_view bcrypt_cost_max = "16";
+constexpr std::string_view bcrypt_cost_max = "14";
 constexpr std::uint64_t block_size = 8;
 constexpr std::size_t salt_bytes = 16;
 constexpr std::size_t key_bytes = 32;
@@ -105,10 +106,14 @@ std::string hash_password(std::string_view password, unsigned log_cost) {
   return std::string(method) + std::to_string(log_cost) + "$" + hex(salt) + "$" + hex(key);
 }
 
+bool is_password_hash(std::string_view hashed) {
+  const bool is_bcrypt = hashed.starts_with("$2a$") || hashed.starts_with("$2b$") || hashed.starts_with("$2y$");
+  return is_bcrypt ? hashed.size() == 60 && hashed.substr(4, 2) <= bcrypt_cost_max : parse(hashed).has_value();
+}
+
 bool matches_password(std::string_view password, const std::string& hashed) {
   if (const auto own = parse(hashed)) return same(scrypt(password, own->salt, own->log_cost), own->key);
-  const bool is_bcrypt = hashed.starts_with("$2a$") || hashed.starts_with("$2b$") || hashed.starts_with("$2y$");
-  if (!is_bcrypt || std::string_view(hashed).substr(4, 2) > bcrypt_cost_max) return false;
+  if (!is_password_hash(hashed)) return false;
   auto data = std::make_unique<crypt_data>();
   const std::string text(password);
   const char* const made = crypt_r(text.c_str(), hashed.c_str(), data.get());
@@ -147,18 +152,20 @@ struct passwords::one_job final : listed_job {
 };
 
 template <class Result>
-void passwords::run(std::function<Result()> work, coro::loop& back, std::function<void(Result)> done) {
+void passwords::run(coro::worker& by, std::function<Result()> work, coro::loop& back,
+                    std::function<void(Result)> done) {
   auto j = std::make_unique<one_job<Result>>();
   j->work = std::move(work);
   j->tell = std::move(done);
   j->of = this;
   one_job<Result>& submitted = *j;
   submitted.self = jobs_.insert(jobs_.end(), std::move(j));
-  threads_[next_++ % threads_.size()]->submit(submitted, back);
+  by.submit(submitted, back);
 }
 
 void passwords::hash(std::string password, coro::loop& back, std::function<void(std::string)> done) {
   run<std::string>(
+      next_thread(),
       [password = std::move(password), cost = options_.log_cost]() mutable {
         std::string hashed = hash_password(password, cost);
         OPENSSL_cleanse(password.data(), password.size());
@@ -169,6 +176,7 @@ void passwords::hash(std::string password, coro::loop& back, std::function<void(
 
 void passwords::compare(std::string password, std::string hashed, coro::loop& back, std::function<void(bool)> done) {
   run<bool>(
+      next_thread(),
       [password = std::move(password), hashed = std::move(hashed), cost = options_.log_cost]() mutable {
         const bool matches = !hashed.empty() && matches_password(password, hashed);
         if (hashed.empty()) (void)scrypt(password, "nobody", cost); // as long as for a user that there is
@@ -176,6 +184,14 @@ void passwords::compare(std::string password, std::string hashed, coro::loop& ba
         return matches;
       },
       back, std::move(done));
+}
+
+void passwords::write_token(grant g, coro::loop& back, std::function<void(std::string)> done) {
+  const auto keys = options_.jwt != nullptr ? options_.jwt->current() : nullptr;
+  if (!keys || !keys->signs()) return done(token_text(g, nullptr));
+  if (!signer_) signer_ = std::make_unique<coro::thread_worker>("jwt");
+  run<std::string>(
+      *signer_, [g = std::move(g), keys] { return token_text(g, keys.get()); }, back, std::move(done));
 }
 
 std::string passwords::keyed_digest(std::string_view password) {

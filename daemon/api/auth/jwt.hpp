@@ -1,0 +1,79 @@
+#pragma once
+
+#include "wire/tls/context.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace quorumd::api {
+
+/// The claims of a JWT that quorumd reads. Times are seconds since 1970.
+struct jwt_claims {
+  std::string user;
+  std::int64_t begins = 0;
+  std::int64_t expires = INT64_MAX;
+  std::uint64_t auth_revision = 0; ///< written for etcd's sake, and never compared
+  /// The log-in, if a member issued the JWT. The JWT then also ends with the user's password.
+  std::string log_in{};
+};
+
+/// Signs and verifies JWTs (RFC 7519) with one method. A token's header cannot choose another one. It never changes, so
+/// any thread may use it.
+class jwt_keys {
+ public:
+  static constexpr std::size_t token_bytes_max = 8192;
+  /// A key's `kid` is the name of its file without the extension.
+  struct options {
+    std::string method;                   ///< such as RS256
+    std::string signing_key{};            ///< PEM file; empty: this node issues no JWT
+    std::vector<std::string> more_keys{}; ///< PEM files of further keys that verify
+  };
+  [[nodiscard]] static tls::loaded<std::shared_ptr<const jwt_keys>> load(const options& o);
+  ~jwt_keys();
+
+  [[nodiscard]] bool signs() const { return signs_; }
+  [[nodiscard]] std::string sign(const jwt_claims& c) const;
+  /// Nothing unless one of the keys signed the token. The caller compares the times.
+  [[nodiscard]] std::optional<jwt_claims> verify(std::string_view token) const;
+
+ private:
+  struct key;
+  jwt_keys();
+
+  std::string method_;
+  std::vector<key> keys_; ///< the one that signs is the first
+  bool signs_ = false;
+};
+
+/// The claims in a JWT's JSON text; nothing if they are malformed or name no user.
+[[nodiscard]] std::optional<jwt_claims> parse_claims(std::string_view json);
+
+/// The keys in force. From any thread.
+class live_jwt_keys {
+ public:
+  /// Null: this node takes no JWT.
+  [[nodiscard]] std::shared_ptr<const jwt_keys> current() const {
+    const std::lock_guard lock(mutex_);
+    return current_;
+  }
+  void replace(std::shared_ptr<const jwt_keys> k) {
+    const std::lock_guard lock(mutex_);
+    current_ = std::move(k);
+    ++changes_;
+  }
+  [[nodiscard]] std::uint64_t changes() const { return changes_.load(); }
+
+ private:
+  mutable std::mutex mutex_; // taken once for each new token; other requests read only changes_
+  std::shared_ptr<const jwt_keys> current_;
+  std::atomic<std::uint64_t> changes_{0};
+};
+
+} // namespace quorumd::api

@@ -1,0 +1,97 @@
+#include "daemon/api/auth/tokens.hpp"
+
+#include "daemon/api/auth/jwt.hpp"
+
+#include <absl/strings/escaping.h>
+#include <openssl/evp.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <ctime>
+#include <memory>
+
+namespace quorumd::api {
+namespace {
+
+/// 120 bits. A token's letters have 91.
+constexpr std::size_t digest_bytes = 15;
+
+/// Splits `TEXT.INDEX`. The index is 0 if there is none.
+std::pair<std::string_view, log_index> split_token(std::string_view text) {
+  const std::size_t dot = text.rfind('.');
+  std::uint64_t at = 0;
+  if (dot != std::string_view::npos) std::from_chars(text.data() + dot + 1, text.data() + text.size(), at);
+  return {text.substr(0, dot), log_index(at)};
+}
+
+} // namespace
+
+std::string token_digest(std::string_view letters) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+  unsigned size = 0;
+  EVP_Digest(letters.data(), letters.size(), digest.data(), &size, EVP_sha256(), nullptr);
+  return {reinterpret_cast<const char*>(digest.data()), digest_bytes};
+}
+
+std::string token_text(const node::password_hasher::grant& g, const jwt_keys* signer) {
+  const std::string place = "." + std::to_string(g.at.value());
+  if (signer == nullptr) return g.secret.letters + place;
+  // The claim has the digest. With the letters, a client could go on after the JWT has expired.
+  return signer->sign({.user = g.user,
+                       .expires = std::time(nullptr) + g.lifetime / std::chrono::seconds(1),
+                       .auth_revision = g.auth_revision,
+                       .log_in = absl::WebSafeBase64Escape(g.secret.digest) + place});
+}
+
+node::credentials_ref token_reader::make(kv::caller::kind how, std::string name, log_index at) const {
+  return std::make_shared<const node::credentials>(node::credentials{how, std::move(name), at, from_});
+}
+
+const node::credentials_ref& token_reader::unknown() {
+  if (!unknown_) unknown_ = make(kv::caller::kind::token, {});
+  return unknown_;
+}
+
+const node::credentials_ref& token_reader::read(std::string_view text, coro::time_point now) {
+  constexpr std::string_view scheme = "Bearer ";
+  if (text.starts_with(scheme)) text.remove_prefix(scheme.size());
+  if (text.size() > jwt_keys::token_bytes_max) return unknown();
+  if (!last_ || text != text_ || (is_jwt_ && key_changes_ != keys_->changes())) {
+    if (now >= counted_until_) {
+      bad_signatures_ = 0;
+      counted_until_ = now + std::chrono::seconds(1);
+    }
+    const bool is_jwt = keys_ != nullptr && std::ranges::count(text, '.') == 2;
+    if (is_jwt && bad_signatures_ >= bad_signatures_max) return unknown();
+    text_ = text;
+    is_jwt_ = is_jwt;
+    const auto [letters, at] = split_token(text);
+    if (is_jwt)
+      read_jwt(text);
+    else
+      last_ = make(kv::caller::kind::token, token_digest(letters), at);
+  }
+  if (!is_jwt_) return last_;
+  const std::int64_t seconds = std::time(nullptr);
+  return seconds >= begins_ && seconds < expires_ ? last_ : unknown();
+}
+
+void token_reader::read_jwt(std::string_view text) {
+  key_changes_ = keys_->changes();
+  last_ = unknown();
+  const auto keys = keys_->current();
+  const auto claims = keys ? keys->verify(text) : std::nullopt;
+  if (!claims) ++bad_signatures_;
+  if (!claims || claims->user.size() > kv::auth_text_bytes_max) return;
+  begins_ = claims->begins;
+  expires_ = claims->expires;
+  const auto [encoded, at] = split_token(claims->log_in);
+  std::string digest;
+  if (claims->log_in.empty())
+    last_ = make(kv::caller::kind::user, claims->user);
+  else if (absl::WebSafeBase64Unescape({encoded.data(), encoded.size()}, &digest) && digest.size() == digest_bytes)
+    last_ = make(kv::caller::kind::token, std::move(digest), at);
+}
+
+} // namespace quorumd::api

@@ -1,0 +1,42 @@
+#pragma once
+
+#include "daemon/cli/framework/command_error.hpp"
+#include "wire/tls/authority.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorumd::cli {
+
+/// A folder with ca.crt, ca.key, and the certificates that this CA issued.
+class ca_folder {
+ public:
+  static constexpr std::uint64_t authority_days = 3650;
+  static constexpr std::uint64_t certificate_days = 365;
+
+  /// Existing files are replaced only with `force`.
+  explicit ca_folder(std::string path, bool force = false)
+      : path_(std::move(path))
+      , force_(force) {}
+
+  [[nodiscard]] std::string file(const std::string& name) const { return path_ + "/" + name; }
+  /// Makes the folder and a new CA in it.
+  [[nodiscard]] result<void> create(const std::string& name, std::uint64_t days = authority_days) const;
+  [[nodiscard]] result<tls::identity> authority() const;
+  /// Makes a certificate for the name and the hosts. It writes nothing.
+  [[nodiscard]] result<tls::identity> issue(const std::string& name, const std::vector<std::string>& hosts,
+                                            std::uint64_t days = certificate_days) const;
+  /// Writes NAME.crt, and NAME.key unless the key is empty.
+  [[nodiscard]] result<void> write(const std::string& name, const tls::identity& made) const;
+  /// Adds the certificate in that file to ca.crl.
+  [[nodiscard]] result<void> revoke(const std::string& path, std::uint64_t days) const;
+
+ private:
+  std::string path_;
+  bool force_;
+};
+
+} // namespace quorumd::cli

@@ -1,0 +1,122 @@
+#include "daemon/node/state/audit_events.hpp"
+
+#include <initializer_list>
+#include <optional>
+#include <string_view>
+#include <variant>
+
+namespace quorumd::node {
+namespace {
+
+void add_word(std::string& to, std::string_view word) {
+  if (!word.empty()) to.append(to.empty() ? "" : " ").append(word);
+}
+
+audit_record act(const char* action, std::initializer_list<std::string_view> object = {}) {
+  audit_record r{.action = action};
+  for (const std::string_view word : object) add_word(r.object, word);
+  return r;
+}
+
+std::string setting_word(const char* name, std::optional<std::uint64_t> value, const char* unit = "") {
+  return value ? std::string(name) + "=" + std::to_string(*value) + unit : std::string();
+}
+
+/// Actions have the names of the command line.
+struct describer {
+  template <class Other>
+  audit_record operator()(const Other&) const {
+    return act("command");
+  }
+  audit_record operator()(const kv::command* c) const { return std::visit(*this, *c); }
+  audit_record operator()(const kv::auth_command& c) const { return std::visit(*this, c.what); }
+
+  audit_record operator()(const kv::key_read&) const { return act("read"); }
+  audit_record operator()(const kv::put&) const { return act("put"); }
+  audit_record operator()(const kv::delete_range&) const { return act("del"); }
+  audit_record operator()(const kv::txn&) const { return act("txn"); }
+  audit_record operator()(const kv::compact&) const { return act("compact"); }
+  audit_record operator()(const kv::grant_lease&) const { return act("lease grant"); }
+  audit_record operator()(const kv::revoke_lease&) const { return act("lease revoke"); }
+  audit_record operator()(const kv::lease_question& q) const {
+    return act(q.what == kv::lease_question::kind::renew ? "lease renew" : "lease show");
+  }
+  audit_record operator()(const kv::configure& c) const {
+    return act("settings", {setting_word("history.keep_revisions", c.keep_revisions),
+                            setting_word("history.bytes_max", c.history_bytes_max),
+                            setting_word("history.keep_for", c.keep_for_ms, "ms"),
+                            setting_word("storage.quota_bytes", c.quota_bytes)});
+  }
+
+  audit_record operator()(const kv::auth_question& q) const { return act("see users", {q.name}); }
+  audit_record operator()(const kv::enable_auth&) const { return act("auth enable"); }
+  audit_record operator()(const kv::disable_auth&) const { return act("auth disable"); }
+  audit_record operator()(const kv::add_user& c) const { return act("user add", {c.name}); }
+  audit_record operator()(const kv::delete_user& c) const { return act("user delete", {c.name}); }
+  audit_record operator()(const kv::set_password& c) const { return act("user password", {c.name}); }
+  audit_record operator()(const kv::grant_role& c) const { return act("user grant", {c.user, c.role}); }
+  audit_record operator()(const kv::revoke_role& c) const { return act("user revoke", {c.user, c.role}); }
+  audit_record operator()(const kv::add_role& c) const { return act("role add", {c.name}); }
+  audit_record operator()(const kv::delete_role& c) const { return act("role delete", {c.name}); }
+  audit_record operator()(const kv::grant_permission& c) const {
+    using enum kv::permission_type;
+    const char* const type = c.what.type == read ? "read" : c.what.type == write ? "write" : "readwrite";
+    return act("role grant", {c.role, type, c.what.key, c.what.range_end});
+  }
+  audit_record operator()(const kv::revoke_permission& c) const {
+    return act("role revoke", {c.role, c.key, c.range_end});
+  }
+
+  audit_record operator()(kv::errand e) const {
+    switch (e) {
+    case kv::errand::inspect:
+      return act("inspect");
+    case kv::errand::copy_state:
+      return act("snapshot save");
+    case kv::errand::change_cluster:
+      return act("change the cluster");
+    case kv::errand::maintain:
+      return act("maintain");
+    default:
+      return act("status");
+    }
+  }
+};
+
+} // namespace
+
+bool is_audited(const kv::command& c) {
+  if (const auto* s = std::get_if<kv::configure>(&c)) return !s->initial && !describer()(*s).object.empty();
+  return std::holds_alternative<kv::auth_command>(c) && !kv::is_members_own(c);
+}
+
+bool is_refusal(const kv::error& e) {
+  return e.code() == kv::errc::user_needed || e.code() == kv::errc::token_unknown ||
+         e.code() == kv::errc::permission_denied;
+}
+
+audit_record audit_of(const kv::any_request& what) {
+  return std::visit(describer(), what);
+}
+
+audit_record audit_of(const client::member_change& c) {
+  audit_record r{.action = std::string("member ") + client::name_of(c.action)};
+  for (const client::member_spec& m : c.members)
+    add_word(r.object, m.address.empty() ? m.name : m.name + "=" + m.address);
+  return r;
+}
+
+audit_record audit_of_refusal(const kv::store& s, const kv::caller& by, const kv::any_request& what) {
+  audit_record r = audit_of(what);
+  r.user = name_of_caller(s, by);
+  r.missing = kv::missing_right(s.accounts(), s.leases(), by, what);
+  return r;
+}
+
+std::string name_of_caller(const kv::store& s, const kv::caller& by) {
+  if (by.how != kv::caller::kind::token) return std::string(by.name);
+  const auto who = s.accounts().recognise(by);
+  return who ? s.accounts().user_of(*who)->name : std::string();
+}
+
+} // namespace quorumd::node

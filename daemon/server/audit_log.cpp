@@ -1,0 +1,116 @@
+#include "daemon/server/audit_log.hpp"
+
+#include <fmt/chrono.h>
+#include <spdlog/spdlog.h>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <utility>
+
+namespace quorumd::daemon {
+namespace {
+
+using std::chrono::system_clock;
+
+void add_field(std::string& line, const char* name, std::string_view text) {
+  if (text.empty()) return;
+  line.append(",\"").append(name).append("\":\"");
+  for (const char c : printable(text)) line.append(c == '"' || c == '\\' ? "\\" : "").push_back(c);
+  line += '"';
+}
+
+} // namespace
+
+std::string printable(std::string_view text) {
+  std::string out;
+  for (const char c : text.substr(0, 1024))
+    if (c >= ' ' && c <= '~' && c != '\\')
+      out += c;
+    else
+      out += fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
+  return out;
+}
+
+audit_log::audit_log(config::audit_settings s, std::string node)
+    : settings_(std::move(s))
+    , node_(std::move(node)) {
+  if (settings_.journal || !settings_.file.empty()) writer_ = std::thread([this] { run(); });
+}
+
+audit_log::~audit_log() {
+  if (!writer_.joinable()) return;
+  {
+    const std::lock_guard lock(mutex_);
+    stopping_ = true;
+  }
+  changed_.notify_one();
+  writer_.join();
+}
+
+std::string audit_log::line_of(const node::audit_record& r, system_clock::time_point at) const {
+  std::string line = fmt::format(R"({{"time":"{:%Y-%m-%dT%H:%M:%S}.{:03}Z")", fmt::gmtime(system_clock::to_time_t(at)),
+                                 at.time_since_epoch() / std::chrono::milliseconds(1) % 1000);
+  add_field(line, "node", node_);
+  add_field(line, "user", r.user);
+  add_field(line, "from", r.from);
+  add_field(line, "action", r.action);
+  add_field(line, "object", r.object);
+  add_field(line, "outcome", !r.missing.empty() ? "refused" : !r.error.empty() ? "failed" : "done");
+  add_field(line, "missing", r.missing);
+  add_field(line, "error", r.error);
+  if (r.entry) line += fmt::format(R"(,"entry":{})", r.entry.value());
+  return line + "}\n";
+}
+
+void audit_log::add(const node::audit_record& r, system_clock::time_point now) {
+  if (!writer_.joinable()) return;
+  const std::lock_guard lock(mutex_);
+  const auto second = std::chrono::floor<std::chrono::seconds>(now);
+  if (std::exchange(second_, second) != second) refusals_ = 0;
+  const bool fits = r.missing.empty() ? queue_.size() < queue_bytes_max
+                                      : ++refusals_ <= refusals_a_second_max && queue_.size() < queue_bytes_max / 2;
+  if (fits)
+    queue_ += line_of(r, now);
+  else
+    ++omitted_;
+  if (fits || omitted_ == 1) changed_.notify_one();
+}
+
+std::string audit_log::append(std::string_view lines) const {
+  if (settings_.file.empty()) return {};
+  const int fd = ::open(settings_.file.c_str(), O_CREAT | O_APPEND | O_WRONLY | O_CLOEXEC, 0600);
+  ssize_t n = fd;
+  while (n >= 0 && !lines.empty()) {
+    n = ::write(fd, lines.data(), lines.size());
+    if (n > 0) lines.remove_prefix(static_cast<std::size_t>(n));
+  }
+  std::string why = n < 0 ? "audit.file: cannot write " + settings_.file.string() + ": " + std::strerror(errno) : "";
+  if (fd >= 0) ::close(fd);
+  return why;
+}
+
+void audit_log::run() {
+  std::string failure;
+  for (bool last = false; !last;) {
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [this] { return stopping_ || !queue_.empty() || omitted_ != 0; });
+    changed_.wait_for(lock, std::chrono::seconds(1), [this] { return stopping_ || !queue_.empty(); });
+    last = stopping_;
+    std::string lines = std::exchange(queue_, {});
+    const std::uint64_t omitted = std::exchange(omitted_, 0);
+    lock.unlock();
+    if (omitted != 0)
+      lines += line_of({.action = "omit events", .object = std::to_string(omitted)}, system_clock::now());
+    const std::string why = append(lines);
+    if (std::exchange(failure, why) != why && !why.empty())
+      spdlog::error("{}. The audit log goes to standard error meanwhile", why);
+    if (settings_.journal || !why.empty()) std::fwrite(lines.data(), 1, lines.size(), stderr);
+  }
+}
+
+} // namespace quorumd::daemon

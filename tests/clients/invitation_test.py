@@ -1,0 +1,106 @@
+"""Members get their certificates from `quorumd init --tls`, and from the token of `quorumd invite`."""
+
+import os
+import socket
+import ssl
+import subprocess
+import time
+import unittest
+
+from cluster import QUORUMD, GuardedCluster, SecureCluster, eventually, run
+
+
+class Invitations(unittest.TestCase):
+    def use(self, cluster):
+        self.cluster = cluster
+        self.addCleanup(cluster.close)
+        return cluster
+
+    def guarded(self, *settings):
+        return self.use(GuardedCluster("invite", nodes=1, settings=("tls.client_certs=required", *settings)))
+
+    def invite(self, *words):
+        c = self.cluster
+        return run([QUORUMD, "--socket", c.file("n1.sock"), "invite", "n2", "--host", c.ip, "--dir", c.folder,
+                    *words]).stdout.strip()
+
+    def serve(self, token, folder="new"):
+        c = self.cluster
+        return [QUORUMD, "serve", "--join", c.client(0), "--token", token, "--name", "n2", "--data-dir", c.file(folder),
+                "--set", f"listen.peer={c.peer(1)}", "--set", f"listen.client={c.client(1)}"]
+
+    def start(self, words):
+        self.cluster.processes.append(subprocess.Popen(words))
+
+    def refusal(self, token):
+        done = run(self.serve(token, "other"), check=False)
+        self.assertEqual(done.returncode, 78, done.stderr)
+        return done.stderr
+
+    def test_a_token_works_once(self):
+        c = self.guarded()
+        token = self.invite()
+        self.start(self.serve(token))
+        c.admin("member", "add", f"n2={c.peer(1)}")
+        c.cli(1, "put", "app/a", "1")
+        self.assertEqual(os.stat(c.file("new/tls-member.key")).st_mode & 0o777, 0o600)
+        self.assertFalse(os.path.exists(c.file("n2.key")))
+        self.assertIn("it wants a certificate",
+                      run([QUORUMD, "--endpoint", c.client(1), "--cacert", c.ca, "health"], check=False).stderr)
+        self.assertIn("does not know this token", self.refusal(token))
+        c.stop(1)
+        self.start(self.serve(token))
+        eventually(lambda: c.cli(1, "get", "app/a").stdout == "1\n")
+
+    def test_a_plain_client_port(self):
+        c = self.use(SecureCluster("invite", nodes=1, settings=("tls.members=required",)))
+        self.start(self.serve(self.invite()))
+        self.assertIn("n2 is a voter", c.cli(0, "member", "add", f"n2={c.peer(1)}").stdout)
+
+    def test_bad_tokens(self):
+        c = self.guarded()
+        replaced = self.invite()
+        expired = self.invite("--valid", "1s")
+        time.sleep(1.1)
+        for token in (replaced, expired, expired[:-8] + "0" * 8):
+            self.assertIn("does not know this token", self.refusal(token))
+        self.assertIn("expected the whole token", self.refusal(expired[:-1]))
+        self.assertIn("permission denied", c.cli(0, "invite", "n2", "--host", c.ip, "--dir", c.folder, check=False).stderr)
+
+    def test_a_new_member_is_no_more_open_than_the_others(self):
+        self.guarded("tls.client_names=ann,n2")
+        self.assertIn("Copy a member's section tls", self.refusal(self.invite()))
+
+    def test_a_client_without_a_certificate_gets_nothing_else(self):
+        c = self.guarded()
+        for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
+            trust = ssl.create_default_context(cafile=c.ca)
+            trust.maximum_version = version
+
+            def ask(protocol, request, session=None, trust=trust):
+                trust.set_alpn_protocols([protocol])
+                try:
+                    with trust.wrap_socket(socket.create_connection((c.ip, c.port(0)), 20), server_hostname=c.ip,
+                                           session=session) as s:
+                        s.sendall(request)
+                        return s.recv(100), s.session
+                except (ssl.SSLError, ConnectionError):
+                    return b"", None
+
+            answer, session = ask("quorumd-invitation", b"JOIN" + bytes(32))
+            self.assertEqual(answer, b"JOIN")
+            health = b"GET /health HTTP/1.0\r\n\r\n"
+            self.assertEqual(ask("quorumd-invitation", health)[0], b"")
+            self.assertEqual(ask("http/1.1", health, session)[0], b"")
+
+    def test_init(self):
+        c = self.use(SecureCluster("init", nodes=0))
+        run([QUORUMD, "init", "--tls", "--name", "demo", f"a={c.peer(0)}", f"b={c.peer(1)}", "--dir", c.file("demo")])
+        for name in "ab":
+            self.start([QUORUMD, "serve", "--config", c.file(f"demo/{name}.yaml")])
+        eventually(lambda: c.cli(1, "--cacert", c.file("demo/ca.crt"), "put", "a", "1"))
+        self.assertIn("expects TLS", c.cli(0, "get", "a", check=False).stderr)
+
+
+if __name__ == "__main__":
+    unittest.main(warnings="ignore")

@@ -1,0 +1,112 @@
+#include "wire/tls/signature.hpp"
+
+#include "consensus/types/invariant.hpp"
+#include "wire/tls/openssl.hpp"
+#include "wire/tls/pem.hpp"
+
+#include <algorithm>
+#include <array>
+#include <vector>
+
+namespace quorumd::tls {
+
+struct signature_method {
+  std::string_view name;
+  int key_type;
+  const char* digest;
+  int bits; ///< RSA: at least. EC: exactly
+  const char* key_name;
+};
+
+namespace {
+
+constexpr const char* rsa_key = "an RSA key of at least 2048 bits";
+constexpr std::array<signature_method, 10> signature_methods{{
+    {"RS256", EVP_PKEY_RSA, "SHA256", 2048, rsa_key},
+    {"RS384", EVP_PKEY_RSA, "SHA384", 2048, rsa_key},
+    {"RS512", EVP_PKEY_RSA, "SHA512", 2048, rsa_key},
+    {"PS256", EVP_PKEY_RSA, "SHA256", 2048, rsa_key},
+    {"PS384", EVP_PKEY_RSA, "SHA384", 2048, rsa_key},
+    {"PS512", EVP_PKEY_RSA, "SHA512", 2048, rsa_key},
+    {"ES256", EVP_PKEY_EC, "SHA256", 256, "a P-256 key"},
+    {"ES384", EVP_PKEY_EC, "SHA384", 384, "a P-384 key"},
+    {"ES512", EVP_PKEY_EC, "SHA512", 521, "a P-521 key"},
+    {"EdDSA", EVP_PKEY_ED25519, nullptr, 0, "an Ed25519 key"},
+}};
+
+using digest_ptr = std::unique_ptr<EVP_MD_CTX, freed<EVP_MD_CTX_free>>;
+using ecdsa_ptr = std::unique_ptr<ECDSA_SIG, freed<ECDSA_SIG_free>>;
+
+/// `init` is OpenSSL's function that begins to sign, or to verify. Null if it fails.
+digest_ptr begin_digest(decltype(EVP_DigestSignInit_ex) init, const signature_method& m, EVP_PKEY* key) {
+  digest_ptr d(EVP_MD_CTX_new());
+  EVP_PKEY_CTX* how = nullptr;
+  if (init(d.get(), &how, m.digest, nullptr, nullptr, key, nullptr) != 1) return nullptr;
+  if (!m.name.starts_with("PS")) return d;
+  // Some of Go's libraries sign with a longer salt than the RFC's.
+  const int salt = init == EVP_DigestSignInit_ex ? RSA_PSS_SALTLEN_DIGEST : RSA_PSS_SALTLEN_AUTO;
+  const bool set =
+      EVP_PKEY_CTX_set_rsa_padding(how, RSA_PKCS1_PSS_PADDING) == 1 && EVP_PKEY_CTX_set_rsa_pss_saltlen(how, salt) == 1;
+  return set ? std::move(d) : nullptr;
+}
+
+// A JWT has ECDSA's two numbers side by side, each with the size of the curve. OpenSSL has them in DER.
+
+std::string ecdsa_from_der(std::string_view der, int bits) {
+  const int half = (bits + 7) / 8;
+  const unsigned char* from = bytes_of(der);
+  const ecdsa_ptr s(d2i_ECDSA_SIG(nullptr, &from, static_cast<long>(der.size())));
+  std::string out(2 * static_cast<std::size_t>(half), '\0');
+  BN_bn2binpad(ECDSA_SIG_get0_r(s.get()), room_of(out), half);
+  BN_bn2binpad(ECDSA_SIG_get0_s(s.get()), room_of(out) + half, half);
+  return out;
+}
+
+std::string ecdsa_to_der(std::string_view both, int bits) {
+  const int half = (bits + 7) / 8;
+  if (both.size() != 2 * static_cast<std::size_t>(half)) return {};
+  const ecdsa_ptr s(ECDSA_SIG_new());
+  ECDSA_SIG_set0(s.get(), BN_bin2bn(bytes_of(both), half, nullptr), BN_bin2bn(bytes_of(both) + half, half, nullptr));
+  std::string der(static_cast<std::size_t>(i2d_ECDSA_SIG(s.get(), nullptr)), '\0');
+  unsigned char* into = room_of(der);
+  i2d_ECDSA_SIG(s.get(), &into);
+  return der;
+}
+
+} // namespace
+
+loaded<signature_key> signature_key::load(std::string_view method, const std::string& path, bool signs) {
+  const auto* const m = std::ranges::find(signature_methods, method, &signature_method::name);
+  if (m == signature_methods.end()) return refusal(path + ": " + std::string(method) + " is not a signature method");
+  key_ptr key;
+  if (std::string wrong = signs ? read_key(path, key) : read_public_key(path, key); !wrong.empty())
+    return refusal(std::move(wrong));
+  const int bits = EVP_PKEY_get_bits(key.get());
+  if (EVP_PKEY_get_base_id(key.get()) != m->key_type || (m->key_type == EVP_PKEY_EC ? bits != m->bits : bits < m->bits))
+    return refusal(path + ": " + std::string(method) + " needs " + m->key_name);
+  signature_key made;
+  made.method_ = m;
+  made.key_ = std::move(key);
+  return made;
+}
+
+std::string signature_key::sign(std::string_view text) const {
+  const digest_ptr d = begin_digest(EVP_DigestSignInit_ex, *method_, key_.get());
+  std::string out(static_cast<std::size_t>(EVP_PKEY_get_size(key_.get())), '\0');
+  std::size_t size = out.size();
+  const bool made = d && EVP_DigestSign(d.get(), room_of(out), &size, bytes_of(text), text.size()) == 1;
+  QUORUMD_INVARIANT(made, "a private key that fits its method signs");
+  out.resize(size);
+  return method_->key_type == EVP_PKEY_EC ? ecdsa_from_der(out, method_->bits) : out;
+}
+
+bool signature_key::verifies(std::string_view text, std::string_view signature) const {
+  const std::string own =
+      method_->key_type == EVP_PKEY_EC ? ecdsa_to_der(signature, method_->bits) : std::string(signature);
+  const digest_ptr d = begin_digest(EVP_DigestVerifyInit_ex, *method_, key_.get());
+  const bool good = d && EVP_DigestVerify(d.get(), bytes_of(own), own.size(), bytes_of(text), text.size()) == 1;
+  ERR_clear_error(); // a TLS stream of this thread would take the error for its own
+  return good;
+}
+
+} // namespace quorumd::tls

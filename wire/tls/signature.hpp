@@ -1,0 +1,29 @@
+#pragma once
+
+#include "wire/tls/context.hpp"
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+struct evp_pkey_st;
+
+namespace quorumd::tls {
+
+struct signature_method;
+
+/// A key for one of the signature methods of JWT (RFC 7518, RFC 8037). Any thread may use it.
+class signature_key {
+ public:
+  /// Reads a PEM file. A key that only verifies may be a public key, a certificate or a private key.
+  [[nodiscard]] static loaded<signature_key> load(std::string_view method, const std::string& path, bool signs);
+
+  [[nodiscard]] std::string sign(std::string_view text) const;
+  [[nodiscard]] bool verifies(std::string_view text, std::string_view signature) const;
+
+ private:
+  const signature_method* method_ = nullptr;
+  std::shared_ptr<evp_pkey_st> key_;
+};
+
+} // namespace quorumd::tls
