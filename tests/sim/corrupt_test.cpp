@@ -53,7 +53,7 @@ node::group& group_of(test_cluster& w, node_id id) {
 void change(test_cluster& w, client::member_change c) {
   std::optional<node::member_answer> answer;
   w.cluster().the_node(w.cluster().leader()).call([&](node::group& g) {
-    g.change_members(c, g.now() + 5s, [&](const node::member_answer& a) { answer = a; });
+    g.change_members(c, {}, g.now() + 5s, [&](const node::member_answer& a) { answer = a; });
   });
   REQUIRE(w.until([&] { return answer.has_value(); }, 10s));
   REQUIRE_MESSAGE(answer->error == node::request_errc::none, answer->text);

@@ -107,6 +107,7 @@ void member_changes::act() {
   if (random_.fork(1).per_mille(plan_.lost_newcomers_per_mille) && lose_a_newcomer(g)) return;
   const auto& voters = now.members.voters;
   const auto& learners = now.members.learners;
+  if (plan_.only_adds) return add(now);
   constexpr std::uint64_t several = 6;
   const std::uint64_t more = plan_.several_changes_per_mille;
   switch (more != 0 && random_.per_mille(more) ? several : random_.below(8)) {
@@ -162,7 +163,7 @@ void member_changes::add(const node::roster& now) {
   const node_id who = any_of(others);
   if (!cluster_.outside(who)) cluster_.expel(who, "it starts again");
   client::member_change c = change_of(member_action::add, who);
-  c.promote = random_.below(4) != 0;
+  c.promote = random_.below(4) != 0 || plan_.only_adds;
   c.members[0].witness = plan_.adds_witnesses && random_.below(3) == 0;
   ask(std::move(c));
 }

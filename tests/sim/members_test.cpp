@@ -31,8 +31,9 @@ client::member_change change(member_action action, const std::string& name, cons
 /// The node's answer to the request, within that time.
 node::member_answer asked(test_cluster& w, node_id of, const client::member_change& c, coro::duration time = 5s) {
   std::optional<node::member_answer> answer;
-  w.cluster().the_node(of).call(
-      [&](node::group& g) { g.change_members(c, g.now() + time, [&](const node::member_answer& a) { answer = a; }); });
+  w.cluster().the_node(of).call([&](node::group& g) {
+    g.change_members(c, {}, g.now() + time, [&](const node::member_answer& a) { answer = a; });
+  });
   REQUIRE(w.until([&] { return answer.has_value(); }, 10s));
   return *answer;
 }

@@ -123,6 +123,7 @@ struct plan {
   std::uint64_t edits_per_mille = 0; ///< restarts with an edited configuration file
   bool false_rows = false;           ///< a test changes the states that members hear from each other
   bool adds_witnesses = false;       ///< among new members; then no disk is lost
+  bool only_adds = false;            ///< the members change in no other way
   bool first_witness = false;        ///< the last of the first members is a witness
   std::uint64_t fast_disks = 0;      ///< the first members, whose log is on a faster disk than log_worker describes
   std::uint64_t slow_member = 0;     ///< a member whose machine needs slow_times as long for everything; 0: none

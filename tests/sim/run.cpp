@@ -141,6 +141,7 @@ class run final : private cluster::listener {
   }
 
   void try_rights(tenants& users) {
+    if (clock_.trace().printing()) clock_.trace().note(clock_.now(), describe(plan_));
     cluster_.boot_all();
     nemesis_.start();
     take_turns(seeds_);

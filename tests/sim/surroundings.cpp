@@ -79,6 +79,53 @@ void become_uneven(plan& o, prng p) {
   o.group.raft.committed_bytes_max = 16384;
 }
 
+// Some bugs show only if one condition lasts for seconds. In an ordinary run, a crash, a small limit or the next change
+// of the members ends it first. So these runs have one hard condition and no other fault.
+
+/// Three members with default limits, and so many clients that the log never rests.
+void become_steady(plan& o) {
+  o = plan{.seed = o.seed, .visit_cost = 1us};
+  o.wal.segment_bytes = std::size_t{1} << 20;
+  o.wal.reserve_bytes = 65536;
+  o.faults.cut = 1;
+  o.fault_pause_most = 1h;
+  o.load.clients = 48;
+  o.load.puts = 1000;
+}
+
+void stay_uneven(plan& o, prng p) {
+  become_steady(o);
+  const std::uint64_t clients = o.load.clients;
+  become_uneven(o, p);
+  o.slow_times = 3000;
+  o.group.raft.inflight_bytes_max = 32768;
+  o.load.clients = clients;
+  o.load.deadline_most = 400ms;
+  o.trouble = 3s;
+}
+
+/// The round trip to a new member is longer than the pause between two looks at its progress.
+void stay_far(plan& o) {
+  become_steady(o);
+  have_patience(o);
+  o.network.delay_least = 40ms;
+  o.network.delay_most = 50ms;
+  o.load.think_most = 100ms;
+  o.spares = 1;
+  o.only_adds = true;
+  o.trouble = 9s;
+}
+
+/// Leases for reads last as long as they may, so a promise that ends a little early matters.
+void stay_on_leases(plan& o) {
+  become_steady(o);
+  o.load = {};
+  o.lease_ticks = o.group.raft.election_ticks;
+  o.leases_per_mille = 1000;
+  o.hold_pause_most = 4s;
+  o.trouble = 30s;
+}
+
 /// Users come and go in a cluster whose members stay the same.
 void have_tenants(plan& o) {
   o.load.tenants = true;
@@ -91,6 +138,9 @@ void have_tenants(plan& o) {
 
 void draw_surroundings(plan& o, const seeds::of_plan& root) {
   if (o.seed % 16 == 15) return have_tenants(o);
+  if (o.seed % 64 == 11) return stay_uneven(o, root.fork(73));
+  if (o.seed % 64 == 21) return stay_on_leases(o);
+  if (o.seed % 64 == 27) return stay_far(o);
   const bool plain_lines = o.network.bytes_a_second == 0 && o.load.large_per_mille == 0 && o.absent == 0;
   prng which = root.fork(70);
   const std::uint64_t drawn = which.below(16);
