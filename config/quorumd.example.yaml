@@ -34,7 +34,7 @@ cluster:
 listen:
   # Address for connections from other members. Required.
   peer: 127.0.0.1:2380
-  # Address for client connections. There is no TLS yet, so keep it on a network that you trust. Required.
+  # Address for client connections. Without tls.clients, keep it on a network that you trust. Required.
   client: 127.0.0.1:2379
   # Unix socket for administration. The command line expects it at /run/quorumd/admin.sock. Required. (at most
   # 107 bytes)
@@ -83,6 +83,29 @@ tls:
   # The name in a client's certificate that is its user: the common name, or the first DNS name, e-mail
   # address or URI among the alternative names. (common_name, alternative_name)
   client_user: common_name
+
+# Log-ins and tokens. 'quorumd auth enable' switches authentication on.
+auth:
+  # A simple token ends after about this time without use. A JWT ends this long after its log-in. (1m to 720h)
+  token_lifetime: 5m
+  # The signature method of all JWTs: RS256, PS256 or ES256, the same with 384 or 512, or EdDSA. (1 to 64
+  # letters, digits, `.`, `_`, `-`)
+  jwt_method: RS256
+  # A private key in PEM. With it, a log-in gets a JWT. The file's name without its extension is the `kid`.
+  # Default: none: simple tokens. (at most 4000 bytes)
+  # jwt_signing_key: /etc/quorumd/jwt/2027.key
+  # Further keys in PEM whose JWTs are valid: an earlier signing key, or the public key of another issuer.
+  jwt_keys: []
+  # Lets clients of etcd's API list the members and renew leases without a user. Patroni before 4.1.1 needs
+  # it. (false, true)
+  open_members_and_renewals: false
+
+# A record of log-ins, refusals, and changes of users, members, certificates and settings.
+audit:
+  # The file to which the audit log is appended, as JSON lines. Default: none. (at most 4000 bytes)
+  # file: /var/log/quorumd/audit.log
+  # Writes the audit log to standard error, which is the journal under systemd. (false, true)
+  journal: false
 
 # Timing and limits of replication. Use the same timing on every member.
 raft:
@@ -234,9 +257,10 @@ http:
 
 # Access to the admin socket.
 admin:
-  # Users, by name or number, that may use the admin socket besides root and the daemon's own user.
+  # Users, by name or number, that may use the admin socket besides root and the daemon's own user. `ann:read`
+  # changes nothing, and `ann:operate` changes no keys and no users.
   users: []
-  # Groups whose members may use the admin socket.
+  # Groups whose members may use the admin socket, with the same levels.
   groups: []
 
 # Logging.

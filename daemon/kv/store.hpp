@@ -344,7 +344,7 @@ class store {
   // The command under way.
   log_index beginning_; ///< 0: none
   session_call call_;   ///< set if the command belongs to a session
-  log_index asker_;     ///< the user who gave it, by the entry that added him; 0: none was needed
+  log_index asker_;     ///< the user who gave it, by the entry that added the user; 0: none was needed
   change making_;       ///< main is 0 if no revision is being made
   std::optional<run_state> state_;
   std::optional<sliced<result<reply>>> running_;

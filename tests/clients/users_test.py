@@ -104,6 +104,20 @@ class Users(ClusterTest):
             self.assertEqual("permission denied" in self.etcdctl(*who, "endpoint", "hashkv"), role == "backup")
             self.assertIn("permission denied", self.quorumd(*who, "get", "app/a"))
 
+    def test_a_restored_cluster_has_its_users(self):
+        c = GuardedCluster("restored", nodes=1, ip_offset=1)
+        self.addCleanup(c.close)
+        c.cli(0, "put", "app/a", "1")
+        c.admin("snapshot", "save", c.file("backup"))
+        c.stop(0)
+        shutil.rmtree(c.file("n1"))
+        run([QUORUMD, "snapshot", "restore", c.file("backup"), "--config", c.file("n1.yaml"), "--bump-revision", "100",
+             "--mark-compacted"])
+        c.start(0)
+        eventually(lambda: c.cli(0, *APP, "get", "app/a").stdout == "1\n")
+        self.assertIn("compacted", c.cli(0, "get", "app/a", "--rev", "2", check=False).stderr)
+        self.assertIn("permission denied", c.cli(0, "get", "b", check=False).stderr)
+
     def test_the_admin_socket_needs_no_user(self):
         c = self.cluster
         follower = (c.leader() + 1) % 3

@@ -61,6 +61,11 @@ TEST_CASE("data directories of earlier builds are opened") {
     for (int round = 0; round < 2; ++round) {
       c.start(0);
       c.wait_healthy(0);
+      if (round == 0 && fixture.string().ends_with("-users.tar.gz")) {
+        REQUIRE(c.at(0, {"get", "key1", "--user", "ann:secret"}).code == 0);
+        REQUIRE(c.at(0, {"get", "later1", "--user", "ann:secret"}).code == 2);
+        REQUIRE(c.at(0, {"auth", "disable", "--user", "root:secret"}).code == 0);
+      }
       const command_result now = c.at(0, {"export", "--prefix", "k"});
       REQUIRE(now.code == 0);
       REQUIRE(exported.find(now.output) != std::string::npos);

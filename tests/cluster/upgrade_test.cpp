@@ -65,6 +65,26 @@ TEST_CASE("history.keep_for waits until every member supports it") {
   REQUIRE(*ended == 76);
 }
 
+TEST_CASE("users wait until every member supports them") {
+  const std::string old = old_program();
+  if (old.empty()) return;
+  cluster c("upgrade_users");
+  if (generation_of(c, old) == generation::first || c.run_other({old, "help", "auth"}).code == 0) return;
+  c.run_program(2, old);
+  c.start_all();
+  c.wait_all_healthy();
+  for (std::size_t i = 0; i < c.size(); ++i) REQUIRE(c.at(i, {"user", "add", "root:secret"}).code == 2);
+  done(c.at(2, {"put", "key", "value"}));
+  restart_with(c, 2, quorumd_program());
+  REQUIRE(eventually([&] { return c.anywhere({"user", "add", "root:secret"}).code == 0; }, seconds(20)));
+  done(c.anywhere({"auth", "enable"}));
+  done(c.at(2, {"snapshot", "save", c.folder() + "/now.snap", "--user", "root:secret"}));
+  REQUIRE(c.stop(2) == 0);
+  c.run_program(2, old); // it would serve everybody
+  c.start(2);
+  REQUIRE(c.node(2).wait(seconds(20)) == 76);
+}
+
 TEST_CASE("a cluster is upgraded node by node under load, and back") {
   const std::string old = old_program();
   if (old.empty()) return;

@@ -67,7 +67,9 @@ class saving {
           .request = {.key = std::string_view("\0", 1), .count_only = true, .skip_count = true}, .serializable = false};
       const coro::time_point deadline = session_.deadline();
       const client::call_result answer = co_await session_.client.call(std::move(body), deadline);
-      if (answer.has_error()) co_return complain(answer.error());
+      // A user for backups may not read keys. The node says so only when it is up to date, which is all that counts.
+      if (answer.has_error() && answer.error().store().code() != kv::errc::permission_denied)
+        co_return complain(answer.error());
       node_ = session_.client.endpoint();
     }
     std::optional<coro::time_point> failing;

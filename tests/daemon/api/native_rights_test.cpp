@@ -71,7 +71,7 @@ std::string native_error(const node_rig& rig, std::string_view token, const clie
   wire::byte_buffer out;
   client::encode_request(out, 1, 20s, client::client_hello{.token = token});
   client::encode_request(out, {.id = 2, .limits = 20s, .body = body});
-  REQUIRE(c.send(out.bytes()));
+  REQUIRE(c.send(out));
   REQUIRE(c.receive(20s).has_value());
   const auto reply = c.receive(20s);
   REQUIRE(reply.has_value());

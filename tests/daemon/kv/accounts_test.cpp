@@ -146,7 +146,7 @@ TEST_CASE("accounts: a permission of the same range replaces the other, and a ro
   CHECK(s.content_hash() == s.recompute_content_hash());
 }
 
-TEST_CASE("tokens: they end with their user, his password, authentication, and by being idle") {
+TEST_CASE("tokens: they end with their user, the password, authentication, and by being idle") {
   store s{options{}};
   auth_rig r(s);
   r.role("r", permission_type::read, "k");

@@ -147,7 +147,7 @@ TEST_CASE("decisions: root changes the cluster, and every user may see its statu
   }
 }
 
-TEST_CASE("decisions: everybody may see himself, and change his own password") {
+TEST_CASE("decisions: users may see themselves, and change their own passwords") {
   const decisions d;
   using kind = auth_question::kind;
   CHECK(d.says(auth_question{.what = kind::user, .name = "u"}) == "ok");

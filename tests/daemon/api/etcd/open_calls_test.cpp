@@ -31,7 +31,7 @@ class bare_connection final : private api::service::protocol, private api::etcd:
 
   explicit bare_connection(node_rig& rig)
       : memory_(2 * replies_max, replies_max)
-      , service_({rig.home(), rig.the_node(), admission_, memory_, measured_}, {}, *this)
+      , service_({rig.home(), rig.the_node(), admission_, memory_, measured_}, {}, *this, "client")
       , calls_(service_, *this, events_) {}
 
   [[nodiscard]] api::service& asks() { return service_; }
@@ -184,7 +184,7 @@ TEST_CASE("open calls: a list whose client has left keeps no revision") {
       return v.key.size() + v.value.size();
     };
     asks.read_at(asks.loop().now());
-    asks.list(1, 0, asks.limits({}), {.request = {.key = "k", .range_end = "l"}, .serializable = true},
+    asks.list(1, 0, asks.limits({}), {}, {.request = {.key = "k", .range_end = "l"}, .serializable = true},
               {.measure = measure});
     asks.submit();
   });

@@ -20,6 +20,7 @@ struct watcher final : watch_client {
   void time_came(coro::time_point) override { heard.emplace_back("time"); }
   void leader_lost() override { heard.emplace_back("leader lost"); }
   void state_lost() override { heard.emplace_back("state lost"); }
+  void rights_lost() override {}
 };
 
 } // namespace
