@@ -59,7 +59,14 @@ void store::begin(log_index index, const command& c, bool answered, const sessio
   state_->making = &making_;
   state_->answered = answered || call; // the session keeps the answer
   state_->visits_max = txn_visits_max;
-  std::visit([this](const auto& each) { start(each); }, c);
+  std::visit(
+      [this]<class Command>(const Command& each) {
+        if constexpr (std::is_same_v<Command, lease_question> || std::is_same_v<Command, auth_question>)
+          outcome_ = error(errc::invalid_option); // questions are answered outside of the log
+        else
+          start(each);
+      },
+      c);
 }
 
 /// Whether the caller may give the command, in this session if it has one. Each member decides so when it applies the
@@ -199,11 +206,6 @@ void store::start(const checkpoint_leases& c) {
   outcome_ = reply{current_, done_reply{}};
 }
 
-/// The leader answers these questions. They never reach the store in the log.
-void store::start(const lease_question&) {
-  outcome_ = error(errc::invalid_option);
-}
-
 void store::start(const auth_command& c) {
   const result<void> done = accounts_.apply(beginning_, sessions_.now_ms(), c);
   if (!done)
@@ -212,11 +214,6 @@ void store::start(const auth_command& c) {
     outcome_ = reply{current_, log_in_reply{.at = beginning_}};
   else
     outcome_ = reply{current_, done_reply{}};
-}
-
-/// Questions are answered like reads.
-void store::start(const auth_question&) {
-  outcome_ = error(errc::invalid_option);
 }
 
 sliced<result<reply>> store::end_lease(lease_id id) {

@@ -249,9 +249,7 @@ class store {
   void start(const revoke_lease& r);
   void start(const expire_lease& e);
   void start(const checkpoint_leases& c);
-  void start(const lease_question& q);
   void start(const auth_command& c);
-  void start(const auth_question& q);
   [[nodiscard]] result<void> admit(const command& c, const caller& by);
   [[nodiscard]] sliced<result<reply>> execute(const delete_range& d);
   [[nodiscard]] sliced<result<reply>> execute(const txn& t);

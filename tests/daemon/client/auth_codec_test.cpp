@@ -58,7 +58,8 @@ TEST_CASE("commands about users come back as they were, with who sent them") {
       const auto back = decode_command(p.payload());
       REQUIRE(back.has_value());
       CHECK(dump(*back) == dump(logged_command{c, by ? call : kv::session_call(), by}));
-      const auto same = caller_in(principal_of(by));
+      const std::string principal = principal_of(by);
+      const auto same = caller_in(principal);
       REQUIRE(same.has_value());
       CHECK(*same == by);
     }

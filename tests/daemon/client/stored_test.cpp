@@ -144,9 +144,9 @@ TEST_CASE("a command of a later version is refused") {
   };
   CHECK(why([](stored_put& p) { store_le<std::uint16_t>(p.kind(), 99); }) == "a command is of an unknown kind");
   CHECK(why([](stored_put& p) { store_le<std::uint16_t>(p.version(), command_version + 1); }) ==
-        "a command has version 5, and this quorumd knows 1 to 4");
+        "a command has version 6, and this quorumd knows 1 to 5");
   CHECK(why([](stored_put& p) { store_le<std::uint16_t>(p.version(), 0); }) ==
-        "a command has version 0, and this quorumd knows 1 to 4");
+        "a command has version 0, and this quorumd knows 1 to 5");
   const auto of_session = [](std::size_t word, std::uint64_t value) {
     stored_put put({.session = session_id(7), .sequence = 3});
     store_le<std::uint64_t>(put.at(11 + word), value); // the context is the last part
@@ -158,7 +158,8 @@ TEST_CASE("a command of a later version is refused") {
                        << 32;
   CHECK(of_session(1, 4) == "read");                                                       // the sequence
   CHECK(of_session(2, 1) == "a command has a context that this version does not support"); // the time
-  CHECK(of_session(4, empty_text) == "a command has a context that this version does not support");
+  CHECK(of_session(4, empty_text).starts_with("not a message")); // a sender without its final zero
+  CHECK_FALSE(caller_in("x: a sender of a later version"));
 }
 
 // The sections of a block are read one after the other, with and without padding.
