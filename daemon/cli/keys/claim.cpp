@@ -63,13 +63,13 @@ coro::task<client::call_result> claim::ask(client::client_body body) {
 }
 
 coro::task<std::optional<int>> claim::stand() {
-  const client::call_result granted =
-      co_await send(&session_, kv::grant_lease{.id = {}, .ttl_s = ttl_.count()}, again::no);
-  if (granted.has_error()) co_return complain(granted.error());
-  const auto* done = body_of<kv::reply>(granted);
-  const auto* lease = done == nullptr ? nullptr : std::get_if<kv::grant_lease_reply>(&done->body);
-  if (lease == nullptr) co_return complain(unexpected_answer(session_));
-  lease_ = lease->id;
+  // With an id of its own, the grant can be repeated when a leader is lost. If its outcome stays unknown, the next step
+  // shows whether the lease exists.
+  const lease_id id(session_.entropy.next() >> 1 | 1);
+  client::client_body grant = kv::command(kv::grant_lease{.id = id, .ttl_s = ttl_.count()});
+  const client::call_result granted = co_await ask(std::move(grant));
+  if (granted.has_error() && granted.error().code() != wire::request_errc::unknown) co_return complain(granted.error());
+  lease_ = id;
   place_.emplace(name_, value_, lease_);
   renewing_.spawn(renew());
 
