@@ -197,6 +197,8 @@ void member_changes::lose_a_disk(node::group& leading) {
 /// depends on its log, unless it is about to become a voter.
 bool member_changes::lose_a_newcomer(node::group& leading) {
   if (leading.core().changing_members() || asked_and_waits()) return false;
+  // A single voter may promote it before it notices the loss. Two voters survive the loss of neither.
+  if (leading.core().members().voters.size() < 2) return false;
   for (const node_id who : leading.members().in_force().members.learners) {
     if (!cluster_.up(who) || leading.state().members().recorded(who)) continue;
     ++counters_[counter::lost_newcomers];
