@@ -177,7 +177,7 @@ class Etcdctl(ClusterTest):
         self.assertIn("Leadership transferred", self.ctl("move-leader", other, at=self.cluster.client(leader)))
         self.assertNotEqual(self.cluster.leader(), leader)
         self.assertIn("not", self.fails("auth", "enable"))
-        self.assertIn("not enabled", self.fails("user", "list"))
+        self.assertIn("user name not found", self.fails("user", "get", "root"))
         self.assertEqual(self.ctl("version").splitlines()[1], "API version: 3.4")
 
     def test_snapshot(self):

@@ -131,7 +131,7 @@ class Users(ClusterTest):
     def test_levels_of_the_admin_socket(self):
         c = self.cluster
         os.chmod(c.folder, 0o755)
-        program = shutil.copy(QUORUMD, c.folder)
+        program = shutil.copy(QUORUMD, c.file("program"))
         for uid, allowed in ((4001, 1), (4002, 2)):
             for number, line in enumerate(("status", "settings history.keep_revisions=0", "put a 1", "user add x:y")):
                 answer = said(["setpriv", f"--reuid={uid}", program, "--socket", c.file("n1.sock"), *line.split()])

@@ -3,8 +3,6 @@
 #include <doctest/doctest.h>
 
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <string>
 #include <vector>
 
@@ -18,9 +16,7 @@ namespace fs = std::filesystem;
 bool holds(cluster& c, std::size_t i, const std::string& bytes) {
   for (const auto& f : fs::recursive_directory_iterator(c.data(i))) {
     if (!f.is_regular_file()) continue;
-    std::ifstream in(f.path(), std::ios::binary);
-    const std::string all{std::istreambuf_iterator<char>(in), {}};
-    if (all.find(bytes) != std::string::npos) return true;
+    if (read_file(f.path()).find(bytes) != std::string::npos) return true;
   }
   return false;
 }
