@@ -1,9 +1,13 @@
 """The cost of TLS and of log-ins: ./dev bench security. Needs h2load (nghttp2-client) and openssl."""
 
+import asyncio
+import concurrent.futures
 import json
 import os
 import pathlib
 import re
+import resource
+import ssl
 import statistics
 import subprocess
 import time
@@ -11,8 +15,8 @@ import time
 from cluster import QUORUMD, Cluster, GuardedCluster, SecureCluster, eventually, need, run
 
 need("h2load", "openssl")
-ROUNDS = 7
-PUTS = 200_000
+ROUNDS = 9
+PUTS = 100_000
 
 
 def processor_us(c):
@@ -20,9 +24,9 @@ def processor_us(c):
     return sum(int(f[11]) + int(f[12]) for f in fields) / os.sysconf("SC_CLK_TCK") * 1e6
 
 
-def begin_bench(c, node, line, nice=0):
-    return subprocess.Popen(["nice", f"-n{nice}", QUORUMD, "--endpoint", c.client(node), *c.options(), "--output", "json",
-                             "bench", "put", "--value-size", "256", *line.split()], stdout=subprocess.PIPE)
+def begin_bench(c, node, line):
+    return subprocess.Popen([QUORUMD, "--endpoint", c.client(node), *c.options(), "--output", "json", "bench", "put",
+                             "--value-size", "256", *line.split()], stdout=subprocess.PIPE)
 
 
 def outcome(bench):
@@ -66,6 +70,29 @@ def handshakes(c):
               f"{(processor_us(c) - before) / count:.0f} us of the server each")
 
 
+async def crowd(c, node, users):
+    """1,000 clients of the JSON API connect at once, log in, and put a key."""
+    os.nice(19)  # this thread only. Real clients have processors of their own
+    resource.setrlimit(resource.RLIMIT_NOFILE, (4096, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
+    trust = ssl.create_default_context(cafile=c.ca)
+
+    async def client(user):
+        reader, writer = await asyncio.open_connection(c.ip, c.port(node), ssl=trust)
+
+        async def post(path, header="", **fields):
+            body = json.dumps(fields)
+            writer.write(f"POST /v3/{path} HTTP/1.1\r\nHost: a\r\n{header}Content-Length: {len(body)}\r\n\r\n{body}".encode())
+            head = await reader.readuntil(b"\r\n\r\n")
+            assert head.startswith(b"HTTP/1.1 200"), head
+            return json.loads(await reader.readexactly(int(re.search(rb"Content-Length: (\d+)", head)[1])))
+
+        token = (await post("auth/authenticate", name=user, password="password"))["token"]
+        await post("kv/put", f"Authorization: {token}\r\n", key="YQ==")
+        writer.transport.abort()
+
+    await asyncio.gather(*(client(f"u{n % users}") for n in range(1000)))
+
+
 def log_ins(c, users=10):
     for n in range(users):
         c.admin("user", "add", f"u{n}:password")
@@ -79,13 +106,8 @@ def log_ins(c, users=10):
         eventually(lambda n=node: c.healthy(n))
         alone = outcome(begin_bench(c, leader, steady))["latency_us"]["p99"]
         load, began = begin_bench(c, leader, steady), time.monotonic()
-        each = 1000 // users
-        # Real clients have processors of their own, so these get a low priority.
-        crowd = [begin_bench(c, node, f"--user u{n}:password --clients {each} --connections {each} --total {each}", 19)
-                 for n in range(users)]
-
-        for clients in crowd:
-            outcome(clients)
+        with concurrent.futures.ThreadPoolExecutor() as thread:
+            thread.submit(asyncio.run, crowd(c, node, users)).result()
         took = time.monotonic() - began
         print(f"1,000 clients of {users} users connect, log in and put after a restart: {took:.1f} s; p99 of 2,000 puts/s "
               f"over 10 s: {alone / 1000:.1f} ms alone, {outcome(load)['latency_us']['p99'] / 1000:.1f} ms beside them")

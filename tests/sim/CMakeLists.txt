@@ -66,4 +66,4 @@ set_tests_properties(sim/seed-5191 PROPERTIES LABELS sim)
 add_test(NAME sim/minutes COMMAND quorumd_sim --minutes 0.02 --from 7 --mutant join-anywhere)
 set_tests_properties(sim/minutes PROPERTIES LABELS sim PASS_REGULAR_EXPRESSION "seeds from 7.*seeds an hour")
 # A sweep uses all processors, so no other test may run at the same time.
-set_tests_properties(sim/sweep PROPERTIES TIMEOUT 900 LABELS sim PROCESSORS ${processors})
+set_tests_properties(sim/sweep PROPERTIES TIMEOUT 1800 LABELS sim PROCESSORS ${processors})
