@@ -136,6 +136,7 @@ class Users(ClusterTest):
             for number, line in enumerate(("status", "settings history.keep_revisions=0", "put a 1", "user add x:y")):
                 answer = said(["setpriv", f"--reuid={uid}", program, "--socket", c.file("n1.sock"), *line.split()])
                 self.assertEqual("needs the level" in answer, number >= allowed, answer)
+        self.assertIn("or the client port", said(["setpriv", "--reuid=4003", program, "--socket", c.file("n1.sock"), "status"]))
         self.audited(user="uid 4002", action="settings", object="history.keep_revisions=0", outcome="done")
         self.audited(user="uid 4002", action="put", missing="the level all")
 

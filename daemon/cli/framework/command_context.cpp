@@ -57,8 +57,9 @@ std::string advice_for(const client::call_error& e) {
   if (e.store().code() == kv::errc::user_needed) return ". Name a user with --user NAME or QUORUMD_USER";
   if (e.store().code() == kv::errc::permission_denied) return ". The node's log names the missing right";
   if (e.message().find("the log-in as") != std::string::npos) return {};
-  if (e.code() == wire::request_errc::denied)
-    return ". Use the client port, which serves every user, with --endpoint HOST:PORT or QUORUMD_ENDPOINT";
+  // The admin socket refuses a user during the hello, so the call has no code.
+  if (e.message().find("nor named in admin.users") != std::string::npos)
+    return ". Use sudo, or the client port with --endpoint HOST:PORT or QUORUMD_ENDPOINT";
   if (e.message().find("is from a CA that is not trusted here") != std::string::npos)
     return ". Name the file of that CA with --cacert FILE or QUORUMD_CACERT";
   if (e.message().find("it wants a certificate, and this end has none") != std::string::npos)
