@@ -71,6 +71,10 @@ bool clients::try_again(client& c) {
   return true;
 }
 
+coro::duration clients::operation_most() const {
+  return plan_.load.deadline_most * (plan_.load.session_clients != 0 ? 1 + tries_max : 1);
+}
+
 void clients::send_again_soon(client& c) {
   ++c.generation; // answers to the earlier attempt are too late
   clock_.after(random_.between(coro::duration(1ms), coro::duration(200ms)),

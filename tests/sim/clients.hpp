@@ -33,6 +33,8 @@ class clients final : private node::reply_sink {
   /// Starts no new operations.
   void stop() { stopped_ = true; }
   [[nodiscard]] bool idle() const;
+  /// The longest time for one operation. A client in a session tries several times, each with a deadline of its own.
+  [[nodiscard]] coro::duration operation_most() const;
   /// Reads everything at each node, linearizably.
   void read_everywhere();
   /// The node is gone, so the clients get no answers from it.

@@ -247,7 +247,7 @@ class run final : private cluster::listener {
     cycles_.stop();
     watchers_.settle();
     informers_.settle();
-    if (!until([&] { return clients_.idle() && renewals_.idle(); }, 10s + plan_.load.deadline_most))
+    if (!until([&] { return clients_.idle() && renewals_.idle(); }, 10s + clients_.operation_most()))
       cluster_.complain("a client waits for ever");
     // With a small window and a long line, a client reads only a hundred kilobytes a second.
     if (!until([&] { return informers_.why_behind().empty(); }, 120s)) cluster_.complain(informers_.why_behind());
