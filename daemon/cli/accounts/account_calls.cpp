@@ -11,15 +11,19 @@
 
 namespace quorumd::cli {
 
-coro::task<int> change_accounts(command_context* s, kv::auth_command c, std::string said) {
-  const client::call_result answer = co_await send(s, kv::command(std::move(c)), again::no);
-  if (answer.has_error()) co_return complain(answer.error());
+int report_change(const command_context& s, const client::call_result& answer, const std::string& said) {
+  if (answer.has_error()) return complain(answer.error());
   const auto* done = body_of<kv::reply>(answer);
-  if (done == nullptr) co_return complain(unexpected_answer(*s));
-  if (!s->json) co_return print(said + "\n");
+  if (done == nullptr) return complain(unexpected_answer(s));
+  if (!s.json) return print(said + "\n");
   std::string out;
   json_writer(out).begin_object().key("revision").number(done->revision.value()).end_object();
-  co_return print(out + "\n");
+  return print(out + "\n");
+}
+
+coro::task<int> change_accounts(command_context* s, kv::auth_command c, std::string said) {
+  const client::call_result answer = co_await send(s, kv::command(std::move(c)), again::no);
+  co_return report_change(*s, answer, said);
 }
 
 coro::task<int> ask_accounts(command_context* s, kv::auth_question q, shown_answer show) {

@@ -12,6 +12,9 @@
 /// The common parts of `user`, `role` and `auth`.
 namespace quorumd::cli {
 
+/// Prints how a change of users or roles ended, and returns the exit code.
+int report_change(const command_context& s, const client::call_result& answer, const std::string& said);
+
 /// Sends the change and prints `said`, or the revision as JSON.
 [[nodiscard]] coro::task<int> change_accounts(command_context* s, kv::auth_command c, std::string said);
 /// Sends the question and prints the answer as `show` formats it. The texts in the question must live until then.

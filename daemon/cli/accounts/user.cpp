@@ -30,13 +30,7 @@ coro::task<int> send_password(command_context* s, const named_user* u, client::p
   client::client_body body = client::password_request{.what = what, .name = u->name, .password = u->password};
   const coro::time_point deadline = s->deadline();
   const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-  if (answer.has_error()) co_return complain(answer.error());
-  const auto* done = body_of<kv::reply>(answer);
-  if (done == nullptr) co_return complain(unexpected_answer(*s));
-  if (!s->json) co_return print(said + "\n");
-  std::string out;
-  json_writer(out).begin_object().key("revision").number(done->revision.value()).end_object();
-  co_return print(out + "\n");
+  co_return report_change(*s, answer, said);
 }
 
 int run_with_password(const invocation& in, client::password_use what) {
