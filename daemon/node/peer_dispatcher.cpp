@@ -82,6 +82,7 @@ void peer_dispatcher::receive(node_id from, wire::forward_request m) {
 
 void peer_dispatcher::receive(node_id from, wire::forward_reply m) {
   parts_.core.learn_commit(m.applied, m.applied_term);
+  parts_.replies.leader_applied(m.applied, m.applied_term);
   parts_.forwards.answered(from, std::move(m), parts_.state.applied());
 }
 

@@ -79,11 +79,12 @@ std::size_t forward_replies::reserved_bytes() const {
 }
 
 void forward_replies::flush() {
+  const auto [applied, applied_term] = std::max(told_, std::pair(state_.applied(), core_.term_at(state_.applied())));
   for (wire::peer_outgoing& m : outgoing_) {
     streams_[m.to].staged_bytes = 0;
     auto& reply = std::get<wire::forward_reply>(m.message);
-    reply.applied = state_.applied();
-    reply.applied_term = core_.term_at(reply.applied);
+    reply.applied = applied;
+    reply.applied_term = applied_term;
   }
   transport_.send(outgoing_);
 }

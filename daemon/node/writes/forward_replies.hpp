@@ -6,9 +6,11 @@
 #include "wire/peer_message.hpp"
 #include "wire/peer_sender.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 namespace quorumd::node {
@@ -31,6 +33,9 @@ class forward_replies final : public reply_sink {
   void stream_began(node_id peer) { ++streams_[peer].generation; }
   /// Where the answer of the member's request goes.
   [[nodiscard]] reply_to answer_to(node_id peer, std::uint64_t id);
+  /// A leader answered this node with its state at that entry. A former leader forwards the writes that wait in its
+  /// queue, and may pass their answers on before it has applied them. Such an answer must name the leader's entry.
+  void leader_applied(log_index index, term of) { told_ = std::max(told_, std::pair(index, of)); }
 
   void wrote(const reply_to& to, const kv::result<kv::reply>& r) override;
   void ranged(const reply_to& to, const kv::result<kv::range_reply>& r) override;
@@ -56,6 +61,7 @@ class forward_replies final : public reply_sink {
   wire::peer_sender& transport_;
   const raft::core& core_;
   const applier& state_;
+  std::pair<log_index, term> told_; ///< the newest entry that a leader's answer named
   chunk_arena arena_;
   std::map<node_id, stream> streams_;
   std::vector<node_id> peers_;
