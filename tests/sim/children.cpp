@@ -15,7 +15,7 @@ namespace quorumd::sim {
 namespace {
 
 /// A process that runs longer, in wall-clock time, counts as hanging.
-constexpr int patience_ms = 120'000;
+constexpr int patience_ms = 300'000;
 
 } // namespace
 

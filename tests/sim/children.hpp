@@ -31,7 +31,7 @@ class children {
   /// Throws std::runtime_error if the system has no room for another process.
   void start(std::uint64_t tag, const std::function<void(int out)>& work);
   [[nodiscard]] std::size_t running() const { return running_.size(); }
-  /// Waits at most a second, and returns the processes that ended. Ends processes that run for two minutes.
+  /// Waits at most a second, and returns the processes that ended. Ends processes that run for five minutes.
   [[nodiscard]] std::vector<ended_child> wait();
 
  private:

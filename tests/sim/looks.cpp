@@ -46,9 +46,9 @@ void cluster::look_at_learners(member& m) {
   look_at_learners_again_ = clock_.now() + 10ms;
   node::group& g = m.group();
   const std::pair<node_id, term> led{m.id, m.seen.soft.term};
-  const bool settled = !g.core().changing_members() && g.state().applied() >= g.members().in_force().index &&
+  const bool at_rest = !g.core().changing_members() && g.state().applied() >= g.members().in_force().index &&
                        m.disturbed_at < clock_.now();
-  if (std::exchange(promoting_, led) != led || !settled) return promotions_.begin_anew();
+  if (std::exchange(promoting_, led) != led || !at_rest) return promotions_.begin_anew();
   std::vector<promotion_checker::learner> learners;
   for (const raft::peer_progress& p : g.core().progress()) {
     const auto record = g.members().in_force().records.find(p.id);

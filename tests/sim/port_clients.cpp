@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::uint64_t clients_owner = 100; // the owner of their loop
-constexpr std::size_t handlers_at_the_end_max = 1'000'000;
+constexpr std::size_t client_handlers_max = 1'000'000;
 
 } // namespace
 
@@ -43,7 +43,7 @@ void port_clients::add_line() {
 port_clients::~port_clients() {
   if (!loop_) return;
   loop_->post([this] { ending_->spawn(end(this)); });
-  clock_.drain(clients_owner, handlers_at_the_end_max);
+  clock_.drain(clients_owner, client_handlers_max);
   lines_.clear();
   asking_.reset();
   ending_.reset();

@@ -283,7 +283,8 @@ class run final : private cluster::listener {
   void leases_end() {
     constexpr coro::duration ttl_most = 3s; // leases with a longer time to live are not awaited
     const lease_checker& leases = cluster_.changes().leases();
-    if (!until([&] { return leases.first_standing(ttl_most) == 0; }, ttl_most + plan_.election_timeout() + 1s))
+    const coro::duration syncs = 4 * plan_.log_worker.most; // the last grant and its end each wait for two
+    if (!until([&] { return leases.first_standing(ttl_most) == 0; }, ttl_most + plan_.election_timeout() + 1s + syncs))
       cluster_.complain("lease " + std::to_string(leases.first_standing(ttl_most)) +
                         " stands, and its time was over long ago");
   }

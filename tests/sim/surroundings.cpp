@@ -39,6 +39,13 @@ void become_slow(plan& o, prng p) {
   // With pauses a job begins at once, so that a write that comes later has to wait for a whole sync.
   o.log_worker = {.least = sync * 4 / 5, .most = sync, .pause_part = 1};
   o.fast_disks = p.below(2);
+  // With a few kilobytes for each sync, or a periodic entry during each, the log could never catch up.
+  const storage::wal_options usual;
+  o.wal.batch_bytes_max = usual.batch_bytes_max;
+  o.wal.queued_bytes_max = usual.queued_bytes_max;
+  o.wal.segment_bytes = std::max<std::size_t>(o.wal.segment_bytes, 524288);
+  o.group.time_interval = 5 * sync;
+  o.group.leases.checkpoint_interval = std::max(o.group.leases.checkpoint_interval, 10 * sync);
   o.crash_candidates_per_mille = 0;
   o.fault_pause_most = 8s;
   o.down_most = 500ms;
