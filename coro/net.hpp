@@ -4,6 +4,7 @@
 #include "coro/loop.hpp"
 #include "coro/task.hpp"
 
+#include <boost/asio/error.hpp>
 #include <boost/system/result.hpp>
 
 #include <cstddef>
@@ -15,6 +16,11 @@
 #include <vector>
 
 namespace quorumd::coro {
+
+/// Whether a read or a write only has to wait.
+[[nodiscard]] inline bool would_block(const boost::system::error_code& e) {
+  return e == boost::asio::error::would_block || e == boost::asio::error::try_again;
+}
 
 /// A host name or address, and a port. Names are resolved at each dial.
 struct endpoint {

@@ -1,14 +1,10 @@
 find_package(doctest REQUIRED)
 
-# Optimizing a test's own code takes longer than it saves. These options follow quorumd_flags, and so override them.
-add_library(quorumd_test_flags INTERFACE)
-target_compile_options(quorumd_test_flags INTERFACE -O0)
-target_compile_definitions(quorumd_test_flags INTERFACE DOCTEST_CONFIG_SUPER_FAST_ASSERTS)
-
 # Doctest and the tests' main, compiled once.
 add_library(quorumd_test_main OBJECT main.cpp)
-target_link_libraries(quorumd_test_main PRIVATE quorumd_flags quorumd_test_flags)
-target_precompile_headers(quorumd_test_main PRIVATE ${PROJECT_SOURCE_DIR}/cmake/precompiled.hpp <doctest/doctest.h>)
+target_link_libraries(quorumd_test_main PRIVATE quorumd_flags)
+target_compile_definitions(quorumd_test_main PUBLIC DOCTEST_CONFIG_SUPER_FAST_ASSERTS)
+quorumd_precompile(quorumd_test_main UNOPTIMIZED)
 
 add_subdirectory(support)
 add_subdirectory(metrics)

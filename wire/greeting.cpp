@@ -10,10 +10,6 @@ namespace {
 
 using boost::system::error_code;
 
-bool would_block(const error_code& error) {
-  return error == boost::asio::error::would_block || error == boost::asio::error::try_again;
-}
-
 std::string describe_io(const error_code& error) {
   return error == boost::asio::error::eof ? "the other end closed the stream before it sent a greeting"
                                           : error.message();
@@ -72,7 +68,7 @@ coro::task<greeting::heard> greeting::listen_unguarded() {
     const boost::system::result<std::size_t> got = stream_->read_some(room);
     if (got) {
       reader_.commit(*got);
-    } else if (would_block(got.error())) {
+    } else if (coro::would_block(got.error())) {
       coro::task<void> ready = stream_->readable();
       co_await std::move(ready);
     } else {
@@ -98,7 +94,7 @@ coro::task<std::string> greeting::say_unguarded(byte_buffer words) {
     const boost::system::result<std::size_t> put = stream_->write_some(words.bytes());
     if (put) {
       words.consume(*put);
-    } else if (would_block(put.error())) {
+    } else if (coro::would_block(put.error())) {
       coro::task<void> ready = stream_->writable();
       co_await std::move(ready);
     } else {

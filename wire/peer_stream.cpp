@@ -17,10 +17,6 @@ using boost::system::result;
 
 constexpr std::size_t unsent_least = 4096; // in the kernel
 
-bool would_block(const error_code& error) {
-  return error == boost::asio::error::would_block || error == boost::asio::error::try_again;
-}
-
 outbound_options queue_options(const transport_options& o, const peer_info& peer) {
   outbound_options q;
   q.pause_bytes = o.queue_pause_bytes;
@@ -125,7 +121,7 @@ void peer_stream::read_batch() {
     const result<std::size_t> got = stream_->read_some(room);
     ++counters_.reads;
     if (!got) {
-      if (would_block(got.error())) return;
+      if (coro::would_block(got.error())) return;
       fail_io("reading", got.error());
       return;
     }
@@ -224,7 +220,7 @@ coro::task<void> peer_stream::run_writer() {
       note_room();
       continue;
     }
-    if (!would_block(put.error())) {
+    if (!coro::would_block(put.error())) {
       fail_io("writing", put.error());
       break;
     }

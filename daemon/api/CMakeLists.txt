@@ -21,6 +21,9 @@ add_library(quorumd_etcd_messages STATIC ${protos})
 set_target_properties(quorumd_etcd_messages PROPERTIES UNITY_BUILD OFF) # each has the same names
 target_compile_options(quorumd_etcd_messages PRIVATE -w)
 target_link_libraries(quorumd_etcd_messages PUBLIC quorumd_flags protobuf::libprotobuf)
+if(QUORUMD_SANITIZE)
+  target_link_libraries(quorumd_etcd_messages PRIVATE quorumd_unoptimized)
+endif()
 target_include_directories(quorumd_etcd_messages SYSTEM INTERFACE ${CMAKE_CURRENT_BINARY_DIR}/proto)
 
 quorumd_library(api

@@ -1,6 +1,6 @@
 # The simulator: real nodes on virtual time, where one seed decides everything.
 quorumd_library(sim_world
-  SOURCES seeds.cpp words.cpp coverage.cpp scheduler.cpp fiber.cpp sim_worker.cpp sim_network.cpp connection.cpp checkers/history.cpp checkers/model.cpp
+  SOURCES seeds.cpp words.cpp coverage.cpp ready_handlers.cpp scheduler.cpp fiber.cpp sim_worker.cpp sim_network.cpp connection.cpp checkers/history.cpp checkers/model.cpp
           checkers/linearizability.cpp checkers/cluster_checkers.cpp checkers/change_history.cpp
           checkers/watch_checker.cpp checkers/list_checker.cpp checkers/lease_checker.cpp checkers/service_checker.cpp checkers/members_checker.cpp checkers/rights_checker.cpp
   USES quorumd_types quorumd_coro quorumd_kv quorumd_model)
@@ -43,6 +43,7 @@ quorumd_test(sim_replay SOURCES replay_test.cpp guided_test.cpp USES quorumd_sim
 
 add_executable(quorumd_sim main.cpp)
 target_link_libraries(quorumd_sim PRIVATE quorumd_sim_cluster)
+quorumd_precompile(quorumd_sim)
 add_dependencies(release_tests quorumd_sim)
 
 # ./dev sim runs the tests that are omitted here, and longer sweeps.
@@ -51,7 +52,7 @@ ProcessorCount(processors)
 if(QUORUMD_SANITIZE)
   add_test(NAME sim/sweep COMMAND quorumd_sim --seeds 1..20)
 else()
-  add_test(NAME sim/sweep COMMAND quorumd_sim --seeds 1..1000)
+  add_test(NAME sim/sweep COMMAND quorumd_sim --seeds 1..400)
   add_test(NAME sim/determinism COMMAND quorumd_sim --seeds 1001..1020 --twice)
   add_test(NAME sim/mutants COMMAND quorumd_sim --mutants --within 100)
   set_tests_properties(sim/determinism sim/mutants PROPERTIES TIMEOUT 900 LABELS sim PROCESSORS ${processors})
@@ -62,7 +63,9 @@ else()
 endif()
 # Heartbeats waited for an append of 137 KB on a line with 600 KB a second.
 add_test(NAME sim/seed-5191 COMMAND quorumd_sim --seed 5191)
-set_tests_properties(sim/seed-5191 PROPERTIES LABELS sim)
+# A former leader passed on the answer to a forwarded write with its own, older index.
+add_test(NAME sim/seed-1134 COMMAND quorumd_sim --seed 1134)
+set_tests_properties(sim/seed-5191 sim/seed-1134 PROPERTIES LABELS sim)
 add_test(NAME sim/minutes COMMAND quorumd_sim --minutes 0.02 --from 7 --mutant join-anywhere)
 set_tests_properties(sim/minutes PROPERTIES LABELS sim PASS_REGULAR_EXPRESSION "seeds from 7.*seeds an hour")
 # A sweep uses all processors, so no other test may run at the same time.

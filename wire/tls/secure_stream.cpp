@@ -26,10 +26,6 @@ constexpr std::size_t answers_bytes_max = std::size_t{64} * 1024;
 /// The first byte of every TLS connection.
 constexpr std::byte handshake_record{0x16};
 
-bool would_block(const error_code& e) {
-  return e == boost::asio::error::would_block || e == boost::asio::error::try_again;
-}
-
 bool speaks_http(std::span<const std::byte> first) {
   const std::string_view text(reinterpret_cast<const char*>(first.data()), first.size());
   return text.starts_with("GET ") || text.starts_with("POST ") || text.starts_with("PUT ") || text.starts_with("HEAD ");
@@ -72,7 +68,7 @@ struct secure_stream::callbacks {
     if (s.state_ == state::open) {
       const auto got = s.below_->read_some({reinterpret_cast<std::byte*>(into), room});
       if (got) return static_cast<int>(*got);
-      if (!would_block(got.error())) {
+      if (!coro::would_block(got.error())) {
         s.io_error_ = got.error();
         return got.error() == boost::asio::error::eof ? 0 : -1;
       }
@@ -232,7 +228,7 @@ coro::task<error_code> secure_stream::read_more() {
     }
     const bool said_nothing = context_->options().server && !recognized_; // as a scanner of ports does
     if (got.error() == boost::asio::error::eof && !said_nothing) co_return make_error_code(errc::ended);
-    if (!would_block(got.error())) co_return got.error();
+    if (!coro::would_block(got.error())) co_return got.error();
     co_await below_->readable();
   }
 }
@@ -265,7 +261,7 @@ error_code secure_stream::send_unsent() {
     if (put)
       unsent_.consume(*put);
     else
-      return would_block(put.error()) ? error_code() : put.error();
+      return coro::would_block(put.error()) ? error_code() : put.error();
   }
   return {};
 }
@@ -333,7 +329,7 @@ result<std::size_t> secure_stream::write_some(std::span<const std::byte> from) {
   }
   accepted_ += taken;
   const auto put = below_->write_some(records.bytes());
-  if (!put && !would_block(put.error())) {
+  if (!put && !coro::would_block(put.error())) {
     records.clear();
     return put.error();
   }

@@ -120,8 +120,8 @@ class page {
     const char* const type = etcd::goes_on(m) ? "bidi_stream" : etcd::answers_go_on(m) ? "server_stream" : "unary";
     std::string out = "{";
     if (blank != of.size()) out += "grpc_code=\"" + std::string(of.substr(blank + 1)) + "\",";
-    const std::string_view method = slash == of.size() ? std::string_view() : of.substr(slash + 1, blank - slash - 1);
-    return out + "grpc_method=\"" + std::string(method) + "\",grpc_service=\"" + std::string(of.substr(0, slash)) +
+    const std::string_view called = slash == of.size() ? std::string_view() : of.substr(slash + 1, blank - slash - 1);
+    return out + "grpc_method=\"" + std::string(called) + "\",grpc_service=\"" + std::string(of.substr(0, slash)) +
            "\",grpc_type=\"" + type + "\"}";
   }
 

@@ -11,9 +11,9 @@ namespace quorumd::cli {
 namespace {
 
 constexpr std::size_t frame_columns = 18;
-constexpr std::array<const char*, frame_columns> head{"NAME",   "ROLE", "PUTS/S", "P50",    "P99",   "READS/S",
-                                                      "P50",    "P99",  "BATCH",  "SYNC99", "LAG99", "QUEUED",
-                                                      "BEHIND", "CONN", "CPU",    "MEMORY", "DISK",  "KEYS"};
+constexpr std::array<const char*, frame_columns> column_titles{"NAME",   "ROLE", "PUTS/S", "P50",    "P99",   "READS/S",
+                                                               "P50",    "P99",  "BATCH",  "SYNC99", "LAG99", "QUEUED",
+                                                               "BEHIND", "CONN", "CPU",    "MEMORY", "DISK",  "KEYS"};
 
 /// Columns that a narrow terminal omits, in this order: BATCH, LAG99, CONN, the reads' P50, DISK, SYNC99, the puts'
 /// P50, QUEUED, the reads' P99, KEYS, BEHIND.
@@ -124,7 +124,7 @@ std::vector<std::string> top_frame(const std::vector<node_sight>& now, const std
                                    std::size_t width) {
   std::vector<std::array<std::string, frame_columns>> rows;
   auto& titles = rows.emplace_back();
-  std::copy(head.begin(), head.end(), titles.begin());
+  std::copy(column_titles.begin(), column_titles.end(), titles.begin());
   for (const node_sight& n : now) rows.push_back(row_of(n, same_node(earlier, n)));
   std::array<std::size_t, frame_columns> widths{};
   for (const auto& r : rows)

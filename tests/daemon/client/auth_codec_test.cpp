@@ -65,7 +65,7 @@ TEST_CASE("commands about users come back as they were, with who sent them") {
     }
   }
   CHECK_FALSE(caller_in("x").has_value());
-  CHECK_FALSE(caller_in("mx").has_value());
+  CHECK(caller_in("muid 0") == caller{.how = caller::kind::member, .name = "uid 0"}); // through the admin socket
 }
 
 // A member writes the sender into the context of a command. Here a client writes it into its own frame.

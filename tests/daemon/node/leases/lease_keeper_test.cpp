@@ -8,6 +8,8 @@
 #include <string>
 #include <utility>
 
+namespace lease_keeper_test {
+
 using namespace quorumd;
 using namespace quorumd::node;
 using namespace std::chrono_literals;
@@ -310,3 +312,5 @@ TEST_CASE("questions about leases") {
   CHECK(some.keys.size() > 900);
   CHECK(some.keys.size() < 1000);
 }
+
+} // namespace lease_keeper_test

@@ -11,6 +11,8 @@
 #include <string>
 #include <vector>
 
+namespace offline_test {
+
 using namespace quorumd;
 using namespace quorumd::node;
 using quorumd::testing::memory_files;
@@ -423,3 +425,5 @@ TEST_CASE("an interrupted recovery can be repeated") {
     CHECK((*reader)->verify().has_value());
   }
 }
+
+} // namespace offline_test

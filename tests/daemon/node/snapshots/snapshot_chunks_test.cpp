@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+namespace snapshot_chunks_test {
+
 using namespace quorumd;
 using namespace quorumd::node;
 using quorumd::testing::memory_files;
@@ -234,3 +236,5 @@ TEST_CASE("a chunk that skips unnamed blocks is corrupt") {
   CHECK(refused.error().code == storage::error_code::corrupt);
   CHECK(receiver->received() == 0);
 }
+
+} // namespace snapshot_chunks_test

@@ -10,6 +10,8 @@
 #include <functional>
 #include <vector>
 
+namespace state_builder_test {
+
 using namespace quorumd;
 using namespace quorumd::node;
 using quorumd::testing::memory_files;
@@ -148,3 +150,5 @@ TEST_CASE("inconsistent sections are damage") {
     CHECK(built.error().code == storage::error_code::corrupt);
   }
 }
+
+} // namespace state_builder_test

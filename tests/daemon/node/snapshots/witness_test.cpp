@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+namespace witness_test {
+
 using namespace quorumd;
 using namespace quorumd::node;
 using quorumd::testing::memory_files;
@@ -52,3 +54,5 @@ TEST_CASE("witness: its snapshot has the same position and members, and no data"
   CHECK(own->newest->info.mark.index == log_index(5)); // the node's own one still exists
   CHECK(own->damaged.empty());
 }
+
+} // namespace witness_test

@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+namespace applier_test {
+
 using namespace quorumd;
 using namespace quorumd::node;
 
@@ -139,3 +141,5 @@ TEST_CASE("the state is marked at common indexes") {
   CHECK(replaced.store.get() == old);
   CHECK(m.state.marks().size() == 1);
 }
+
+} // namespace applier_test

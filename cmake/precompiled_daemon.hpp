@@ -1,0 +1,6 @@
+// The headers that nearly every source above the store reads. They take as long to compile as an average library.
+#pragma once
+
+#include "cmake/precompiled.hpp"
+#include "daemon/client/protocol.hpp"
+#include "daemon/node/node.hpp"
