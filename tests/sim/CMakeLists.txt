@@ -19,6 +19,7 @@ quorumd_library(sim_cluster
           clients.cpp client_sessions.cpp port_clients.cpp load.cpp renewals.cpp lease_cycles.cpp watchers.cpp member_changes.cpp nemesis.cpp edited_file.cpp
           etcd/dialer.cpp etcd/callers.cpp etcd/informers.cpp looks.cpp surroundings.cpp tenants.cpp
           overrides.cpp run.cpp children.cpp sweep.cpp corpus.cpp guided.cpp shrink.cpp explain.cpp arguments.cpp
+          drills.cpp etcd/text_client.cpp
   USES quorumd_sim_world quorumd_sim_etcd quorumd_types quorumd_coro quorumd_raft quorumd_storage quorumd_kv quorumd_kv_codec
        quorumd_client quorumd_api quorumd_wire quorumd_node quorumd_memory_files quorumd_bug_names)
 

@@ -85,6 +85,7 @@ constexpr std::array mutants{
     mutant{bug::keep_watches, 1},
     mutant{bug::keep_truncated_members, 41},
     mutant{bug::decide_when_proposed, 15},
+    mutant{bug::hand_over_again, 76},
     mutant{bug::allow_nested, 15},
     mutant{bug::keep_tokens, 15},
     mutant{bug::keep_lost_watches, 15},

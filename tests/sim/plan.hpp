@@ -69,6 +69,7 @@ struct load_plan {
   bool fixed_lease = false; ///< one of them has a fixed id, which is granted and revoked repeatedly
   std::uint64_t watchers = 0;
   bool tenants = false; ///< authentication is on, and tenants are the only clients
+  bool drills = false;  ///< the run consists of drills
 
   /// Hosts that are not nodes.
   [[nodiscard]] std::uint64_t hosts() const { return lines + api_clients + informers; }

@@ -5,6 +5,7 @@
 #include "tests/sim/children.hpp"
 #include "tests/sim/clients.hpp"
 #include "tests/sim/cluster.hpp"
+#include "tests/sim/drills.hpp"
 #include "tests/sim/etcd/informers.hpp"
 #include "tests/sim/lease_cycles.hpp"
 #include "tests/sim/member_changes.hpp"
@@ -49,8 +50,13 @@ class run final : private cluster::listener {
 
   run_result result() {
     std::optional<tenants> users;
+    std::optional<drills> practice;
     if (plan_.load.tenants) {
       try_rights(users.emplace(clock_, cluster_, counters_));
+    } else if (plan_.load.drills) {
+      cluster_.boot_all();
+      practice.emplace(clock_, cluster_, plan_, std::bind_front(&run::until, this)).run();
+      end_coverage();
     } else {
       trouble();
       if (good()) recovery();

@@ -141,10 +141,18 @@ void have_tenants(plan& o) {
   o.spares = 0;
 }
 
+void have_drills(plan& o) {
+  become_steady(o);
+  o.load = {.clients = 0, .drills = true};
+  o.group.consistency.every = 0s; // a comparison would find a corrupt member sound
+  o.false_rows = true;
+}
+
 } // namespace
 
 void draw_surroundings(plan& o, const seeds::of_plan& root) {
   if (o.seed % 16 == 15) return have_tenants(o);
+  if (o.seed % 32 == 12) return have_drills(o);
   if (o.seed % 64 == 11) return stay_uneven(o, root.fork(73));
   if (o.seed % 64 == 21) return stay_on_leases(o);
   if (o.seed % 64 == 27) return stay_far(o);

@@ -48,7 +48,7 @@ std::shared_ptr<line> dialer::dial(std::uint64_t client, node_id to, line::user&
   std::shared_ptr<line> l = random.below(3) == 0
                                 ? make_json_line(*loop_, *hosts_[client], client_endpoint_of(to), u)
                                 : make_grpc_line(*loop_, *hosts_[client], client_endpoint_of(to), u, window);
-  lines_->spawn(line::run(l, lines_.get()));
+  run(l);
   return l;
 }
 

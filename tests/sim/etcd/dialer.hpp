@@ -26,6 +26,10 @@ class dialer {
   void at(coro::time_point when, std::function<void()> f);
   /// Call it on the loop. Connects the client to the node's port, with a random choice of the two protocols.
   [[nodiscard]] std::shared_ptr<line> dial(std::uint64_t client, node_id to, line::user& u, prng& random);
+  /// Call it on the loop. Connects a line that was made with loop() and host().
+  void run(const std::shared_ptr<line>& l) { lines_->spawn(line::run(l, lines_.get())); }
+  [[nodiscard]] coro::loop& loop() { return *loop_; }
+  [[nodiscard]] coro::network& host(std::uint64_t client) { return *hosts_[client]; }
 
  private:
   static coro::task<void> end(dialer* d);

@@ -1,0 +1,46 @@
+#pragma once
+
+#include "tests/sim/etcd/text_client.hpp"
+
+#include <functional>
+#include <string>
+
+namespace quorumd::sim {
+
+/// Situations with one right answer that must come at once. Among random faults, a late answer always has an excuse.
+/// The seed chooses the order, the nodes and the moments. Needs three members and no other clients.
+class drills {
+ public:
+  /// Lets the cluster run until the condition holds or the time is up. Returns whether it holds.
+  using waiter = std::function<bool(const std::function<bool()>&, coro::duration)>;
+
+  drills(scheduler& s, cluster& c, const plan& p, waiter until);
+  drills(const drills&) = delete;
+  drills& operator=(const drills&) = delete;
+  ~drills() { dialer_.close(); }
+
+  void run();
+
+ private:
+  void lose_lease_in_queue();
+  void lose_majority();
+  void ask_without_leader(node_id alone);
+  void stop_beside_corrupt();
+
+  void settle();
+  void rest(coro::duration least, coro::duration most);
+  [[nodiscard]] node_id any_node() { return node_id(random_.between(1, plan_.nodes)); }
+  [[nodiscard]] std::string grant();
+  void expect(const etcd::text_client& c, std::string_view part, const std::string& what);
+  void ask(node_id at, const std::string& text, std::string_view part);
+
+  scheduler& clock_;
+  cluster& cluster_;
+  const plan& plan_;
+  const waiter until_;
+  prng random_;
+  etcd::dialer dialer_;
+  std::uint64_t leases_ = 0; ///< the number of grants, and the id of the last one
+};
+
+} // namespace quorumd::sim
