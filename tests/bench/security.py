@@ -83,7 +83,7 @@ async def crowd(c, node, users):
             body = json.dumps(fields)
             writer.write(f"POST /v3/{path} HTTP/1.1\r\nHost: a\r\n{header}Content-Length: {len(body)}\r\n\r\n{body}".encode())
             head = await reader.readuntil(b"\r\n\r\n")
-            assert head.startswith(b"HTTP/1.1 200"), head
+            assert head.startswith(b"HTTP/1.1 200"), head + await reader.read(1000)
             return json.loads(await reader.readexactly(int(re.search(rb"Content-Length: (\d+)", head)[1])))
 
         token = (await post("auth/authenticate", name=user, password="password"))["token"]
@@ -97,8 +97,8 @@ def log_ins(c, users=10):
     for n in range(users):
         c.admin("user", "add", f"u{n}:password")
         c.admin("user", "grant", f"u{n}", "app")
-    steady = "--clients 256 --connections 4 --rate 2000 --total 20000"
-    for _ in range(3):
+    steady = "--clients 16 --connections 4 --rate 500 --total 5000"  # more would leave the crowd no processor
+    for _ in range(5):
         leader = c.leader()
         node = (leader + 1) % 3
         c.stop(node)
@@ -109,7 +109,7 @@ def log_ins(c, users=10):
         with concurrent.futures.ThreadPoolExecutor() as thread:
             thread.submit(asyncio.run, crowd(c, node, users)).result()
         took = time.monotonic() - began
-        print(f"1,000 clients of {users} users connect, log in and put after a restart: {took:.1f} s; p99 of 2,000 puts/s "
+        print(f"1,000 clients of {users} users connect, log in and put after a restart: {took:.1f} s; p99 of 500 puts/s "
               f"over 10 s: {alone / 1000:.1f} ms alone, {outcome(load)['latency_us']['p99'] / 1000:.1f} ms beside them")
 
 
