@@ -146,6 +146,7 @@ void have_drills(plan& o) {
   o.load = {.clients = 0, .drills = true};
   o.group.consistency.every = 0s; // a comparison would find a corrupt member sound
   o.false_rows = true;
+  o.spares = 1;
 }
 
 } // namespace
