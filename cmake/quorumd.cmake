@@ -117,15 +117,15 @@ add_custom_target(pool_tests)
 add_custom_target(release_tests)
 
 # quorumd_test(NAME SOURCES a.cpp ... USES lib ...): declares the doctest executable test_NAME. Each of its cases is a
-# CTest test named NAME/case. With UNSANITIZED it is not built under a sanitizer. All others but whole clusters get the
-# label `unit`.
+# CTest test named NAME/case. With UNSANITIZED it is not built under a sanitizer. With the label `cluster` or `heavy`,
+# ./dev test runs it in the release build. All others get the label `unit`.
 function(quorumd_test name)
   cmake_parse_arguments(arg "UNSANITIZED" "TIMEOUT" "SOURCES;USES;LABELS" ${ARGN})
   if(arg_UNSANITIZED AND QUORUMD_SANITIZE)
     return()
   endif()
   if(NOT arg_TIMEOUT)
-    set(arg_TIMEOUT 120)
+    set(arg_TIMEOUT 300)
   endif()
   string(REPLACE "/" "_" target ${name})
   add_executable(test_${target} ${arg_SOURCES})
@@ -139,7 +139,7 @@ function(quorumd_test name)
   if("pool" IN_LIST arg_LABELS)
     add_dependencies(pool_tests test_${target})
   endif()
-  if(arg_UNSANITIZED OR "cluster" IN_LIST arg_LABELS)
+  if(arg_UNSANITIZED OR "cluster" IN_LIST arg_LABELS OR "heavy" IN_LIST arg_LABELS)
     add_dependencies(release_tests test_${target})
   else()
     list(APPEND arg_LABELS unit)

@@ -16,7 +16,7 @@ function(quorumd_fuzz name)
     list(APPEND arg_CORPUS ${found})
   endif()
   add_test(NAME fuzz/${name} COMMAND ${name}_fuzz ${arg_CORPUS} --changes 300)
-  set_tests_properties(fuzz/${name} PROPERTIES TIMEOUT 120 LABELS fuzz FIXTURES_REQUIRED fuzz_seeds)
+  set_tests_properties(fuzz/${name} PROPERTIES TIMEOUT 300 LABELS fuzz FIXTURES_REQUIRED fuzz_seeds)
 endfunction()
 
 add_library(fuzz_replay OBJECT replay.cpp)

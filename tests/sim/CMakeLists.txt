@@ -29,8 +29,14 @@ quorumd_test(sim
           network_test.cpp etcd/line_test.cpp checkers/promotion_checker_test.cpp
   USES quorumd_sim_world quorumd_sim_etcd)
 
+# These move hundreds of megabytes, which takes ten minutes under a sanitizer.
 quorumd_test(sim_snapshots
-  SOURCES snapshots_test.cpp known_blocks_test.cpp delegated_test.cpp corrupt_test.cpp lent_entries_test.cpp members_test.cpp status_test.cpp narrow_test.cpp jobs_test.cpp edited_file_test.cpp
+  SOURCES snapshots_test.cpp known_blocks_test.cpp delegated_test.cpp
+  USES quorumd_sim_cluster
+  LABELS heavy)
+
+quorumd_test(sim_members
+  SOURCES corrupt_test.cpp lent_entries_test.cpp members_test.cpp status_test.cpp narrow_test.cpp jobs_test.cpp edited_file_test.cpp
   USES quorumd_sim_cluster
   TIMEOUT 300)
 
