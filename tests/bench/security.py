@@ -97,7 +97,7 @@ def log_ins(c, users=10):
     for n in range(users):
         c.admin("user", "add", f"u{n}:password")
         c.admin("user", "grant", f"u{n}", "app")
-    steady = "--clients 16 --connections 4 --rate 500 --total 5000"  # more would leave the crowd no processor
+    steady = "--clients 16 --connections 4 --rate 500 --total 5000"  # at 2,000, log-ins time out on two cores
     for _ in range(5):
         leader = c.leader()
         node = (leader + 1) % 3
