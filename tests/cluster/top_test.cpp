@@ -171,3 +171,13 @@ TEST_CASE("top gives the terminal back whatever happens") {
     CHECK(WIFSIGNALED(t.wait()));
   }
 }
+
+TEST_CASE("top --once fits a narrow terminal") {
+  cluster c("top_narrow", {.nodes = 1});
+  c.start_all();
+  c.wait_all_healthy();
+  terminal t;
+  t.run({quorumd_program(), "top", "--once", "--endpoint", c.endpoint(0)});
+  REQUIRE(t.shows("\nn1 "));
+  CHECK(t.seen().find("BATCH") == std::string::npos);
+}

@@ -163,13 +163,18 @@ std::string status_table(std::span<const client::status_row> rows, std::size_t w
   for (const auto& line : lines)
     for (std::size_t i = 0; i < columns.size(); ++i) widths[i] = std::max(widths[i], line[i].size());
   const std::vector<std::size_t> fitting = columns_that_fit(widths, width, narrow_status_drops);
+  std::string below;
   for (auto& line : lines) {
+    if (line.size() > columns.size() && fitting.size() < columns.size()) { // there is no room for a note
+      below += line[1] + ": " + line.back() + "\n";
+      line.pop_back();
+    }
     std::vector<std::string> narrow;
     for (const std::size_t i : fitting) narrow.push_back(std::move(line[i]));
     for (std::size_t i = columns.size(); i < line.size(); ++i) narrow.push_back(std::move(line[i])); // a note
     line = std::move(narrow);
   }
-  return in_columns(lines);
+  return in_columns(lines) + below;
 }
 
 std::string nearly_full(std::span<const client::status_row> rows) {
@@ -191,7 +196,7 @@ std::string exposed(const client::metrics_reply& m) {
   const std::uint64_t ports = reading_of(m, "tls.exposed_ports");
   if (ports == 0) return {};
   return m.node + " listens on " + std::to_string(ports) + (ports == 1 ? " port" : " ports") +
-         " beyond its machine without TLS: whoever reaches it can read and change everything. Set tls.clients and "
+         " beyond its machine without TLS: others on the network can read and change the traffic. Set tls.clients and "
          "tls.members, or keep the ports on a trusted network";
 }
 

@@ -33,7 +33,7 @@ coro::task<int> show_once(command_context* s, fleet* f, std::chrono::millisecond
   auto second = co_await f->look();
   if (second.has_error()) co_return complain(second.error());
   std::string out;
-  for (const std::string& line : top_frame(*second, *first)) out += line + "\n";
+  for (const std::string& line : top_frame(*second, *first, output_columns().value_or(SIZE_MAX))) out += line + "\n";
   co_return print(out);
 }
 

@@ -43,11 +43,11 @@ TEST_CASE("status table") {
         "0.1.0    1\n"
         "00000000000000cd  n2    unreachable  -       -     -       -        -         -     -            -           "
         "-        -    no stream to it\n");
-  // A narrow terminal shows fewer columns, but always the notes.
-  CHECK(status_table(rows(), 80) ==
-        "name  role         leader  applied  revision  keys  store_bytes  version  lag\n"
-        "n1    leader       n1      9        5         4     512          0.1.0    1\n"
-        "n2    unreachable  -       -        -         -     -            -        -    no stream to it\n");
+  // A narrow terminal shows fewer columns, and the notes below the table.
+  CHECK(status_table(rows(), 80) == "name  role         leader  applied  revision  keys  store_bytes  version  lag\n"
+                                    "n1    leader       n1      9        5         4     512          0.1.0    1\n"
+                                    "n2    unreachable  -       -        -         -     -            -        -\n"
+                                    "n2: no stream to it\n");
   CHECK(status_table(rows(), 1).starts_with("name  role         revision  keys  lag\n"));
 }
 

@@ -179,8 +179,8 @@ function stageRow(s, scale) {
     { class: kind, title: `${label}: ${meaning}` },
     h("th", { scope: "row" }, s.of ? `${label} ${s.of}` : label),
     h("td", { class: "track" }, bar),
-    h("td", { class: "number" }, timeText(s.p50)),
-    h("td", { class: "number" }, timeText(s.p99)),
+    h("td", { class: "number" }, s.p99 ? timeText(s.p50) : "–"),
+    h("td", { class: "number" }, s.p99 ? timeText(s.p99) : "–"),
   );
 }
 
