@@ -1,11 +1,16 @@
 #include "coro/worker.hpp"
 
 #include <pthread.h>
+#include <sys/resource.h>
 
 namespace quorumd::coro {
 
-thread_worker::thread_worker(std::string name)
-    : thread_([this, name = std::move(name)] { run_thread(name); }) {}
+thread_worker::thread_worker(std::string name, priority p)
+    : thread_([this, p, name = std::move(name)] {
+      // On Linux this concerns only the calling thread. If it is not allowed, the thread keeps its priority.
+      if (p == priority::humble) ::setpriority(PRIO_PROCESS, 0, ::getpriority(PRIO_PROCESS, 0) + 5);
+      run_thread(name);
+    }) {}
 
 thread_worker::~thread_worker() {
   {

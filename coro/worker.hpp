@@ -39,7 +39,9 @@ class worker {
 /// A worker with its own thread.
 class thread_worker final : public worker {
  public:
-  explicit thread_worker(std::string name);
+  /// A worker that computes for long should be `humble`. It then gets a small share of a busy processor.
+  enum class priority { normal, humble };
+  explicit thread_worker(std::string name, priority p = priority::normal);
   thread_worker(const thread_worker&) = delete;
   thread_worker& operator=(const thread_worker&) = delete;
   /// Finishes all submitted jobs, then ends the thread.

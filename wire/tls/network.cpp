@@ -85,7 +85,8 @@ bool may_be_plain(const error_code& e) {
 
 handshake_workers::handshake_workers(std::size_t threads) {
   for (std::size_t i = 0; i < threads; ++i)
-    workers_.push_back(std::make_unique<coro::thread_worker>("tls-" + std::to_string(i)));
+    workers_.push_back(
+        std::make_unique<coro::thread_worker>("tls-" + std::to_string(i), coro::thread_worker::priority::humble));
 }
 
 coro::worker& handshake_workers::next() {

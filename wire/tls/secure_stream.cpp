@@ -20,7 +20,7 @@ using boost::system::result;
 
 constexpr std::size_t greeting_read_bytes = std::size_t{4} * 1024;
 /// Encrypted with one call: several records leave in one write.
-constexpr std::size_t write_bytes_max = std::size_t{64} * 1024;
+constexpr std::size_t write_bytes_max = std::size_t{128} * 1024;
 /// Limit of the bytes that OpenSSL answers by itself while the other end reads nothing.
 constexpr std::size_t answers_bytes_max = std::size_t{64} * 1024;
 /// The first byte of every TLS connection.

@@ -96,6 +96,23 @@ std::optional<scrypt_hash> parse(std::string_view text) {
   h.key = *key;
   return h;
 }
+/// Empty if bcrypt would ignore a part of the password.
+std::string bcrypt(const std::string& password, unsigned cost) {
+  if (password.size() > 72 || password.find('\0') != std::string::npos) return {};
+  char setting[CRYPT_GENSALT_OUTPUT_SIZE];
+  if (crypt_gensalt_rn("$2a$", cost, random_bytes(salt_bytes).data(), salt_bytes, setting, sizeof setting) == nullptr)
+    return {};
+  const auto data = std::make_unique<crypt_data>();
+  const char* const made = crypt_rn(password.c_str(), setting, data.get(), sizeof(crypt_data));
+  std::string hashed = made != nullptr ? made : "";
+  OPENSSL_cleanse(data.get(), sizeof(crypt_data));
+  return hashed;
+}
+
+std::string new_hash(const std::string& password, const passwords::options& o) {
+  const std::string hashed = o.bcrypt_cost != 0 ? bcrypt(password, o.bcrypt_cost) : std::string();
+  return hashed.empty() ? hash_password(password, o.log_cost) : hashed;
+}
 
 } // namespace
 
@@ -127,7 +144,8 @@ passwords::passwords(const options& o)
   const std::string key = random_bytes(key_.size());
   std::copy(key.begin(), key.end(), key_.begin());
   for (std::size_t i = 0; i < std::max<std::size_t>(o.threads, 1); ++i)
-    threads_.push_back(std::make_unique<coro::thread_worker>("password-" + std::to_string(i)));
+    threads_.push_back(
+        std::make_unique<coro::thread_worker>("password-" + std::to_string(i), coro::thread_worker::priority::humble));
 }
 
 passwords::~passwords() = default;
@@ -166,8 +184,8 @@ void passwords::run(coro::worker& by, std::function<Result()> work, coro::loop& 
 void passwords::hash(std::string password, coro::loop& back, std::function<void(std::string)> done) {
   run<std::string>(
       next_thread(),
-      [password = std::move(password), cost = options_.log_cost]() mutable {
-        std::string hashed = hash_password(password, cost);
+      [password = std::move(password), o = options_]() mutable {
+        std::string hashed = new_hash(password, o);
         OPENSSL_cleanse(password.data(), password.size());
         return hashed;
       },
@@ -177,9 +195,9 @@ void passwords::hash(std::string password, coro::loop& back, std::function<void(
 void passwords::compare(std::string password, std::string hashed, coro::loop& back, std::function<void(bool)> done) {
   run<bool>(
       next_thread(),
-      [password = std::move(password), hashed = std::move(hashed), cost = options_.log_cost]() mutable {
+      [password = std::move(password), hashed = std::move(hashed), o = options_]() mutable {
         const bool matches = !hashed.empty() && matches_password(password, hashed);
-        if (hashed.empty()) (void)scrypt(password, "nobody", cost); // as long as for a user that there is
+        if (hashed.empty()) (void)new_hash("nobody", o); // takes as long as for a user who exists
         OPENSSL_cleanse(password.data(), password.size());
         return matches;
       },

@@ -20,6 +20,7 @@ class passwords final : public node::password_hasher {
   struct options {
     std::size_t threads = 2;
     unsigned log_cost = 15;             ///< new hashes use 2^15 blocks: 32 MiB and a tenth of a second
+    unsigned bcrypt_cost = 0;           ///< if set, new hashes are bcrypt's, which etcd can compare too
     const live_jwt_keys* jwt = nullptr; ///< tokens are JWTs while these keys can sign
   };
   explicit passwords(const options& o);
