@@ -78,7 +78,7 @@ endforeach()
 # Tests spend little time in these libraries, and optimizing sanitized code takes long.
 set(unoptimized_libraries cluster_harness node_rig samples)
 if(QUORUMD_SANITIZE AND NOT QUORUMD_FUZZ)
-  list(APPEND unoptimized_libraries admin cli config server telemetry node_accounts node_administration node_recovery
+  list(APPEND unoptimized_libraries admin cli config etcd_files mirror server telemetry node_accounts node_administration node_recovery
        node_status node_upkeep)
 endif()
 

@@ -116,4 +116,15 @@ void throw_exception_from_error(const bad_address& e, const boost::source_locati
   boost::throw_exception(std::runtime_error(e.what), where);
 }
 
+boost::system::result<url, bad_address> parse_url(std::string_view text) {
+  const bool tls = text.starts_with("https://");
+  if (!tls && !text.starts_with("http://"))
+    return bad_address("expected http://HOST:PORT or https://HOST:PORT, got " + in_quotes(text));
+  text.remove_prefix(text.find("//") + 2);
+  if (text.ends_with('/')) text.remove_suffix(1);
+  const auto at = parse_address((text.starts_with(':') ? "0.0.0.0" : "") + std::string(text));
+  if (!at) return at.error();
+  return url{*at, tls};
+}
+
 } // namespace quorumd::config

@@ -38,4 +38,14 @@ struct bad_address {
 /// Reads `HOST:PORT`: a host name, an IPv4 address, or an IPv6 address in brackets; a port from 1 to 65535.
 [[nodiscard]] boost::system::result<address, bad_address> parse_address(std::string_view text);
 
+/// An address with `http://` or `https://` before it.
+struct url {
+  address at;
+  bool tls = false;
+
+  [[nodiscard]] std::string text() const { return (tls ? "https://" : "http://") + at.text(); }
+  friend bool operator==(const url&, const url&) = default;
+};
+[[nodiscard]] boost::system::result<url, bad_address> parse_url(std::string_view text);
+
 } // namespace quorumd::config

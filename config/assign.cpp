@@ -19,19 +19,15 @@ using words = std::span<const std::string_view>;
 
 constexpr std::string_view level_words[]{"trace", "debug", "info", "warn", "error"};
 constexpr std::string_view compression_words[]{"none", "zstd"};
-constexpr std::string_view etcd_version_words[]{"3.4.23", "3.5.21"};
 constexpr std::string_view switch_words[]{"false", "true"};
 constexpr std::string_view tls_use_words[]{"off", "optional", "required"};
-constexpr std::string_view tls_user_words[]{"common_name", "alternative_name"};
+constexpr std::string_view tls_user_words[]{"common_name", "alternative_name", "none"};
 /// In the order of the enumerators.
 words words_of(const level_value&) {
   return level_words;
 }
 words words_of(const compression_value&) {
   return compression_words;
-}
-words words_of(const etcd_version_value&) {
-  return etcd_version_words;
 }
 words words_of(const switch_value&) {
   return switch_words;
@@ -195,7 +191,6 @@ std::string type_name(const value_spec& value) {
                         [](const list_value&) { return "list"; },
                         [](const level_value&) { return "level"; },
                         [](const compression_value&) { return "compression"; },
-                        [](const etcd_version_value&) { return "version"; },
                         [](const switch_value&) { return "switch"; },
                         [](const tls_use_value&) { return "switch"; },
                         [](const tls_user_value&) { return "name"; },

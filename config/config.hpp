@@ -39,8 +39,6 @@ struct member {
 enum class log_level : std::uint8_t { trace, debug, info, warn, error };
 /// Compression of data for other members.
 enum class compression : std::uint8_t { none, zstd };
-/// The version that etcd's clients see.
-enum class etcd_version : std::uint8_t { v3_4_23, v3_5_21 };
 
 struct node_settings {
   std::string name; ///< the name of a member
@@ -52,7 +50,9 @@ struct cluster_settings {
   std::string name;
   std::vector<member> members; ///< in the file's order, with unique names and addresses; empty for a node that joins
   address join = {};           ///< client address of a member of the cluster that this node joins
-  [[nodiscard]] bool joins() const { return !join.host.empty(); }
+  std::vector<std::string> join_peers = {}; ///< instead: the addresses that the members have for each other
+  bool enforce_settings = false;
+  [[nodiscard]] bool joins() const { return !join.host.empty() || !join_peers.empty(); }
 
   /// The member with that name, or nullptr.
   [[nodiscard]] const member* find(std::string_view member_name) const;
@@ -62,9 +62,12 @@ struct cluster_settings {
 struct listen_settings {
   address peer;
   address client;
-  std::filesystem::path admin; ///< the admin Unix socket, at most socket_path_max bytes
-  address metrics;             ///< for monitoring only; no host: not used
-  address client_plain = {};   ///< for clients without TLS while `client` requires it; no host: not used
+  std::filesystem::path admin;                ///< the admin Unix socket, at most socket_path_max bytes
+  address metrics;                            ///< for monitoring only; no host: not used
+  address client_plain = {};                  ///< for clients without TLS while `client` requires it; no host: not used
+  std::vector<std::string> more_peers = {};   ///< addresses
+  std::vector<std::string> more_clients = {}; ///< URLs
+  std::vector<std::string> more_metrics = {}; ///< URLs
   [[nodiscard]] bool has_metrics() const { return !metrics.host.empty(); }
   [[nodiscard]] bool has_client_plain() const { return !client_plain.host.empty(); }
   friend bool operator==(const listen_settings&, const listen_settings&) = default;
@@ -124,6 +127,7 @@ struct runtime_settings {
 struct limits_settings {
   std::uint64_t clients_max = 0; ///< connections on the client port; 0: what the limit of open files allows
   std::uint64_t request_bytes_max = 1536 * kib;
+  std::uint64_t txn_operations_max = 128;
   std::uint64_t inflight_requests_max = 65'536; ///< on this node, for all its clients
   std::uint64_t inflight_per_client_max = 4'096;
   std::uint64_t streams_per_connection_max = 32'768; ///< HTTP/2 streams
@@ -144,7 +148,7 @@ struct requests_settings {
 
 /// Settings for etcd's clients.
 struct etcd_settings {
-  etcd_version version = etcd_version::v3_5_21; ///< the version that this node reports
+  std::string version = "3.5.33"; ///< the version that this node reports
   /// Interval of notifications to watches that ask for progress.
   std::chrono::milliseconds watch_progress_every{600'000};
   friend bool operator==(const etcd_settings&, const etcd_settings&) = default;
@@ -161,7 +165,7 @@ struct http_settings {
 /// How strictly a port asks for TLS or for a certificate.
 enum class tls_use : std::uint8_t { off, optional, required };
 /// Which name in a client's certificate is its user.
-enum class tls_user : std::uint8_t { common_name, alternative_name };
+enum class tls_user : std::uint8_t { common_name, alternative_name, none };
 
 struct tls_settings {
   tls_use clients = tls_use::off; ///< TLS at listen.client
@@ -175,6 +179,12 @@ struct tls_settings {
   tls_use client_certs = tls_use::off; ///< certificates of clients
   std::vector<std::string> client_names;
   tls_user client_user = tls_user::common_name;
+  std::filesystem::path member_cert; ///< empty: `cert`
+  std::filesystem::path member_key;
+  std::vector<std::string> member_names;
+  bool members_by_host = false;
+  bool only_v1_3 = false;
+  std::vector<std::string> ciphers;
 
   [[nodiscard]] bool any() const {
     return clients != tls_use::off || members != tls_use::off || metrics != tls_use::off;
@@ -189,6 +199,7 @@ struct auth_settings {
   std::filesystem::path jwt_signing_key; ///< empty: log-ins get simple tokens
   std::vector<std::string> jwt_keys;
   bool open_members_and_renewals = false;
+  std::uint64_t bcrypt_cost = 0; ///< 0: scrypt
   [[nodiscard]] bool has_jwt() const { return !jwt_signing_key.empty() || !jwt_keys.empty(); }
   friend bool operator==(const auth_settings&, const auth_settings&) = default;
 };

@@ -29,6 +29,12 @@ cluster:
   # cluster.members and cluster.name. Only used when the data directory is created. Default: none: this node
   # creates the cluster.
   # join: node2.example:2379
+  # Instead of cluster.join: the addresses that the members have for each other. The node asks them for their
+  # client address.
+  join_peers: []
+  # Whenever this node becomes the leader, its quota and its limits of history replace the cluster's. A
+  # rolling restart then changes them, as in etcd. (false, true)
+  enforce_settings: false
 
 # Addresses and sockets of this node.
 listen:
@@ -45,6 +51,13 @@ listen:
   # Extra address for clients without TLS, while listen.client expects TLS. Meant for programs on this
   # machine. Default: none.
   # client_plain: 127.0.0.1:2378
+  # Further addresses like listen.peer.
+  more_peers: []
+  # Further addresses for clients, as URLs. Those with `https://` follow tls.clients, and those with `http://`
+  # are plain.
+  more_clients: []
+  # Further addresses like listen.metrics, as URLs. Those with `https://` follow tls.metrics.
+  more_metrics: []
 
 # Addresses that others use, if they differ from the ones above.
 advertise:
@@ -81,8 +94,23 @@ tls:
   # If set, only clients with one of these names in their certificate may connect.
   client_names: []
   # The name in a client's certificate that is its user: the common name, or the first DNS name, e-mail
-  # address or URI among the alternative names. (common_name, alternative_name)
+  # address or URI among the alternative names. With `none`, clients must log in. (common_name,
+  # alternative_name, none)
   client_user: common_name
+  # The certificate that members see, if it is not the one for clients. Default: tls.cert. (at most 4000
+  # bytes)
+  # member_cert: /etc/quorumd/tls/n1-peer.crt
+  # The private key of tls.member_cert. Default: tls.key. (at most 4000 bytes)
+  # member_key: /etc/quorumd/tls/n1-peer.key
+  # If set, a member's certificate must also have one of these names.
+  member_names: []
+  # Also accepts a member whose certificate names the host of its address, as etcd's do. Members that share a
+  # host or a wildcard certificate can then pose as each other. (false, true)
+  members_by_host: false
+  # Refuses TLS 1.2. (false, true)
+  only_v1_3: false
+  # If set, TLS 1.2 uses only these cipher suites. It never uses others than ECDHE with AES-GCM or ChaCha20.
+  ciphers: []
 
 # Log-ins and tokens. 'quorumd auth enable' switches authentication on.
 auth:
@@ -99,6 +127,9 @@ auth:
   # Lets clients of etcd's API list the members and renew leases without a user. Patroni before 4.1.1 needs
   # it. (false, true)
   open_members_and_renewals: false
+  # From 4 on, new passwords are hashed with bcrypt at this cost, so that they also work in etcd. 0: with
+  # scrypt. (0 to 14)
+  bcrypt_cost: 0
 
 # A record of log-ins, refusals, and changes of users, members, certificates and settings.
 audit:
@@ -199,8 +230,12 @@ limits:
   # Maximum number of client connections. 0: as many as the limit of open files allows besides the log,
   # snapshots and members, up to 20,000. A higher value is reduced to what that limit allows. (0 to 100000)
   clients_max: 0
-  # Maximum bytes of keys and values in one request. At most half a segment. (1KiB to 1536KiB)
+  # Maximum bytes of keys and values in one request. At most half a segment. Requests above the default work
+  # once all members support them. (1KiB to 10MiB)
   request_bytes_max: 1536KiB
+  # Maximum number of compares or operations in one list of a transaction. Lists above the default work once
+  # all members support them. (1 to 16384)
+  txn_operations_max: 128
   # Maximum number of pending requests on this node. Further ones get the error `overloaded`. (1 to 10000000)
   inflight_requests_max: 65536
   # Maximum number of pending requests on one connection. Further ones get the error `overloaded`. (1 to
@@ -236,9 +271,9 @@ requests:
 
 # etcd's API.
 etcd:
-  # The version of etcd that this node reports. Some clients check it before they use newer features. (3.4.23,
-  # 3.5.21)
-  version: 3.5.21
+  # The version of etcd that this node reports, from 3.4.0 on. Some clients check it before they use newer
+  # features. (1 to 64 letters, digits, `.`, `_`, `-`)
+  version: 3.5.33
   # Interval of progress notifications to watches that ask for progress_notify and have no events. It varies
   # by up to a tenth, so that not all are sent at once. (100ms to 24h)
   watch_progress_every: 10m

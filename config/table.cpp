@@ -40,6 +40,12 @@ const key_spec key_specs[] = {
      "The client address of any member of an existing cluster, for a node that joins it. Replaces cluster.members and "
      "cluster.name. Only used when the data directory is created",
      "none: this node creates the cluster", "", "node2.example:2379"},
+    {"cluster.join_peers", list_value{AT(cluster.join_peers), "HOST:PORT", "[node2.example:2380]", true},
+     "Instead of cluster.join: the addresses that the members have for each other. The node asks them for their client "
+     "address"},
+    {"cluster.enforce_settings", switch_value{AT(cluster.enforce_settings)},
+     "Whenever this node becomes the leader, its quota and its limits of history replace the cluster's. A rolling "
+     "restart then changes them, as in etcd"},
 
     {"listen.peer", address_value{AT(listen.peer), true}, "Address for connections from other members", "",
      "127.0.0.1:2380"},
@@ -55,6 +61,13 @@ const key_spec key_specs[] = {
     {"listen.client_plain", address_value{AT(listen.client_plain), true},
      "Extra address for clients without TLS, while listen.client expects TLS. Meant for programs on this machine",
      "none", "", "127.0.0.1:2378"},
+    {"listen.more_peers", list_value{AT(listen.more_peers), "HOST:PORT", "[10.0.1.1:2380]", true},
+     "Further addresses like listen.peer"},
+    {"listen.more_clients", list_value{AT(listen.more_clients), "a URL", "[http://127.0.0.1:2379]", true},
+     "Further addresses for clients, as URLs. Those with `https://` follow tls.clients, and those with `http://` are "
+     "plain"},
+    {"listen.more_metrics", list_value{AT(listen.more_metrics), "a URL", "[http://127.0.0.1:2381]", true},
+     "Further addresses like listen.metrics, as URLs. Those with `https://` follow tls.metrics"},
 
     {"advertise.peer", address_value{AT(advertise.peer), false},
      "This node's address in cluster.members. Repeat it here to confirm that it differs from listen.peer on purpose",
@@ -90,7 +103,20 @@ const key_spec key_specs[] = {
      "If set, only clients with one of these names in their certificate may connect"},
     {"tls.client_user", tls_user_value{AT(tls.client_user)},
      "The name in a client's certificate that is its user: the common name, or the first DNS name, e-mail address or "
-     "URI among the alternative names"},
+     "URI among the alternative names. With `none`, clients must log in"},
+    {"tls.member_cert", path_value{AT(tls.member_cert), 4000},
+     "The certificate that members see, if it is not the one for clients", "tls.cert", "",
+     "/etc/quorumd/tls/n1-peer.crt"},
+    {"tls.member_key", path_value{AT(tls.member_key), 4000}, "The private key of tls.member_cert", "tls.key", "",
+     "/etc/quorumd/tls/n1-peer.key"},
+    {"tls.member_names", list_value{AT(tls.member_names), "a name in a certificate", "[etcd-peer]", true},
+     "If set, a member's certificate must also have one of these names"},
+    {"tls.members_by_host", switch_value{AT(tls.members_by_host)},
+     "Also accepts a member whose certificate names the host of its address, as etcd's do. Members that share a host "
+     "or a wildcard certificate can then pose as each other"},
+    {"tls.only_v1_3", switch_value{AT(tls.only_v1_3)}, "Refuses TLS 1.2"},
+    {"tls.ciphers", list_value{AT(tls.ciphers), "a cipher suite", "[TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384]"},
+     "If set, TLS 1.2 uses only these cipher suites. It never uses others than ECDHE with AES-GCM or ChaCha20"},
 
     {"auth.token_lifetime", duration_value{AT(auth.token_lifetime), seconds(60), seconds(2'592'000)},
      "A simple token ends after about this time without use. A JWT ends this long after its log-in"},
@@ -103,6 +129,8 @@ const key_spec key_specs[] = {
      "Further keys in PEM whose JWTs are valid: an earlier signing key, or the public key of another issuer"},
     {"auth.open_members_and_renewals", switch_value{AT(auth.open_members_and_renewals)},
      "Lets clients of etcd's API list the members and renew leases without a user. Patroni before 4.1.1 needs it"},
+    {"auth.bcrypt_cost", count_value{AT(auth.bcrypt_cost), 0, 14},
+     "From 4 on, new passwords are hashed with bcrypt at this cost, so that they also work in etcd. 0: with scrypt"},
 
     {"audit.file", path_value{AT(audit.file), 4000}, "The file to which the audit log is appended, as JSON lines",
      "none", "", "/var/log/quorumd/audit.log"},
@@ -187,8 +215,12 @@ const key_spec key_specs[] = {
     {"limits.clients_max", count_value{AT(limits.clients_max), 0, 100'000},
      "Maximum number of client connections. 0: as many as the limit of open files allows besides the log, snapshots "
      "and members, up to 20,000. A higher value is reduced to what that limit allows"},
-    {"limits.request_bytes_max", size_value{AT(limits.request_bytes_max), 1 * kib, 1536 * kib},
-     "Maximum bytes of keys and values in one request. At most half a segment"},
+    {"limits.request_bytes_max", size_value{AT(limits.request_bytes_max), 1 * kib, 10 * mib},
+     "Maximum bytes of keys and values in one request. At most half a segment. Requests above the default work once "
+     "all members support them"},
+    {"limits.txn_operations_max", count_value{AT(limits.txn_operations_max), 1, 16'384},
+     "Maximum number of compares or operations in one list of a transaction. Lists above the default work once all "
+     "members support them"},
     {"limits.inflight_requests_max", count_value{AT(limits.inflight_requests_max), 1, 10'000'000},
      "Maximum number of pending requests on this node. Further ones get the error `overloaded`"},
     {"limits.inflight_per_client_max", count_value{AT(limits.inflight_per_client_max), 1, 1'000'000},
@@ -219,8 +251,8 @@ const key_spec key_specs[] = {
     {"requests.timeout_max", duration_value{AT(requests.timeout_max), ms(1), seconds(3600)},
      "Maximum deadline. Longer ones are reduced to it"},
 
-    {"etcd.version", etcd_version_value{AT(etcd.version)},
-     "The version of etcd that this node reports. Some clients check it before they use newer features"},
+    {"etcd.version", name_value{AT(etcd.version)},
+     "The version of etcd that this node reports, from 3.4.0 on. Some clients check it before they use newer features"},
     {"etcd.watch_progress_every", duration_value{AT(etcd.watch_progress_every), ms(100), seconds(86'400)},
      "Interval of progress notifications to watches that ask for progress_notify and have no events. It varies by up "
      "to a tenth, so that not all are sent at once"},

@@ -49,16 +49,15 @@ struct choice_value {
 };
 using level_value = choice_value<log_level>;
 using compression_value = choice_value<compression>;
-using etcd_version_value = choice_value<etcd_version>;
 using switch_value = choice_value<bool>;
 using tls_use_value = choice_value<tls_use>;
 using tls_user_value = choice_value<tls_user>;
 /// A mapping from names to addresses.
 struct members_value {};
 
-using value_spec = std::variant<duration_value, size_value, count_value, name_value, path_value, address_value,
-                                list_value, level_value, compression_value, etcd_version_value, switch_value,
-                                tls_use_value, tls_user_value, members_value>;
+using value_spec =
+    std::variant<duration_value, size_value, count_value, name_value, path_value, address_value, list_value,
+                 level_value, compression_value, switch_value, tls_use_value, tls_user_value, members_value>;
 
 /// One key. The table of keys drives the parser, the overrides, the suggestions for unknown keys, and the
 /// documentation. The defaults come from the structs.

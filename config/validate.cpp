@@ -25,6 +25,8 @@ class checker {
     addresses();
     peer_address();
     tls();
+    address_lists();
+    etcd_version();
     jwt_method();
     admin_levels("admin.users", s_.admin.users);
     admin_levels("admin.groups", s_.admin.groups);
@@ -126,7 +128,11 @@ class checker {
     const std::string_view user = t.clients != tls_use::off   ? "tls.clients"
                                   : t.members != tls_use::off ? "tls.members"
                                                               : "tls.metrics";
-    rule(!t.any() || !t.cert.empty(), {user, "tls.cert"}, "expected tls.cert and tls.key beside it, got no tls.cert");
+    const bool members_alone = t.clients == tls_use::off && t.metrics == tls_use::off && !t.member_cert.empty();
+    rule(t.member_cert.empty() == t.member_key.empty(), {"tls.member_cert", "tls.member_key"},
+         "expected tls.member_cert and tls.member_key, got one of them");
+    rule(!t.any() || members_alone || !t.cert.empty(), {user, "tls.cert"},
+         "expected tls.cert and tls.key beside it, got no tls.cert");
     rule(t.cert.empty() == t.key.empty(), {t.cert.empty() ? "tls.key" : "tls.cert", "tls.cert", "tls.key"},
          "expected tls.cert and tls.key, got one of them");
     rule(t.members == tls_use::off || !t.ca.empty(), {"tls.members", "tls.ca"},
@@ -142,7 +148,41 @@ class checker {
          "expected tls.clients beside it: without it listen.client is plain");
   }
 
+  void address_lists() {
+    address_list("cluster.join_peers", s_.cluster.join_peers);
+    address_list("listen.more_peers", s_.listen.more_peers);
+    url_list("listen.more_clients", s_.listen.more_clients, "tls.clients", s_.tls.clients);
+    url_list("listen.more_metrics", s_.listen.more_metrics, "tls.metrics", s_.tls.metrics);
+    rule(s_.listen.more_metrics.empty() || s_.listen.has_metrics(), {"listen.more_metrics", "listen.metrics"},
+         "expected listen.metrics beside it, got none");
+  }
+
+  void address_list(std::string_view key, const std::vector<std::string>& items) {
+    for (const std::string& item : items) {
+      const auto read = parse_address(item);
+      rule(read.has_value(), {key}, read.error().what);
+    }
+  }
+
+  void url_list(std::string_view key, const std::vector<std::string>& items, const std::string& tls_key, tls_use use) {
+    for (const std::string& item : items) {
+      const auto read = parse_url(item);
+      rule(read.has_value(), {key}, read.error().what);
+      rule(!read || !read->tls || use != tls_use::off, {key, tls_key},
+           "expected " + tls_key + " beside " + item + ", got off");
+    }
+  }
+
+  void etcd_version() {
+    const std::string& v = s_.etcd.version;
+    const std::size_t dot = v.rfind('.');
+    rule(v.starts_with("3.") && dot > 2 && parse_count(v.substr(2, dot - 2)) >= 4U && parse_count(v.substr(dot + 1)),
+         {"etcd.version"}, "expected 3.MINOR.PATCH from 3.4.0 on, got " + in_quotes(v));
+  }
+
   void jwt_method() {
+    rule(s_.auth.bcrypt_cost == 0 || s_.auth.bcrypt_cost >= 4, {"auth.bcrypt_cost"},
+         "expected 0, or at least 4, got " + std::to_string(s_.auth.bcrypt_cost));
     const std::string methods = " RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512, EdDSA,";
     rule(methods.find(" " + s_.auth.jwt_method + ",") != std::string::npos, {"auth.jwt_method"},
          "expected one of" + methods + " got " + in_quotes(s_.auth.jwt_method));
@@ -242,6 +282,9 @@ bool provenance::any_bad(std::initializer_list<std::string_view> keys) const {
 }
 
 void complete(settings& s, const provenance& from) {
+  // An event has two values, and must fit into the half for replies.
+  if (!from.given.contains("limits.client_queue_bytes_max"))
+    s.limits.client_queue_bytes_max = std::max(s.limits.client_queue_bytes_max, 5 * s.limits.request_bytes_max);
   // Files of the first version set one without the other.
   if (!from.given.contains("limits.client_queues_bytes_max"))
     s.limits.client_queues_bytes_max = std::max(s.limits.client_queues_bytes_max, s.limits.client_queue_bytes_max);

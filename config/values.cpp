@@ -196,6 +196,17 @@ bool valid_name(std::string_view text) {
                      [](char c) { return is_letter(c) || is_digit(c) || c == '.' || c == '_' || c == '-'; });
 }
 
+std::vector<std::string_view> parts_of(std::string_view text, char separator) {
+  std::vector<std::string_view> all;
+  while (!text.empty()) {
+    const std::string_view part = text.substr(0, text.find(separator));
+    text.remove_prefix(std::min(part.size() + 1, text.size()));
+    const std::size_t first = part.find_first_not_of(" \n");
+    if (first != std::string_view::npos) all.push_back(part.substr(first, part.find_last_not_of(" \n") + 1 - first));
+  }
+  return all;
+}
+
 std::string in_quotes(std::string_view text) {
   constexpr std::size_t shown_max = 80;
   constexpr std::string_view hex = "0123456789abcdef";

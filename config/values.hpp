@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace quorumd::config {
 
@@ -30,6 +31,9 @@ namespace quorumd::config {
 /// Whether the text is a valid name of a node or cluster: 1 to 64 letters, digits, `.`, `_` and `-`, with a letter or
 /// digit first.
 [[nodiscard]] bool valid_name(std::string_view text);
+
+/// The parts between the separators, without blanks around them and without empty ones.
+[[nodiscard]] std::vector<std::string_view> parts_of(std::string_view text, char separator);
 
 /// The text in backquotes, for messages. Writes invisible characters as \xHH, and shortens long texts.
 [[nodiscard]] std::string in_quotes(std::string_view text);

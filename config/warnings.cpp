@@ -8,7 +8,8 @@ namespace {
 
 /// Whether a member runs on another machine, as far as the addresses show it.
 bool has_other_machines(const cluster_settings& c) {
-  if (c.joins()) return !c.join.loopback();
+  if (!c.join.host.empty()) return !c.join.loopback();
+  if (c.joins()) return std::ranges::any_of(c.join_peers, [](const auto& p) { return !parse_address(p)->loopback(); });
   return c.members.size() > 1 &&
          std::any_of(c.members.begin(), c.members.end(), [](const member& m) { return !m.peer.loopback(); });
 }

@@ -13,7 +13,7 @@ namespace quorumd::wire {
 /// A stream is a sequence of standard Cap'n Proto messages with one segment: u32 0 (segments - 1), u32 words, the
 /// segment. Little-endian.
 inline constexpr std::size_t frame_header_bytes = 8;
-inline constexpr std::size_t peer_frame_max = std::size_t{4} * 1024 * 1024;
+inline constexpr std::size_t peer_frame_max = std::size_t{14} * 1024 * 1024;
 
 /// Writes a frame's header before its content.
 void write_frame_header(std::byte* at, std::size_t content_bytes);
@@ -27,6 +27,7 @@ class frame_reader {
  public:
   /// `read_bytes` is the size of one read: a multiple of 8, at least 64.
   explicit frame_reader(std::size_t frame_bytes_max, std::size_t read_bytes = std::size_t{256} * 1024);
+  void allow(std::size_t frame_bytes_max) { frame_bytes_max_ = frame_bytes_max; }
 
   /// Returns room for the next read, at least one byte. Earlier results of next() become invalid, unless they were
   /// shared.

@@ -24,7 +24,7 @@ greeting::greeting(list& all, coro::time_point deadline, std::unique_ptr<coro::s
     , place_(all.insert(all.end(), this))
     , deadline_(deadline)
     , stream_(std::move(s))
-    , reader_(peer_frame_max, read_bytes) {}
+    , reader_(control_frame_max, read_bytes) {}
 
 greeting::~greeting() {
   all_.erase(place_);

@@ -38,6 +38,8 @@ inline constexpr std::uint64_t feature_lent_entries = 512;
 inline constexpr std::uint64_t feature_known_blocks = 1024;
 /// It understands users and permissions (kv::auth_level).
 inline constexpr std::uint64_t feature_auth = 2048;
+/// Accepts commands beyond the usual limits (kv::large_level).
+inline constexpr std::uint64_t feature_large_requests = 4096;
 
 /// A member, from the configuration, which must be equal on all nodes, or from the log.
 struct member {
@@ -62,6 +64,7 @@ struct local_identity {
   std::uint64_t features = 0;
   std::vector<member> members; ///< with this node
   log_index members_index;     ///< index of the change of members that defined them; 0: the configuration file
+  bool proof_by_host = false;  ///< a member's certificate may name the host of its address instead of the member
 };
 
 /// The first message in each direction.
@@ -80,6 +83,9 @@ struct hello {
   std::uint64_t features = 0;
   std::vector<member> members; ///< sorted by id
   log_index members_index;
+
+  /// A node that joins knows neither id yet. The answer has only the client address, where the node then asks.
+  [[nodiscard]] bool asks_for_client_address() const { return !cluster && !id; }
 };
 
 /// A stream's knowledge of the other node.

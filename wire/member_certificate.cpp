@@ -5,6 +5,16 @@
 #include <algorithm>
 
 namespace quorumd::wire {
+namespace {
+
+bool covers_host_of(const coro::certificate& c, const member& m) {
+  const auto at = coro::parse_endpoint(m.address);
+  if (!at) return false;
+  const std::size_t dot = at->host.find('.');
+  return c.names_host(at->host) || (dot != std::string::npos && c.names_host("*" + at->host.substr(dot)));
+}
+
+} // namespace
 
 std::optional<std::string> check_certificate(const coro::stream& s, const local_identity& self, node_id id,
                                              const std::string& name) {
@@ -18,6 +28,9 @@ std::optional<std::string> check_certificate(const coro::stream& s, const local_
     if (const auto at = coro::parse_endpoint(known->address)) wanted = at->host;
   const coro::certificate* const c = tls->peer_certificate();
   if (c != nullptr && c->names_host(wanted)) return std::nullopt;
+  // This node does not know the address of a member that was added while it was away.
+  if (c != nullptr && self.proof_by_host && (known == self.members.end() || covers_host_of(*c, *known)))
+    return std::nullopt;
   std::string names;
   if (c != nullptr)
     for (const std::string& n : c->names) names.append(names.empty() ? "" : ", ").append(n);

@@ -39,11 +39,15 @@ transport::impl::impl(coro::loop& l, coro::network& net, coro::entropy& random, 
 
 boost::system::result<void> transport::impl::start() {
   loop.assert_here();
-  auto listening = net_.listen(loop, options_.listen);
-  if (!listening) return listening.error();
-  acceptor = std::move(*listening);
+  std::vector<std::unique_ptr<coro::acceptor>> opened;
+  for (std::size_t i = 0; i <= options_.listen_also.size(); ++i) {
+    auto listening = net_.listen(loop, i == 0 ? options_.listen : options_.listen_also[i - 1]);
+    if (!listening) return listening.error();
+    opened.push_back(std::move(*listening));
+  }
+  acceptors = std::move(opened);
   started_ = true;
-  tasks_.spawn(run_listener());
+  for (const auto& a : acceptors) tasks_.spawn(run_listener(a.get()));
   tasks_.spawn(run_inbox());
   tasks_.spawn(run_watch());
   for (const auto& p : peers) start_peer(*p);
@@ -108,7 +112,7 @@ bool transport::impl::drained() const {
 coro::task<void> transport::impl::stop() {
   loop.assert_here();
   if (!std::exchange(started_, false)) co_return;
-  acceptor->close();
+  for (const auto& a : acceptors) a->close();
   const coro::time_point give_up = loop.now() + options_.flush_timeout;
   while (!drained() && loop.now() < give_up) {
     coro::task<void> moment = loop.timers().sleep_for(std::chrono::milliseconds(2));
@@ -208,7 +212,7 @@ coro::task<void> transport::stop() {
 }
 
 coro::endpoint transport::listening() const {
-  return impl_->acceptor ? impl_->acceptor->local() : coro::endpoint();
+  return impl_->acceptors.empty() ? coro::endpoint() : impl_->acceptors.front()->local();
 }
 
 void transport::send(node_id to, peer_message m) {

@@ -70,6 +70,7 @@ class peer_observer {
 struct transport_options {
   local_identity self;
   coro::endpoint listen; ///< port 0: the system chooses one
+  std::vector<coro::endpoint> listen_also{};
 
   /// After three of them, a silent stream is probed; after six it is closed.
   coro::duration heartbeat = std::chrono::milliseconds(50);

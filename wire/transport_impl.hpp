@@ -94,7 +94,7 @@ class transport::impl {
 
   coro::loop& loop;
   coro::mailbox<peer_outgoing> inbox;
-  std::unique_ptr<coro::acceptor> acceptor;
+  std::vector<std::unique_ptr<coro::acceptor>> acceptors;
   std::vector<std::unique_ptr<transport_peer>> peers; ///< all nodes ever met; never removed
 
  private:
@@ -106,7 +106,7 @@ class transport::impl {
   void start_peer(transport_peer& p);
 
   // accepting
-  [[nodiscard]] coro::task<void> run_listener();
+  [[nodiscard]] coro::task<void> run_listener(coro::acceptor* acceptor);
   [[nodiscard]] coro::task<void> run_greeting(std::unique_ptr<coro::stream> s);
   [[nodiscard]] coro::task<void> answer(greeting& g, hello other);
   [[nodiscard]] coro::task<void> refuse(greeting& g, node_id id, goodbye bye);

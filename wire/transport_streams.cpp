@@ -57,6 +57,7 @@ bool transport::impl::adopt(transport_peer& p, greeting& g, const hello& other, 
   raw.limit_unsent(options_.unsent_bytes_max);
   stream_ptr s = g.take_stream();
   frame_reader reader = g.take_reader();
+  reader.allow(peer_frame_max);
   reader.set_read_bytes(options_.read_bytes);
   p.next = std::make_unique<peer_stream>(loop, options_, std::move(s), std::move(reader), std::move(info), dialed_here,
                                          p, p.counters);
@@ -96,7 +97,7 @@ coro::task<void> transport::impl::run_streams(transport_peer* p) {
 
 // --- accepting ---
 
-coro::task<void> transport::impl::run_listener() {
+coro::task<void> transport::impl::run_listener(coro::acceptor* acceptor) {
   for (;;) {
     coro::task<boost::system::result<stream_ptr>> come = acceptor->accept(loop);
     boost::system::result<stream_ptr> accepted = co_await std::move(come);
@@ -130,6 +131,15 @@ coro::task<void> transport::impl::run_greeting(stream_ptr s) {
 
 /// `g` belongs to the caller, which waits.
 coro::task<void> transport::impl::answer(greeting& g, hello other) {
+  if (other.asks_for_client_address()) {
+    hello told;
+    told.client_address = options_.self.client_address;
+    byte_buffer words;
+    encode_hello(words, told);
+    coro::task<std::string> said = g.say(std::move(words));
+    co_await std::move(said);
+    co_return;
+  }
   std::optional<std::string> reason = objection(g.stream(), other, node_id());
   goodbye::cause why = goodbye::cause::refused;
   transport_peer* p = find(other.id);

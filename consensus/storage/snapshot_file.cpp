@@ -155,7 +155,7 @@ snapshot_reader::~snapshot_reader() = default;
 namespace {
 
 /// The end of the snapshot in a file of that size. Nothing if there is no footer. A copy may have a trailer after the
-/// snapshot, see snapshot_trailer().
+/// snapshot, see snapshot_trailer_unit.
 result<std::optional<std::uint64_t>> end_of_snapshot(file& f, std::uint64_t size) {
   const auto ends_at = [&](std::uint64_t end) -> result<bool> {
     std::vector<std::byte> footer(snapshot_footer_bytes);
@@ -178,14 +178,6 @@ result<std::optional<std::uint64_t>> end_of_snapshot(file& f, std::uint64_t size
 }
 
 } // namespace
-
-std::vector<std::byte> snapshot_trailer(std::uint64_t snapshot_bytes) {
-  std::size_t padding = snapshot_trailer_unit - static_cast<std::size_t>(snapshot_bytes % snapshot_trailer_unit);
-  if (padding < sizeof(std::uint16_t)) padding += snapshot_trailer_unit;
-  std::vector<std::byte> bytes(padding);
-  store_le(bytes.data() + padding - sizeof(std::uint16_t), static_cast<std::uint16_t>(padding));
-  return bytes;
-}
 
 result<std::unique_ptr<snapshot_reader>> snapshot_reader::open(file_system& fs, std::string path) {
   return open(fs, std::move(path), snapshot_format_version);

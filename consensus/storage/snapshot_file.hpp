@@ -18,17 +18,16 @@
 namespace quorumd::storage {
 
 /// Maximum size of a block in a snapshot file.
-inline constexpr std::size_t snapshot_block_max = std::size_t{4} * 1024 * 1024;
+inline constexpr std::size_t snapshot_block_max = std::size_t{12} * 1024 * 1024;
 /// Snapshots are synced after this many bytes. So the sync of another file never has to write a whole snapshot from the
 /// cache.
 inline constexpr std::size_t snapshot_sync_bytes = std::size_t{256} * 1024;
 
-/// A snapshot that etcd's clients save ends with a trailer. It has padding up to a multiple of the unit, with its
-/// length in the last two bytes, and the digest (SHA-256) of everything before it. snapshot_reader skips the trailer.
+/// A snapshot that etcd's clients saved from an earlier version ends with a trailer. It has padding up to a multiple of
+/// the unit, with its length in the last two bytes, and the digest (SHA-256) of everything before it. snapshot_reader
+/// skips the trailer.
 inline constexpr std::size_t snapshot_trailer_unit = 512;
 inline constexpr std::size_t snapshot_digest_bytes = 32;
-/// The trailer without the digest, for a snapshot of that size.
-[[nodiscard]] std::vector<std::byte> snapshot_trailer(std::uint64_t snapshot_bytes);
 
 /// The origin and position of a snapshot.
 struct snapshot_info {

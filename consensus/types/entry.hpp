@@ -27,7 +27,7 @@ enum class entry_kind : std::uint16_t {
 inline constexpr std::size_t entry_header_bytes = 40;
 inline constexpr std::uint16_t entry_version = 2; ///< 1 held commands without an envelope
 /// The largest payload of one entry.
-inline constexpr std::size_t entry_payload_max = std::size_t{2} * 1024 * 1024;
+inline constexpr std::size_t entry_payload_max = std::size_t{12} * 1024 * 1024;
 
 /// The size of an entry with that payload: header and payload, padded to 8 bytes.
 [[nodiscard]] constexpr std::size_t entry_encoded_bytes(std::size_t payload_bytes) {

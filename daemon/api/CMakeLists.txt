@@ -6,14 +6,15 @@ find_package(Protobuf REQUIRED)
 pkg_check_modules(CRYPTO REQUIRED IMPORTED_TARGET libcrypto)
 pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt) # compares etcd's bcrypt hashes
 
-# The generated code is compiled once, without this project's warnings, and seen by etcd/ alone.
+# The generated code is compiled once, without this project's warnings.
 set(protos)
-foreach(proto auth kv rpc lock election health)
+foreach(proto auth kv rpc lock election health stored)
   set(generated ${CMAKE_CURRENT_BINARY_DIR}/proto/${proto}.pb.cc ${CMAKE_CURRENT_BINARY_DIR}/proto/${proto}.pb.h)
   add_custom_command(OUTPUT ${generated}
     COMMAND ${CMAKE_COMMAND} -E make_directory ${CMAKE_CURRENT_BINARY_DIR}/proto
     COMMAND protobuf::protoc -I ${CMAKE_CURRENT_SOURCE_DIR}/etcd/proto --cpp_out=${CMAKE_CURRENT_BINARY_DIR}/proto ${proto}.proto
     DEPENDS etcd/proto/auth.proto etcd/proto/kv.proto etcd/proto/rpc.proto etcd/proto/lock.proto etcd/proto/election.proto etcd/proto/health.proto
+            etcd/proto/stored.proto
     VERBATIM)
   list(APPEND protos ${generated})
 endforeach()

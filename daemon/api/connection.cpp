@@ -16,7 +16,7 @@ constexpr std::size_t write_bytes = std::size_t{256} * 1024;
 constexpr std::size_t unsent_bytes_max = std::size_t{64} * 1024;
 /// An applied command must be answered, so replies may exceed queue_bytes_max. A client whose socket takes nothing is
 /// closed when they exceed it by this much.
-constexpr std::size_t reply_slack = client::client_reply_frame_max / 2;
+constexpr std::size_t reply_slack = 2 * kv::reply_bytes_max;
 /// How long a client may read nothing while the memory of all clients is nearly full.
 constexpr auto reply_patience = std::chrono::seconds(1);
 /// The time for which a client with too many unsent replies may take nothing.

@@ -1,14 +1,17 @@
 #pragma once
 
+#include <string>
+
 namespace quorumd::api {
 
 /// The version of etcd that a node answers as, and its differences.
 struct emulated_etcd {
-  const char* version;
-  const char* cluster_version; ///< the version of the cluster's protocol
-  bool before_3_5;             ///< /health gives no reason, and Alarm's answer has no header
+  std::string version = "3.5.33"; ///< 3.MINOR.PATCH, from 3.4 on
+
+  /// The version of the cluster's protocol.
+  [[nodiscard]] std::string cluster_version() const { return version.substr(0, version.rfind('.')) + ".0"; }
+  /// /health gives no reason, and Alarm's answer has no header.
+  [[nodiscard]] bool before_3_5() const { return version.starts_with("3.4."); }
 };
-inline constexpr emulated_etcd etcd_3_5{"3.5.21", "3.5.0", false};
-inline constexpr emulated_etcd etcd_3_4{"3.4.23", "3.4.0", true};
 
 } // namespace quorumd::api

@@ -69,7 +69,7 @@ bool service::is_good(std::uint64_t id, const kv::command& c, const kv::session_
   };
   if (kv::is_members_own(c)) return refuse(node::request_errc::invalid, "only members propose this command");
   if (auto numbers = kv::validate(call); !numbers) return refuse(numbers.error());
-  if (auto valid = kv::validate(c, options_.request_bytes_max); !valid) {
+  if (auto valid = kv::validate(c, {options_.request_bytes_max, options_.txn_operations_max}); !valid) {
     if (valid.error().code() != kv::errc::request_too_large) return refuse(valid.error());
     return refuse(node::request_errc::too_large,
                   "the request's keys and values are larger than limits.request_bytes_max, which is " +

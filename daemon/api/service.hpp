@@ -42,11 +42,12 @@ struct session_options {
   /// Memory for one connection: half for requests under way, half for replies that the socket has not taken.
   std::size_t queue_bytes_max = std::size_t{16} * 1024 * 1024;
   std::size_t request_bytes_max = kv::request_bytes_max; ///< keys and values of one command
+  std::size_t txn_operations_max = kv::operations_max;
   /// A range that is not sorted by key fails if its answer takes more. Only in etcd's API.
   std::size_t sorted_bytes_max = std::size_t{64} * 1024 * 1024;
   std::chrono::milliseconds handshake_timeout{10'000};  ///< until the first whole request
   std::chrono::milliseconds progress_interval{600'000}; ///< for watches with progress_notify
-  const emulated_etcd* etcd = &etcd_3_5;
+  emulated_etcd etcd{};
   std::shared_ptr<const web_rules> web{}; ///< over HTTP/1.1. None: any host is accepted, and no other origin
   bool only_watched = false;              ///< only health and metrics may be read, no keys
   bool profiles = false;                  ///< this client may take profiles over HTTP/1.1

@@ -37,7 +37,7 @@ bool says_why(const call_error& e) {
 bool is_too_large(const client_body& body) {
   const auto* c = std::get_if<kv::command>(&body);
   if (c == nullptr) return false;
-  const auto valid = kv::validate(*c);
+  const auto valid = kv::validate(*c, kv::widest_limits);
   return !valid && valid.error().code() == kv::errc::request_too_large;
 }
 
@@ -125,7 +125,7 @@ coro::task<call_result> client::call(client_body body, coro::time_point deadline
   if (is_too_large(body))
     co_return call_error(request_errc::too_large, "",
                          "too large: the request's keys and values take more than " +
-                             std::to_string(kv::request_bytes_max) + " bytes. It was not sent");
+                             std::to_string(kv::widest_limits.bytes) + " bytes. It was not sent");
   client_call* const c = &calls_.open(deadline);
   const call_scope scope(*this, *c);
   c->command = may_change(body);

@@ -37,14 +37,14 @@ using wire::request_errc;
 inline constexpr std::uint16_t client_version_min = 1;
 inline constexpr std::uint16_t client_version_max = 1;
 
-/// Maximum size of a request frame: a command with kv::request_bytes_max, and room for its encoding.
+/// Maximum size of a request frame under the usual limits, with room for the encoding.
 inline constexpr std::size_t client_request_frame_max = kv::request_bytes_max + std::size_t{128} * 1024;
 /// A frame between client_request_frame_max and this size is skipped and refused as `too_large`. A larger one ends the
 /// connection.
 inline constexpr std::size_t client_request_skip_max = std::size_t{64} * 1024 * 1024;
 /// Maximum size of a reply frame. Replies are never truncated here: the store limits its answers (kv::reply_bytes_max,
 /// or one item), and each operation of a transaction adds less than 64 bytes. A larger reply is a broken invariant.
-inline constexpr std::size_t client_reply_frame_max = std::size_t{4} * 1024 * 1024;
+inline constexpr std::size_t client_reply_frame_max = std::size_t{24} * 1024 * 1024; // an event has two values
 
 /// The optional first message of a connection. The client names its protocol versions. The server answers with the
 /// highest common one, or with an error.

@@ -1,5 +1,7 @@
 #include "daemon/kv/command.hpp"
 
+#include "daemon/kv/validate_command.hpp"
+
 #include <algorithm>
 
 namespace quorumd::kv {
@@ -26,6 +28,7 @@ bool is_members_own(const command& c) {
 }
 
 std::uint16_t needed_level(const command& c, const session_call& call, const caller& by) {
+  if (is_large(c)) return large_level;
   if (by || std::holds_alternative<auth_command>(c)) return auth_level;
   if (std::holds_alternative<grant_lease>(c) || std::holds_alternative<revoke_lease>(c) ||
       std::holds_alternative<expire_lease>(c) || std::holds_alternative<checkpoint_leases>(c) ||

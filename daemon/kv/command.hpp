@@ -20,11 +20,16 @@
 /// from `key` on. Any other range_end is the first key after the range.
 namespace quorumd::kv {
 
-/// Maximum operations in one list of a transaction. Nested transactions share what remains (as in etcd).
+/// The usual maximum of operations in one list of a transaction. Nested transactions share what remains (as in etcd).
 inline constexpr std::size_t operations_max = 128;
-/// Maximum bytes of keys and values in one command. A constant, not an option: every node must judge a command in the
-/// log alike.
+/// The usual maximum of bytes of keys and values in one command.
 inline constexpr std::size_t request_bytes_max = std::size_t{3} * 512 * 1024;
+struct request_limits {
+  std::size_t bytes = request_bytes_max;
+  std::size_t operations = operations_max;
+};
+/// The limits from large_level on. Both sets are constants: every node must judge a command in the log alike.
+inline constexpr request_limits widest_limits{.bytes = std::size_t{10} * 1024 * 1024, .operations = 16'384};
 /// Maximum bytes of keys and values in one answer, unless a single item takes more. A range that reaches it ends with
 /// `more`. A transaction or deletion whose answer would exceed it fails and changes nothing. Constant, as above.
 inline constexpr std::size_t reply_bytes_max = std::size_t{1024} * 1024;
@@ -234,6 +239,8 @@ inline constexpr std::uint16_t session_level = 3;
 inline constexpr std::uint16_t lease_level = 4;
 inline constexpr std::uint16_t age_level = 5;
 inline constexpr std::uint16_t auth_level = 6;
+/// The level from which on a command may exceed the usual limits.
+inline constexpr std::uint16_t large_level = 7;
 /// Maximum commands of a session that are under way, or whose answers the client has not acknowledged.
 inline constexpr std::uint64_t session_window = 1024;
 

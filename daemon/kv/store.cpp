@@ -49,7 +49,7 @@ void store::begin(log_index index, const command& c, bool answered, const sessio
     outcome_ = sessions_.known(call);
     if (outcome_) return;
   }
-  if (const result<void> ok = validate(c); !ok) {
+  if (const result<void> ok = validate(c, level_ >= large_level ? widest_limits : request_limits()); !ok) {
     outcome_ = ok.error();
     return;
   }
@@ -116,6 +116,7 @@ void store::start(const put& p) {
 }
 
 void store::start(const delete_range& d) {
+  ++operations_.deletions;
   if (!d.range_end.empty()) {
     running_.emplace(execute(d));
     return;
@@ -129,6 +130,7 @@ void store::start(const delete_range& d) {
 }
 
 void store::start(const txn& t) {
+  ++operations_.transactions;
   running_.emplace(execute(t));
 }
 
@@ -286,6 +288,7 @@ result<void> store::check(const put& p) const {
 }
 
 put_reply store::run(const put& p, change& c) {
+  ++operations_.puts;
   const placed found = record_of(p.key);
   record& r = *found.of;
   const version& before = r.newest();

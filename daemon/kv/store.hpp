@@ -33,6 +33,14 @@ struct options {
   std::size_t answers_count_more = 0;
 };
 
+/// Counts what a store has run, for metrics. It is no part of the state.
+struct operation_counts {
+  std::uint64_t puts = 0;
+  std::uint64_t deletions = 0; ///< each of a key or a range
+  std::uint64_t ranges = 0;
+  std::uint64_t transactions = 0;
+};
+
 /// The state machine: etcd v3's data model in memory. A pure function of the applied commands: no clock, no I/O, no
 /// randomness. Belongs to one loop. An empty store is at revision 1. Each command that changes something creates the
 /// next revision, which all of its operations share. A key's versions are kept until they are compacted.
@@ -101,6 +109,7 @@ class store {
   /// The size of the keys and values in memory, including history and what physical compaction has yet to free. Unlike
   /// all other figures here, it differs between nodes at the same applied index.
   [[nodiscard]] std::uint64_t held_bytes() const { return held_bytes_; }
+  [[nodiscard]] const operation_counts& operations() const { return operations_; }
 
   /// A hash of everything that can be read: the versions that reads from compacted() on can find, the tombstones above
   /// compacted(), both revisions, the settings, the level, the sessions and the leases. Equal on two nodes at the same
@@ -338,6 +347,7 @@ class store {
   totals now_;     ///< at current_
   totals changed_; ///< including the revision that is being made
   std::uint64_t held_bytes_ = 0;
+  mutable operation_counts operations_;
 
   // The command under way.
   log_index beginning_; ///< 0: none

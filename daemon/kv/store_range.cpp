@@ -324,6 +324,7 @@ sliced<result<range_reply>> store::execute_read(const range_request& r, run_stat
 }
 
 result<range_reply> store::range(const range_request& r) const {
+  ++operations_.ranges;
   if (const result<void> ok = validate(r); !ok) return ok.error();
   if (const result<void> ok = check_readable(r.revision, floor_for(r.revision), current_); !ok) return ok.error();
   run_state s;
@@ -350,6 +351,7 @@ reading::reading(store& s, const range_request& r, const paging& how)
   state_.how = how;
   // Otherwise the request limits its page.
   state_.room = store::reply_room(how.measure != nullptr ? how.room : any_bytes);
+  ++s.operations_.ranges;
   result<void> ok = validate(r);
   if (ok) ok = store::check_readable(r.revision, s.floor_for(r.revision), s.current_);
   if (!ok)
@@ -365,7 +367,8 @@ reading::reading(store& s, const txn& t, const paging& how)
   state_.how = how;
   state_.room = store::reply_room(how.room);
   state_.floor = s.compacted_;
-  if (const result<void> ok = validate(t); !ok)
+  ++s.operations_.transactions;
+  if (const result<void> ok = validate(t, widest_limits); !ok)
     refused_ = ok.error();
   else
     txn_.emplace(s.execute_reads(t, state_));

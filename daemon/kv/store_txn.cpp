@@ -169,12 +169,14 @@ sliced<bool> store::run(const txn& t, txn_reply& done, path::const_iterator& dec
       well = run(*p, to, s);
     } else if (const delete_range* d = std::get_if<delete_range>(&o.what)) {
       auto& to = std::get<delete_range_reply>(done.responses.emplace_back(operation_reply{delete_range_reply()}).what);
+      ++operations_.deletions;
       if (d->range_end.empty())
         well = erase_one(*d, to, s);
       else
         well = co_await run(*d, to, s);
     } else {
       auto& to = std::get<range_reply>(done.responses.emplace_back(operation_reply{range_reply()}).what);
+      ++operations_.ranges;
       well = co_await run(std::get<range_request>(o.what), to, s);
     }
     if (!well) co_return false;

@@ -14,8 +14,12 @@ namespace {
 /// Walks a command once, and checks the form of each part and the size of the whole.
 class shape {
  public:
-  explicit shape(std::size_t bytes_max = request_bytes_max)
-      : bytes_max_(bytes_max) {}
+  explicit shape(const request_limits& limits = {})
+      : limits_(limits) {}
+
+  result<void> check_any(const command& c) {
+    return std::visit([this](const auto& each) { return check(each); }, c);
+  }
 
   result<void> check(const put& p) {
     if (p.key.empty()) return error(errc::key_not_provided);
@@ -35,7 +39,7 @@ class shape {
     return count(r.key.size() + r.range_end.size());
   }
 
-  result<void> check(const txn& t) { return check(t, operations_max); }
+  result<void> check(const txn& t) { return check(t, limits_.operations); }
 
   /// The store checks the revision.
   result<void> check(const compact&) { return {}; }
@@ -132,11 +136,11 @@ class shape {
 
   result<void> count(std::size_t bytes) {
     bytes_ += bytes;
-    if (bytes_ > bytes_max_) return error(errc::request_too_large);
+    if (bytes_ > limits_.bytes) return error(errc::request_too_large);
     return {};
   }
 
-  const std::size_t bytes_max_;
+  const request_limits limits_;
   std::size_t bytes_ = 0;
 };
 
@@ -181,9 +185,12 @@ result<void> check_duplicates(const txn& t) {
 
 } // namespace
 
-result<void> validate(const command& c, std::size_t bytes_max) {
-  shape s(std::min(bytes_max, request_bytes_max));
-  result<void> ok = std::visit([&s](const auto& each) { return s.check(each); }, c);
+bool is_large(const command& c) {
+  return !shape().check_any(c) && shape(widest_limits).check_any(c);
+}
+
+result<void> validate(const command& c, const request_limits& limits) {
+  const result<void> ok = shape(limits).check_any(c);
   if (!ok) return ok;
   if (const txn* t = std::get_if<txn>(&c)) return check_duplicates(*t);
   return ok;
@@ -196,7 +203,7 @@ result<void> validate(const session_call& c) {
 }
 
 result<void> validate(const range_request& r) {
-  return shape(request_bytes_max).check(r);
+  return shape().check(r);
 }
 
 } // namespace quorumd::kv

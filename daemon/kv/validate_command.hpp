@@ -14,8 +14,10 @@ namespace quorumd::kv {
 /// Stricter than etcd in one point: a put and a delete of one key in two sibling nested transactions are refused in
 /// either order (etcd misses the put that comes first). So a key changes at most once in a revision.
 ///
-/// A node may accept less than request_bytes_max, but must judge entries of the log by that constant.
-[[nodiscard]] result<void> validate(const command& c, std::size_t bytes_max = request_bytes_max);
+/// A node has its own limits for its clients, but must judge entries of the log by the constants.
+[[nodiscard]] result<void> validate(const command& c, const request_limits& limits = {});
+/// Whether the command exceeds the usual limits.
+[[nodiscard]] bool is_large(const command& c);
 [[nodiscard]] result<void> validate(const range_request& r);
 /// Whether a session's command can have these numbers.
 [[nodiscard]] result<void> validate(const session_call& c);

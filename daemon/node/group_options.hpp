@@ -29,7 +29,8 @@ struct group_options : write_limits {
   coro::duration turn_budget = std::chrono::milliseconds(2);
   std::size_t slice_cost = 256; ///< cost between two looks at the clock: see applier::proceed
   kv::options store;
-  kv::settings initial; ///< the cluster's settings, if this node leads before there are any
+  kv::settings initial;           ///< the cluster's settings, if this node leads before there are any
+  bool enforces_settings = false; ///< they replace the cluster's whenever this node begins to lead
   revision_pin_options pins;
   password_desk::options passwords;
   lease_keeper::options leases;

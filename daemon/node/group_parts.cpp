@@ -159,7 +159,7 @@ group_parts::group_parts(const group_options& o, const group_seams& s, coro::eve
               .members = admin,
               .peers = peers,
               .log = proposer})
-    , settings(o.initial, state, levels, proposer, s.observer)
+    , settings(o.initial, state, levels, proposer, s.observer, o.enforces_settings)
     , sessions(state, proposer, o.time_interval)
     , history(s.loop, state, proposer) {
   leases.attach(state.store());

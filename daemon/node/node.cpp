@@ -53,7 +53,8 @@ storage::result<void> node::recover(const recovery_progress& progress, const rec
   options_.self.features |= wire::feature_member_changes | wire::feature_sessions | wire::feature_packed_chunks |
                             wire::feature_witnesses | wire::feature_leases | wire::feature_history_age |
                             wire::feature_relayed_changes | wire::feature_delegated_snapshots | wire::feature_pieces |
-                            wire::feature_lent_entries | wire::feature_known_blocks | wire::feature_auth;
+                            wire::feature_lent_entries | wire::feature_known_blocks | wire::feature_auth |
+                            wire::feature_large_requests;
   options_.self.features &= ~options_.hidden_features;
   node_recovery from(recovery(), {.files = seams_.files, .entropy = seams_.entropy, .observer = seams_.observer});
   auto recovered = from.run(progress, repair);

@@ -14,7 +14,9 @@
 #include "daemon/server/join.hpp"
 #include "daemon/server/join_token.hpp"
 #include "daemon/server/jwt_files.hpp"
+#include "daemon/server/listeners.hpp"
 #include "daemon/server/log_observer.hpp"
+#include "daemon/server/manners.hpp"
 #include "daemon/server/open_files.hpp"
 #include "daemon/server/options.hpp"
 #include "daemon/server/reload.hpp"
@@ -47,30 +49,6 @@ namespace {
 
 using config::exit_code::ok;
 
-int code_of(coro::fatal_cause cause) {
-  switch (cause) {
-  case coro::fatal_cause::disk:
-    return config::exit_code::disk;
-  case coro::fatal_cause::corruption: // the next start repairs the damage, or exits with the code for it
-    return config::exit_code::disk;
-  case coro::fatal_cause::identity:
-    return config::exit_code::identity;
-  case coro::fatal_cause::version:
-    return config::exit_code::version;
-  }
-  return config::exit_code::disk;
-}
-
-/// Ends the process at once, because nothing may touch the disk any more.
-class exit_on_fatal final : public coro::fatal_hook {
- public:
-  void fatal(coro::fatal_cause cause, const std::string& reason) override {
-    spdlog::critical("{}", reason);
-    spdlog::default_logger()->flush();
-    std::_Exit(code_of(cause));
-  }
-};
-
 constexpr std::chrono::seconds start_extension{30};
 constexpr std::chrono::seconds repair_extension{90};   ///< members may need up to a minute to send something
 constexpr std::chrono::seconds stop_margin{15};        ///< time after shutdown.grace until systemd kills the process
@@ -81,10 +59,11 @@ constexpr std::chrono::seconds listen_patience{30};
 /// A running daemon. Its parts are created from bottom to top and destroyed from top to bottom.
 class server {
  public:
-  server(const config::settings& s, const reread& again, const file_shares& f)
+  server(const config::settings& s, const reread& again, const file_shares& f, manners& m)
       : settings_(s)
       , reread_(again)
-      , open_files_(f) {
+      , open_files_(f)
+      , manners_(m) {
     const std::size_t n = loops_of(s);
     for (std::size_t i = 0; i < n; ++i)
       loops_.push_back(std::make_unique<coro::loop>("loop-" + std::to_string(i), clock_));
@@ -103,6 +82,10 @@ class server {
     int signal = catch_up();
     if (signal == 0) {
       boost::asio::co_spawn(home().get_executor(), serve_clients(), boost::asio::use_future).get();
+      while (signal == 0 && manners_.waits_for_leader() && !node_->leader().known())
+        signal = signals_.wait_for(std::chrono::milliseconds(10));
+    }
+    if (signal == 0) {
       announce();
       signal = wait_for_stop();
     }
@@ -111,6 +94,8 @@ class server {
     spdlog::info("stopped");
     return end(ok);
   }
+  /// The signal that stopped the node, or 0.
+  [[nodiscard]] int stopped_by() const { return stopped_by_; }
 
  private:
   [[nodiscard]] coro::loop& home() { return *loops_.front(); }
@@ -120,6 +105,7 @@ class server {
   using ended_with = std::optional<int>;
 
   void tell_stopping(int signal) {
+    stopped_by_ = signal;
     spdlog::info("stopping on {}", signal == SIGTERM ? "SIGTERM" : "SIGINT");
     manager_.stopping(settings_.shutdown.grace + stop_margin);
   }
@@ -134,8 +120,7 @@ class server {
       if (signal == 0) continue;
       tell_stopping(signal);
       spdlog::info("stopped during recovery; the next start repeats it");
-      spdlog::default_logger()->flush();
-      std::_Exit(ok);
+      std::_Exit(manners_.end(ok, stopped_by_));
     }
     if (const auto opened = recovering.get(); !opened) {
       spdlog::critical("{}", opened.error().message());
@@ -157,7 +142,7 @@ class server {
                            .clock = clock_,
                            .network = security_.members(),
                            .entropy = entropy_,
-                           .fatal = fatal_,
+                           .fatal = manners_,
                            .files = files_,
                            .log_worker = log_worker_,
                            .prepare_worker = prepare_worker_,
@@ -221,9 +206,15 @@ class server {
   }
 
   storage::result<void> join_cluster_of(const config::settings& s, node::node_options& options) {
-    return find_cluster({.name = s.node.name, .peer = s.advertise.peer, .member = s.cluster.join}, options,
-                        {.clock = clock_, .network = security_.clients(), .entropy = entropy_, .files = files_},
-                        [this] { manager_.extend_start(start_extension); });
+    return find_cluster(
+        {.name = s.node.name, .peer = s.advertise.peer, .member = s.cluster.join, .peers = s.cluster.join_peers},
+        options,
+        {.clock = clock_,
+         .network = security_.clients(),
+         .peer_network = security_.members(),
+         .entropy = entropy_,
+         .files = files_},
+        [this] { manager_.extend_start(start_extension); });
   }
 
   /// Extends systemd's time limit with each step. A start without progress still reaches the limit.
@@ -256,16 +247,12 @@ class server {
     }
     admin_socket_ = std::move(admin.socket);
     admin_acceptor_ = std::move(admin.acceptor);
-    if (settings_.listen.has_metrics()) {
-      const ended_with failed = listen_for(metrics_acceptor_, "listen.metrics", settings_.listen.metrics);
-      if (failed) return failed;
-      metrics_acceptor_ = security_.for_metrics(std::move(metrics_acceptor_));
+    for (const client_listener& l : client_listeners(settings_.listen)) {
+      auto& a = (l.only_metrics ? metrics_acceptors_ : client_acceptors_).emplace_back();
+      if (const ended_with failed = listen_for(a, l.key, l.at)) return failed;
+      if (!l.plain) a = l.only_metrics ? security_.for_metrics(std::move(a)) : security_.for_clients(std::move(a));
     }
-    if (settings_.listen.has_client_plain()) {
-      const ended_with failed = listen_for(plain_acceptor_, "listen.client_plain", settings_.listen.client_plain);
-      if (failed) return failed;
-    }
-    return listen_for(client_acceptor_, "listen.client", settings_.listen.client);
+    return std::nullopt;
   }
 
   ended_with listen_for(std::unique_ptr<coro::acceptor>& to, const char* key, const config::address& at) {
@@ -346,7 +333,7 @@ class server {
 
   coro::task<void> serve_admins() {
     clients_->serve(std::move(admin_acceptor_), [this](const coro::credentials& c) { return admins_.judge(c); });
-    if (metrics_acceptor_) clients_->serve_watched(std::move(metrics_acceptor_));
+    for (auto& a : metrics_acceptors_) clients_->serve_watched(std::move(a));
     tasks_ = std::make_unique<coro::task_group>(home());
     tasks_->spawn(profile::run_freeing_memory(&home()));
     if (const auto interval = manager_.watchdog_interval()) {
@@ -359,8 +346,7 @@ class server {
   }
 
   coro::task<void> serve_clients() {
-    clients_->serve(security_.for_clients(std::move(client_acceptor_)));
-    if (plain_acceptor_) clients_->serve(std::move(plain_acceptor_));
+    for (auto& a : client_acceptors_) clients_->serve(std::move(a));
     co_return;
   }
 
@@ -373,8 +359,7 @@ class server {
       spdlog::warn("every client that reaches {} can read and change everything. Run 'quorumd auth enable', or set "
                    "tls.client_certs=required",
                    settings_.listen.client.text());
-    spdlog::info("ready: clients at {}, peers at {}, admin socket {}", settings_.listen.client.text(),
-                 settings_.listen.peer.text(), settings_.listen.admin.string());
+    manners_.announce(settings_, node_->self());
     manager_.ready("serving clients at " + settings_.listen.client.text());
   }
 
@@ -425,8 +410,7 @@ class server {
     auto ended = boost::asio::co_spawn(l.get_executor(), std::move(step), boost::asio::use_future);
     if (ended.wait_for(until - clock_.now()) == std::future_status::ready) return ended.get();
     spdlog::warn("shutdown.grace is over, so the daemon exits now. Requests without an answer have an unknown outcome");
-    spdlog::default_logger()->flush();
-    std::_Exit(ok);
+    std::_Exit(manners_.end(ok, stopped_by_));
   }
 
   coro::task<void> end_tasks() {
@@ -443,6 +427,8 @@ class server {
   config::settings settings_; ///< in force; belongs to the main thread once the loops run
   const reread& reread_;
   const file_shares open_files_;
+  manners& manners_;
+  int stopped_by_ = 0;
   const stop_signals signals_; // created before any thread
   telemetry::service_manager manager_;
   coro::steady_clock clock_;
@@ -452,38 +438,41 @@ class server {
   jwt_files jwt_;
   audit_log audit_{settings_.audit, settings_.node.name};
   storage::posix_files files_{storage::posix_files::owner::directory};
-  exit_on_fatal fatal_;
   log_observer observer_{node_options_of(settings_).self.members, node_options_of(settings_).group.initial, audit_};
   std::vector<std::unique_ptr<coro::loop>> loops_;
   std::unique_ptr<profile::gperf_profiler> profiler_;
   coro::thread_worker log_worker_{"log"};
   coro::thread_worker prepare_worker_{"prepare"};
   coro::thread_worker snapshot_worker_{"snapshot"};
-  api::passwords passwords_{
-      {.threads = std::clamp(std::thread::hardware_concurrency() / 2, 1U, 4U), .jwt = &jwt_.keys()}};
+  api::passwords passwords_{{.threads = std::clamp(std::thread::hardware_concurrency() / 2, 1U, 4U),
+                             .bcrypt_cost = static_cast<unsigned>(settings_.auth.bcrypt_cost),
+                             .jwt = &jwt_.keys()}};
   std::unique_ptr<node::node> node_;
   std::unique_ptr<api::client_port> clients_;
   std::unique_ptr<telemetry::collector> collector_;
   admin::admins admins_;
   std::unique_ptr<admin::admin_socket> admin_socket_;
   std::unique_ptr<coro::acceptor> admin_acceptor_;
-  std::unique_ptr<coro::acceptor> client_acceptor_;
-  std::unique_ptr<coro::acceptor> plain_acceptor_;
-  std::unique_ptr<coro::acceptor> metrics_acceptor_;
+  std::vector<std::unique_ptr<coro::acceptor>> client_acceptors_;
+  std::vector<std::unique_ptr<coro::acceptor>> metrics_acceptors_;
   std::unique_ptr<coro::task_group> tasks_;
   std::unique_ptr<telemetry::watchdog> watchdog_;
 };
 
 } // namespace
 
-int serve(const config::settings& settings, const reread& again) {
+int serve(const config::settings& settings, const reread& again, bool as_etcd) {
   telemetry::set_up_log(settings.log.level);
   spdlog::info("quorumd {} (commit {}) starting", version::number(), version::commit());
   for (const std::string& warning : config::warnings(settings)) spdlog::warn("{}", warning);
   const file_shares files = share_files(settings, raise_open_files());
   tell_of_files(settings, files);
-  server s(settings, again, files);
-  return s.run();
+  manners m(as_etcd);
+  std::optional<server> s(std::in_place, settings, again, files, m);
+  const int code = s->run();
+  const int signal = s->stopped_by();
+  s.reset();
+  return m.end(code, signal);
 }
 
 } // namespace quorumd::daemon

@@ -3,6 +3,7 @@
 #include "consensus/storage/data_directory.hpp"
 #include "coro/loop.hpp"
 #include "daemon/client/client.hpp"
+#include "wire/greeting.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_future.hpp>
@@ -28,14 +29,51 @@ struct told {
   std::string why;
 };
 
+coro::task<void> end_when_late(coro::loop* l, wire::greeting* g) {
+  co_await l->timers().sleep_for(question_timeout);
+  g->expire(l->now());
+}
+
+/// Asks a member at its peer address. Without an answer, `why` gets the reason.
+coro::task<std::optional<coro::endpoint>> client_address_of(coro::loop* l, coro::network* n, coro::endpoint peer,
+                                                            std::string* why) {
+  auto dialing = n->connect(*l, peer, question_timeout);
+  auto dialed = co_await std::move(dialing);
+  *why = coro::to_string(peer) + ": ";
+  if (!dialed) {
+    *why += dialed.error().message();
+    co_return std::nullopt;
+  }
+  wire::greeting::list alone;
+  wire::greeting g(alone, l->now() + question_timeout, std::move(*dialed), 4096);
+  coro::task_group limit(*l);
+  limit.spawn(end_when_late(l, &g));
+  wire::byte_buffer question;
+  wire::encode_hello(question, {});
+  co_await g.say(std::move(question)); // after an error, listen() fails too
+  const wire::greeting::heard heard = co_await g.listen();
+  limit.cancel();
+  co_await limit.join();
+  *why += "it did not tell its client address (" + (heard.error.empty() ? "an older quorumd" : heard.error) +
+          "). quorumd cannot join members that run etcd";
+  const auto* answer = std::get_if<wire::hello>(&heard.first);
+  co_return answer != nullptr ? coro::parse_endpoint(answer->client_address) : std::nullopt;
+}
+
 coro::task<told> ask(coro::loop* l, const newcomer* who, const join_seams* s) {
+  told t;
   client::client_options o;
-  o.endpoints = {{.tcp = {who->member.host, who->member.port}, .socket_path = {}}};
+  if (!who->member.host.empty()) o.endpoints = {{.tcp = {who->member.host, who->member.port}, .socket_path = {}}};
+  for (const std::string& peer : who->peers) {
+    auto asking = client_address_of(l, &s->peer_network, *coro::parse_endpoint(peer), &t.why);
+    const auto found = co_await std::move(asking);
+    if (found) o.endpoints.push_back({.tcp = *found, .socket_path = {}});
+  }
+  if (o.endpoints.empty()) co_return t;
   const auto c = std::make_unique<client::client>(*l, s->network, s->entropy, o);
   client::client_body body = client::join_request{.name = who->name, .address = who->peer.text()};
   const coro::time_point deadline = l->now() + question_timeout;
   const client::call_result answer = co_await c->call(std::move(body), deadline);
-  told t;
   if (answer.has_error())
     t.why = answer.error().message();
   else if (const auto* m = std::get_if<client::members_reply>(&answer->reply.body))
@@ -68,7 +106,8 @@ storage::result<void> find_cluster(const newcomer& who, node::node_options& opti
   }
   if (known.error().code != storage::error_code::not_found) return known.error();
 
-  spdlog::info("joining the cluster of {} as {}", who.member.text(), who.name);
+  const std::string contact = who.peers.empty() ? who.member.text() : who.peers.front();
+  spdlog::info("joining the cluster of {} as {}", contact, who.name);
   std::string said;
   for (;;) {
     waiting();
@@ -76,7 +115,7 @@ storage::result<void> find_cluster(const newcomer& who, node::node_options& opti
     if (t.reply) {
       const client::members_reply& m = *t.reply;
       if (!self.cluster_name.empty() && self.cluster_name != m.cluster_name)
-        return storage::error(storage::error_code::foreign, who.member.text(),
+        return storage::error(storage::error_code::foreign, contact,
                               "this is a member of cluster '" + m.cluster_name + "', but cluster.name is '" +
                                   self.cluster_name + "'. Correct one of them");
       self.cluster = m.cluster;

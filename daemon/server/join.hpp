@@ -10,6 +10,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 namespace quorumd::daemon {
 
@@ -17,12 +18,14 @@ namespace quorumd::daemon {
 struct newcomer {
   std::string name;
   config::address peer;   ///< its address for the other members
-  config::address member; ///< the client address of a member
+  config::address member; ///< the client address of a member; no host: `peers` tell one
+  std::vector<std::string> peers;
 };
 
 struct join_seams {
   const coro::clock& clock;
   coro::network& network;
+  coro::network& peer_network;
   coro::entropy& entropy;
   storage::file_system& files;
 };

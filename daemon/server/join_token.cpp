@@ -115,7 +115,7 @@ std::vector<std::string> join_token::settings(const std::filesystem::path& data_
 std::string accept_invitation(const join_token& token, const config::settings& s) {
   std::error_code ignored; // access() finds the same errors
   if (std::filesystem::exists(s.tls.cert, ignored)) return {};
-  if (!s.cluster.joins()) return "a token needs --join HOST:PORT";
+  if (s.cluster.join.host.empty()) return "a token needs --join HOST:PORT";
   if (s.tls.ca.empty()) return "tls.ca is not set. It names the file for the cluster's CA";
   for (const std::filesystem::path& file : {s.tls.ca, s.tls.key, s.tls.cert}) { // before the token is used up
     const std::filesystem::path folder = std::filesystem::absolute(file).parent_path();

@@ -23,7 +23,7 @@ raft::options raft_options_of(const config::raft_settings& r) {
   o.heartbeat_ticks = ticks(r.heartbeat, r.tick);
   o.disk_stall_ticks = ticks(r.disk_stall, r.tick);
   o.lease_ticks = ticks(r.read_lease, r.tick);
-  o.append_bytes_max = r.append_bytes_max;
+  o.append_bytes_max = std::min(r.append_bytes_max, 2 * config::mib); // members of every version read such a frame
   o.inflight_appends_max = static_cast<std::uint32_t>(r.inflight_appends_max);
   o.inflight_bytes_max = r.inflight_bytes_max;
   o.uncommitted_bytes_max = r.uncommitted_bytes_max;
@@ -41,6 +41,7 @@ wire::local_identity identity_of(const config::settings& s) {
   self.cluster_name = s.cluster.name;
   self.name = s.node.name;
   self.client_address = s.advertise.client.text();
+  self.proof_by_host = s.tls.members_by_host;
   self.software = QUORUMD_VERSION;
   for (const config::member& m : s.cluster.members)
     self.members.push_back({config::node_id_of(s.cluster.name, m.name), m.name, m.peer.text(), m.witness});
@@ -54,6 +55,8 @@ node::node_options node_options_of(const config::settings& s) {
   o.data_dir = s.node.data_dir.string();
   o.self = identity_of(s);
   o.transport.listen = endpoint_of(s.listen.peer);
+  for (const std::string& more : s.listen.more_peers)
+    o.transport.listen_also.push_back(endpoint_of(*config::parse_address(more)));
   o.transport.heartbeat = s.raft.heartbeat;
   o.transport.handshake_timeout = s.limits.handshake_timeout;
   // The log may have an entry that is larger than today's limit for requests.
@@ -70,6 +73,7 @@ node::node_options node_options_of(const config::settings& s) {
                      .history_bytes_max = s.history.bytes_max,
                      .quota_bytes = s.storage.quota_bytes,
                      .keep_for_ms = static_cast<std::uint64_t>(s.history.keep_for.count())};
+  o.group.enforces_settings = s.cluster.enforce_settings;
   o.group.pins.history_bytes_max = s.history.pinned_bytes_max;
   o.group.waiting_max = s.limits.inflight_requests_max;
   // A slow follower may leave twice as much unacknowledged as is on its way to a majority.
@@ -98,10 +102,11 @@ api::client_port::options client_options_of(const config::settings& s) {
                       .streams_max = static_cast<std::uint32_t>(s.limits.streams_per_connection_max),
                       .queue_bytes_max = s.limits.client_queue_bytes_max,
                       .request_bytes_max = s.limits.request_bytes_max,
+                      .txn_operations_max = s.limits.txn_operations_max,
                       .sorted_bytes_max = s.limits.sorted_answer_bytes_max,
                       .handshake_timeout = s.limits.handshake_timeout,
                       .progress_interval = s.etcd.watch_progress_every,
-                      .etcd = s.etcd.version == config::etcd_version::v3_4_23 ? &api::etcd_3_4 : &api::etcd_3_5,
+                      .etcd = {s.etcd.version},
                       .web = std::make_shared<const api::web_rules>(
                           api::web_rules{.origins = s.http.cors_origins, .hosts = s.http.host_whitelist}),
                       .profiles = s.http.pprof,

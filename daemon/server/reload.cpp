@@ -22,11 +22,13 @@ bool take(const std::string& path, config::settings& current, const config::sett
     current.auth.jwt_method = fresh.auth.jwt_method;
     current.auth.jwt_signing_key = fresh.auth.jwt_signing_key;
     current.auth.jwt_keys = fresh.auth.jwt_keys;
-  } else if (path.starts_with("tls.") && path != "tls.clients" && path != "tls.members" && path != "tls.metrics") {
+  } else if (path.starts_with("tls.") && path != "tls.clients" && path != "tls.members" && path != "tls.metrics" &&
+             path != "tls.members_by_host") {
     const config::tls_settings before = std::exchange(current.tls, fresh.tls);
     current.tls.clients = before.clients;
     current.tls.members = before.members;
     current.tls.metrics = before.metrics;
+    current.tls.members_by_host = before.members_by_host;
   } else {
     return false;
   }

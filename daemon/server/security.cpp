@@ -1,5 +1,6 @@
 #include "daemon/server/security.hpp"
 
+#include "daemon/server/listeners.hpp"
 #include "wire/tls/authority.hpp"
 
 #include <fmt/ranges.h>
@@ -29,6 +30,9 @@ tls::context_options own_files(const config::tls_settings& s, const std::filesys
   o.key = s.key.string();
   o.authorities = authorities.string();
   if (!o.authorities.empty()) o.revocations = s.crl;
+  o.other_authorities = (authorities == s.ca ? s.client_ca : s.ca).string();
+  o.only_1_3 = s.only_v1_3;
+  o.ciphers = s.ciphers;
   return o;
 }
 
@@ -37,8 +41,7 @@ tls::context_options client_port_options(const config::tls_settings& s) {
   o.server = true;
   o.peer_certificate = demand_of(s.client_certs);
   o.allowed = s.client_names;
-  o.user =
-      s.client_user == config::tls_user::common_name ? tls::user_name::common_name : tls::user_name::alternative_name;
+  o.user = static_cast<tls::user_name>(s.client_user); // the same words in the same order
   // gRPC's clients offer h2 alone. Those that also offer HTTP/1.1 may ask for /health or /metrics, which HTTP/2 lacks.
   o.protocols = {"http/1.1", "h2", tls::native_protocol, tls::invitation_protocol};
   return o;
@@ -52,7 +55,12 @@ tls::context_options metrics_port_options(const config::tls_settings& s) {
 
 tls::context_options member_options(const config::tls_settings& s) {
   tls::context_options o = own_files(s, s.ca);
+  if (!s.member_cert.empty()) {
+    o.certificate = s.member_cert.string();
+    o.key = s.member_key.string();
+  }
   o.peer_certificate = tls::demand::required;
+  o.allowed = s.member_names;
   o.protocols = {tls::member_protocol};
   return o;
 }
@@ -65,7 +73,10 @@ tls::context_options members_port_options(const config::tls_settings& s) {
 
 /// To ask a member at its client port.
 tls::context_options client_options(const config::tls_settings& s) {
-  tls::context_options o = member_options(s);
+  // If members have certificates of their own, tls.ca may not know those of the client ports.
+  const bool apart = (!s.member_cert.empty() || s.ca.empty()) && !s.client_ca.empty();
+  tls::context_options o = own_files(s, apart ? s.client_ca : s.ca);
+  o.peer_certificate = tls::demand::required;
   o.protocols = {tls::native_protocol};
   return o;
 }
@@ -118,14 +129,15 @@ std::string security::open(const config::settings& s) {
 
 /// With another name in its certificate, the other members would refuse this node.
 std::string security::check_own_name(const config::tls_settings& s) const {
-  if (settings_.members == tls_use::off) return {};
-  const auto found = tls::describe_file(s.cert.string());
+  if (settings_.members == tls_use::off || settings_.members_by_host) return {};
+  const std::string file = member_options(s).certificate;
+  const auto found = tls::describe_file(file);
   if (!found) return found.error().what();
   const std::vector<std::string>& names = found->front().names;
   if (std::find(names.begin(), names.end(), name_) != names.end()) return {};
   return fmt::format("{}: the certificate is for {}, and this node is {}. A member's certificate has the member's name "
                      "among its alternative names",
-                     s.cert.string(), names.empty() ? "no name" : fmt::format("{}", fmt::join(names, ", ")), name_);
+                     file, names.empty() ? "no name" : fmt::format("{}", fmt::join(names, ", ")), name_);
 }
 
 std::string security::read_all(const config::tls_settings& s) {
@@ -136,7 +148,7 @@ std::string security::read_all(const config::tls_settings& s) {
     if (!read) return read.error().what();
     const auto now = std::chrono::system_clock::now();
     if ((*read)->expires() <= now && r.live->current()->expires() > now)
-      return s.cert.string() + ": the certificate has expired, and the one in use has not";
+      return (*read)->options().certificate + ": the certificate has expired, and the one in use has not";
     fresh.push_back(std::move(*read));
   }
   for (std::size_t i = 0; i < roles_.size(); ++i) roles_[i].live->replace(std::move(fresh[i]));
@@ -166,7 +178,9 @@ void security::look(reloaded& out) {
 }
 
 void security::count_days() {
-  const auto expires = roles_.front().live->current()->expires();
+  const auto soonest =
+      std::ranges::min(roles_, {}, [](const role& r) { return r.live->current()->expires(); }).live->current();
+  const auto expires = soonest->expires();
   const std::int64_t days = days_until(expires);
   days_left_ = days;
   const auto now = std::chrono::steady_clock::now();
@@ -174,15 +188,16 @@ void security::count_days() {
   warned_ = now;
   if (expires <= std::chrono::system_clock::now())
     spdlog::error("TLS: {} has expired: nobody who verifies it connects to this node. Put a new certificate there",
-                  settings_.cert.string());
+                  soonest->options().certificate);
   else
     spdlog::warn("TLS: {} expires in {} days. Put a new certificate there: it is taken without a restart",
-                 settings_.cert.string(), days);
+                 soonest->options().certificate, days);
 }
 
 void security::watch_files() {
   const config::tls_settings& s = settings_;
-  std::vector<std::string> paths{s.cert.string(), s.key.string(), s.ca.string(), s.client_ca.string()};
+  std::vector<std::string> paths{s.cert.string(),      s.key.string(),         s.ca.string(),
+                                 s.client_ca.string(), s.member_cert.string(), s.member_key.string()};
   paths.insert(paths.end(), s.crl.begin(), s.crl.end());
   files_.watch(std::move(paths));
 }
@@ -204,9 +219,14 @@ std::vector<std::string> exposures(const config::settings& s) {
     out.push_back("LISTENING ON " + at.text() +
                   " WITHOUT TLS: others on the network can read and change its traffic. " + advice);
   };
-  check(s.listen.client, s.tls.clients, "Set tls.clients=required, or keep it on a trusted network");
-  check(s.listen.client_plain, tls_use::off, "Keep it on a trusted network");
-  check(s.listen.peer, s.tls.members, "Set tls.members=required, or keep it on a trusted network");
+  for (const client_listener& l : client_listeners(s.listen)) {
+    if (l.only_metrics) continue;
+    check(l.at, l.plain ? tls_use::off : s.tls.clients,
+          l.plain ? "Keep it on a trusted network" : "Set tls.clients=required, or keep it on a trusted network");
+  }
+  const char* const for_peers = "Set tls.members=required, or keep it on a trusted network";
+  check(s.listen.peer, s.tls.members, for_peers);
+  for (const std::string& more : s.listen.more_peers) check(*config::parse_address(more), s.tls.members, for_peers);
   return out;
 }
 

@@ -69,6 +69,7 @@ void collector::look_at_loop(gathering& g, coro::loop& l) {
     r.row = group.status().own_row();
     r.watches = group.state().watches().size();
     r.leases = group.state().store().leases().size();
+    r.operations = group.state().store().operations();
     r.full = group.is_full();
     r.corrupt = !group.corrupt().empty();
     r.nearly_full = group.is_nearly_full();

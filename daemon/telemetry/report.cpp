@@ -97,6 +97,9 @@ void name_machinery(namer& n, const raw_report& r, const wire::local_identity& s
 
 void name_calls(namer& n, const api::etcd::call_counts& all) {
   using api::etcd::call_counts;
+  n.now("grpc.received_bytes", all.received_bytes);
+  n.now("grpc.sent_bytes", all.sent_bytes);
+  for (const auto& [m, took] : all.times) n.time("grpc.handling", took, std::string(api::etcd::path_of(m)));
   for (std::size_t i = 0; i < all.methods.size(); ++i) {
     const call_counts::of_method& m = all.methods[i];
     const std::string path(api::etcd::path_of(static_cast<api::etcd::method>(i)));
@@ -125,6 +128,10 @@ void name_readings(namer& n, const raw_report& r, const wire::local_identity& se
   n.now("store.corrupt", r.corrupt ? 1 : 0);
   n.now("store.nearly_full", r.nearly_full ? 1 : 0);
   n.now("store.leases", r.leases);
+  n.now("store.puts", r.operations.puts);
+  n.now("store.deletions", r.operations.deletions);
+  n.now("store.ranges", r.operations.ranges);
+  n.now("store.transactions", r.operations.transactions);
   name_calls(n, r.sessions.calls);
   n.now("client.watches", r.watches);
   n.now("client.connections", r.connections);
@@ -132,6 +139,9 @@ void name_readings(namer& n, const raw_report& r, const wire::local_identity& se
   n.now("client.sessions", r.depths.sessions);
   n.now("client.writes_failed", r.group.writes_failed);
   for (const auto& p : r.peers) n.now("peer.connected", p.connected ? 1 : 0, name_of(self, p.id));
+  for (const auto& p : r.peers) n.now("peer.sent_bytes", p.bytes_out, name_of(self, p.id));
+  for (const auto& p : r.peers) n.now("peer.received_bytes", p.bytes_in, name_of(self, p.id));
+  for (const auto& p : r.peers) n.now("peer.dropped", p.dropped, name_of(self, p.id));
   n.now("queue.proposed", r.depths.proposed);
   n.now("queue.forwarded", r.depths.forwarded);
   n.now("queue.waiting", r.depths.waiting);

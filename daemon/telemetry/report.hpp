@@ -4,6 +4,7 @@
 #include "daemon/api/session_metrics.hpp"
 #include "daemon/client/cluster_status.hpp"
 #include "daemon/client/metrics.hpp"
+#include "daemon/kv/store.hpp"
 #include "daemon/node/measuring/group_metrics.hpp"
 #include "wire/handshake.hpp"
 #include "wire/transport.hpp"
@@ -21,6 +22,7 @@ struct raw_report {
   node::group_mailboxes mailboxes;
   node::queue_depths depths;
   client::status_row row; ///< the status of this node
+  kv::operation_counts operations;
   std::size_t watches = 0;
   std::size_t leases = 0;
   bool full = false;        ///< puts are refused for lack of space

@@ -77,7 +77,7 @@ class Etcd3gw(ClusterTest):
 
     def test_members(self):
         for c in self.clients():
-            self.assertEqual(c.status()["version"], "3.5.21")
+            self.assertEqual(c.status()["version"], "3.5.33")
             self.assertEqual(sorted(m["name"] for m in c.members()), ["n1", "n2", "n3"])
 
     def test_leader_killed(self):

@@ -163,7 +163,7 @@ class Etcdctl(ClusterTest):
         self.assertEqual(len(members), 3)
         self.assertRegex(members[0], r"^[0-9a-f]+, started, n[123], http://[0-9.:]+, http://[0-9.:]+, false$")
         self.assertEqual(len(json.loads(self.ctl("member", "list", "-w", "json"))["members"]), 3)
-        self.assertEqual(self.ctl("endpoint", "status", "--cluster").count(", 3.5.21, "), 3)
+        self.assertEqual(self.ctl("endpoint", "status", "--cluster").count(", 3.5.33, "), 3)
         self.assertEqual(self.ctl("endpoint", "status", "--cluster").count(", true, false, "), 1)
         healthy = run(self.words("endpoint", "health", "--cluster"), env=ENV)
         self.assertEqual((healthy.stdout + healthy.stderr).count("is healthy"), 3)

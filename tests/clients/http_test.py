@@ -33,7 +33,7 @@ class Http(ClusterTest):
             self.assertEqual(self.post("/v3/kv/range", {}, *options)["code"], 3)
         self.assertEqual(run(["curl", "-s", self.url("/health")]).stdout, '{"health":"true","reason":""}')
         both = run(["curl", "-s", self.url("/version"), self.url("/livez")]).stdout
-        self.assertEqual(both, '{"etcdserver":"3.5.21","etcdcluster":"3.5.0"}ok')
+        self.assertEqual(both, '{"etcdserver":"3.5.33","etcdcluster":"3.5.0"}ok')
         watched = run(["curl", "-s", "-N", "--max-time", "2", "-d",
                        json.dumps({"create_request": {"key": b64("a"), "start_revision": 1}}), self.url("/v3/watch")],
                       check=False)

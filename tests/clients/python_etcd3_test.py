@@ -94,7 +94,7 @@ class PythonEtcd3(ClusterTest):
         for c in self.clients():
             self.assertEqual(sorted(m.name for m in c.members), ["n1", "n2", "n3"])
             status = c.status()
-            self.assertEqual(status.version, "3.5.21")
+            self.assertEqual(status.version, "3.5.33")
             self.assertIn(status.leader.name, ["n1", "n2", "n3"])
             self.assertGreater(c.hash(), 0)
             self.assertEqual(list(c.list_alarms()), [])

@@ -1,3 +1,4 @@
+#include "config/etcd_flag_table.hpp"
 #include "config/keys.hpp"
 #include "tests/config/sample.hpp"
 
@@ -26,6 +27,21 @@ std::string read_file(const std::string& path) {
 /// With QUORUMD_REGENERATE set, writes the documents first. The comparison then always succeeds.
 bool regenerate() {
   return std::getenv("QUORUMD_REGENERATE") != nullptr;
+}
+
+void expect_table(const std::string& path, const std::string& name, const std::string& generated) {
+  const std::string begin = "<!-- " + name + " -->\n", end = "<!-- end of " + name + " -->\n";
+  std::string text = read_file(path);
+  const std::size_t from = text.find(begin);
+  REQUIRE(from != std::string::npos);
+  const std::size_t table = from + begin.size();
+  const std::size_t to = text.find(end, table);
+  REQUIRE(to != std::string::npos);
+  if (regenerate()) {
+    text.replace(table, to - table, generated);
+    std::ofstream(path) << text;
+  }
+  CHECK(text.substr(table, text.find(end, table) - table) == generated);
 }
 
 } // namespace
@@ -69,20 +85,9 @@ TEST_CASE("every key has a description, is in the example, and accepts its defau
   }
 }
 
-TEST_CASE("docs/configuration.md contains the table of keys") {
-  const std::string path = root + "/docs/configuration.md";
-  const std::string begin = "<!-- keys -->\n", end = "<!-- end of keys -->\n";
-  std::string text = read_file(path);
-  const std::size_t from = text.find(begin);
-  REQUIRE(from != std::string::npos);
-  const std::size_t table = from + begin.size();
-  const std::size_t to = text.find(end, table);
-  REQUIRE(to != std::string::npos);
-  if (regenerate()) {
-    text.replace(table, to - table, keys_markdown());
-    std::ofstream(path) << text;
-  }
-  CHECK(text.substr(table, text.find(end, table) - table) == keys_markdown());
+TEST_CASE("the manual contains the tables of keys and of etcd's flags") {
+  expect_table(root + "/docs/configuration.md", "keys", keys_markdown());
+  expect_table(root + "/docs/etcd-flags.md", "flags", etcd_flags_markdown());
 }
 
 // The configurations in docker-compose.yml, whose variables override the image's file, are valid and have the same

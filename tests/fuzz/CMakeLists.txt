@@ -29,6 +29,7 @@ quorumd_fuzz(snapshot CORPUS ${made}/snapshot USES quorumd_node quorumd_storage 
 quorumd_fuzz(log CORPUS ${made}/log USES quorumd_storage quorumd_memory_files)
 quorumd_fuzz(core CORPUS ${made}/core USES quorumd_model_trace)
 quorumd_fuzz(config CORPUS ${PROJECT_SOURCE_DIR}/config/quorumd.example.yaml USES quorumd_config)
+quorumd_fuzz(bolt USES quorumd_etcd_files quorumd_memory_files)
 quorumd_fuzz(lines USES quorumd_cli)
 quorumd_fuzz(json USES quorumd_api quorumd_types)
 quorumd_fuzz(http2 USES quorumd_http2 quorumd_types)

@@ -67,3 +67,17 @@ TEST_CASE("without TLS there is no certificate to compare, with TLS there must b
   CHECK_FALSE(wire::check_certificate(known_stream(false), cluster(), node_id(2), "n2").has_value());
   CHECK(wire::check_certificate(known_stream(true), cluster(), node_id(2), "n2").has_value());
 }
+
+TEST_CASE("a certificate for a member's host counts only if that is configured") {
+  wire::local_identity self = cluster();
+  self.members[0].address = "n1.db.example:2380";
+  const auto accepts = [&](const char* name) {
+    return !wire::check_certificate(known_stream(true, coro::certificate{{}, {name}, {}}), self, node_id(1), "n1");
+  };
+  CHECK_FALSE(accepts("n1.db.example"));
+  self.proof_by_host = true;
+  CHECK(accepts("n1.db.example"));
+  CHECK(accepts("*.db.example"));
+  CHECK_FALSE(accepts("*.example"));
+  CHECK_FALSE(accepts("10.0.0.2"));
+}

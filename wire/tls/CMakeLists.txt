@@ -2,6 +2,6 @@
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(OPENSSL REQUIRED IMPORTED_TARGET openssl)
 
-quorumd_library(tls SOURCES authority.cpp context.cpp error.cpp invitation.cpp network.cpp pem.cpp secure_stream.cpp signature.cpp
+quorumd_library(tls SOURCES authority.cpp context.cpp error.cpp invitation.cpp network.cpp pem.cpp secure_stream.cpp sha256.cpp signature.cpp
   USES quorumd_types quorumd_metrics quorumd_coro quorumd_wire)
 target_link_libraries(quorumd_tls PRIVATE PkgConfig::OPENSSL)

@@ -18,6 +18,8 @@ namespace {
 /// One system call reads up to this many bytes, which are several records.
 constexpr std::size_t read_ahead_bytes = std::size_t{64} * 1024;
 constexpr const char* ciphers_of_1_2 = "ECDHE+AESGCM:ECDHE+CHACHA20";
+/// AES-128 comes first, as in browsers and Go. It takes a fifth less time than AES-256.
+constexpr const char* ciphers_of_1_3 = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
 
 std::string text_of(const ASN1_STRING* s) {
   unsigned char* text = nullptr;
@@ -96,8 +98,9 @@ loaded<std::shared_ptr<const context>> context::load(const context_options& o) {
 
 std::string context::read_all() {
   SSL_CTX_set_app_data(native_, this);
-  SSL_CTX_set_min_proto_version(native_, TLS1_2_VERSION);
+  SSL_CTX_set_min_proto_version(native_, options_.only_1_3 ? TLS1_3_VERSION : TLS1_2_VERSION);
   SSL_CTX_set_cipher_list(native_, ciphers_of_1_2);
+  SSL_CTX_set_ciphersuites(native_, ciphers_of_1_3);
   // Many clients end a connection without TLS' own goodbye. The protocols above tell what is whole.
   SSL_CTX_set_options(native_, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_IGNORE_UNEXPECTED_EOF);
   SSL_CTX_set_mode(native_, SSL_MODE_RELEASE_BUFFERS); // an idle connection then holds no buffers
@@ -114,9 +117,26 @@ std::string context::read_all() {
                        : SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
   SSL_CTX_set_verify(native_, mode, verify);
   choose_protocols();
-  for (auto read : {&context::read_identity, &context::read_authorities, &context::read_revocations})
+  for (auto read :
+       {&context::limit_ciphers, &context::read_identity, &context::read_authorities, &context::read_revocations})
     if (std::string wrong = (this->*read)(); !wrong.empty()) return wrong;
   return {};
+}
+
+/// Only removes ciphers, so a weak one in the list stays off.
+std::string context::limit_ciphers() {
+  if (options_.ciphers.empty() || options_.only_1_3) return {};
+  std::string kept;
+  const auto* const all = SSL_CTX_get_ciphers(native_);
+  for (int i = 0; i < sk_SSL_CIPHER_num(all); ++i) {
+    const SSL_CIPHER* const c = sk_SSL_CIPHER_value(all, i);
+    for (const std::string& name : options_.ciphers) // Go also has names for ChaCha20 without the hash
+      if (name == SSL_CIPHER_standard_name(c) || name + "_SHA256" == SSL_CIPHER_standard_name(c))
+        kept.append(SSL_CIPHER_get_name(c)).append(":");
+  }
+  if (SSL_CTX_set_cipher_list(native_, kept.c_str()) == 1) return {};
+  ERR_clear_error();
+  return "the list of ciphers needs one of TLS 1.2 with ECDHE and with AES-GCM or ChaCha20";
 }
 
 void context::choose_protocols() {
@@ -178,8 +198,10 @@ std::string context::read_authorities() {
 std::string context::read_revocations() {
   if (options_.revocations.empty()) return {};
   std::vector<certificate_ptr> authorities;
-  if (!options_.authorities.empty())
-    if (std::string wrong = read_certificates(options_.authorities, authorities); !wrong.empty()) return wrong;
+  for (const std::string& file : {options_.authorities, options_.other_authorities}) {
+    if (file.empty()) continue;
+    if (std::string wrong = read_certificates(file, authorities); !wrong.empty()) return wrong;
+  }
   for (const std::string& path : options_.revocations) {
     std::vector<crl_ptr> found;
     if (std::string wrong = read_revocation_lists(path, found); !wrong.empty()) return wrong;
@@ -233,7 +255,7 @@ coro::certificate describe(x509_st* certificate, user_name user) {
     if (is_text && alternative.empty()) alternative = text;
     if (!text.empty() && (n->type == GEN_DNS || n->type == GEN_IPADD)) out.names.push_back(std::move(text));
   }
-  out.user = user == user_name::common_name ? out.common_name : alternative;
+  if (user != user_name::none) out.user = user == user_name::common_name ? out.common_name : alternative;
   return out;
 }
 

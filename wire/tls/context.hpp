@@ -21,7 +21,7 @@ namespace quorumd::tls {
 /// How strictly this end asks the other one for a certificate.
 enum class demand : std::uint8_t { off, optional, required };
 /// Which name of a client's certificate is its user.
-enum class user_name : std::uint8_t { common_name, alternative_name };
+enum class user_name : std::uint8_t { common_name, alternative_name, none };
 
 /// Names of protocols for ALPN.
 inline constexpr const char* native_protocol = "quorumd";
@@ -39,6 +39,9 @@ struct context_options {
   std::vector<std::string> allowed;      ///< one of them must be among the other end's names; none: all may connect
   user_name user = user_name::common_name;
   std::vector<std::string> protocols; ///< for ALPN, the best first; none: ALPN is not used
+  std::string other_authorities{}; ///< PEM file of CAs that are not trusted here, but may have signed a revocation list
+  bool only_1_3 = false;
+  std::vector<std::string> ciphers{}; ///< limits those of TLS 1.2, by IANA's names
 };
 
 /// Why files cannot be used: one sentence that names the file.
@@ -85,6 +88,7 @@ class context {
   [[nodiscard]] std::string read_identity();
   [[nodiscard]] std::string read_authorities();
   [[nodiscard]] std::string read_revocations();
+  [[nodiscard]] std::string limit_ciphers();
   void choose_protocols();
 
   const context_options options_;

@@ -1,10 +1,12 @@
 #pragma once
 
 #include "daemon/api/etcd/methods.hpp"
+#include "metrics/histogram.hpp"
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 
 namespace quorumd::api::etcd {
 
@@ -22,6 +24,9 @@ struct call_counts {
 
   [[nodiscard]] of_method& operator[](method m) { return methods[static_cast<std::size_t>(m)]; }
   void merge(const call_counts& o) {
+    received_bytes += o.received_bytes;
+    sent_bytes += o.sent_bytes;
+    for (const auto& [m, took] : o.times) times[m].merge(took);
     for (std::size_t i = 0; i < methods.size(); ++i) {
       methods[i].started += o.methods[i].started;
       methods[i].received += o.methods[i].received;
@@ -31,6 +36,9 @@ struct call_counts {
   }
 
   std::array<of_method, methods_known> methods{};
+  std::map<method, metrics::histogram> times; ///< from a call's first bytes to its end
+  std::uint64_t received_bytes = 0;           ///< in messages
+  std::uint64_t sent_bytes = 0;
 };
 
 /// The name of a status code in etcd's metrics: `OK`, `InvalidArgument`, …

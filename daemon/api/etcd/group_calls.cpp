@@ -246,7 +246,7 @@ void open_calls::ask_group(std::int32_t id, const call& c, service::time_limits 
         });
   case method::status:
     return report<pb::StatusResponse>(id, access,
-                                      [nothing, version = asks().options().etcd->version](node::group& g, auto& r) {
+                                      [nothing, version = asks().options().etcd.version](node::group& g, auto& r) {
                                         fill_status(g, r);
                                         r.set_version(version);
                                         return nothing;
@@ -255,11 +255,12 @@ void open_calls::ask_group(std::int32_t id, const call& c, service::time_limits 
     return parse<pb::AlarmRequest>(id, message, [&](const auto& m) {
       const bool lists = m.action() == pb::AlarmRequest::GET;
       const service::access whose{.by = c.head.by, .what = lists ? access.what : kv::errand::change_cluster};
-      report<pb::AlarmResponse>(id, whose, [nothing, old = asks().options().etcd->before_3_5](node::group& g, auto& r) {
-        fill_alarms(g, r);
-        if (old) r.clear_header();
-        return nothing;
-      });
+      report<pb::AlarmResponse>(id, whose,
+                                [nothing, old = asks().options().etcd.before_3_5()](node::group& g, auto& r) {
+                                  fill_alarms(g, r);
+                                  if (old) r.clear_header();
+                                  return nothing;
+                                });
     });
   case method::hash:
     return report<pb::HashResponse>(id, access, [=](node::group& g, auto& r) {

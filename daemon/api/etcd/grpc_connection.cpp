@@ -120,7 +120,7 @@ bool grpc_connection::header(std::int32_t id, std::string_view name, std::string
   call->header_bytes += name.size() + value.size();
   if (call->header_bytes > header_bytes_max) return false;
   if (name == ":path") {
-    call->what = known_to(*asks().options().etcd, find_method(value));
+    call->what = known_to(asks().options().etcd, find_method(value));
     if (call->what == method::none) call->path = value;
   } else if (name == ":method") {
     call->is_post = value == "POST";
@@ -164,7 +164,7 @@ grpc_connection::json_stream* grpc_connection::find_json(std::int32_t id) {
 /// False: the request is no call, and was answered.
 bool grpc_connection::begin_json(std::int32_t id, call_head& head) {
   const std::string_view path = std::string_view(head.path).substr(0, head.path.find('?'));
-  const method what = known_to(*asks().options().etcd, find_json_method(path));
+  const method what = known_to(asks().options().etcd, find_json_method(path));
   if (what != method::none && head.is_post) {
     head.what = what;
     json_.emplace(id, json_stream{.json = json_call(what)});

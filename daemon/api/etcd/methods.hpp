@@ -83,7 +83,7 @@ inline constexpr std::size_t methods_known = static_cast<std::size_t>(method::sn
 /// Returns none if the emulated version of etcd lacks the call.
 [[nodiscard]] constexpr method known_to(const emulated_etcd& as, method m) {
   const bool since_3_5 = m == method::downgrade || m == method::auth_status;
-  return since_3_5 && as.before_3_5 ? method::none : m;
+  return since_3_5 && as.before_3_5() ? method::none : m;
 }
 
 /// Whether the request has many messages.

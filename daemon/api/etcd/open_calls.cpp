@@ -31,7 +31,7 @@ void call_head::show_token(service& asks, std::string_view text, bool first) {
 
 open_calls::~open_calls() {
   for (auto& [id, c] : calls_) {
-    count_end(c, counts_of(c), grpc_code::canceled);
+    count_end(c, grpc_code::canceled);
     charge(c, nullptr);
   }
   asks().memory().requests.give(body_bytes_);
@@ -41,7 +41,7 @@ call_head& open_calls::begin(std::int32_t id) {
   auto spare = spare_.take();
   if (spare) spare->key() = id;
   call& c = spare ? calls_.insert(std::move(*spare)).position->second : calls_[id];
-  c.since = asks().read_at();
+  c.began = c.since = asks().read_at();
   c.head.by = asks().options().own;
   if (calls_.size() - lasting_ <= calls_uncharged) return c.head;
   charge(c, &asks().memory().requests);
@@ -84,6 +84,7 @@ void open_calls::data(std::int32_t id, std::span<const std::byte> bytes) {
   }
   c.body.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
   body_bytes_ += bytes.size();
+  asks().metrics().calls.received_bytes += bytes.size();
   asks().memory().requests.take(bytes.size());
   if (!goes_on(c.head.what)) return;
   c.since = asks().read_at();
@@ -137,19 +138,19 @@ void open_calls::count_sent(std::int32_t id) {
 }
 
 void open_calls::count_end(std::int32_t id, grpc_code code) {
-  if (const auto found = calls_.find(id); found != calls_.end())
-    count_end(found->second, counts_of(found->second), code);
+  if (const auto found = calls_.find(id); found != calls_.end()) count_end(found->second, code);
 }
 
-void open_calls::count_end(call& c, call_counts::of_method& counts, grpc_code code) {
+void open_calls::count_end(call& c, grpc_code code) {
   if (!std::exchange(c.counted, false)) return;
-  ++counts.ended[std::min(static_cast<std::size_t>(code), call_counts::codes - 1)];
+  asks().metrics().calls.times[c.head.what].record(asks().loop().now() - c.began);
+  ++counts_of(c).ended[std::min(static_cast<std::size_t>(code), call_counts::codes - 1)];
 }
 
 void open_calls::closed(std::int32_t id) {
   const auto found = calls_.find(id);
   if (found == calls_.end()) return;
-  count_end(found->second, counts_of(found->second), grpc_code::canceled); // has no effect if the call has ended
+  count_end(found->second, grpc_code::canceled); // has no effect if the call has ended
   drop_body(found->second);
   drop_pages(id, found->second);
   if (found->second.watches) found->second.watches->close();

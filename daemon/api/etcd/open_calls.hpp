@@ -117,7 +117,8 @@ class open_calls {
   /// A call that is not closed yet.
   struct call {
     call_head head;
-    std::string body;           ///< messages that were not taken yet
+    std::string body; ///< messages that were not taken yet
+    coro::time_point began;
     coro::time_point since;     ///< when the call began, or when the last bytes of a call with many messages came
     bool whole = false;         ///< the request is complete
     bool asked = false;         ///< passed on, or answered
@@ -142,9 +143,13 @@ class open_calls {
     [[nodiscard]] bool is_open(std::int32_t id) const override { return to_.is_open(id); }
     void answer(std::int32_t id, std::span<const std::byte> message) override {
       of_.count_sent(id);
+      of_.asks_.metrics().calls.sent_bytes += message.size();
       to_.answer(id, message);
     }
-    void add(std::int32_t id, std::span<const std::byte> piece) override { to_.add(id, piece); }
+    void add(std::int32_t id, std::span<const std::byte> piece) override {
+      of_.asks_.metrics().calls.sent_bytes += piece.size();
+      to_.add(id, piece);
+    }
     void end(std::int32_t id, const grpc_status& s) override {
       of_.count_end(id, s.code);
       to_.end(id, s);
@@ -167,7 +172,7 @@ class open_calls {
   void count_start(call& c);
   void count_sent(std::int32_t id);
   void count_end(std::int32_t id, grpc_code code);
-  static void count_end(call& c, call_counts::of_method& counts, grpc_code code);
+  void count_end(call& c, grpc_code code);
   void take_call(std::int32_t id, call& c);
   void answer_or_ask(std::int32_t id, call& c);
   [[nodiscard]] bool refuse_call(std::int32_t id, call& c);

@@ -1,4 +1,3 @@
-#include "consensus/storage/snapshot_file.hpp"
 #include "consensus/types/little_endian.hpp"
 #include "daemon/api/etcd/grpc_text.hpp"
 #include "daemon/api/etcd/recipe.hpp"
@@ -7,13 +6,9 @@
 
 #include "rpc.pb.h"
 
-#include <openssl/evp.h>
-
-#include <algorithm>
-#include <memory>
 #include <utility>
 
-/// etcd's Snapshot. It copies the member's newest snapshot that has everything acknowledged before the call.
+/// etcd's Snapshot. It converts the member's newest snapshot that has everything acknowledged before the call.
 namespace quorumd::api::etcd {
 namespace {
 
@@ -22,23 +17,6 @@ constexpr std::size_t blob_bytes = std::size_t{256} * 1024;
 constexpr auto ask_again_after = std::chrono::milliseconds(200);
 /// How long the member may fail to take a snapshot.
 constexpr auto snapshot_patience = std::chrono::seconds(15);
-
-class sha256 {
- public:
-  sha256() { EVP_DigestInit_ex(context_.get(), EVP_sha256(), nullptr); }
-  void add(std::string_view bytes) { EVP_DigestUpdate(context_.get(), bytes.data(), bytes.size()); }
-  [[nodiscard]] std::string digest() {
-    std::string out(storage::snapshot_digest_bytes, '\0');
-    EVP_DigestFinal_ex(context_.get(), reinterpret_cast<unsigned char*>(out.data()), nullptr);
-    return out;
-  }
-
- private:
-  struct deleter {
-    void operator()(EVP_MD_CTX* c) const { EVP_MD_CTX_free(c); }
-  };
-  std::unique_ptr<EVP_MD_CTX, deleter> context_{EVP_MD_CTX_new()};
-};
 
 /// The answer to a step, between the loops.
 struct piece_of_snapshot {
@@ -79,13 +57,16 @@ coro::task<bool> recipe::ask_snapshot(client::snapshot_request r) {
   answer_.reset();
   asks_.call(static_cast<std::uint64_t>(id_), slot_of(method::step), 0, false, {who_, kv::errand::copy_state},
              [&asks = asks_, r](node::group& g, const node::reply_to& to) {
-               g.copies().ask(r, [&asks, &g, to](const node::snapshot_answer& a) {
-                 asks.reply(g, to, [&](wire::byte_buffer& b) {
-                   if (a.error != wire::request_errc::none) return stage_end(b, to.id, status_of(a.error, a.text));
-                   stage_message(b, staged_kind::answer, to.id,
-                                 [&](wire::byte_buffer& into) { return append_piece(into, a.reply); });
-                 });
-               });
+               g.copies().ask(
+                   r,
+                   [&asks, &g, to](const node::snapshot_answer& a) {
+                     asks.reply(g, to, [&](wire::byte_buffer& b) {
+                       if (a.error != wire::request_errc::none) return stage_end(b, to.id, status_of(a.error, a.text));
+                       stage_message(b, staged_kind::answer, to.id,
+                                     [&](wire::byte_buffer& into) { return append_piece(into, a.reply); });
+                     });
+                   },
+                   node::snapshot_copies::format::etcd);
              });
   const bool good = co_await answered();
   co_return good;
@@ -128,28 +109,20 @@ coro::task<void> recipe::copy_snapshot(const etcdserverpb::SnapshotRequest&) {
     if (!goes_on) co_return;
   }
   const std::uint64_t handle = opened.handle;
-  const std::uint64_t total = opened.total;
-  const std::vector<std::byte> trailer = storage::snapshot_trailer(total);
-  const std::string_view padding(reinterpret_cast<const char*>(trailer.data()), trailer.size());
-  sha256 sum;
-  for (std::uint64_t sent = 0; sent < total;) {
+  for (std::uint64_t sent = 0;;) {
     const bool asked = co_await ask_snapshot({.handle = handle, .offset = sent, .at_least = {}});
     if (!asked) co_return;
     const std::string answer = std::move(*answer_);
     const piece_of_snapshot piece = piece_in(answer);
-    if (piece.bytes.empty() || piece.total != total)
-      co_return fail({grpc_code::unavailable, "etcdserver: the snapshot is shorter than expected"});
     sent += piece.bytes.size();
-    sum.add(piece.bytes);
-    const bool goes_on = co_await say_blob(piece.bytes, total - sent + padding.size() + storage::snapshot_digest_bytes);
+    if (sent != 0 && sent == piece.total) {
+      etcdserverpb::SnapshotResponse last;
+      last.set_blob(piece.bytes.data(), piece.bytes.size());
+      co_return finish(last);
+    }
+    const bool goes_on = co_await say_blob(piece.bytes, piece.total - sent);
     if (!goes_on) co_return;
   }
-  sum.add(padding);
-  const bool padded = co_await say_blob(padding, storage::snapshot_digest_bytes);
-  if (!padded) co_return;
-  etcdserverpb::SnapshotResponse last;
-  last.set_blob(sum.digest());
-  finish(last);
 }
 
 } // namespace quorumd::api::etcd

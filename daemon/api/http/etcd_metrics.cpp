@@ -8,19 +8,25 @@
 #include <cstdint>
 #include <cstdio>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <utility>
 
 namespace quorumd::api {
 namespace {
 
-/// etcd's buckets, which double.
-struct doubling {
-  std::uint64_t first_ns;
-  int count;
-};
-constexpr doubling fsync_buckets{1'000'000, 14};
-constexpr doubling round_trip_buckets{100'000, 16};
+// etcd's buckets, in nanoseconds.
+template <std::size_t N>
+constexpr std::array<std::uint64_t, N> doubling(std::uint64_t first) {
+  std::array<std::uint64_t, N> all{};
+  for (std::size_t i = 0; i < N; ++i) all[i] = first << i;
+  return all;
+}
+constexpr auto fsync_buckets = doubling<14>(1'000'000);
+constexpr auto round_trip_buckets = doubling<16>(100'000);
+constexpr std::uint64_t handling_buckets[]{5'000'000,     10'000'000,    25'000'000,    50'000'000,
+                                           100'000'000,   250'000'000,   500'000'000,   1'000'000'000,
+                                           2'500'000'000, 5'000'000'000, 10'000'000'000};
 
 class page {
  public:
@@ -36,7 +42,9 @@ class page {
     begin("etcd_disk_wal_fsync_duration_seconds", "histogram", "Syncs of the log.");
     distribution("etcd_disk_wal_fsync_duration_seconds", "log.sync", {}, {}, fsync_buckets);
     round_trips();
+    traffic();
     calls();
+    call_times();
     return std::move(out_);
   }
   std::string take_process() {
@@ -71,6 +79,42 @@ class page {
     if (const auto quota = value("store.quota_bytes"); quota.value_or(0) != 0)
       gauge("etcd_server_quota_backend_bytes", "Memory that the store may take. Puts beyond it are refused.", quota);
     gauge("etcd_debugging_mvcc_keys_total", "Keys in the store.", value("store.keys"));
+    gauge("etcd_debugging_mvcc_db_total_size_in_bytes", "The older name of etcd_mvcc_db_total_size_in_bytes.", bytes);
+    counter("etcd_mvcc_put_total", "Puts that this member has applied.", value("store.puts"));
+    counter("etcd_mvcc_delete_total", "Deletions that this member has applied.", value("store.deletions"));
+    counter("etcd_mvcc_range_total", "Ranges that this member has read.", value("store.ranges"));
+    counter("etcd_mvcc_txn_total", "Transactions that this member has run.", value("store.transactions"));
+  }
+
+  void traffic() {
+    counter("etcd_network_client_grpc_received_bytes_total", "Bytes of messages from etcd's clients.",
+            value("grpc.received_bytes"));
+    counter("etcd_network_client_grpc_sent_bytes_total", "Bytes of messages to etcd's clients.",
+            value("grpc.sent_bytes"));
+    by_peer("etcd_network_peer_received_bytes_total", "Bytes from a member.", "From", "peer.received_bytes");
+    by_peer("etcd_network_peer_sent_bytes_total", "Bytes to a member.", "To", "peer.sent_bytes");
+    by_peer("etcd_network_peer_sent_failures_total", "Messages for a member that was not connected.", "To",
+            "peer.dropped");
+  }
+
+  void by_peer(const std::string& name, std::string_view help, const char* label, std::string_view reading) {
+    bool first = true;
+    for (const client::reading& r : m_.readings) {
+      const auto who = std::ranges::find(m_.members, r.of, &client::named_member::name);
+      if (r.name != reading || who == m_.members.end()) continue;
+      if (std::exchange(first, false)) begin(name, "counter", help);
+      out_ += name + "{" + label + "=\"" + hex(who->id) + "\"} " + std::to_string(r.value) + "\n";
+    }
+  }
+
+  void call_times() {
+    constexpr std::string_view name = "grpc_server_handling_seconds";
+    bool first = true;
+    for (const client::distribution& d : m_.distributions) {
+      if (d.name != "grpc.handling") continue;
+      if (std::exchange(first, false)) begin(name, "histogram", "From the first bytes of a call until its end.");
+      distribution(name, d.name, d.of, call_labels(d.of), handling_buckets);
+    }
   }
 
   /// Only a leader has these, for the followers that it sends entries to.
@@ -107,7 +151,7 @@ class page {
         if (r.name != c.reading) continue;
         if (first) begin(c.name, "counter", c.help);
         first = false;
-        ((((out_ += c.name) += call_labels(r.of)) += ' ') += std::to_string(r.value)) += '\n';
+        out_ += std::string(c.name) + "{" + call_labels(r.of) + "} " + std::to_string(r.value) + "\n";
       }
     }
   }
@@ -118,11 +162,11 @@ class page {
     const std::string path = "/" + std::string(of.substr(0, blank));
     const etcd::method m = etcd::find_method(path);
     const char* const type = etcd::goes_on(m) ? "bidi_stream" : etcd::answers_go_on(m) ? "server_stream" : "unary";
-    std::string out = "{";
+    std::string out;
     if (blank != of.size()) out += "grpc_code=\"" + std::string(of.substr(blank + 1)) + "\",";
     const std::string_view called = slash == of.size() ? std::string_view() : of.substr(slash + 1, blank - slash - 1);
     return out + "grpc_method=\"" + std::string(called) + "\",grpc_service=\"" + std::string(of.substr(0, slash)) +
-           "\",grpc_type=\"" + type + "\"}";
+           "\",grpc_type=\"" + type + "\"";
   }
 
   void process() {
@@ -179,7 +223,7 @@ class page {
   }
 
   void distribution(std::string_view name, std::string_view measured, std::string_view of, std::string label,
-                    doubling buckets) {
+                    std::span<const std::uint64_t> buckets) {
     const auto found = std::find_if(m_.distributions.begin(), m_.distributions.end(),
                                     [&](const auto& d) { return d.name == measured && d.of == of; });
     if (found == m_.distributions.end()) return;
@@ -189,10 +233,7 @@ class page {
     const auto bucket = [&](const std::string& le, std::uint64_t n) {
       out_ += series + "_bucket{" + prefix + "le=\"" + le + "\"} " + std::to_string(n) + "\n";
     };
-    for (int i = 0; i < buckets.count; ++i) {
-      const std::uint64_t bound = buckets.first_ns << i;
-      bucket(seconds_of(bound), h.count_up_to(bound));
-    }
+    for (const std::uint64_t bound : buckets) bucket(seconds_of(bound), h.count_up_to(bound));
     bucket("+Inf", h.count());
     const std::string labels = label.empty() ? label : "{" + label + "}";
     out_ += series + "_sum" + labels + " " + seconds_of(h.sum()) + "\n";

@@ -26,7 +26,7 @@ constexpr std::size_t body_bytes_max = std::size_t{64} * 1024;
 
 /// As etcd answers.
 std::string version_text(const emulated_etcd& as) {
-  return std::string(R"({"etcdserver":")") + as.version + R"(","etcdcluster":")" + as.cluster_version + "\"}";
+  return std::string(R"({"etcdserver":")") + as.version + R"(","etcdcluster":")" + as.cluster_version() + "\"}";
 }
 
 /// Makes a text safe within a JSON string. Quotes and backslashes become apostrophes.
@@ -151,7 +151,7 @@ bool http_connection::take_parsed() {
 }
 
 etcd::method http_connection::find_call(std::string_view path) {
-  return etcd::known_to(*asks().options().etcd, etcd::find_json_method(path));
+  return etcd::known_to(asks().options().etcd, etcd::find_json_method(path));
 }
 
 /// The request's head is complete. Begins a call, if it is one of etcd's API.
@@ -225,8 +225,8 @@ void http_connection::take(const parser::value_type& request) {
                   std::string("unknown path; this port serves ") + (only_watched ? "" : "/v3, ") +
                       "/health, /livez, /readyz, /version, /metrics and /debug/pprof\n");
   if (!is_read) return answer(405, "text/plain", "this path accepts only GET\n");
-  if (path == "/version") return answer(200, "application/json", version_text(*asks().options().etcd));
-  if (path == "/metrics") return ask_metrics(has_parameter(query, "compat=etcd"));
+  if (path == "/version") return answer(200, "application/json", version_text(asks().options().etcd));
+  if (path == "/metrics") return ask_metrics();
   if (path != "/health") {
     const bool live = path == "/livez";
     if (has_parameter(query, "verbose") || parameter_of(query, "verbose"))
@@ -246,16 +246,16 @@ void http_connection::ask_health(asked how, bool serializable) {
   asks().range(health_id, static_cast<std::uint32_t>(how), asks().limits(patience), {}, any, true);
 }
 
-void http_connection::ask_metrics(bool etcd_too) {
+void http_connection::ask_metrics() {
   if (reports_ == nullptr || asks().options().only_health)
     return answer(503, "text/plain", "this node cannot serve metrics on this connection\n");
   if (!asks().take_place(health_id)) return;
   under_way_ = true;
-  const bool begun = reports_->report(asks().loop(), [this, etcd_too](const client::metrics_reply& m) {
+  const bool begun = reports_->report(asks().loop(), [this](const client::metrics_reply& m) {
     asks().leave_place();
     answered();
     if (broken()) return;
-    const std::string more = etcd_too ? etcd_metrics_text(m, asks().options().etcd->version) : std::string();
+    const std::string more = etcd_metrics_text(m, asks().options().etcd.version);
     answer(200, "text/plain; version=0.0.4; charset=utf-8", prometheus_text(m) + process_metrics_text(m) + more);
   });
   if (begun) return;
@@ -286,7 +286,7 @@ void http_connection::say_health(asked how, std::string_view trouble) {
   if (how == asked::live_verbose || how == asked::ready_verbose)
     return answer(status, "text/plain", checks_text(how == asked::live_verbose, trouble));
   std::string body = std::string(R"({"health":")") + (healthy ? "true" : "false") + '"';
-  if (!asks().options().etcd->before_3_5) body += R"(,"reason":")" + json_text(trouble) + '"';
+  if (!asks().options().etcd.before_3_5()) body += R"(,"reason":")" + json_text(trouble) + '"';
   answer(status, "application/json", body + '}');
 }
 

@@ -83,7 +83,7 @@ class http_connection final : public connection, private etcd::carrier {
   void take(const parser::value_type& request);
   bool reject(unsigned status, std::string_view why);
   void ask_health(asked how, bool serializable);
-  void ask_metrics(bool etcd_too);
+  void ask_metrics();
   void take_pprof(bool is_read, std::string_view path, std::string_view query);
   void answer_pprof(const pprof_page& page);
   void say_health(asked how, std::string_view trouble);

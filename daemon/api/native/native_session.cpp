@@ -26,6 +26,12 @@ node::password_request owned(const client::password_request& p) {
   return {.what = what, .name = std::string(p.name), .password = std::string(p.password)};
 }
 
+std::size_t request_frame_max(const session_options& o) {
+  constexpr std::size_t operation_bytes = 128;
+  return std::max(client::client_request_frame_max,
+                  o.request_bytes_max + operation_bytes * std::max<std::size_t>(o.txn_operations_max, 1024));
+}
+
 } // namespace
 
 native_session::native_session(const service::parts& p, std::unique_ptr<coro::stream> s, const session_options& o,
@@ -34,7 +40,7 @@ native_session::native_session(const service::parts& p, std::unique_ptr<coro::st
     , helpers_(h)
     , by_(o.own)
     , waits_(std::make_shared<watch_waits>(asks()))
-    , reader_(client::client_request_frame_max, read_bytes)
+    , reader_(request_frame_max(asks().options()), read_bytes)
     , listens_since_(since())
     , more_frames_(!begun.empty()) {
   if (begun.empty()) return;
@@ -207,7 +213,7 @@ void native_session::take_status(std::uint64_t id, bool all) {
 
 /// How long the client may pause within a large request.
 coro::duration native_session::frame_patience() {
-  const bool wanted = asks().memory().requests.left() < client::client_request_frame_max;
+  const bool wanted = asks().memory().requests.left() < request_frame_max(asks().options());
   return wanted ? coro::duration(stall_when_full) : coro::duration(asks().options().handshake_timeout);
 }
 

@@ -45,6 +45,7 @@ int run_snapshot_status(const invocation& in) {
     return node::examine_snapshot(files, path, bar.progress());
   }();
   if (!found) return complain(found.error());
+  if (found->etcd) warn_of_locked_out(found->etcd->locked_out);
   return print(in.json() ? snapshot_json(path, *found) : snapshot_text(path, *found));
 }
 
@@ -79,7 +80,7 @@ struct own_option {
   std::string_view name;
   std::string_view action;
 };
-constexpr std::array<own_option, 10> own_options{{{"config", "restore"},
+constexpr std::array<own_option, 11> own_options{{{"config", "restore"},
                                                   {"data-dir", "restore"},
                                                   {"name", "restore"},
                                                   {"set", "restore"},
@@ -88,6 +89,7 @@ constexpr std::array<own_option, 10> own_options{{{"config", "restore"},
                                                   {"mark-compacted", "restore"},
                                                   {"stale", "save"},
                                                   {"force", "save"},
+                                                  {"format", "save"},
                                                   {"keep", "save"}}};
 
 int run_snapshot(const invocation& in) {
@@ -110,6 +112,7 @@ std::vector<option_spec> options() {
       {"mark-compacted", "", option_kind::flag,
        "restore: leave history out, so that watches from earlier revisions fail instead of missing changes"},
       {"stale", "", option_kind::flag, "save: take the asked node's own state, which may lag; needs no majority"},
+      {"format", "quorumd|etcd", option_kind::choice, "save: with etcd, write a file that etcd can restore too"},
       {"force", "", option_kind::flag, "save: replace FILE if it exists"},
       {"keep", "N", option_kind::positive, "save: FILE is a directory; name the backup by date and keep the newest N"}};
   all.insert(all.end(), more.begin(), more.end());
@@ -131,6 +134,8 @@ command_spec snapshot_command() {
               "  restore FILE   create the data directory of a member of a new cluster. Name the member as for\n"
               "                 'serve', with --config, or with --data-dir for a cluster of one. Run it on every\n"
               "                 member, with the same file and options, then start them\n"
+              "\n"
+              "'status' and 'restore' also take etcd's snapshots.\n"
               "\n"
               "A restored cluster is a new one: it refuses members and data directories of the old cluster. Its\n"
               "revisions go back to the snapshot's. If clients remember revisions, for example to watch keys,\n"

@@ -12,6 +12,10 @@
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/keys/range_pages.hpp"
 #include "daemon/cli/local/node_settings.hpp"
+#include "daemon/cli/local/snapshot_text.hpp"
+#include "daemon/etcd_files/etcd_export.hpp"
+
+#include <unistd.h>
 
 #include <chrono>
 #include <memory>
@@ -31,6 +35,7 @@ constexpr auto failing_max = std::chrono::seconds(15);
 struct destination {
   std::string path;
   std::uint64_t keep = 0; ///< 0: `path` is the file
+  bool for_etcd = false;
 
   [[nodiscard]] std::string directory() const { return keep == 0 ? storage::parent_of(path) : path; }
 };
@@ -135,6 +140,25 @@ storage::result<void> verify(storage::file_system& files, const new_file& writte
   return (*reader)->verify();
 }
 
+/// Converts here and not in the node, which then needs neither time nor disk space for it.
+storage::result<std::unique_ptr<new_file>> in_etcd_format(storage::file_system& files, const new_file& own,
+                                                          const std::string& directory) {
+  auto reader = storage::snapshot_reader::open(files, own.path());
+  if (!reader) return reader.error();
+  auto from = etcd_files::etcd_export::begin(std::move(*reader), files,
+                                             storage::join(directory, ".sorting-" + std::to_string(::getpid())));
+  if (!from) return from.error();
+  auto file = new_file::create(files, directory);
+  while (file && !(*from)->done()) {
+    const auto piece = (*from)->next();
+    if (!piece) return piece.error();
+    if (piece->empty()) continue;
+    if (auto written = (*file)->append(*piece); !written) return written.error();
+  }
+  warn_of_locked_out((*from)->locked_out());
+  return file;
+}
+
 /// Removes the cluster's oldest backups, so that `keep` are left. Returns their names.
 storage::result<std::vector<std::string>> remove_outdated(storage::file_system& files, const destination& to,
                                                           const dated_backups& backups) {
@@ -173,6 +197,8 @@ coro::task<int> save(command_context* s, storage::file_system* files, const dest
   code = co_await one.run();
   if (code != config::exit_code::ok) co_return code;
   if (auto whole = verify(*files, **file); !whole) co_return complain(whole.error());
+  if (to->for_etcd) file = in_etcd_format(*files, **file, to->directory());
+  if (!file) co_return complain(file.error());
   if (auto published = (*file)->publish(name); !published) co_return complain(published.error());
   std::vector<std::string> removed;
   if (backups) {
@@ -201,7 +227,7 @@ coro::task<int> save(command_context* s, storage::file_system* files, const dest
 } // namespace
 
 int run_save(const invocation& in) {
-  const destination to{.path = in.argument(1), .keep = in.count("keep")};
+  const destination to{.path = in.argument(1), .keep = in.count("keep"), .for_etcd = in.text("format") == "etcd"};
   storage::posix_files files;
   if (to.keep != 0 && in.has("force"))
     return complain(usage("snapshot save: --force only works without --keep, which gives each backup a new name"));

@@ -3,6 +3,7 @@
 #include "consensus/types/hex.hpp"
 #include "coro/utc.hpp"
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/terminal.hpp"
 
 #include <algorithm>
 #include <span>
@@ -46,9 +47,22 @@ void append_members(json_writer& w, const node::roster& r) {
   w.end_array();
 }
 
+void warn_of_locked_out(const std::vector<std::string>& users) {
+  if (users.empty()) return;
+  const std::string others = users.size() == 1 ? "" : " and of " + grouped(users.size() - 1) + " more";
+  remark("etcd cannot compare the password of " + shown(users.front()) + others +
+         ". Before you move to etcd, set auth.bcrypt_cost=10 and set the passwords again");
+}
+
 std::string snapshot_text(const std::string& path, const node::snapshot_contents& c) {
   std::vector<std::vector<std::string>> lines;
-  lines.push_back({"cluster", "number " + hex64(c.info.cluster.value())});
+  if (c.etcd) {
+    lines.push_back({"format", c.etcd->has_digest ? "etcd's, with its digest"
+                                                  : "etcd's, without a digest: damaged values go unnoticed"});
+    lines.push_back({"for etcdctl", "hash " + hex64(c.etcd->hash).substr(8) + ", revision " +
+                                        grouped(c.etcd->revision) + ", total keys " + grouped(c.etcd->pairs)});
+  }
+  if (c.info.cluster) lines.push_back({"cluster", "number " + hex64(c.info.cluster.value())});
   if (c.info.created_unix_ms != 0) lines.push_back({"created", coro::utc_text(c.info.created_unix_ms)});
   lines.push_back({"members", c.roster.index ? members_text(c.roster) : "as their configuration files list them"});
   lines.push_back({"entry", grouped(c.info.mark.index.value()) + ", of term " + grouped(c.info.mark.term.value())});
@@ -74,6 +88,15 @@ std::string snapshot_json(const std::string& path, const node::snapshot_contents
   w.key("keys").number(c.keys).key("bytes").number(c.bytes).key("history_bytes").number(c.history_bytes);
   w.key("hash").text(hex64(c.hash)).key("file_bytes").number(c.file_bytes);
   append_members(w, c.roster);
+  if (c.etcd) { // etcdctl's names
+    w.key("etcd")
+        .begin_object()
+        .key("hash")
+        .number(std::uint64_t{c.etcd->hash})
+        .key("revision")
+        .number(c.etcd->revision);
+    w.key("totalKey").number(c.etcd->pairs).key("totalSize").number(c.etcd->bytes).end_object();
+  }
   w.end_object();
   return out + "\n";
 }

@@ -4,6 +4,7 @@
 #include "daemon/node/recovery/offline.hpp"
 
 #include <string>
+#include <vector>
 
 namespace quorumd::cli {
 
@@ -11,6 +12,9 @@ namespace quorumd::cli {
 [[nodiscard]] std::string members_text(const node::roster& r);
 /// Appends the array `members` to an object.
 void append_members(json_writer& w, const node::roster& r);
+
+/// Prints a note if there are such users in a snapshot for etcd.
+void warn_of_locked_out(const std::vector<std::string>& users);
 
 [[nodiscard]] std::string snapshot_text(const std::string& path, const node::snapshot_contents& c);
 [[nodiscard]] std::string snapshot_json(const std::string& path, const node::snapshot_contents& c);

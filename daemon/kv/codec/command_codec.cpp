@@ -1,6 +1,6 @@
 #include "daemon/kv/codec/command_codec.hpp"
-
 #include "daemon/kv/codec/schema.hpp"
+#include "daemon/kv/validate_command.hpp"
 
 #include <cstdint>
 #include <string>
@@ -15,6 +15,9 @@ using namespace wire::detail;
 
 namespace {
 
+/// Members below large_level read no larger entry.
+constexpr std::size_t usual_payload_max = std::size_t{2} * 1024 * 1024;
+
 void check_version(std::uint16_t version) {
   if (version != 0 && version <= command_version) [[likely]]
     return;
@@ -24,6 +27,7 @@ void check_version(std::uint16_t version) {
 
 std::uint16_t needed_version(const command& c, const session_call& call, const caller& by) {
   const std::uint16_t level = needed_level(c, call, by);
+  if (level >= large_level) return 6;
   return level >= auth_level ? 5 : level >= age_level ? 4 : level >= lease_level ? 3 : level >= session_level ? 2 : 1;
 }
 
@@ -40,7 +44,7 @@ bool within(const range_request& r) {
 result<void> check_items(const txn& t, std::size_t depth, std::size_t& left) {
   if (depth > txn_depth_max) return error(errc::too_many_operations);
   for (const std::size_t count : {t.compares.size(), t.success.size(), t.failure.size()}) {
-    if (count > operations_max || count > left) return error(errc::too_many_operations);
+    if (count > left) return error(errc::too_many_operations);
     left -= count;
   }
   for (const std::vector<operation>* list : {&t.success, &t.failure})
@@ -65,7 +69,7 @@ result<void> check_encodable(const command& c, const session_call& call, const c
   std::size_t left = txn_items_max;
   if (result<void> ok = check_items(*t, 1, left); !ok) return ok;
   const std::size_t words = root_words<schema::Command> + words_behind(c, call, by);
-  if (words * word_bytes > entry_payload_max) return error(errc::request_too_large);
+  if (words * word_bytes > (is_large(c) ? entry_payload_max : usual_payload_max)) return error(errc::request_too_large);
   return {};
 }
 

@@ -18,8 +18,9 @@ namespace quorumd::kv {
 
 /// The version of the commands' meaning. Raise it with every change of what a command does, because a node that ignored
 /// the change would apply the command wrongly. Each command carries the lowest version that covers everything it uses.
-inline constexpr std::uint16_t command_version =
-    5; ///< 2: sessions, and commands that only leaders propose; 3: leases; 4: maximum age of history; 5: users
+/// 2: sessions, and commands that only leaders propose; 3: leases; 4: maximum age of history; 5: users; 6: large
+/// requests.
+inline constexpr std::uint16_t command_version = 6;
 
 /// Maximum depth of nested transactions.
 inline constexpr std::size_t txn_depth_max = 8;
@@ -30,7 +31,7 @@ inline constexpr std::size_t txn_items_max = 16 * 1024;
 
 /// Maximum size of encode_result()'s output: a reply of the store (kv::reply_bytes_max, or one item), and less than 64
 /// bytes for each operation of a transaction.
-inline constexpr std::size_t encoded_result_max = std::size_t{4} * 1024 * 1024 - 256;
+inline constexpr std::size_t encoded_result_max = std::size_t{13} * 1024 * 1024;
 
 /// Whether a validated command can be encoded and decoded. Errors: request_too_large if it has too many operations, is
 /// nested too deeply or exceeds an entry of the log; future_revision if a revision is above the possible maximum. Check

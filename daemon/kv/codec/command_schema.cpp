@@ -214,8 +214,7 @@ class txn_reader {
 
  private:
   void take(std::size_t count) {
-    require(count <= operations_max && count <= items_left_, codec_errc::count,
-            "a transaction has more operations or compares than allowed");
+    require(count <= items_left_, codec_errc::count, "a transaction has more operations or compares than allowed");
     items_left_ -= count;
   }
 

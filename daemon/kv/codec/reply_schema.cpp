@@ -108,7 +108,7 @@ txn_reply read_txn(schema::TxnReply::Reader from, std::size_t depth) {
   txn_reply r;
   r.succeeded = from.getSucceeded();
   const auto list = from.getResponses();
-  require(list.size() <= operations_max, codec_errc::count, "a reply has more operations than a transaction");
+  require(list.size() <= widest_limits.operations, codec_errc::count, "a reply has more operations than a transaction");
   r.responses.reserve(list.size());
   for (const schema::OperationReply::Reader o : list) {
     switch (o.which()) {

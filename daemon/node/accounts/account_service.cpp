@@ -104,7 +104,8 @@ void account_service::answer(const read_request& r) {
   if (good) good = s.accounts().check(*q);
   if (!good) return seams_.sinks.wrote(r.to, good.error());
   kv::auth_answer found = s.accounts().answer(*q);
-  if (encoded_bytes(found) > kv::encoded_result_max)
+  constexpr std::size_t list_bytes_max = std::size_t{4} * 1024 * 1024 - 256; // clients of every version read this much
+  if (encoded_bytes(found) > list_bytes_max)
     return seams_.sinks.failed(r.to, request_errc::too_large, "the list of names or permissions is larger than 4 MiB");
   seams_.sinks.wrote(r.to, kv::reply{.revision = s.current(), .body = std::move(found)});
   seams_.stages.read_served(r);

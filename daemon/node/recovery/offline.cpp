@@ -3,6 +3,7 @@
 #include "consensus/raft/core.hpp"
 #include "consensus/raft/quorum.hpp"
 #include "consensus/storage/wal_recovery.hpp"
+#include "daemon/etcd_files/bolt_reader.hpp"
 #include "daemon/kv/record.hpp"
 #include "daemon/node/snapshots/state_builder.hpp"
 #include "daemon/node/snapshots/state_writer.hpp"
@@ -130,24 +131,6 @@ result<std::string> address_of(const opened_directory& o, const std::string& giv
                    "with --config");
 }
 
-/// Reads the whole file into a state.
-result<applier::state> build(storage::file_system& files, const std::string& path, const kv::restoration& how,
-                             storage::snapshot_info& info, std::uint64_t& bytes,
-                             const storage::snapshot_progress& progress) {
-  auto reader = storage::snapshot_reader::open(files, path);
-  if (!reader) return reader.error();
-  info = (*reader)->info();
-  bytes = (*reader)->bytes();
-  state_builder builder(how);
-  for (bool more = true; more;) {
-    auto read = builder.read_on(**reader, slice_bytes);
-    if (!read) return read.error();
-    more = *read;
-    if (progress) progress((*reader)->position(), bytes);
-  }
-  return builder.finish();
-}
-
 snapshot_contents contents_of(const applier::state& s, const storage::snapshot_info& info, std::uint64_t file_bytes) {
   return {.info = info,
           .file_bytes = file_bytes,
@@ -158,6 +141,46 @@ snapshot_contents contents_of(const applier::state& s, const storage::snapshot_i
           .history_bytes = s.store->history_bytes(),
           .hash = s.store->content_hash(),
           .roster = s.members.roster()};
+}
+
+struct built_state {
+  applier::state state;
+  snapshot_contents contents;
+};
+
+result<built_state> build_from_etcd(storage::file& file, const kv::restoration& how,
+                                    const storage::snapshot_progress& progress) {
+  auto read = etcd_files::read_etcd_snapshot(file, how, progress);
+  if (!read) return read.error();
+  const auto bytes = file.size();
+  if (!bytes) return bytes.error();
+  built_state b;
+  b.state.store = std::move(read->store);
+  if (!b.state.members.restore(std::as_bytes(std::span(read->members)))) b.state.members = membership();
+  read->info.group = the_group();
+  b.contents = contents_of(b.state, read->info, *bytes);
+  b.contents.etcd = std::move(read->summary);
+  return b;
+}
+
+/// Reads the whole file into a state.
+result<built_state> build(storage::file_system& files, const std::string& path, const kv::restoration& how,
+                          const storage::snapshot_progress& progress) {
+  if (const auto file = files.open(path, storage::file_system::mode::read); file && etcd_files::is_bolt(**file))
+    return build_from_etcd(**file, how, progress);
+  auto reader = storage::snapshot_reader::open(files, path);
+  if (!reader) return reader.error();
+  state_builder builder(how);
+  for (bool more = true; more;) {
+    auto read = builder.read_on(**reader, slice_bytes);
+    if (!read) return read.error();
+    more = *read;
+    if (progress) progress((*reader)->position(), (*reader)->bytes());
+  }
+  auto state = builder.finish();
+  if (!state) return state.error();
+  snapshot_contents contents = contents_of(*state, (*reader)->info(), (*reader)->bytes());
+  return built_state{std::move(*state), std::move(contents)};
 }
 
 result<void> check_revision(const std::string& path, const snapshot_contents& c, const kv::restoration& how) {
@@ -243,11 +266,9 @@ result<directory_contents> force_new_cluster(storage::file_system& files, coro::
 
 result<snapshot_contents> examine_snapshot(storage::file_system& files, const std::string& path,
                                            const storage::snapshot_progress& progress) {
-  storage::snapshot_info info;
-  std::uint64_t bytes = 0;
-  auto built = build(files, path, {}, info, bytes, progress);
+  auto built = build(files, path, {}, progress);
   if (!built) return built.error();
-  return contents_of(*built, info, bytes);
+  return std::move(built->contents);
 }
 
 result<snapshot_contents> restore_snapshot(storage::file_system& files, coro::entropy& entropy, const std::string& path,
@@ -260,12 +281,13 @@ result<snapshot_contents> restore_snapshot(storage::file_system& files, coro::en
   auto whole = examine_snapshot(files, path, progress);
   if (!whole) return whole.error();
   if (auto there = check_revision(path, *whole, plan.state); !there) return there.error();
-  storage::snapshot_info info;
+  storage::snapshot_info info = whole->info;
   std::uint64_t bytes = 0;
   kv::restoration how = plan.state;
   how.without_sessions = true;
-  auto state = build(files, path, how, info, bytes, progress);
-  if (!state) return state.error();
+  auto built = build(files, path, how, progress);
+  if (!built) return built.error();
+  applier::state* const state = &built->state;
 
   info.cluster = number_of(*whole, plan);
   info.mark = {

@@ -4,11 +4,13 @@
 #include "consensus/storage/snapshot_file.hpp"
 #include "consensus/storage/wal.hpp"
 #include "coro/entropy.hpp"
+#include "daemon/etcd_files/etcd_import.hpp"
 #include "daemon/kv/snapshot.hpp"
 #include "daemon/node/members/roster.hpp"
 #include "wire/handshake.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 /// Operations on data directories and snapshots while no node runs, for a cluster that has lost its majority or all
@@ -50,8 +52,9 @@ struct snapshot_contents {
   std::uint64_t history_bytes = 0;
   std::uint64_t hash = 0; ///< hash of everything that can be read, as `quorumd status --verify` compares it
   quorumd::node::roster roster;
+  std::optional<etcd_files::etcd_summary> etcd{}; ///< if the file has etcd's format
 };
-/// Reads the whole file and builds its state in memory, so that every checksum is compared.
+/// Reads the whole file, quorumd's or etcd's, and builds its state in memory, so that every checksum is compared.
 [[nodiscard]] storage::result<snapshot_contents> examine_snapshot(storage::file_system& files, const std::string& path,
                                                                   const storage::snapshot_progress& progress);
 

@@ -1,5 +1,6 @@
 #include "daemon/node/snapshots/snapshot_copies.hpp"
 
+#include "daemon/etcd_files/etcd_export.hpp"
 #include "daemon/node/snapshots/witness.hpp"
 
 #include <algorithm>
@@ -15,9 +16,25 @@ snapshot_answer refused(wire::request_errc why, std::string text) {
   return {.error = why, .text = std::move(text), .reply = {}};
 }
 
+struct opened_copy {
+  log_index index; ///< 0: no snapshot is new enough
+  std::unique_ptr<storage::snapshot_reader> file{};
+  std::unique_ptr<etcd_files::etcd_export> converted{};
+};
+
+storage::result<opened_copy> open_copy(const snapshot_place& place, log_index wanted, snapshot_copies::format f) {
+  auto file = storage::open_newest_snapshot(place.files, place.directory, place.group);
+  const log_index index = file ? (*file)->info().mark.index : log_index();
+  if (index < wanted) return opened_copy{};
+  if (f == snapshot_copies::format::own) return opened_copy{.index = index, .file = std::move(*file)};
+  auto begun = etcd_files::etcd_export::begin(std::move(*file), place.files, storage::join(place.directory, "sorting"));
+  if (!begun) return begun.error();
+  return opened_copy{.index = index, .converted = std::move(*begun)};
+}
+
 } // namespace
 
-void snapshot_copies::ask(const client::snapshot_request& r, receiver done) {
+void snapshot_copies::ask(const client::snapshot_request& r, receiver done, format f) {
   const std::uint64_t ticket = ++tickets_;
   if (context_.witness) return done(refused(wire::request_errc::refused, witness_refusal));
   if (!context_.corrupt.empty())
@@ -25,14 +42,14 @@ void snapshot_copies::ask(const client::snapshot_request& r, receiver done) {
                                                      "ask another"));
   if (r.handle != 0) {
     const auto found = copies_.find(r.handle);
-    if (found == copies_.end())
+    if (found == copies_.end() || (f == format::own ? !found->second.file : !found->second.converted))
       return done(refused(wire::request_errc::refused,
                           "the snapshot is not open any more: nothing of it was asked for in 30 s, or the node was "
                           "started anew. Begin again"));
     if (std::exchange(found->second.busy, true))
       return done(refused(wire::request_errc::overloaded, "one piece of a snapshot is read at a time"));
     waiting_.emplace(ticket, std::move(done));
-    tasks_.spawn(read(ticket, r.handle, r.offset));
+    tasks_.spawn(f == format::own ? read(ticket, r.handle, r.offset) : convert(ticket, r.handle));
     return;
   }
   if (!has_place())
@@ -43,7 +60,7 @@ void snapshot_copies::ask(const client::snapshot_request& r, receiver done) {
     return done(refused(wire::request_errc::no_quorum, "the node has not applied what the snapshot is to hold"));
   ++opening_;
   waiting_.emplace(ticket, std::move(done));
-  tasks_.spawn(open(ticket, wanted));
+  tasks_.spawn(open(ticket, wanted, f));
 }
 
 /// Makes a place. A snapshot that was copied to its end is kept only in case the client asks for the last piece again.
@@ -56,14 +73,12 @@ bool snapshot_copies::has_place() {
   return true;
 }
 
-coro::task<void> snapshot_copies::open(std::uint64_t ticket, log_index wanted) {
-  auto job = [place = context_.place] {
-    return storage::open_newest_snapshot(place.files, place.directory, place.group);
-  };
+coro::task<void> snapshot_copies::open(std::uint64_t ticket, log_index wanted, format f) {
+  auto job = [place = context_.place, wanted, f] { return open_copy(place, wanted, f); };
   auto opened = co_await coro::run_on(context_.worker, context_.loop, std::move(job));
   --opening_;
-  const std::shared_ptr<storage::snapshot_reader> file = opened ? context_.shared(std::move(*opened)) : nullptr;
-  if (!file || file->info().mark.index < wanted) {
+  if (!opened) co_return answer(ticket, refused(wire::request_errc::refused, opened.error().message()));
+  if (!opened->index) {
     taker_.take_now();
     snapshot_answer later;
     later.reply.index = wanted;
@@ -74,10 +89,11 @@ coro::task<void> snapshot_copies::open(std::uint64_t ticket, log_index wanted) {
   const std::uint64_t handle =
       kv::hash_of(std::array{ticket, static_cast<std::uint64_t>(context_.loop.now().time_since_epoch().count())}) | 1;
   copy& c = copies_[handle];
-  c.file = file;
+  if (opened->file) c.file = context_.shared(std::move(opened->file));
+  if (opened->converted) c.converted = context_.shared(std::move(opened->converted));
   c.asked = context_.loop.now();
   snapshot_answer a;
-  a.reply = {.handle = handle, .index = c.file->info().mark.index, .total = c.file->bytes(), .bytes = {}, .note = {}};
+  a.reply = {.handle = handle, .index = opened->index, .total = c.file ? c.file->bytes() : 0, .bytes = {}, .note = {}};
   answer(ticket, a);
 }
 
@@ -98,16 +114,35 @@ coro::task<void> snapshot_copies::read(std::uint64_t ticket, std::uint64_t handl
   } else {
     a = refused(wire::request_errc::internal, got.error().message());
   }
-  if (const auto found = copies_.find(handle); found != copies_.end()) {
-    found->second.busy = false;
-    found->second.asked = context_.loop.now();
-    if (got && (*got == 0 || offset + *got >= file->bytes())) {
-      found->second.ended = true;
-      context_.sent.copied_unix_ms = context_.loop.timers().the_clock().calendar_ms();
-    }
-    if (!got) copies_.erase(found);
-  }
+  end_piece(handle, got.has_value(), got && (*got == 0 || offset + *got >= file->bytes()));
   answer(ticket, a);
+}
+
+coro::task<void> snapshot_copies::convert(std::uint64_t ticket, std::uint64_t handle) {
+  const std::shared_ptr<etcd_files::etcd_export> from = copies_.at(handle).converted;
+  auto job = [e = from.get()] { return e->next(); };
+  const coro::time_point begun = context_.loop.now();
+  const auto piece = co_await coro::run_on(context_.worker, context_.loop, std::move(job));
+  snapshot_answer a;
+  if (piece) {
+    a.reply = {.handle = handle, .index = {}, .total = from->bytes(), .bytes = *piece, .note = {}};
+    co_await context_.pace.after_piece(piece->size(), context_.loop.now() - begun);
+  } else {
+    a = refused(wire::request_errc::internal, piece.error().message());
+  }
+  end_piece(handle, piece.has_value(), from->done());
+  answer(ticket, a);
+}
+
+void snapshot_copies::end_piece(std::uint64_t handle, bool good, bool last) {
+  const auto found = copies_.find(handle);
+  if (found == copies_.end()) return;
+  copy& c = found->second;
+  c.busy = false;
+  c.asked = context_.loop.now();
+  c.ended |= last;
+  if (last) context_.sent.copied_unix_ms = context_.loop.timers().the_clock().calendar_ms();
+  if (!good || (last && c.converted)) copies_.erase(found);
 }
 
 void snapshot_copies::answer(std::uint64_t ticket, const snapshot_answer& a) {

@@ -12,6 +12,10 @@
 #include <memory>
 #include <string>
 
+namespace quorumd::etcd_files {
+class etcd_export;
+}
+
 namespace quorumd::node {
 
 /// The answer to a client that copies a snapshot. The views are valid until the receiver returns.
@@ -33,8 +37,11 @@ class snapshot_copies {
       , taker_(taker)
       , tasks_(tasks) {}
 
+  /// A copy in etcd's format is made while the client asks. So its pieces come in order, whatever the offset, and are
+  /// empty while the total is 0.
+  enum class format : std::uint8_t { own, etcd };
   /// Answers soon. If a snapshot has to be taken first, the client asks again.
-  void ask(const client::snapshot_request& r, receiver done);
+  void ask(const client::snapshot_request& r, receiver done, format f = format::own);
   /// Closes snapshots that nobody copies any more; called a few times a second.
   void keep_house();
   /// Answers every client: the node stops.
@@ -45,12 +52,15 @@ class snapshot_copies {
 
  private:
   struct copy {
-    std::shared_ptr<storage::snapshot_reader> file;
+    std::shared_ptr<storage::snapshot_reader> file; ///< a copy has one of these two
+    std::shared_ptr<etcd_files::etcd_export> converted;
     coro::time_point asked; ///< for a piece
     bool busy = false;
     bool ended = false; ///< its end was read, so another copy may replace it
   };
-  [[nodiscard]] coro::task<void> open(std::uint64_t ticket, log_index wanted);
+  [[nodiscard]] coro::task<void> open(std::uint64_t ticket, log_index wanted, format f);
+  [[nodiscard]] coro::task<void> convert(std::uint64_t ticket, std::uint64_t handle);
+  void end_piece(std::uint64_t handle, bool good, bool last);
   [[nodiscard]] coro::task<void> read(std::uint64_t ticket, std::uint64_t handle, std::uint64_t offset);
   void answer(std::uint64_t ticket, const snapshot_answer& a);
   [[nodiscard]] bool has_place();

@@ -10,12 +10,13 @@ void cluster_settings::keep_house() {
 }
 
 void cluster_settings::begin(term leads_in, std::uint64_t tick) {
-  if (state_.store().settings() || proposed_in_ == leads_in) return;
+  const auto& in_force = state_.store().settings();
+  if ((in_force && !enforced_) || proposed_in_ == leads_in) return;
   kv::configure c{.keep_revisions = initial_.keep_revisions,
                   .history_bytes_max = initial_.history_bytes_max,
                   .quota_bytes = initial_.quota_bytes,
-                  .initial = true};
-  if (initial_.keep_for_ms != 0) {
+                  .initial = !enforced_};
+  if (initial_.keep_for_ms != 0 || (in_force && in_force->keep_for_ms != 0)) {
     if (state_.store().level() >= kv::age_level)
       c.keep_for_ms = initial_.keep_for_ms;
     else if (levels_.raise(kv::age_level, tick).empty())

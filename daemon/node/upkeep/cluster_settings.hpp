@@ -12,12 +12,13 @@
 namespace quorumd::node {
 
 /// The settings that all members share. The first leader proposes those of its configuration; later only commands
-/// change them. Belongs to the group's loop.
+/// change them. If they are `enforced`, every new leader proposes its own. Belongs to the group's loop.
 class cluster_settings {
  public:
   cluster_settings(const kv::settings& initial, const applier& state, feature_levels& levels, proposer& log,
-                   node::observer& observer)
+                   node::observer& observer, bool enforced = false)
       : initial_(initial)
+      , enforced_(enforced)
       , state_(state)
       , levels_(levels)
       , log_(log)
@@ -25,11 +26,12 @@ class cluster_settings {
 
   /// Tells the observer when the settings have changed; called a few times a second.
   void keep_house();
-  /// As the leader of that term: proposes the settings if the cluster has none.
+  /// As the leader of that term: proposes the settings if they are due.
   void begin(term leads_in, std::uint64_t tick);
 
  private:
   const kv::settings initial_;
+  const bool enforced_;
   const applier& state_;
   feature_levels& levels_;
   proposer& log_;

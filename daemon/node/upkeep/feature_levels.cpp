@@ -5,17 +5,19 @@
 namespace quorumd::node {
 namespace {
 constexpr std::uint64_t meeting_ticks = 200; // that a new leader waits for the streams to the other members
+
+/// The feature that members need for the level, and its name.
+std::pair<std::uint64_t, std::string> feature_of(std::uint16_t level) {
+  if (level >= kv::large_level) return {wire::feature_large_requests, "requests above 1.5 MiB or 128 operations"};
+  if (level >= kv::auth_level) return {wire::feature_auth, "users and permissions"};
+  if (level >= kv::age_level) return {wire::feature_history_age, "history.keep_for"};
+  if (level >= kv::lease_level) return {wire::feature_leases, "leases"};
+  return {wire::feature_sessions, "sessions"};
+}
 } // namespace
 
 feature_levels::objection feature_levels::objection_to(std::uint16_t level) const {
-  const bool users = level >= kv::auth_level;
-  const bool age = level >= kv::age_level;
-  const bool leases = level >= kv::lease_level;
-  const std::uint64_t feature = users    ? wire::feature_auth
-                                : age    ? wire::feature_history_age
-                                : leases ? wire::feature_leases
-                                         : wire::feature_sessions;
-  const std::string what = users ? "users and permissions" : age ? "history.keep_for" : leases ? "leases" : "sessions";
+  const auto [feature, what] = feature_of(level);
   for (const auto& [id, record] : seams_.members.in_force().records) {
     if (id == seams_.self || !raft::is_member(seams_.core.members(), id)) continue;
     const auto p = seams_.peers.find(id);

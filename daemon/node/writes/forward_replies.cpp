@@ -12,7 +12,7 @@ namespace quorumd::node {
 
 std::optional<write_request> forwarded_write(wire::forward_request m, const reply_to& to, coro::time_point now) {
   const auto command = kv::decode_command(std::as_const(m.command).payload());
-  if (!command || !kv::validate(command->what) || !kv::validate(command->call)) return std::nullopt;
+  if (!command || !kv::validate(command->what, kv::widest_limits) || !kv::validate(command->call)) return std::nullopt;
   const bool answers = answers_much(command->what);
   return write_request{.to = to,
                        .deadline = now + m.remaining,

@@ -51,7 +51,7 @@ struct estimate {
 std::size_t estimate_reply(const kv::store& s, const kv::command& c) {
   estimate e{s};
   std::visit([&](const auto& body) { e(body); }, c);
-  return std::min(e.bytes, std::max(kv::reply_bytes_max, kv::request_bytes_max));
+  return std::min(e.bytes, s.level() >= kv::large_level ? kv::widest_limits.bytes : kv::request_bytes_max);
 }
 
 } // namespace quorumd::node

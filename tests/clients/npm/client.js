@@ -108,7 +108,7 @@ async function elections() {
 
 async function maintenance() {
   const status = await client.maintenance.status();
-  assert.strictEqual(status.version, '3.5.21');
+  assert.strictEqual(status.version, '3.5.33');
   assert.deepStrictEqual((await client.maintenance.alarm({ action: 'Get' })).alarms, []);
   assert.strictEqual((await client.cluster.memberList({})).members.length, 3);
   await client.maintenance.defragment();

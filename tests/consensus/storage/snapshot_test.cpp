@@ -1,6 +1,7 @@
 #include "consensus/storage/inspect.hpp"
 #include "consensus/storage/snapshot_file.hpp"
 #include "consensus/storage/snapshot_format.hpp"
+#include "consensus/types/little_endian.hpp"
 #include "tests/consensus/storage/wal_rig.hpp"
 #include "tests/support/memory_files.hpp"
 
@@ -141,7 +142,8 @@ TEST_CASE("a snapshot with a trailer is valid, and one with another end is not")
     REQUIRE(f.has_value());
     const std::vector<std::byte> plain = disk.contents(f->path);
     std::vector<std::byte> saved = plain;
-    const std::vector<std::byte> padding = snapshot_trailer(saved.size());
+    std::vector<std::byte> padding(snapshot_trailer_unit + 1 - (saved.size() + 1) % snapshot_trailer_unit);
+    store_le(&padding[padding.size() - 2], static_cast<std::uint16_t>(padding.size()));
     saved.insert(saved.end(), padding.begin(), padding.end());
     CHECK(saved.size() % snapshot_trailer_unit == 0);
     saved.resize(saved.size() + snapshot_digest_bytes, std::byte{0xdd});
@@ -434,10 +436,10 @@ TEST_CASE("a large snapshot is synced in parts while it is written or received")
   };
   memory_files source;
   source.set_hook(watch);
-  const auto f = write_snapshot(source, 10, 10, snapshot_block_max - 100);
+  const auto f = write_snapshot(source, 10, 10, (4U << 20) - 100);
   REQUIRE(f.has_value());
   CHECK(most >= snapshot_sync_bytes);
-  CHECK(most < snapshot_sync_bytes + snapshot_block_max + 1000);
+  CHECK(most < snapshot_sync_bytes + (4U << 20) + 1000);
   source.set_hook({});
 
   dirty = most = 0;

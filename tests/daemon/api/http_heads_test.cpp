@@ -58,7 +58,7 @@ TEST_CASE("http: HEAD is answered like GET, without the body, on every route") {
     const std::size_t end = both.find("\r\n\r\n");
     REQUIRE(end != std::string::npos);
     CHECK(both.substr(end + 4).starts_with("HTTP/1.1 200 OK\r\n"));
-    CHECK(both.ends_with("{\"etcdserver\":\"3.5.21\",\"etcdcluster\":\"3.5.0\"}"));
+    CHECK(both.ends_with("{\"etcdserver\":\"3.5.33\",\"etcdcluster\":\"3.5.0\"}"));
     CHECK(both.substr(0, both.find("\r\n")) == got.substr(0, got.find("\r\n")));
     const auto length = [](const std::string& said) {
       const std::size_t at = said.find("Content-Length: ");

@@ -92,7 +92,7 @@ TEST_CASE("http: health, version and metrics") {
     CHECK(get(rig, "/readyz").ends_with("\r\n\r\nok"));
     CHECK(get(rig, "/readyz?verbose").ends_with("\r\n\r\n[+]data_corruption ok\n[+]linearizable_read ok\nok\n"));
     CHECK(get(rig, "/livez?verbose").ends_with("\r\n\r\n[+]serializable_read ok\nok\n"));
-    CHECK(get(rig, "/version").ends_with("{\"etcdserver\":\"3.5.21\",\"etcdcluster\":\"3.5.0\"}"));
+    CHECK(get(rig, "/version").ends_with("{\"etcdserver\":\"3.5.33\",\"etcdcluster\":\"3.5.0\"}"));
     const std::string metrics = get(rig, "/metrics");
     CHECK(has(metrics, "Content-Type: text/plain; version=0.0.4"));
     CHECK(has(metrics, "\n# TYPE quorumd_put_whole_seconds histogram\n"));
@@ -134,7 +134,7 @@ TEST_CASE("http: metrics under etcd's names") {
     CHECK(value("etcd_mvcc_db_total_size_in_bytes") == value("quorumd_store_bytes"));
     CHECK(value("etcd_mvcc_db_total_size_in_use_in_bytes") < value("quorumd_store_bytes"));
     CHECK(value("etcd_server_quota_backend_bytes") == double(std::uint64_t{4} << 30));
-    CHECK(value("etcd_server_version{server_version=\"3.5.21\"}") == 1);
+    CHECK(value("etcd_server_version{server_version=\"3.5.33\"}") == 1);
     const std::string fsync = "etcd_disk_wal_fsync_duration_seconds";
     CHECK(value(fsync + "_count") == value("quorumd_log_sync_seconds_count"));
     CHECK(value(fsync + "_count") > 0);
@@ -318,7 +318,7 @@ TEST_CASE("http: web pages of other origins, and names that are not this node's"
 }
 
 TEST_CASE("http: a node that answers as etcd 3.4") {
-  node_rig rig({.loops = 1, .clients = {.session = {.etcd = &api::etcd_3_4}}});
+  node_rig rig({.loops = 1, .clients = {.session = {.etcd = {"3.4.23"}}}});
   REQUIRE(served(rig.call(client::health_request{})));
   CHECK(get(rig, "/health").ends_with("\r\n\r\n{\"health\":\"true\"}"));
   CHECK(get(rig, "/version").ends_with("{\"etcdserver\":\"3.4.23\",\"etcdcluster\":\"3.4.0\"}"));

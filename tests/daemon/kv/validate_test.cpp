@@ -148,4 +148,19 @@ TEST_CASE("key ranges") {
   CHECK(std::distance(r.begin(), r.end()) == 1);
 }
 
+TEST_CASE("commands beyond the usual limits need their level, and then apply") {
+  const std::string value(request_bytes_max, 'v');
+  txn many;
+  many.success.assign(operations_max, {delete_range{.key = "a"}});
+  CHECK(needed_level(many, {}) == 0);
+  many.success.push_back(many.success.front());
+  for (const command& c : {command(many), command(put{.key = "k", .value = value})}) {
+    CHECK(needed_level(c, {}) == large_level);
+    store s{options{}};
+    CHECK(s.apply(log_index(1), c).has_error());
+    REQUIRE(s.apply(log_index(2), raise_level{large_level}).has_value());
+    CHECK(s.apply(log_index(3), c).has_value());
+  }
+}
+
 } // namespace quorumd::kv::test

@@ -45,7 +45,7 @@ TEST_CASE("grpc: nothing is downgraded") {
   CHECK(other.code == "2");
   CHECK(other.text == "etcdserver: unknown method");
 
-  node_rig old({.loops = 1, .clients = {.session = {.etcd = &api::etcd_3_4}}});
+  node_rig old({.loops = 1, .clients = {.session = {.etcd = {"3.4.23"}}}});
   grpc_client client(at(old));
   for (const auto& [unknown, service] : {std::pair("Downgrade", "Maintenance"), std::pair("AuthStatus", "Auth")}) {
     const std::string of = std::string("etcdserverpb.") + service;

@@ -75,7 +75,7 @@ TEST_CASE("grpc: the calls about the node and its cluster") {
   served_rig s;
   REQUIRE(s.client.call(kv_put, put_request("a", "1")).ok());
   const auto status = s.client.call("/etcdserverpb.Maintenance/Status", pb::AlarmRequest{}).as<pb::StatusResponse>();
-  CHECK(status.version() == "3.5.21");
+  CHECK(status.version() == "3.5.33");
   CHECK(status.leader() == status.header().member_id());
   CHECK(status.header().revision() == 2);
   CHECK(status.raftappliedindex() > 0);

@@ -63,7 +63,7 @@ TEST_CASE("json: every path") {
       {"maintenance/defragment", "{}", "200", "{}"},
       {"maintenance/hash", "{}", "200", R"("hash":)"},
       {"maintenance/hashkv", "{}", "200", R"("compact_revision":"-1")"},
-      {"maintenance/snapshot", "{}", "200", R"("blob":"cXVvcnVtZF)"},
+      {"maintenance/snapshot", "{}", "200", R"("blob":"AAAAAAAAAAAEAAAAAAAAAO3aDO0C)"},
       {"maintenance/transfer-leadership", R"({"targetID":9})", "400", "bad leader transferee"},
       {"maintenance/downgrade", R"({"action":"CANCEL"})", "400", "no inflight downgrade job"},
       {"auth/status", "{}", "200", R"("header":{)"},

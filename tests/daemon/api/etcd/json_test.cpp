@@ -149,7 +149,7 @@ TEST_CASE("json: a key's life") {
                     R"("failure":[{"requestRange":{"key":"Zm9v"}}]})"),
               R"("succeeded":true,"responses":[{"response_put":{"header":{"revision":"3"}}}])"));
     CHECK(has(c.ask(200, "/v3/kv/deleterange", R"({"key":"Zm9v","prev_kv":true})"), R"("deleted":"1","prev_kvs":[{)"));
-    CHECK(has(c.ask(200, "/v3/maintenance/status", ""), R"("version":"3.5.21")"));
+    CHECK(has(c.ask(200, "/v3/maintenance/status", ""), R"("version":"3.5.33")"));
     CHECK(has(c.ask(400, "/v3/maintenance/downgrade", R"({"action":"CANCEL"})"), R"("code":9)"));
     CHECK(has(c.ask(400, "/v3/maintenance/downgrade", R"({"action":"ENABLE","version":"3.4"})"),
               R"("message":"etcdserver: invalid downgrade target version")"));
@@ -454,5 +454,5 @@ TEST_CASE("http: a client that never reads its answers is not read either") {
   CHECK(rig.held_bytes() < std::size_t{24} * 1024 * 1024);
   CHECK(rig.slow_clients() == 0); // the client may read later
   json_client other(rig);
-  CHECK(has(other.ask(200, "/v3/maintenance/status", "{}"), "3.5.21"));
+  CHECK(has(other.ask(200, "/v3/maintenance/status", "{}"), "3.5.33"));
 }

@@ -312,7 +312,7 @@ TEST_CASE("etcd snapshot: taken, sent with its digest, and as long as it says") 
     }
     CHECK(r.client.wait(stream).ok());
     CHECK(all.size() % 512 == 32);
-    CHECK(all.starts_with("quorumdS"));
+    CHECK(all.substr(16, 4) == "\xed\xda\x0c\xed"); // bbolt's magic
     CHECK(all.find(std::string(700'000, 'v')) != std::string::npos);
   }
 }

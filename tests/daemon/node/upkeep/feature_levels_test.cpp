@@ -32,6 +32,10 @@ TEST_CASE("feature levels: a level is raised once all members support it") {
     CHECK(r.levels.raise(kv::lease_level, 10).find("n2 runs a version that knows no leases") == 0);
     CHECK(r.log.take<kv::raise_level>().empty());
   }
+  SUBCASE("a version with users cannot read large requests") {
+    r.meet(n2, wire::feature_large_requests - 1);
+    CHECK(r.levels.raise(kv::large_level, 10).find("n2 runs a version that knows no requests above") == 0);
+  }
   SUBCASE("all support it") {
     r.meet(n2, wire::feature_sessions | wire::feature_leases);
     CHECK(r.levels.raise(kv::lease_level, 10).empty());

@@ -1,0 +1,35 @@
+#pragma once
+
+#include "consensus/storage/snapshot_file.hpp"
+#include "daemon/kv/snapshot.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace quorumd::etcd_files {
+
+/// Facts about a snapshot in etcd's format. `etcdctl snapshot status` of etcd 3.4 and 3.5 prints the first four.
+struct etcd_summary {
+  std::uint32_t hash = 0;
+  std::uint64_t revision = 0; ///< the newest that changed a key
+  std::uint64_t pairs = 0;    ///< in all buckets
+  std::uint64_t bytes = 0;
+  bool has_digest = false;             ///< a file from a data directory has none, so damaged values go unnoticed
+  std::vector<std::string> locked_out; ///< users whose passwords etcd cannot compare
+};
+
+struct etcd_state {
+  std::unique_ptr<kv::store> store;
+  etcd_summary summary;
+  storage::snapshot_info info; ///< has a cluster and a date only if quorumd wrote the file
+  std::string members;         ///< likewise: the section of quorumd's snapshot
+};
+
+/// Checks etcd's snapshot or database file, and builds a store from it. Besides the store, it holds the key and place
+/// of each version. Blocking.
+[[nodiscard]] storage::result<etcd_state> read_etcd_snapshot(storage::file& f, kv::restoration how,
+                                                             const storage::snapshot_progress& progress = {});
+
+} // namespace quorumd::etcd_files

@@ -1,0 +1,29 @@
+#pragma once
+
+#include "config/config.hpp"
+
+#include <vector>
+
+namespace quorumd::daemon {
+
+/// An address for clients or for monitoring.
+struct client_listener {
+  const char* key; ///< in the configuration
+  config::address at;
+  bool only_metrics = false;
+  bool plain = false; ///< otherwise tls.clients or tls.metrics decides
+};
+
+[[nodiscard]] inline std::vector<client_listener> client_listeners(const config::listen_settings& s) {
+  std::vector<client_listener> all{{"listen.client", s.client}};
+  if (s.has_client_plain()) all.push_back({"listen.client_plain", s.client_plain, false, true});
+  if (s.has_metrics()) all.push_back({"listen.metrics", s.metrics, true});
+  const auto add = [&](const char* key, const config::url& u, bool metrics) {
+    all.push_back({key, u.at, metrics, !u.tls});
+  };
+  for (const std::string& more : s.more_clients) add("listen.more_clients", *config::parse_url(more), false);
+  for (const std::string& more : s.more_metrics) add("listen.more_metrics", *config::parse_url(more), true);
+  return all;
+}
+
+} // namespace quorumd::daemon

@@ -1,0 +1,1 @@
+quorumd_test(etcd_files SOURCES etcd_files_test.cpp USES quorumd_etcd_files quorumd_memory_files)
