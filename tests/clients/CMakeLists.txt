@@ -1,13 +1,13 @@
 # Tests of real etcd clients with real clusters. Each is a Python program. If its client is missing on this machine, it
 # is skipped (exit code 77). './dev setup clients' installs all clients.
 foreach(client console differential etcd3gw etcdctl go_clientv3 grpcpp http invitation jwt npm_etcd3 patroni prometheus
-               python_etcd3 tls users)
+               python_etcd3 tls users as_etcd etcd_snapshot mirror)
   add_test(NAME clients/${client} COMMAND /usr/bin/python3 -W ignore -B ${CMAKE_CURRENT_SOURCE_DIR}/${client}_test.py)
   set_tests_properties(clients/${client} PROPERTIES
     LABELS cluster TIMEOUT 300 SKIP_RETURN_CODE 77
     ENVIRONMENT "QUORUMD_BIN=$<TARGET_FILE:quorumd>;GRPCPP_CLIENT=${CMAKE_CURRENT_BINARY_DIR}/grpcpp_client")
 endforeach()
-set_tests_properties(clients/console PROPERTIES TIMEOUT 900) # a browser needs time on a busy machine
+set_tests_properties(clients/console clients/as_etcd clients/mirror PROPERTIES TIMEOUT 900) # these need time on a busy machine
 
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(GRPCPP IMPORTED_TARGET grpc++)

@@ -147,6 +147,11 @@ class parser {
   result<parsed> parse() {
     if (words_.empty()) return usage("the subcommand is missing (see 'quorumd help')");
     if (auto found = find_subcommand(); found.has_error()) return found.error();
+    if (command_ != nullptr && command_->own_grammar) {
+      invocation whole(*command_);
+      whole.arguments_ = std::move(words_);
+      return parsed(std::move(whole));
+    }
     if (help_) return parsed(help_wanted{command_});
     if (version_) return parsed(version_wanted{});
     if (command_ == nullptr) return usage("the subcommand is missing (see 'quorumd help')");

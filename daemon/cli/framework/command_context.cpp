@@ -72,18 +72,18 @@ std::string advice_for(const client::call_error& e) {
 }
 
 /// --user and --password, or else their variables. The admin socket needs no user, so there the variables do not count.
-result<void> find_user(const invocation& in, client::client_options& options) {
+result<void> find_user(const invocation& in, client::client_options& options, const variable_reader& variable) {
   const bool local = !options.endpoints.front().socket_path.empty();
-  const char* const jwt = local || in.has("user") ? nullptr : std::getenv("QUORUMD_JWT");
+  const char* const jwt = local || in.has("user") ? nullptr : variable("QUORUMD_JWT");
   options.token = in.text("jwt", jwt == nullptr ? "" : jwt);
   if (!options.token.empty()) return in.has("user") ? usage("use either --user or --jwt") : result<void>();
-  const char* const from_variable = local ? nullptr : std::getenv("QUORUMD_USER");
+  const char* const from_variable = local ? nullptr : variable("QUORUMD_USER");
   if (!in.has("user") && (from_variable == nullptr || *from_variable == '\0')) {
     if (in.has("password")) return usage("--password is for --user NAME");
     return {};
   }
   named_user u = parse_user(in.has("user") ? in.text("user") : std::string(from_variable));
-  if (const char* const secret = std::getenv("QUORUMD_PASSWORD"); secret != nullptr && !u.has_password) {
+  if (const char* const secret = variable("QUORUMD_PASSWORD"); secret != nullptr && !u.has_password) {
     u.password = secret;
     u.has_password = true;
   }
@@ -103,31 +103,36 @@ result<void> find_user(const invocation& in, client::client_options& options) {
 
 } // namespace
 
+result<way_to_cluster> find_way(const invocation& in, const char* protocol, const variable_reader& variable) {
+  const endpoint_variables variables{variable(endpoint_variable), variable(endpoints_variable)};
+  auto endpoints = find_endpoints(in, variables, ::access(default_socket, F_OK) == 0);
+  if (endpoints.has_error()) return endpoints.error();
+  auto tls = find_tls(in,
+                      {.cacert = variable("QUORUMD_CACERT"),
+                       .cert = variable("QUORUMD_CERT"),
+                       .key = variable("QUORUMD_KEY"),
+                       .insecure_skip_verify = variable("QUORUMD_INSECURE_SKIP_VERIFY")},
+                      endpoint_list(in, variables), protocol);
+  if (tls.has_error()) return tls.error();
+  way_to_cluster way{.options = {.endpoints = std::move(*endpoints)}, .tls = std::move(*tls)};
+  if (const auto who = find_user(in, way.options, variable); who.has_error()) return who.error();
+  return way;
+}
+
 int run_client(const invocation& given, const std::function<coro::task<int>(command_context&)>& body, bool patient) {
   const auto whole = with_context(given);
   if (whole.has_error()) return complain(whole.error());
   const invocation& in = *whole;
-  const endpoint_variables variables{std::getenv(endpoint_variable), std::getenv(endpoints_variable)};
-  auto endpoints = find_endpoints(in, variables, ::access(default_socket, F_OK) == 0);
-  if (endpoints.has_error()) return complain(endpoints.error());
-  auto tls = find_tls(in,
-                      {.cacert = std::getenv("QUORUMD_CACERT"),
-                       .cert = std::getenv("QUORUMD_CERT"),
-                       .key = std::getenv("QUORUMD_KEY"),
-                       .insecure_skip_verify = std::getenv("QUORUMD_INSECURE_SKIP_VERIFY")},
-                      endpoint_list(in, variables));
-  if (tls.has_error()) return complain(tls.error());
-  client::client_options options;
-  options.endpoints = std::move(*endpoints);
+  auto way = find_way(in, tls::native_protocol);
+  if (way.has_error()) return complain(way.error());
+  client::client_options& options = way->options;
   options.patient = patient;
   options.bulk = in.command().bulk;
-
-  if (const auto who = find_user(in, options); who.has_error()) return complain(who.error());
 
   const coro::steady_clock clock;
   coro::loop loop("client", clock);
   coro::asio_network plain;
-  tls::secure_network network(plain, {.client = std::move(*tls)});
+  tls::secure_network network(plain, {.client = way->tls});
   coro::system_entropy entropy;
   const room r{loop, network, entropy, options, in.duration("timeout", default_timeout), in.json(), body};
   std::promise<int> ended;

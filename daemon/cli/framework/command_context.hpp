@@ -6,9 +6,12 @@
 #include "daemon/cli/framework/args.hpp"
 #include "daemon/client/client.hpp"
 #include "daemon/client/client_session.hpp"
+#include "wire/tls/context.hpp"
 
 #include <chrono>
+#include <cstdlib>
 #include <functional>
+#include <memory>
 #include <string>
 
 namespace quorumd::cli {
@@ -27,6 +30,16 @@ struct command_context {
 };
 
 inline constexpr std::chrono::milliseconds default_timeout{5000};
+
+/// The endpoints, the user and the certificates that options and variables name.
+struct way_to_cluster {
+  client::client_options options;
+  std::shared_ptr<const tls::live_context> tls; ///< null: plain
+};
+using variable_reader = std::function<const char*(const char*)>;
+/// `protocol` is for ALPN.
+[[nodiscard]] result<way_to_cluster> find_way(const invocation& in, const char* protocol,
+                                              const variable_reader& variable = std::getenv);
 
 /// Runs the coroutine that `body` returns on a new loop, with a client for the endpoints on the command line. Returns
 /// the coroutine's exit code. `patient` is client::client_options::patient. `body` itself must not be a coroutine.

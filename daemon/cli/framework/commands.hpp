@@ -10,6 +10,8 @@ namespace quorumd::cli {
 
 // Each subcommand has a file of its own and returns its grammar and help.
 [[nodiscard]] command_spec serve_command();
+[[nodiscard]] command_spec etcd_command();
+[[nodiscard]] command_spec mirror_command();
 [[nodiscard]] command_spec put_command();
 [[nodiscard]] command_spec get_command();
 [[nodiscard]] command_spec del_command();

@@ -26,7 +26,7 @@ constexpr std::array<entry, 29> commands{{
      "to start a cluster from a backup, use 'snapshot restore'; to read the output of 'export', use 'import'"},
     {" force-new-cluster repair rescue ",
      "to continue after the loss of a majority, use 'recover' (see 'quorumd help recover')"},
-    {" make-mirror mirror ", "to copy all keys, use 'quorumd export | quorumd import - --endpoint OTHER'"},
+    {" make-mirror ", "to copy keys and follow their changes, use 'quorumd mirror --from OLD --to NEW'"},
     {" endpoint ping ", "'health' says whether a node serves, and 'status' has a row for each node"},
     {" members nodes peers join ", "to list or change members, use 'member' (see 'quorumd help member')"},
     {" hashkv ", "'hash' compares the members' keys (see 'quorumd help hash')"},

@@ -17,7 +17,7 @@ std::string value_of(const invocation& in, std::string_view option, const char* 
 } // namespace
 
 result<std::shared_ptr<const tls::live_context>> find_tls(const invocation& in, const tls_variables& variables,
-                                                          std::string_view endpoints) {
+                                                          std::string_view endpoints, const char* protocol) {
   const bool https = endpoints.find("https://") != std::string_view::npos;
   const bool http = endpoints.find("http://") != std::string_view::npos;
   if (https && http)
@@ -34,7 +34,7 @@ result<std::shared_ptr<const tls::live_context>> find_tls(const invocation& in, 
   const bool wanted = https || insecure || !o.authorities.empty() || !o.certificate.empty();
   if (http || !wanted) return std::shared_ptr<const tls::live_context>();
   o.peer_certificate = insecure ? tls::demand::off : tls::demand::required;
-  o.protocols = {tls::native_protocol};
+  o.protocols = {protocol};
   auto read = tls::context::load(o);
   if (!read) return usage("TLS: " + read.error().what());
   return std::shared_ptr<const tls::live_context>(std::make_shared<tls::live_context>(std::move(*read)));

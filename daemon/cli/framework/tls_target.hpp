@@ -20,7 +20,9 @@ struct tls_variables {
 
 /// How a command dials the endpoints in the list: null without TLS. `https://` asks for TLS, `http://` for none, and
 /// without either the options decide: any of them asks for TLS. Options come before the environment.
-[[nodiscard]] result<std::shared_ptr<const tls::live_context>>
-find_tls(const invocation& in, const tls_variables& variables, std::string_view endpoints);
+[[nodiscard]] result<std::shared_ptr<const tls::live_context>> find_tls(const invocation& in,
+                                                                        const tls_variables& variables,
+                                                                        std::string_view endpoints,
+                                                                        const char* protocol = tls::native_protocol);
 
 } // namespace quorumd::cli

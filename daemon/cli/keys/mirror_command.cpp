@@ -1,0 +1,170 @@
+#include "config/exit_codes.hpp"
+#include "coro/asio_network.hpp"
+#include "daemon/cli/framework/command_context.hpp"
+#include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/named_context.hpp"
+#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/mirror/mirror.hpp"
+#include "wire/tls/network.hpp"
+
+#include <cmath>
+#include <cstdlib>
+
+namespace quorumd::cli {
+namespace {
+
+/// The source gets none of the target's options, variables or default context, so no password goes astray.
+result<way_to_cluster> way_to_source(const invocation& in) {
+  if (!in.has("from")) return usage("mirror: --from URL is missing");
+  invocation own(in.command());
+  own.add_default("endpoint", in.text("from"));
+  for (const std::string option : {"cacert", "cert", "key", "user"})
+    if (in.has("from-" + option)) own.add_default(option, in.text("from-" + option));
+  return find_way(own, "h2", [](const char* name) -> const char* {
+    return std::string_view(name) == "QUORUMD_PASSWORD" ? std::getenv("MIRROR_FROM_PASSWORD") : nullptr;
+  });
+}
+
+result<way_to_cluster> way_to_target(invocation in) {
+  if (in.has("to") && in.has("endpoint")) return usage("mirror: use either --to or --endpoint");
+  if (in.has("to")) in.add_default("endpoint", in.text("to"));
+  const auto whole = with_context(in);
+  if (!whole) return whole.error();
+  auto way = find_way(*whole, "h2");
+  if (way && !way->options.endpoints.front().socket_path.empty())
+    return usage("mirror: it needs the target's client port. Add --to URL");
+  return way;
+}
+
+/// The prefixes in the source and in the target.
+result<std::pair<std::string, std::string>> prefixes_of(const invocation& in) {
+  const std::string rename = in.text("rename", "=");
+  const std::size_t equals = rename.find('=');
+  if (equals == std::string::npos) return usage("mirror: --rename expects OLD=NEW and got " + shown(rename));
+  const std::string old = rename.substr(0, equals);
+  const std::string from = in.text("prefix", old);
+  if (!from.starts_with(old)) return usage("mirror: --prefix must begin with the prefix that --rename replaces");
+  const std::string to = rename.substr(equals + 1) + from.substr(old.size());
+  if (from.starts_with(mirror::marks_prefix) || to.starts_with(mirror::marks_prefix))
+    return usage("mirror: the keys below " + shown(mirror::marks_prefix) + " are the mirrors' own");
+  return std::pair(from, to);
+}
+
+std::string standing_text(const mirror::standing& s, bool json) {
+  const auto n = [](std::int64_t value) { return static_cast<std::uint64_t>(std::max<std::int64_t>(value, 0)); };
+  const mirror::mark& m = s.mark;
+  const std::uint64_t lag = n(s.source_revision - m.revision);
+  std::string out;
+  if (json) {
+    json_writer w(out);
+    w.begin_object()
+        .key("state")
+        .text(m.state_name())
+        .key("revision")
+        .number(n(m.revision))
+        .key("source_revision")
+        .number(n(s.source_revision));
+    w.key("lag_revisions")
+        .number(lag)
+        .key("lag_seconds")
+        .number(m.revision == 0 ? INFINITY : s.lag_seconds, 1)
+        .key("whole_at")
+        .number(n(m.whole_at))
+        .end_object();
+    return out + "\n";
+  }
+  if (m.revision == 0) return "copying: the first copy is not whole yet\n";
+  if (m.has_ended() && lag == 0)
+    return "equal at revision " + grouped(n(m.revision)) + " of the source: " + grouped(n(m.keys)) +
+           (m.state == mirror::mark::phase::leased ? " keys, with their leases\n" : " keys\n");
+  out = std::string(m.has_ended() ? "ended" : m.state_name()) + ": the copy has revision " + grouped(n(m.revision)) +
+        " of " + grouped(n(s.source_revision)) + ". Its lag is " + grouped(lag) + " revisions and at most " +
+        grouped(n(std::llround(std::ceil(s.lag_seconds)))) + " s\n";
+  if (m.whole_at != 0)
+    out += "Until the new copy is whole, read the target at its revision " + std::to_string(m.whole_at) + "\n";
+  return out;
+}
+
+int carry_out(const mirror::plan& p, const invocation& in) {
+  try {
+    if (in.has("status")) return print(standing_text(mirror::status(p), in.json()));
+    const mirror::mark last = mirror::run(p);
+    return print(standing_text({.mark = last, .source_revision = last.revision}, in.json()));
+  } catch (const mirror::failure& why) {
+    return complain(error(config::exit_code::unavailable, std::string("mirror: ") + why.what()));
+  }
+}
+
+int run_mirror(const invocation& in) {
+  if (in.has("status") && (in.has("until-equal") || in.has("overwrite")))
+    return complain(usage("mirror: --status only looks. Leave out --until-equal and --overwrite"));
+  const auto prefixes = prefixes_of(in);
+  if (!prefixes) return complain(prefixes.error());
+  const auto from = way_to_source(in);
+  if (!from) return complain(from.error());
+  const auto to = way_to_target(in);
+  if (!to) return complain(to.error());
+
+  const coro::steady_clock clock;
+  coro::loop loop("mirror", clock);
+  coro::asio_network plain;
+  tls::secure_network to_source(plain, {.client = from->tls});
+  tls::secure_network to_target(plain, {.client = to->tls});
+  const auto side_of = [&](const way_to_cluster& way, coro::network& network, const std::string& prefix) {
+    const client::client_options& o = way.options;
+    mirror::side s{loop,
+                   network,
+                   {},
+                   way.tls != nullptr,
+                   o.user,
+                   o.password,
+                   o.token,
+                   prefix,
+                   in.duration("timeout", default_timeout),
+                   remark};
+    for (const client::client_endpoint& e : o.endpoints) s.endpoints.push_back(e.tcp);
+    return s;
+  };
+  loop.start();
+  const int code = carry_out({.from = side_of(*from, to_source, prefixes->first),
+                              .to = side_of(*to, to_target, prefixes->second),
+                              .until_equal = in.has("until-equal"),
+                              .overwrite = in.has("overwrite")},
+                             in);
+  loop.stop();
+  return code;
+}
+
+} // namespace
+
+command_spec mirror_command() {
+  return {.name = "mirror",
+          .summary = "copy keys from another cluster, etcd or quorumd, and follow their changes",
+          .options = {{"from", "URL[,…]", option_kind::text, "the source's client addresses"},
+                      {"to", "URL[,…]", option_kind::text, "the target's; by default as for other commands"},
+                      {"prefix", "P", option_kind::text, "copy only the keys that begin with P"},
+                      {"rename", "P=Q", option_kind::text, "copy the keys that begin with P, and replace P by Q"},
+                      {"status", "", option_kind::flag, "print the lag and exit"},
+                      {"until-equal", "", option_kind::flag,
+                       "when both are equal, copy the leases and end all mirrors of this copy"},
+                      {"overwrite", "", option_kind::flag,
+                       "compare all keys first, and replace or delete those of the target"},
+                      {"from-cacert", "FILE", option_kind::text, "--cacert for the source"},
+                      {"from-cert", "FILE", option_kind::text, "--cert for the source"},
+                      {"from-key", "FILE", option_kind::text, "--key for the source"},
+                      {"from-user", "NAME[:PASSWORD]", option_kind::text,
+                       "--user for the source; the password may be in MIRROR_FROM_PASSWORD"}},
+          .details =
+              "The mirror copies one revision, and then moves the changes in transactions. Each also sets a mark\n"
+              "below quorumd-mirror/ in the target. So a mirror can be killed, and any other one continues there.\n"
+              "\n"
+              "The copy has its own revisions, and neither history nor users. A snapshot keeps those.",
+          .examples = {"quorumd mirror --from http://old:2379 --to http://new:2379",
+                       "quorumd mirror --from http://old:2379 --to http://new:2379 --until-equal",
+                       "quorumd mirror --from http://east:2379 --rename /config/=/east/config/ --status"},
+          .run = run_mirror};
+}
+
+} // namespace quorumd::cli

@@ -1,0 +1,114 @@
+#include "config/etcd_flag_table.hpp"
+#include "config/etcd_settings.hpp"
+#include "config/values.hpp"
+#include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/local/etcd_data_dir.hpp"
+#include "daemon/cli/local/node_settings.hpp"
+#include "daemon/node/recovery/offline.hpp"
+#include "daemon/server/daemon.hpp"
+#include "daemon/version/version.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+
+namespace quorumd::cli {
+namespace {
+
+constexpr int etcd_failure = 1;
+constexpr int etcd_usage = 2;
+
+template <class Error>
+int fail_as_etcd(const Error& e, int code = etcd_failure) {
+  (void)complain(e);
+  return code;
+}
+
+/// The log goes to standard error, so this replaces that stream.
+result<void> send_log_to(const std::string& outputs) {
+  for (const std::string_view to : config::parts_of(outputs, ',')) {
+    if (to == "default" || to == "stderr" || to == "stdout" || to == "systemd/journal") continue;
+    const int file = ::open(std::string(to).c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
+    if (file < 0) return usage("--log-outputs: cannot open " + std::string(to) + ": " + std::strerror(errno));
+    ::dup2(file, STDERR_FILENO);
+    ::close(file);
+    ::unsetenv("JOURNAL_STREAM"); // lines in a file need their time
+    return {};
+  }
+  if (outputs.starts_with("stdout")) ::dup2(STDOUT_FILENO, STDERR_FILENO);
+  return {};
+}
+
+storage::result<void> prepare_data(etcd_data_dir& directory, const config::etcd_flags& flags,
+                                   const config::settings& s) {
+  if (!directory.has_node()) {
+    if (!directory.has_inheritance()) return {};
+    const auto taken = directory.inherit(s);
+    if (!taken) return taken.error();
+    remark(*taken);
+  }
+  if (auto alone = directory.check_etcd_is_unchanged(); !alone || !flags.has("force-new-cluster")) return alone;
+  storage::posix_files files(storage::posix_files::owner::directory);
+  coro::system_entropy entropy;
+  if (const auto forced = node::force_new_cluster(files, entropy, s.node.data_dir, s.advertise.peer.text()); !forced)
+    return forced.error();
+  remark("this node is now the only member of a new cluster. Remove --force-new-cluster before the next start");
+  return {};
+}
+
+int run_etcd(const invocation& in) {
+  std::vector<std::string> words;
+  for (std::size_t i = 0; i < in.argument_count(); ++i) words.push_back(in.argument(i));
+  std::vector<std::string> environment;
+  for (char** v = environ; *v != nullptr; ++v) environment.emplace_back(*v);
+  auto flags = config::read_etcd_flags(words, environment);
+  if (!flags) return fail_as_etcd(flags.error(), etcd_usage);
+  if (flags->has("help")) return print(help_text(in.command()) + "\nflags:\n" + config::etcd_flags_help());
+
+  const bool only_prints = flags->has("print-config") || flags->has("version");
+  etcd_data_dir directory(flags->data_dir());
+  const bool is_member = !only_prints && directory.has_node();
+  if (!only_prints && !is_member && directory.has_inheritance()) flags->values.erase("initial-cluster-state");
+  const auto own = config::translate(*flags, is_member, config::quorumd_variables(environ));
+  if (!own) return fail_as_etcd(own.error());
+  if (flags->has("version"))
+    return print("etcd Version: " + own->settings.etcd.version + "\nGit SHA: " + std::string(version::commit()) +
+                 "\nThis is " + version_text() + "\n");
+  if (!only_prints)
+    if (const auto sent = send_log_to(flags->text("log-outputs", flags->text("log-output"))); !sent)
+      return fail_as_etcd(sent.error());
+  for (const std::string& note : flags->notes) remark(note);
+  for (const std::string& note : own->notes) remark(note);
+  if (only_prints) return print(own->yaml);
+  if (const auto ready = prepare_data(directory, *flags, own->settings); !ready) return fail_as_etcd(ready.error());
+  return daemon::serve(
+      own->settings, [&] { return config::result<config::settings>(own->settings); }, true);
+}
+
+} // namespace
+
+command_spec etcd_command() {
+  return {
+      .name = "etcd",
+      .summary = "run a node with etcd's flags, variables and configuration file",
+      .arguments = {{"FLAG", true, true}},
+      .details =
+          "The program does the same under the name etcd. 'quorumd etcd --help' lists the flags of etcd 3.4 to\n"
+          "3.6 and their effects. --print-config prints the equivalent quorumd.yaml. Variables QUORUMD_… override it.\n"
+          "\n"
+          "The node keeps its files in the folder quorumd of --data-dir. At its first start it takes the data of\n"
+          "a snapshot named import.db there, or of a stopped etcd that was the only member.\n"
+          "\n"
+          "As etcd, it is ready once it knows a leader, exits with 2 after a wrong flag and with 1 after other\n"
+          "errors, and ends by the signal that stopped it.",
+      .examples = {"quorumd etcd --data-dir /tmp/etcd", "quorumd etcd --config-file etcd.yml --print-config"},
+      .run = run_etcd,
+      .common = {.endpoints = false, .timeout = false, .output = false},
+      .own_grammar = true};
+}
+
+} // namespace quorumd::cli

@@ -1,0 +1,7 @@
+# Copies keys between two clusters through etcd's API.
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
+quorumd_library(mirror
+  SOURCES change_feed.cpp grpc_line.cpp key_span.cpp mark.cpp mirror.cpp remote.cpp replica.cpp
+  USES quorumd_coro quorumd_kv quorumd_api)
+target_link_libraries(quorumd_mirror PRIVATE quorumd_etcd_messages PkgConfig::NGHTTP2)

@@ -1,0 +1,59 @@
+#pragma once
+
+#include "daemon/mirror/remote.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace quorumd::mirror {
+
+/// Reads the keys with one prefix in a cluster, except marks. A key without the prefix is called a name.
+class key_span {
+ public:
+  explicit key_span(const side& s);
+
+  [[nodiscard]] remote& cluster() { return cluster_; }
+  [[nodiscard]] const std::string& prefix() const { return prefix_; }
+  [[nodiscard]] const pb::RangeRequest& all() const { return all_; }
+  [[nodiscard]] bool has(std::string_view key) const {
+    return key.starts_with(prefix_) && !key.starts_with(marks_prefix);
+  }
+
+  /// The cluster's revision now. Throws start_over if `readable` is compacted.
+  std::int64_t revision(std::int64_t readable = 0);
+  /// Revision 0 is the current one.
+  [[nodiscard]] std::int64_t count(std::int64_t at);
+  /// Whether a key that exists at that revision was written after `since`.
+  [[nodiscard]] bool has_newer(std::int64_t since, std::int64_t at);
+  /// Whether a key exists between these two names.
+  [[nodiscard]] bool has_between(const std::string& first, const std::string& last, std::int64_t at);
+
+ private:
+  [[nodiscard]] std::int64_t count(const std::string& key, const std::string& end, std::int64_t at);
+
+  remote cluster_;
+  const std::string prefix_;
+  pb::RangeRequest all_;
+};
+
+/// Walks over those keys in order, in pages of about 8 MiB. Revision 0 reads each page at the current one.
+class key_walk {
+ public:
+  key_walk(key_span& keys, std::int64_t at);
+
+  [[nodiscard]] bool done() const { return at_ == page_.kvs_size(); }
+  [[nodiscard]] const mvccpb::KeyValue& pair() const { return page_.kvs(at_); }
+  [[nodiscard]] std::string_view name() const { return std::string_view(pair().key()).substr(keys_.prefix().size()); }
+  void next();
+
+ private:
+  void read_page();
+
+  key_span& keys_;
+  pb::RangeRequest request_;
+  pb::RangeResponse page_;
+  int at_ = -1;
+};
+
+} // namespace quorumd::mirror

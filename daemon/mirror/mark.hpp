@@ -1,0 +1,35 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace quorumd::mirror {
+
+/// A mark's key is this and the copy's prefix. Mirrors neither copy nor delete such keys.
+inline constexpr std::string_view marks_prefix = "quorumd-mirror/";
+
+/// A key beside the copy that says which state of the source the copy shows. Every write to the copy also sets it.
+struct mark {
+  enum class phase : std::uint8_t {
+    copying, ///< the copy is between two states
+    following,
+    equal,  ///< a mirror ended here
+    leased, ///< likewise, and the copy's keys now expire by themselves
+  };
+  phase state = phase::copying;
+  std::uint64_t source = 0;  ///< a hash of the source's cluster id and prefix
+  std::int64_t revision = 0; ///< the source's
+  std::int64_t whole_at = 0; ///< while copying: the target's revision that shows it; 0: none does
+  std::uint64_t unix_ms = 0; ///< the source had no later revision then
+  std::int64_t keys = 0;     ///< counted at the end
+  std::uint64_t write = 0;   ///< random. With it a mirror recognises a write of its own whose answer was lost
+
+  [[nodiscard]] bool has_ended() const { return state >= phase::equal; }
+  [[nodiscard]] const char* state_name() const;
+  [[nodiscard]] std::string text() const;
+  [[nodiscard]] static std::optional<mark> parse(const std::string& text);
+};
+
+} // namespace quorumd::mirror

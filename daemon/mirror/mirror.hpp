@@ -1,0 +1,52 @@
+#pragma once
+
+#include "coro/loop.hpp"
+#include "coro/net.hpp"
+#include "daemon/mirror/mark.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+/// Keeps a copy of one cluster's keys in another. docs/moving-from-etcd.md says what it guarantees. Everything blocks.
+namespace quorumd::mirror {
+
+/// One of the two clusters.
+struct side {
+  coro::loop& loop; ///< runs on another thread
+  coro::network& network;
+  std::vector<coro::endpoint> endpoints;
+  bool tls = false;
+  std::string user;
+  std::string password;
+  std::string token; ///< instead of a user
+  std::string prefix;
+  coro::duration timeout{};
+  std::function<void(const std::string&)> tell; ///< prints a note
+};
+
+struct plan {
+  side from;
+  side to;
+  bool until_equal = false;
+  bool overwrite = false; ///< compare all keys first, whatever the target holds
+};
+
+/// Ends the mirror, because waiting would not help. The text says what to do.
+struct failure : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+/// Returns the last mark, once this mirror or another one has ended with `until_equal`.
+[[nodiscard]] mark run(const plan& p);
+
+struct standing {
+  mirror::mark mark;
+  std::int64_t source_revision = 0;
+  double lag_seconds = 0; ///< an upper bound, by the clock of the mirror's machine
+};
+[[nodiscard]] standing status(const plan& p);
+
+} // namespace quorumd::mirror
