@@ -5,7 +5,7 @@ RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
       clang-16 lld-16 cmake ninja-build libboost1.81-dev libboost-json1.81-dev libboost-program-options1.81-dev \
       capnproto libcapnp-dev libyaml-cpp-dev libspdlog-dev libfmt-dev libabsl-dev libxxhash-dev libzstd-dev libssl-dev \
-      libprotobuf-dev protobuf-compiler libgoogle-perftools-dev libcrypt-dev zlib1g-dev pkgconf \
+      libprotobuf-dev protobuf-compiler libgoogle-perftools-dev libcrypt-dev libnghttp2-dev zlib1g-dev pkgconf \
  && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY . .
@@ -16,8 +16,9 @@ RUN cmake -S . -B /build -G Ninja -DCMAKE_BUILD_TYPE=Release -DCMAKE_CXX_COMPILE
  && DESTDIR=/image cmake --install /build --prefix /usr \
  && strip --strip-debug /image/usr/bin/quorumd
 
-FROM debian:bookworm-slim
-RUN groupadd --system --gid 990 quorumd \
+FROM debian:bookworm-slim AS program
+RUN ln -s /usr/bin/quorumd /usr/local/bin/etcd \
+ && groupadd --system --gid 990 quorumd \
  && useradd --system --uid 990 --gid quorumd --home-dir /var/lib/quorumd --shell /usr/sbin/nologin quorumd \
  && install -d -o quorumd -g quorumd -m 0700 /var/lib/quorumd \
  && install -d -o quorumd -g quorumd -m 0755 /run/quorumd
@@ -38,6 +39,17 @@ LABEL org.opencontainers.image.title="quorumd" \
       org.opencontainers.image.version="$VERSION" \
       org.opencontainers.image.revision="$COMMIT" \
       org.opencontainers.image.base.name="debian:bookworm-slim"
+
+# docker build --target etcd -t quorumd-etcd .  is used as etcd's image is: as root, with a whole command, and with etcdctl.
+FROM program AS etcd
+RUN apt-get update \
+ && apt-get install -y --no-install-recommends etcd-client \
+ && rm -rf /var/lib/apt/lists/* \
+ && ln -s /usr/bin/etcdctl /usr/local/bin/etcdctl
+EXPOSE 2379 2380
+CMD ["/usr/local/bin/etcd"]
+
+FROM program
 USER quorumd
 VOLUME /var/lib/quorumd
 EXPOSE 2379 2380
