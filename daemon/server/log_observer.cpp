@@ -94,7 +94,7 @@ void log_observer::snapshot_taken(log_index index, std::uint64_t bytes) {
   spdlog::info("snapshot taken at index {}, {} bytes", index.value(), bytes);
 }
 void log_observer::snapshot_failed(const std::string& why) {
-  spdlog::warn("snapshot: {}", why);
+  say(spdlog::level::warn, "snapshot", why, "snapshot: " + why);
 }
 void log_observer::log_damaged(const std::string& what) {
   spdlog::warn("{}. No entry is missing", what);
@@ -210,7 +210,8 @@ void log_observer::on_refused_by_peer(node_id id, const std::string& remote, con
       fmt::format("{} at {} refuses this node: {}", name(id), remote, reason));
 }
 void log_observer::on_stream_ended(node_id id, const std::string& remote, const std::string& reason) {
-  spdlog::info("the stream with {} at {} ended: {}", name(id), remote, reason);
+  say(spdlog::level::info, "ended", name(id) + reason,
+      fmt::format("the stream with {} at {} ended: {}", name(id), remote, reason));
 }
 void log_observer::on_bad_frame(node_id id, const std::string& remote, const std::string& reason) {
   say(spdlog::level::err, "frame", name(id) + reason,

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include <filesystem>
+#include <sstream>
 
 using namespace quorumd::testing;
 
@@ -167,6 +168,15 @@ TEST_CASE("a wiped directory under an old name is refused") {
   REQUIRE(c.logged_within(wiped, reason, seconds(15)));
   REQUIRE(c.log(wiped).find("Put the original directory back; or run 'quorumd member replace ") != std::string::npos);
   REQUIRE(c.at(leader, {"put", "key", "value"}).code == 0);
+
+  // The others dial it about three times a second. Two kinds of line about two members come four times in a minute.
+  const auto floods = [&] {
+    std::istringstream log(c.log(wiped));
+    int lines = 0;
+    for (std::string line; std::getline(log, line);) lines += line.find(reason) != std::string::npos;
+    return lines > 16;
+  };
+  CHECK_FALSE(eventually(floods, seconds(8)));
 
   // Another member dies. The wiped one must not complete a majority.
   c.kill(other);
