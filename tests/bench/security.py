@@ -1,21 +1,17 @@
-"""The cost of TLS and of log-ins: ./dev bench security. Needs h2load (nghttp2-client) and openssl."""
+"""The cost of TLS and of log-ins: ./dev bench security. Needs ./dev setup clients."""
 
-import asyncio
-import concurrent.futures
 import json
 import os
 import pathlib
 import re
-import resource
-import ssl
 import statistics
 import subprocess
 import time
 
 from cluster import QUORUMD, Cluster, GuardedCluster, SecureCluster, eventually, need, run
 
-need("h2load", "openssl")
-ROUNDS = 9
+need("go", "h2load", "openssl")
+ROUNDS = 21
 PUTS = 100_000
 
 
@@ -33,6 +29,10 @@ def outcome(bench):
     report = json.loads(bench.communicate()[0])
     assert report["errors"] == 0, report
     return report
+
+
+def p99_ms(bench):
+    return outcome(bench)["latency_us"]["p99"] / 1000
 
 
 def native(c):
@@ -70,47 +70,36 @@ def handshakes(c):
               f"{(processor_us(c) - before) / count:.0f} us of the server each")
 
 
-async def crowd(c, node, users):
-    """1,000 clients of the JSON API connect at once, log in, and put a key."""
-    os.nice(19)  # this thread only. Real clients have processors of their own
-    resource.setrlimit(resource.RLIMIT_NOFILE, (4096, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
-    trust = ssl.create_default_context(cafile=c.ca)
-
-    async def client(user):
-        reader, writer = await asyncio.open_connection(c.ip, c.port(node), ssl=trust)
-
-        async def post(path, header="", **fields):
-            body = json.dumps(fields)
-            writer.write(f"POST /v3/{path} HTTP/1.1\r\nHost: a\r\n{header}Content-Length: {len(body)}\r\n\r\n{body}".encode())
-            head = await reader.readuntil(b"\r\n\r\n")
-            assert head.startswith(b"HTTP/1.1 200"), head + await reader.read(1000)
-            return json.loads(await reader.readexactly(int(re.search(rb"Content-Length: (\d+)", head)[1])))
-
-        token = (await post("auth/authenticate", name=user, password="password"))["token"]
-        await post("kv/put", f"Authorization: {token}\r\n", key="YQ==")
-        writer.transport.abort()
-
-    await asyncio.gather(*(client(f"u{n % users}") for n in range(1000)))
-
-
 def log_ins(c, users=10):
+    crowd = c.file("crowd")
+    run(["go", "build", "-o", crowd, str(pathlib.Path(__file__).with_name("crowd.go"))], timeout=600,
+        env={"GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "GOFLAGS": ""})
     for n in range(users):
         c.admin("user", "add", f"u{n}:password")
         c.admin("user", "grant", f"u{n}", "app")
-    steady = "--clients 16 --connections 4 --rate 500 --total 5000"  # at 2,000, log-ins time out on two cores
+    steady = "--clients 16 --connections 4 --rate 500 --total 5000"
+    # Real clients have processors of their own, so these get one. The cluster and the steady load share the others.
+    *others, own = sorted(os.sched_getaffinity(0))
+    for pid in (os.getpid(), *(p.pid for p in c.processes)):
+        run(["taskset", "-apc", ",".join(map(str, others)), str(pid)])
+    rounds = []
     for _ in range(5):
         leader = c.leader()
         node = (leader + 1) % 3
         c.stop(node)
         c.start(node)
         eventually(lambda n=node: c.healthy(n))
-        alone = outcome(begin_bench(c, leader, steady))["latency_us"]["p99"]
+        alone = p99_ms(begin_bench(c, leader, steady))
+        # Virtual processors disturb each other. This control shows by how much.
+        with subprocess.Popen(["taskset", "-c", str(own), "timeout", "10", "sha1sum", "/dev/zero"]):
+            control = p99_ms(begin_bench(c, leader, steady))
         load, began = begin_bench(c, leader, steady), time.monotonic()
-        with concurrent.futures.ThreadPoolExecutor() as thread:
-            thread.submit(asyncio.run, crowd(c, node, users)).result()
-        took = time.monotonic() - began
-        print(f"1,000 clients of {users} users connect, log in and put after a restart: {took:.1f} s; p99 of 500 puts/s "
-              f"over 10 s: {alone / 1000:.1f} ms alone, {outcome(load)['latency_us']['p99'] / 1000:.1f} ms beside them")
+        run(["taskset", "-c", str(own), crowd, f"https://{c.client(node)}", c.ca, "1000", str(users)])
+        rounds.append((time.monotonic() - began, alone, control, p99_ms(load)))
+    print(f"1,000 clients of {users} users connect, log in and put after a restart, beside 500 puts/s over 10 s:")
+    for name, (took, alone, control, beside) in (*enumerate(rounds, 1), ("median", map(statistics.median, zip(*rounds)))):
+        print(f"{name}: {took:.1f} s; p99 of the puts: {alone:.1f} ms alone, {control:.1f} ms beside an unrelated program, "
+              f"{beside:.1f} ms beside them")
 
 
 def main():
