@@ -104,8 +104,8 @@ tls:
   # member_key: /etc/quorumd/tls/n1-peer.key
   # If set, a member's certificate must also have one of these names.
   member_names: []
-  # Also accepts a member whose certificate names the host of its address, as etcd's do. Members that share a
-  # host or a wildcard certificate can then pose as each other. (false, true)
+  # Accepts members as etcd does: a certificate may name the host instead of the member, and any node with a
+  # certificate of tls.ca may claim to be a new member. Give clients another CA then. (false, true)
   members_by_host: false
   # Refuses TLS 1.2. (false, true)
   only_v1_3: false

@@ -112,8 +112,8 @@ const key_spec key_specs[] = {
     {"tls.member_names", list_value{AT(tls.member_names), "a name in a certificate", "[etcd-peer]", true},
      "If set, a member's certificate must also have one of these names"},
     {"tls.members_by_host", switch_value{AT(tls.members_by_host)},
-     "Also accepts a member whose certificate names the host of its address, as etcd's do. Members that share a host "
-     "or a wildcard certificate can then pose as each other"},
+     "Accepts members as etcd does: a certificate may name the host instead of the member, and any node with a "
+     "certificate of tls.ca may claim to be a new member. Give clients another CA then"},
     {"tls.only_v1_3", switch_value{AT(tls.only_v1_3)}, "Refuses TLS 1.2"},
     {"tls.ciphers", list_value{AT(tls.ciphers), "a cipher suite", "[TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384]"},
      "If set, TLS 1.2 uses only these cipher suites. It never uses others than ECDHE with AES-GCM or ChaCha20"},

@@ -81,6 +81,8 @@ void transport::impl::set_members(log_index index, std::vector<member> members, 
   loop.assert_here();
   options_.self.members = std::move(members);
   options_.self.members_index = index;
+  reachable_ = reachable;
+  for (const auto& p : peers) p->vouches_for.clear();
   for (const member& m : reachable) {
     if (m.id == options_.self.id) continue;
     transport_peer& p = find_or_add(m.id);

@@ -71,6 +71,8 @@ struct transport_peer final : peer_stream_events {
   // The last complaints, about dialing the member and about its own dialing. Repeated ones are not reported.
   std::string dial_complaint;
   std::string accept_complaint;
+  std::vector<member> vouches_for; ///< its answer to the last question about the members
+  bool is_asked = false;
 };
 
 class transport::impl {
@@ -123,6 +125,10 @@ class transport::impl {
   [[nodiscard]] coro::task<void> run_watch();
   [[nodiscard]] bool drained() const;
   [[nodiscard]] std::optional<std::string> objection(const coro::stream& s, const hello& other, node_id dialed);
+  // nodes that say they were added by a change that this node does not know
+  [[nodiscard]] std::optional<std::string> objection_to_stranger(const coro::stream& s, const hello& other);
+  [[nodiscard]] coro::task<void> run_question(transport_peer* p);
+  [[nodiscard]] coro::task<void> ask_for_members(transport_peer* p);
 
   coro::network& net_;
   coro::entropy& random_;
@@ -131,8 +137,9 @@ class transport::impl {
   peer_observer& observer_;
 
   // Only for the loop:
-  greeting::list greetings_; ///< on streams that this node dialed
-  greeting::list accepted_;  ///< on streams that it accepted, the oldest first
+  std::vector<member> reachable_ = options_.self.members; ///< by the log, applied or not
+  greeting::list greetings_;                              ///< on streams that this node dialed
+  greeting::list accepted_;                               ///< on streams that it accepted, the oldest first
   std::vector<peer_outgoing> taken_;
   coro::task_group tasks_;
   bool started_ = false;

@@ -1,3 +1,4 @@
+#include "coro/certificate.hpp"
 #include "wire/member_certificate.hpp"
 #include "wire/transport_impl.hpp"
 
@@ -23,12 +24,61 @@ bool news(std::string& last, const std::string& complaint) {
   return true;
 }
 
+bool is_encrypted(const coro::stream& s) {
+  const coro::secured* const tls = coro::as_secured(s);
+  return tls != nullptr && tls->encrypted();
+}
+
+bool lists(const std::vector<member>& members, node_id id) {
+  return std::ranges::count(members, id, &member::id) != 0;
+}
+
 } // namespace
 
 std::optional<std::string> transport::impl::objection(const coro::stream& s, const hello& other, node_id dialed) {
   if (auto reason = check_hello(options_.self, other, dialed)) return reason;
   if (auto reason = check_certificate(s, options_.self, other.id, other.name)) return reason;
+  if (auto reason = objection_to_stranger(s, other)) return reason;
   return handler_.check_incarnation(other.id, other.incarnation, other.members_index);
+}
+
+/// Any client with a certificate of the CA could claim a later change of members. So a known member must confirm it.
+/// The stranger dials again meanwhile.
+std::optional<std::string> transport::impl::objection_to_stranger(const coro::stream& s, const hello& other) {
+  if (!is_encrypted(s) || options_.self.proof_by_host || lists(options_.self.members, other.id)) return std::nullopt;
+  local_identity told;
+  told.members = reachable_;
+  for (const auto& p : peers) told.members.insert(told.members.end(), p->vouches_for.begin(), p->vouches_for.end());
+  if (lists(told.members, other.id)) return check_certificate(s, told, other.id, other.name);
+  for (const auto& p : peers)
+    if (!p->address.empty() && !std::exchange(p->is_asked, true)) tasks_.spawn(run_question(p.get()));
+  return "no member that " + options_.self.name + " knows has confirmed yet that " + other.name + " is a member";
+}
+
+coro::task<void> transport::impl::run_question(transport_peer* p) {
+  coro::task<void> asked = ask_for_members(p);
+  co_await std::move(asked);
+  coro::task<void> pause = loop.timers().sleep_for(options_.redial_max); // strangers must not cause a flood of dials
+  co_await std::move(pause);
+  p->is_asked = false;
+}
+
+coro::task<void> transport::impl::ask_for_members(transport_peer* p) {
+  const auto at = coro::parse_endpoint(p->address);
+  if (!at) co_return;
+  coro::task<boost::system::result<stream_ptr>> come = net_.connect(loop, *at, options_.connect_timeout);
+  boost::system::result<stream_ptr> connected = co_await std::move(come);
+  if (!connected || check_certificate(**connected, options_.self, p->id, {})) co_return;
+  greeting g(greetings_, loop.now() + options_.handshake_timeout, std::move(*connected), greeting_read_bytes);
+  byte_buffer words;
+  encode_hello(words, {});
+  coro::task<std::string> said = g.say(std::move(words));
+  co_await std::move(said); // after an error, listen() fails too
+  coro::task<greeting::heard> answer = g.listen();
+  greeting::heard heard = co_await std::move(answer);
+  auto* const told = std::get_if<hello>(&heard.first);
+  if (told != nullptr && told->cluster == options_.self.cluster && told->members_index >= options_.self.members_index)
+    p->vouches_for = std::move(told->members);
 }
 
 // --- one stream a pair ---
@@ -134,6 +184,9 @@ coro::task<void> transport::impl::answer(greeting& g, hello other) {
   if (other.asks_for_client_address()) {
     hello told;
     told.client_address = options_.self.client_address;
+    told.cluster = options_.self.cluster;
+    told.members = reachable_;
+    told.members_index = options_.self.members_index;
     byte_buffer words;
     encode_hello(words, told);
     coro::task<std::string> said = g.say(std::move(words));

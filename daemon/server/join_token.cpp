@@ -79,7 +79,8 @@ tls::loaded<tls::invitation> fetch_invitation(const join_token& token, const con
 } // namespace
 
 std::string join_token::terms_of(const config::tls_settings& s) {
-  const bool more = !s.client_ca.empty() || !s.crl.empty() || !s.client_names.empty() ||
+  const bool more = !s.client_ca.empty() || !s.crl.empty() || !s.client_names.empty() || !s.member_names.empty() ||
+                    s.members_by_host || s.only_v1_3 || !s.ciphers.empty() ||
                     s.client_user != config::tls_user::common_name;
   std::string terms;
   for (const config::tls_use u : {s.members, s.clients, s.client_certs}) terms += std::to_string(static_cast<int>(u));

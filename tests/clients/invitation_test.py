@@ -57,6 +57,18 @@ class Invitations(unittest.TestCase):
         self.start(self.serve(self.invite()))
         self.assertIn("n2 is a voter", c.cli(0, "member", "add", f"n2={c.peer(1)}").stdout)
 
+    def test_a_member_that_was_away_follows_a_leader_that_it_never_met(self):
+        c = self.use(SecureCluster("away", settings=("tls.members=required",)))
+        c.stop(2)
+        token = c.cli(0, "invite", "n4", "--host", c.ip, "--dir", c.folder).stdout.strip()
+        self.start([QUORUMD, "serve", "--join", c.client(0), "--token", token, "--name", "n4", "--data-dir", c.file("n4"),
+                    "--set", f"listen.peer={c.peer(3)}", "--set", f"listen.client={c.client(3)}"])
+        c.cli(0, "member", "add", f"n4={c.peer(3)}", "--force")
+        eventually(lambda: c.cli(0, "leader", "transfer", "n4"))
+        c.start(2)
+        eventually(lambda: c.healthy(2))
+        self.assertIn("n4", c.cli(2, "member", "list").stdout)
+
     def test_bad_tokens(self):
         c = self.guarded()
         replaced = self.invite()

@@ -19,7 +19,7 @@ int serve_invited(const invocation& in, const std::string& text, const config::s
   if (!token) return refuse("expected the whole token that 'quorumd invite' printed");
   const bool has_tls = !configured.tls.cert.empty();
   if (!has_tls && token->has_more_rules)
-    return refuse("the cluster uses tls.crl, tls.client_ca, tls.client_names or tls.client_user. Copy a member's "
+    return refuse("the cluster uses tls.crl, tls.client_ca or other further rules for TLS. Copy a member's "
                   "section tls into this node's configuration. The token then fills tls.ca, tls.cert and tls.key");
   const auto read = *settings_of(in, has_tls ? std::vector<std::string>() : token->settings(configured.node.data_dir));
   const auto settings = read();

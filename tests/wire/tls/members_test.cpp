@@ -58,6 +58,28 @@ TEST_CASE("members meet over TLS, and only with their own certificates") {
   CHECK(a.seen.count("up n2") == before);
 }
 
+TEST_CASE("a node that claims a later change of members needs a known member to confirm it") {
+  const ca_folder ca;
+  for (const char* const name : {"n1", "n2", "n9"}) issue_for(ca, name);
+  handshake_workers workers(1);
+  world w;
+  secure_network one = secured(w.net, ca, "n1", workers);
+  secure_network two = secured(w.net, ca, "n2", workers);
+  secure_network nine = secured(w.net, ca, "n9", workers);
+  rig_node a(w.loop, w.net, wire::test::options_for(1), &one);
+  rig_node b(w.loop, w.net, wire::test::options_for(2), &two);
+  wire::transport_options claim = wire::test::options_for(9);
+  claim.self.members.push_back({node_id(9), "n9", "n9:1"});
+  claim.self.members_index = log_index(100);
+  rig_node stranger(w.loop, w.net, claim, &nine);
+  REQUIRE(a.seen.saw("refused n9: no member that n1 knows has confirmed", 2));
+  CHECK(a.seen.count("up n9") == 0);
+
+  on(w.loop, [&] { b.wire->set_members(claim.self.members_index, claim.self.members, claim.self.members); });
+  CHECK(a.seen.saw("up n9"));
+  CHECK(a.seen.count("up n2") != 0);
+}
+
 // As in the middle of a move from plain connections to TLS, or back.
 TEST_CASE("a member that also takes plain connections meets both kinds") {
   const ca_folder ca;
