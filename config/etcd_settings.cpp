@@ -223,6 +223,8 @@ class flag_translator {
   }
 
   void certificates() {
+    if (client_tls_ && !flags_.has("cert-file"))
+      wrong("listen-client-urls", "expected --cert-file and --key-file beside https");
     copy("tls.cert", "cert-file");
     copy("tls.key", "key-file");
     copy("tls.client_ca", "trusted-ca-file");

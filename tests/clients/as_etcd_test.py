@@ -182,6 +182,7 @@ class DataDirectories(EtcdLikeTest):
 
     def test_writes_that_only_etcds_log_has_are_not_dropped(self):
         c = self.cluster(ETCD, flags=["--backend-batch-interval=1h"]).start()
+        c.ctl("put", "a", "0")
         c.stop()
         c.start().ctl("put", "a", "1")
         c.kill(0)

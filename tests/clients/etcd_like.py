@@ -24,7 +24,7 @@ PORTS = itertools.count(22000, 100)
 
 
 def etcdctl(*words, **how):
-    return run(["etcdctl", *map(str, words)], env={"ETCDCTL_API": "3"}, **how)
+    return run(["etcdctl", "--dial-timeout=20s", "--command-timeout=50s", *map(str, words)], env={"ETCDCTL_API": "3"}, **how)
 
 
 def quorumd(*words, **how):

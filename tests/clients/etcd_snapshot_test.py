@@ -6,7 +6,7 @@ import os
 import random
 import unittest
 
-from cluster import QUORUMD, Cluster, run
+from cluster import QUORUMD, Cluster, eventually, run
 from etcd_like import ALL, AS_ETCD, ETCD, EtcdLikeTest, delete, etcdctl, grpc, put, quorumd
 
 KEYS = int(os.environ.get("KEYS", 20_000))
@@ -103,9 +103,12 @@ class Snapshots(EtcdLikeTest):
         a, b = (os.path.join(c.folder, name) for name in "ab")
         for line in ("put a 1", "settings history.keep_revisions=4711", "user add ann:secret"):
             c.cli(0, *line.split())
-        self.assertIn("etcd cannot compare the password of 'ann'", c.cli(0, "snapshot", "save", a, "--format", "etcd").stderr)
-        etcdctl("--endpoints", c.client(0), "snapshot", "save", b)
-        run(["cmp", a, b])
+        def save_both():
+            said = c.cli(0, "snapshot", "save", a, "--format", "etcd", "--force").stderr
+            etcdctl("--endpoints", c.client(0), "snapshot", "save", b)
+            run(["cmp", a, b])  # they differ if the new leader wrote an entry of its own in between
+            return said
+        self.assertIn("etcd cannot compare the password of 'ann'", eventually(save_both))
         c.stop(0)
         run(["rm", "-r", os.path.join(c.folder, "n1")])
         quorumd("snapshot", "restore", a, "--config", os.path.join(c.folder, "n1.yaml"))

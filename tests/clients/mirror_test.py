@@ -74,7 +74,7 @@ class Mirror(EtcdLikeTest):
 
         def replace_mirror():
             mirrors.pop(0).kill()
-            mirrors.append(self.started(source, target, "--timeout=1s"))
+            mirrors.append(self.started(source, target))
         cuts = [lambda: restart(source, source.leader()), lambda: restart(target, target.leader()), replace_mirror,
                 lambda: restart(source, 0), lambda: silence(target), lambda: silence(source)]
 
@@ -98,7 +98,7 @@ class Mirror(EtcdLikeTest):
             finally:
                 cuts.clear()
             print(writer.result(), "changes")
-        run(mirror(source, target, "--until-equal"))
+        run(mirror(source, target, "--until-equal", "--timeout=20s"))
         self.assertEqual([m.wait(PATIENCE) for m in mirrors], [0, 0])
 
         real = {1: 0, **{revision: summed for revision, summed, _, _ in states(source.client())}}

@@ -325,16 +325,21 @@ TEST_CASE("an export that needs too much history fails and names the limit") {
   REQUIRE_MESSAGE(exported.errors().find("history.pinned_bytes_max") != std::string::npos, exported.errors());
 }
 
-// The client refuses a put that is too large for a frame and sends nothing. If the server refuses one, the connection
-// stays open.
+// The client refuses a put that is too large for every node and sends nothing. If the server refuses one, the
+// connection stays open.
 TEST_CASE("a request that is too large is told so, and the connection goes on") {
   cluster c("answers_large", {.nodes = 1});
   c.start_all();
   c.wait_all_healthy();
   const std::string value(std::size_t{3} * 1024 * 1024, 'x');
-  const command_result put = c.run({"put", "key", "-", "--endpoint", c.endpoint(0)}, value);
+  const command_result put =
+      c.run({"put", "key", "-", "--endpoint", c.endpoint(0)}, std::string(kv::widest_limits.bytes, 'x'));
   REQUIRE(put.code == 2);
   REQUIRE_MESSAGE(put.errors.find("It was not sent") != std::string::npos, put.errors);
+
+  const command_result sent = c.run({"put", "key", "-", "--endpoint", c.endpoint(0)}, value);
+  CHECK(sent.code == 2);
+  CHECK(sent.errors.find("limits.request_bytes_max, which is 1572864 bytes") != std::string::npos);
 
   raw_connection raw(c.client_place(0));
   wire::byte_buffer out;

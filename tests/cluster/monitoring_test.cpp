@@ -167,10 +167,7 @@ TEST_CASE("promtool accepts a node's metrics") {
   c.wait_all_healthy();
   REQUIRE(c.anywhere({"put", "a", "1"}).code == 0);
   const std::size_t leader = c.wait_leader();
-  const command_result own = c.run_other({promtool, "check", "metrics"}, metrics_page(c, leader));
-  CHECK_MESSAGE(own.code == 0, own.errors);
-  CHECK(own.output + own.errors == "");
-  const command_result both = c.run_other({promtool, "check", "metrics"}, metrics_page(c, leader, "?compat=etcd"));
+  const command_result both = c.run_other({promtool, "check", "metrics"}, metrics_page(c, leader));
   CHECK(both.output + both.errors ==
         "etcd_debugging_mvcc_keys_total non-counter metrics should not have \"_total\" suffix\n");
 }

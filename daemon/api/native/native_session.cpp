@@ -108,7 +108,9 @@ bool native_session::take_frames() {
     const auto frame = reader_.next();
     if (!frame && frame.error().code() == wire::codec_errc::frame_too_large) {
       if (reader_.front().size() < wire::frame_reader::front_bytes) return true; // the request's id has not arrived yet
-      if (refuse_too_large(frame.error().what())) continue;
+      if (refuse_too_large("the request is larger than limits.request_bytes_max, which is " +
+                           std::to_string(asks().options().request_bytes_max) + " bytes"))
+        continue;
     }
     if (!frame) {
       bad(frame.error().what());

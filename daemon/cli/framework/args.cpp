@@ -147,7 +147,7 @@ class parser {
   result<parsed> parse() {
     if (words_.empty()) return usage("the subcommand is missing (see 'quorumd help')");
     if (auto found = find_subcommand(); found.has_error()) return found.error();
-    if (command_ != nullptr && command_->own_grammar) {
+    if (!help_ && command_ != nullptr && command_->own_grammar != nullptr) {
       invocation whole(*command_);
       whole.arguments_ = std::move(words_);
       return parsed(std::move(whole));

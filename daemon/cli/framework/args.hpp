@@ -57,8 +57,9 @@ struct command_spec {
   std::vector<std::string_view> examples;
   int (*run)(const invocation&) = nullptr;
   common_options common = {};
-  bool bulk = false;        ///< let the requests of other clients go first
-  bool own_grammar = false; ///< all words are its arguments, even if they look like options
+  bool bulk = false; ///< let the requests of other clients go first
+  /// If set, all words are arguments, even if they look like options. The function describes them for --help.
+  std::string (*own_grammar)() = nullptr;
 };
 
 /// The options that can stand before or after a subcommand: all of them, or those that have an effect on `c`.

@@ -94,6 +94,7 @@ std::string help_text(const command_spec& c) {
     out += "\noptions:\n";
     append_options(out, c.options);
   }
+  if (c.own_grammar != nullptr) out += "\nflags:\n" + c.own_grammar();
   const auto common = global_options(c);
   out += common.size() == 1 ? "\n" : "\ncommon options:\n";
   append_options(out, common);

@@ -15,9 +15,8 @@ namespace {
 result<key_value> checked(key_value pair) {
   const std::size_t size = pair.key.size() + pair.value.size();
   if (pair.key.empty()) return usage("the key is empty");
-  if (size > kv::widest_limits.bytes)
-    return usage("key and value have " + grouped(size) + " bytes, and the limit is " +
-                 grouped(kv::widest_limits.bytes));
+  if (size > kv::request_bytes_max)
+    return usage("key and value have " + grouped(size) + " bytes, and the limit is " + grouped(kv::request_bytes_max));
   return pair;
 }
 

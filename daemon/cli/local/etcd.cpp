@@ -67,7 +67,7 @@ int run_etcd(const invocation& in) {
   for (char** v = environ; *v != nullptr; ++v) environment.emplace_back(*v);
   auto flags = config::read_etcd_flags(words, environment);
   if (!flags) return fail_as_etcd(flags.error(), etcd_usage);
-  if (flags->has("help")) return print(help_text(in.command()) + "\nflags:\n" + config::etcd_flags_help());
+  if (flags->has("help")) return print(help_text(in.command()));
 
   const bool only_prints = flags->has("print-config") || flags->has("version");
   etcd_data_dir directory(flags->data_dir());
@@ -108,7 +108,7 @@ command_spec etcd_command() {
       .examples = {"quorumd etcd --data-dir /tmp/etcd", "quorumd etcd --config-file etcd.yml --print-config"},
       .run = run_etcd,
       .common = {.endpoints = false, .timeout = false, .output = false},
-      .own_grammar = true};
+      .own_grammar = config::etcd_flags_help};
 }
 
 } // namespace quorumd::cli

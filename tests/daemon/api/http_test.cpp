@@ -111,7 +111,7 @@ TEST_CASE("http: metrics under etcd's names") {
     for (const char* key : {"a", "b", "a"})
       REQUIRE(served(rig.call(kv::command(kv::put{.key = key, .value = "value"}))));
     REQUIRE(comes_true([&] { return has(get(rig, "/metrics"), "\nquorumd_store_quota_bytes "); }));
-    CHECK_FALSE(has(get(rig, "/metrics"), "etcd_"));
+    CHECK(has(get(rig, "/metrics"), "\netcd_mvcc_put_total 3\n"));
     const std::string page = get(rig, "/metrics?compat=etcd");
     const auto value = [&](const std::string& series) {
       const std::size_t at = page.find("\n" + series + " ");

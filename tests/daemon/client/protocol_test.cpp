@@ -152,7 +152,7 @@ TEST_CASE("the largest transaction's reply fits a frame") {
 
 // A reply that its reader would refuse is a broken invariant. It is never truncated.
 TEST_CASE("a reply beyond a frame aborts") {
-  const std::string value(kv::request_bytes_max, 'v');
+  const std::string value(kv::widest_limits.bytes, 'v');
   CHECK(coro::test::last_words([&] {
           byte_buffer out;
           encode_reply(out, 1, kv::result<kv::range_reply>(many_keys(3, value)));
@@ -185,7 +185,7 @@ TEST_CASE("requests are bounded") {
   CHECK(out.size() <= client_request_frame_max);
   CHECK(decode_request(content(out)).has_value());
 
-  t.success.push_back({kv::put{.key = "k", .value = "v"}});
+  t.success.resize(kv::txn_items_max - 2 * kv::operations_max + 1, {kv::put{.key = "k", .value = "v"}});
   out.clear();
   encode_request(out, 1, std::chrono::milliseconds(5), kv::command(t));
   CHECK(decode_request(content(out)).error().code() == codec_errc::count);

@@ -125,10 +125,11 @@ TEST_CASE("every command that can be encoded can be decoded") {
   CHECK(error_of(kv::txn{{}, {}, {{deep}}}) == kv::errc::too_many_operations);
   CHECK(reads(bushy(128, 127, 127))); // 16,384
   CHECK(error_of(bushy(128, 128, 127)) == kv::errc::too_many_operations);
-  CHECK(error_of(bushy(129, 0, 0)) == kv::errc::too_many_operations);
-  CHECK(error_of(bushy(0, 1, 129)) == kv::errc::too_many_operations);
+  CHECK(error_of(bushy(txn_items_max + 1, 0, 0)) == kv::errc::too_many_operations);
+  CHECK(error_of(bushy(0, 1, txn_items_max)) == kv::errc::too_many_operations);
 
-  const std::string key(80, 'k');
+  CHECK(reads(bushy(0, 120, 120, std::string(80, 'k')))); // beyond the usual limits, an entry may exceed 2 MiB
+  const std::string key(900, 'k');
   CHECK(error_of(bushy(0, 120, 120, key)) == kv::errc::request_too_large);
 }
 
@@ -144,9 +145,9 @@ TEST_CASE("a command of a later version is refused") {
   };
   CHECK(why([](stored_put& p) { store_le<std::uint16_t>(p.kind(), 99); }) == "a command is of an unknown kind");
   CHECK(why([](stored_put& p) { store_le<std::uint16_t>(p.version(), command_version + 1); }) ==
-        "a command has version 6, and this quorumd knows 1 to 5");
+        "a command has version 7, and this quorumd knows 1 to 6");
   CHECK(why([](stored_put& p) { store_le<std::uint16_t>(p.version(), 0); }) ==
-        "a command has version 0, and this quorumd knows 1 to 5");
+        "a command has version 0, and this quorumd knows 1 to 6");
   const auto of_session = [](std::size_t word, std::uint64_t value) {
     stored_put put({.session = session_id(7), .sequence = 3});
     store_le<std::uint64_t>(put.at(11 + word), value); // the context is the last part

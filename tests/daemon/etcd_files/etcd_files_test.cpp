@@ -28,10 +28,12 @@ std::string database(const buckets& all) {
   return front + w.take();
 }
 
-struct disk : testing::memory_files {
+struct disk {
+  testing::memory_files files;
+
   std::unique_ptr<storage::file> with(std::string bytes) {
-    make_directory("/d").value();
-    auto f = open("/d/db", mode::truncate).value();
+    files.make_directory("/d").value();
+    auto f = files.open("/d/db", storage::file_system::mode::truncate).value();
     f->write(0, room_in(bytes)).value();
     return f;
   }
@@ -119,7 +121,7 @@ TEST_CASE("pair sorter: it merges many runs, twice, and reports a full disk") {
     for (const auto& [key, value] : all) REQUIRE(sorter.next().value() == std::pair(key, value));
     CHECK(sorter.done());
   }
-  d.set_capacity(d.used_bytes());
+  d.files.set_capacity(d.files.used_bytes());
   sorter.add("large", std::string(50'000, 'v'));
   CHECK(sorter.spill_if_full().error().code == storage::error_code::no_space);
 }
