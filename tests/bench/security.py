@@ -78,10 +78,7 @@ def log_ins(c, users=10):
         c.admin("user", "add", f"u{n}:password")
         c.admin("user", "grant", f"u{n}", "app")
     steady = "--clients 16 --connections 4 --rate 500 --total 5000"
-    # Real clients have processors of their own, so these get one. The cluster and the steady load share the others.
-    *others, own = sorted(os.sched_getaffinity(0))
-    for pid in (os.getpid(), *(p.pid for p in c.processes)):
-        run(["taskset", "-apc", ",".join(map(str, others)), str(pid)])
+    spare_time = ["chrt", "--idle", "0"]  # real clients have processors of their own
     rounds = []
     for _ in range(5):
         leader = c.leader()
@@ -90,11 +87,13 @@ def log_ins(c, users=10):
         c.start(node)
         eventually(lambda n=node: c.healthy(n))
         alone = p99_ms(begin_bench(c, leader, steady))
-        # Virtual processors disturb each other. This control shows by how much.
-        with subprocess.Popen(["taskset", "-c", str(own), "timeout", "10", "sha1sum", "/dev/zero"]):
-            control = p99_ms(begin_bench(c, leader, steady))
+        # Busy virtual processors delay puts, even at the lowest priority. This control shows by how much.
+        busy = [subprocess.Popen([*spare_time, "timeout", "10", "sha1sum", "/dev/zero"]) for _ in os.sched_getaffinity(0)]
+        control = p99_ms(begin_bench(c, leader, steady))
+        for program in busy:
+            program.wait()
         load, began = begin_bench(c, leader, steady), time.monotonic()
-        run(["taskset", "-c", str(own), crowd, f"https://{c.client(node)}", c.ca, "1000", str(users)])
+        run([*spare_time, crowd, f"https://{c.client(node)}", c.ca, "1000", str(users)])
         rounds.append((time.monotonic() - began, alone, control, p99_ms(load)))
     print(f"1,000 clients of {users} users connect, log in and put after a restart, beside 500 puts/s over 10 s:")
     for name, (took, alone, control, beside) in (*enumerate(rounds, 1), ("median", map(statistics.median, zip(*rounds)))):
