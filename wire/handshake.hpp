@@ -84,7 +84,7 @@ struct hello {
   std::vector<member> members; ///< sorted by id
   log_index members_index;
 
-  /// A node that joins knows neither id yet. The answer has only the client address, where the node then asks.
+  /// A node that joins knows neither id yet. The answer has the client address, the cluster's id and the members.
   [[nodiscard]] bool asks_for_client_address() const { return !cluster && !id; }
 };
 
