@@ -104,6 +104,7 @@ class mirroring {
   [[nodiscard]] coro::time_point now() const { return plan_.from.loop.now(); }
   [[nodiscard]] std::int64_t copied() const { return copy_.mark()->revision; }
 
+  /// Polls the mark, because mirrors do not know each other. This is not a loop's thread, so it may sleep.
   bool moves_within(coro::duration d) {
     for (const coro::time_point until = now() + d; now() < until; std::this_thread::sleep_for(100ms))
       if (copy_.load()) return true;

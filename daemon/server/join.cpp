@@ -29,6 +29,7 @@ struct told {
   std::string why;
 };
 
+/// No transport runs yet that would end a silent greeting.
 coro::task<void> end_when_late(coro::loop* l, wire::greeting* g) {
   co_await l->timers().sleep_for(question_timeout);
   g->expire(l->now());

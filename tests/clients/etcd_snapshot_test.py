@@ -58,6 +58,8 @@ class Snapshots(EtcdLikeTest):
         c.ctl("snapshot", "save", path, *options, timeout=300)
         theirs = json.loads(etcdctl("snapshot", "status", path, "-w", "json").stdout)
         self.assertEqual(json.loads(quorumd("snapshot", "status", path, "-w", "json").stdout)["etcd"], theirs)
+        (found,) = json.loads(quorumd("inspect", "snapshot", path, "-w", "json").stdout)
+        self.assertEqual((found["kind"], found["bytes"]), ("snapshot", theirs["totalSize"]))
         print(theirs)
         return path
 
@@ -141,6 +143,7 @@ class Snapshots(EtcdLikeTest):
             path.write_bytes(content)
             self.refuses([QUORUMD, "snapshot", "restore", path, "--data-dir", c.data(1)], 71, text)
             self.assertFalse(c.data(1).exists())
+            self.refuses([QUORUMD, "inspect", "snapshot", path], 71, "1 problem")
 
 
 if __name__ == "__main__":

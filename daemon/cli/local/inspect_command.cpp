@@ -5,6 +5,8 @@
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
+#include "daemon/etcd_files/bolt_reader.hpp"
+#include "daemon/etcd_files/etcd_import.hpp"
 
 #include <cstdio>
 #include <utility>
@@ -92,6 +94,22 @@ class finding_printer {
   int code_ = config::exit_code::ok;
 };
 
+/// A file in etcd's format has no blocks, so it gets one line.
+storage::result<void> inspect_any_snapshot(storage::file_system& files, const std::string& path,
+                                           const storage::inspection_sink& sink) {
+  const auto file = files.open(path, storage::file_system::mode::read);
+  if (!file || !etcd_files::is_bolt(**file)) return storage::inspect_snapshot(files, path, sink);
+  const auto read = etcd_files::read_etcd_snapshot(**file, {});
+  if (!read && read.error().code == storage::error_code::io) return read.error();
+  storage::inspected found{};
+  found.path = path;
+  found.kind = read ? storage::inspected_kind::snapshot : storage::inspected_kind::problem;
+  found.bytes = read ? read->summary.bytes : 0;
+  found.text = read ? "etcd's format, " + counted(read->summary.pairs, "record") : read.error().message();
+  sink(found);
+  return {};
+}
+
 int run_inspect(const invocation& in) {
   const std::string& what = in.argument(0);
   if (what != "wal" && what != "snapshot")
@@ -100,7 +118,7 @@ int run_inspect(const invocation& in) {
   finding_printer printer(in.json());
   const storage::inspection_sink sink = [&](const storage::inspected& found) { printer.take(found); };
   const auto read = what == "wal" ? storage::inspect_wal(files, in.argument(1), sink)
-                                  : storage::inspect_snapshot(files, in.argument(1), sink);
+                                  : inspect_any_snapshot(files, in.argument(1), sink);
   const int code = printer.finish();
   if (!read.has_error()) return code;
   complain(read.error().message());
