@@ -87,7 +87,7 @@ endif()
 set(counted_libraries)
 if(QUORUMD_COUNT)
   set(counted_libraries raft storage kv node node_administration node_leases node_measuring node_members node_reads
-      node_recovery node_requests node_snapshots node_state node_status node_upkeep node_writes)
+      node_recovery node_requests node_snapshots node_state node_status node_timing node_upkeep node_writes)
 endif()
 
 # quorumd_library(NAME SOURCES a.cpp ... USES lib ...): declares the library quorumd_NAME. A module may include only the

@@ -19,6 +19,8 @@ using words = std::span<const std::string_view>;
 
 constexpr std::string_view level_words[]{"trace", "debug", "info", "warn", "error"};
 constexpr std::string_view compression_words[]{"none", "zstd"};
+constexpr std::string_view timing_words[]{"fixed", "advise", "measured"};
+constexpr std::string_view timing_policy_words[]{"constant", "learned"};
 constexpr std::string_view switch_words[]{"false", "true"};
 constexpr std::string_view tls_use_words[]{"off", "optional", "required"};
 constexpr std::string_view tls_user_words[]{"common_name", "alternative_name", "none"};
@@ -28,6 +30,12 @@ words words_of(const level_value&) {
 }
 words words_of(const compression_value&) {
   return compression_words;
+}
+words words_of(const timing_value&) {
+  return timing_words;
+}
+words words_of(const timing_policy_value&) {
+  return timing_policy_words;
 }
 words words_of(const switch_value&) {
   return switch_words;
@@ -191,6 +199,8 @@ std::string type_name(const value_spec& value) {
                         [](const list_value&) { return "list"; },
                         [](const level_value&) { return "level"; },
                         [](const compression_value&) { return "compression"; },
+                        [](const timing_value&) { return "mode"; },
+                        [](const timing_policy_value&) { return "policy"; },
                         [](const switch_value&) { return "switch"; },
                         [](const tls_use_value&) { return "switch"; },
                         [](const tls_user_value&) { return "name"; },

@@ -39,6 +39,8 @@ struct member {
 enum class log_level : std::uint8_t { trace, debug, info, warn, error };
 /// Compression of data for other members.
 enum class compression : std::uint8_t { none, zstd };
+enum class timing_use : std::uint8_t { fixed, advise, measured };
+enum class timing_policy : std::uint8_t { constant, learned };
 
 struct node_settings {
   std::string name; ///< the name of a member
@@ -86,8 +88,12 @@ struct raft_settings {
   std::chrono::milliseconds tick{10};
   std::chrono::milliseconds heartbeat{50};
   std::chrono::milliseconds election_timeout{300}; ///< drawn at random from [this, twice this)
-  std::chrono::milliseconds disk_stall{600};       ///< a leader whose disk finishes no write for this long gives way
-  std::chrono::milliseconds read_lease{0};         ///< duration of read leases; 0: none
+  timing_use timing = timing_use::measured;
+  config::timing_policy timing_policy = config::timing_policy::constant;
+  std::chrono::milliseconds patience_min{100};
+  std::chrono::milliseconds patience_max{10'000};
+  std::chrono::milliseconds disk_stall{600}; ///< a leader whose disk finishes no write for this long gives way
+  std::chrono::milliseconds read_lease{0};   ///< duration of read leases; 0: none
   std::uint64_t append_bytes_max = 256 * kib;
   std::uint64_t inflight_appends_max = 256;
   std::uint64_t inflight_bytes_max = 8 * mib;

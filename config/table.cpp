@@ -142,7 +142,19 @@ const key_spec key_specs[] = {
      "Interval of an idle leader's heartbeats. A multiple of the tick"},
     {"raft.election_timeout", duration_value{AT(raft.election_timeout), ms(10), seconds(60)},
      "A follower starts an election if it hears nothing from the leader for this long, or randomly up to twice as "
-     "long. Must exceed twice the heartbeat, and should be well above the network's round trip"},
+     "long. With measured timing, this is the value that each new leader starts from. Must exceed twice the heartbeat, "
+     "and should be well above the network's round trip"},
+    {"raft.timing", timing_value{AT(raft.timing)},
+     "With measured, the node measures how late its leader is heard, and sets its patience with a silent leader "
+     "itself. With advise, it only measures, for 'quorumd timing'. With fixed, it does neither",
+     "measured, or advise if raft.heartbeat or raft.election_timeout differs from its default", "", "measured"},
+    {"raft.timing_policy", timing_policy_value{AT(raft.timing_policy)},
+     "How far the patience exceeds the measured lateness: by a constant factor, or by a table that was learned from "
+     "simulated networks"},
+    {"raft.patience_min", duration_value{AT(raft.patience_min), ms(10), seconds(60)},
+     "The measured patience does not fall below this, unless raft.election_timeout is lower"},
+    {"raft.patience_max", duration_value{AT(raft.patience_max), ms(10), seconds(60)},
+     "The measured patience does not rise above this, unless raft.election_timeout is higher"},
     {"raft.disk_stall", duration_value{AT(raft.disk_stall), ms(10), seconds(600)},
      "A leader whose disk has not finished a write for this long hands leadership to a member whose disk is at least "
      "four times as fast, if there is one. A multiple of the tick"},

@@ -204,6 +204,9 @@ class checker {
     rule(r.election_timeout > 2 * r.heartbeat, {"raft.election_timeout", "raft.heartbeat"},
          "expected more than twice raft.heartbeat, which is " + format_duration(r.heartbeat) + ", got " +
              format_duration(r.election_timeout));
+    rule(r.patience_min <= r.patience_max, {"raft.patience_min", "raft.patience_max"},
+         "expected at most raft.patience_max, which is " + format_duration(r.patience_max) + ", got " +
+             format_duration(r.patience_min));
     multiple_of_tick("raft.read_lease", r.read_lease);
     rule(r.read_lease.count() == 0 || (r.read_lease > 2 * r.heartbeat && r.read_lease <= r.election_timeout),
          {"raft.read_lease", "raft.heartbeat", "raft.election_timeout"},
@@ -288,6 +291,10 @@ void complete(settings& s, const provenance& from) {
   // Files of the first version set one without the other.
   if (!from.given.contains("limits.client_queues_bytes_max"))
     s.limits.client_queues_bytes_max = std::max(s.limits.client_queues_bytes_max, s.limits.client_queue_bytes_max);
+  // An operator who chose the timers may know of pauses that no measurement has seen yet.
+  const raft_settings usual;
+  const bool chosen = s.raft.heartbeat != usual.heartbeat || s.raft.election_timeout != usual.election_timeout;
+  if (chosen && !from.given.contains("raft.timing")) s.raft.timing = timing_use::advise;
   if (!from.given.contains("advertise.client")) s.advertise.client = s.listen.client;
   if (from.given.contains("advertise.peer")) return;
   const member* self = s.cluster.find(s.node.name);

@@ -19,7 +19,7 @@ class clock {
     return static_cast<std::uint64_t>(
         std::chrono::duration_cast<std::chrono::microseconds>(now().time_since_epoch()).count());
   }
-  /// Milliseconds since 1970 by the machine's calendar clock. Only for display, because it may jump.
+  /// Milliseconds since 1970 by the machine's calendar clock. Only for display and timetables: it may jump.
   [[nodiscard]] virtual std::uint64_t calendar_ms() const { return boot_us() / 1000; }
   /// Reports work that the caller did on its loop, counted in visited records. Real time passes by itself; virtual time
   /// passes through this call.

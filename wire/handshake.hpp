@@ -40,6 +40,10 @@ inline constexpr std::uint64_t feature_known_blocks = 1024;
 inline constexpr std::uint64_t feature_auth = 2048;
 /// Accepts commands beyond the usual limits (kv::large_level).
 inline constexpr std::uint64_t feature_large_requests = 4096;
+/// Its heartbeats may promise the next one, and its answers may name its patience.
+inline constexpr std::uint64_t feature_timing = 8192;
+/// Stores the timetables of members in entries of its own, and follows them as leader.
+inline constexpr std::uint64_t feature_timetables = 16384;
 
 /// A member, from the configuration, which must be equal on all nodes, or from the log.
 struct member {

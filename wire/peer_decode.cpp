@@ -443,7 +443,8 @@ class peer_reader {
       push(from.getGroup(), raft::heartbeat{.term = number<term>(from.getTerm()),
                                             .commit = number<log_index>(from.getCommit()),
                                             .round = from.getRound(),
-                                            .sent_us = from.getSentUs()});
+                                            .sent_us = from.getSentUs(),
+                                            .within_us = from.getWithinUs()});
   }
   void read_responses(capnp::List<schema::HeartbeatResponse>::Reader list) {
     require(list.size() <= heartbeats_per_frame_max, codec_errc::count, "too many heartbeats in one frame");
@@ -451,7 +452,8 @@ class peer_reader {
       push(from.getGroup(), raft::heartbeat_response{.term = number<term>(from.getTerm()),
                                                      .round = from.getRound(),
                                                      .sent_us = from.getSentUs(),
-                                                     .promise_us = from.getPromiseUs()});
+                                                     .promise_us = from.getPromiseUs(),
+                                                     .patience_us = from.getPatienceUs()});
   }
 
   std::span<const std::byte> frame_;

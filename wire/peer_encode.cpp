@@ -355,6 +355,7 @@ void encode_heartbeats(byte_buffer& out, std::span<const group_heartbeat> list) 
         at.setCommit(part[i].body.commit.value());
         at.setRound(part[i].body.round);
         at.setSentUs(part[i].body.sent_us);
+        at.setWithinUs(part[i].body.within_us);
       }
     });
   }
@@ -373,6 +374,7 @@ void encode_heartbeats(byte_buffer& out, std::span<const group_heartbeat_respons
         at.setRound(part[i].body.round);
         at.setSentUs(part[i].body.sent_us);
         at.setPromiseUs(part[i].body.promise_us);
+        at.setPatienceUs(part[i].body.patience_us);
       }
     });
   }

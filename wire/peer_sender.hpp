@@ -1,6 +1,7 @@
 #pragma once
 
 #include "consensus/raft/message.hpp"
+#include "coro/clock.hpp"
 #include "wire/peer_message.hpp"
 
 #include <cstddef>
@@ -23,6 +24,10 @@ class peer_sender {
   virtual void send(node_id to, peer_message m) = 0;
   virtual void send(group_id group, std::vector<raft::outgoing>& messages) = 0;
   virtual void send(std::vector<peer_outgoing>& messages) = 0;
+
+  /// The stream to the leader is closed after this much silence. Other streams wait at least as long, and at least for
+  /// their usual time. `leader` may be 0, or this node.
+  virtual void set_patience(node_id leader, coro::duration patience) = 0;
 
   /// Whether there is a stream to the member.
   [[nodiscard]] virtual bool connected(node_id id) const = 0;

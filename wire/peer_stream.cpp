@@ -291,8 +291,8 @@ void peer_stream::probe() {
   queued();
 }
 
-coro::time_point peer_stream::watch(coro::duration heartbeat) {
-  const coro::duration patience = 3 * heartbeat;
+coro::time_point peer_stream::watch(coro::duration patience) {
+  const coro::duration half = patience / 2;
   const coro::time_point now = loop_.now();
   if (paused_) heard_ = begun_ = now; // this node itself has stopped reading
   // A frame with a damaged length would swallow all following ones.
@@ -303,7 +303,7 @@ coro::time_point peer_stream::watch(coro::duration heartbeat) {
   }
   if (const coro::secured* const tls = coro::as_secured(*stream_); tls != nullptr && tls->revoked())
     end(goodbye::cause::error, "the certificate of the other end was revoked");
-  const coro::time_point due = (probed_ ? probed_at_ : heard_) + patience;
+  const coro::time_point due = probed_ ? std::max(probed_at_ + half, heard_ + patience) : heard_ + half;
   if (ended_ || now < due) return due;
   if (probed_) {
     const auto silent = std::chrono::duration_cast<std::chrono::milliseconds>(now - heard_);
@@ -311,7 +311,7 @@ coro::time_point peer_stream::watch(coro::duration heartbeat) {
   } else {
     probe();
   }
-  return now + patience;
+  return now + half;
 }
 
 } // namespace quorumd::wire

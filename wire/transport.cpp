@@ -1,6 +1,7 @@
 #include "wire/transport.hpp"
 
 #include "consensus/types/invariant.hpp"
+#include "consensus/types/planted.hpp"
 #include "wire/member_certificate.hpp"
 #include "wire/transport_impl.hpp"
 
@@ -182,8 +183,14 @@ coro::task<void> transport::impl::run_inbox() {
   }
 }
 
-/// Closes late greetings, and probes and closes silent streams. Checks each within half a heartbeat. Streams that begin
-/// meanwhile are due later.
+coro::duration transport::impl::patience_with(node_id id) const {
+  const coro::duration usual = 6 * options_.heartbeat;
+  if (planted(bug::close_by_heartbeats)) return usual;
+  return id && id == leader.load() ? patience.load() : std::max(usual, patience.load());
+}
+
+/// Closes late greetings, and probes and closes silent streams. Checks each within half a heartbeat, or within a
+/// twelfth of the leader's patience if that is less. Streams that begin meanwhile are due later.
 coro::task<void> transport::impl::run_watch() {
   for (;;) {
     const coro::time_point now = loop.now();
@@ -191,8 +198,9 @@ coro::task<void> transport::impl::run_watch() {
     for (const greeting::list* const all : {&greetings_, &accepted_})
       for (greeting* g : *all) g->expire(now);
     for (const auto& p : peers)
-      if (p->current) next = std::min(next, p->current->watch(options_.heartbeat));
-    coro::task<void> pause = loop.timers().sleep_until(std::max(next, now + options_.heartbeat / 2));
+      if (p->current) next = std::min(next, p->current->watch(patience_with(p->id)));
+    const coro::duration pause_least = std::min(options_.heartbeat / 2, patience_with(leader.load()) / 12);
+    coro::task<void> pause = loop.timers().sleep_until(std::max(next, now + pause_least));
     co_await std::move(pause);
   }
 }
@@ -250,6 +258,11 @@ void transport::send(std::vector<peer_outgoing>& messages) {
     }
     impl_->inbox.push_all(messages);
   }
+}
+
+void transport::set_patience(node_id leader, coro::duration patience) {
+  impl_->patience.store(patience);
+  impl_->leader.store(leader);
 }
 
 bool transport::connected(node_id id) const {

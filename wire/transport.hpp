@@ -72,7 +72,7 @@ struct transport_options {
   coro::endpoint listen; ///< port 0: the system chooses one
   std::vector<coro::endpoint> listen_also{};
 
-  /// After three of them, a silent stream is probed; after six it is closed.
+  /// A silent stream is closed after six of them, unless set_patience() decides otherwise. It is probed half-way.
   coro::duration heartbeat = std::chrono::milliseconds(50);
   coro::duration connect_timeout = std::chrono::seconds(2);
   coro::duration handshake_timeout = std::chrono::seconds(10);
@@ -136,6 +136,7 @@ class transport final : public peer_sender {
   void send(node_id to, peer_message m) override;
   void send(group_id group, std::vector<raft::outgoing>& messages) override;
   void send(std::vector<peer_outgoing>& messages) override;
+  void set_patience(node_id leader, coro::duration patience) override;
   [[nodiscard]] bool connected(node_id id) const override;
   [[nodiscard]] bool writable(node_id id) const override;
   [[nodiscard]] std::size_t room(node_id id) const override;

@@ -96,6 +96,9 @@ class transport::impl {
 
   coro::loop& loop;
   coro::mailbox<peer_outgoing> inbox;
+  // Any thread may write these. A mix of an old and a new value lasts for one check of the streams at most.
+  std::atomic<node_id> leader{};
+  std::atomic<coro::duration> patience{};
   std::vector<std::unique_ptr<coro::acceptor>> acceptors;
   std::vector<std::unique_ptr<transport_peer>> peers; ///< all nodes ever met; never removed
 
@@ -123,6 +126,7 @@ class transport::impl {
   bool adopt(transport_peer& p, greeting& g, const hello& other, bool dialed_here);
   [[nodiscard]] coro::task<void> run_inbox();
   [[nodiscard]] coro::task<void> run_watch();
+  [[nodiscard]] coro::duration patience_with(node_id id) const;
   [[nodiscard]] bool drained() const;
   [[nodiscard]] std::optional<std::string> objection(const coro::stream& s, const hello& other, node_id dialed);
   // nodes that say they were added by a change that this node does not know

@@ -68,6 +68,10 @@ void core::set_clock(std::uint64_t us, std::uint32_t ticks_owed) {
   state_->ticks_owed = ticks_owed;
 }
 
+void core::set_timing(std::uint32_t patience_ticks, std::uint32_t heartbeat_ticks) {
+  state_->set_timing(patience_ticks, heartbeat_ticks);
+}
+
 std::uint64_t core::lease_until_us() const {
   return state_->lease_until();
 }

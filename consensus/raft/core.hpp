@@ -30,8 +30,9 @@ struct options {
 
   bool witness = false; ///< holds no data, so it votes and never leads (see set_witnesses)
 
-  std::uint32_t election_ticks = 30; ///< timeouts are drawn from [this, twice this)
-  std::uint32_t heartbeat_ticks = 5;
+  /// The patience until set_timing() changes it. The rules that are not about the leader's life always use this value.
+  std::uint32_t election_ticks = 30;
+  std::uint32_t heartbeat_ticks = 5; ///< until set_timing() changes it
   /// A leader steps down if its disk finishes no write for longer than this, and another voter's disk is at least four
   /// times as fast (case 29).
   std::uint32_t disk_stall_ticks = 60;
@@ -139,6 +140,11 @@ class core {
   /// it must not be earlier than the client's request. Only leases use it. `ticks_owed` is the number of ticks that
   /// have passed by this clock and that tick() has not counted yet.
   void set_clock(std::uint64_t us, std::uint32_t ticks_owed = 0);
+  /// Sets the patience and the interval of this node's heartbeats. A follower campaigns after one to two times its
+  /// patience without the leader, and refuses votes before. A leader steps down after that time without a quorum. The
+  /// patience is never below the lease. From the first call on, each heartbeat promises when the next one leaves, and
+  /// none is left out.
+  void set_timing(std::uint32_t patience_ticks, std::uint32_t heartbeat_ticks);
   /// The number of coming ticks that only count, unless another input arrives. The owner need not wake for them.
   [[nodiscard]] std::uint32_t quiet_ticks() const;
   /// Handles a message of another node. The codec has checked that terms and indexes are at most number_max, and that

@@ -4,6 +4,7 @@
 #include "consensus/types/planted.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorumd::raft {
 namespace {
@@ -43,20 +44,20 @@ void core::state::tick() {
 /// Conservative: a tick that may have an effect is never quiet.
 std::uint32_t core::state::quiet_ticks() const {
   const auto before = [this](std::uint64_t tick) { // ticks until just before `tick`, which has an effect
-    return tick <= now ? 0 : static_cast<std::uint32_t>(std::min<std::uint64_t>(tick - now - 1, opt.election_ticks));
+    return tick <= now ? 0 : static_cast<std::uint32_t>(std::min<std::uint64_t>(tick - now - 1, patience));
   };
   if (hard_state_in_flight() || writes.waiting_since()) return 0;
   const leader_role* l = leading();
   if (l == nullptr) {
     if (!forwarded.empty()) return 0;
-    return promotable() ? before(std::max(election_due, promised_until)) : opt.election_ticks;
+    return promotable() ? before(std::max(election_due, promised_until)) : patience;
   }
   if (l->transferee || !l->departing.empty()) return 0;
   if (!witnesses.empty() && commit != log.last_index()) return 0; // a lagging follower may delay a commit
-  std::uint32_t quiet = before(now + opt.heartbeat_ticks - l->heartbeat_elapsed);
+  std::uint32_t quiet = before(now + std::min(heartbeat_interval, l->heartbeat_within) - l->heartbeat_elapsed);
   for (const follower_progress& p : peers)
-    if (const std::uint64_t heard = std::max(l->since, p.heard_at); now - heard <= opt.election_ticks)
-      quiet = std::min(quiet, before(heard + opt.election_ticks + 1));
+    if (const std::uint64_t heard = std::max(l->since, p.heard_at); now - heard <= patience)
+      quiet = std::min(quiet, before(heard + patience + 1));
   return quiet;
 }
 
@@ -86,7 +87,7 @@ void core::state::tick_leader(leader_role& l) {
   const bool quorum = quorum_holds(members(), [&](node_id id) {
     if (id == opt.self) return true;
     const follower_progress* p = peer(id);
-    return now - std::max(l.since, p->heard_at) <= opt.election_ticks;
+    return now - std::max(l.since, p->heard_at) <= patience;
   });
   if (!quorum && !planted(bug::no_check_quorum)) {
     step_down();
@@ -98,23 +99,40 @@ void core::state::tick_leader(leader_role& l) {
   if (leading() == nullptr) return; // it led its own removal
   finish_change();
   if (leading() == nullptr) return;
-  if (++l.heartbeat_elapsed >= opt.heartbeat_ticks) {
+  if (++l.heartbeat_elapsed >= std::min(heartbeat_interval, l.heartbeat_within)) {
     l.heartbeat_elapsed = 0;
+    l.heartbeat_within = heartbeat_interval;
     for (follower_progress& p : peers)
-      if (p.needs_heartbeat(now) || opt.lease_ticks != 0) p.heartbeat_due = true;
+      if (p.needs_heartbeat(now) || opt.lease_ticks != 0 || punctual) p.heartbeat_due = true;
   }
+}
+
+void core::state::set_timing(std::uint32_t patience_ticks, std::uint32_t heartbeat_ticks) {
+  QUORUMD_INVARIANT(patience_ticks > heartbeat_ticks && heartbeat_ticks > 0,
+                    "the patience is longer than the heartbeat interval");
+  const std::uint32_t before = std::exchange(patience, std::max(patience_ticks, opt.lease_ticks));
+  heartbeat_interval = heartbeat_ticks;
+  punctual = true;
+  // More patience counts at once. Less counts from the leader's next message on.
+  if (patience > before && known_leader()) election_due += patience - before;
+}
+
+// An election needs round trips and writes, which the lateness of heartbeats does not show. So only a node that knows
+// its leader waits less than the configured time.
+std::uint32_t core::state::election_timeout() const {
+  return known_leader() ? patience : std::max(patience, opt.election_ticks);
 }
 
 // A factor for election timeouts. It is 1, and doubles for each term that ended without a leader. The voters' disks may
 // need more time, and so may the candidate's own disk before the others hear of its candidature.
-std::uint32_t core::state::patience() const {
+std::uint32_t core::state::backoff() const {
   const std::uint64_t terms = current_term - led_term; // the first one is under way, or would be the next one
   if (terms <= 1 || planted(bug::stand_again_soon)) return 1;
   return std::uint32_t{1} << std::min<std::uint64_t>(terms - 1, doublings_max);
 }
 
 void core::state::reset_election_timer() {
-  election_due = now + opt.election_ticks + random.below(opt.election_ticks * patience());
+  election_due = now + election_timeout() + random.below(election_timeout() * backoff());
 }
 
 void core::state::forget_leader_soon(node_id id) {
@@ -127,8 +145,8 @@ void core::state::forget_leader_soon(node_id id) {
 
 void core::state::pre_campaign() {
   fail_forwarded_reads();
-  reset_election_timer();
   role = pre_candidate_role{};
+  reset_election_timer();
   std::get<pre_candidate_role>(role).votes.record(opt.self, true);
   for (const follower_progress& p : peers) ask_for_vote(p.id());
   count_votes();
@@ -155,7 +173,7 @@ void core::state::campaign(bool transfer) {
   vote = opt.self;
   hard_dirty = true;
   role = candidate_role{.votes = {}, .transfer = transfer};
-  election_due += std::uint64_t{opt.election_ticks} * (patience() - 1);
+  election_due += std::uint64_t{election_timeout()} * (backoff() - 1);
   for (const follower_progress& p : peers) ask_for_vote(p.id());
   if (planted(bug::vote_request_before_sync)) {
     std::get<candidate_role>(role).votes.record(opt.self, true);
@@ -213,6 +231,7 @@ void core::state::become_leader() {
   leader_role l;
   l.start = log.last_index().next();
   l.since = now;
+  l.heartbeat_within = heartbeat_interval;
   role = std::move(l);
   entry start = entry::make(opt.group, current_term, log.last_index().next(), entry_kind::leader_start, {});
   leading()->uncommitted_bytes = start.encoded().size();
@@ -226,7 +245,7 @@ void core::state::step_down() {
 bool core::state::in_lease() const {
   if (leading() != nullptr) return true; // a leader leads only as long as check-quorum permits
   const auto* f = std::get_if<follower_role>(&role);
-  return f != nullptr && f->leader && now - leader_heard < opt.election_ticks;
+  return f != nullptr && f->leader && now - leader_heard < patience;
 }
 
 // The leader of joined_term had committed the entry joined_at. A log that ends in that term or later, at or after that

@@ -59,7 +59,8 @@ struct heartbeat {
   quorumd::term term;
   log_index commit;
   std::uint64_t round = 0;
-  std::uint64_t sent_us = 0; ///< by the leader's clock, which only the leader can interpret
+  std::uint64_t sent_us = 0;   ///< by the leader's clock, which only the leader can interpret
+  std::uint32_t within_us = 0; ///< the next heartbeat leaves within this time; 0: no promise
 };
 
 /// Also answers messages from leaders and candidates of an older term. Then `round` is 0, and only the term has a
@@ -69,6 +70,8 @@ struct heartbeat_response {
   std::uint64_t round = 0;
   std::uint64_t sent_us = 0;    ///< copied from the heartbeat
   std::uint32_t promise_us = 0; ///< the sender helps no other node become leader for this long; 0: no promise
+  /// Set and read only by the drivers: the patience that the sender wants to use. 0: it needs no faster heartbeats.
+  std::uint32_t patience_us = 0;
 };
 
 /// A complete snapshot from the leader of `term`, stored durably in a file. The driver that received it passes this

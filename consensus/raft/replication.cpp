@@ -90,9 +90,11 @@ log_index core::state::held_with_data(node_id voter) const {
   if (voter == opt.self) return writes.durable();
   const log_index match = peer(voter)->match();
   if (witnesses.empty() || !witnessed(voter)) return match;
+  // Not the patience: with less of it, a write would count sooner with one machine's data.
+  const std::uint32_t waits = planted(bug::witness_by_patience) ? patience : opt.election_ticks;
   std::optional<log_index> furthest;
   for (const follower_progress& p : peers) {
-    const bool keeps_up = heard_lately(p) && now - p.near_at <= opt.election_ticks;
+    const bool keeps_up = p.heard && now - p.heard_at <= waits && now - p.near_at <= waits;
     if (keeps_up && !witnessed(p.id()) && is_voter(members(), p.id()))
       furthest = std::max(furthest.value_or(p.match()), p.match());
   }
@@ -200,7 +202,8 @@ void core::state::send_heartbeat(follower_progress& p, ready& out) {
   out.messages.push_back({p.id(), heartbeat{.term = current_term,
                                             .commit = known,
                                             .round = leading()->round,
-                                            .sent_us = opt.lease_ticks == 0 ? 0 : clock_us}});
+                                            .sent_us = opt.lease_ticks == 0 ? 0 : clock_us,
+                                            .within_us = punctual ? leading()->heartbeat_within * opt.tick_us : 0}});
   p.commit_told = std::max(p.commit_told, known);
 }
 

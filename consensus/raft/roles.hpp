@@ -38,6 +38,7 @@ struct leader_role {
   log_index start;         ///< index of the first entry of this leadership
   std::uint64_t since = 0; ///< the tick when this leadership began or the members last changed
   std::uint32_t heartbeat_elapsed = 0;
+  std::uint32_t heartbeat_within = 0; ///< the interval when the last periodic heartbeat left; the next one keeps it
 
   std::uint64_t round = 0; ///< the last quorum round that began
   std::vector<pending_read> reads;

@@ -55,7 +55,9 @@ struct core::state {
   void tick_leader(leader_role& l);
   [[nodiscard]] node_id faster_disk() const;
   void reset_election_timer();
-  [[nodiscard]] std::uint32_t patience() const;
+  void set_timing(std::uint32_t patience_ticks, std::uint32_t heartbeat_ticks);
+  [[nodiscard]] std::uint32_t election_timeout() const;
+  [[nodiscard]] std::uint32_t backoff() const;
   void forget_leader_soon(node_id peer);
   void pre_campaign();
   void campaign(bool transfer);
@@ -167,6 +169,11 @@ struct core::state {
   std::uint64_t promised_until;   ///< until this tick, this node helps no other node become leader
   std::uint64_t clock_us = 0;     ///< the owner's clock
   std::uint32_t ticks_owed = 0;   ///< ticks that have passed by that clock and are not counted yet
+
+  // --- timing, in ticks
+  std::uint32_t patience = opt.election_ticks;
+  std::uint32_t heartbeat_interval = opt.heartbeat_ticks;
+  bool punctual = false; ///< heartbeats promise when the next one leaves
 
   // --- persisting
   write_tracker writes;

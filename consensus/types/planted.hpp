@@ -41,6 +41,7 @@ enum class bug : std::uint8_t {
   yield_to_slow_disk,       ///< a leader with a slow disk steps down though no faster disk is known
   stand_again_soon,         ///< a candidate does not wait longer after a failed election
   keep_backlog,             ///< all entries that wait to be applied stay in memory
+  witness_by_patience,      ///< the wait for a second copy of the data follows the patience
 
   // consensus/storage
   accept_stale_batch, ///< recovery accepts a valid batch of another segment or number
@@ -55,8 +56,9 @@ enum class bug : std::uint8_t {
   cut_without_sync,   ///< a start cuts off the old segment's last batch without a sync, and expects it to stay cut
 
   // wire
-  bulk_first,   ///< appends and snapshots overtake heartbeats
-  whole_frames, ///< a large message is sent in one piece, so that others wait for it
+  bulk_first,          ///< appends and snapshots overtake heartbeats
+  whole_frames,        ///< a large message is sent in one piece, so that others wait for it
+  close_by_heartbeats, ///< a silent stream is closed after six configured heartbeats, whatever the patience is
 
   // daemon/kv
   skip_on_resume, ///< a watcher that has room again skips a change
@@ -92,6 +94,14 @@ enum class bug : std::uint8_t {
   promote_by_last_look,  ///< a learner has caught up only if it holds the log's end of 50 ms ago
   keep_lost_watches,     ///< a watch goes on after its user has lost the permission
   hand_over_again,       ///< a stopping leader asks the same member to take over until its time is up
+
+  // daemon/node/timing
+  count_own_pause,       ///< a node's own pause counts as the leader's silence
+  lower_at_once,         ///< the patience falls as soon as the line allows it
+  heartbeat_untied,      ///< the leader's heartbeats ignore the patience of its followers
+  keep_promise_in,       ///< the promised time counts as lateness
+  keep_old_line,         ///< a new leader is judged by the line of the old one
+  keep_removed_patience, ///< the patience of a removed member still counts
 
   // daemon/api
   keep_places,  ///< requests of a broken connection count as under way for ever

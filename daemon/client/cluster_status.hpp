@@ -2,6 +2,7 @@
 
 #include "consensus/raft/ready.hpp"
 #include "consensus/types/ids.hpp"
+#include "daemon/client/timing_report.hpp"
 #include "daemon/kv/command.hpp"
 #include "wire/codec_error.hpp"
 
@@ -52,14 +53,15 @@ struct status_row {
   std::uint64_t store_bytes = 0;   ///< approximate memory of the state
   std::uint64_t history_bytes = 0; ///< the part of store_bytes that old revisions take
   std::optional<kv::settings> settings;
-  std::vector<state_mark> marks; ///< hashes at some earlier indexes, ascending, and at `applied`
-  std::uint16_t speaks = 1;      ///< the protocol_level of its version
-  bool witness = false;          ///< whether it is a witness, which holds no data
-  std::uint64_t keys_hash = 0;   ///< kv::store::keys_hash() at `revision` and `compacted`; 0: unknown
-  quorumd::revision compacted;   ///< the lowest readable revision
-  bool learner = false;          ///< whether it has no vote, according to the node that collects the rows
-  std::string corrupt;           ///< why the node is corrupt; empty if it is not known to be
-  std::string error;             ///< why the node did not answer; then only id, name and address are known
+  std::vector<state_mark> marks;         ///< hashes at some earlier indexes, ascending, and at `applied`
+  std::uint16_t speaks = 1;              ///< the protocol_level of its version
+  bool witness = false;                  ///< whether it is a witness, which holds no data
+  std::uint64_t keys_hash = 0;           ///< kv::store::keys_hash() at `revision` and `compacted`; 0: unknown
+  quorumd::revision compacted;           ///< the lowest readable revision
+  bool learner = false;                  ///< whether it has no vote, according to the node that collects the rows
+  std::optional<timing_report> timing{}; ///< empty: its version does not say
+  std::string corrupt;                   ///< why the node is corrupt; empty if it is not known to be
+  std::string error;                     ///< why the node did not answer; then only id, name and address are known
 
   friend bool operator==(const status_row&, const status_row&) = default;
 };

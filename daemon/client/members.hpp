@@ -32,6 +32,7 @@ struct member_spec {
   std::string new_name;                 ///< replace: the new member's name; empty: the same name
   bool witness = false;                 ///< add: the new member votes but holds no data
   std::optional<std::uint8_t> priority; ///< add, update: priority for leadership; empty: unchanged
+  std::string timetable{};              ///< add, update: see timetable.hpp; empty: unchanged
 
   friend bool operator==(const member_spec&, const member_spec&) = default;
 };
@@ -93,6 +94,7 @@ struct member_row {
   quorumd::incarnation incarnation; ///< incarnation of its data directory; 0: not recorded
   bool witness = false;             ///< whether it votes but holds no data
   std::uint8_t priority = priority_default;
+  std::string timetable{}; ///< priorities by the clock; empty: none
 
   friend bool operator==(const member_row&, const member_row&) = default;
 };

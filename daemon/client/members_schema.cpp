@@ -1,5 +1,7 @@
 #include "daemon/client/members_schema.hpp"
 
+#include "daemon/client/timetable.hpp"
+
 #include <algorithm>
 
 namespace quorumd::client::detail {
@@ -22,14 +24,21 @@ std::string read_address(capnp::Text::Reader from) {
   return std::string(text(from));
 }
 
+std::string read_timetable(capnp::Text::Reader from) {
+  require(from.size() <= timetable_bytes_max, codec_errc::length, "a member's timetable is longer than allowed");
+  return std::string(text(from));
+}
+
 std::size_t words_behind(const member_spec& m) {
-  return text_words(m.name.size()) + text_words(m.address.size()) + text_words(m.new_name.size());
+  return text_words(m.name.size()) + text_words(m.address.size()) + text_words(m.new_name.size()) +
+         text_words(m.timetable.size());
 }
 
 void fill(schema::MemberSpec::Builder to, const member_spec& m) {
   copy_text(m.name, [&](unsigned n) { return to.initName(n); });
   copy_text(m.address, [&](unsigned n) { return to.initAddress(n); });
   copy_text(m.new_name, [&](unsigned n) { return to.initNewName(n); });
+  copy_text(m.timetable, [&](unsigned n) { return to.initTimetable(n); });
   to.setWitness(m.witness);
   to.setPriority(m.priority.value_or(priority_unsaid));
 }
@@ -40,12 +49,13 @@ member_spec read(schema::MemberSpec::Reader from) {
           .address = read_address(from.getAddress()),
           .new_name = read_member_name(from.getNewName()),
           .witness = from.getWitness(),
-          .priority = priority == priority_unsaid ? std::nullopt : std::optional(priority)};
+          .priority = priority == priority_unsaid ? std::nullopt : std::optional(priority),
+          .timetable = read_timetable(from.getTimetable())};
 }
 
 std::size_t words_behind(const member_row& r) {
   return text_words(name_part(r.name).size()) + text_words(address_part(r.address).size()) +
-         text_words(address_part(r.client_address).size());
+         text_words(address_part(r.client_address).size()) + text_words(r.timetable.size());
 }
 
 void fill(schema::MemberRow::Builder to, const member_row& r) {
@@ -62,6 +72,7 @@ void fill(schema::MemberRow::Builder to, const member_row& r) {
   to.setIncarnation(r.incarnation.value());
   to.setWitness(r.witness);
   to.setPriority(r.priority);
+  copy_text(r.timetable, [&](unsigned n) { return to.initTimetable(n); });
 }
 
 member_row read(schema::MemberRow::Reader from) {
@@ -77,7 +88,8 @@ member_row read(schema::MemberRow::Reader from) {
           .behind = from.getBehind(),
           .incarnation = incarnation(from.getIncarnation()),
           .witness = from.getWitness(),
-          .priority = from.getPriority()};
+          .priority = from.getPriority(),
+          .timetable = read_timetable(from.getTimetable())};
 }
 
 } // namespace

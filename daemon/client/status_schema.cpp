@@ -3,12 +3,64 @@
 #include "consensus/types/invariant.hpp"
 #include "wire/peer_message.hpp"
 
+#include <algorithm>
+
 namespace quorumd::client::detail {
+namespace {
+
+std::uint32_t as_u32(std::int64_t n) {
+  return static_cast<std::uint32_t>(std::clamp<std::int64_t>(n, 0, UINT32_MAX));
+}
+
+void fill_timing(schema::Timing::Builder to, const timing_report& t) {
+  to.setMode(static_cast<std::uint8_t>(t.mode));
+  to.setReason(static_cast<std::uint8_t>(t.reason));
+  to.setPatienceUs(as_u32(t.patience.count()));
+  to.setHeartbeatUs(as_u32(t.heartbeat.count()));
+  to.setConfiguredUs(as_u32(t.configured.count()));
+  to.setAdvisedUs(as_u32(t.advised.count()));
+  to.setFalseElections(t.false_elections);
+  to.setObservedMs(as_u32(t.line.observed.count() / 1000));
+  to.setLargestUs(as_u32(t.line.largest.count()));
+  to.setPercentileUs(as_u32(t.line.percentile.count()));
+  to.setAdvisedAlarms(t.line.advised_alarms);
+  auto alarms = to.initAlarms(static_cast<unsigned>(t.line.alarms.size()));
+  for (unsigned i = 0; i < alarms.size(); ++i) {
+    alarms[i].setTimeoutUs(as_u32(t.line.alarms[i].timeout.count()));
+    alarms[i].setAlarms(t.line.alarms[i].alarms);
+  }
+}
+
+/// Nothing if a later version names a mode or a reason that this one does not know. The rest of the row still counts.
+std::optional<timing_report> read_timing(schema::Timing::Reader from) {
+  using us = std::chrono::microseconds;
+  if (from.getMode() > static_cast<std::uint8_t>(timing_mode::measured) ||
+      from.getReason() > static_cast<std::uint8_t>(patience_reason::followers))
+    return std::nullopt;
+  timing_report t{.mode = static_cast<timing_mode>(from.getMode()),
+                  .reason = static_cast<patience_reason>(from.getReason()),
+                  .patience = us(from.getPatienceUs()),
+                  .heartbeat = us(from.getHeartbeatUs()),
+                  .configured = us(from.getConfiguredUs()),
+                  .advised = us(from.getAdvisedUs()),
+                  .false_elections = from.getFalseElections(),
+                  .line = {.observed = std::chrono::milliseconds(from.getObservedMs()),
+                           .largest = us(from.getLargestUs()),
+                           .percentile = us(from.getPercentileUs()),
+                           .advised_alarms = from.getAdvisedAlarms()}};
+  const auto alarms = from.getAlarms();
+  require(alarms.size() <= alarm_counts_max, codec_errc::count, "a status has more timeouts than a member sends");
+  for (const schema::AlarmCount::Reader a : alarms) t.line.alarms.push_back({us(a.getTimeoutUs()), a.getAlarms()});
+  return t;
+}
+
+} // namespace
 
 std::size_t words_behind(const status_row& r) {
   return text_words(r.name.size()) + text_words(r.address.size()) + text_words(r.version.size()) +
          text_words(r.error.size()) + text_words(r.corrupt.size()) + list_words<schema::StateMark>(r.marks.size()) +
-         (r.settings ? struct_words<kv::schema::Settings> : 0);
+         (r.settings ? struct_words<kv::schema::Settings> : 0) +
+         (r.timing ? struct_words<schema::Timing> + list_words<schema::AlarmCount>(r.timing->line.alarms.size()) : 0);
 }
 
 void fill(schema::StatusRow::Builder to, const status_row& r) {
@@ -37,6 +89,7 @@ void fill(schema::StatusRow::Builder to, const status_row& r) {
   to.setCompacted(r.compacted.value());
   to.setLearner(r.learner);
   if (r.settings) fill(to.initSettings(), *r.settings);
+  if (r.timing) fill_timing(to.initTiming(), *r.timing);
   if (r.marks.empty()) return;
   auto marks = to.initMarks(static_cast<unsigned>(r.marks.size()));
   for (unsigned i = 0; i < marks.size(); ++i) {
@@ -84,6 +137,7 @@ status_row read(schema::StatusRow::Reader from) {
           .keys_hash = from.getKeysHash(),
           .compacted = number<revision>(from.getCompacted()),
           .learner = from.getLearner(),
+          .timing = from.hasTiming() ? read_timing(from.getTiming()) : std::nullopt,
           .corrupt = std::string(text(from.getCorrupt())),
           .error = std::string(text(from.getError()))};
 }

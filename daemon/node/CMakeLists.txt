@@ -10,6 +10,7 @@ add_subdirectory(writes)
 add_subdirectory(snapshots)
 add_subdirectory(administration)
 add_subdirectory(upkeep)
+add_subdirectory(timing)
 add_subdirectory(status)
 add_subdirectory(recovery)
 
@@ -18,4 +19,4 @@ quorumd_library(node
   USES quorumd_types quorumd_raft quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire
        quorumd_node_members quorumd_node_requests quorumd_node_measuring quorumd_node_state quorumd_node_accounts quorumd_node_leases
        quorumd_node_reads quorumd_node_writes quorumd_node_snapshots quorumd_node_administration quorumd_node_upkeep
-       quorumd_node_status quorumd_node_recovery)
+       quorumd_node_timing quorumd_node_status quorumd_node_recovery)

@@ -115,7 +115,8 @@ std::uint32_t group::take_peers() {
   std::uint32_t ticks = planted(bug::promise_from_before) ? clock_.count() : 0;
   peers_inbox_.fetch();
   seams_.loop.worked(0); // on virtual time, a thread that was held up knows it from here on
-  if (!planted(bug::promise_from_before)) ticks = clock_.count();
+  parts_.timing.turn_begins(clock_.overdue());
+  if (!planted(bug::promise_from_before)) ticks = clock_.count(parts_.timing.patience_ticks());
   return ticks;
 }
 
@@ -124,11 +125,13 @@ void group::take_inbox(std::uint32_t ticks_owed) {
   // Peers first: they decide whether this node may propose.
   peers_inbox_.handle([this](peer_event& e) { peers_.take(e); });
   calls_inbox_.take([](const std::function<void()>& f) { f(); });
-  writes_inbox_.take([this](write_request& r) {
+  const bool writes = writes_inbox_.take([this](write_request& r) {
     if (planted(bug::decide_when_proposed)) parts_.accounts.decide_early(r);
     parts_.door.admit(std::move(r));
   });
-  reads_inbox_.take([this](read_request& r) { parts_.door.admit(std::move(r)); });
+  const bool reads = reads_inbox_.take([this](read_request& r) { parts_.door.admit(std::move(r)); });
+  if (writes || reads) parts_.timing.asked();
+  parts_.timing.apply();
   if (room_inbox_.take([](std::monostate) {})) parts_.reads.room_returned();
 }
 
@@ -217,7 +220,7 @@ void group::serve() {
 
 /// Sees to a turn at the next tick that does something. The clock counts the others, so that an idle node sleeps.
 void group::sleep_until_due() {
-  std::uint32_t ticks = std::min(parts_.core.quiet_ticks() + 1, sleep_ticks_max);
+  std::uint32_t ticks = std::min({parts_.core.quiet_ticks() + 1, sleep_ticks_max, parts_.timing.sleep_ticks_max()});
   const bool waited_for =
       std::any_of(parts_.queues.begin(), parts_.queues.end(), [](const request_queue* q) { return q->size() != 0; });
   if (waited_for) ticks = std::min(ticks, clock_.until_next(expiry_ticks));
@@ -230,6 +233,7 @@ void group::sleep_until_due() {
 // --- the core's output ---
 
 void group::carry_out(raft::ready& r) {
+  parts_.timing.stamp(r.messages);
   parts_.log.send(r.messages);
   if (r.install) parts_.snapshots.install(r.number.value(), *r.install);
   if (r.number) parts_.log.persist(r);
@@ -307,6 +311,7 @@ void group::follow(const raft::soft_state& s) {
   else if (before.leader)
     parts_.leader.lost(now());
   if (before.term != s.term || before.role != s.role) parts_.stages.role_changed();
+  parts_.timing.apply();
   if (s.leader) parts_.door.retry();
 }
 
@@ -316,6 +321,7 @@ void group::follow_members() {
   for (const auto& [id, record] : parts_.admin.in_force().records)
     if (id != options_.raft.self) others.push_back(id);
   parts_.stages.follow(others);
+  parts_.timing.members_changed();
   parts_.tracker.follow(clock_.ticks());
 }
 

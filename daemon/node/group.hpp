@@ -88,6 +88,7 @@ class group final : public storage::completion {
   [[nodiscard]] const lease_keeper& lease_times() const { return parts_.leases.keeper(); }
   [[nodiscard]] const raft::core& core() const { return parts_.core; }
   [[nodiscard]] const raft::soft_state& soft() const { return parts_.soft; }
+  [[nodiscard]] client::timing_report timing() const { return parts_.timing.report(); }
   [[nodiscard]] const applier& state() const { return parts_.state; }
   /// Where the time of requests went.
   [[nodiscard]] const group_metrics& metrics() const { return parts_.stages.metrics(); }

@@ -10,6 +10,7 @@
 #include "daemon/node/snapshots/snapshot_taker.hpp"
 #include "daemon/node/state/revision_pins.hpp"
 #include "daemon/node/status/consistency.hpp"
+#include "daemon/node/timing/timing_options.hpp"
 #include "daemon/node/writes/write_path.hpp"
 #include "wire/handshake.hpp"
 
@@ -22,6 +23,7 @@ namespace quorumd::node {
 
 struct group_options : write_limits {
   raft::options raft;
+  timing_options timing;
   wire::local_identity self;
   coro::duration tick = std::chrono::milliseconds(10);
   /// How long one turn may work for the state machine before other work of the loop. Reads, and freeing what was

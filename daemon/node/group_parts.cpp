@@ -27,6 +27,8 @@ group_parts::group_parts(const group_options& o, const group_seams& s, coro::eve
     , proposer(core, state)
     , view(core, o.raft.joined_at)
     , stages(s.loop)
+    , timing(o.timing, o.raft,
+             {.loop = s.loop, .core = core, .transport = s.transport, .peers = peers, .observer = s.observer})
     , failures(sinks, stages.metrics().writes_failed)
     , pending([this](const pending_table::record& r, request_errc why) { failures.fail(r.to, why); })
     , state(std::move(first), o.raft.witness, pending, sinks, s.observer, o.watches)
@@ -99,7 +101,8 @@ group_parts::group_parts(const group_options& o, const group_seams& s, coro::eve
                .refuse = s.refuse,
                .changed = s.members_changed})
     , relay(o.raft.group, s.transport, first_id(o.self))
-    , successor({.group = o.raft.group,
+    , successor({.clock = s.loop.timers().the_clock(),
+                 .group = o.raft.group,
                  .self = o.raft.self,
                  .core = core,
                  .admin = admin,
@@ -109,7 +112,7 @@ group_parts::group_parts(const group_options& o, const group_seams& s, coro::eve
                  .observer = s.observer,
                  .wake = wake,
                  .corrupt = corrupt})
-    , status(o.self, o.raft.group, core, state, s.wal, s.transport, admin)
+    , status(o.self, o.raft.group, core, state, s.wal, s.transport, admin, timing)
     , consistency(o.consistency, {.name = o.self.name, .status = status, .judged = std::move(judged)})
     , door({.loop = s.loop,
             .writes = writes,

@@ -35,6 +35,7 @@
 #include "daemon/node/state/watches.hpp"
 #include "daemon/node/status/consistency.hpp"
 #include "daemon/node/status/status_collector.hpp"
+#include "daemon/node/timing/timing_service.hpp"
 #include "daemon/node/upkeep/cluster_settings.hpp"
 #include "daemon/node/upkeep/feature_levels.hpp"
 #include "daemon/node/upkeep/history_limits.hpp"
@@ -102,6 +103,7 @@ struct group_parts {
   raft_view view;
   stage_recorder stages;
   sink_set sinks;
+  timing_service timing;
 
   // Requests and the state.
   write_failures failures;

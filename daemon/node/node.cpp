@@ -54,7 +54,7 @@ storage::result<void> node::recover(const recovery_progress& progress, const rec
                             wire::feature_witnesses | wire::feature_leases | wire::feature_history_age |
                             wire::feature_relayed_changes | wire::feature_delegated_snapshots | wire::feature_pieces |
                             wire::feature_lent_entries | wire::feature_known_blocks | wire::feature_auth |
-                            wire::feature_large_requests;
+                            wire::feature_large_requests | wire::feature_timing | wire::feature_timetables;
   options_.self.features &= ~options_.hidden_features;
   node_recovery from(recovery(), {.files = seams_.files, .entropy = seams_.entropy, .observer = seams_.observer});
   auto recovered = from.run(progress, repair);
@@ -164,6 +164,7 @@ void node::call(std::function<void(group&)> f) {
 void node::on_peer_up(node_id id, const wire::peer_info& info) {
   peer_event e = event_of(id, peer_event::kind::up);
   e.incarnation = info.incarnation;
+  e.boot = info.boot;
   e.features = info.features;
   e.members_index = info.members_index;
   e.name = info.name;

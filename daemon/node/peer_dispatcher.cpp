@@ -34,6 +34,7 @@ void peer_dispatcher::take(peer_event& e) {
     break;
   case peer_event::kind::messages:
     if (!p.up || p.refused) break;
+    parts_.timing.heard(e.from);
     for (wire::peer_message& m : e.messages) std::visit([&](auto& body) { receive(e.from, std::move(body)); }, m);
     break;
   case peer_event::kind::removed:
@@ -54,6 +55,7 @@ void peer_dispatcher::begin_stream(peer_event& e, peer_state& p) {
   parts_.replies.stream_began(e.from);
   parts_.snapshots.peer_began(e.from);
   parts_.core.stream_began(e.from);
+  parts_.timing.stream_began(e.from, e.boot);
   parts_.tracker.check();
   // A member may lose its first disk before that is on record, and come again with another one.
   if (another_disk && !p.refused) parts_.core.replaced(e.from);
@@ -66,10 +68,20 @@ void peer_dispatcher::receive(node_id from, wire::raft_message m) {
     parts_.stages.acknowledged(from, r->match, std::chrono::microseconds(r->held_us));
   // A node that stops, or whose state is corrupt, takes no leadership.
   if ((parts_.door.is_closed() || !parts_.corrupt.empty()) && std::holds_alternative<raft::timeout_now>(m.body)) return;
-  parts_.core.step(from, std::move(m.body));
+  if (std::holds_alternative<raft::read_index_request>(m.body)) parts_.timing.asked();
+  if (const auto* beat = std::get_if<raft::heartbeat>(&m.body)) {
+    parts_.core.step(from, *beat);
+    parts_.timing.took(from, *beat);
+  } else if (const auto* answer = std::get_if<raft::heartbeat_response>(&m.body)) {
+    parts_.core.step(from, *answer);
+    parts_.timing.took(from, *answer);
+  } else {
+    parts_.core.step(from, std::move(m.body));
+  }
 }
 
 void peer_dispatcher::receive(node_id from, wire::forward_request m) {
+  parts_.timing.asked();
   const reply_to to = parts_.replies.answer_to(from, m.id);
   auto r = m.group == group_ ? forwarded_write(std::move(m), to, loop_.now()) : std::nullopt;
   if (!r)

@@ -16,6 +16,7 @@ struct peer_event {
   node_id from;
   kind what = kind::messages;
   quorumd::incarnation incarnation;         ///< `up`
+  boot_id boot;                             ///< `up`
   std::uint64_t features = 0;               ///< `up`: those that both have
   log_index members_index;                  ///< `up`, `removed`: the last change that the member knows
   std::string name;                         ///< `up`

@@ -7,10 +7,14 @@ namespace {
 constexpr std::uint32_t made_up_max = 8; // ticks that one turn makes up for after a pause
 } // namespace
 
-std::uint32_t turn_clock::count() {
+coro::duration turn_clock::overdue() const {
+  return std::max(loop_.now() - (counted_to_ + tick_ * slept_), coro::duration::zero());
+}
+
+std::uint32_t turn_clock::count(std::uint32_t patience_ticks) {
   const coro::time_point now = loop_.now();
   const auto passed = (now - counted_to_) / tick_;
-  if (passed <= slept_ + made_up_max) {
+  if (passed <= slept_ + std::min(made_up_max, patience_ticks / 4 + 1)) {
     counted_to_ += tick_ * passed;
     return static_cast<std::uint32_t>(passed);
   }

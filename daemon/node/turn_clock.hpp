@@ -24,8 +24,11 @@ class turn_clock {
   /// The first tick begins now.
   void start() { counted_to_ = loop_.now(); }
 
-  /// The ticks that ended since the last call. After a pause of the process, the missed ticks count as one.
-  [[nodiscard]] std::uint32_t count();
+  /// The time since the turn was due at the latest; 0 if it is not due yet. Call it before count().
+  [[nodiscard]] coro::duration overdue() const;
+  /// The ticks that ended since the last call. After a pause of the process, the missed ticks count as one. A delay is
+  /// a pause if it exceeds a quarter of the patience, or eight ticks.
+  [[nodiscard]] std::uint32_t count(std::uint32_t patience_ticks = UINT32_MAX);
   /// Adds them to ticks(), once the core has counted them.
   void add(std::uint32_t count) { ticks_ += count; }
   /// Ticks since the start.

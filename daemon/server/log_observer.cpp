@@ -131,6 +131,17 @@ void log_observer::member_refused(node_id member, const std::string& why) {
 void log_observer::handing_over(node_id to, const std::string& why) {
   spdlog::warn("transferring the leadership to {}: {}", name(to), why);
 }
+void log_observer::timetable_unusable(node_id member, const std::string& why) {
+  spdlog::warn("this node ignores the timetable of {} when it leads: {}", name(member), printable(why));
+}
+void log_observer::patience_changed(std::chrono::microseconds before, const client::timing_report& now) {
+  // Clients that come and go switch between two values all the time.
+  const bool idles = now.reason == client::patience_reason::idle;
+  const bool wakes = std::exchange(idle_patience_, idles) && now.patience < before;
+  spdlog::log(idles || wakes ? spdlog::level::debug : spdlog::level::info, "patience {} to {} from {}: {}",
+              now.patience > before ? "rises" : "falls", client::timeout_text(now.patience),
+              client::timeout_text(before), client::reason_text(now));
+}
 void log_observer::settings_changed(const kv::settings& s) {
   spdlog::info("the cluster's settings: history.keep_revisions={} history.bytes_max={} history.keep_for={} "
                "storage.quota_bytes={}",

@@ -39,6 +39,8 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
   void members_changed(const node::roster& now) override;
   void member_refused(node_id member, const std::string& why) override;
   void handing_over(node_id to, const std::string& why) override;
+  void timetable_unusable(node_id member, const std::string& why) override;
+  void patience_changed(std::chrono::microseconds before, const client::timing_report& now) override;
   void settings_changed(const kv::settings& s) override;
   void corrupt(const std::string& why) override;
   void doubt_not_noted(const std::string& why) override;
@@ -71,6 +73,7 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
   const kv::settings configured_;
   audit_log& audit_;
   telemetry::repeat_filter repeats_;
+  bool idle_patience_ = false; ///< the patience is that for an idle leader; only for the group's loop
 };
 
 } // namespace quorumd::daemon

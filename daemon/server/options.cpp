@@ -32,6 +32,18 @@ raft::options raft_options_of(const config::raft_settings& r) {
   return o;
 }
 
+node::timing_options timing_options_of(const config::raft_settings& r) {
+  using client::timing_mode;
+  const bool measures = r.timing != config::timing_use::fixed;
+  return {.mode = r.timing == config::timing_use::measured ? timing_mode::measured
+                  : measures                               ? timing_mode::advise
+                                                           : timing_mode::fixed,
+          .least = r.patience_min,
+          .most = r.patience_max,
+          .policy =
+              r.timing_policy == config::timing_policy::learned ? &node::learned_margin() : &node::constant_margin()};
+}
+
 wire::local_identity identity_of(const config::settings& s) {
   wire::local_identity self;
   if (!s.cluster.joins()) {
@@ -67,6 +79,7 @@ node::node_options node_options_of(const config::settings& s) {
   // The log can reuse this many segments until the next snapshot.
   o.wal.recycle_keep = s.storage.snapshot_every_bytes / s.storage.segment_bytes + 1;
   o.group.raft = raft_options_of(s.raft);
+  o.group.timing = timing_options_of(s.raft);
   o.group.passwords.token_idle_max = s.auth.token_lifetime;
   o.group.tick = s.raft.tick;
   o.group.initial = {.keep_revisions = s.history.keep_revisions,

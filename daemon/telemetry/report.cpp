@@ -112,11 +112,23 @@ void name_calls(namer& n, const api::etcd::call_counts& all) {
   }
 }
 
+void name_timing(namer& n, const client::timing_report& t) {
+  const auto ns = [](std::chrono::microseconds time) { return static_cast<std::uint64_t>(time.count()) * 1000; };
+  n.now("raft.patience_ns", ns(t.patience));
+  n.now("raft.patience_reason", 1, client::name_of(t.reason));
+  if (t.mode == client::timing_mode::fixed) return;
+  n.now("raft.advised_patience_ns", ns(t.advised));
+  n.now("raft.heartbeat_ns", ns(t.heartbeat));
+  n.now("raft.leader_lateness_ns", ns(t.line.largest));
+  n.now("raft.false_elections", t.false_elections);
+}
+
 void name_readings(namer& n, const raw_report& r, const wire::local_identity& self) {
   n.now("raft.leads", r.row.leader == self.id ? 1 : 0);
   n.now("raft.has_leader", r.row.leader ? 1 : 0);
   n.now("raft.term", r.row.term.value());
   n.now("raft.leader_changes", r.group.leader_changes);
+  if (r.row.timing) name_timing(n, *r.row.timing);
   n.now("raft.commit", r.row.commit.value());
   n.now("raft.applied", r.row.applied.value());
   n.now("store.revision", r.row.revision.value());

@@ -76,8 +76,12 @@ class out {
     return *this << "append_response" << m.term << m.accepted << m.match << m.rejected << m.conflict_term
                  << m.conflict_index << m.round << m.held_us;
   }
-  out& operator<<(const raft::heartbeat& m) { return *this << "heartbeat" << m.term << m.commit << m.round; }
-  out& operator<<(const raft::heartbeat_response& m) { return *this << "heartbeat_response" << m.term << m.round; }
+  out& operator<<(const raft::heartbeat& m) {
+    return *this << "heartbeat" << m.term << m.commit << m.round << m.within_us;
+  }
+  out& operator<<(const raft::heartbeat_response& m) {
+    return *this << "heartbeat_response" << m.term << m.round << m.patience_us;
+  }
   out& operator<<(const raft::install_snapshot& m) { return *this << "install" << m.term << m.mark; }
   out& operator<<(const raft::timeout_now& m) { return *this << "timeout_now" << m.term; }
   out& operator<<(const raft::read_index_request& m) {

@@ -78,10 +78,17 @@ raft::message sampler::raft_message_of(group_id group) {
                                  .round = random_(),
                                  .held_us = static_cast<std::uint32_t>(random_())};
   case 4:
-    return raft::heartbeat{.term = t, .commit = log_index(number()), .round = random_(), .sent_us = random_()};
+    return raft::heartbeat{.term = t,
+                           .commit = log_index(number()),
+                           .round = random_(),
+                           .sent_us = random_(),
+                           .within_us = static_cast<std::uint32_t>(random_())};
   case 5:
-    return raft::heartbeat_response{
-        .term = t, .round = random_(), .sent_us = random_(), .promise_us = static_cast<std::uint32_t>(random_())};
+    return raft::heartbeat_response{.term = t,
+                                    .round = random_(),
+                                    .sent_us = random_(),
+                                    .promise_us = static_cast<std::uint32_t>(random_()),
+                                    .patience_us = static_cast<std::uint32_t>(random_())};
   case 6:
     return raft::install_snapshot{.term = t, .mark = mark()};
   case 7:

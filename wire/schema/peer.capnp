@@ -39,6 +39,7 @@ struct Heartbeat {
   commit @2 :UInt64;
   round @3 :UInt64;
   sentUs @4 :UInt64;
+  withinUs @5 :UInt32;  # the next heartbeat leaves within this time; 0: no promise
 }
 
 struct HeartbeatResponse {
@@ -47,6 +48,7 @@ struct HeartbeatResponse {
   round @2 :UInt64;
   sentUs @3 :UInt64;
   promiseUs @4 :UInt32;
+  patienceUs @5 :UInt32;  # the patience that the sender wants to use; 0: it needs no faster heartbeats
 }
 
 struct VoteRequest {

@@ -22,7 +22,7 @@ constexpr std::array<std::uint64_t, 10> byte_bounds{256,     1024,      4096,   
                                                     262'144, 1'048'576, 4'194'304, 16'777'216, 67'108'864};
 
 /// Values that only grow.
-constexpr std::array<std::string_view, 23> growing{"store.puts",
+constexpr std::array<std::string_view, 24> growing{"store.puts",
                                                    "store.deletions",
                                                    "store.ranges",
                                                    "store.transactions",
@@ -40,6 +40,7 @@ constexpr std::array<std::string_view, 23> growing{"store.puts",
                                                    "snapshot.known_bytes",
                                                    "process.cpu_ns",
                                                    "raft.leader_changes",
+                                                   "raft.false_elections",
                                                    "client.writes_failed",
                                                    "grpc.started",
                                                    "grpc.received",

@@ -141,6 +141,8 @@ coro::task<int> change(command_context* s, member_order o, std::optional<std::ch
   if (answer.has_error()) co_return complain(answer.error());
   const auto* m = body_of<client::members_reply>(answer);
   if (m == nullptr) co_return complain(unexpected_answer(*s));
+  if (ignores_timetables(c, *m))
+    remark("the leader runs a version that knows no timetables, and ignored --priority-at");
   const bool brings = c.action == client::member_action::add || c.action == client::member_action::replace;
   if (brings) tell_how_to_join(*s, c, *m);
   if (!o.wait) co_return print(s->json ? members_json(*m) : members_table(*m));
@@ -185,7 +187,7 @@ command_spec member_command() {
               "  remove NAME…                 remove members\n"
               "  promote NAME…                make learners voters\n"
               "  demote NAME…                 make voters learners, which hold all data but have no vote\n"
-              "  update NAME[=HOST:PORT]…     change a member's address, or its --priority\n"
+              "  update NAME[=HOST:PORT]…     change a member's address, its --priority or its --priority-at\n"
               "  replace NAME[=HOST:PORT]…    replace a lost member by a new one\n"
               "\n"
               "Several members at once are one change. A new member is a learner until it has caught up, then it\n"
@@ -203,7 +205,10 @@ command_spec member_command() {
               "and changes nothing.\n"
               "\n"
               "A leader transfers the leadership to the voter with the highest --priority above its own, after that\n"
-              "voter has kept up for five seconds.\n"
+              "voter has kept up for five seconds. --priority-at gives a member other priorities by the leader's\n"
+              "clock. A rule is '[DAYS] HH:MM-HH:MM ZONE=PRIORITY', where DAYS are Mon-Fri, Sat,Sun or one date\n"
+              "such as 2030-01-31. Repeat the option for several rules; the first one that applies counts. The\n"
+              "rules replace the member's earlier ones, and 'none' removes them.\n"
               "\n"
               "Columns of list: name; role (voter, witness, learner; joining or leaving during a change of voters);\n"
               "leader; address (for the other members); client (for clients); priority; connected (to the answering\n"
@@ -214,6 +219,7 @@ command_spec member_command() {
                        "quorumd member add n4=10.0.0.4:2380 --no-promote", "quorumd member promote n4",
                        "quorumd member remove n2", "quorumd member remove n2 n3 --dry-run",
                        "quorumd member update n2=10.0.1.2:2380", "quorumd member update n1 --priority 80",
+                       "quorumd member update n1 --priority-at 'Mon-Fri 07:00-19:00 Europe/Berlin=80'",
                        "quorumd member replace n3=10.0.0.6:2380 --as n6 --timeout 10m"},
           .run = run_member};
 }

@@ -3,6 +3,7 @@
 #include "config/address.hpp"
 #include "config/values.hpp"
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/client/timetable.hpp"
 
 #include <algorithm>
 #include <array>
@@ -10,6 +11,7 @@
 #include <cstdint>
 #include <optional>
 #include <utility>
+#include <variant>
 
 namespace quorumd::cli {
 namespace {
@@ -46,14 +48,13 @@ error mistake(member_action a, const std::string& what) {
   return usage("member " + std::string(client::name_of(a)) + ": " + what);
 }
 
-result<client::member_spec> read_spec(member_action a, std::string_view word, std::optional<std::uint8_t> priority) {
+result<client::member_spec> read_spec(member_action a, std::string_view word, bool with_priority) {
   const std::size_t equals = word.find('=');
   const bool has_address = equals != std::string_view::npos;
-  const address_use use = address_of(a, priority.has_value());
+  const address_use use = address_of(a, with_priority);
   if ((has_address && use == address_use::none) || (!has_address && use == address_use::needed))
-    return mistake(a, "expected " + form_of(a, priority.has_value()) + " and got " + shown(word));
-  client::member_spec m{
-      .name = std::string(word.substr(0, equals)), .address = {}, .new_name = {}, .priority = priority};
+    return mistake(a, "expected " + form_of(a, with_priority) + " and got " + shown(word));
+  client::member_spec m{.name = std::string(word.substr(0, equals)), .address = {}, .new_name = {}, .priority = {}};
   const std::string wrong = a == member_action::add ? mistake_in_member_name(m.name) : mistake_in_member(m.name);
   if (!wrong.empty()) return mistake(a, wrong);
   if (!has_address) return m;
@@ -88,9 +89,10 @@ result<void> check_options(const invocation& in, std::string_view action, bool c
     if (in.has(option) && !brings) return stray(option, "add and replace");
   if (in.has("witness") && action != client::name_of(member_action::add)) return stray("witness", "add");
   if (in.has("as") && action != client::name_of(member_action::replace)) return stray("as", "replace");
-  if (in.has("priority") && action != client::name_of(member_action::add) &&
-      action != client::name_of(member_action::update))
-    return stray("priority", "add and update");
+  const bool sets_traits =
+      action == client::name_of(member_action::add) || action == client::name_of(member_action::update);
+  for (const std::string_view option : {"priority", "priority-at"})
+    if (in.has(option) && !sets_traits) return stray(option, "add and update");
   return {};
 }
 
@@ -103,6 +105,16 @@ result<std::optional<std::uint8_t>> read_priority(const invocation& in, member_a
     return mistake(a, "--priority: expected a number from 0 to " + std::to_string(client::priority_most) + " and got " +
                           shown(text));
   return std::optional(static_cast<std::uint8_t>(value));
+}
+
+/// The rules of all options together; empty if there are none.
+result<std::string> read_priority_at(const invocation& in, member_action a) {
+  if (!in.has("priority-at")) return std::string();
+  std::string text;
+  for (const std::string& rule : in.all("priority-at")) text += (text.empty() ? "" : "; ") + rule;
+  if (const std::string wrong = mistake_in_timetable(text); !wrong.empty())
+    return mistake(a, "--priority-at: " + wrong);
+  return text;
 }
 
 result<void> take_new_name(const invocation& in, client::member_change& c) {
@@ -125,6 +137,8 @@ std::vector<option_spec> member_options() {
           {"witness", "", option_kind::flag, "add: the new members vote, but hold no data and never lead"},
           {"priority", "N", option_kind::text,
            "add, update: priority for leadership, 0 to 100 (default 50). The highest leads if it can"},
+          {"priority-at", "RULE", option_kind::text,
+           "add, update: another priority at certain times, such as '07:00-19:00 Europe/Berlin=80'", true},
           {"force", "", option_kind::flag, "change the members even if the cluster may lose its quorum"},
           {"dry-run", "", option_kind::flag, "print which voters would be left, and change nothing"},
           {"yes", "", option_kind::flag, "remove, demote: do not ask for confirmation"}};
@@ -146,14 +160,19 @@ result<member_order> read_member_order(const invocation& in) {
       .action = *found, .members = {}, .force = in.has("force"), .promote = brings && !in.has("no-promote")};
   const auto priority = read_priority(in, c.action);
   if (priority.has_error()) return priority.error();
+  const auto timetable = read_priority_at(in, c.action);
+  if (timetable.has_error()) return timetable.error();
+  const bool with_priority = priority->has_value() || !timetable->empty();
   for (std::size_t i = 1; i < in.argument_count(); ++i) {
-    auto m = read_spec(c.action, in.argument(i), *priority);
+    auto m = read_spec(c.action, in.argument(i), with_priority);
     if (m.has_error()) return m.error();
+    m->priority = *priority;
+    m->timetable = *timetable;
     m->witness = in.has("witness");
     c.members.push_back(std::move(*m));
   }
   if (c.members.empty())
-    return mistake(c.action, form_of(c.action, priority->has_value()) + " is missing (see 'quorumd help member')");
+    return mistake(c.action, form_of(c.action, with_priority) + " is missing (see 'quorumd help member')");
   if (c.members.size() > client::member_rows_max)
     return mistake(c.action, "at most " + std::to_string(client::member_rows_max) + " members can be changed at once");
   if (auto apart = check_apart(c.action, c.members); apart.has_error()) return apart.error();
@@ -181,6 +200,21 @@ error no_such_action(const command_spec& command, std::string_view word) {
   }
   return usage(std::string(command.name) + ": expected " + all + ", and got " + shown(word) + suggestion(word, words) +
                " (see 'quorumd help " + std::string(command.name) + "')");
+}
+
+std::string mistake_in_timetable(std::string_view text) {
+  if (text == client::no_timetable) return {};
+  const auto read = client::timetable::parse(text);
+  const auto* const wrong = std::get_if<std::string>(&read);
+  return wrong == nullptr ? std::string() : *wrong;
+}
+
+bool ignores_timetables(const client::member_change& c, const client::members_reply& after) {
+  return std::ranges::any_of(c.members, [&](const client::member_spec& m) {
+    const auto row = std::ranges::find(after.rows, m.name, &client::member_row::name);
+    const bool sets_one = !m.timetable.empty() && m.timetable != client::no_timetable;
+    return sets_one && row != after.rows.end() && row->timetable.empty();
+  });
 }
 
 std::string mistake_in_member(std::string_view name) {

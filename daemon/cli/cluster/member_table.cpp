@@ -35,6 +35,7 @@ std::vector<std::string> cells_of(const client::members_reply& m, const client::
       connected_cell(m, r),   m.from_leader ? std::to_string(r.behind) : "-"};
   if (r.role == client::member_role::learner && r.promotes)
     out.emplace_back(r.witness ? "becomes a witness when it has caught up" : "becomes a voter when it has caught up");
+  if (!r.timetable.empty()) out.push_back("priority at " + cell(r.timetable));
   return out;
 }
 
@@ -59,6 +60,7 @@ void append_row(json_writer& w, const client::members_reply& m, const client::me
   append_text_or_null(w, "client_address", r.client_address);
   w.key("role").text(name_of(r.role)).key("promotes").boolean(r.promotes).key("leader").boolean(r.leader);
   w.key("witness").boolean(r.witness).key("priority").number(r.priority);
+  if (!r.timetable.empty()) w.key("priority_at").text(r.timetable);
   w.key("connected");
   if (r.connected || m.from_leader)
     w.boolean(r.connected);

@@ -1,4 +1,5 @@
 #include "config/values.hpp"
+#include "daemon/cli/cluster/member_order.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
@@ -23,6 +24,7 @@ struct setting {
   enum class unit : std::uint8_t { count, bytes, milliseconds } of;
 };
 using unit = setting::unit;
+constexpr std::string_view timetable_prefix = "priority_at.";
 constexpr std::array settings_known{
     setting{"history.keep_revisions", &kv::configure::keep_revisions, &kv::settings::keep_revisions, unit::count},
     setting{"history.bytes_max", &kv::configure::history_bytes_max, &kv::settings::history_bytes_max, unit::bytes},
@@ -73,7 +75,25 @@ result<void> take(std::string_view word, kv::configure& to) {
                (why.empty() ? "" : ": " + why));
 }
 
-int show(const command_context& s, const kv::settings& now) {
+/// The changes of one command. Timetables belong to the members, so they are a change of their own.
+struct settings_order {
+  std::optional<kv::configure> store;
+  client::member_change timetables{.action = client::member_action::update, .members = {}, .promote = false};
+};
+
+result<void> take_timetable(std::string_view word, client::member_change& to) {
+  const std::size_t equals = word.find('=');
+  const std::string name(word.substr(0, equals).substr(timetable_prefix.size()));
+  if (equals == std::string_view::npos)
+    return usage("settings: expected priority_at.MEMBER='07:00-19:00 Europe/Berlin=80', and got " + shown(word));
+  const std::string_view text = word.substr(equals + 1);
+  for (const std::string& wrong : {mistake_in_member(name), mistake_in_timetable(text)})
+    if (!wrong.empty()) return usage("settings: " + shown(word.substr(0, equals)) + ": " + wrong);
+  to.members.push_back({.name = name, .address = {}, .new_name = {}, .priority = {}, .timetable = std::string(text)});
+  return {};
+}
+
+int show(const command_context& s, const kv::settings& now, const client::members_reply& members) {
   std::string out;
   if (s.json) {
     json_writer w(out);
@@ -85,16 +105,23 @@ int show(const command_context& s, const kv::settings& now) {
       else
         w.number(now.*each.value);
     }
+    for (const client::member_row& r : members.rows)
+      if (!r.timetable.empty()) w.key(std::string(timetable_prefix) + r.name).text(r.timetable);
     w.end_object();
     return print(out + "\n");
   }
   for (const setting& each : settings_known) {
     out += std::string(each.name) + "=" + text_of(each.of, now.*each.value) + "\n";
   }
+  for (const client::member_row& r : members.rows) {
+    if (r.timetable.empty()) continue;
+    append_escaped(out, std::string(timetable_prefix) + r.name + "=" + r.timetable);
+    out += "\n";
+  }
   return print(out);
 }
 
-coro::task<int> change(command_context* s, const kv::configure* c) {
+coro::task<int> change(command_context* s, const kv::configure* c, client::members_reply members) {
   client::client_body body = kv::command(*c);
   const coro::time_point deadline = s->deadline();
   const client::call_result answer = co_await s->client.call(std::move(body), deadline);
@@ -102,10 +129,10 @@ coro::task<int> change(command_context* s, const kv::configure* c) {
   const auto* done = body_of<kv::reply>(answer);
   const auto* now = done == nullptr ? nullptr : std::get_if<kv::configure_reply>(&done->body);
   if (now == nullptr) co_return complain(unexpected_answer(*s));
-  co_return show(*s, now->now);
+  co_return show(*s, now->now, members);
 }
 
-coro::task<int> ask(command_context* s) {
+coro::task<int> ask(command_context* s, client::members_reply members) {
   const auto rows = co_await ask_members(s);
   if (rows.has_error()) co_return complain(rows.error());
   // The member that has applied most has the newest settings.
@@ -114,15 +141,34 @@ coro::task<int> ask(command_context* s) {
     if (r.settings && (newest == nullptr || r.applied > newest->applied)) newest = &r;
   if (newest == nullptr)
     co_return complain(error(2, "the cluster has no settings yet. It gets them when it has a leader"));
-  co_return show(*s, *newest->settings);
+  co_return show(*s, *newest->settings, members);
+}
+
+/// Sets or reads the timetables, and then the other settings.
+coro::task<int> carry_out_settings(command_context* s, const settings_order* o) {
+  const bool sets = !o->timetables.members.empty();
+  client::client_body body = client::members_request{};
+  if (sets) body = o->timetables;
+  const coro::time_point deadline = s->deadline();
+  const client::call_result answer = co_await s->client.call(std::move(body), deadline);
+  // A node of the first version cannot list its members, and has no timetables.
+  if (answer.has_error() && (sets || s->loop.now() >= deadline)) co_return complain(answer.error());
+  const auto* const listed_members = answer.has_value() ? body_of<client::members_reply>(answer) : nullptr;
+  client::members_reply members = listed_members != nullptr ? *listed_members : client::members_reply();
+  coro::task<int> rest = o->store ? change(s, &*o->store, std::move(members)) : ask(s, std::move(members));
+  co_return co_await std::move(rest);
 }
 
 int run_settings(const invocation& in) {
-  if (in.argument_count() == 0) return run_client(in, [](command_context& s) { return ask(&s); });
-  kv::configure c;
-  for (std::size_t i = 0; i < in.argument_count(); ++i)
-    if (auto taken = take(in.argument(i), c); taken.has_error()) return complain(taken.error());
-  return run_client(in, [&](command_context& s) { return change(&s, &c); });
+  settings_order o;
+  for (std::size_t i = 0; i < in.argument_count(); ++i) {
+    const std::string& word = in.argument(i);
+    const bool is_timetable = word.starts_with(timetable_prefix);
+    if (!is_timetable && !o.store) o.store.emplace();
+    const result<void> taken = is_timetable ? take_timetable(word, o.timetables) : take(word, *o.store);
+    if (taken.has_error()) return complain(taken.error());
+  }
+  return run_client(in, [&](command_context& s) { return carry_out_settings(&s, &o); });
 }
 
 } // namespace
@@ -136,12 +182,14 @@ command_spec settings_command() {
               "  history.bytes_max       maximum memory for old revisions\n"
               "  history.keep_for        maximum age of old revisions. 0s: no limit\n"
               "  storage.quota_bytes     maximum memory for the store. Above it, puts are refused. 0B: no limit\n"
+              "  priority_at.MEMBER      its priorities by the clock, as --priority-at of 'quorumd member'\n"
               "\n"
               "The first leader takes the initial values from its configuration. After that, only this command\n"
               "changes them, on all members at once. Prints all settings after the change.",
           .examples = {"quorumd settings", "quorumd settings history.keep_revisions=10000",
                        "quorumd settings history.keep_for=24h history.keep_revisions=0",
-                       "quorumd settings history.bytes_max=1GiB storage.quota_bytes=16GiB"},
+                       "quorumd settings history.bytes_max=1GiB storage.quota_bytes=16GiB",
+                       "quorumd settings priority_at.n1='07:00-19:00 Europe/Berlin=80'"},
           .run = run_settings};
 }
 

@@ -10,6 +10,7 @@
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/keys/range_pages.hpp"
 #include "daemon/cli/measuring/node_metrics.hpp"
+#include "daemon/cli/measuring/timing_table.hpp"
 
 #include <algorithm>
 #include <array>
@@ -95,6 +96,7 @@ void append_rows(json_writer& w, std::span<const client::status_row> rows) {
     w.key("version").text(r.version).key("lag").number(r.lag);
     w.key("quota_bytes").number(quota_of(r)).key("nearly_full").boolean(is_nearly_full(r));
     w.key("speaks").number(std::uint64_t{r.speaks});
+    if (r.timing) append_patience(w, *r.timing);
     if (!r.corrupt.empty()) w.key("corrupt").text(r.corrupt);
     w.end_object();
   }
@@ -137,7 +139,7 @@ coro::task<int> status(command_context* s, bool verified) {
     if (rows.has_error()) co_return complain(rows.error());
     if (!verified) {
       const int code = print(s->json ? status_json(*rows) : status_table(*rows, output_columns().value_or(SIZE_MAX)));
-      for (const std::string& note : {mixed_versions(*rows), nearly_full(*rows)})
+      for (const std::string& note : {mixed_versions(*rows), nearly_full(*rows), changed_patience(*rows)})
         if (!note.empty()) remark(note);
       const std::string open = co_await exposure(s);
       if (!open.empty()) remark(open);
@@ -256,7 +258,8 @@ command_spec status_command() {
               "entries that the node has not applied).\n"
               "\n"
               "Narrow terminals show fewer columns. Notes after the table name members that run an older version,\n"
-              "stores that use four fifths of their quota, and a node that answers beyond its machine without TLS.",
+              "stores that use four fifths of their quota, members whose patience with a silent leader differs from\n"
+              "raft.election_timeout, and a node that answers beyond its machine without TLS.",
           .examples = {"quorumd status", "quorumd status --verify",
                        "quorumd status --endpoint 10.0.0.1:2379,10.0.0.2:2379 --output json"},
           .run = run_status};

@@ -10,14 +10,15 @@ namespace quorumd::cli {
 
 std::span<const command_spec> all_commands() {
   static const std::vector<command_spec> commands = {
-      serve_command(),   etcd_command(),     init_command(),       check_config_command(), put_command(),
-      get_command(),     del_command(),      watch_command(),      lease_command(),        lock_command(),
-      elect_command(),   txn_command(),      compact_command(),    import_command(),       export_command(),
-      mirror_command(),  settings_command(), status_command(),     alarm_command(),        hash_command(),
-      member_command(),  invite_command(),   leader_command(),     user_command(),         role_command(),
-      auth_command(),    health_command(),   latency_command(),    top_command(),          console_command(),
-      profile_command(), bench_command(),    inspect_command(),    snapshot_command(),     recover_command(),
-      reload_command(),  cert_command(),     completion_command(), help_command(),         version_command(),
+      serve_command(),   etcd_command(),     init_command(),    check_config_command(), put_command(),
+      get_command(),     del_command(),      watch_command(),   lease_command(),        lock_command(),
+      elect_command(),   txn_command(),      compact_command(), import_command(),       export_command(),
+      mirror_command(),  settings_command(), status_command(),  alarm_command(),        hash_command(),
+      member_command(),  invite_command(),   leader_command(),  user_command(),         role_command(),
+      auth_command(),    health_command(),   latency_command(), timing_command(),       top_command(),
+      console_command(), profile_command(),  bench_command(),   inspect_command(),      snapshot_command(),
+      recover_command(), reload_command(),   cert_command(),    completion_command(),   help_command(),
+      version_command(),
   };
   return commands;
 }

@@ -35,6 +35,7 @@ namespace quorumd::cli {
 [[nodiscard]] command_spec auth_command();
 [[nodiscard]] command_spec health_command();
 [[nodiscard]] command_spec latency_command();
+[[nodiscard]] command_spec timing_command();
 [[nodiscard]] command_spec top_command();
 [[nodiscard]] command_spec console_command();
 [[nodiscard]] command_spec profile_command();

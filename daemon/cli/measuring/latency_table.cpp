@@ -2,6 +2,7 @@
 
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/measuring/timing_table.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -243,6 +244,7 @@ std::string latency_table(const node_sight& n, const client::metrics_reply* earl
   out += std::string(", ") + client::name_of(n.row.role) + ", " + (earlier == nullptr ? "since its start " : "over ") +
          span_text(span) + (earlier == nullptr ? " ago" : "") + ": " + per_second("put.whole") + " puts/s, " +
          per_second("read.whole") + " reads/s\n";
+  if (n.row.timing) out += "  " + patience_text(*n.row.timing) + "\n\n";
   return out + node_table(n, earlier).text();
 }
 

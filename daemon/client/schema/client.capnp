@@ -30,6 +30,7 @@ struct MemberSpec {
   newName @2 :Text;  # replace: the new member's name; empty: the same
   priority @3 :UInt8 = 255;  # for leadership; 255: unchanged
   witness @4 :Bool;  # add: the member votes but holds no data
+  timetable @5 :Text;  # add, update: priorities by the clock; empty: unchanged; "none": no timetable
 }
 
 struct MemberChange {
@@ -99,6 +100,26 @@ struct StateMark {
   revision @2 :UInt64;
 }
 
+struct AlarmCount {
+  timeoutUs @0 :UInt32;
+  alarms @1 :UInt32;  # silences of the last day that reached the timeout
+}
+
+struct Timing {
+  mode @0 :UInt8;  # 0 fixed, 1 advise, 2 measured
+  reason @1 :UInt8;  # 0 configured, 1 late, 2 calm, 3 false election, 4 idle, 5 followers
+  patienceUs @2 :UInt32;  # in force
+  heartbeatUs @3 :UInt32;  # the leader's interval; 0: unknown
+  configuredUs @4 :UInt32;
+  advisedUs @5 :UInt32;
+  falseElections @6 :UInt64;
+  observedMs @7 :UInt32;  # this field and the following ones are about the line from the leader
+  largestUs @8 :UInt32;
+  percentileUs @9 :UInt32;
+  advisedAlarms @10 :UInt32;
+  alarms @11 :List(AlarmCount);
+}
+
 struct StatusRow {
   id @0 :UInt64;
   name @1 :Text;
@@ -126,6 +147,7 @@ struct StatusRow {
   compacted @23 :UInt64;
   corrupt @24 :Text;  # why the node is corrupt; empty if it is not
   learner @25 :Bool;  # whether it has no vote, according to the node that collects the rows
+  timing @26 :Timing;  # null: its version does not say
 }
 
 struct HelloReply {
@@ -190,6 +212,7 @@ struct MemberRow {
   incarnation @10 :UInt64;  # 0: not recorded
   priority @11 :UInt8 = 50;  # for leadership
   witness @12 :Bool;
+  timetable @13 :Text;  # priorities by the clock; empty: none
 }
 
 struct MembersReply {

@@ -3,6 +3,7 @@
 #include "consensus/raft/quorum.hpp"
 #include "consensus/types/planted.hpp"
 #include "coro/net.hpp"
+#include "daemon/node/administration/member_traits.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -99,7 +100,8 @@ client::members_reply member_admin::now() const {
                            .promotes = record.promotes && contains(in_force_.members.learners, id),
                            .leader = id == soft.leader,
                            .witness = record.witness,
-                           .priority = record.priority};
+                           .priority = record.priority,
+                           .timetable = record.timetable};
     if (const auto on_record = seams_.state.members().recorded(id)) row.incarnation = *on_record;
     if (id == seams_.self.id) {
       row.client_address = seams_.self.client_address;
@@ -183,28 +185,6 @@ std::string member_admin::move(node_id id, const std::string& address, roster& n
   return {};
 }
 
-/// Sets priority and witness. Every member must support them, because leaders of earlier versions would drop them.
-std::string member_admin::set_kind(const client::member_change& c, const client::member_spec& m, node_id id,
-                                   roster& next) const {
-  if (!m.priority && !m.witness) return {};
-  if (m.witness && c.action != member_action::add) return m.name + ": only a new member can become a witness";
-  if (m.priority && *m.priority > client::priority_most)
-    return m.name + ": a priority is at most " + std::to_string(client::priority_most) + ", and " +
-           std::to_string(*m.priority) + " was asked for";
-  for (const auto& [other, record] : in_force_.records) {
-    const auto p = seams_.peers.find(other);
-    const bool met = p != seams_.peers.end() && p->second.incarnation;
-    if (other == seams_.self.id || (met && (p->second.features & wire::feature_witnesses) != 0)) continue;
-    return record.name +
-           (met ? " runs a version that knows no priorities and witnesses: upgrade it first"
-                : " was not met yet, and may run a version that knows no priorities and witnesses: start it first");
-  }
-  member_record& record = next.records.at(id);
-  if (m.priority) record.priority = *m.priority;
-  if (m.witness) record.witness = true; // this never changes
-  return {};
-}
-
 /// Sets `id` to the new member's number.
 std::string member_admin::replace(const client::member_change& c, const client::member_spec& m, node_id& id,
                                   roster& next) const {
@@ -222,6 +202,7 @@ std::string member_admin::replace(const client::member_change& c, const client::
     id = next.find(m.new_name);
     member_record& record = next.records.at(id);
     record.priority = before.priority;
+    record.timetable = before.timetable;
     record.witness = before.witness;
     return {};
   }
@@ -267,7 +248,7 @@ std::string member_admin::plan_one(const client::member_change& c, const client:
     next.records[id].promotes = false;
     return {};
   case member_action::update:
-    return m.priority && m.address.empty() ? std::string() : move(id, m.address, next);
+    return (m.priority || !m.timetable.empty()) && m.address.empty() ? std::string() : move(id, m.address, next);
   case member_action::replace:
     return replace(c, m, id, next);
   case member_action::add:
@@ -320,7 +301,8 @@ member_admin::plan member_admin::plan_of(const client::member_change& c) const {
     if (p.refusal.empty()) {
       node_id id;
       p.refusal = plan_one(c, m, p.next, id);
-      if (p.refusal.empty()) p.refusal = set_kind(c, m, id, p.next);
+      if (p.refusal.empty())
+        p.refusal = set_traits(c.action, m, {seams_.self.id, in_force_, seams_.peers}, p.next.records.at(id));
     }
   if (!p.refusal.empty()) return p;
   p.error = request_errc::refused;

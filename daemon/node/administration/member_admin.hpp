@@ -91,8 +91,6 @@ class member_admin {
   [[nodiscard]] std::string replace(const client::member_change& c, const client::member_spec& m, node_id& id,
                                     roster& next) const;
   [[nodiscard]] std::string move(node_id id, const std::string& address, roster& next) const;
-  [[nodiscard]] std::string set_kind(const client::member_change& c, const client::member_spec& m, node_id id,
-                                     roster& next) const;
   [[nodiscard]] incarnation data_seen_of(node_id id) const;
   [[nodiscard]] std::string unsafe(const roster& next) const;
   [[nodiscard]] std::string too_old(const client::member_change& c, const roster& next) const;

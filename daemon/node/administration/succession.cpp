@@ -18,6 +18,7 @@ constexpr std::uint64_t keeps_up_entries = 10'000; // it may lag so much, becaus
 
 void succession::keep_house(std::uint64_t ticks) {
   now_ = ticks;
+  priorities_.follow(seams_.admin.in_force().records); // a follower warns of a missing time zone before it leads
   if (!leads()) {
     candidate_ = node_id();
     return;
@@ -50,20 +51,22 @@ void succession::seek_preferred() {
   ask(candidate_);
 }
 
-/// The voter with the highest priority, above this node's, that keeps up. The longest log decides between equals.
+/// The voter with the highest priority, above this node's, that keeps up. Between equals, the current candidate
+/// stays, because under load the longest log changes all the time. Otherwise the longest log decides.
 node_id succession::preferred() const {
   const roster& members = seams_.admin.in_force();
   if (members.members.joint()) return {};
-  const auto own = members.records.find(seams_.self);
-  std::uint8_t highest = own == members.records.end() ? client::priority_default : own->second.priority;
+  const std::chrono::milliseconds time(seams_.clock.calendar_ms());
+  std::uint8_t highest = priorities_.of(seams_.self, time);
   log_index longest;
   node_id best;
   for (const raft::peer_progress& p : seams_.core.progress()) {
     const auto record = members.records.find(p.id);
     if (record == members.records.end() || record->second.witness) continue;
     if (!raft::is_voter(members.members, p.id) || !keeps_up(p.id)) continue;
-    const std::uint8_t its = record->second.priority;
-    if (its < highest || (its == highest && (!best || p.match <= longest))) continue;
+    const std::uint8_t its = priorities_.of(p.id, time);
+    if (its < highest || (its == highest && !best)) continue;
+    if (its == highest && p.id != candidate_ && (best == candidate_ || p.match <= longest)) continue;
     highest = its;
     longest = p.match;
     best = p.id;

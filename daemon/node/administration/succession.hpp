@@ -2,8 +2,10 @@
 
 #include "consensus/raft/core.hpp"
 #include "consensus/storage/wal.hpp"
+#include "coro/clock.hpp"
 #include "daemon/client/cluster_status.hpp"
 #include "daemon/node/administration/member_admin.hpp"
+#include "daemon/node/administration/member_priorities.hpp"
 #include "daemon/node/members/node_observer.hpp"
 #include "daemon/node/members/peer_map.hpp"
 #include "wire/peer_sender.hpp"
@@ -21,6 +23,7 @@ namespace quorumd::node {
 class succession {
  public:
   struct seams {
+    const coro::clock& clock; ///< timetables follow its calendar time
     group_id group;
     node_id self;
     raft::core& core;
@@ -33,7 +36,8 @@ class succession {
     const std::string& corrupt; ///< why this node's state is corrupt; empty if it is not
   };
   explicit succession(seams s)
-      : seams_(std::move(s)) {}
+      : seams_(std::move(s))
+      , priorities_(seams_.observer) {}
 
   /// Called a few times a second.
   void keep_house(std::uint64_t ticks);
@@ -52,6 +56,7 @@ class succession {
   void hand_over_to(node_id to, const std::string& why);
 
   const seams seams_;
+  member_priorities priorities_;
   std::uint64_t now_ = 0; ///< ticks, like the other times
   std::uint64_t asked_at_ = 0;
   std::uint64_t handed_over_at_ = 0;

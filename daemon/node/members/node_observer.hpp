@@ -2,10 +2,12 @@
 
 #include "consensus/types/entry.hpp"
 #include "consensus/types/ids.hpp"
+#include "daemon/client/timing_report.hpp"
 #include "daemon/kv/command.hpp"
 #include "daemon/node/members/audit_record.hpp"
 #include "daemon/node/members/roster.hpp"
 
+#include <chrono>
 #include <string>
 
 namespace quorumd::raft {
@@ -38,6 +40,9 @@ class observer {
   virtual void members_changed(const roster&) {}
   virtual void member_refused(node_id, const std::string& /*why*/) {}
   virtual void handing_over(node_id /*to*/, const std::string& /*why*/) {}
+  /// A member's timetable cannot be followed on this machine. Its usual priority counts meanwhile.
+  virtual void timetable_unusable(node_id, const std::string& /*why*/) {}
+  virtual void patience_changed(std::chrono::microseconds /*before*/, const client::timing_report& /*now*/) {}
   /// The cluster's settings have become known, or have changed.
   virtual void settings_changed(const kv::settings&) {}
   /// This member's state is corrupt, and why; empty: it equals the majority's again.

@@ -4,6 +4,7 @@
 #include "consensus/types/hex.hpp"
 #include "consensus/types/invariant.hpp"
 #include "consensus/types/little_endian.hpp"
+#include "daemon/client/timetable.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -90,7 +91,8 @@ introduction introduction_from(const client::members_reply& told) {
                          .begins_anew = false,
                          .void_data = {},
                          .witness = row.witness,
-                         .priority = row.priority};
+                         .priority = row.priority,
+                         .timetable = row.timetable};
     const bool votes = row.role == client::member_role::voter || row.role == client::member_role::incoming;
     const bool voted = row.role == client::member_role::voter || row.role == client::member_role::outgoing;
     if (votes) r.members.voters.push_back(row.id);
@@ -107,7 +109,8 @@ std::vector<std::byte> encode_details(const member_records& records) {
   append_le(out, format);
   append_length<std::uint16_t>(out, records.size());
   for (const auto& [id, r] : records) {
-    append_length<std::uint16_t>(out, roster_record_bytes + r.name.size() + r.address.size() + 1);
+    const std::size_t timetable_bytes = r.timetable.empty() ? 0 : 2 + r.timetable.size();
+    append_length<std::uint16_t>(out, roster_record_bytes + r.name.size() + r.address.size() + 1 + timetable_bytes);
     append_le(out, id.value());
     append_le(out, r.void_data.value());
     append_le(out, static_cast<std::uint8_t>((r.promotes ? promotes_flag : 0) | (r.begins_anew ? anew_flag : 0) |
@@ -117,6 +120,9 @@ std::vector<std::byte> encode_details(const member_records& records) {
     append_text(out, r.name);
     append_text(out, r.address);
     append_le(out, r.priority);
+    if (r.timetable.empty()) continue;
+    append_length<std::uint16_t>(out, r.timetable.size());
+    append_text(out, r.timetable);
   }
   return out;
 }
@@ -136,6 +142,10 @@ std::optional<member_records> decode_details(std::span<const std::byte> details)
     const std::size_t address = load_le<std::uint16_t>(at + 18);
     const std::size_t texts_end = roster_record_bytes + name + address;
     if (bytes < texts_end) return std::nullopt;
+    const std::size_t timetable_at = texts_end + 1 + 2; // after the priority and its own length
+    const std::size_t timetable = bytes < timetable_at ? 0 : load_le<std::uint16_t>(at + texts_end + 1);
+    if (timetable != 0 && (timetable > client::timetable_bytes_max || bytes < timetable_at + timetable))
+      return std::nullopt;
     all[node_id(load_le<std::uint64_t>(at))] = {
         .name = text_of(rest.subspan(roster_record_bytes, name)),
         .address = text_of(rest.subspan(roster_record_bytes + name, address)),
@@ -144,6 +154,7 @@ std::optional<member_records> decode_details(std::span<const std::byte> details)
         .void_data = incarnation(load_le<std::uint64_t>(at + 8)),
         .witness = (load_le<std::uint8_t>(at + 16) & witness_flag) != 0,
         .priority = bytes > texts_end ? load_le<std::uint8_t>(at + texts_end) : client::priority_default,
+        .timetable = timetable == 0 ? std::string() : text_of(rest.subspan(timetable_at, timetable)),
     };
     rest = rest.subspan(bytes);
   }

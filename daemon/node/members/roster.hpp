@@ -28,6 +28,7 @@ struct member_record {
   quorumd::incarnation void_data;
   bool witness = false;                             ///< votes, and has no data; never changes
   std::uint8_t priority = client::priority_default; ///< the member with the highest priority leads if it can
+  std::string timetable{};                          ///< other priorities by the clock (client::timetable); empty: none
 
   [[nodiscard]] bool unnamed() const { return name == address; }
   friend bool operator==(const member_record&, const member_record&) = default;
@@ -77,9 +78,9 @@ struct introduction {
 
 /// The details of an entry of kind `members`, little-endian: version u16 | count u16, then for each member: bytes of
 /// what follows u16 | id u64 | incarnation that is void u64 | flags u8 (1: promotes, 2: begins anew, 4: witness) |
-/// bytes of the name u8 | bytes of the address u16 | name | address | priority u8. A later version may add to the end
-/// of a member, as was done with the priority, which an earlier one does not write. A text that its length has no room
-/// for aborts: it would be read as something else.
+/// bytes of the name u8 | bytes of the address u16 | name | address | priority u8, and with a timetable its bytes u16 |
+/// timetable. A member may end before the priority, and a later version may add to its end. A text that its length has
+/// no room for aborts: it would be read as something else.
 [[nodiscard]] std::vector<std::byte> encode_details(const member_records& records);
 [[nodiscard]] std::optional<member_records> decode_details(std::span<const std::byte> details);
 

@@ -101,8 +101,10 @@ audit_record audit_of(const kv::any_request& what) {
 
 audit_record audit_of(const client::member_change& c) {
   audit_record r{.action = std::string("member ") + client::name_of(c.action)};
-  for (const client::member_spec& m : c.members)
+  for (const client::member_spec& m : c.members) {
     add_word(r.object, m.address.empty() ? m.name : m.name + "=" + m.address);
+    if (!m.timetable.empty()) add_word(r.object, "(" + m.timetable + ")");
+  }
   return r;
 }
 

@@ -12,14 +12,15 @@ constexpr auto patience = std::chrono::milliseconds(500);
 
 status_collector::status_collector(const wire::local_identity& self, group_id group, const raft::core& core,
                                    const applier& state, const storage::wal& wal, wire::peer_sender& transport,
-                                   const member_admin& members)
+                                   const member_admin& members, const timing_service& timing)
     : self_(self)
     , group_(group)
     , core_(core)
     , state_(state)
     , wal_(wal)
     , transport_(transport)
-    , members_(members) {}
+    , members_(members)
+    , timing_(timing) {}
 
 client::status_row status_collector::own_row() const {
   const raft::soft_state soft = core_.soft();
@@ -47,6 +48,7 @@ client::status_row status_collector::own_row() const {
           .witness = state_.is_witness(),
           .keys_hash = state_.is_witness() ? 0 : store.keys_hash(),
           .compacted = store.compacted(),
+          .timing = timing_.report(),
           .corrupt = corrupt_,
           .error = {}};
 }

@@ -36,6 +36,7 @@ struct fake_transport final : wire::peer_sender {
   std::vector<wire::peer_outgoing> sent;
   std::set<node_id> up;
   std::set<node_id> full;
+  std::pair<node_id, coro::duration> patience; ///< the leader, and the patience with it
 
   void send(node_id to, wire::peer_message m) override { sent.push_back({to, std::move(m)}); }
   void send(group_id group, std::vector<raft::outgoing>& messages) override {
@@ -46,6 +47,7 @@ struct fake_transport final : wire::peer_sender {
     for (wire::peer_outgoing& m : messages) sent.push_back(std::move(m));
     messages.clear();
   }
+  void set_patience(node_id with, coro::duration time) override { patience = {with, time}; }
   [[nodiscard]] bool connected(node_id id) const override { return up.contains(id); }
   [[nodiscard]] bool writable(node_id id) const override { return connected(id) && !full.contains(id); }
   [[nodiscard]] std::size_t room(node_id id) const override { return writable(id) ? 1024 * 1024 : 0; }

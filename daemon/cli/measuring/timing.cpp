@@ -1,0 +1,36 @@
+#include "daemon/cli/framework/command_context.hpp"
+#include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/keys/range_pages.hpp"
+#include "daemon/cli/measuring/timing_table.hpp"
+
+namespace quorumd::cli {
+namespace {
+
+coro::task<int> show_timing(command_context* s) {
+  const auto rows = co_await ask_members(s);
+  if (rows.has_error()) co_return complain(rows.error());
+  co_return print(s->json ? timing_json(*rows) : timing_text(*rows));
+}
+
+int run_timing(const invocation& in) {
+  return run_client(in, [](command_context& s) { return show_timing(&s); });
+}
+
+} // namespace
+
+command_spec timing_command() {
+  return {.name = "timing",
+          .summary = "show how long each member waits for a silent leader, and why",
+          .details = "A follower gives its leader up after some silence: its patience. With raft.timing: measured,\n"
+                     "each follower derives it from how late the leader is heard.\n"
+                     "\n"
+                     "Prints for each member the patience in force and its reason. For each follower, it adds the\n"
+                     "measured lateness, and the false alarms that other timeouts would have raised in the last day.\n"
+                     "A false alarm is a silence of a leader that was well. It causes an election if a majority has\n"
+                     "one at the same time. docs/timing.md explains the rules.",
+          .examples = {"quorumd timing", "quorumd timing --output json"},
+          .run = run_timing};
+}
+
+} // namespace quorumd::cli

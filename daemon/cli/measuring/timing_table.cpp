@@ -1,0 +1,138 @@
+#include "daemon/cli/measuring/timing_table.hpp"
+
+#include "daemon/cli/framework/escapes.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <vector>
+
+namespace quorumd::cli {
+namespace {
+
+using client::timeout_text;
+
+double in_milliseconds(std::chrono::microseconds time) {
+  return static_cast<double>(time.count()) / 1000;
+}
+
+std::string printed_name(const client::status_row& r) {
+  std::string name;
+  append_escaped(name, r.name);
+  return name;
+}
+
+std::string observed_text(std::chrono::microseconds time) {
+  using namespace std::chrono_literals;
+  if (time >= 23h) return "the last day";
+  if (time >= 2h) return counted(static_cast<std::uint64_t>(time / 1h), "hour");
+  if (time >= 2min) return counted(static_cast<std::uint64_t>(time / 1min), "minute");
+  return counted(static_cast<std::uint64_t>(time / 1s), "second");
+}
+
+std::string alarms_text(std::uint32_t alarms) {
+  return alarms == 0 ? "none" : grouped(alarms);
+}
+
+/// The configured timeout comes first, and then the others.
+std::string other_timeouts(const client::timing_report& t) {
+  const auto configured = std::ranges::find(t.line.alarms, t.configured, &client::alarm_count::timeout);
+  const std::uint32_t alarms = configured == t.line.alarms.end() ? 0 : configured->alarms;
+  std::string out = "  election_timeout " + timeout_text(t.configured) + ": " +
+                    (alarms == 0 ? "no false alarm" : counted(alarms, "false alarm")) + " in " +
+                    observed_text(t.line.observed);
+  for (const client::alarm_count& c : t.line.alarms)
+    if (c.timeout != t.configured) out += "; " + timeout_text(c.timeout) + ": " + alarms_text(c.alarms);
+  return out + "\n  measured patience, now " + timeout_text(t.advised) + ": " + alarms_text(t.line.advised_alarms) +
+         "\n";
+}
+
+std::string paragraph_of(std::span<const client::status_row> rows, const client::status_row& r) {
+  std::string out = printed_name(r);
+  if (!r.error.empty()) {
+    out += ": ";
+    append_escaped(out, r.error);
+    return out + "\n";
+  }
+  if (!r.timing) return out + ": its version does not report its timing\n";
+  const client::timing_report& t = *r.timing;
+  const bool leads = r.role == raft::role::leader;
+  const auto leader = std::ranges::find(rows, r.leader, &client::status_row::id);
+  out += leads ? " leads" : leader == rows.end() ? " knows no leader" : " follows " + printed_name(*leader);
+  out += std::string(" (raft.timing: ") + client::name_of(t.mode) + ")\n  " + patience_text(t) + "\n";
+  if (t.mode == client::timing_mode::fixed) return out;
+  if (t.false_elections != 0) out += "  " + counted(t.false_elections, "false election") + " since its start\n";
+  if (leads) return out + "  a heartbeat leaves every " + timeout_text(t.heartbeat) + "\n";
+  if (t.line.alarms.empty() && t.heartbeat.count() == 0 && r.leader)
+    return out + "  nothing is measured: the leader has fixed timing, or runs an older version\n";
+  if (t.line.alarms.empty()) return out + "  nothing is measured yet\n";
+  return out + "  the leader was late by " + timeout_text(t.line.largest) + " at most in ten minutes, and by " +
+         timeout_text(t.line.percentile) + " at p99.9 of a day\n" + other_timeouts(t);
+}
+
+void append_line(json_writer& w, const client::line_report& line) {
+  w.begin_object().key("observed_seconds").number(in_milliseconds(line.observed) / 1000, 0);
+  w.key("largest_lateness_ms").number(in_milliseconds(line.largest), 1);
+  w.key("p999_lateness_ms").number(in_milliseconds(line.percentile), 0);
+  w.key("advised_alarms").number(line.advised_alarms).key("timeouts").begin_array();
+  for (const client::alarm_count& c : line.alarms)
+    w.begin_object()
+        .key("timeout_ms")
+        .number(in_milliseconds(c.timeout), 0)
+        .key("alarms")
+        .number(c.alarms)
+        .end_object();
+  w.end_array().end_object();
+}
+
+void append_timing(json_writer& w, const client::timing_report& t) {
+  w.key("mode").text(client::name_of(t.mode));
+  append_patience(w, t);
+  w.key("election_timeout_ms").number(in_milliseconds(t.configured), 0);
+  if (t.mode == client::timing_mode::fixed) return;
+  w.key("advised_ms").number(in_milliseconds(t.advised), 0).key("heartbeat_ms").number(in_milliseconds(t.heartbeat), 0);
+  w.key("false_elections").number(t.false_elections);
+  if (!t.line.alarms.empty()) append_line(w.key("line"), t.line);
+}
+
+} // namespace
+
+std::string timing_text(std::span<const client::status_row> rows) {
+  std::string out;
+  for (const client::status_row& r : rows) out += (out.empty() ? "" : "\n") + paragraph_of(rows, r);
+  return out;
+}
+
+std::string timing_json(std::span<const client::status_row> rows) {
+  std::string out;
+  json_writer w(out);
+  w.begin_array();
+  for (const client::status_row& r : rows) {
+    w.begin_object().key("name").text(r.name);
+    if (r.error.empty())
+      w.key("role").text(client::role_of(r));
+    else
+      w.key("error").text(r.error);
+    if (r.timing) append_timing(w, *r.timing);
+    w.end_object();
+  }
+  w.end_array();
+  return out + "\n";
+}
+
+std::string patience_text(const client::timing_report& t) {
+  return "patience " + timeout_text(t.patience) + ": " + client::reason_text(t);
+}
+
+std::string changed_patience(std::span<const client::status_row> rows) {
+  std::string out;
+  for (const client::status_row& r : rows)
+    if (r.timing && r.timing->patience != r.timing->configured)
+      out += printed_name(r) + " has " + patience_text(*r.timing) + ". ";
+  return out.empty() ? out : out + "See 'quorumd timing'";
+}
+
+void append_patience(json_writer& w, const client::timing_report& t) {
+  w.key("patience_ms").number(in_milliseconds(t.patience), 0).key("patience_reason").text(client::name_of(t.reason));
+}
+
+} // namespace quorumd::cli

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace quorumd::client {
+
+enum class timing_mode : std::uint8_t {
+  fixed = 0,    ///< the node uses the configured values, and measures nothing
+  advise = 1,   ///< it measures, and uses the configured values
+  measured = 2, ///< it measures, and uses the result
+};
+
+/// The reason for the last change of a node's patience.
+enum class patience_reason : std::uint8_t {
+  configured = 0,     ///< it began anew, with this leader
+  late = 1,           ///< it rose, because the leader was heard late
+  calm = 2,           ///< it fell
+  false_election = 3, ///< it doubled, because a leader was replaced although it was well
+  idle = 4,           ///< it covers six heartbeats of a leader that has no clients
+  followers = 5,      ///< it rose on a leader, because a follower is patient or was heard late
+};
+
+/// The number of silences that reached a timeout.
+struct alarm_count {
+  std::chrono::microseconds timeout{};
+  std::uint32_t alarms = 0;
+
+  friend bool operator==(const alarm_count&, const alarm_count&) = default;
+};
+inline constexpr std::size_t alarm_counts_max = 32;
+
+/// A follower's measurements of the line from its leader, for the last day.
+struct line_report {
+  std::chrono::microseconds observed{};   ///< for how long it was measured
+  std::chrono::microseconds largest{};    ///< the largest lateness of the last ten minutes
+  std::chrono::microseconds percentile{}; ///< the 99.9th percentile of each second's largest lateness
+  std::uint32_t advised_alarms = 0;       ///< silences that reached the advised patience of their moment
+  /// Ascending. They include the configured timeout, and the least one without an alarm.
+  std::vector<alarm_count> alarms{};
+
+  friend bool operator==(const line_report&, const line_report&) = default;
+};
+
+/// A node's timeouts, and the reasons for them.
+struct timing_report {
+  timing_mode mode = timing_mode::fixed;
+  patience_reason reason = patience_reason::configured;
+  std::chrono::microseconds patience{};   ///< in force
+  std::chrono::microseconds heartbeat{};  ///< the leader's interval; 0: unknown
+  std::chrono::microseconds configured{}; ///< raft.election_timeout
+  std::chrono::microseconds advised{};    ///< the patience that the measurements ask for
+  std::uint64_t false_elections = 0;      ///< since the node's start
+  line_report line{};
+
+  friend bool operator==(const timing_report&, const timing_report&) = default;
+};
+
+/// As in the configuration file.
+[[nodiscard]] const char* name_of(timing_mode mode);
+/// One word, for programs.
+[[nodiscard]] const char* name_of(patience_reason reason);
+/// The reason for the patience in force, for people.
+[[nodiscard]] std::string reason_text(const timing_report& r);
+/// `0.3ms`, `740ms`, `2.5s`
+[[nodiscard]] std::string timeout_text(std::chrono::microseconds time);
+
+} // namespace quorumd::client
