@@ -1,6 +1,6 @@
 # The simulator: real nodes on virtual time, where one seed decides everything.
 quorumd_library(sim_world
-  SOURCES seeds.cpp words.cpp coverage.cpp ready_handlers.cpp scheduler.cpp fiber.cpp sim_worker.cpp sim_network.cpp connection.cpp checkers/history.cpp checkers/model.cpp
+  SOURCES seeds.cpp words.cpp coverage.cpp ready_handlers.cpp scheduler.cpp fiber.cpp sim_worker.cpp sim_network.cpp connection.cpp timing/weather.cpp checkers/history.cpp checkers/model.cpp
           checkers/linearizability.cpp checkers/cluster_checkers.cpp checkers/change_history.cpp
           checkers/watch_checker.cpp checkers/list_checker.cpp checkers/lease_checker.cpp checkers/service_checker.cpp checkers/members_checker.cpp checkers/rights_checker.cpp
   USES quorumd_types quorumd_coro quorumd_kv quorumd_model)
@@ -19,14 +19,14 @@ quorumd_library(sim_cluster
           clients.cpp client_sessions.cpp port_clients.cpp load.cpp renewals.cpp lease_cycles.cpp watchers.cpp member_changes.cpp nemesis.cpp edited_file.cpp
           etcd/dialer.cpp etcd/callers.cpp etcd/informers.cpp looks.cpp surroundings.cpp tenants.cpp
           overrides.cpp run.cpp children.cpp sweep.cpp corpus.cpp guided.cpp shrink.cpp explain.cpp arguments.cpp
-          drills.cpp etcd/text_client.cpp
+          drills.cpp etcd/text_client.cpp timing/cluster_weather.cpp timing/steady_writer.cpp timing/timing_drills.cpp
   USES quorumd_sim_world quorumd_sim_etcd quorumd_types quorumd_coro quorumd_raft quorumd_storage quorumd_kv quorumd_kv_codec
        quorumd_client quorumd_api quorumd_wire quorumd_node quorumd_memory_files quorumd_bug_names)
 
 quorumd_test(sim
   SOURCES checkers/linearizability_test.cpp checkers/cluster_checkers_test.cpp checkers/watch_checker_test.cpp checkers/list_checker_test.cpp
           checkers/lease_checker_test.cpp checkers/service_checker_test.cpp checkers/members_checker_test.cpp
-          network_test.cpp etcd/line_test.cpp checkers/promotion_checker_test.cpp
+          network_test.cpp etcd/line_test.cpp checkers/promotion_checker_test.cpp timing/weather_test.cpp
   USES quorumd_sim_world quorumd_sim_etcd)
 
 # These move hundreds of megabytes, which takes ten minutes under a sanitizer.
@@ -52,6 +52,18 @@ add_executable(quorumd_sim main.cpp)
 target_link_libraries(quorumd_sim PRIVATE quorumd_sim_cluster)
 quorumd_precompile(quorumd_sim)
 add_dependencies(release_tests quorumd_sim)
+
+# ./dev timing: figures and training for measured timeouts.
+if(NOT QUORUMD_SANITIZE)
+  add_executable(quorumd_timing timing/main.cpp timing/trace_replay.cpp timing/training.cpp timing/weather_trial.cpp)
+  target_link_libraries(quorumd_timing PRIVATE quorumd_sim_cluster)
+  quorumd_precompile(quorumd_timing)
+  add_dependencies(release_tests quorumd_timing)
+  add_test(NAME sim/timing-calm COMMAND quorumd_timing calm 100)
+  add_test(NAME sim/timing-bursts COMMAND quorumd_timing bursts)
+  add_test(NAME sim/timing-table COMMAND quorumd_timing check)
+  set_tests_properties(sim/timing-calm sim/timing-bursts sim/timing-table PROPERTIES LABELS sim TIMEOUT 600)
+endif()
 
 # ./dev sim runs the tests that are omitted here, and longer sweeps.
 include(ProcessorCount)

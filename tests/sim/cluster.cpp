@@ -144,6 +144,7 @@ void cluster::boot(member& m) {
       plan_, m.id, m.starts, m.told ? &*m.told : nullptr, m.file ? &*m.file : nullptr);
   m.now = member::phase::up;
   m.seen_any = false;
+  m.patience = {};
   m.sent = {};
   const auto opened = m.proc->open();
   if (m.now != member::phase::up) return; // it crashed during recovery
@@ -393,6 +394,7 @@ void cluster::after_step() {
     if (m->now == member::phase::up && m->id.value() == clock_.last_owner()) look_at(*m);
     if (m->now == member::phase::up && m->id.value() == clock_.last_owner()) look_at_leader(*m);
     if (m->now == member::phase::up && m->id.value() == clock_.last_owner()) look_at_learners(*m);
+    if (m->now == member::phase::up && m->id.value() == clock_.last_owner()) look_at_patience(*m);
   }
   look_at_service();
 }

@@ -139,6 +139,7 @@ class cluster {
   void look_at_leases(const member& leads);
   void look_at_memory(const member& m, const raft::core& core);
   void look_at_learners(member& m);
+  void look_at_patience(member& m);
   void set_pace(const member& m);
   void look_at_start(member& m);
   void look_at_files(member& m);

@@ -114,7 +114,7 @@ void connection::send(int from, pipe::segment s) {
   ++net.counters_.segments;
   net.counters_.bytes += s.bytes.size();
   p.segments.push_back(std::move(s));
-  p.last = std::max(p.last, sent + net.delay());
+  p.last = std::max(p.last, sent + net.delay() + net.transit(ends[from].host, ends[1 - from].host, sent));
   net.clock_.at(p.last, [self = shared_from_this(), to = 1 - from] { self->arrive(to); });
 }
 

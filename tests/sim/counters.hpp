@@ -92,6 +92,8 @@ enum class counter : std::size_t {
   api_fragments,
   held_up_threads,
   lost_newcomers,
+  patience_rose,
+  patience_fell,
   count,
 };
 
@@ -184,6 +186,8 @@ inline constexpr std::array<counter_info, static_cast<std::size_t>(counter::coun
     {"fragments of watched revisions", true},
     {"threads held up", true},
     {"disks lost while their member joined", true},
+    {"rises of a patience", true},
+    {"falls of a patience", true},
 }};
 
 class counters {

@@ -7,7 +7,7 @@
 #include <vector>
 
 // Checks of the members besides their logs: promises to a leader, memory, learners that wait for
-// promotion, and measured times.
+// promotion, patience, and measured times.
 namespace quorumd::sim {
 
 using namespace std::chrono_literals;
@@ -58,6 +58,24 @@ void cluster::look_at_learners(member& m) {
       learners.push_back({p.id, p.match});
   }
   complain(promotions_.look(learners, g.core().last_index(), clock_.now()));
+}
+
+void cluster::member::patience_changed(std::chrono::microseconds before, const client::timing_report& t) {
+  note("has a patience of " + client::timeout_text(t.patience) + ": " + client::reason_text(t));
+  ++owner.counters_[t.patience > before ? counter::patience_rose : counter::patience_fell];
+}
+
+void cluster::look_at_patience(member& m) {
+  if (!plan_.measures_timing() || clock_.now() < m.look_at_patience_again) return;
+  m.look_at_patience_again = clock_.now() + 10ms;
+  const node::timing_options& o = plan_.group.timing;
+  const client::timing_report t = m.group().timing();
+  const patience_checker::rules r{.least = std::min(o.least, t.configured),
+                                  .most = plan_.patience_most(),
+                                  .minute = o.minute,
+                                  .tick = plan_.group.tick};
+  if (const std::string wrong = m.patience.look(r, t, m.group().soft(), clock_.now()); !wrong.empty())
+    complain(name_of(m.id) + " " + wrong);
 }
 
 /// Pauses one of the node's threads while the others continue.

@@ -201,7 +201,7 @@ void cluster::look_at_leader(member& m) {
     return;
   }
   m.look_again = clock_.now() + 5ms;
-  const coro::duration timeout = plan_.group.tick * plan_.group.raft.election_ticks;
+  const coro::duration timeout = plan_.patience_most();
   const std::uint64_t one = m.id.value();
   for (const auto& other : members_) {
     const std::uint64_t two = other->id.value();

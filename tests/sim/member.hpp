@@ -1,5 +1,6 @@
 #pragma once
 
+#include "tests/sim/checkers/patience_checker.hpp"
 #include "tests/sim/cluster.hpp"
 
 #include <map>
@@ -37,6 +38,7 @@ class cluster::member final : public coro::fatal_hook,
     if (!why.empty() && !owner.plan_.false_rows)
       owner.complain("n" + std::to_string(id.value()) + " found its state corrupt: " + why);
   }
+  void patience_changed(std::chrono::microseconds before, const client::timing_report& t) override;
   void snapshot_failed(const std::string& why) override { note("snapshot failed: " + why); }
   void snapshot_sending(node_id to, log_index index) override;
   void snapshot_send_ended(node_id to, log_index, const std::string& why) override;
@@ -104,6 +106,8 @@ class cluster::member final : public coro::fatal_hook,
   };
   sight seen;
   bool seen_any = false;
+  patience_checker patience;
+  coro::time_point look_at_patience_again;
   std::map<node_id, log_index> sending; ///< snapshots under way
   node::snapshot_traffic sent;          ///< snapshots sent by the current process, as counted so far
   log_index recovered;                  ///< commit index in its log when the current process started

@@ -89,6 +89,14 @@ constexpr std::array mutants{
     mutant{bug::allow_nested, 15},
     mutant{bug::keep_tokens, 15},
     mutant{bug::keep_lost_watches, 15},
+    mutant{bug::count_own_pause, 29},
+    mutant{bug::lower_at_once, 29},
+    mutant{bug::heartbeat_untied, 29},
+    mutant{bug::keep_promise_in, 29},
+    mutant{bug::keep_old_line, 29},
+    mutant{bug::close_by_heartbeats, 29},
+    mutant{bug::witness_by_patience, 93},
+    mutant{bug::keep_removed_patience, 29},
 };
 
 } // namespace

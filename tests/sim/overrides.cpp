@@ -64,6 +64,7 @@ void make_plain(plan& p, std::string_view part) {
   } else if (part == "network") {
     const std::size_t line = p.network.bytes_a_second;
     p.network = usual.network;
+    p.weather.reset();
     p.network.bytes_a_second = line;
   } else if (part == "lines") {
     p.network.bytes_a_second = usual.network.bytes_a_second;
@@ -80,6 +81,7 @@ void make_plain(plan& p, std::string_view part) {
   } else if (part == "node") {
     node::group_options o = usual.group;
     o.raft = p.group.raft;
+    o.timing = p.group.timing;
     o.snapshots = p.group.snapshots;
     o.transfers = p.group.transfers;
     o.leases = p.group.leases;

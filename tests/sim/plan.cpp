@@ -295,6 +295,8 @@ std::string describe(const plan& p) {
   time("snapshot us", p.snapshot_worker.most);
   number("pause part", p.log_worker.pause_part);
   number("raft: election ticks", p.group.raft.election_ticks);
+  s += std::string("timing ") + client::name_of(p.group.timing.mode) + ", ";
+  if (p.weather) s += "weather " + std::string(climate_names[static_cast<std::size_t>(p.weather->kind)]) + ", ";
   number("append bytes", p.group.raft.append_bytes_max);
   number("inflight", p.group.raft.inflight_appends_max);
   number("inflight bytes", p.group.raft.inflight_bytes_max);
@@ -351,7 +353,7 @@ std::string describe(const plan& p) {
 /// commit is possible. Correct runs need at most a fifth of this time.
 coro::duration plan::failover_most() const {
   const coro::duration streams = 2 * (transport.connect_timeout + transport.redial_max);
-  const coro::duration lost = group.tick * (group.raft.election_ticks + 2 * lease_ticks);
+  const coro::duration lost = patience_most() + group.tick * (2 * lease_ticks);
   return streams + lost + 5 * election_timeout() + 20 * log_worker.most + 500ms;
 }
 

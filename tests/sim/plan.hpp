@@ -68,8 +68,9 @@ struct load_plan {
   std::uint64_t leases = 0; ///< grants, renewals, revocations and expiries of leases, which puts refer to
   bool fixed_lease = false; ///< one of them has a fixed id, which is granted and revoked repeatedly
   std::uint64_t watchers = 0;
-  bool tenants = false; ///< authentication is on, and tenants are the only clients
-  bool drills = false;  ///< the run consists of drills
+  bool tenants = false;       ///< authentication is on, and tenants are the only clients
+  bool drills = false;        ///< the run consists of drills
+  bool timing_drills = false; ///< or of drills for measured timeouts
 
   /// Hosts that are not nodes.
   [[nodiscard]] std::uint64_t hosts() const { return lines + api_clients + informers; }
@@ -94,6 +95,7 @@ struct plan {
   std::uint64_t packers = 0;             ///< one bit for each member that compresses its snapshots
   coro::duration visit_cost{};           ///< for one visited record
   network_options network;
+  std::optional<weather_options> weather{}; ///< until the cluster is healed
   worker_options log_worker;
   worker_options prepare_worker;
   worker_options snapshot_worker;
@@ -140,7 +142,7 @@ struct plan {
         log_worker.stall_per_mille + prepare_worker.stall_per_mille + snapshot_worker.stall_per_mille != 0;
     const bool slow = log_worker.most > election_timeout() / 2 || slow_member != 0;
     return !changes_members() && !stalls && !slow && snapshot_worker.per_mib == coro::duration::zero() &&
-           network.slow_per_mille == 0 && network.bytes_a_second == 0;
+           network.slow_per_mille == 0 && network.bytes_a_second == 0 && !weather;
   }
   [[nodiscard]] coro::duration failover_most() const;
   /// The options of that member's log worker.
@@ -148,7 +150,13 @@ struct plan {
     return id.value() <= fast_disks ? worker_options() : log_worker;
   }
   /// The maximum time for one election.
-  [[nodiscard]] coro::duration election_timeout() const { return group.tick * (2 * group.raft.election_ticks); }
+  [[nodiscard]] coro::duration election_timeout() const { return 2 * patience_most(); }
+  [[nodiscard]] bool measures_timing() const { return group.timing.mode == client::timing_mode::measured; }
+  /// The upper bound of every node's patience.
+  [[nodiscard]] coro::duration patience_most() const {
+    const coro::duration configured = group.tick * group.raft.election_ticks;
+    return measures_timing() ? std::max<coro::duration>(configured, group.timing.most) : configured;
+  }
 };
 
 /// Describes the plan in a trace.

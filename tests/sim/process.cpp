@@ -18,10 +18,11 @@ prng draw(const scheduler& clock, node_id id, std::uint64_t start, std::uint64_t
   return clock.random().fork(1000 + id.value()).fork(start).fork(what);
 }
 
-/// Features that a version with sessions, witnesses and leases may lack. They concern the transfer of snapshots, frames
-/// and lost entries.
+/// Features that a version with sessions, witnesses and leases may lack. They concern the transfer of snapshots,
+/// frames, lost entries and timing.
 constexpr std::uint64_t later_features = wire::feature_packed_chunks | wire::feature_delegated_snapshots |
-                                         wire::feature_pieces | wire::feature_lent_entries | wire::feature_known_blocks;
+                                         wire::feature_pieces | wire::feature_lent_entries |
+                                         wire::feature_known_blocks | wire::feature_timing;
 
 } // namespace
 

@@ -12,6 +12,8 @@
 #include "tests/sim/nemesis.hpp"
 #include "tests/sim/renewals.hpp"
 #include "tests/sim/tenants.hpp"
+#include "tests/sim/timing/cluster_weather.hpp"
+#include "tests/sim/timing/timing_drills.hpp"
 #include "tests/sim/watchers.hpp"
 
 #include <algorithm>
@@ -51,11 +53,16 @@ class run final : private cluster::listener {
   run_result result() {
     std::optional<tenants> users;
     std::optional<drills> practice;
+    std::optional<timing_drills> timing_practice;
     if (plan_.load.tenants) {
       try_rights(users.emplace(clock_, cluster_, counters_));
     } else if (plan_.load.drills) {
       cluster_.boot_all();
       practice.emplace(clock_, cluster_, plan_, std::bind_front(&run::until, this)).run();
+      end_coverage();
+    } else if (plan_.load.timing_drills) {
+      cluster_.boot_all();
+      timing_practice.emplace(clock_, cluster_, plan_, std::bind_front(&run::until, this)).run();
       end_coverage();
     } else {
       trouble();
@@ -79,6 +86,7 @@ class run final : private cluster::listener {
     watchers_.stop();
     nemesis_.stop();
     changes_.stop();
+    if (weather_) weather_->stop();
     cluster_.shut_down();
     return r;
   }
@@ -128,6 +136,7 @@ class run final : private cluster::listener {
   void trouble() {
     if (clock_.trace().printing()) clock_.trace().note(clock_.now(), describe(plan_));
     cluster_.boot_all();
+    if (plan_.weather) weather_.emplace(clock_, cluster_, *plan_.weather);
     clients_.start();
     if (plan_.load.leases != 0 && plan_.load.fixed_lease) cycles_.start();
     watchers_.start();
@@ -173,6 +182,7 @@ class run final : private cluster::listener {
   void recovery() {
     nemesis_.stop();
     changes_.finish();
+    if (weather_) weather_->stop();
     cluster_.heal();
     clients_.go_on(4000);
     tell("all faults are healed");
@@ -256,7 +266,7 @@ class run final : private cluster::listener {
     if (!until([&] { return clients_.idle() && renewals_.idle(); }, 10s + clients_.operation_most()))
       cluster_.complain("a client waits for ever");
     // With a small window and a long line, a client reads only a hundred kilobytes a second.
-    if (!until([&] { return informers_.why_behind().empty(); }, 120s)) cluster_.complain(informers_.why_behind());
+    if (!until([&] { return informers_.why_behind().empty(); }, 400s)) cluster_.complain(informers_.why_behind());
     informers_.leave();
     // Requests that clients gave up before their deadline must be answered by then.
     if (!until([&] { return cluster_.why_ports_hold().empty(); }, 10s)) cluster_.complain(cluster_.why_ports_hold());
@@ -323,6 +333,7 @@ class run final : private cluster::listener {
   etcd::informers informers_;
   nemesis nemesis_;
   member_changes changes_;
+  std::optional<cluster_weather> weather_;
 };
 
 } // namespace

@@ -114,9 +114,11 @@ class host_network final : public coro::network {
   static coro::task<result<std::unique_ptr<coro::stream>>> dial(fabric* f, host_id from, coro::loop* owner,
                                                                 coro::endpoint to, coro::duration timeout) {
     const coro::time_point limit = owner->now() + timeout;
-    const coro::duration there = f->delay();
-    co_await owner->timers().sleep_for(std::min(there, timeout));
     const std::string name = to_string(to);
+    const coro::duration by_weather = f->dial_delay(from, f->listening(name));
+    const coro::duration there = f->delay() + by_weather;
+    co_await owner->timers().sleep_for(std::min(there, timeout));
+    if (by_weather >= timeout) co_return error_code(failed::timed_out);
     const bool refused = f->random_.per_mille(f->options_.refuse_per_mille);
     const listener* target = f->listening(name);
     const bool lost =
@@ -156,6 +158,16 @@ std::unique_ptr<coro::network> fabric::attach(host_id h) {
 coro::duration fabric::delay() {
   const bool slow = random_.per_mille(options_.slow_per_mille);
   return random_.between(options_.delay_least, slow ? options_.slow_most : options_.delay_most);
+}
+
+coro::duration fabric::transit(host_id from, host_id to, coro::time_point leaves) {
+  return weather_ == nullptr ? coro::duration()
+                             : weather_->transit(from, to, clock_.elapsed() + (leaves - clock_.now()));
+}
+
+coro::duration fabric::dial_delay(host_id from, const listener* to) {
+  if (weather_ == nullptr || to == nullptr) return {};
+  return weather_->dial(from, to->host(), clock_.elapsed()) + weather_->dial(to->host(), from, clock_.elapsed());
 }
 
 coro::time_point fabric::sent(host_id from, host_id to, std::size_t bytes) {

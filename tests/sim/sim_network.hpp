@@ -2,6 +2,7 @@
 
 #include "coro/net.hpp"
 #include "tests/sim/scheduler.hpp"
+#include "tests/sim/timing/weather.hpp"
 
 #include <cstdint>
 #include <map>
@@ -84,6 +85,8 @@ class fabric {
   /// Uses new random numbers from the clock.
   void draw_anew() { random_ = clock_.random().fork(2); }
   void set_options(network_options o) { options_ = o; }
+  /// Adds the weather's delays and losses to all lines. Null: none. It must live until it is replaced.
+  void set_weather(weather* w) { weather_ = w; }
   [[nodiscard]] const network_options& options() const { return options_; }
   [[nodiscard]] const network_counters& counters() const { return counters_; }
 
@@ -94,6 +97,9 @@ class fabric {
   friend class host_network;
 
   [[nodiscard]] coro::duration delay();
+  /// The weather's delay for a segment that leaves at that time, and for a dial that begins now.
+  [[nodiscard]] coro::duration transit(host_id from, host_id to, coro::time_point leaves);
+  [[nodiscard]] coro::duration dial_delay(host_id from, const listener* to);
   void maybe_flip(host_id from, host_id to, std::vector<std::byte>& bytes);
   /// The time when that many more bytes have left, after all earlier data between the two hosts.
   [[nodiscard]] coro::time_point sent(host_id from, host_id to, std::size_t bytes);
@@ -103,6 +109,7 @@ class fabric {
   scheduler& clock_;
   network_options options_;
   prng random_;
+  weather* weather_ = nullptr;
   network_counters counters_;
   std::set<std::pair<host_id, host_id>> blocked_;
   std::map<std::pair<host_id, host_id>, std::uint64_t> garbled_; ///< the next bits to flip, by sender and receiver

@@ -149,6 +149,35 @@ void have_drills(plan& o) {
   o.spares = 1;
 }
 
+/// A minute of the timeouts' controller passes in a fraction of a second, so that the patience moves within a run.
+void measure_timing(plan& o, prng p) {
+  node::timing_options& t = o.group.timing;
+  t.mode = p.below(4) == 0 ? client::timing_mode::advise : client::timing_mode::measured;
+  t.minute = p.pick(std::array<node::micros, 2>{120ms, 600ms});
+  t.most = 600ms;
+  if (p.coin()) t.policy = &node::learned_margin();
+  // The calm phase allows no false alarm, and these runs delay heartbeats there for the first time.
+  const bool sudden_delays =
+      o.network.bytes_a_second != 0 || o.load.large_per_mille != 0 || o.visit_cost > 1us || o.network.delay_most >= 5ms;
+  if (sudden_delays) t.least = 300ms;
+}
+
+void have_weather(plan& o, prng p) {
+  have_patience(o);
+  o.weather = {.kind = p.pick(std::array{climate::bursts, climate::satellite, climate::radio, climate::starved}),
+               .haste = 20};
+  o.fault_pause_most = 3s;
+}
+
+void have_timing_drills(plan& o) {
+  become_steady(o);
+  o.load = {.clients = 0, .timing_drills = true};
+  o.network.reset_on_heal_per_mille = 0;
+  o.group.timing = {.mode = client::timing_mode::measured, .most = 3s, .minute = 300ms};
+  o.first_witness = o.seed % 128 == 93;
+  o.spares = o.first_witness ? 0 : 1; // a plan without spares may not change its members
+}
+
 } // namespace
 
 void draw_surroundings(plan& o, const seeds::of_plan& root) {
@@ -157,12 +186,16 @@ void draw_surroundings(plan& o, const seeds::of_plan& root) {
   if (o.seed % 64 == 11) return stay_uneven(o, root.fork(73));
   if (o.seed % 64 == 21) return stay_on_leases(o);
   if (o.seed % 64 == 27) return stay_far(o);
+  if (o.seed % 64 == 29) return have_timing_drills(o);
   const bool plain_lines = o.network.bytes_a_second == 0 && o.load.large_per_mille == 0 && o.absent == 0;
   prng which = root.fork(70);
   const std::uint64_t drawn = which.below(16);
   if (plain_lines && drawn == 0) become_slow(o, root.fork(71));
   if (plain_lines && drawn == 1 && o.spares != 0) become_far(o, root.fork(72));
   if (plain_lines && drawn == 2) become_uneven(o, root.fork(73));
+  const bool has_weather = plain_lines && (drawn == 3 || drawn == 4);
+  if (has_weather) have_weather(o, root.fork(121));
+  if (has_weather || (drawn > 4 && root.fork(120).coin())) measure_timing(o, root.fork(122));
   prng threads = root.fork(74);
   if (threads.below(o.lease_ticks != 0 ? 2 : 8) == 0)
     o.hold_pause_most = threads.pick(std::array<coro::duration, 2>{500ms, 2s});
