@@ -8,8 +8,11 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
+#include <memory>
 #include <optional>
 #include <string>
+#include <thread>
 #include <vector>
 
 namespace {
@@ -67,10 +70,51 @@ double gap_after(int signal, cluster& c, writer& w, std::size_t leader) {
   return milliseconds_of(clock_type::now() - *last);
 }
 
-void measure(const char* what, int signal) {
+std::size_t rounds_wanted() {
   const char* wanted = std::getenv("FAILOVER_ROUNDS");
-  const std::size_t rounds =
-      wanted == nullptr ? rounds_default : static_cast<std::size_t>(std::max(1, std::atoi(wanted)));
+  return wanted == nullptr ? rounds_default : static_cast<std::size_t>(std::max(1, std::atoi(wanted)));
+}
+
+void report(const char* what, std::vector<double> gaps) {
+  std::sort(gaps.begin(), gaps.end());
+  std::printf("write gap, %s, %zu rounds: median %.0f ms, worst %.0f ms\n", what, gaps.size(),
+              gaps[(gaps.size() - 1) / 2], gaps.back());
+  CHECK(gaps.back() < 20000);
+}
+
+/// The processor time of all threads of the cluster's nodes, in milliseconds.
+double processor_ms(cluster& c) {
+  double sum = 0;
+  for (std::size_t i = 0; i < c.size(); ++i)
+    for (const auto& thread : std::filesystem::directory_iterator("/proc/" + std::to_string(c.node(i).pid()) + "/task"))
+      sum += std::strtod(read_file(thread.path() / "schedstat").c_str(), nullptr) / 1e6;
+  return sum;
+}
+
+using clusters = std::vector<std::unique_ptr<cluster>>;
+
+/// Small files, because many clusters share the disk.
+clusters start_clusters(const std::string& timing, std::size_t count) {
+  clusters all;
+  while (all.size() < count) {
+    all.push_back(std::make_unique<cluster>(
+        timing + std::to_string(all.size()),
+        cluster_options{.set = {"raft.timing=" + timing, "storage.segment_bytes=4MiB", "storage.reserve_bytes=8MiB"}}));
+    all.back()->start_all();
+    all.back()->wait_all_healthy();
+  }
+  return all;
+}
+
+/// The mean for one node.
+double processor_ms(const clusters& all) {
+  double sum = 0;
+  for (const auto& c : all) sum += processor_ms(*c) / static_cast<double>(c->size());
+  return sum / static_cast<double>(all.size());
+}
+
+void measure(const char* what, int signal) {
+  const std::size_t rounds = rounds_wanted();
   cluster c("failover");
   c.start_all();
   writer w(c);
@@ -84,10 +128,7 @@ void measure(const char* what, int signal) {
     c.kill(leader);
     c.start(leader);
   }
-  std::sort(gaps.begin(), gaps.end());
-  std::printf("write gap, %s, %zu rounds: median %.0f ms, worst %.0f ms\n", what, rounds, gaps[(rounds - 1) / 2],
-              gaps.back());
-  CHECK(gaps.back() < 20000);
+  report(what, gaps);
 }
 
 } // namespace
@@ -97,8 +138,31 @@ TEST_CASE("the write gap when the leader is killed") {
   measure("leader killed", SIGKILL);
 }
 
-// The same if the leader becomes silent but its streams stay open, as after a power cut. The election timeout
-// determines the pause.
+// The same if the leader becomes silent but its streams stay open, as after a power cut. Each leader is new, so
+// the configured election timeout determines the pause.
 TEST_CASE("the write gap when the leader falls silent") {
   measure("leader silent", SIGSTOP);
+}
+
+// The patience falls by a tenth a minute, so it needs eleven minutes from 300 to 100 ms. Each round has a cluster of
+// its own, and all of them wait together, beside some with fixed timing.
+TEST_CASE("the write gap when a leader falls silent whose line was measured") {
+  const clusters measured = start_clusters("measured", rounds_wanted());
+  const clusters fixed = start_clusters("fixed", std::min<std::size_t>(rounds_wanted(), 5));
+  std::this_thread::sleep_for(std::chrono::minutes(1));
+  const double measured_before = processor_ms(measured);
+  const double fixed_before = processor_ms(fixed);
+  std::this_thread::sleep_for(seconds(620));
+  std::printf("processor time of an idle node: %.2f ms a second with measured timing, %.2f with fixed timing\n",
+              (processor_ms(measured) - measured_before) / 620, (processor_ms(fixed) - fixed_before) / 620);
+  for (const clusters* all : {&fixed, &measured}) {
+    std::vector<double> gaps;
+    for (const auto& c : *all) {
+      writer w(*c);
+      gaps.push_back(gap_after(SIGSTOP, *c, w, c->wait_leader()));
+      c->kill_all();
+    }
+    report(all == &fixed ? "leader silent after eleven minutes, fixed" : "leader silent after eleven minutes, measured",
+           gaps);
+  }
 }

@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <sched.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -22,6 +23,10 @@ int own_network() {
   return ::open(own_namespace, O_RDONLY | O_CLOEXEC);
 }
 
+std::string path_of(int descriptor) {
+  return "/proc/" + std::to_string(::getpid()) + "/fd/" + std::to_string(descriptor);
+}
+
 std::string link_to(std::size_t i) {
   return "to" + std::to_string(i);
 }
@@ -32,7 +37,8 @@ std::string address(std::size_t i, const char* last) {
 
 } // namespace
 
-networks::networks(std::size_t nodes) {
+networks::networks(std::size_t nodes, std::optional<link_quality> quality)
+    : quality_(quality) {
   try {
     make(nodes);
   } catch (const std::exception& e) {
@@ -46,6 +52,7 @@ networks::~networks() {
     ::close(home_);
   }
   for (const host& h : hosts_) ::close(h.network);
+  for (const std::string& pipe : pipes_) ::unlink(pipe.c_str());
 }
 
 bool networks::made() const {
@@ -69,8 +76,8 @@ void networks::make(std::size_t nodes) {
 
 void networks::connect(std::size_t i) {
   const int there = hosts_[i].network;
-  ip({"link", "add", link_to(i), "type", "veth", "peer", "name", "eth0", "netns",
-      "/proc/" + std::to_string(::getpid()) + "/fd/" + std::to_string(there)});
+  ip({"link", "add", link_to(i), "type", "veth", "peer", "name", "eth0", "netns", path_of(there)});
+  if (quality_ && !spoil_by_netem(i)) link_by_wirefilter(i);
   ip({"address", "add", address(i, "1/24"), "dev", link_to(i)});
   ip({"link", "set", link_to(i), "up"});
   ip({"link", "set", "lo", "up"}, there);
@@ -79,12 +86,56 @@ void networks::connect(std::size_t i) {
   ip({"route", "add", "default", "via", address(i, "1")}, there);
 }
 
+bool networks::spoil_by_netem(std::size_t i) {
+  const auto spoil = [&](const std::string& device, std::optional<int> within) {
+    run({"/sbin/tc", "qdisc", "add", "dev", device, "root", "netem", "delay", std::to_string(quality_->delay_ms) + "ms",
+         std::to_string(quality_->jitter_ms) + "ms", "loss", std::to_string(quality_->loss_percent) + "%"},
+        within);
+  };
+  try {
+    spoil(link_to(i), std::nullopt);
+    spoil("eth0", hosts_[i].network);
+    return true;
+  } catch (const std::runtime_error&) {
+    return false;
+  }
+}
+
+/// Replaces the pair of devices by two taps. Four processes carry their packets round a ring of pipes.
+void networks::link_by_wirefilter(std::size_t i) {
+  for (const char* program : {"/usr/bin/vde_plug", "/usr/bin/wirefilter"})
+    if (::access(program, X_OK) != 0) throw std::runtime_error(std::string("there is no netem, and no ") + program);
+  ip({"link", "delete", "dev", link_to(i)});
+  const std::size_t first = pipes_.size();
+  for (std::size_t n = 0; n < 4; ++n) {
+    pipes_.push_back(std::string(QUORUMD_CLUSTER_FOLDER) + "/wire." + std::to_string(::getpid()) + "." +
+                     std::to_string(first + n));
+    if (::mkfifo(pipes_.back().c_str(), 0600) != 0) throw std::runtime_error("cannot create " + pipes_.back());
+  }
+  const std::string filter = "wirefilter -d " + std::to_string(quality_->delay_ms) + "+" +
+                             std::to_string(quality_->jitter_ms) + " -l " + std::to_string(quality_->loss_percent);
+  ip({"tuntap", "add", link_to(i), "mode", "tap"});
+  ip({"tuntap", "add", "eth0", "mode", "tap"}, hosts_[i].network);
+  const std::string ring[] = {"vde_plug tap://" + link_to(i), filter, "vde_plug tap://eth0", filter};
+  for (std::size_t n = 0; n < 4; ++n) {
+    launch l;
+    l.arguments = {"/bin/sh", "-c", "exec " + ring[n] + R"( <>"$0" 1<>"$1")", pipes_[first + n],
+                   pipes_[first + (n + 1) % 4]};
+    if (n == 2) l.network = hosts_[i].network;
+    wires_.emplace_back(l);
+  }
+}
+
 void networks::ip(std::vector<std::string> words, std::optional<int> within) {
+  words.insert(words.begin(), ip_program);
+  run(std::move(words), within);
+}
+
+void networks::run(std::vector<std::string> words, std::optional<int> within) {
   std::filesystem::create_directories(QUORUMD_CLUSTER_FOLDER);
   const std::string said = std::string(QUORUMD_CLUSTER_FOLDER) + "/ip." + std::to_string(::getpid());
   launch l;
   l.arguments = std::move(words);
-  l.arguments.insert(l.arguments.begin(), ip_program);
   l.errors = said;
   l.network = within;
   process p(l);

@@ -26,6 +26,18 @@ TEST_CASE("the shortest complete file is accepted") {
   CHECK(read->limits == limits_settings{});
 }
 
+TEST_CASE("timing is measured, unless the operator chose the timers") {
+  const auto timing_with = [](const std::string& raft) {
+    return parse(sample + "raft: " + raft, "f.yaml")->raft.timing;
+  };
+  CHECK(timing_with("{election_timeout: 300ms, heartbeat: 50ms}") == timing_use::measured);
+  CHECK(timing_with("{election_timeout: 1s}") == timing_use::advise);
+  CHECK(timing_with("{heartbeat: 20ms}") == timing_use::advise);
+  CHECK(timing_with("{election_timeout: 1s, timing: measured}") == timing_use::measured);
+  CHECK(timing_with("{timing: fixed}") == timing_use::fixed);
+  CHECK(parse(sample + "raft: {patience_min: 2s, patience_max: 1s}", "f.yaml").has_error());
+}
+
 // Each value arrives in its field.
 TEST_CASE("every type of value is read") {
   const std::string text = sample + "raft: {tick: 20ms, heartbeat: 100ms, election_timeout: 2s, disk_stall: 1m}\n"
