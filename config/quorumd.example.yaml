@@ -145,8 +145,21 @@ raft:
   # Interval of an idle leader's heartbeats. A multiple of the tick. (1ms to 10s)
   heartbeat: 50ms
   # A follower starts an election if it hears nothing from the leader for this long, or randomly up to twice
-  # as long. Must exceed twice the heartbeat, and should be well above the network's round trip. (10ms to 1m)
+  # as long. With measured timing, this is the value that each new leader starts from. Must exceed twice the
+  # heartbeat, and should be well above the network's round trip. (10ms to 1m)
   election_timeout: 300ms
+  # With measured, the node measures how late its leader is heard, and sets its patience with a silent leader
+  # itself. With advise, it only measures, for 'quorumd timing'. With fixed, it does neither. Default:
+  # measured, or advise if raft.heartbeat or raft.election_timeout differs from its default. (fixed, advise,
+  # measured)
+  # timing: measured
+  # How far the patience exceeds the measured lateness: by a constant factor, or by a table that was learned
+  # from simulated networks. (constant, learned)
+  timing_policy: constant
+  # The measured patience does not fall below this, unless raft.election_timeout is lower. (10ms to 1m)
+  patience_min: 100ms
+  # The measured patience does not rise above this, unless raft.election_timeout is higher. (10ms to 1m)
+  patience_max: 10s
   # A leader whose disk has not finished a write for this long hands leadership to a member whose disk is at
   # least four times as fast, if there is one. A multiple of the tick. (10ms to 10m)
   disk_stall: 600ms

@@ -108,8 +108,7 @@ void core::state::tick_leader(leader_role& l) {
 }
 
 void core::state::set_timing(std::uint32_t patience_ticks, std::uint32_t heartbeat_ticks) {
-  QUORUMD_INVARIANT(patience_ticks > heartbeat_ticks && heartbeat_ticks > 0,
-                    "the patience is longer than the heartbeat interval");
+  QUORUMD_INVARIANT(patience_ticks > 0 && heartbeat_ticks > 0, "timers last at least a tick");
   const std::uint32_t before = std::exchange(patience, std::max(patience_ticks, opt.lease_ticks));
   heartbeat_interval = heartbeat_ticks;
   punctual = true;

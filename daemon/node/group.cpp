@@ -112,12 +112,14 @@ void group::turn() {
 /// Fetches what peers sent, and counts the ticks up to a moment after that. A follower's promise runs from the ticks:
 /// if they were counted first and this thread was then held up, the promise would end early by that time.
 std::uint32_t group::take_peers() {
-  std::uint32_t ticks = planted(bug::promise_from_before) ? clock_.count() : 0;
+  const auto count = [this] {
+    parts_.timing.turn_begins(clock_.overdue());
+    return clock_.count(parts_.timing.patience_ticks());
+  };
+  const std::uint32_t too_early = planted(bug::promise_from_before) ? count() : 0;
   peers_inbox_.fetch();
   seams_.loop.worked(0); // on virtual time, a thread that was held up knows it from here on
-  parts_.timing.turn_begins(clock_.overdue());
-  if (!planted(bug::promise_from_before)) ticks = clock_.count(parts_.timing.patience_ticks());
-  return ticks;
+  return planted(bug::promise_from_before) ? too_early : count();
 }
 
 void group::take_inbox(std::uint32_t ticks_owed) {
@@ -300,6 +302,7 @@ void group::follow(const raft::soft_state& s) {
   if (s.leader && before.leader != s.leader) ++parts_.stages.metrics().leader_changes;
   if (before.leader != s.leader || before.term != s.term) parts_.snapshots.leader_changed();
   if (before.role == raft::role::leader && s.role != raft::role::leader) {
+    parts_.passes_on_until = now() + options_.tick * parts_.timing.patience_ticks();
     parts_.snapshots.stop_leading();
     parts_.writes.stop_leading();
     parts_.history.stop_leading();

@@ -93,8 +93,9 @@ struct group_parts {
 
   // Several parts use these.
   raft::core core;
-  raft::soft_state soft; ///< as it was announced last
-  std::string corrupt;   ///< why this node's state is corrupt; empty if it is not
+  raft::soft_state soft;            ///< as it was announced last
+  std::string corrupt;              ///< why this node's state is corrupt; empty if it is not
+  coro::time_point passes_on_until; ///< a former leader still accepts forwarded writes until then
   peer_map peers;
   leader_presence leader;
   coro::task_group tasks;

@@ -84,9 +84,11 @@ void peer_dispatcher::receive(node_id from, wire::forward_request m) {
   parts_.timing.asked();
   const reply_to to = parts_.replies.answer_to(from, m.id);
   auto r = m.group == group_ ? forwarded_write(std::move(m), to, loop_.now()) : std::nullopt;
+  // Writes that were on their way during a hand-over go on to the next leader. Later, the member may ask another one.
+  const bool accepts = parts_.soft.role == raft::role::leader || loop_.now() < parts_.passes_on_until;
   if (!r)
     parts_.sinks.failed(to, request_errc::invalid);
-  else if (parts_.soft.role != raft::role::leader) // the member may ask another one
+  else if (!accepts)
     parts_.sinks.failed(to, request_errc::not_leader);
   else
     parts_.door.admit(std::move(*r));

@@ -66,6 +66,8 @@ TEST_CASE("data directories of earlier builds are opened") {
         REQUIRE(c.at(0, {"get", "later1", "--user", "ann:secret"}).code == 2);
         REQUIRE(c.at(0, {"auth", "disable", "--user", "root:secret"}).code == 0);
       }
+      if (fixture.string().find("-timetable") != std::string::npos)
+        REQUIRE(c.at(0, {"settings"}).output.find("n1=Mon-Fri 07:00-19:00 Europe/Berlin=80") != std::string::npos);
       const command_result now = c.at(0, {"export", "--prefix", "k"});
       REQUIRE(now.code == 0);
       REQUIRE(exported.find(now.output) != std::string::npos);

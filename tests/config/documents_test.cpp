@@ -78,7 +78,7 @@ TEST_CASE("every key has a description, is in the example, and accepts its defau
     const std::string block = example.substr(section + 1, example.find("\n\n", section) - section);
     CHECK(block.find(" " + key.path.substr(dot + 1) + ":") != std::string::npos);
     if (key.required) continue;
-    if (key.type == "address" || key.type == "path") continue; // its default is a description
+    if (key.type == "address" || key.type == "path" || key.type == "mode") continue; // its default is a description
     CHECK_FALSE(key.default_text.empty());
     const bool list = key.type == "list";
     CHECK(complaints(sample, {key.path + "=" + (list ? "" : key.default_text)}).empty());

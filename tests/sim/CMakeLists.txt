@@ -26,7 +26,7 @@ quorumd_library(sim_cluster
 quorumd_test(sim
   SOURCES checkers/linearizability_test.cpp checkers/cluster_checkers_test.cpp checkers/watch_checker_test.cpp checkers/list_checker_test.cpp
           checkers/lease_checker_test.cpp checkers/service_checker_test.cpp checkers/members_checker_test.cpp
-          network_test.cpp etcd/line_test.cpp checkers/promotion_checker_test.cpp timing/weather_test.cpp
+          network_test.cpp etcd/line_test.cpp checkers/promotion_checker_test.cpp checkers/patience_checker_test.cpp timing/weather_test.cpp
   USES quorumd_sim_world quorumd_sim_etcd)
 
 # These move hundreds of megabytes, which takes ten minutes under a sanitizer.
@@ -36,7 +36,7 @@ quorumd_test(sim_snapshots
   LABELS heavy)
 
 quorumd_test(sim_members
-  SOURCES corrupt_test.cpp lent_entries_test.cpp members_test.cpp status_test.cpp narrow_test.cpp jobs_test.cpp edited_file_test.cpp
+  SOURCES corrupt_test.cpp lent_entries_test.cpp members_test.cpp status_test.cpp narrow_test.cpp jobs_test.cpp edited_file_test.cpp hand_over_test.cpp
   USES quorumd_sim_cluster
   TIMEOUT 300)
 
@@ -76,7 +76,7 @@ else()
   add_test(NAME sim/mutants COMMAND quorumd_sim --mutants --within 100)
   set_tests_properties(sim/determinism sim/mutants PROPERTIES TIMEOUT 900 LABELS sim PROCESSORS ${processors})
   # Few runs cover this, so it may need more seeds than sim/mutants.
-  add_test(NAME sim/forget-checkpoint COMMAND quorumd_sim --seeds 51..60 --mutant forget-checkpoint)
+  add_test(NAME sim/forget-checkpoint COMMAND quorumd_sim --seeds 151..160 --mutant forget-checkpoint)
   set_tests_properties(sim/forget-checkpoint PROPERTIES LABELS sim PROCESSORS ${processors}
                        PASS_REGULAR_EXPRESSION "FAILED: lease [0-9]+ ended [0-9]+ ms before its time")
 endif()

@@ -160,6 +160,9 @@ void measure_timing(plan& o, prng p) {
   const bool sudden_delays =
       o.network.bytes_a_second != 0 || o.load.large_per_mille != 0 || o.visit_cost > 1us || o.network.delay_most >= 5ms;
   if (sudden_delays) t.least = 300ms;
+  // A follower's own heartbeats would then be slower than its least patience.
+  if (!sudden_delays && o.group.raft.election_ticks == 30 && o.lease_ticks == 0 && p.coin())
+    o.group.raft.heartbeat_ticks = 10;
 }
 
 void have_weather(plan& o, prng p) {

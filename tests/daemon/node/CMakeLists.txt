@@ -14,7 +14,7 @@ quorumd_test(node
           state/applier_test.cpp state/revision_ages_test.cpp state/revision_pins_test.cpp state/store_quota_test.cpp state/watches_test.cpp
           status/consistency_test.cpp
           timing/lateness_history_test.cpp timing/patience_controller_test.cpp timing/timing_estimator_test.cpp
-          administration/member_traits_test.cpp
+          timing/timing_service_test.cpp administration/member_traits_test.cpp
           upkeep/feature_levels_test.cpp upkeep/upkeep_test.cpp
           writes/forward_table_test.cpp writes/forwarder_test.cpp writes/group_commit_test.cpp
           writes/reply_estimate_test.cpp writes/write_path_test.cpp writes/forward_replies_test.cpp

@@ -53,6 +53,16 @@ TEST_CASE("turn clock: a pause of the process counts as one tick, and a planned 
   CHECK(r.clock.count() == 15);
 }
 
+TEST_CASE("turn clock: with little patience, a short delay is a pause too") {
+  clock_rig r;
+  r.on_loop([&] { r.clock.sleep(3, coro::time_point::max()); });
+  r.time.advance(20ms);
+  CHECK(r.clock.overdue() == 0ms);
+  r.time.advance(80ms);
+  CHECK(r.clock.overdue() == 70ms);
+  CHECK(r.clock.count(10) == 1);
+}
+
 TEST_CASE("turn clock: jobs that are due every few ticks") {
   clock_rig r;
   CHECK(r.clock.until_next(5) == 5);

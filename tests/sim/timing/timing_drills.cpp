@@ -25,12 +25,12 @@ void timing_drills::run() {
   for (std::size_t i = any_order.size(); i > 1; --i) std::swap(any_order[i - 1], any_order[random_.below(i)]);
   settle();
   if (has_witness_) return good() ? lose_second_copy() : void();
+  if (good()) hear_leader_late(); // while no other line has a history
   for (const auto drill : any_order) {
-    if (good()) (this->*drill)();
     settle();
+    if (good()) (this->*drill)();
   }
-  // The lines remember these for long.
-  if (good()) hear_leader_late();
+  settle();
   if (good()) remove_patient_member();
 }
 
@@ -68,7 +68,8 @@ void timing_drills::lose_leader() {
   expect(writer_.take_longest_pause() < options_.least + 120ms, "a silent leader is not replaced within the patience");
   if (!good()) return;
   for (const node_id id : followers())
-    expect(timing(id).advised >= configured_, name_of(id) + " judges a new leader by the line of the old one");
+    expect(timing(id).advised >= configured_,
+           name_of(id) + " does not start from the configured value with a new leader");
   cluster_.come_back(lost);
 }
 
@@ -92,6 +93,14 @@ void timing_drills::hear_leader_late() {
   teach_patience(followers());
   expect(cluster_.network().counters().connections == connections, "a stream was closed within the patience");
   expect(soft(before.leader) == before, "a leader lost its place within the patience of its followers");
+  if (!good()) return;
+  const std::vector<node_id> others = followers();
+  cluster_.the_node(before.leader).call([to = name_of(others[0])](node::group& g) {
+    g.transfer_leadership({to}, {}, g.now() + 1s, [](const node::member_answer&) {});
+  });
+  rest(100ms);
+  expect(cluster_.leader() == others[0] && timing(others[1]).patience <= configured_,
+         name_of(others[1]) + " judges a new leader by the line of the old one");
 }
 
 void timing_drills::remove_patient_member() {
