@@ -65,8 +65,10 @@ struct secure_stream::callbacks {
       s.in_.consume(some);
       return static_cast<int>(some);
     }
-    if (s.state_ == state::open) {
+    // After a short read, another system call would only find that nothing is left.
+    if (s.state_ == state::open && !s.emptied_) {
       const auto got = s.below_->read_some({reinterpret_cast<std::byte*>(into), room});
+      s.emptied_ = got && *got < room;
       if (got) return static_cast<int>(*got);
       if (!coro::would_block(got.error())) {
         s.io_error_ = got.error();
@@ -278,7 +280,7 @@ result<std::size_t> secure_stream::read_some(std::span<std::byte> into) {
   if (state_ == state::greeting) return boost::asio::error::make_error_code(boost::asio::error::would_block);
   if (all_read_) return boost::asio::error::make_error_code(boost::asio::error::eof);
   std::size_t total = 0;
-  drained_ = false;
+  drained_ = emptied_ = false;
   ERR_clear_error();
   while (total < into.size()) {
     std::size_t n = 0;

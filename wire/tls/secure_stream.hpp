@@ -104,6 +104,7 @@ class secure_stream final : public coro::stream, public coro::secured {
   bool all_read_ = false;      ///< the other end has finished; it may still be written to
   std::uint64_t accepted_ = 0; ///< bytes that were encrypted
   bool held_back_ = false;     ///< the last of them is not reported as written
+  bool emptied_ = false;       ///< a read of this read_some() took all that the stream below had
   bool drained_ = false;       ///< OpenSSL has nothing more to give
   mutable std::uint64_t changes_seen_ = 0;
   mutable bool revoked_ = false;
