@@ -23,7 +23,7 @@ constexpr const char* identity_temporary = "identity.tmp";
 constexpr const char* doubt_name = "corrupt";
 constexpr std::size_t doubt_bytes_max = 4096;
 constexpr const char* log_directory = "wal";
-constexpr std::size_t identity_bytes_max = 256 * 1024;
+constexpr std::size_t identity_bytes_max = std::size_t{256} * 1024;
 
 std::string hex32(std::uint32_t value) {
   return hex64(value).substr(8);

@@ -141,8 +141,10 @@ result<log_engine::outcome> log_engine::write(std::span<const storage::write> wr
   if (must || wants_roll()) opening = begin_roll();
   if (must && !opening) return outcome::starved;
   result<void> room = make_room(opening, bytes + (opening ? openings_bytes_max() : 0));
-  if (!room && room.error().code == error_code::no_space && !opening && (opening = begin_roll()))
-    room = make_room(opening, bytes + openings_bytes_max()); // a short segment is followed by one of normal size
+  if (!room && room.error().code == error_code::no_space && !opening) {
+    opening = begin_roll(); // a short segment is followed by one of normal size
+    if (opening) room = make_room(opening, bytes + openings_bytes_max());
+  }
   if (!room) {
     if (room.error().code != error_code::no_space) return room.error();
     if (opening) pool_.give_back(std::move(opening->next));

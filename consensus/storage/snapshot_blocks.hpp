@@ -58,7 +58,7 @@ class block_stock {
   /// Reads the block with its header. Returns `corrupt` if it is missing or does not match its header.
   [[nodiscard]] result<void> read(block_head head, std::vector<std::byte>& into) const;
 
-  static constexpr std::size_t blocks_max = 256 * 1024;
+  static constexpr std::size_t blocks_max = std::size_t{256} * 1024;
 
  private:
   struct found {

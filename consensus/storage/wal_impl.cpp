@@ -75,7 +75,7 @@ void wal::impl::submit(write&& w) {
       enqueue(std::move(first), first_bytes);
     }
     enqueue(std::move(w), bytes);
-    w.entries = std::move(empty);
+    w.entries = std::move(empty); // NOLINT(bugprone-use-after-move): the caller gets a vector with memory back
   }
   wake_log();
 }

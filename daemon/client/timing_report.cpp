@@ -43,7 +43,7 @@ std::string timeout_text(std::chrono::microseconds time) {
   else if (ms < 1000)
     std::snprintf(text, sizeof text, "%.0fms", ms);
   else
-    std::snprintf(text, sizeof text, "%.4gs", static_cast<double>(time.count() / 1000) / 1000);
+    std::snprintf(text, sizeof text, "%.4gs", ms / 1000);
   return text;
 }
 

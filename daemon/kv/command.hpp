@@ -136,7 +136,7 @@ struct settings {
 [[nodiscard]] constexpr std::uint64_t nearly_used_until(std::uint64_t quota_bytes) {
   return quota_bytes / 4 * 3;
 }
-inline constexpr std::uint64_t history_bytes_least = 1024 * 1024;
+inline constexpr std::uint64_t history_bytes_least = std::uint64_t{1024} * 1024;
 /// Bounds of keep_for_ms, unless it is 0: one second to ten years.
 inline constexpr std::uint64_t keep_for_ms_least = 1000;
 inline constexpr std::uint64_t keep_for_ms_most = std::uint64_t{87'600} * 60 * 60 * 1000;

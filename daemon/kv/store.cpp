@@ -112,7 +112,7 @@ void store::start(const put& p) {
   start_change();
   put_reply done = run(p, making_);
   complete(making_);
-  outcome_ = reply{current_, std::move(done)};
+  outcome_ = reply{current_, done};
 }
 
 void store::start(const delete_range& d) {

@@ -9,7 +9,7 @@ namespace {
 constexpr std::string_view preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 constexpr std::uint32_t header_list_max = 32 * 1024;
 /// Maximum size of a header block, and its maximum number of frames.
-constexpr std::size_t block_bytes_max = 64 * 1024;
+constexpr std::size_t block_bytes_max = std::size_t{64} * 1024;
 constexpr std::size_t block_pieces_max = 16;
 /// Resets and refused streams that a client may cause: in a burst, and per second. A client that starts and cancels
 /// streams all the time is an attacker.

@@ -62,7 +62,8 @@ std::optional<std::string> bytes_of_hex(std::string_view text) {
 std::string scrypt(std::string_view password, std::string_view salt, unsigned log_cost) {
   std::string key(key_bytes, '\0');
   const std::uint64_t cost = std::uint64_t{1} << log_cost;
-  const std::uint64_t memory = 128 * block_size * (cost + 2) + 1024 * 1024; // OpenSSL's own limit is just too small
+  const std::uint64_t memory =
+      128 * block_size * (cost + 2) + std::uint64_t{1024} * 1024; // OpenSSL's own limit is just too small
   const int made =
       EVP_PBE_scrypt(password.data(), password.size(), reinterpret_cast<const unsigned char*>(salt.data()), salt.size(),
                      cost, block_size, 1, memory, reinterpret_cast<unsigned char*>(key.data()), key.size());

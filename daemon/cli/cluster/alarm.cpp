@@ -56,7 +56,7 @@ coro::task<int> list_alarms(command_context* s) {
 }
 
 int run_alarm(const invocation& in) {
-  const std::string action = in.argument(0);
+  const std::string& action = in.argument(0);
   if (action != "list") return complain(no_such_action(in.command(), action));
   return run_client(in, [](command_context& s) { return list_alarms(&s); });
 }

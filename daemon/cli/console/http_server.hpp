@@ -39,10 +39,10 @@ class http_handler {
 };
 
 struct http_limits {
-  std::size_t connections = 24;                  ///< some browser windows; each opens up to 6
-  std::size_t body_bytes = 2 * 1024 * 1024;      ///< a value has at most 1.5 MiB
-  std::chrono::milliseconds request_time{10000}; ///< from its first byte to its last
-  std::chrono::milliseconds idle_time{120000};   ///< between two requests, and for writing an answer
+  std::size_t connections = 24;                          ///< some browser windows; each opens up to 6
+  std::size_t body_bytes = std::size_t{2} * 1024 * 1024; ///< a value has at most 1.5 MiB
+  std::chrono::milliseconds request_time{10000};         ///< from its first byte to its last
+  std::chrono::milliseconds idle_time{120000};           ///< between two requests, and for writing an answer
 };
 
 /// An HTTP/1.1 server for one person's browser. The number of connections and the memory of each are limited. At the

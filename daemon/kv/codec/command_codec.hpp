@@ -27,7 +27,7 @@ inline constexpr std::size_t txn_depth_max = 8;
 
 /// Maximum operations and compares in one command, nested ones included. Limits the memory of a decoded command before
 /// it is validated.
-inline constexpr std::size_t txn_items_max = 16 * 1024;
+inline constexpr std::size_t txn_items_max = std::size_t{16} * 1024;
 
 /// Maximum size of encode_result()'s output: a reply of the store (kv::reply_bytes_max, or one item), and less than 64
 /// bytes for each operation of a transaction.

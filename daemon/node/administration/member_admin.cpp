@@ -58,7 +58,7 @@ void member_admin::members_changed() {
   // An entry without details directly follows what is applied. Otherwise it would have some.
   const entry* e = seams_.core.members_entry();
   auto next = e == nullptr ? std::nullopt : follow(seams_.state.members().roster(), *e);
-  in_force_ = next ? std::move(*next) : seams_.state.members().roster();
+  in_force_ = std::move(next).value_or(seams_.state.members().roster());
   in_force_.members = seams_.core.members();
 }
 

@@ -36,7 +36,7 @@ class succession {
     const std::string& corrupt; ///< why this node's state is corrupt; empty if it is not
   };
   explicit succession(seams s)
-      : seams_(std::move(s))
+      : seams_(s)
       , priorities_(seams_.observer) {}
 
   /// Called a few times a second.

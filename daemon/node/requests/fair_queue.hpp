@@ -29,7 +29,7 @@ namespace quorumd::node {
 template <class Request>
 class fair_queue {
  public:
-  static constexpr std::int64_t quantum = 64 * 1024;
+  static constexpr std::int64_t quantum = std::int64_t{64} * 1024;
   static constexpr std::int64_t bulk_share = 8; ///< bytes that others get for each of bulk's while both wait
 
   void add(Request r) {

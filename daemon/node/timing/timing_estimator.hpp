@@ -88,8 +88,8 @@ class timing_estimator {
   patience_controller controller_;
   node_id leader_;
   node_id last_leader_; ///< the newest one that was known
-  quorumd::term term_;  ///< of that leader
-  micros promise_{};    ///< of that leader; 0: none yet
+  quorumd::term term_;  ///< that leader's
+  micros promise_{};    ///< that leader's; 0: none yet
   micros heartbeat_;
   micros busy_until_{};
   micros update_at_{}; ///< 0: at once

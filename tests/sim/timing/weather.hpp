@@ -83,7 +83,7 @@ class weather {
   weather_options options_;
   prng random_;
   // The seed decides how hard this weather is.
-  coro::duration delay_{}; ///< of one link
+  coro::duration delay_{}; ///< for one link
   coro::duration jitter_{};
   std::uint64_t loss_per_100k_ = 0;
   coro::duration between_{}; ///< the mean time between two episodes of a link
