@@ -123,21 +123,26 @@ TEST_CASE("a follower whose snapshot is too old takes a new one without the usua
 
 // The sender of the order waits for a result.
 TEST_CASE("a follower answers an order for its snapshot from a node that does not lead") {
+  // The other traffic of two runs differs by a few probes, so one answer alone would not show.
+  constexpr std::uint64_t orders = 50;
+  constexpr std::uint64_t answer_bytes_least = 32;
   const auto sent_after = [](group_id group) {
     world w(delegated_snapshots());
     w.write(4);
     w.go_on(2s);
     const auto [leader, third, other] = nodes_of(w);
     node::peer_event e{.from = third, .messages = {}, .hold = {}};
-    e.messages.emplace_back(wire::snapshot_order{
-        .group = group, .term = w.core(other).hard().term, .number = 1, .to = leader, .at_least = log_index(1)});
+    for (std::uint64_t n = 1; n <= orders; ++n)
+      e.messages.emplace_back(wire::snapshot_order{
+          .group = group, .term = w.core(other).hard().term, .number = n, .to = leader, .at_least = log_index(1)});
     const std::uint64_t before = w.cluster().network().counters().bytes;
     w.cluster().the_node(other).the_group().deliver(std::move(e));
     w.go_on(1s);
     CHECK(sent_by(w, other).file_bytes == 0);
     return w.cluster().network().counters().bytes - before;
   };
-  CHECK(sent_after(group_id(1)) > sent_after(group_id(2))); // a group that it does not know
+  CHECK(sent_after(group_id(1)) >
+        sent_after(group_id(2)) + orders * answer_bytes_least); // a group that it does not know
 }
 
 } // namespace quorumd::sim

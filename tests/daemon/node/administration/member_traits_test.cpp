@@ -41,7 +41,7 @@ TEST_CASE("a timetable that is longer than its member's record is refused") {
 
 TEST_CASE("a member has its usual priority outside its timetable, and if the timetable is unusable here") {
   using std::chrono::hours;
-  struct : node::observer {
+  struct : observer {
     void timetable_unusable(node_id id, const std::string&) override { unusable.push_back(id); }
     std::vector<node_id> unusable;
   } heard;

@@ -12,7 +12,7 @@ namespace {
 using namespace std::chrono_literals;
 
 /// n1 follows n2. Its own heartbeats would be slower than the least patience.
-struct timed_follower : coro::test::manual, node::observer {
+struct timed_follower : coro::test::manual, observer {
   static raft::options slow_timers() {
     raft::options o;
     o.self = n1;
