@@ -7,11 +7,11 @@
 
 namespace quorumd::wire::test {
 
-// Six heartbeats would take half a minute, longer than the test waits.
+// Six heartbeats would take longer than the test waits. The transport looks at new streams within three.
 TEST_CASE("the stream to the leader ends after the patience, and the others keep their usual time") {
   world w;
   transport_options o = options_for(1);
-  o.heartbeat = std::chrono::seconds(5);
+  o.heartbeat = std::chrono::seconds(2);
   rig_node a(w.loop, w.net, std::move(o));
   a.wire->set_patience(n2, std::chrono::milliseconds(60));
   raw_peer leader(a.port());

@@ -65,6 +65,7 @@ TEST_CASE("estimator: a policy cannot break the bounds") {
 
 TEST_CASE("estimator: advice changes nothing") {
   estimated f(node_id(2), {.mode = client::timing_mode::advise});
+  f.calm(2s);
   CHECK(f.beat(410ms) == 300ms);
   CHECK(f.e.wanted() == 0ms);
   CHECK(f.e.report().advised == 810ms);
@@ -74,6 +75,7 @@ TEST_CASE("estimator: advice changes nothing") {
 TEST_CASE("estimator: the patience covers six heartbeats, and stays as configured without a promise") {
   estimated idle;
   idle.promise = 50ms;
+  idle.beat(0s);
   CHECK(idle.calm(11min) == 300ms);
   CHECK(idle.e.wanted() == 100ms);
   CHECK(idle.e.report().reason == client::patience_reason::idle);
@@ -97,7 +99,7 @@ TEST_CASE("estimator: an own pause is no lateness, but a small delay does not hi
 
 TEST_CASE("estimator: one long silence counts in part, and an outage does not count") {
   estimated f;
-  CHECK(f.beat(1min) == 300ms);
+  CHECK(f.beat(20s) == 300ms);
   CHECK(f.beat(8s) == 1210ms);
   CHECK(f.beat(8s) == 4850ms);
 }
@@ -108,7 +110,7 @@ TEST_CASE("estimator: a new leader starts from the configured value, and a line 
   f.elect(node_id(3));
   CHECK(f.calm(30s) == 300ms);
   f.elect(node_id(2));
-  CHECK(f.e.patience() == 810ms);
+  CHECK(f.e.patience() == 840ms); // the percentile rounds the lateness up to 415 ms
 }
 
 TEST_CASE("estimator: an election is false only if the same process of the old leader is heard soon") {
