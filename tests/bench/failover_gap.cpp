@@ -149,9 +149,11 @@ TEST_CASE("the write gap when the leader falls silent") {
 TEST_CASE("the write gap when a leader falls silent whose line was measured") {
   const clusters measured = start_clusters("measured", rounds_wanted());
   const clusters fixed = start_clusters("fixed", std::min<std::size_t>(rounds_wanted(), 5));
+  // The leaders must become idle before the processor time is measured.
   std::this_thread::sleep_for(std::chrono::minutes(1));
   const double measured_before = processor_ms(measured);
   const double fixed_before = processor_ms(fixed);
+  // The patience falls after ten calm minutes, and a real daemon has no quicker clock.
   std::this_thread::sleep_for(seconds(620));
   std::printf("processor time of an idle node: %.2f ms a second with measured timing, %.2f with fixed timing\n",
               (processor_ms(measured) - measured_before) / 620, (processor_ms(fixed) - fixed_before) / 620);

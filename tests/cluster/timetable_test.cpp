@@ -28,7 +28,7 @@ class plain_writers {
         while (!stop.stop_requested()) {
           const outcome o = put_once(at, "key", "value", seconds(10));
           ++(o.answered && o.code == wire::request_errc::none ? acknowledged : failed);
-          std::this_thread::sleep_for(milliseconds(2));
+          std::this_thread::sleep_for(milliseconds(2)); // paces the load: each put opens a connection
         }
       });
   }

@@ -24,7 +24,7 @@ bool has_part(const std::string& text, const std::string& part) {
 
 void freeze(cluster& c, std::size_t i, milliseconds length) {
   c.pause(i);
-  std::this_thread::sleep_for(length);
+  std::this_thread::sleep_for(length); // the silence is the test's input, not a wait for a result
   c.resume(i);
 }
 

@@ -22,13 +22,12 @@ class steady_writer final : private node::reply_sink {
   [[nodiscard]] coro::duration take_longest_pause();
   /// The sum of all pauses of more than a quarter of a second.
   [[nodiscard]] coro::duration stalled() const { return stalled_; }
-  [[nodiscard]] std::uint64_t failures() const { return failures_; }
 
  private:
   void write();
   void wrote(const node::reply_to&, const kv::result<kv::reply>&) override;
   void ranged(const node::reply_to&, const kv::result<kv::range_reply>&) override {}
-  void failed(const node::reply_to&, node::request_errc, std::string_view) override { ++failures_; }
+  void failed(const node::reply_to&, node::request_errc, std::string_view) override {}
   void flush() override {}
 
   scheduler& clock_;
@@ -38,7 +37,6 @@ class steady_writer final : private node::reply_sink {
   chunk_arena arena_;
   bool rests_ = false;
   std::uint64_t asked_ = 0;
-  std::uint64_t failures_ = 0;
   coro::time_point acknowledged_at_;
   coro::duration longest_pause_{};
   coro::duration stalled_{};
