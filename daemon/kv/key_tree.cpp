@@ -153,8 +153,10 @@ key_tree::iterator key_tree::insert(record& r) {
   ++changes_;
   ++size_;
   if (root_ == nullptr) root_ = first_leaf_ = last_leaf_ = new leaf;
-  leaf* l = leaf_of(r.key());
-  std::size_t slot = slot_of(*l, r.key());
+  // Snapshots and most imports come in the order of keys.
+  const bool is_last = last_leaf_->size == 0 || last_leaf_->at[last_leaf_->size - 1]->key() < r.key();
+  leaf* l = is_last ? last_leaf_ : leaf_of(r.key());
+  std::size_t slot = is_last ? l->size : slot_of(*l, r.key());
   if (l->size == leaf_slots) {
     // Inserts in the order of keys must leave full leaves.
     const bool appends = slot == leaf_slots && l->next == nullptr;

@@ -64,7 +64,9 @@ class key_tree {
   [[nodiscard]] std::uint64_t changes() const { return changes_; }
 
  private:
-  static constexpr std::size_t leaf_slots = 59; // a leaf takes 512 bytes
+  /// A leaf takes 448 bytes. With 512, leaves would share their pages with the blocks of the history's deque, and a
+  /// compaction could return none of these pages.
+  static constexpr std::size_t leaf_slots = 51;
   static constexpr std::size_t inner_slots = 32;
 
   struct node {

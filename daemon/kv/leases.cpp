@@ -57,7 +57,7 @@ std::uint64_t leases::key_count(lease_id id) const {
 bool leases::shows(const record& r, lease_id of) const {
   if (!making_ || r.newest().mod != making_) return true;
   const version* v = r.at(making_.prev());
-  return v != nullptr && v->lease == of;
+  return v != nullptr && v->lease() == of;
 }
 
 std::vector<std::string_view> leases::keys(lease_id id, std::string_view after, std::size_t keys_max) const {

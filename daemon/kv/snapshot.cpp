@@ -2,6 +2,8 @@
 
 #include "consensus/types/invariant.hpp"
 
+#include <boost/sort/pdqsort/pdqsort.hpp>
+
 #include <algorithm>
 #include <tuple>
 #include <utility>
@@ -11,21 +13,23 @@ namespace {
 
 /// The cost of visiting a version, in addition to its bytes. Limits slices of versions without values.
 constexpr std::size_t visit_bytes = 64;
+/// The versions of a key lie anywhere in memory. So many are on their way into the cache.
+constexpr std::size_t prefetched_versions = 16;
 
 /// Whether a slice may end after this version. The version's hash decides, about once in `bytes_between` bytes. So
 /// snapshots of different moments have most slices in common.
-bool ends_slice(const version& v, std::size_t bytes, std::size_t bytes_between) {
-  return v.hash % std::max<std::size_t>(bytes_between, 1) < bytes;
+bool ends_slice(const record& r, const version& v, std::size_t bytes, std::size_t bytes_between) {
+  return v.hash(r.key()) % std::max<std::size_t>(bytes_between, 1) < bytes;
 }
 
 record_view view_of_record(const record& r, const version& v) {
   return {.key = r.key(),
-          .value = v.value.view(),
+          .value = v.value(),
           .create_revision = v.create,
           .mod_revision = v.mod,
           .sub = v.sub,
           .version = v.number,
-          .lease = v.lease};
+          .lease = v.lease()};
 }
 
 } // namespace
@@ -67,16 +71,20 @@ std::span<const record_view> snapshot_cursor::next(std::size_t bytes_max) {
   for (; at != store_.tree_.end(); ++at, after_ = {}) {
     const record& r = *at;
     if (stop(r, after_)) return slice_;
+    if (auto next = at; ++next != store_.tree_.end()) next->prefetch_versions();
+    r.prefetch_oldest(prefetched_versions);
     const std::size_t yielded = slice_.size();
     const std::size_t last = r.up_to(header_.current);
     for (std::size_t i = std::max(r.first_readable(header_.compacted), r.up_to(after_)); i < last; ++i) {
       if (stop(r, after_)) return slice_;
+      if (i + prefetched_versions < last) r[i + prefetched_versions].prefetch();
+      r[i].prefetch_value(); // for the encoder
       slice_.push_back(view_of_record(r, r[i]));
       after_ = r[i].mod;
-      const std::size_t bytes = visit_bytes + r.key().size() + r[i].value.size();
+      const std::size_t bytes = visit_bytes + r.key().size() + r[i].value().size();
       visited += bytes;
       yielded_bytes += bytes;
-      ended = yielded_bytes >= bytes_max / 8 && ends_slice(r[i], bytes, bytes_max / 4);
+      ended = yielded_bytes >= bytes_max / 8 && ends_slice(r, r[i], bytes, bytes_max / 4);
       ++visits_;
     }
     if (slice_.size() != yielded) continue;
@@ -146,23 +154,23 @@ result<void> store_builder::add(const record_view& r) {
   if (same_key ? !follows(last_->newest(), r) : !opens(r)) return error(errc::snapshot_record);
   if (!same_key) {
     if (const result<void> closed = close_record(); !closed) return closed;
-    const store::placed made = store_->record_of(r.key);
-    last_ = made.of;
-    place_ = *made.at;
+    last_ = record::make(r.key).release();
+    place_ = store_->tree_.insert(*last_);
+    store_->held_bytes_ += r.key.size();
   }
-  version v;
-  v.value = stable_bytes(r.value);
-  v.create = r.create_revision;
-  v.mod = r.mod_revision;
-  v.sub = r.sub;
-  v.number = r.version;
-  v.lease = how_.as_of && !store_->leases_.contains(r.lease) ? lease_id() : r.lease;
-  v.hash = version_hash(r.key, v);
-  store_->now_.versions_hash += v.hash;
-  store_->held_bytes_ += v.value.size();
-  if (v.mod > header_.compacted) {
-    changes_.push_back({v.mod, v.sub, last_, {}});
-    changes_.back().left_behind.add(r.key, last_->newest(), v);
+  const version_parts parts{.value = r.value,
+                            .create = r.create_revision,
+                            .mod = r.mod_revision,
+                            .sub = r.sub,
+                            .number = r.version,
+                            .lease = how_.as_of && !store_->leases_.contains(r.lease) ? lease_id() : r.lease};
+  const std::uint64_t hash = version_hash(r.key, parts);
+  version::owner v = version::make(parts, hash);
+  store_->now_.versions_hash += hash;
+  store_->held_bytes_ += r.value.size();
+  if (parts.mod > header_.compacted) {
+    changes_.push_back({parts.mod, parts.sub, last_, {}});
+    changes_.back().left_behind.add(r.key, last_->newest(), *v, hash);
   }
   last_->push(std::move(v));
   return {};
@@ -170,14 +178,14 @@ result<void> store_builder::add(const record_view& r) {
 
 result<void> store_builder::close_record() {
   if (last_ == nullptr || !last_->live()) return {};
-  if (const lease_id of = last_->newest().lease) {
+  if (const lease_id of = last_->newest().lease()) {
     if (!store_->leases_.contains(of)) return error(errc::snapshot_record);
     store_->leases_.attach(*last_, of);
     ++store_->now_.attached;
   }
   store_->tree_.became_live(place_);
   ++store_->now_.keys;
-  store_->now_.bytes += last_->key().size() + last_->newest().value.size();
+  store_->now_.bytes += last_->key().size() + last_->newest().value().size();
   return {};
 }
 
@@ -187,14 +195,17 @@ result<std::unique_ptr<store>> store_builder::finish() {
   if (header_.current.value() < 1 || header_.compacted > header_.current) return error(errc::snapshot_record);
   if (!how_.as_of && !how_.other_hash && store_->content_hash() != header_.content_hash)
     return error(errc::snapshot_hash);
-  std::sort(changes_.begin(), changes_.end(),
-            [](const read_change& a, const read_change& b) { return std::tie(a.at, a.sub) < std::tie(b.at, b.sub); });
-  for (const read_change& c : changes_) {
+  store_->index_.fill(store_->tree_);
+  // After an import, the changes are nearly sorted. That is a worst case of std::sort.
+  boost::sort::pdqsort(changes_.begin(), changes_.end(), [](const read_change& a, const read_change& b) {
+    return std::tie(a.at, a.sub) < std::tie(b.at, b.sub);
+  });
+  for (; !changes_.empty(); changes_.pop_front()) { // the store's list takes the memory that this one frees
+    const read_change& c = changes_.front();
     store_->superseded_sum_.hash += c.left_behind.hash;
     store_->superseded_sum_.bytes += c.left_behind.bytes;
     store_->changes_.push_back({c.at, c.of, store_->superseded_sum_});
   }
-  changes_ = {};
   store_->changed_ = store_->now_;
   if (how_.without_sessions) {
     store_->sessions_ = {};

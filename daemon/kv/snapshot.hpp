@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <span>
@@ -130,7 +131,7 @@ class store_builder {
   std::unique_ptr<store> store_;
   record* last_ = nullptr;
   key_tree::iterator place_; ///< the position of last_
-  std::vector<read_change> changes_;
+  std::deque<read_change> changes_;
 };
 
 } // namespace quorumd::kv

@@ -222,7 +222,7 @@ sliced<result<reply>> store::end_lease(lease_id id) {
   start_change();
   while (record* r = leases_.first_key(id)) {
     if (!state_->work.spend()) co_await state_->work.pause();
-    write(*r, version{}, making_);
+    write(*r, {}, making_);
   }
   complete(making_);
   leases_.end(id);
@@ -261,11 +261,11 @@ sliced<bool> store::undo(run_state& s) {
     if (!s.work.spend()) co_await s.work.pause();
     record& r = *changes_.back().of;
     changes_.pop_back();
-    held_bytes_ -= r.newest().value.size();
+    held_bytes_ -= r.newest().value().size();
     const bool was_live = r.live();
-    const lease_id was_of = r.newest().lease;
+    const lease_id was_of = r.newest().lease();
     r.pop_newest();
-    if (was_of != r.newest().lease) leases_.take_back(r, r.newest().lease, was_of);
+    if (was_of != r.newest().lease()) leases_.take_back(r, r.newest().lease(), was_of);
     if (was_live && !r.live()) tree_.became_dead(tree_.lower_bound(r.key()));
     if (!was_live && r.live()) tree_.became_live(tree_.lower_bound(r.key()));
     if (r.size() == 0) remove(r);
@@ -293,13 +293,12 @@ put_reply store::run(const put& p, change& c) {
   record& r = *found.of;
   const version& before = r.newest();
   put_reply done;
-  if (p.prev_kv && r.live()) done.prev = view_of(r, before);
-  version next;
-  next.value = stable_bytes(p.ignore_value ? before.value.view() : p.value);
-  next.lease = p.ignore_lease ? before.lease : p.lease;
-  next.create = r.live() ? before.create : c.main;
-  next.number = before.number + 1;
-  write(r, std::move(next), c, found.at);
+  if (p.prev_kv && !before.tombstone()) done.prev = view_of(r, before);
+  const version_parts next{.value = p.ignore_value ? before.value() : p.value,
+                           .create = before.tombstone() ? c.main : before.create,
+                           .number = before.number + 1,
+                           .lease = p.ignore_lease ? before.lease() : p.lease};
+  write(r, next, c, found.at);
   return done;
 }
 
@@ -336,7 +335,7 @@ bool store::erase(record& r, std::optional<key_tree::iterator> at, bool prev_kv,
     if (s.answered) done.prev.push_back(before);
   }
   ++done.deleted;
-  write(r, version{}, *s.making, at);
+  write(r, {}, *s.making, at);
   return true;
 }
 
@@ -348,25 +347,27 @@ store::placed store::record_of(std::string_view key) {
   return {made, tree_.insert(*made)};
 }
 
-void store::write(record& r, version next, change& c, std::optional<key_tree::iterator> at) {
-  next.mod = c.main;
-  next.sub = c.subs++;
-  next.hash = version_hash(r.key(), next);
-  changed_.versions_hash += next.hash;
-  held_bytes_ += next.value.size();
-  const bool was_live = r.live();
-  const bool lives = !next.tombstone();
-  const lease_id from = r.newest().lease;
-  const lease_id to = next.lease;
-  superseded_sum_.add(r.key(), r.newest(), next);
-  changes_.push_back({next.mod, &r, superseded_sum_});
+void store::write(record& r, version_parts parts, change& c, std::optional<key_tree::iterator> at) {
+  const version& before = r.newest();
+  parts.mod = c.main;
+  parts.sub = c.subs++;
+  const std::uint64_t hash = version_hash(r.key(), parts);
+  version::owner next = version::make(parts, hash);
+  changed_.versions_hash += hash;
+  held_bytes_ += parts.value.size();
+  const bool was_live = !before.tombstone();
+  const bool lives = !next->tombstone();
+  const lease_id from = before.lease();
+  const lease_id to = parts.lease;
+  superseded_sum_.add(r.key(), before, *next, hash);
+  changes_.push_back({parts.mod, &r, superseded_sum_});
   if (was_live) {
     --changed_.keys;
-    changed_.bytes -= r.key().size() + r.newest().value.size();
+    changed_.bytes -= r.key().size() + before.value().size();
   }
   if (lives) {
     ++changed_.keys;
-    changed_.bytes += r.key().size() + next.value.size();
+    changed_.bytes += r.key().size() + parts.value.size();
   }
   r.push(std::move(next));
   if (from != to) {
@@ -405,6 +406,7 @@ bool store::can_free(revision floor) const {
 bool store::compact_step(std::size_t changes_max) {
   const revision floor = physical_floor();
   for (; changes_max != 0 && can_free(floor); --changes_max) {
+    prefetch_for_freeing(changes_, freed_);
     if (freed_ == 0 || changes_.front().at == floor) free_superseded(changes_[freed_++]);
     if (changes_.front().at == floor) continue;
     free_tombstone(changes_.front());
@@ -419,8 +421,8 @@ bool store::compact_step(std::size_t changes_max) {
 void store::free_superseded(const noted_change& c) {
   record& r = *c.of;
   if (r[0].mod == c.at) return;
-  QUORUMD_INVARIANT(r.size() >= 2 && r[0].mod < c.at && r[1].mod == c.at, "a change follows what it superseded");
-  held_bytes_ -= r[0].value.size();
+  QUORUMD_INVARIANT(r.size() >= 2 && r[0].mod < c.at, "a change follows what it superseded");
+  held_bytes_ -= r[0].value().size();
   r.pop_oldest();
 }
 
@@ -486,7 +488,7 @@ std::uint64_t store::recompute_content_hash() const {
   std::uint64_t sum = 0;
   for (key_tree::iterator r = tree_.begin(); r != tree_.end(); ++r)
     for (std::size_t i = r->first_readable(compacted_), n = r->up_to(current_); i < n; ++i)
-      sum += version_hash(r->key(), (*r)[i]);
+      sum += version_hash(r->key(), (*r)[i].parts());
   return content_hash(sum, sessions_.recompute_hash(), leases_.recompute_hash(), accounts_.recompute_hash());
 }
 

@@ -8,6 +8,7 @@
 #include "daemon/kv/key_tree.hpp"
 #include "daemon/kv/leases.hpp"
 #include "daemon/kv/paging.hpp"
+#include "daemon/kv/prefetch.hpp"
 #include "daemon/kv/record.hpp"
 #include "daemon/kv/result.hpp"
 #include "daemon/kv/sessions.hpp"
@@ -21,6 +22,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -74,6 +76,9 @@ class store {
   /// begin(), proceed() and finish() in one call.
   [[nodiscard]] result<reply> apply(log_index index, const command& c, const session_call& call = {},
                                     const caller& by = {});
+  /// Says that the next commands write these keys, at most key_index::batch_max. It changes nothing but the
+  /// processor's cache.
+  void expect_writes(std::span<const std::string_view> keys) const { prefetch_for_writing(index_, keys); }
   /// Notes a log entry that has no command for the state machine.
   void skip(log_index index);
 
@@ -167,14 +172,14 @@ class store {
   struct sums {
     std::uint64_t hash = 0;
     std::uint64_t bytes = 0;
-    /// Adds a change of the key from its newest version `before` to `next`.
-    void add(std::string_view key, const version& before, const version& next) {
+    /// Adds a change of the key from its newest version `before` to `next`, which has that hash.
+    void add(std::string_view key, const version& before, const version& next, std::uint64_t next_hash) {
       if (before.tombstone()) {
         bytes += change_overhead;
         return;
       }
-      hash += before.hash + (next.tombstone() ? next.hash : 0);
-      bytes += before.value.size() + version_overhead + (next.tombstone() ? key.size() + record_overhead : 0);
+      hash += before.hash(key) + (next.tombstone() ? next_hash : 0);
+      bytes += before.value().size() + version_overhead + (next.tombstone() ? key.size() + record_overhead : 0);
     }
   };
 
@@ -307,7 +312,7 @@ class store {
   placed record_of(std::string_view key);
   void start_change();
   /// Gives the record its next version and updates all sums. `at` is its position in the tree, if known.
-  void write(record& r, version next, change& c, std::optional<key_tree::iterator> at = {});
+  void write(record& r, version_parts parts, change& c, std::optional<key_tree::iterator> at = {});
   void complete(const change& c);
   [[nodiscard]] std::uint64_t content_hash(std::uint64_t versions, std::uint64_t sessions, std::uint64_t leases,
                                            std::uint64_t accounts) const;
@@ -400,7 +405,7 @@ class reading {
 
 /// The version as clients see it.
 [[nodiscard]] inline key_value_view view_of(const record& r, const version& v) {
-  return {r.key(), v.value.view(), v.create, v.mod, v.number, v.lease};
+  return {r.key(), v.value(), v.create, v.mod, v.number, v.lease()};
 }
 
 } // namespace quorumd::kv

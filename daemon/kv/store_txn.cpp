@@ -32,7 +32,7 @@ std::uint64_t number_of(compare_target target, const version& v) {
   case compare_target::mod:
     return v.mod.value();
   case compare_target::lease:
-    return v.lease.value();
+    return v.lease().value();
   case compare_target::value:
     break;
   }
@@ -40,7 +40,7 @@ std::uint64_t number_of(compare_target target, const version& v) {
 }
 
 bool holds_for(const compare& c, const version& v) {
-  if (c.target == compare_target::value) return stands(c.relation, v.value.view(), c.value);
+  if (c.target == compare_target::value) return stands(c.relation, v.value(), c.value);
   return stands(c.relation, static_cast<std::int64_t>(number_of(c.target, v)), c.number);
 }
 
@@ -52,7 +52,7 @@ const std::vector<operation>& chosen(const txn& t, bool succeeded) {
 
 /// The result of a compare over an empty range: it compares a record of zeros; a compare of values is false.
 bool store::holds_for_none(const compare& c) {
-  return c.target != compare_target::value && holds_for(c, version{});
+  return c.target != compare_target::value && holds_for(c, version::none);
 }
 
 bool store::holds_for_one(const compare& c, revision at) const {

@@ -137,11 +137,8 @@ TEST_CASE("content hash") {
 TEST_CASE("version hash") {
   std::vector<std::uint64_t> hashes;
   for (std::size_t key = 1; key < 20; ++key)
-    for (std::size_t value = 0; value < 40; ++value) {
-      version v;
-      v.value = stable_bytes(std::string(value, '\0'));
-      hashes.push_back(version_hash(std::string(key, '\0'), v));
-    }
+    for (std::size_t value = 0; value < 40; ++value)
+      hashes.push_back(version_hash(std::string(key, '\0'), {.value = std::string(value, '\0')}));
   std::sort(hashes.begin(), hashes.end());
   CHECK(std::adjacent_find(hashes.begin(), hashes.end()) == hashes.end());
 }

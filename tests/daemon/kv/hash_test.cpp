@@ -1,4 +1,4 @@
-#include "daemon/kv/record.hpp"
+#include "daemon/kv/version.hpp"
 #include "tests/daemon/kv/text.hpp"
 
 #include <doctest/doctest.h>
@@ -10,12 +10,7 @@ namespace quorumd::kv::test {
 // Snapshots contain the hashes, and members compare them. So they must have these values on every compiler, processor
 // and version of the library.
 TEST_CASE("the hashes are part of the format") {
-  version v;
-  v.value = stable_bytes("value");
-  v.create = revision(3);
-  v.mod = revision(4);
-  v.sub = 1;
-  v.number = 2;
+  const version_parts v{.value = "value", .create = revision(3), .mod = revision(4), .sub = 1, .number = 2};
   CHECK(version_hash("key", v) == 0xe8499c0c3d48c62d);
 
   machine m;
@@ -28,13 +23,7 @@ TEST_CASE("every part of a version counts") {
   std::set<std::uint64_t> seen;
   const auto add = [&](std::string_view key, std::string_view value, std::uint64_t create, std::uint64_t mod,
                        std::uint32_t sub, std::uint64_t number, std::uint64_t lease) {
-    version v;
-    v.value = stable_bytes(value);
-    v.create = revision(create);
-    v.mod = revision(mod);
-    v.sub = sub;
-    v.number = number;
-    v.lease = lease_id(lease);
+    const version_parts v{value, revision(create), revision(mod), sub, number, lease_id(lease)};
     CHECK(seen.insert(version_hash(key, v)).second);
   };
   add("ab", "c", 2, 3, 0, 1, 0);

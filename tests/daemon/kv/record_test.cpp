@@ -1,5 +1,6 @@
 #include "daemon/kv/record.hpp"
 
+#include "daemon/kv/key_index.hpp"
 #include "tests/sim/prng.hpp"
 
 #include <doctest/doctest.h>
@@ -12,12 +13,8 @@ using namespace quorumd::kv;
 
 namespace {
 
-version numbered(std::uint64_t n) {
-  version v;
-  v.value = stable_bytes(std::to_string(n));
-  v.mod = revision(n);
-  v.number = n;
-  return v;
+version::owner numbered(std::uint64_t n) {
+  return version::make({.value = std::to_string(n), .mod = revision(n), .number = n}, 0);
 }
 
 } // namespace
@@ -47,10 +44,54 @@ TEST_CASE("a record keeps any number of versions in order") {
       REQUIRE(r->size() == expected.size());
       for (std::size_t i = 0; i < expected.size(); ++i) {
         REQUIRE((*r)[i].mod.value() == expected[i]);
-        REQUIRE((*r)[i].value.view() == std::to_string(expected[i]));
+        REQUIRE((*r)[i].value() == std::to_string(expected[i]));
       }
       if (!expected.empty()) CHECK(r->at(revision(expected.front()))->number == expected.front());
     }
+  }
+}
+
+// The hash and the lease are stored only if needed, before the value.
+TEST_CASE("a version returns its parts and its hash, whatever the size of its value") {
+  for (std::size_t bytes = 0; bytes < 300; ++bytes)
+    for (const lease_id lease : {lease_id(), lease_id(UINT64_MAX)}) {
+      const std::string value(bytes, 'v');
+      const version_parts parts{value, revision(2), revision(9), UINT32_MAX, 4, lease};
+      const version::owner v = version::make(parts, version_hash("key", parts));
+      REQUIRE(v->value() == value);
+      REQUIRE(v->lease() == lease);
+      REQUIRE(v->hash("key") == version_hash("key", parts));
+      REQUIRE(version_hash("key", v->parts()) == version_hash("key", parts));
+    }
+}
+
+TEST_CASE("a record without versions is not live, and keeps a key of any length") {
+  for (std::size_t bytes = 0; bytes < 40; ++bytes) {
+    const std::string key(bytes, 'k');
+    const record::owner r = record::make(key);
+    r->push(numbered(1));
+    CHECK(r->live());
+    r->pop_newest();
+    CHECK(r->size() == 0);
+    CHECK_FALSE(r->live());
+    CHECK(r->at(revision(1)) == nullptr);
+    CHECK(r->key() == key);
+  }
+}
+
+TEST_CASE("the index of a tree finds several keys at once, and no missing one") {
+  std::deque<record::owner> records;
+  key_tree tree;
+  for (int i = 0; i < 5000; i += 2) tree.insert(*records.emplace_back(record::make(std::to_string(i))));
+  key_index index;
+  index.fill(tree);
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    const std::string missing = std::to_string(2 * i + 1);
+    const std::string_view keys[] = {missing, records[i]->key()};
+    const auto found = index.find_all(keys);
+    REQUIRE(found[0] == nullptr);
+    REQUIRE(found[1] == records[i].get());
+    REQUIRE(found[2] == nullptr);
   }
 }
 

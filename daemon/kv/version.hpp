@@ -1,0 +1,92 @@
+#pragma once
+
+#include "consensus/types/ids.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string_view>
+
+namespace quorumd::kv {
+
+/// The content of a version. A tombstone has the number 0.
+struct version_parts {
+  std::string_view value{};
+  revision create{};
+  revision mod{};
+  std::uint32_t sub = 0;    ///< the place of the change within its revision
+  std::uint64_t number = 0; ///< the key's version as clients see it: 1 at creation
+  lease_id lease{};
+};
+
+/// A hash that is the same on every machine and in every process (XXH3). Strong enough that the sum of these tells two
+/// histories apart.
+[[nodiscard]] std::uint64_t version_hash(std::string_view key, const version_parts& v);
+/// XXH3 of the numbers, each as eight bytes.
+[[nodiscard]] std::uint64_t hash_of(std::span<const std::uint64_t> numbers);
+/// XXH3 of the bytes.
+[[nodiscard]] std::uint64_t hash_of_text(std::string_view bytes);
+
+/// One version of a key, in one allocation with its value. It never changes or moves, so views of the value stay valid.
+/// After the members come the hash if the value is long, the lease if there is one, and the value.
+class version {
+ public:
+  struct destroyer {
+    void operator()(const version* v) const { ::operator delete(const_cast<version*>(v)); }
+  };
+  using owner = std::unique_ptr<const version, destroyer>;
+  /// `hash` is the version_hash() of the key and the parts.
+  [[nodiscard]] static owner make(const version_parts& parts, std::uint64_t hash);
+  /// Stands for the version of a key that does not exist. All its numbers are 0.
+  static const version none;
+
+  version(const version&) = delete;
+  version& operator=(const version&) = delete;
+
+  [[nodiscard]] bool tombstone() const { return number == 0; }
+  [[nodiscard]] std::string_view value() const { return {reinterpret_cast<const char*>(words() + extra()), size_}; }
+  [[nodiscard]] lease_id lease() const { return leased_ ? lease_id(words()[extra() - 1]) : lease_id(); }
+  [[nodiscard]] version_parts parts() const { return {value(), create, mod, sub, number, lease()}; }
+  /// The version_hash() with this version's key.
+  [[nodiscard]] std::uint64_t hash(std::string_view key) const {
+    return keeps_hash(size_) ? words()[0] : version_hash(key, parts());
+  }
+  /// Starts to load the members and the hash into the cache.
+  void prefetch() const {
+    __builtin_prefetch(this);
+    __builtin_prefetch(words());
+  }
+  /// Likewise the value, or its beginning. It reads the members.
+  void prefetch_value() const {
+    constexpr std::size_t line_bytes = 64;
+    const std::string_view first = value().substr(0, 8 * line_bytes);
+    for (std::size_t at = 0; at < first.size(); at += line_bytes) __builtin_prefetch(first.data() + at);
+  }
+
+  const revision create;
+  const revision mod;
+  const std::uint64_t number;
+  const std::uint32_t sub;
+
+ private:
+  constexpr explicit version(const version_parts& p)
+      : create(p.create)
+      , mod(p.mod)
+      , number(p.number)
+      , sub(p.sub)
+      , size_(p.value.size() & size_max)
+      , leased_(static_cast<bool>(p.lease)) {}
+
+  static constexpr std::uint32_t size_max = 0x7fff'ffff;
+  /// Hashing a short value again costs less than the memory for its hash is worth.
+  [[nodiscard]] static constexpr bool keeps_hash(std::size_t value_bytes) { return value_bytes > 96; }
+  [[nodiscard]] std::size_t extra() const { return (keeps_hash(size_) ? 1U : 0U) + leased_; }
+  [[nodiscard]] const std::uint64_t* words() const { return reinterpret_cast<const std::uint64_t*>(this + 1); }
+
+  const std::uint32_t size_ : 31;
+  const std::uint32_t leased_ : 1;
+};
+static_assert(sizeof(version) == 32, "a million keys take a million of them");
+
+} // namespace quorumd::kv

@@ -1,0 +1,72 @@
+#pragma once
+
+#include "daemon/kv/version.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+
+namespace quorumd::kv {
+
+/// Owns the versions of a key, oldest first. It is one pointer: to the only version, to a ring of a few, or to a deque
+/// of many. So a key without history pays nothing for it, and no push moves more than a few pointers, even if all
+/// history belongs to one key.
+class version_list {
+ public:
+  version_list() = default;
+  version_list(const version_list&) = delete;
+  version_list& operator=(const version_list&) = delete;
+  ~version_list();
+
+  [[nodiscard]] std::size_t size() const {
+    if (is(form::one)) return tagged_ == nullptr ? 0 : 1;
+    return is(form::few) ? few().size : many().size();
+  }
+  [[nodiscard]] const version& operator[](std::size_t i) const {
+    if (is(form::one)) return one();
+    return is(form::few) ? *few()[i] : *many()[i];
+  }
+  /// version::none if the list is empty.
+  [[nodiscard]] const version& newest() const {
+    if (is(form::one)) return tagged_ == nullptr ? version::none : one();
+    return is(form::few) ? *few()[few().size - 1U] : *many().back();
+  }
+  /// Starts to load the memory that the list points to into the cache.
+  void prefetch() const { __builtin_prefetch(tagged_); }
+
+  void push_back(version::owner v);
+  void pop_front();
+  void pop_back();
+
+ private:
+  /// Stands in the two lowest bits of the pointer.
+  enum class form : std::uint8_t { one, few, many };
+  /// The slots follow it in memory.
+  struct alignas(void*) ring {
+    std::uint16_t head = 0;
+    std::uint16_t size = 0;
+    std::uint16_t capacity = 0;
+
+    [[nodiscard]] const version*& operator[](std::size_t i) {
+      const std::size_t slot = head + i;
+      return reinterpret_cast<const version**>(this + 1)[slot < capacity ? slot : slot - capacity];
+    }
+  };
+  using long_list = std::deque<const version*>;
+
+  [[nodiscard]] bool is(form f) const { return static_cast<form>(reinterpret_cast<std::uintptr_t>(tagged_) & 3U) == f; }
+  [[nodiscard]] const version& one() const { return *reinterpret_cast<const version*>(tagged_); }
+  [[nodiscard]] ring& few() const { return *reinterpret_cast<ring*>(tagged_ - static_cast<int>(form::few)); }
+  [[nodiscard]] long_list& many() const {
+    return *reinterpret_cast<long_list*>(tagged_ - static_cast<int>(form::many));
+  }
+  /// Frees the ring or deque, but no version, and points to `next`.
+  void become(form f, const void* next);
+  void move_to_ring(std::size_t capacity);
+  void move_to_deque();
+  void shrink();
+
+  std::byte* tagged_ = nullptr;
+};
+
+} // namespace quorumd::kv
