@@ -2,7 +2,6 @@
 
 #include "consensus/types/invariant.hpp"
 #include "consensus/types/planted.hpp"
-#include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/node/state/audit_events.hpp"
 
 #include <algorithm>
@@ -85,7 +84,7 @@ bool applier::begin(const entry& e) {
     return witness_ || stop_at(e, "it was withheld, as from a witness, and this node is none");
   case entry_kind::command: {
     if (witness_) return true; // a leader that does not know this node's kind sends commands
-    auto command = kv::decode_command(e.payload());
+    auto command = reader_.next(waiting_, store());
     // The leader had checked it, so a later version wrote it.
     if (!command) return stop_at(e, command.error().what());
     if (std::holds_alternative<kv::lease_question>(command->what))
@@ -170,6 +169,7 @@ applier::state applier::replace(state s) {
   QUORUMD_INVARIANT(waiting_.empty() || waiting_.back().index() <= s.store->applied(),
                     "a snapshot ends all work on the state that it replaces");
   waiting_.clear();
+  reader_.clear();
   marks_.clear();
   s.members.begin_with(state_.members.roster());
   std::swap(state_, s); // with it goes the command that was half applied

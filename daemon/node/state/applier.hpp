@@ -9,6 +9,7 @@
 #include "daemon/node/members/node_observer.hpp"
 #include "daemon/node/requests/pending_table.hpp"
 #include "daemon/node/requests/sink_set.hpp"
+#include "daemon/node/state/command_reader.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -96,6 +97,7 @@ class applier {
   std::deque<entry> waiting_;                 ///< taken and not applied
   std::optional<kv::logged_command> command_; ///< the first one's, while it is being applied
   std::optional<std::string> audited_user_;   ///< its caller, if the audit log has it. The command may delete that user
+  command_reader reader_;
   log_index audited_;
   bool members_changed_ = false;
   std::function<void()> rights_lost_;

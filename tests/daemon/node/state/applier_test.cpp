@@ -45,6 +45,38 @@ struct machine final : observer {
 
 } // namespace
 
+// Commands are decoded a few at a time. Entries of other kinds and large commands end such a run.
+TEST_CASE("each of many entries that are committed together is applied as its own command") {
+  machine m;
+  std::vector<entry> committed;
+  std::vector<std::string> values(100);
+  for (std::size_t i = 0; i < values.size(); ++i) {
+    if (i % 23 != 7) values[i] = std::to_string(i) + std::string(i % 31 == 0 ? 5000 : 0, 'v');
+    const proposal p = kv::encode_command(m.arena, kv::put{.key = std::to_string(i), .value = values[i]});
+    committed.push_back(values[i].empty()
+                            ? entry::make(group_id(1), term(3), log_index(i + 1), entry_kind::leader_start, {})
+                            : entry::make(group_id(1), term(3), log_index(i + 1), entry_kind::command, p.payload()));
+  }
+  m.state.take(committed);
+  SUBCASE("in slices") {
+    while (!m.state.idle()) m.state.proceed(3);
+    for (std::size_t i = 0; i < values.size(); ++i) {
+      const auto found = m.state.store().range({.key = std::to_string(i)});
+      CHECK((found->kvs.empty() ? "" : found->kvs[0].value) == values[i]);
+    }
+  }
+  SUBCASE("unless a snapshot replaces the rest") {
+    m.state.proceed(2);
+    auto store = std::make_unique<kv::store>(kv::options{});
+    for (std::size_t i = 1; i <= values.size(); ++i)
+      REQUIRE(store->apply(log_index(i), kv::put{.key = "old"}).has_value());
+    (void)m.state.replace({.store = std::move(store), .members = {}});
+    REQUIRE(m.apply_put());
+    CHECK(m.state.store().range({.key = "key"})->kvs.size() == 1);
+    CHECK(m.state.store().keys() == 2);
+  }
+}
+
 // An entry of a later version is committed. This node applies neither it nor later entries, and reports the reason. Its
 // state stays unchanged.
 TEST_CASE("an entry that this version does not know stops the state machine") {
