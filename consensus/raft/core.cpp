@@ -110,6 +110,10 @@ void core::set_corrupt(std::vector<node_id> ids) {
   state_->corrupt = std::move(ids);
 }
 
+void core::hold_notices(bool held) {
+  state_->notices_held = held;
+}
+
 void core::learn_commit(log_index index, term of) {
   state_->learn_commit(index, of);
 }

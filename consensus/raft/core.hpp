@@ -170,6 +170,9 @@ class core {
   void set_witnesses(std::vector<node_id> ids);
   /// Sets the members whose state machines are corrupt. The leader never hands leadership to them.
   void set_corrupt(std::vector<node_id> ids);
+  /// While set, followers learn of commits only from appends and regular heartbeats. For an owner that expects to
+  /// propose again at once.
+  void hold_notices(bool held);
   /// Another node knows that the entry with this index and term is committed. If this log has the entry, it is
   /// committed here too.
   void learn_commit(log_index index, term of);

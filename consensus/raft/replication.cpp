@@ -210,7 +210,7 @@ void core::state::send_heartbeat(follower_progress& p, ready& out) {
 // Appends carry the commit index. An idle follower gets it at once in a heartbeat, with at most one such heartbeat in
 // flight.
 bool core::state::notice_due(const follower_progress& p) const {
-  return p.state() == follower_progress::state_type::replicate && !p.notice_sent &&
+  return !notices_held && p.state() == follower_progress::state_type::replicate && !p.notice_sent &&
          std::min(commit, p.match()) > p.commit_told;
 }
 

@@ -88,10 +88,18 @@ void core::state::apply_done(log_index index) {
   trim_cache();
 }
 
+// Applied entries that no follower of this node needs. They serve a new leader's first appends. Freed early, their
+// memory is still in the processor's cache when the next entries use it.
+constexpr std::size_t unwanted_bytes_max = std::size_t{256} * 1024;
+
 // Durable entries can be read back from the log. A leader also keeps its uncommitted entries in memory, because it
 // counts their bytes when they are committed.
 void core::state::trim_cache() {
   log.evict(std::min(applied, writes.durable()), opt.cache_bytes_max);
+  log_index unwanted = std::min(applied, writes.durable());
+  if (leading() != nullptr)
+    for (const follower_progress& p : peers) unwanted = std::min(unwanted, p.match());
+  log.evict(unwanted, unwanted_bytes_max);
   if (planted(bug::keep_backlog)) return;
   log_index readable = writes.durable();
   if (const leader_role* l = leading()) readable = std::min(readable, std::max(commit, l->start.prev()));

@@ -56,6 +56,39 @@ TEST_CASE("case 82: a limit on messages pauses and resumes") {
   CHECK(s.appends_to(2).size() == 3);
 }
 
+TEST_CASE("a leader that holds its notices tells the commit with the next append, or when it lets go") {
+  flowing s(options_of(1));
+  s.c.step(id(2), heartbeat_response{.term = term(1)}); // answers the notice of the first commit
+  s.c.hold_notices(true);
+  for (const std::uint64_t index : {2U, 3U}) {
+    REQUIRE(s.propose("12345678"));
+    CHECK(s.appends_to(2).at(0).commit == log_index(index - 1));
+    s.c.step(id(2), accepted(1, index));
+    CHECK(all_of<heartbeat>(s.settle()).empty());
+    REQUIRE(s.c.commit() == log_index(index));
+  }
+  s.c.hold_notices(false);
+  REQUIRE(s.c.has_ready());
+  CHECK(all_of<heartbeat>(s.settle()).at(0).second.commit == log_index(3));
+}
+
+TEST_CASE("a leader keeps applied entries in memory only while a follower lacks them") {
+  flowing s(options_of(1));
+  s.c.applied(s.c.commit());
+  constexpr std::size_t mebibyte = std::size_t{1} << 20;
+  const auto write = [&](std::initializer_list<std::uint64_t> followers) {
+    REQUIRE(s.propose(std::string(mebibyte / 16, 'v')));
+    s.settle();
+    for (const std::uint64_t n : followers) s.c.step(id(n), accepted(1, s.c.last_index().value()));
+    s.settle();
+    s.c.applied(s.c.commit());
+  };
+  for (int i = 0; i < 32; ++i) write({2});
+  CHECK(s.c.cached_bytes() > 2 * mebibyte);
+  write({2, 3});
+  CHECK(s.c.cached_bytes() < mebibyte / 2);
+}
+
 // The same for bytes. An append holds as many entries as fit, and at least one.
 TEST_CASE("case 82: a limit on bytes pauses and resumes") {
   options o = options_of(1);
