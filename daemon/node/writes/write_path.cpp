@@ -49,7 +49,8 @@ std::uint64_t write_path::uncommitted_entries() const {
 /// Until when a leader's requests wait for the entries that are on their way.
 coro::time_point write_path::gathers_until() const {
   if (!leads()) return {};
-  return commits_.until(waiting_.size(), uncommitted_entries(), seams_.loop.timers().recent_lag());
+  return std::max(commits_.until(waiting_.size(), uncommitted_entries(), seams_.loop.timers().recent_lag()),
+                  merger_.until(waiting_.size()));
 }
 
 /// Whether there were any.
@@ -58,6 +59,7 @@ bool write_path::forget_applied() {
   while (!proposed_.empty() && proposed_.front().last <= seams_.state.applied()) {
     proposed_bytes_.all -= proposed_.front().bytes.all;
     proposed_bytes_.bulk -= proposed_.front().bytes.bulk;
+    merger_.took(seams_.loop.now() - proposed_.front().at);
     proposed_.pop_front();
   }
   return proposed_.size() != before;
@@ -65,7 +67,12 @@ bool write_path::forget_applied() {
 
 void write_path::begin_turn() {
   forget_applied();
-  gathering_ = seams_.loop.now() < gathers_until();
+  const coro::time_point now = seams_.loop.now();
+  if (leads()) merger_.look(now, waiting_.size(), uncommitted_entries());
+  const bool expects_batch = leads() && now < rhythm_.next_by();
+  seams_.core.hold_notices(expects_batch);
+  notices_due_ = expects_batch ? rhythm_.next_by() : coro::time_point::max();
+  gathering_ = now < gathers_until();
   if (!gathering_) waiting_.unblock();
 }
 
@@ -154,13 +161,15 @@ void write_path::propose() {
   const auto placed = seams_.core.propose(commands_);
   if (placed) {
     commits_.proposed(seams_.loop.now(), uncommitted_entries());
+    merger_.proposed(batch_.size(), uncommitted_entries());
+    rhythm_.proposed(seams_.loop.now());
     seams_.stages.proposed(placed->first, batch_);
     log_index index = placed->first;
     for (const write_request& r : batch_) {
       seams_.pending.push(index, placed->term, r.to, r.deadline);
       index = index.next();
     }
-    proposed_.push_back({seams_.core.last_index(), bytes});
+    proposed_.push_back({seams_.core.last_index(), bytes, seams_.loop.now()});
     proposed_bytes_.all += bytes.all;
     proposed_bytes_.bulk += bytes.bulk;
   } else {
@@ -188,9 +197,9 @@ void write_path::wait_again(write_request r) {
 coro::time_point write_path::due() {
   const bool less_ahead = forget_applied();
   const coro::time_point until = gathers_until();
-  if (!waiting_.empty() && seams_.loop.now() < until) return until;
+  if (!waiting_.empty() && seams_.loop.now() < until) return std::min(until, notices_due_);
   const bool more = may_take() && (waiting_.next() != nullptr || (less_ahead && waiting_.has_blocked()));
-  return more ? coro::time_point() : coro::time_point::max();
+  return more ? coro::time_point() : notices_due_;
 }
 
 void write_path::stop_leading() {

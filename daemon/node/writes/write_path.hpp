@@ -11,6 +11,8 @@
 #include "daemon/node/requests/sink_set.hpp"
 #include "daemon/node/state/applier.hpp"
 #include "daemon/node/state/store_quota.hpp"
+#include "daemon/node/writes/batch_merger.hpp"
+#include "daemon/node/writes/batch_rhythm.hpp"
 #include "daemon/node/writes/forwarder.hpp"
 #include "daemon/node/writes/group_commit.hpp"
 #include "daemon/node/writes/write_failures.hpp"
@@ -77,8 +79,8 @@ class write_path final : public request_queue {
   [[nodiscard]] write_request remove();
   /// Appends the batch of this turn.
   void propose();
-  /// When the next turn is due for the writes that wait: time_point() for at once, max() if something else has to
-  /// happen first.
+  /// When the next turn is due for the writes that wait, or for the notices of commits: time_point() for at once, max()
+  /// if something else has to happen first.
   [[nodiscard]] coro::time_point due();
 
   /// Tries again what the core refused.
@@ -108,6 +110,7 @@ class write_path final : public request_queue {
   struct proposed_batch {
     log_index last;
     command_bytes bytes;
+    coro::time_point at;
   };
   [[nodiscard]] bool leads() const { return seams_.soft.role == raft::role::leader; }
   [[nodiscard]] command_bytes ahead() const;
@@ -128,10 +131,13 @@ class write_path final : public request_queue {
   command_bytes batch_bytes_;
   std::vector<proposal> commands_; ///< the batch's
   group_commit commits_;
+  batch_merger merger_;
+  batch_rhythm rhythm_;
   std::deque<proposed_batch> proposed_; ///< as leader, and not applied yet
   command_bytes proposed_bytes_;
-  bool refused_ = false;   ///< the core takes none now
-  bool gathering_ = false; ///< in this turn nothing is taken: see group_commit
+  coro::time_point notices_due_ = coro::time_point::max(); ///< the core holds them back until then; max: it does not
+  bool refused_ = false;                                   ///< the core takes none now
+  bool gathering_ = false; ///< in this turn nothing is taken: see group_commit and batch_merger
 };
 
 } // namespace quorumd::node

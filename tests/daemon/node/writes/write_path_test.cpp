@@ -100,6 +100,46 @@ TEST_CASE("write path: no more bytes are on their way than allowed") {
   CHECK(r.turn() == 2);
 }
 
+TEST_CASE("write path: writes wait for the clients of the last batch, and leave without them when the time is over") {
+  write_rig r;
+  r.lead();
+  std::uint64_t id = 0;
+  const auto put = [&](int writes) {
+    while (writes-- > 0) r.put(++id);
+  };
+  put(8);
+  REQUIRE(r.turn() == 8);
+  r.time.advance(1s);
+  r.settle();
+  put(2);
+  CHECK(r.turn() == 0);
+  put(6);
+  CHECK(r.turn() == 8);
+  r.settle();
+  put(2);
+  CHECK(r.turn() == 0);
+  REQUIRE(r.writes.due() <= r.time.now() + batch_merger::wait_max);
+  r.time.advance(r.writes.due() - r.time.now());
+  CHECK(r.turn() == 2);
+}
+
+// Without that turn, followers would learn of the last commit only with the next heartbeat.
+TEST_CASE("write path: a turn is due when an expected batch has not come") {
+  write_rig r;
+  r.lead();
+  for (std::uint64_t id = 1; id <= 2; ++id) {
+    r.time.advance(id == 1 ? 1s : 500us);
+    r.put(id);
+    r.turn();
+    r.settle();
+  }
+  r.turn();
+  CHECK(r.writes.due() == r.time.now() + 1ms);
+  r.time.advance(1ms);
+  r.turn();
+  CHECK(r.writes.due() == coro::time_point::max());
+}
+
 TEST_CASE("write path: the caller holds a write, or takes it out") {
   write_rig r;
   r.lead();
