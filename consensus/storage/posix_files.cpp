@@ -73,6 +73,7 @@ class descriptor {
     if (fd_ >= 0) ::close(fd_);
   }
   [[nodiscard]] int get() const { return fd_; }
+  [[nodiscard]] int release() { return std::exchange(fd_, -1); }
 
  private:
   int fd_;
@@ -207,7 +208,13 @@ result<void> posix_files::rename(const std::string& from, const std::string& to)
 }
 
 result<void> posix_files::remove(const std::string& path) {
+  struct stat s {};
+  const bool large = ::lstat(path.c_str(), &s) == 0 && S_ISREG(s.st_mode) &&
+                     static_cast<std::uint64_t>(s.st_size) >= file_reaper::large_bytes;
+  descriptor fd(large ? ::open(path.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1);
   if (::unlink(path.c_str()) != 0) return failed("remove", path, errno);
+  // The removal must be durable first. Otherwise a power cut could bring back the name with half of the file.
+  if (fd.get() >= 0 && sync_directory(parent_of(path))) reaper_.take(fd.release());
   return {};
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "consensus/storage/file.hpp"
+#include "consensus/storage/file_reaper.hpp"
 
 #include <cstdint>
 
@@ -28,6 +29,7 @@ class posix_files final : public file_system {
 
  private:
   const owner of_new_;
+  file_reaper reaper_;
 };
 
 } // namespace quorumd::storage

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t piece_bytes_max = std::size_t{128} * 1024;
 constexpr std::uint64_t pieces_ahead = 4;
-constexpr std::size_t pieces_when_late = 8; // pieces written in one step if the log waits
+constexpr std::size_t pieces_when_late = 8; // pieces written in one step if the segment is late
 
 /// Segments are filled in pieces of this size, each synced on its own. So a sync of the log never waits for more than
 /// one piece.
@@ -54,9 +54,10 @@ bool segment_pool::fill_due() const {
          filled_ < used_ + used_ / 4 + pieces_ahead * piece_bytes(options_.segment_bytes);
 }
 
-void segment_pool::want_segment() {
+void segment_pool::want_segment(need why) {
   const std::lock_guard lock(mutex_);
   wanted_ = ready_.empty();
+  log_waits_ = wanted_ && why == need::to_continue;
 }
 
 std::optional<segment_pool::prepared> segment_pool::take() {
@@ -193,7 +194,7 @@ result<void> segment_pool::open_spare() {
   }
   spares_.pop_front();
   ready_.push_back({std::move(s), std::move(*f)});
-  wanted_ = false;
+  wanted_ = log_waits_ = false;
   return {};
 }
 
@@ -205,7 +206,7 @@ result<void> segment_pool::ready_too_early(const segment& s) {
     const std::lock_guard lock(mutex_);
     spares_.pop_front();
     ready_.push_back({s, std::move(*f)});
-    wanted_ = false;
+    wanted_ = log_waits_ = false;
   }
   f = make_ready(s);
   return f ? result<void>() : f.error();
@@ -265,8 +266,8 @@ result<void> segment_pool::fill() {
   {
     const std::lock_guard lock(mutex_);
     at = filled_;
-    urgent = wanted_; // no sync of the log waits for this segment, but the log does
-    if (urgent || at + pieces_ahead * n < used_) n *= pieces_when_late;
+    urgent = log_waits_; // then one long sync at the end delays no sync of the log
+    if (wanted_ || at + pieces_ahead * n < used_) n *= pieces_when_late;
   }
   result<void> done;
   if (at < options_.segment_bytes) {

@@ -33,8 +33,11 @@ class segment_pool {
   /// The log has written `bytes` of its segment. The pool prepares the next segment slightly faster than this one
   /// fills.
   void log_reached(std::uint64_t bytes);
-  /// The log waits for the next segment, or could free others with it.
-  void want_segment();
+  enum class need : std::uint8_t {
+    to_free,     ///< the log could free other segments with the next one, and continues meanwhile
+    to_continue, ///< the log waits for it
+  };
+  void want_segment(need why);
   /// Returns the next segment if one is ready.
   [[nodiscard]] std::optional<prepared> take();
   [[nodiscard]] bool has_ready() const;
@@ -109,7 +112,8 @@ class segment_pool {
   std::uint64_t filled_ = 0;             ///< bytes of the segment that is being filled
   std::uint64_t used_ = 0;               ///< bytes of the segment that the log writes
   std::optional<std::uint64_t> reserve_; ///< bytes in the reserve; nothing: not checked yet
-  bool wanted_ = false;                  ///< the log cannot continue without a segment
+  bool wanted_ = false;                  ///< the next segment is needed now
+  bool log_waits_ = false;               ///< it is wanted, and the log cannot continue without it
   bool full_ = false;
   bool blocked_ = false;       ///< creating a segment waits for free space
   bool spare_blocked_ = false; ///< making an existing segment ready waits for free space

@@ -226,7 +226,10 @@ void wal::impl::batch_done() {
     failed = failure_.has_value();
     const auto outcome = std::exchange(outcome_, log_engine::outcome::nothing);
     room_wanted_ = outcome == log_engine::outcome::no_room;
-    if (outcome == log_engine::outcome::starved || engine_.roll_would_free()) pool_.want_segment();
+    if (outcome == log_engine::outcome::starved)
+      pool_.want_segment(segment_pool::need::to_continue);
+    else if (engine_.roll_would_free())
+      pool_.want_segment(segment_pool::need::to_free);
     // Check again, because the segment may have arrived while the job ended.
     log_waits_ = !failed && (room_wanted_ || (outcome == log_engine::outcome::starved && !pool_.has_ready()));
     again = !log_waits_ && log_has_work();

@@ -263,6 +263,35 @@ TEST_CASE("the next segment is prepared in small durable pieces, slightly ahead 
   CHECK((*log)->stats().segments_prepared >= 3);
 }
 
+// After a snapshot, the log wants its next segment early, to free the old ones. It continues to sync meanwhile. One
+// sync of the whole new segment would stall it for 100 ms.
+TEST_CASE("a segment that is wanted early is still synced in pieces") {
+  wal_options o = small_options();
+  o.segment_bytes = o.reserve_bytes = 512 * block_bytes; // a piece is one block
+  o.batch_bytes_max = o.queued_bytes_max = 64 * block_bytes;
+  memory_files disk;
+  auto log = start_wal(disk, 1, o);
+  std::uint64_t n = 0;
+  while ((*log)->stats().segments_opened < 3) {
+    ++n;
+    (*log)->submit(append(g1, n, 1, n, 1, 8 * block_bytes));
+    log->pump();
+  }
+  std::size_t dirty = 0;
+  std::size_t dirty_most = 0;
+  disk.set_hook([&](const memory_files::operation& op) {
+    if (op.call == memory_files::call::write) dirty_most = std::max(dirty_most, dirty += op.bytes);
+    if (op.call == memory_files::call::sync) dirty = 0;
+    return memory_files::fault::none;
+  });
+  const snapshot_mark mark{log_index(n), term(1), {{node_id(1)}, {}, {}}};
+  (*log)->truncate_prefix(g1, mark, mark.index.next());
+  log->pump();
+  CHECK((*log)->stats().segments_opened == 4);
+  CHECK(dirty_most <= 8 * block_bytes);
+  disk.set_hook({});
+}
+
 // The log keeps as many freed segments as a snapshot frees, and reuses them.
 TEST_CASE("in steady state no new segment is prepared") {
   wal_options o = small_options();
