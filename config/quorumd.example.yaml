@@ -190,14 +190,15 @@ raft:
 storage:
   # Size of one log file. A few are created ahead. (1MiB to 1GiB, a multiple of 4KiB)
   segment_bytes: 64MiB
-  # The node takes a snapshot after the log has grown by this much. (1MiB to 1TiB)
+  # The node takes a snapshot after the log has grown by this much. A state above 256MiB also waits until the
+  # log has grown by a third of its size. (1MiB to 1TiB)
   snapshot_every_bytes: 256MiB
   # The node also takes a snapshot after this many entries, which matters if they are small. (100 to
   # 1000000000000)
   snapshot_every_entries: 1000000
   # Maximum bytes a second for writing or receiving a snapshot. 0B: as fast as the disk allows. Snapshots also
   # slow down while the log's syncs take longer than usual. Both limits are lifted while the volume is full,
-  # and after the log has grown by three times snapshot_every_bytes. (0B to 1TiB)
+  # and after the log has grown by three intervals between snapshots. (0B to 1TiB)
   snapshot_rate: 0B
   # Number of entries before a snapshot that stay in the log. A follower that was away briefly then needs no
   # snapshot. (0 to 100000000)

@@ -18,7 +18,8 @@ void snapshot_taker::applied() {
   if (applied <= last_taken_) return;
   // At once while there is room, because the next entries may use it.
   const bool fits_now = found_no_room_ != 0 && context_.state.store().stored_bytes() < found_no_room_ / 2;
-  if (fits_now || applied - last_taken_ >= policy_.every_entries - earlier(policy_.every_entries)) due_.set();
+  const bool many = applied - last_taken_ >= policy_.every_entries - earlier(policy_.every_entries);
+  if (fits_now || (many && has_logged(bytes_for_state()))) due_.set();
 }
 
 void snapshot_taker::keep_house() {
@@ -39,12 +40,24 @@ void snapshot_taker::keep_house() {
   // If none was taken since the start, the log may still hold entries that the recovered snapshot covers.
   const bool trails = !newest_.index && context_.consensus.first_index() <= last_taken_;
   const bool worth = context_.state.applied() > last_taken_ || (full && trails);
-  const std::uint64_t enough = policy_.every_bytes - earlier(policy_.every_bytes);
-  if (worth && (full || context_.wal.logged_since(context_.place.group, last_taken_) >= enough)) due_.set();
+  if (worth && (full || has_logged(interval_bytes()))) due_.set();
 }
 
 bool snapshot_taker::overdue() const {
-  return taking_ && context_.wal.logged_since(context_.place.group, last_taken_) > 3 * policy_.every_bytes;
+  return taking_ && context_.wal.logged_since(context_.place.group, last_taken_) > 3 * interval_bytes();
+}
+
+std::uint64_t snapshot_taker::interval_bytes() const {
+  return std::max(policy_.every_bytes, bytes_for_state());
+}
+
+std::uint64_t snapshot_taker::bytes_for_state() const {
+  const std::uint64_t state = context_.state.store().stored_bytes();
+  return state > policy_.large_state_bytes ? state / 3 : 0;
+}
+
+bool snapshot_taker::has_logged(std::uint64_t bytes) const {
+  return context_.wal.logged_since(context_.place.group, last_taken_) >= bytes - earlier(bytes);
 }
 
 std::uint64_t snapshot_taker::earlier(std::uint64_t whole) const {
@@ -63,7 +76,7 @@ log_index snapshot_taker::keep_from() const {
   const std::uint64_t since = context_.wal.logged_since(group, newest_.index);
   log_index from =
       std::min(after, std::max(by_entries, context_.wal.first_within(group, policy_.trailing_bytes + since)));
-  const log_index floor = context_.wal.first_within(group, holders_.intervals() * policy_.every_bytes).prev();
+  const log_index floor = context_.wal.first_within(group, holders_.intervals() * interval_bytes()).prev();
   if (const std::optional<log_index> pinned = holders_.pinned(floor)) from = std::min(from, pinned->next());
   return from;
 }

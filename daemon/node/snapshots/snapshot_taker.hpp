@@ -13,10 +13,12 @@
 namespace quorumd::node {
 
 /// When a snapshot is due: after so many bytes of log or so many entries, whichever comes first, and when the volume is
-/// full.
+/// full. A large state also waits until the log has a third of its size. Otherwise the cost of snapshots for each write
+/// would grow with the state.
 struct snapshot_policy {
   std::uint64_t every_bytes = std::uint64_t{256} * 1024 * 1024; ///< several times that is kept during transfers
   std::uint64_t every_entries = 1'000'000;
+  std::uint64_t large_state_bytes = std::uint64_t{256} * 1024 * 1024;
   std::uint64_t trailing_entries = 10'000; ///< kept in the log for followers that were briefly absent
   std::uint64_t trailing_bytes = std::uint64_t{64} * 1024 * 1024; ///< likewise, on the disk
   std::size_t slice_bytes = std::size_t{256} * 1024;              ///< taken from the store at a time
@@ -83,6 +85,10 @@ class snapshot_taker {
   void shorten_log();
   /// How much earlier than after `whole` this member takes its next snapshot.
   [[nodiscard]] std::uint64_t earlier(std::uint64_t whole) const;
+  /// The log that a large state needs before its next snapshot; 0 for a small state.
+  [[nodiscard]] std::uint64_t bytes_for_state() const;
+  [[nodiscard]] std::uint64_t interval_bytes() const;
+  [[nodiscard]] bool has_logged(std::uint64_t bytes) const;
   [[nodiscard]] log_index keep_from() const;
   void failed(const storage::error& e);
   [[nodiscard]] bool too_early() const;

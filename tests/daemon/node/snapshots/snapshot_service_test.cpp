@@ -110,6 +110,24 @@ struct member {
 
 } // namespace
 
+// With a fixed interval, filling a store would cost the square of its size.
+TEST_CASE("snapshots: a large state waits for a third of its size in the log") {
+  const auto entries_between_snapshots = [](std::uint64_t large_state_bytes) {
+    member m(
+        {.every_entries = 100, .large_state_bytes = large_state_bytes, .trailing_entries = 0, .trailing_bytes = 0});
+    m.apply(3000);
+    const auto until_next = [&] {
+      const log_index before = m.consensus.kept_from;
+      for (int i = 0; i < 1000 && m.consensus.kept_from == before; ++i) m.apply(100);
+      return m.consensus.kept_from - before;
+    };
+    until_next();
+    return until_next();
+  };
+  CHECK(entries_between_snapshots(1'000'000) == 100); // the state has about 470,000 bytes
+  CHECK(entries_between_snapshots(100'000) > 1000);
+}
+
 TEST_CASE("snapshots: one is taken after enough entries, and the log may begin after it") {
   member m;
   m.apply(99);
