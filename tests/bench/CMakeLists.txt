@@ -1,4 +1,4 @@
-# Benchmarks for './dev bench'. CTest only runs the one that does not measure time.
+# Benchmarks for './dev bench'. CTest checks that some of them work, and never their speed.
 foreach(what failover_gap members_apart)
   add_executable(bench_${what} ${what}.cpp)
   target_link_libraries(bench_${what} PRIVATE quorumd_test_main quorumd_flags quorumd_cluster_harness)
@@ -30,6 +30,16 @@ target_link_libraries(bench_watch_fan PRIVATE quorumd_flags quorumd_etcd_message
 add_executable(bench_http2_share http2_share.cpp)
 target_link_libraries(bench_http2_share PRIVATE quorumd_flags quorumd_http2 PkgConfig::NGHTTP2)
 
+add_subdirectory(rpc)
+
 # They must compile.
 get_property(targets DIRECTORY PROPERTY BUILDSYSTEM_TARGETS)
 add_dependencies(release_tests ${targets})
+
+set(bench_python ${CMAKE_COMMAND} -E env QUORUMD_BIN=${PROJECT_BINARY_DIR}/quorumd
+  PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}:${PROJECT_SOURCE_DIR}/tests/clients /usr/bin/python3 -B)
+add_subdirectory(peers)
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT QUORUMD_SANITIZE)
+  add_test(NAME bench/report COMMAND ${bench_python} ${CMAKE_CURRENT_SOURCE_DIR}/report/report_test.py ${PROJECT_BINARY_DIR})
+  set_tests_properties(bench/report PROPERTIES LABELS cluster TIMEOUT 180)
+endif()

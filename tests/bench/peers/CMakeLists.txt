@@ -1,0 +1,23 @@
+# The programs that compare.py runs.
+add_executable(bench_floor floor.cpp)
+target_link_libraries(bench_floor PRIVATE quorumd_flags quorumd_metrics)
+
+add_executable(bench_peers_load load.cpp grpc_protocol.cpp plain_protocol.cpp zookeeper_protocol.cpp)
+target_link_libraries(bench_peers_load PRIVATE quorumd_flags quorumd_metrics PkgConfig::NGHTTP2)
+
+add_dependencies(release_tests bench_floor bench_peers_load)
+
+# These two need the packages of their libraries, so no other target depends on them. compare.py builds them after it
+# has checked the packages.
+add_executable(bench_libraft_server EXCLUDE_FROM_ALL libraft_server.cpp)
+target_link_libraries(bench_libraft_server PRIVATE quorumd_flags raft uv)
+
+add_custom_target(bench_hashicorp_server VERBATIM
+  COMMAND ${CMAKE_COMMAND} -E env GO111MODULE=off GOPATH=/usr/share/gocode GOFLAGS= CGO_ENABLED=0
+          GOCACHE=${CMAKE_CURRENT_BINARY_DIR}/go-cache
+          go build -o bench_hashicorp_server ${CMAKE_CURRENT_SOURCE_DIR}/hashicorp_server.go)
+
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT QUORUMD_SANITIZE)
+  add_test(NAME bench/peers COMMAND ${bench_python} ${CMAKE_CURRENT_SOURCE_DIR}/compare_test.py ${PROJECT_BINARY_DIR})
+  set_tests_properties(bench/peers PROPERTIES LABELS cluster TIMEOUT 180 SKIP_RETURN_CODE 77)
+endif()

@@ -1,0 +1,43 @@
+"""A quick comparison prints a row of numbers for every way and load. This test asserts no speed.
+
+compare_test.py BUILD_FOLDER
+"""
+
+import pathlib
+import subprocess
+import sys
+import unittest
+
+from clusters import Etcd
+from tables import figure, parse_tables
+
+WAYS = ["floor", "quorumd", "quorumd gRPC", "etcd"]
+
+
+class Compare(unittest.TestCase):
+    def test_every_way_has_its_rows(self):
+        words = [sys.executable, pathlib.Path(__file__).with_name("compare.py"), sys.argv[1], "--quick", "--only",
+                 ",".join(WAYS)]
+        tables = parse_tables(subprocess.run(words, stdout=subprocess.PIPE, text=True, check=True).stdout)
+        expected = {
+            "peers-rate": (["clients", "way", "writes/s", "CPU us/write", "% of floor"], ["1", "16", "256", "1,000"]),
+            "peers-latency": (["writes/s", "way", "p50 ms", "p99 ms", "achieved/s"], ["3,000"])}
+        self.assertEqual(list(tables), list(expected))
+        for identifier, (columns, loads) in expected.items():
+            heading, rows = tables[identifier].heading, tables[identifier].rows
+            self.assertEqual(heading, columns)
+            self.assertEqual([row[:2] for row in rows], [[load, way] for load in loads for way in WAYS])
+            for row in rows:
+                for cell in row[2:]:
+                    self.assertGreater(float(cell.replace(",", "")), 0, row)
+
+    def test_figures_have_three_significant_digits(self):
+        self.assertEqual([figure(number) for number in (0.04567, 9.996, 12.34, 999.6, 123456.0)],
+                         ["0.0457", "10.0", "12.3", "1,000", "123,000"])
+
+
+if __name__ == "__main__":
+    if Etcd.missing_packages():
+        print("etcd-server is not on this machine")
+        sys.exit(77)
+    unittest.main(argv=sys.argv[:1])

@@ -1,0 +1,50 @@
+"""Child processes and their CPU time."""
+
+import ctypes
+import os
+import subprocess
+import time
+
+LIBC = ctypes.CDLL(None)
+
+
+class Failure(Exception):
+    """An error with a message for the user."""
+
+
+def cpu_seconds(pids):
+    """The CPU time of these processes with all their threads. /proc has it only in steps of 10 ms."""
+    total = 0.0
+    for pid in pids:
+        clock = ctypes.c_int()
+        if error := LIBC.clock_getcpuclockid(pid, ctypes.byref(clock)):
+            raise Failure(f"cannot read the CPU time of process {pid}: {os.strerror(error)}")
+        total += time.clock_gettime(clock.value)
+    return total
+
+
+def wait_until_idle(pids, patience=1.0):
+    """Waits until these processes together use less than a tenth of a core, or for `patience` seconds."""
+    step = 0.05
+    until = time.monotonic() + patience
+    while pids and time.monotonic() < until:
+        before = cpu_seconds(pids)
+        time.sleep(step)
+        if cpu_seconds(pids) - before < step / 10:
+            return
+
+
+def output_of(words, timeout=120):
+    """Runs a program, which must succeed, and returns its standard output."""
+    words = list(map(str, words))
+    with subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                          text=True) as process:
+        try:
+            output, errors = process.communicate(timeout=timeout)
+        except subprocess.TimeoutExpired:
+            raise Failure(f"{' '.join(words)} did not end within {timeout} s") from None
+        finally:
+            process.kill()
+    if process.returncode != 0:
+        raise Failure(f"{' '.join(words)} ended with code {process.returncode}:\n{(output + errors).strip()[-2000:]}")
+    return output

@@ -1,0 +1,108 @@
+"""Runs the benchmarks, and writes docs/performance.md, its plots, and the figures of the README."""
+
+import argparse
+import os
+import pathlib
+import platform
+import re
+import subprocess
+import sys
+import textwrap
+import time
+
+from plots import Plot, draw
+from tables import figure, parse_tables
+
+HERE = pathlib.Path(__file__).resolve().parent
+ROOT = HERE.parents[2]
+MEASURED = HERE / "measured.txt"  # the output of the last run
+PLOTS = {
+    "peers-rate": Plot("peers-rate", "writes/s", "Durable writes a second (more is better)", "{} at a time", ("floor",)),
+    "peers-cpu": Plot("peers-rate", "CPU us/write", "CPU of three servers for a write, us (less is better)", "{} at a time"),
+    "peers-latency": Plot("peers-latency", "p99 ms", "Latency, p99, ms (less is better)", "{} writes a second"),
+    "calls": Plot("calls", "calls/s", "Calls a second (more is better)", "{} at a time"),
+    "encodings": Plot("encodings", "entries/s", "Entries a second (more is better)", "{} bytes"),
+    "round-trip": Plot("round-trip", "share (%)", "Share of encoding in a round trip, % (less is better)", "{} KB"),
+    "coalescing": Plot("coalescing", "messages/s", "Messages a second (more is better)", "batches of {}"),
+    "heartbeats": Plot("heartbeats", "CPU (ms/s)", "CPU for heartbeats, ms a second (less is better)", "groups: {}"),
+    "locks": Plot("locks", "puts/s", "Puts a second (more is better)", "clients: {}"),
+    "compression": Plot("compression", "time (ms)", "Time for 4 MiB at 100 Mbit/s, ms (less is better)", "{}"),
+}
+
+
+def output_of(*words):
+    return subprocess.run(list(map(str, words)), stdout=subprocess.PIPE, text=True, check=True).stdout
+
+
+def machine(build):
+    model = re.search(r"model name\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text())
+    virtual = "hypervisor" in pathlib.Path("/proc/cpuinfo").read_text()
+    memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / 2**30
+    files = output_of("findmnt", "--noheadings", "--output", "FSTYPE", "--target", build).split()[-1]
+    return (f"Measured on {time.strftime('%Y-%m-%d')}, on a {'virtual ' if virtual else ''}machine with "
+            f"{len(os.sched_getaffinity(0))} processors ({model[1] if model else platform.machine()}), "
+            f"{memory:.0f} GiB of memory, Linux {platform.release().split('-')[0]} and {files}.")
+
+
+def measure(build):
+    began = time.monotonic()
+    tables = [output_of(build / "tests/bench/rpc/bench_rpc"),
+              output_of(sys.executable, "-B", HERE.parent / "growth.py"),
+              output_of(sys.executable, "-B", HERE.parent / "peers/goals.py", build),
+              output_of(sys.executable, "-B", HERE.parent / "peers/compare.py", build)]
+    return "\n".join([f"{machine(build)} The run took {(time.monotonic() - began) / 60:.0f} minutes.\n", *tables])
+
+
+def fill(template, measured):
+    """Replaces each {{KIND|ARGUMENT|...}}, and wraps the paragraphs again."""
+    tables = parse_tables(measured)
+
+    def ratio(table, column, first, way, other):
+        times = tables[table].number(column, first, way) / tables[table].number(column, first, other)
+        return f"{times:.{0 if times >= 10 else 1}f}"
+
+    kinds = {"machine": lambda: measured.splitlines()[0],
+             "table": lambda name: tables[name].text,
+             "plot": lambda name: f"![{PLOTS[name].title}](images/performance/{name}.svg)",
+             "cell": lambda table, column, *row: figure(tables[table].number(column, *row)),
+             "ratio": ratio}
+
+    def replacement(found):
+        kind, *arguments = " ".join(found[1].split()).split("|")
+        return kinds[kind](*arguments)
+
+    blocks = re.sub(r"\{\{(.*?)\}\}", replacement, template, flags=re.S).strip().split("\n\n")
+    return "\n\n".join(b if b[0] in "|#!`-" and "\n" not in b or b.startswith(("|", "```", "- ")) else
+                       textwrap.fill(" ".join(b.split()), 120, break_on_hyphens=False, break_long_words=False)
+                       for b in blocks) + "\n"
+
+
+def files_of(measured):
+    """The content of each file that the report writes."""
+    tables = parse_tables(measured)
+    files = {ROOT / f"docs/images/performance/{name}.svg": draw(plot, tables[plot.table]) for name, plot in PLOTS.items()}
+    files[ROOT / "docs/performance.md"] = fill((HERE / "page.txt").read_text(), measured)
+    headline = fill((HERE / "headline.txt").read_text(), measured)
+    files[ROOT / "README.md"] = re.sub(r"(<!-- ./dev bench report -->\n).*(<!-- end -->)", lambda m: m[1] + headline + m[2],
+                                       (ROOT / "README.md").read_text(), flags=re.S)
+    return files
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build", metavar="BUILD_FOLDER", type=lambda text: pathlib.Path(text).resolve())
+    parser.add_argument("--no-run", action="store_true", help="use the last figures, after a change of page.txt")
+    arguments = parser.parse_args()
+    if not arguments.no_run:
+        try:
+            MEASURED.write_text(measure(arguments.build))
+        except subprocess.CalledProcessError as why:
+            sys.exit(f"report: {' '.join(why.cmd)} ended with code {why.returncode}. No file was changed")
+    for path, content in files_of(MEASURED.read_text()).items():
+        path.parent.mkdir(exist_ok=True)
+        path.write_text(content)
+    print("wrote docs/performance.md, its plots, and the figures of README.md")
+
+
+if __name__ == "__main__":
+    main()

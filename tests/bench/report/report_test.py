@@ -1,0 +1,60 @@
+"""The report is what its figures make, and its benchmarks still print these tables. No test asserts a speed.
+
+report_test.py BUILD_FOLDER
+"""
+
+import shutil
+import sys
+import unittest
+from xml.etree import ElementTree
+
+from plots import Plot, draw
+from report import HERE, MEASURED, files_of, fill, output_of
+from tables import number_in, parse_tables
+
+SAMPLE = """A machine.
+
+### calls: Calls
+
+| calls | way | calls/s |
+| --- | --- | --- |
+| 1 | a & b | 500 |
+| 1 | quorumd | 2,000 |
+"""
+
+
+class Report(unittest.TestCase):
+    def assert_same_rows(self, printed, text_columns):
+        measured = parse_tables(MEASURED.read_text())
+        self.assertTrue(parse_tables(printed))
+        for name, table in parse_tables(printed).items():
+            self.assertEqual([row[0] for row in table.rows], [row[0] for row in measured[name].rows])
+            for cell in (cell for row in table.rows for cell in row[text_columns:]):
+                number_in(cell)
+
+    def test_no_page_was_edited_by_hand(self):
+        for path, content in files_of(MEASURED.read_text()).items():
+            self.assertEqual(path.read_text(), content, f"edit {HERE}/*.txt, and run ./dev bench report --no-run")
+
+    def test_the_text_takes_its_numbers_from_the_tables(self):
+        self.assertEqual(fill("{{cell|calls|calls/s|1|quorumd}} is {{ratio|calls|calls/s|1|quorumd|a\n& b}} times", SAMPLE),
+                         "2,000 is 4.0 times\n")
+        with self.assertRaises(KeyError):
+            fill("{{cell|calls|calls/s|2|quorumd}}", SAMPLE)
+
+    def test_bars_are_as_long_as_their_numbers(self):
+        svg = ElementTree.fromstring(draw(Plot("calls", "calls/s", "Calls", "{}"), parse_tables(SAMPLE)["calls"]))
+        short, long = (float(bar.get("width")) for bar in svg.findall("{*}rect"))
+        self.assertAlmostEqual(long / short, 4, places=2)
+
+    def test_growth_prints_every_figure(self):
+        self.assert_same_rows(output_of(sys.executable, "-B", HERE.parent / "growth.py", 20_000), text_columns=1)
+
+    @unittest.skipUnless(shutil.which("h2load"), "needs nghttp2-client")
+    def test_goals_prints_every_figure(self):
+        printed = output_of(sys.executable, "-B", HERE.parent / "peers/goals.py", sys.argv[1], "--quick")
+        self.assert_same_rows(printed, text_columns=2)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1])
