@@ -76,7 +76,7 @@ else()
   add_test(NAME sim/mutants COMMAND quorumd_sim --mutants --within 100)
   set_tests_properties(sim/determinism sim/mutants PROPERTIES TIMEOUT 900 LABELS sim PROCESSORS ${processors})
   # Few runs cover this, so it may need more seeds than sim/mutants.
-  add_test(NAME sim/forget-checkpoint COMMAND quorumd_sim --seeds 151..160 --mutant forget-checkpoint)
+  add_test(NAME sim/forget-checkpoint COMMAND quorumd_sim --seeds 51..60 --mutant forget-checkpoint)
   set_tests_properties(sim/forget-checkpoint PROPERTIES LABELS sim PROCESSORS ${processors}
                        PASS_REGULAR_EXPRESSION "FAILED: lease [0-9]+ ended [0-9]+ ms before its time")
 endif()
