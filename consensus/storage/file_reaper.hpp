@@ -11,6 +11,7 @@ namespace quorumd::storage {
 
 /// Gives the blocks of large removed files back to the volume, a few at a time, on a thread of its own. If the kernel
 /// frees them all at once, every sync of the log waits meanwhile: 200 ms for 500 MB on a volume that discards blocks.
+/// It is no job of a worker, because its pauses would delay that worker's other jobs.
 /// A crash loses nothing, because the files have no names any more. Any thread may use it.
 class file_reaper {
  public:
@@ -34,7 +35,7 @@ class file_reaper {
  private:
   void run();
 
-  mutable std::mutex mutex_;
+  mutable std::mutex mutex_; // several workers remove files; no loop takes it, and it is free during each step
   std::condition_variable changed_;
   std::deque<int> files_; ///< the thread works on the first
   bool stopping_ = false;

@@ -47,7 +47,7 @@ class key_index {
   }
   /// Adds a record. Its key must not be present yet.
   void insert(record& r) { tables_[place(hash_of(r.key()))].insert(&r); }
-  /// Adds all records of the tree to an empty index. No table grows meanwhile, which would read its records again.
+  /// Adds all records of the tree to an empty index. It sizes the tables first: one that grows reads its records.
   void fill(const key_tree& tree) {
     for (table& t : tables_) t.reserve(tree.size() / tables_.size());
     constexpr int lead = 8; // records whose place in a table is on its way into the cache

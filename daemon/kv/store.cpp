@@ -421,7 +421,7 @@ bool store::compact_step(std::size_t changes_max) {
 void store::free_superseded(const noted_change& c) {
   record& r = *c.of;
   if (r[0].mod == c.at) return;
-  QUORUMD_INVARIANT(r.size() >= 2 && r[0].mod < c.at, "a change follows what it superseded");
+  QUORUMD_INVARIANT(r.size() >= 2 && r[0].mod < c.at && r[1].mod == c.at, "a change follows what it superseded");
   held_bytes_ -= r[0].value().size();
   r.pop_oldest();
 }

@@ -160,7 +160,8 @@ class store {
   class page;
 
   /// The estimated memory of a key; of an older version and the change that superseded it; and of a change that
-  /// superseded nothing. Keys and values are counted in addition.
+  /// superseded nothing. Keys and values are counted in addition. The quota depends on these numbers on every member,
+  /// so they stay when the layout in memory changes.
   static constexpr std::uint64_t record_overhead = 144;
   static constexpr std::uint64_t version_overhead = 96;
   static constexpr std::uint64_t change_overhead = 32;

@@ -18,7 +18,7 @@ namespace quorumd::node {
 class batch_merger {
  public:
   static constexpr std::uint64_t crowd_least = 4;  ///< writes under way at a time; fewer never wait
-  static constexpr std::uint64_t crowd_most = 128; ///< more keep several processors busy, if their batches overlap
+  static constexpr std::uint64_t crowd_most = 128; ///< above it, merging gained little
   static constexpr coro::duration wait_max = std::chrono::microseconds(1500);
   static constexpr std::uint32_t rest_max = 256; ///< batches between two waits in vain
 

@@ -120,7 +120,7 @@ class shared_ring {
   }
 
   std::vector<char> bytes_ = std::vector<char>(ring_bytes);
-  std::mutex mutex_;
+  std::mutex mutex_; // the floor uses plain threads, so that it depends on nothing of quorumd's runtime
   std::condition_variable changed_;
   std::uint64_t end_ = 0;
   std::array<std::uint64_t, 3> synced_{}; ///< the leader is member 0

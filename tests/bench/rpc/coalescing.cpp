@@ -49,7 +49,7 @@ coro::task<void> send_batches(host* h, client_side* side, writes how, std::uint6
   metrics::fine_histogram latency;
   const auto idle_until = steady::now() + length;
   do {
-    co_await h->loop().timers().sleep_for(low_load_pause);
+    co_await h->loop().timers().sleep_for(low_load_pause); // makes the load low: both processes fall asleep
     const auto from = steady::now();
     co_await send_batch();
     latency.record(steady::now() - from);

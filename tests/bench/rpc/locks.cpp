@@ -35,7 +35,7 @@ class ordered_state {
 
 void serve_with_lock(server_side& side) {
   ordered_state state;
-  std::mutex mutex;
+  std::mutex mutex; // the subject of this measurement
   serve_with_threads(side, [&](connection& c) {
     inbox in(std::size_t{64} * 1024);
     wire::byte_buffer out;

@@ -55,6 +55,7 @@ struct sparse_file {
   int looker = -1; ///< sees the size, and does not count as a reader
 };
 
+/// The reaper is a real thread with real files, so these tests poll and cannot use virtual time.
 void wait_for(const file_reaper& reaper) {
   for (int i = 0; i < 3000 && reaper.waiting() != 0; ++i) std::this_thread::sleep_for(10ms);
   REQUIRE(reaper.waiting() == 0);
@@ -68,7 +69,7 @@ TEST_CASE("reaper: a large file shrinks in steps, but only after its last reader
   const bool reaps = f.can_be_reaped();
   const int reader = ::open(f.path.c_str(), O_RDONLY | O_CLOEXEC);
   f.remove(reaper);
-  std::this_thread::sleep_for(250ms);
+  std::this_thread::sleep_for(250ms); // gives the reaper time to do the wrong thing
   CHECK(size_of(reader) == large);
   if (reaps) CHECK(reaper.waiting() == 1);
   ::close(reader);
