@@ -410,11 +410,17 @@ bool group::hands_over(hand_over& successors) {
 coro::task<void> group::drain(coro::duration at_most) {
   const coro::time_point until = now() + at_most;
   parts_.door.close();
-  hand_over successors(options_.tick * options_.raft.election_ticks * successor_timeouts);
+  const coro::duration timeout = options_.tick * options_.raft.election_ticks;
+  hand_over successors(timeout * successor_timeouts);
+  coro::time_point election_ends;
   while (now() < until) {
     const bool finished = std::all_of(parts_.queues.begin(), parts_.queues.end(),
                                       [](const request_queue* q) { return q->finishing() == 0; });
-    if (!hands_over(successors) && finished && !parts_.reads.has_pages_left()) break;
+    if (parts_.soft.role == raft::role::leader) election_ends = now() + timeout;
+    // Members forward writes to this node until they hear of the election. Each needs an answer, or its outcome is
+    // unknown. They have heard of it by the time that the successor is known here.
+    const bool electing = !parts_.soft.leader && now() < election_ends;
+    if (!hands_over(successors) && !electing && finished && !parts_.reads.has_pages_left()) break;
     co_await seams_.loop.timers().sleep_for(options_.tick);
   }
 }

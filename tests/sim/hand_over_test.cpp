@@ -7,15 +7,23 @@ namespace quorumd::sim {
 
 using namespace std::chrono_literals;
 
-// Requests come so often that some are always on their way to the former leader.
-TEST_CASE("hand-overs of the leadership fail no write and no read") {
+namespace {
+
+plan with_room(std::uint64_t seed) {
   plan p;
-  p.seed = 1;
+  p.seed = seed;
   p.wal.segment_bytes = std::size_t{1} << 20;
   p.wal.reserve_bytes = 65536;
   p.network.delay_least = 2ms;
   p.network.delay_most = 3ms;
-  test_cluster w(p);
+  return p;
+}
+
+} // namespace
+
+// Requests come so often that some are always on their way to the former leader.
+TEST_CASE("hand-overs of the leadership fail no write and no read") {
+  test_cluster w(with_room(1));
   w.go_on(1s);
   for (int round = 0; round < 4; ++round) {
     const node_id next = w.follower();
@@ -33,6 +41,29 @@ TEST_CASE("hand-overs of the leadership fail no write and no read") {
     REQUIRE(w.cluster().leader() == next);
   }
   CHECK(w.failures() == 0);
+}
+
+// The successor asks for votes only after its sync. Until then, the third member forwards to the former leader.
+TEST_CASE("a leader that stops leaves no forwarded write with an unknown outcome") {
+  for (const coro::duration sync : {1ms, 10ms, 40ms})
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+      CAPTURE(sync.count());
+      CAPTURE(seed);
+      plan p = with_room(seed);
+      p.log_worker = {.least = sync, .most = sync, .pause_part = 1};
+      test_cluster w(p);
+      w.go_on(1s);
+      const node_id leader = w.cluster().leader();
+      for (std::uint64_t n = 0; !w.cluster().down(leader); ++n) {
+        REQUIRE(n < 2000);
+        w.add(kv::put{.key = "key", .value = "value", .lease = {}});
+        w.submit_to(node_id((leader.value() + n % 2) % 3 + 1));
+        if (n == 30) w.cluster().stop(leader, 10s, 10'000h);
+        w.go_on(500us);
+      }
+      REQUIRE(w.until([&] { return w.all_answered(); }, 5s));
+      CHECK(w.unknown() == 0);
+    }
 }
 
 } // namespace quorumd::sim

@@ -75,6 +75,8 @@ class test_cluster : private node::reply_sink {
   }
   [[nodiscard]] std::uint64_t answered() const { return answered_; }
   [[nodiscard]] std::uint64_t failures() const { return failures_; }
+  /// The failures after which a client cannot tell whether its write was applied.
+  [[nodiscard]] std::uint64_t unknown() const { return unknown_; }
   [[nodiscard]] bool all_answered() const { return answered_ + failures_ == asked_; }
 
   [[nodiscard]] const raft::core& core(node_id id) { return cluster_.the_node(id).the_group().core(); }
@@ -86,7 +88,10 @@ class test_cluster : private node::reply_sink {
  private:
   void wrote(const node::reply_to&, const kv::result<kv::reply>&) override { ++answered_; }
   void ranged(const node::reply_to&, const kv::result<kv::range_reply>&) override { ++answered_; }
-  void failed(const node::reply_to&, node::request_errc, std::string_view) override { ++failures_; }
+  void failed(const node::reply_to&, node::request_errc why, std::string_view) override {
+    ++failures_;
+    if (why == node::request_errc::unknown) ++unknown_;
+  }
   void flush() override {}
 
   bool complaint_expected_ = false;
@@ -100,6 +105,7 @@ class test_cluster : private node::reply_sink {
   std::uint64_t asked_ = 0;
   std::uint64_t answered_ = 0;
   std::uint64_t failures_ = 0;
+  std::uint64_t unknown_ = 0;
 };
 
 } // namespace quorumd::sim
