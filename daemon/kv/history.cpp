@@ -3,7 +3,6 @@
 #include "consensus/types/invariant.hpp"
 
 #include <algorithm>
-#include <iterator>
 
 namespace quorumd::kv {
 
@@ -12,18 +11,10 @@ history::history(const store& s)
     , size_(s.changes_.size() - s.making_.subs) {}
 
 std::size_t history::find(change_place p) const {
-  const auto begin = store_.changes_.begin();
-  const auto end = begin + static_cast<std::ptrdiff_t>(size_);
-  const auto earlier = [](const store::noted_change& c, revision r) { return c.at < r; };
-  // Most callers look for recent changes, so the search widens from the end.
-  std::size_t near = 1;
-  while (near < size_ && at(size_ - near) >= p.at) near *= 2;
-  const auto first =
-      std::lower_bound(near < size_ ? end - static_cast<std::ptrdiff_t>(near) : begin, end, p.at, earlier);
-  const auto i = static_cast<std::size_t>(first - begin);
+  const std::size_t i = std::min(store_.changes_.first_from(p.at), size_);
   if (p.sub == 0) return i;
   if (i + p.sub < size_ && at(i + p.sub) == p.at) return i + p.sub;
-  return static_cast<std::size_t>(std::lower_bound(first, end, p.at.next(), earlier) - begin);
+  return std::min(store_.changes_.first_from(p.at.next()), size_);
 }
 
 change_place history::place(std::size_t i) const {
@@ -33,7 +24,7 @@ change_place history::place(std::size_t i) const {
 }
 
 event history::operator[](std::size_t i) const {
-  const record& r = *store_.changes_[i].of;
+  const record& r = store_.changes_.of(i);
   const std::size_t n = r.up_to(at(i));
   QUORUMD_INVARIANT(n != 0 && r[n - 1].mod == at(i), "a change that is known made a version that is held");
   return event_of(r, n - 1);

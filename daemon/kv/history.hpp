@@ -28,8 +28,8 @@ class history {
   /// The first change at or after the place.
   [[nodiscard]] std::size_t find(change_place p) const;
   [[nodiscard]] change_place place(std::size_t i) const;
-  [[nodiscard]] revision at(std::size_t i) const { return store_.changes_[i].at; }
-  [[nodiscard]] std::string_view key(std::size_t i) const { return store_.changes_[i].of->key(); }
+  [[nodiscard]] revision at(std::size_t i) const { return store_.changes_.at(i); }
+  [[nodiscard]] std::string_view key(std::size_t i) const { return store_.changes_.of(i).key(); }
   [[nodiscard]] event operator[](std::size_t i) const;
   /// The first change of this key at or after the revision. Does not visit the changes of other keys.
   [[nodiscard]] std::optional<event> next_of(std::string_view key, revision from) const;

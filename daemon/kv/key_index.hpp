@@ -8,22 +8,28 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <cstdint>
+#include <deque>
 #include <functional>
-#include <limits>
 #include <span>
 #include <string_view>
+#include <vector>
 
 namespace quorumd::kv {
 
 /// Finds the record of a single key by the key's hash, with two cache misses instead of one for each level of the tree.
-/// Never iterate over it: the order differs between processes. It consists of many small tables, so that no insert
-/// waits while a table of millions grows.
+/// It consists of small tables, and splits one when it is full (extendible hashing). So no insert waits for more than
+/// one small table, and the memory of a table that was split serves the next one.
 class key_index {
  public:
+  key_index() = default;
+  key_index(const key_index&) = delete;
+  key_index& operator=(const key_index&) = delete;
+
   /// The record of the key, or null.
   [[nodiscard]] record* find(std::string_view key) const {
     const std::size_t hash = hash_of(key);
-    const table& t = tables_[place(hash)];
+    const table& t = part_of(hash).records;
     const auto at = t.find(lookup{hash, key});
     return at == t.end() ? nullptr : *at;
   }
@@ -33,44 +39,31 @@ class key_index {
   [[nodiscard]] std::array<const record*, batch_max> find_all(std::span<const std::string_view> keys) const {
     std::array<std::size_t, batch_max> hashes{};
     std::array<const record*, batch_max> found{};
+    std::array<const table*, batch_max> tables{};
     const std::size_t n = std::min(keys.size(), batch_max);
     for (std::size_t i = 0; i < n; ++i) {
       hashes[i] = hash_of(keys[i]);
-      tables_[place(hashes[i])].prefetch(hint{hashes[i]});
+      tables[i] = &part_of(hashes[i]).records;
+      tables[i]->prefetch(hint{hashes[i]});
     }
-    for (std::size_t i = 0; i < n; ++i) (void)tables_[place(hashes[i])].contains(hint{hashes[i]});
+    for (std::size_t i = 0; i < n; ++i) (void)tables[i]->contains(hint{hashes[i]});
     for (std::size_t i = 0; i < n; ++i) {
-      const table& t = tables_[place(hashes[i])];
+      const table& t = *tables[i];
       if (const auto at = t.find(lookup{hashes[i], keys[i]}); at != t.end()) found[i] = *at;
     }
     return found;
   }
   /// Adds a record. Its key must not be present yet.
-  void insert(record& r) { tables_[place(hash_of(r.key()))].insert(&r); }
-  /// Adds all records of the tree to an empty index. It sizes the tables first: one that grows reads its records.
-  void fill(const key_tree& tree) {
-    for (table& t : tables_) t.reserve(tree.size() / tables_.size());
-    constexpr int lead = 8; // records whose place in a table is on its way into the cache
-    key_tree::iterator ahead = tree.begin();
-    for (int i = 0; i < lead && ahead != tree.end(); ++i) ++ahead;
-    for (key_tree::iterator at = tree.begin(); at != tree.end(); ++at) {
-      if (ahead != tree.end()) {
-        const std::size_t hash = hash_of(ahead->key());
-        tables_[place(hash)].prefetch(hint{hash});
-        ++ahead;
-      }
-      insert(*at);
-    }
-  }
-  void erase(const record& r) {
-    const std::size_t hash = hash_of(r.key());
-    table& t = tables_[place(hash)];
-    t.erase(t.find(lookup{hash, r.key()}));
-  }
+  void insert(record& r);
+  /// Adds all records of the tree to an empty index. It makes the tables first: one that is split reads its records.
+  void fill(const key_tree& tree);
+  void erase(const record& r);
+
+  /// The number of records that all tables have room for, and that the largest one has room for.
+  [[nodiscard]] std::size_t slots() const;
+  [[nodiscard]] std::size_t slots_of_largest() const;
 
  private:
-  static constexpr std::size_t table_bits = 8;
-
   struct lookup {
     std::size_t hash;
     std::string_view key;
@@ -80,9 +73,6 @@ class key_index {
     std::size_t hash;
   };
   [[nodiscard]] static std::size_t hash_of(std::string_view key) { return std::hash<std::string_view>{}(key); }
-  [[nodiscard]] static std::size_t place(std::size_t hash) {
-    return hash >> (std::numeric_limits<std::size_t>::digits - table_bits);
-  }
   struct hasher {
     using is_transparent = void;
     std::size_t operator()(const record* r) const { return hash_of(r->key()); }
@@ -101,7 +91,27 @@ class key_index {
   };
   using table = absl::flat_hash_set<record*, hasher, equal>;
 
-  std::array<table, std::size_t{1} << table_bits> tables_;
+  /// The records whose places begin with the same `depth` bits. `first` is the lowest of these places.
+  struct part {
+    table records;
+    std::uint64_t first = 0;
+    unsigned depth = 0;
+  };
+
+  static constexpr unsigned place_bits = 32;
+  /// Low places are twice as likely as high ones. Otherwise all tables would be split at the same time, and then be
+  /// half empty. For x between 0 and 1, the place is (2x + x * x) / 3.
+  [[nodiscard]] static std::uint64_t place_of(std::size_t hash) {
+    const std::uint64_t x = hash >> place_bits;
+    return (2 * x + (x * x >> place_bits)) / 3;
+  }
+  [[nodiscard]] part& part_of(std::size_t hash) const { return *directory_[place_of(hash) >> (place_bits - depth_)]; }
+  [[nodiscard]] static double share_of(const part& p);
+  void split(part& lower);
+
+  std::deque<part> parts_{1};
+  std::vector<part*> directory_{&parts_.front()}; ///< by the first depth_ bits of a place
+  unsigned depth_ = 0;
 };
 
 } // namespace quorumd::kv

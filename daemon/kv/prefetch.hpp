@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/kv/change_log.hpp"
 #include "daemon/kv/key_index.hpp"
 #include "daemon/kv/record.hpp"
 
@@ -20,15 +21,13 @@ inline void prefetch_for_writing(const key_index& index, std::span<const std::st
     if (r != nullptr) r->newest().prefetch();
 }
 
-/// Call it before each change is freed. A change names its record as `of`.
-template <class Changes>
-void prefetch_for_freeing(const Changes& changes, std::size_t next) {
+/// Call it before each change is freed.
+inline void prefetch_for_freeing(const change_log& changes, std::size_t next) {
   constexpr std::size_t step = 4;
   if (next + 3 * step >= changes.size()) return;
-  const auto from = changes.begin() + static_cast<std::ptrdiff_t>(next);
-  __builtin_prefetch(from[3 * step].of);
-  from[2 * step].of->prefetch_versions();
-  from[step].of->prefetch_oldest(2);
+  __builtin_prefetch(&changes.of(next + 3 * step));
+  changes.of(next + 2 * step).prefetch_versions();
+  changes.of(next + step).prefetch_oldest(2);
 }
 
 } // namespace quorumd::kv

@@ -25,10 +25,10 @@ bool ends_slice(const record& r, const version& v, std::size_t bytes, std::size_
 record_view view_of_record(const record& r, const version& v) {
   return {.key = r.key(),
           .value = v.value(),
-          .create_revision = v.create,
+          .create_revision = v.create(),
           .mod_revision = v.mod,
           .sub = v.sub,
-          .version = v.number,
+          .version = v.number(),
           .lease = v.lease()};
 }
 
@@ -121,12 +121,13 @@ bool store_builder::follows(const version& before, const record_view& r) const {
   if (r.mod_revision <= before.mod || r.mod_revision <= header_.compacted) return false;
   if (r.tombstone()) return !before.tombstone();
   if (before.tombstone()) return r.version == 1;
-  return r.version == before.number + 1 && r.create_revision == before.create;
+  return r.version == before.number() + 1 && r.create_revision == before.create();
 }
 
 /// Whether the record is valid by itself.
 bool store_builder::sound(const record_view& r) const {
   if (r.key.empty() || r.mod_revision.value() < 2 || r.mod_revision > header_.current) return false;
+  if (r.value.size() > version::value_bytes_max) return false;
   if (r.tombstone()) return r.value.empty() && !r.create_revision && !r.lease;
   if (r.create_revision.value() < 2 || r.create_revision > r.mod_revision) return false;
   return (r.version == 1) == (r.create_revision == r.mod_revision) &&
@@ -168,10 +169,8 @@ result<void> store_builder::add(const record_view& r) {
   version::owner v = version::make(parts, hash);
   store_->now_.versions_hash += hash;
   store_->held_bytes_ += r.value.size();
-  if (parts.mod > header_.compacted) {
-    changes_.push_back({parts.mod, parts.sub, last_, {}});
-    changes_.back().left_behind.add(r.key, last_->newest(), *v, hash);
-  }
+  if (parts.mod > header_.compacted)
+    changes_.push_back({parts.mod, parts.sub, last_, superseded::by(r.key, last_->newest(), *v)});
   last_->push(std::move(v));
   return {};
 }
@@ -202,9 +201,7 @@ result<std::unique_ptr<store>> store_builder::finish() {
   });
   for (; !changes_.empty(); changes_.pop_front()) { // the store's list takes the memory that this one frees
     const read_change& c = changes_.front();
-    store_->superseded_sum_.hash += c.left_behind.hash;
-    store_->superseded_sum_.bytes += c.left_behind.bytes;
-    store_->changes_.push_back({c.at, c.of, store_->superseded_sum_});
+    store_->changes_.push_back(c.at, *c.of, c.left_behind);
   }
   store_->changed_ = store_->now_;
   if (how_.without_sessions) {

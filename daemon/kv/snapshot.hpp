@@ -119,7 +119,7 @@ class store_builder {
     revision at;
     std::uint32_t sub;
     record* of;
-    store::sums left_behind;
+    superseded left_behind;
   };
   [[nodiscard]] bool sound(const record_view& r) const;
   [[nodiscard]] bool opens(const record_view& r) const;

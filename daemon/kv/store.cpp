@@ -242,7 +242,7 @@ sliced<result<reply>> store::execute(const delete_range& d) {
 }
 
 void store::start_change() {
-  making_ = {.main = current_.next(), .sum_before = superseded_sum_};
+  making_ = {.main = current_.next(), .sum_before = changes_.total()};
 }
 
 void store::complete(const change& c) {
@@ -259,7 +259,7 @@ sliced<bool> store::undo(run_state& s) {
   change& c = *s.making;
   for (; c.subs != 0; --c.subs) {
     if (!s.work.spend()) co_await s.work.pause();
-    record& r = *changes_.back().of;
+    record& r = changes_.of(changes_.size() - 1);
     changes_.pop_back();
     held_bytes_ -= r.newest().value().size();
     const bool was_live = r.live();
@@ -270,7 +270,6 @@ sliced<bool> store::undo(run_state& s) {
     if (!was_live && r.live()) tree_.became_live(tree_.lower_bound(r.key()));
     if (r.size() == 0) remove(r);
   }
-  superseded_sum_ = c.sum_before;
   changed_ = now_;
   making_ = {};
   leases_.settle();
@@ -295,8 +294,8 @@ put_reply store::run(const put& p, change& c) {
   put_reply done;
   if (p.prev_kv && !before.tombstone()) done.prev = view_of(r, before);
   const version_parts next{.value = p.ignore_value ? before.value() : p.value,
-                           .create = before.tombstone() ? c.main : before.create,
-                           .number = before.number + 1,
+                           .create = before.tombstone() ? c.main : before.create(),
+                           .number = before.number() + 1,
                            .lease = p.ignore_lease ? before.lease() : p.lease};
   write(r, next, c, found.at);
   return done;
@@ -359,8 +358,7 @@ void store::write(record& r, version_parts parts, change& c, std::optional<key_t
   const bool lives = !next->tombstone();
   const lease_id from = before.lease();
   const lease_id to = parts.lease;
-  superseded_sum_.add(r.key(), before, *next, hash);
-  changes_.push_back({parts.mod, &r, superseded_sum_});
+  changes_.push_back(parts.mod, r, superseded::by(r.key(), before, *next));
   if (was_live) {
     --changed_.keys;
     changed_.bytes -= r.key().size() + before.value().size();
@@ -385,10 +383,7 @@ void store::write(record& r, version_parts parts, change& c, std::optional<key_t
 
 /// Removes all versions that the compaction hides from the hash, without visiting them.
 void store::forget_up_to(revision floor) {
-  const auto above = [](revision r, const noted_change& c) { return r < c.at; };
-  const auto end = std::upper_bound(changes_.begin(), changes_.end(), floor, above);
-  if (end == changes_.begin()) return;
-  const sums sum = std::prev(end)->sum;
+  const superseded sum = changes_.total_before(changes_.first_from(floor.next()));
   now_.versions_hash -= sum.hash - forgotten_sum_.hash;
   changed_ = now_;
   forgotten_sum_ = sum;
@@ -400,16 +395,20 @@ revision store::physical_floor() const {
 
 bool store::can_free(revision floor) const {
   if (changes_.empty()) return false;
-  return changes_.front().at < floor || (freed_ < changes_.size() && changes_[freed_].at <= floor);
+  return changes_.at(0) < floor || (freed_ < changes_.size() && changes_.at(freed_) <= floor);
 }
 
 bool store::compact_step(std::size_t changes_max) {
   const revision floor = physical_floor();
   for (; changes_max != 0 && can_free(floor); --changes_max) {
     prefetch_for_freeing(changes_, freed_);
-    if (freed_ == 0 || changes_.front().at == floor) free_superseded(changes_[freed_++]);
-    if (changes_.front().at == floor) continue;
-    free_tombstone(changes_.front());
+    const revision oldest = changes_.at(0);
+    if (freed_ == 0 || oldest == floor) {
+      free_superseded(changes_.of(freed_), oldest);
+      ++freed_;
+    }
+    if (oldest == floor) continue;
+    free_tombstone(changes_.of(0), oldest);
     changes_.pop_front();
     --freed_;
   }
@@ -418,17 +417,15 @@ bool store::compact_step(std::size_t changes_max) {
 
 /// Frees what a change superseded. All earlier changes were freed, so the key's oldest version is the superseded one,
 /// or the change's own.
-void store::free_superseded(const noted_change& c) {
-  record& r = *c.of;
-  if (r[0].mod == c.at) return;
-  QUORUMD_INVARIANT(r.size() >= 2 && r[0].mod < c.at && r[1].mod == c.at, "a change follows what it superseded");
+void store::free_superseded(record& r, revision at) {
+  if (r[0].mod == at) return;
+  QUORUMD_INVARIANT(r.size() >= 2 && r[0].mod < at && r[1].mod == at, "a change follows what it superseded");
   held_bytes_ -= r[0].value().size();
   r.pop_oldest();
 }
 
-void store::free_tombstone(const noted_change& c) {
-  record& r = *c.of;
-  QUORUMD_INVARIANT(r[0].mod == c.at, "a change that is forgotten made its key's oldest version");
+void store::free_tombstone(record& r, revision at) {
+  QUORUMD_INVARIANT(r[0].mod == at, "a change that is forgotten made its key's oldest version");
   if (!r[0].tombstone()) return;
   if (r.size() == 1)
     remove(r);
@@ -453,8 +450,7 @@ std::optional<revision> store::due_compaction() const {
   const std::uint64_t most = settings_->history_bytes_max;
   if (history_bytes() > most) { // compacts to a tenth below the limit
     const std::uint64_t drop = left_behind().bytes - (most - most / 10);
-    const auto too_few = [](const noted_change& c, std::uint64_t bytes) { return c.sum.bytes < bytes; };
-    due = std::max(due, std::lower_bound(changes_.begin(), changes_.end(), drop, too_few)->at);
+    due = std::max(due, changes_.at(changes_.reaching(drop)));
   }
   return due == compacted_ ? std::nullopt : std::optional(due);
 }

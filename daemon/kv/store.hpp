@@ -2,6 +2,7 @@
 
 #include "consensus/types/ids.hpp"
 #include "daemon/kv/accounts.hpp"
+#include "daemon/kv/change_log.hpp"
 #include "daemon/kv/command.hpp"
 #include "daemon/kv/decision.hpp"
 #include "daemon/kv/key_index.hpp"
@@ -18,7 +19,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <set>
@@ -159,38 +159,9 @@ class store {
   class walk;
   class page;
 
-  /// The estimated memory of a key; of an older version and the change that superseded it; and of a change that
-  /// superseded nothing. Keys and values are counted in addition. The quota depends on these numbers on every member,
-  /// so they stay when the layout in memory changes.
-  static constexpr std::uint64_t record_overhead = 144;
-  static constexpr std::uint64_t version_overhead = 96;
-  static constexpr std::uint64_t change_overhead = 32;
   /// The estimated memory of a lease, and the additional memory of a key that is attached to one.
   static constexpr std::uint64_t lease_overhead = 160;
   static constexpr std::uint64_t attachment_overhead = 16;
-
-  /// The sums over what changes superseded: its hashes, and its memory.
-  struct sums {
-    std::uint64_t hash = 0;
-    std::uint64_t bytes = 0;
-    /// Adds a change of the key from its newest version `before` to `next`, which has that hash.
-    void add(std::string_view key, const version& before, const version& next, std::uint64_t next_hash) {
-      if (before.tombstone()) {
-        bytes += change_overhead;
-        return;
-      }
-      hash += before.hash(key) + (next.tombstone() ? next_hash : 0);
-      bytes += before.value().size() + version_overhead + (next.tombstone() ? key.size() + record_overhead : 0);
-    }
-  };
-
-  /// A change of a key. Unless it created the key, it made something unreachable for reads from its revision on: the
-  /// version before it and, if it is a deletion, its own tombstone.
-  struct noted_change {
-    revision at;
-    record* of;
-    sums sum; ///< over this and all earlier changes
-  };
 
   /// Figures of the whole store.
   struct totals {
@@ -204,7 +175,7 @@ class store {
   struct change {
     revision main;
     std::uint32_t subs = 0; ///< the number of its changes, which are the last ones in changes_
-    sums sum_before;        ///< superseded_sum_ before the command
+    superseded sum_before;  ///< the total of changes_ before the command
   };
 
   /// The room that is left in a reply. The first item always fits.
@@ -318,11 +289,11 @@ class store {
   [[nodiscard]] std::uint64_t content_hash(std::uint64_t versions, std::uint64_t sessions, std::uint64_t leases,
                                            std::uint64_t accounts) const;
   /// The sums of all versions that changes up to current() replaced.
-  [[nodiscard]] const sums& left_behind() const { return making_.main ? making_.sum_before : superseded_sum_; }
+  [[nodiscard]] const superseded& left_behind() const { return making_.main ? making_.sum_before : changes_.total(); }
   void forget_up_to(revision floor);
   [[nodiscard]] bool can_free(revision floor) const;
-  void free_superseded(const noted_change& c);
-  void free_tombstone(const noted_change& c);
+  void free_superseded(record& r, revision at);
+  void free_tombstone(record& r, revision at);
   void remove(record& r);
   /// The lowest revision that a read at r needs to be readable.
   [[nodiscard]] revision floor_for(revision r) const { return kept_.contains(r) ? r : compacted_; }
@@ -334,11 +305,10 @@ class store {
   key_index index_;
   /// Every change from the physical floor on, in order. Freed from the front. Changes at the floor itself stay, with
   /// their tombstones, because history begins with them.
-  std::deque<noted_change> changes_;
+  change_log changes_;
   std::size_t freed_ = 0;                 ///< the first changes whose superseded versions are freed
   revision history_from_;                 ///< the snapshot that this store was built from has no earlier changes
-  sums superseded_sum_;                   ///< the sum of the last change
-  sums forgotten_sum_;                    ///< the sum of the last change at or below compacted_
+  superseded forgotten_sum_;              ///< over the changes at or below compacted_
   std::multiset<revision> pinned_floors_; ///< the lowest revisions that cursors, readings and pins need
   std::multiset<revision> kept_;          ///< the part of pinned_floors_ that comes from pin()
 
@@ -406,7 +376,7 @@ class reading {
 
 /// The version as clients see it.
 [[nodiscard]] inline key_value_view view_of(const record& r, const version& v) {
-  return {r.key(), v.value(), v.create, v.mod, v.number, v.lease()};
+  return {r.key(), v.value(), v.create(), v.mod, v.number(), v.lease()};
 }
 
 } // namespace quorumd::kv

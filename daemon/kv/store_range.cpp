@@ -17,8 +17,8 @@ constexpr std::size_t any_bytes = std::numeric_limits<std::size_t>::max() / 2;
 
 bool passes(const range_request& r, const version& v) {
   return (!r.min_mod_revision || v.mod >= r.min_mod_revision) && (!r.max_mod_revision || v.mod <= r.max_mod_revision) &&
-         (!r.min_create_revision || v.create >= r.min_create_revision) &&
-         (!r.max_create_revision || v.create <= r.max_create_revision);
+         (!r.min_create_revision || v.create() >= r.min_create_revision) &&
+         (!r.max_create_revision || v.create() <= r.max_create_revision);
 }
 
 key_value_view shown(const range_request& r, const record& of, const version& v) {

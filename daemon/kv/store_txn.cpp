@@ -26,9 +26,9 @@ bool stands(compare_relation relation, const T& found, const T& operand) {
 std::uint64_t number_of(compare_target target, const version& v) {
   switch (target) {
   case compare_target::version:
-    return v.number;
+    return v.number();
   case compare_target::create:
-    return v.create.value();
+    return v.create().value();
   case compare_target::mod:
     return v.mod.value();
   case compare_target::lease:

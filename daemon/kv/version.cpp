@@ -32,13 +32,16 @@ std::uint64_t version_hash(std::string_view key, const version_parts& v) {
 constinit const version version::none{version_parts()};
 
 version::owner version::make(const version_parts& parts, std::uint64_t hash) {
-  QUORUMD_INVARIANT(parts.value.size() <= size_max, "a value is smaller than 2 GiB");
-  const bool hashed = keeps_hash(parts.value.size());
-  const std::size_t words = (hashed ? 1U : 0U) + (parts.lease ? 1U : 0U);
+  QUORUMD_INVARIANT(parts.value.size() <= value_bytes_max, "a value is smaller than 512 MiB");
+  const std::size_t words = version(parts).extra();
   void* const memory = ::operator new(sizeof(version) + words * sizeof(std::uint64_t) + parts.value.size());
   auto* const made = new (memory) version(parts);
   auto* next = reinterpret_cast<std::uint64_t*>(made + 1);
-  if (hashed) *next++ = hash;
+  if (made->form_ == form::later) {
+    *next++ = parts.create.value();
+    *next++ = parts.number;
+  }
+  if (keeps_hash(parts.value.size())) *next++ = hash;
   if (parts.lease) *next++ = parts.lease.value();
   std::copy(parts.value.begin(), parts.value.end(), reinterpret_cast<char*>(next));
   return owner(made);

@@ -29,13 +29,15 @@ struct version_parts {
 [[nodiscard]] std::uint64_t hash_of_text(std::string_view bytes);
 
 /// One version of a key, in one allocation with its value. It never changes or moves, so views of the value stay valid.
-/// After the members come the hash if the value is long, the lease if there is one, and the value.
+/// After the members come: the create revision and the number, unless it is a key's first version or a tombstone; the
+/// hash if the value is long; the lease if there is one; and the value.
 class version {
  public:
   struct destroyer {
     void operator()(const version* v) const { ::operator delete(const_cast<version*>(v)); }
   };
   using owner = std::unique_ptr<const version, destroyer>;
+  static constexpr std::uint32_t value_bytes_max = (std::uint32_t{1} << 29) - 1;
   /// `hash` is the version_hash() of the key and the parts.
   [[nodiscard]] static owner make(const version_parts& parts, std::uint64_t hash);
   /// Stands for the version of a key that does not exist. All its numbers are 0.
@@ -44,18 +46,24 @@ class version {
   version(const version&) = delete;
   version& operator=(const version&) = delete;
 
-  [[nodiscard]] bool tombstone() const { return number == 0; }
+  [[nodiscard]] bool tombstone() const { return form_ == form::tombstone; }
+  [[nodiscard]] revision create() const {
+    return form_ == form::later ? revision(words()[0]) : form_ == form::first ? mod : revision();
+  }
+  [[nodiscard]] std::uint64_t number() const {
+    return form_ == form::later ? words()[1] : form_ == form::first ? 1 : 0;
+  }
   [[nodiscard]] std::string_view value() const { return {reinterpret_cast<const char*>(words() + extra()), size_}; }
   [[nodiscard]] lease_id lease() const { return leased_ ? lease_id(words()[extra() - 1]) : lease_id(); }
-  [[nodiscard]] version_parts parts() const { return {value(), create, mod, sub, number, lease()}; }
+  [[nodiscard]] version_parts parts() const { return {value(), create(), mod, sub, number(), lease()}; }
   /// The version_hash() with this version's key.
   [[nodiscard]] std::uint64_t hash(std::string_view key) const {
-    return keeps_hash(size_) ? words()[0] : version_hash(key, parts());
+    return keeps_hash(size_) ? words()[own_words()] : version_hash(key, parts());
   }
   /// Starts to load the members and the hash into the cache.
   void prefetch() const {
     __builtin_prefetch(this);
-    __builtin_prefetch(words());
+    __builtin_prefetch(words() + 2);
   }
   /// Likewise the value, or its beginning. It reads the members.
   void prefetch_value() const {
@@ -64,29 +72,34 @@ class version {
     for (std::size_t at = 0; at < first.size(); at += line_bytes) __builtin_prefetch(first.data() + at);
   }
 
-  const revision create;
   const revision mod;
-  const std::uint64_t number;
   const std::uint32_t sub;
 
  private:
-  constexpr explicit version(const version_parts& p)
-      : create(p.create)
-      , mod(p.mod)
-      , number(p.number)
-      , sub(p.sub)
-      , size_(p.value.size() & size_max)
-      , leased_(static_cast<bool>(p.lease)) {}
+  enum class form : std::uint8_t { tombstone, first, later };
 
-  static constexpr std::uint32_t size_max = 0x7fff'ffff;
+  constexpr explicit version(const version_parts& p)
+      : mod(p.mod)
+      , sub(p.sub)
+      , size_(p.value.size() & value_bytes_max)
+      , leased_(static_cast<bool>(p.lease))
+      , form_(form_of(p)) {}
+
+  [[nodiscard]] static constexpr form form_of(const version_parts& p) {
+    if (p.number == 0) return form::tombstone;
+    return p.number == 1 && p.create == p.mod ? form::first : form::later;
+  }
   /// Hashing a short value again costs less than the memory for its hash is worth.
   [[nodiscard]] static constexpr bool keeps_hash(std::size_t value_bytes) { return value_bytes > 96; }
-  [[nodiscard]] std::size_t extra() const { return (keeps_hash(size_) ? 1U : 0U) + leased_; }
+  /// The words for the create revision and the number.
+  [[nodiscard]] std::size_t own_words() const { return form_ == form::later ? 2 : 0; }
+  [[nodiscard]] std::size_t extra() const { return own_words() + (keeps_hash(size_) ? 1U : 0U) + leased_; }
   [[nodiscard]] const std::uint64_t* words() const { return reinterpret_cast<const std::uint64_t*>(this + 1); }
 
-  const std::uint32_t size_ : 31;
+  const std::uint32_t size_ : 29;
   const std::uint32_t leased_ : 1;
+  const form form_ : 2;
 };
-static_assert(sizeof(version) == 32, "a million keys take a million of them");
+static_assert(sizeof(version) == 16, "a million keys take a million of them");
 
 } // namespace quorumd::kv

@@ -1,6 +1,5 @@
 #include "daemon/kv/record.hpp"
 
-#include "daemon/kv/key_index.hpp"
 #include "tests/sim/prng.hpp"
 
 #include <doctest/doctest.h>
@@ -46,23 +45,26 @@ TEST_CASE("a record keeps any number of versions in order") {
         REQUIRE((*r)[i].mod.value() == expected[i]);
         REQUIRE((*r)[i].value() == std::to_string(expected[i]));
       }
-      if (!expected.empty()) CHECK(r->at(revision(expected.front()))->number == expected.front());
+      if (!expected.empty()) CHECK(r->at(revision(expected.front()))->number() == expected.front());
     }
   }
 }
 
-// The hash and the lease are stored only if needed, before the value.
+// The create revision, the number, the hash and the lease are stored only if needed, before the value.
 TEST_CASE("a version returns its parts and its hash, whatever the size of its value") {
   for (std::size_t bytes = 0; bytes < 300; ++bytes)
-    for (const lease_id lease : {lease_id(), lease_id(UINT64_MAX)}) {
-      const std::string value(bytes, 'v');
-      const version_parts parts{value, revision(2), revision(9), UINT32_MAX, 4, lease};
-      const version::owner v = version::make(parts, version_hash("key", parts));
-      REQUIRE(v->value() == value);
-      REQUIRE(v->lease() == lease);
-      REQUIRE(v->hash("key") == version_hash("key", parts));
-      REQUIRE(version_hash("key", v->parts()) == version_hash("key", parts));
-    }
+    for (const lease_id lease : {lease_id(), lease_id(UINT64_MAX)})
+      for (const std::uint64_t number : {std::uint64_t{1}, std::uint64_t{4}, UINT64_MAX}) {
+        const std::string value(bytes, 'v');
+        const version_parts parts{value, revision(number == 1 ? 9 : 2), revision(9), UINT32_MAX, number, lease};
+        const version::owner v = version::make(parts, version_hash("key", parts));
+        REQUIRE(v->create() == parts.create);
+        REQUIRE(v->number() == number);
+        REQUIRE(v->value() == value);
+        REQUIRE(v->lease() == lease);
+        REQUIRE(v->hash("key") == version_hash("key", parts));
+        REQUIRE(version_hash("key", v->parts()) == version_hash("key", parts));
+      }
 }
 
 TEST_CASE("a record without versions is not live, and keeps a key of any length") {
@@ -76,22 +78,6 @@ TEST_CASE("a record without versions is not live, and keeps a key of any length"
     CHECK_FALSE(r->live());
     CHECK(r->at(revision(1)) == nullptr);
     CHECK(r->key() == key);
-  }
-}
-
-TEST_CASE("the index of a tree finds several keys at once, and no missing one") {
-  std::deque<record::owner> records;
-  key_tree tree;
-  for (int i = 0; i < 5000; i += 2) tree.insert(*records.emplace_back(record::make(std::to_string(i))));
-  key_index index;
-  index.fill(tree);
-  for (std::size_t i = 0; i < records.size(); ++i) {
-    const std::string missing = std::to_string(2 * i + 1);
-    const std::string_view keys[] = {missing, records[i]->key()};
-    const auto found = index.find_all(keys);
-    REQUIRE(found[0] == nullptr);
-    REQUIRE(found[1] == records[i].get());
-    REQUIRE(found[2] == nullptr);
   }
 }
 

@@ -1,0 +1,100 @@
+#include "daemon/kv/change_log.hpp"
+
+#include "consensus/types/invariant.hpp"
+
+#include <algorithm>
+#include <bit>
+
+namespace quorumd::kv {
+
+superseded superseded::by(std::string_view key, const version& before, const version& next) {
+  if (before.tombstone()) return {0, change_overhead};
+  const superseded replaced{before.hash(key), before.value().size() + version_overhead};
+  return next.tombstone() ? replaced + superseded{next.hash(key), key.size() + record_overhead} : replaced;
+}
+
+revision change_log::at(std::size_t i) const {
+  const run& r = runs_[(removed_ + i) / run_changes];
+  const std::size_t slot = (removed_ + i) % run_changes;
+  auto later = static_cast<std::uint64_t>(std::popcount(r.steps << (run_changes - 1 - slot)));
+  for (const gap& g : r.gaps)
+    if (g.slot <= slot) later += g.revisions;
+  return r.first + later;
+}
+
+std::size_t change_log::first_from(revision r) const {
+  std::size_t near = 1;
+  while (near < size() && at(size() - near) >= r) near *= 2;
+  std::size_t low = size() - std::min(near, size());
+  for (std::size_t high = size(); low < high;) {
+    const std::size_t middle = low + (high - low) / 2;
+    if (at(middle) < r)
+      low = middle + 1;
+    else
+      high = middle;
+  }
+  return low;
+}
+
+/// A tombstone before the change may be freed already. It counts like a key that never existed.
+superseded change_log::own(std::size_t i) const {
+  const record& r = of(i);
+  const std::size_t n = r.up_to(at(i));
+  QUORUMD_INVARIANT(n != 0 && r[n - 1].mod == at(i), "a change that is summed made a version that is held");
+  QUORUMD_INVARIANT(n >= 2 || r[0].number() == 1, "a change that is summed follows what it superseded");
+  return superseded::by(r.key(), n >= 2 ? r[n - 2] : version::none, r[n - 1]);
+}
+
+std::size_t change_log::end_of(std::size_t number) const {
+  return std::min((number + 1) * run_changes - removed_, size());
+}
+
+// It counts backwards, because the versions of earlier changes may be freed.
+superseded change_log::total_before(std::size_t i) const {
+  const std::size_t number = (removed_ + i) / run_changes;
+  superseded sum = number + 1 < runs_.size() ? runs_[number + 1].before : total_;
+  for (const std::size_t end = end_of(number); i < end; ++i) sum = sum - own(i);
+  return sum;
+}
+
+std::size_t change_log::reaching(std::uint64_t bytes) const {
+  QUORUMD_INVARIANT(!empty() && runs_.front().before.bytes < bytes && bytes <= total_.bytes, "the change is kept");
+  const auto after = std::ranges::partition_point(runs_, [&](const run& r) { return r.before.bytes < bytes; });
+  std::uint64_t sum = (after == runs_.end() ? total_ : after->before).bytes;
+  std::size_t i = end_of(static_cast<std::size_t>(after - runs_.begin()) - 1);
+  while (sum >= bytes) sum -= own(--i).bytes;
+  return i;
+}
+
+void change_log::push_back(revision when, record& r, superseded s) {
+  const std::size_t slot = (removed_ + size()) % run_changes;
+  if (slot == 0) {
+    runs_.push_back({.first = when, .before = total_, .gaps = {}});
+  } else if (const revision last = at(size() - 1); when != last) {
+    QUORUMD_INVARIANT(last < when, "changes come in the order of their revisions");
+    runs_.back().steps |= std::uint64_t{1} << slot;
+    if (when != last.next()) runs_.back().gaps.push_back({slot, when - last - 1});
+  }
+  records_.push_back(&r);
+  total_ = total_ + s;
+}
+
+void change_log::pop_back() {
+  total_ = total_ - own(size() - 1);
+  records_.pop_back();
+  const std::size_t slot = (removed_ + size()) % run_changes;
+  run& r = runs_.back();
+  r.steps &= ~(std::uint64_t{1} << slot);
+  if (!r.gaps.empty() && r.gaps.back().slot == slot) r.gaps.pop_back();
+  if (slot == 0 || empty()) runs_.pop_back();
+  if (empty()) removed_ = 0;
+}
+
+void change_log::pop_front() {
+  records_.pop_front();
+  if (++removed_ < run_changes && !empty()) return;
+  runs_.pop_front();
+  removed_ = 0;
+}
+
+} // namespace quorumd::kv

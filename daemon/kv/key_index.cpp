@@ -1,0 +1,90 @@
+#include "daemon/kv/key_index.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <limits>
+#include <utility>
+
+namespace quorumd::kv {
+namespace {
+
+static_assert(std::numeric_limits<std::size_t>::digits == 64, "a hash has bits for its place and for its table");
+
+/// The most records that Abseil puts into a table of 8,191 slots.
+constexpr std::size_t table_records_max = 7168;
+/// Keys that were chosen for their hashes must not blow up the directory. Beyond this limit their table grows instead.
+constexpr std::size_t directory_entries_a_table_max = 8;
+
+} // namespace
+
+void key_index::insert(record& r) {
+  const std::size_t hash = hash_of(r.key());
+  if (part& p = part_of(hash); p.records.size() == table_records_max) {
+    const bool has_room = 2 * directory_.size() <= directory_entries_a_table_max * parts_.size();
+    if (p.depth < depth_ || has_room) split(p);
+  }
+  part_of(hash).records.insert(&r);
+}
+
+void key_index::erase(const record& r) {
+  const std::size_t hash = hash_of(r.key());
+  table& t = part_of(hash).records;
+  t.erase(t.find(lookup{hash, r.key()}));
+}
+
+void key_index::split(part& lower) {
+  if (lower.depth == depth_) {
+    std::vector<part*> doubled(2 * directory_.size());
+    for (std::size_t i = 0; i < doubled.size(); ++i) doubled[i] = directory_[i / 2];
+    directory_ = std::move(doubled);
+    ++depth_;
+  }
+  ++lower.depth;
+  part& upper = parts_.emplace_back();
+  upper.first = lower.first + (std::uint64_t{1} << (place_bits - lower.depth));
+  upper.depth = lower.depth;
+  std::fill_n(&directory_[upper.first >> (place_bits - depth_)], std::size_t{1} << (depth_ - upper.depth), &upper);
+
+  const table both = std::exchange(lower.records, {});
+  lower.records.reserve(table_records_max);
+  upper.records.reserve(table_records_max);
+  for (const record* r : both) __builtin_prefetch(r);
+  for (record* r : both) part_of(hash_of(r->key())).records.insert(r);
+}
+
+/// The expected share of all records: the inverse of place_of(), at both ends of the part.
+double key_index::share_of(const part& p) {
+  const double first = std::ldexp(static_cast<double>(p.first), -static_cast<int>(place_bits));
+  const double end = first + std::ldexp(1.0, -static_cast<int>(p.depth));
+  return std::sqrt(1 + 3 * end) - std::sqrt(1 + 3 * first);
+}
+
+void key_index::fill(const key_tree& tree) {
+  for (std::size_t i = 0; i < parts_.size(); ++i) // NOLINT(modernize-loop-convert): split() adds parts
+    while (share_of(parts_[i]) * static_cast<double>(tree.size()) > table_records_max) split(parts_[i]);
+  constexpr int lead = 8; // records whose place in a table is on its way into the cache
+  key_tree::iterator ahead = tree.begin();
+  for (int i = 0; i < lead && ahead != tree.end(); ++i) ++ahead;
+  for (key_tree::iterator at = tree.begin(); at != tree.end(); ++at) {
+    if (ahead != tree.end()) {
+      const std::size_t hash = hash_of(ahead->key());
+      part_of(hash).records.prefetch(hint{hash});
+      ++ahead;
+    }
+    insert(*at);
+  }
+}
+
+std::size_t key_index::slots() const {
+  std::size_t sum = 0;
+  for (const part& p : parts_) sum += p.records.capacity();
+  return sum;
+}
+
+std::size_t key_index::slots_of_largest() const {
+  std::size_t most = 0;
+  for (const part& p : parts_) most = std::max(most, p.records.capacity());
+  return most;
+}
+
+} // namespace quorumd::kv
