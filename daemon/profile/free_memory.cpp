@@ -1,5 +1,7 @@
 #include "daemon/profile/free_memory.hpp"
 
+#include "daemon/profile/memory_reserve.hpp"
+
 #if QUORUMD_GPERFTOOLS
 #include <gperftools/malloc_extension.h>
 #endif
@@ -13,21 +15,21 @@ namespace {
 constexpr auto pause = std::chrono::milliseconds(250);
 
 #if QUORUMD_GPERFTOOLS
-constexpr std::size_t kept_bytes = std::size_t{32} << 20;
-constexpr std::size_t step_bytes = std::size_t{4}
-                                   << 20; // other threads wait for the heap meanwhile: a fraction of a ms
+std::size_t free_bytes() {
+  std::size_t bytes = 0;
+  return MallocExtension::instance()->GetNumericProperty("tcmalloc.pageheap_free_bytes", &bytes) ? bytes : 0;
+}
 
-/// Returns whether there is more to release.
-bool give_back_some() {
-  std::size_t free_bytes = 0;
-  MallocExtension* const heap = MallocExtension::instance();
-  if (!heap->GetNumericProperty("tcmalloc.pageheap_free_bytes", &free_bytes)) return false;
-  if (free_bytes <= kept_bytes) return false;
-  heap->ReleaseToSystem(step_bytes);
-  return true;
+/// Returns whether there may be more to release.
+bool give_back_some(memory_reserve& reserve) {
+  const std::size_t bytes = reserve.surplus(free_bytes());
+  if (bytes == 0) return false;
+  MallocExtension::instance()->ReleaseToSystem(bytes);
+  reserve.released(free_bytes());
+  return bytes == memory_reserve::step_bytes;
 }
 #else
-bool give_back_some() {
+bool give_back_some(memory_reserve&) {
   return false;
 }
 #endif
@@ -35,9 +37,10 @@ bool give_back_some() {
 } // namespace
 
 coro::task<void> run_freeing_memory(coro::loop* home) {
+  memory_reserve reserve;
   for (;;) {
     // Releases 256 MiB within a few seconds. An idle process wakes once a second.
-    const bool more = give_back_some();
+    const bool more = give_back_some(reserve);
     co_await home->timers().sleep_for(more ? pause / 4 : pause * 4);
   }
 }
