@@ -11,7 +11,7 @@ import time
 from cluster import QUORUMD, Cluster, GuardedCluster, SecureCluster, eventually, need, run
 
 need("go", "h2load", "openssl")
-ROUNDS = 21
+ROUNDS = 30
 PUTS = 100_000
 
 
@@ -49,16 +49,30 @@ def grpc(c):
     return float(re.search(r"([\d.]+) req/s", said)[1])
 
 
+def settle(c):
+    """Waits for a snapshot that the round began. It would slow the other cluster down."""
+    while True:
+        before = processor_us(c)
+        time.sleep(0.1)
+        if processor_us(c) - before < 20_000:
+            return
+
+
 def puts(plain, secure):
+    """Rounds with a snapshot are much slower than others, so a median would jump. All rounds count."""
     for load in (native, grpc):
-        seen = {plain: [], secure: []}
-        for _ in range(ROUNDS):
-            for c, rounds in seen.items():
+        seconds, used = {plain: [], secure: []}, {plain: 0, secure: 0}
+        for n in range(ROUNDS):
+            for c in (plain, secure) if n % 2 == 0 else (secure, plain):
                 before = processor_us(c)
-                rounds.append((load(c), (processor_us(c) - before) / PUTS))
-        (rate, cost), (tls_rate, tls_cost) = (map(statistics.median, zip(*rounds)) for rounds in seen.values())
-        print(f"{load.__name__} puts, 256 at a time: plain {rate:.0f}/s, TLS {tls_rate:.0f}/s ({tls_rate / rate - 1:+.0%}); "
-              f"processor time of three nodes {cost:.1f} us and {tls_cost:.1f} us a put")
+                seconds[c].append(PUTS / load(c))
+                settle(c)
+                used[c] += (processor_us(c) - before) / (ROUNDS * PUTS)
+        rate, tls_rate = (PUTS / statistics.mean(seconds[c]) for c in (plain, secure))
+        more = [b - a for a, b in zip(seconds[plain], seconds[secure])]
+        error = statistics.stdev(more) / ROUNDS**0.5 / statistics.mean(seconds[secure])
+        print(f"{load.__name__} puts, 256 at a time: plain {rate:.0f}/s, TLS {tls_rate:.0f}/s ({tls_rate / rate - 1:+.1%}, "
+              f"standard error {error:.1%}); processor time of three nodes {used[plain]:.1f} us and {used[secure]:.1f} us a put")
 
 
 def handshakes(c):
@@ -87,7 +101,7 @@ def log_ins(c, users=10):
         c.start(node)
         eventually(lambda n=node: c.healthy(n))
         alone = p99_ms(begin_bench(c, leader, steady))
-        # Busy virtual processors delay puts, even at the lowest priority. This control shows by how much.
+        # A host may pause a virtual machine whose processors are all busy, at any priority. This control shows that.
         busy = [subprocess.Popen([*spare_time, "timeout", "10", "sha1sum", "/dev/zero"]) for _ in os.sched_getaffinity(0)]
         control = p99_ms(begin_bench(c, leader, steady))
         for program in busy:
