@@ -116,6 +116,9 @@ add_custom_target(pool_tests)
 # Builds what ./dev test runs without a sanitizer: all tests but those with the label `unit`, and all benchmarks.
 add_custom_target(release_tests)
 
+# For cmake/test_targets: each test program, the prefix of its cases, and its sources.
+file(WRITE ${PROJECT_BINARY_DIR}/test_programs.tsv "")
+
 # quorumd_test(NAME SOURCES a.cpp ... USES lib ...): declares the doctest executable test_NAME. Each of its cases is a
 # CTest test named NAME/case. With UNSANITIZED it is not built under a sanitizer. With the label `cluster` or `heavy`,
 # ./dev test runs it in the release build. All others get the label `unit`.
@@ -129,6 +132,9 @@ function(quorumd_test name)
   endif()
   string(REPLACE "/" "_" target ${name})
   add_executable(test_${target} ${arg_SOURCES})
+  list(TRANSFORM arg_SOURCES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ REGEX "^[^/]" OUTPUT_VARIABLE paths)
+  list(JOIN paths "\t" paths)
+  file(APPEND ${PROJECT_BINARY_DIR}/test_programs.tsv "test_${target}\t${name}/\t${paths}\n")
   set_target_properties(test_${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 8) # tests reuse short names
   target_link_libraries(test_${target} PRIVATE quorumd_test_main quorumd_flags ${arg_USES})
   if(arg_UNSANITIZED)
