@@ -5,3 +5,7 @@ quorumd_test(daemon/kv
           watch_flow_test.cpp watch_model_test.cpp watch_test.cpp paging_test.cpp
   USES quorumd_kv
   TIMEOUT 300)
+
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(TCMALLOC REQUIRED IMPORTED_TARGET libtcmalloc)
+quorumd_test(daemon/kv/footprint SOURCES footprint_test.cpp USES quorumd_kv PkgConfig::TCMALLOC UNSANITIZED)

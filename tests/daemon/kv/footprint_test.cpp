@@ -1,0 +1,40 @@
+#include "daemon/kv/store.hpp"
+
+#include <doctest/doctest.h>
+#include <gperftools/malloc_extension.h>
+
+#include <cstddef>
+#include <string>
+
+// With the daemon's allocator, because its size classes are part of the cost.
+namespace quorumd::kv {
+namespace {
+
+/// Includes the free pieces of the allocator's pages, such as tables that were outgrown.
+std::size_t heap_bytes() {
+  const auto bytes_of = [](const char* property) {
+    std::size_t bytes = 0;
+    REQUIRE(MallocExtension::instance()->GetNumericProperty(property, &bytes));
+    return bytes;
+  };
+  return bytes_of("generic.heap_size") - bytes_of("tcmalloc.pageheap_free_bytes") -
+         bytes_of("tcmalloc.pageheap_unmapped_bytes");
+}
+
+} // namespace
+
+TEST_CASE("small keys and their history take at most twice their raw bytes") {
+  constexpr std::size_t key_bytes = 14;
+  const std::string value(64, 'v');
+  const std::size_t before = heap_bytes();
+  store s({});
+  for (std::size_t n = 1; n <= 1'000'000; ++n) {
+    const std::string key = "key/" + std::to_string(1'000'000'000 + n);
+    (void)s.apply(log_index(n), put{.key = key, .value = value});
+    if (n % 250'000 != 0) continue;
+    REQUIRE(s.bytes() == n * (key_bytes + value.size()));
+    CHECK(heap_bytes() - before <= 2 * s.bytes());
+  }
+}
+
+} // namespace quorumd::kv
