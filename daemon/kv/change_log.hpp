@@ -62,7 +62,7 @@ class change_log {
 
   /// Revisions that have no change, for example because a restore raised the revision.
   struct gap {
-    std::size_t slot; ///< of the change after them
+    std::size_t slot; ///< the slot of the change after them
     std::uint64_t revisions;
   };
   /// Consecutive changes. All runs but the last are full.

@@ -1,6 +1,7 @@
 #include "daemon/kv/key_index.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <limits>
 #include <utility>
@@ -17,13 +18,16 @@ constexpr std::size_t directory_entries_a_table_max = 8;
 
 } // namespace
 
-void key_index::insert(record& r) {
-  const std::size_t hash = hash_of(r.key());
+void key_index::add(record& r, std::size_t hash) {
+  part_of(hash).records.lazy_emplace(lookup{hash, r.key()}, [&r](const auto& make) { make(&r); });
+}
+
+void key_index::insert(record& r, std::size_t hash) {
   if (part& p = part_of(hash); p.records.size() == table_records_max) {
     const bool has_room = 2 * directory_.size() <= directory_entries_a_table_max * parts_.size();
     if (p.depth < depth_ || has_room) split(p);
   }
-  part_of(hash).records.insert(&r);
+  add(r, hash);
 }
 
 void key_index::erase(const record& r) {
@@ -49,7 +53,7 @@ void key_index::split(part& lower) {
   lower.records.reserve(table_records_max);
   upper.records.reserve(table_records_max);
   for (const record* r : both) __builtin_prefetch(r);
-  for (record* r : both) part_of(hash_of(r->key())).records.insert(r);
+  for (record* r : both) add(*r, hash_of(r->key()));
 }
 
 /// The expected share of all records: the inverse of place_of(), at both ends of the part.
@@ -62,16 +66,15 @@ double key_index::share_of(const part& p) {
 void key_index::fill(const key_tree& tree) {
   for (std::size_t i = 0; i < parts_.size(); ++i) // NOLINT(modernize-loop-convert): split() adds parts
     while (share_of(parts_[i]) * static_cast<double>(tree.size()) > table_records_max) split(parts_[i]);
-  constexpr int lead = 8; // records whose place in a table is on its way into the cache
-  key_tree::iterator ahead = tree.begin();
-  for (int i = 0; i < lead && ahead != tree.end(); ++i) ++ahead;
-  for (key_tree::iterator at = tree.begin(); at != tree.end(); ++at) {
-    if (ahead != tree.end()) {
-      const std::size_t hash = hash_of(ahead->key());
-      part_of(hash).records.prefetch(hint{hash});
-      ++ahead;
+  // In batches, so that the cache misses in the tables overlap.
+  for (key_tree::iterator at = tree.begin(); at != tree.end();) {
+    std::array<std::size_t, batch_max> hashes{};
+    std::size_t n = 0;
+    for (key_tree::iterator ahead = at; n < batch_max && ahead != tree.end(); ++ahead, ++n) {
+      hashes[n] = hash_of(ahead->key());
+      part_of(hashes[n]).records.prefetch(hint{hashes[n]});
     }
-    insert(*at);
+    for (std::size_t i = 0; i < n; ++i, ++at) insert(*at, hashes[i]);
   }
 }
 

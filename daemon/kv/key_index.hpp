@@ -54,7 +54,7 @@ class key_index {
     return found;
   }
   /// Adds a record. Its key must not be present yet.
-  void insert(record& r);
+  void insert(record& r) { insert(r, hash_of(r.key())); }
   /// Adds all records of the tree to an empty index. It makes the tables first: one that is split reads its records.
   void fill(const key_tree& tree);
   void erase(const record& r);
@@ -107,6 +107,9 @@ class key_index {
   }
   [[nodiscard]] part& part_of(std::size_t hash) const { return *directory_[place_of(hash) >> (place_bits - depth_)]; }
   [[nodiscard]] static double share_of(const part& p);
+  void insert(record& r, std::size_t hash);
+  /// Never splits a table.
+  void add(record& r, std::size_t hash);
   void split(part& lower);
 
   std::deque<part> parts_{1};

@@ -101,10 +101,15 @@ class Growth:
         self.note("memory above an empty node, bytes/key", (held - self.empty_bytes) / self.keys)
 
     def restart(self):
-        self.c.kill(0)
-        self.c.start(0)
+        """It includes an election, whose timeout is random."""
         last = self.between(self.keys - 1, self.keys)
-        self.note("restart after kill -9, s", seconds_until(lambda: self.call(self.connect(), "range", **last)[0]["kvs"]))
+
+        def once():
+            self.c.kill(0)
+            self.c.start(0)
+            return seconds_until(lambda: self.call(self.connect(), "range", **last)[0]["kvs"])
+
+        self.note("restart after kill -9, s", statistics.median(once() for _ in range(3)))
 
     def until_snapshot(self, meanwhile):
         """A backup makes the node take a snapshot. The backup is killed, or its copy would load the disk too."""
@@ -193,7 +198,8 @@ def main():
                 [[name, *(c[name] for c in columns)] for name in columns[0]],
                 f"Keys of {KEY_BYTES} bytes with values of {VALUE_BYTES}, so {KEY_BYTES + VALUE_BYTES} raw bytes a key. "
                 f"The puts come at {RATE:,} a second. Counts, pages and deletes go through etcd's JSON API. Times of "
-                "small requests are medians, and so is the p99 during a snapshot, of three. Everything else is one run.")
+                "small requests are medians. So are the restart and the p99 during a snapshot, of three. Everything else "
+                "is one run.")
 
 
 if __name__ == "__main__":
