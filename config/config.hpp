@@ -189,6 +189,7 @@ struct tls_settings {
   std::filesystem::path member_key;
   std::vector<std::string> member_names;
   bool members_by_host = false;
+  bool trust_unknown_members = false;
   bool only_v1_3 = false;
   std::vector<std::string> ciphers;
 
@@ -204,6 +205,9 @@ struct auth_settings {
   std::string jwt_method = "RS256";
   std::filesystem::path jwt_signing_key; ///< empty: log-ins get simple tokens
   std::vector<std::string> jwt_keys;
+  std::vector<std::string> jwt_audiences;
+  std::vector<std::string> jwt_issuers;
+  bool jwt_check_revision = false;
   bool open_members_and_renewals = false;
   std::uint64_t bcrypt_cost = 0; ///< 0: scrypt
   [[nodiscard]] bool has_jwt() const { return !jwt_signing_key.empty() || !jwt_keys.empty(); }
@@ -213,6 +217,7 @@ struct auth_settings {
 struct audit_settings {
   std::filesystem::path file; ///< empty: none
   bool journal = false;
+  std::uint64_t daily_bytes_max = std::uint64_t{256} * 1024 * 1024;
   friend bool operator==(const audit_settings&, const audit_settings&) = default;
 };
 

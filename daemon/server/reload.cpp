@@ -22,6 +22,9 @@ bool take(const std::string& path, config::settings& current, const config::sett
     current.auth.jwt_method = fresh.auth.jwt_method;
     current.auth.jwt_signing_key = fresh.auth.jwt_signing_key;
     current.auth.jwt_keys = fresh.auth.jwt_keys;
+    current.auth.jwt_audiences = fresh.auth.jwt_audiences;
+    current.auth.jwt_issuers = fresh.auth.jwt_issuers;
+    current.auth.jwt_check_revision = fresh.auth.jwt_check_revision;
   } else if (path.starts_with("tls.") && path != "tls.clients" && path != "tls.members" && path != "tls.metrics" &&
              path != "tls.members_by_host") {
     const config::tls_settings before = std::exchange(current.tls, fresh.tls);
