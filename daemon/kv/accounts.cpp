@@ -90,9 +90,9 @@ result<identity> accounts::recognise(const caller& by) const {
     return identity{.user = u->added, .password = {}};
   }
   case caller::kind::token: {
-    const auto at = tokens_.find(by.name);
-    if (at == tokens_.end()) return error(errc::token_unknown);
-    const auto u = by_entry_.find(at->second.user);
+    const token* t = tokens_.find(by.name);
+    if (t == nullptr) return error(errc::token_unknown);
+    const auto u = by_entry_.find(t->user);
     QUORUMD_INVARIANT(u != by_entry_.end(), "a token ends with its user");
     return identity{.user = u->second->added, .password = u->second->password_set};
   }
@@ -132,8 +132,8 @@ const key_rights& accounts::writes_of(const user& u) const {
 }
 
 bool accounts::wants_note(std::string_view digest, std::uint64_t now_ms) const {
-  const auto at = tokens_.find(digest);
-  return at != tokens_.end() && now_ms - at->second.used_ms >= at->second.idle_ms_max / noted_after;
+  const token* t = tokens_.find(digest);
+  return t != nullptr && now_ms - t->used_ms >= t->idle_ms_max / noted_after;
 }
 
 result<void> accounts::check(const auth_question& q) const {
@@ -349,13 +349,10 @@ result<void> accounts::apply(const log_in& c) {
   if (!enabled_) return error(errc::auth_is_off);
   const user* u = find_user(c.user);
   if (u == nullptr || c.password.empty() || u->password != c.password) return error(errc::log_in_failed);
-  if (tokens_.contains(c.token)) return error(errc::log_in_failed); // nobody can draw the same one by chance
-  if (tokens_.size() >= tokens_max)
-    end(std::min_element(tokens_.begin(), tokens_.end(), [](const auto& a, const auto& b) {
-      return std::pair(a.second.used_ms, a.second.made) < std::pair(b.second.used_ms, b.second.made);
-    }));
+  if (tokens_.find(c.token) != nullptr) return error(errc::log_in_failed); // nobody can draw the same one by chance
+  if (tokens() >= tokens_max) end(tokens_.longest_idle());
   const token t{.user = u->added, .made = at_, .idle_ms_max = c.idle_ms_max, .used_ms = now_ms_};
-  tokens_.emplace(c.token, t);
+  tokens_.add(c.token, t);
   add(item_of(c.token, t));
   return {};
 }
@@ -366,43 +363,29 @@ result<void> accounts::apply(const note_tokens& c) {
 }
 
 void accounts::use(std::string_view digest, std::uint64_t now_ms) {
-  const auto at = tokens_.find(digest);
-  if (at == tokens_.end() || at->second.used_ms == now_ms) return;
-  remove(item_of(digest, at->second));
-  at->second.used_ms = now_ms;
-  add(item_of(digest, at->second));
+  const token* t = tokens_.find(digest);
+  if (t == nullptr || t->used_ms == now_ms) return;
+  remove(item_of(digest, *t));
+  tokens_.use(digest, now_ms);
+  add(item_of(digest, *t));
 }
 
 void accounts::pass(std::uint64_t now_ms) {
-  for (auto at = tokens_.begin(); at != tokens_.end();) {
-    if (now_ms - at->second.used_ms <= at->second.idle_ms_max) {
-      ++at;
-      continue;
-    }
-    remove(item_of(at->first, at->second));
-    at = tokens_.erase(at);
-  }
+  for (const std::string_view digest : tokens_.idle_at(now_ms)) end(digest);
 }
 
-void accounts::end(token_table::iterator at) {
-  remove(item_of(at->first, at->second));
-  tokens_.erase(at);
+void accounts::end(std::string_view digest) {
+  remove(item_of(digest, *tokens_.find(digest)));
+  tokens_.erase(digest);
 }
 
 void accounts::end_tokens_of(const user& u) {
-  for (auto at = tokens_.begin(); at != tokens_.end();) {
-    if (at->second.user != u.added) {
-      ++at;
-      continue;
-    }
-    remove(item_of(at->first, at->second));
-    at = tokens_.erase(at);
-  }
+  for (const std::string_view digest : tokens_.of_user(u.added)) end(digest);
 }
 
 void accounts::end_tokens() {
-  for (const auto& [digest, t] : tokens_) remove(item_of(digest, t));
-  tokens_.clear();
+  for (const auto& [digest, t] : tokens_.all()) remove(item_of(digest, t));
+  tokens_ = {};
 }
 
 // --- hashes and snapshots ---
@@ -421,7 +404,7 @@ std::uint64_t accounts::recompute_hash() const {
 
 std::vector<account_item> accounts::capture() const {
   std::vector<account_item> all;
-  all.reserve(1 + items_ + tokens_.size());
+  all.reserve(1 + items_ + tokens());
   all.push_back({account_item::status{.enabled = enabled_, .revision = revision_}});
   for (const auto& [name, r] : roles_) {
     all.push_back({account_item::role{name}});
@@ -431,7 +414,7 @@ std::vector<account_item> accounts::capture() const {
     all.push_back(item_of(u));
     for (const std::string& role : u.roles) all.push_back(grant_item(name, role));
   }
-  for (const auto& [digest, t] : tokens_) all.push_back(item_of(digest, t));
+  for (const auto& [digest, t] : tokens_.all()) all.push_back(item_of(digest, t));
   return all;
 }
 
@@ -444,9 +427,9 @@ result<void> accounts::restore(account_item i) {
     return {};
   }
   if (auto* t = std::get_if<account_item::token>(&i.what)) {
-    if (t->digest.empty() || !by_entry_.contains(t->user) || tokens_.size() >= tokens_max) return refused;
+    if (t->digest.empty() || !by_entry_.contains(t->user) || tokens() >= tokens_max) return refused;
     const token made{.user = t->user, .made = t->made, .idle_ms_max = t->idle_ms_max, .used_ms = t->used_ms};
-    if (!tokens_.emplace(t->digest, made).second) return refused;
+    if (!tokens_.add(t->digest, made)) return refused;
     add(i);
     return {};
   }

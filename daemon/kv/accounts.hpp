@@ -4,8 +4,8 @@
 #include "daemon/kv/auth_command.hpp"
 #include "daemon/kv/key_rights.hpp"
 #include "daemon/kv/result.hpp"
+#include "daemon/kv/token_table.hpp"
 
-#include <absl/container/btree_map.h>
 #include <absl/container/flat_hash_map.h>
 
 #include <cstddef>
@@ -107,7 +107,10 @@ class accounts {
   [[nodiscard]] std::uint64_t losses() const { return losses_; }
   [[nodiscard]] const user* find_user(std::string_view name) const;
   [[nodiscard]] const role* find_role(std::string_view name) const;
-  [[nodiscard]] std::size_t tokens() const { return tokens_.size(); }
+  [[nodiscard]] std::size_t tokens() const { return tokens_.all().size(); }
+  [[nodiscard]] std::size_t tokens_of(const user& u) const { return tokens_.count_of(u.added); }
+  /// Whether a token ends when the log's time reaches this moment.
+  [[nodiscard]] bool ends_tokens_at(std::uint64_t now_ms) const { return !tokens_.idle_at(now_ms).empty(); }
 
   /// Errors: user_needed, token_unknown, user_unknown.
   [[nodiscard]] result<identity> recognise(const caller& by) const;
@@ -144,15 +147,9 @@ class accounts {
   void end_tokens();
 
  private:
-  struct token {
-    log_index user;
-    log_index made;
-    std::uint64_t idle_ms_max = 0;
-    std::uint64_t used_ms = 0;
-  };
+  using token = token_table::token;
   using user_table = std::map<std::string, user, std::less<>>;
   using role_table = std::map<std::string, role, std::less<>>;
-  using token_table = absl::btree_map<std::string, token, std::less<>>;
 
   [[nodiscard]] result<void> apply(const enable_auth& c);
   [[nodiscard]] result<void> apply(const disable_auth& c);
@@ -175,7 +172,7 @@ class accounts {
   [[nodiscard]] static account_item item_of(std::string_view digest, const token& t);
   void changed(bool may_lose);
   void end_tokens_of(const user& u);
-  void end(token_table::iterator at);
+  void end(std::string_view digest);
   void derive_rights(const user& u) const;
 
   bool enabled_ = false;
