@@ -118,6 +118,10 @@ void core::learn_commit(log_index index, term of) {
   state_->learn_commit(index, of);
 }
 
+void core::save_commit() {
+  state_->commit_wanted = true;
+}
+
 void core::read_index(read_context context) {
   state_->read_index(context);
 }

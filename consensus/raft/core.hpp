@@ -176,6 +176,8 @@ class core {
   /// Another node knows that the entry with this index and term is committed. If this log has the entry, it is
   /// committed here too.
   void learn_commit(log_index index, term of);
+  /// The next output has a write, even if it only stores the commit index. Usually that index waits for other writes.
+  void save_commit();
   /// Requests a linearizable read (thesis §6.4). The answer is a read_state, in the next ready or a later one. A
   /// follower asks the leader. If it knows no leader, the answer is not ok.
   void read_index(read_context context);

@@ -38,6 +38,7 @@ void core::state::persist(ready& out) {
   out.commit = commit;
   out.number = writes.begin(log.last_index(), hard_dirty, now);
   hard_dirty = false;
+  commit_wanted = false;
 }
 
 // Releases messages that wait for no write or for a finished one. Messages that wait for the write of this output leave

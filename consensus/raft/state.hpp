@@ -142,7 +142,9 @@ struct core::state {
   void hand_out_committed(ready& out);
   [[nodiscard]] bool has_ready() const;
   [[nodiscard]] bool committed_due() const;
-  [[nodiscard]] bool needs_write() const { return hard_dirty || installing || handed_to_disk < log.last_index(); }
+  [[nodiscard]] bool needs_write() const {
+    return hard_dirty || commit_wanted || installing || handed_to_disk < log.last_index();
+  }
 
   // --- constant
   const options opt;
@@ -150,7 +152,8 @@ struct core::state {
   // --- persistent state in the sense of the paper
   quorumd::term current_term;
   node_id vote;
-  bool hard_dirty = false; ///< changed since the last write was handed out
+  bool hard_dirty = false;    ///< changed since the last write was handed out
+  bool commit_wanted = false; ///< see core::save_commit()
   entry_log log;
   configurations configs;
 
