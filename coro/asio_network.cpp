@@ -318,7 +318,9 @@ std::optional<endpoint> parse_endpoint(std::string_view text) {
   } else if (host.find(':') != std::string_view::npos) {
     return std::nullopt;
   }
-  if (host.find_first_of("[] \t\r\n/") != std::string_view::npos) return std::nullopt;
+  // The resolver takes a C string, so it would ignore everything after a zero byte.
+  const auto is_odd = [](unsigned char c) { return c <= ' ' || c == 0x7f || c == '[' || c == ']' || c == '/'; };
+  if (std::any_of(host.begin(), host.end(), is_odd)) return std::nullopt;
   std::uint16_t number = 0;
   const auto [end, failed] = std::from_chars(port.data(), port.data() + port.size(), number);
   if (failed != std::errc() || end != port.data() + port.size()) return std::nullopt;

@@ -59,7 +59,9 @@ std::optional<std::string> bytes_of_hex(std::string_view text) {
 }
 
 /// Empty if there is not enough memory.
-std::string scrypt(std::string_view password, std::string_view salt, unsigned log_cost) {
+std::string scrypt(std::string_view password, std::string salt, unsigned log_cost) {
+  // scrypt pads the password with zero bytes. So one that ends with such bytes needs something to tell it apart.
+  if (password.ends_with('\0')) salt += "/" + std::to_string(password.size());
   std::string key(key_bytes, '\0');
   const std::uint64_t cost = std::uint64_t{1} << log_cost;
   const std::uint64_t memory =
@@ -135,7 +137,8 @@ bool matches_password(std::string_view password, const std::string& hashed) {
   auto data = std::make_unique<crypt_data>();
   const std::string text(password);
   const char* const made = crypt_r(text.c_str(), hashed.c_str(), data.get());
-  const bool matches = made != nullptr && same(made, hashed);
+  const bool is_whole = text.find('\0') == std::string::npos; // crypt_r ignores everything after a zero byte
+  const bool matches = made != nullptr && same(made, hashed) && is_whole;
   OPENSSL_cleanse(data.get(), sizeof(crypt_data));
   return matches;
 }
