@@ -76,7 +76,7 @@ foreach(header precompiled precompiled_daemon)
 endforeach()
 
 # Tests spend little time in these libraries, and optimizing sanitized code takes long.
-set(unoptimized_libraries cluster_harness node_rig samples)
+set(unoptimized_libraries cluster_harness every_call node_rig samples)
 if(QUORUMD_SANITIZE AND NOT QUORUMD_FUZZ)
   list(APPEND unoptimized_libraries admin cli config etcd_files mirror server telemetry node_accounts node_administration node_recovery
        node_status node_upkeep)

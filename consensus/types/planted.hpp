@@ -94,6 +94,8 @@ enum class bug : std::uint8_t {
   promote_by_last_look,  ///< a learner has caught up only if it holds the log's end of 50 ms ago
   keep_lost_watches,     ///< a watch goes on after its user has lost the permission
   hand_over_again,       ///< a stopping leader asks the same member to take over until its time is up
+  ready_at_once,         ///< a member with a new data directory answers from its state while it replays the log
+  forget_rights,         ///< a member enforces a change of rights that its next start may not apply
 
   // daemon/node/timing
   count_own_pause,       ///< a node's own pause counts as the leader's silence

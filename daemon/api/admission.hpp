@@ -19,6 +19,8 @@ class admission {
     leave(1);
     return false;
   }
+  /// Guests (see guest_status) get further places only while half of them are free.
+  [[nodiscard]] bool has_place_for_guests() const { return count() < max_ / 2; }
   /// Counts one more request beyond the bound: it continues an answer that has begun.
   void enter_again() { count_.fetch_add(1, std::memory_order_relaxed); }
   void leave(std::size_t n) { count_.fetch_sub(n, std::memory_order_relaxed); }

@@ -217,7 +217,7 @@ void client_port::look_after_all(place& p) {
     observer_.bad_client(n->stream.remote(), "it sent no complete request within limits.handshake_timeout");
     n->stream.close();
   }
-  for (connection* c : p.open) c->look_after(now);
+  for (connection* c : p.open) c->look_after(now, places_are_scarce());
 }
 
 coro::task<void> client_port::serve_counted(place* p, std::unique_ptr<coro::stream> s, session_options o, counted one) {

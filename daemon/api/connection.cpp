@@ -26,6 +26,8 @@ constexpr auto delivery_max = std::chrono::seconds(2);
 constexpr auto delivery_look_every = std::chrono::milliseconds(2);
 /// How long a connection beyond limits.clients_max may ask for health.
 constexpr auto health_only_for = std::chrono::seconds(10);
+/// How long a guest may stay while places for clients are scarce.
+constexpr auto guest_patience = std::chrono::seconds(2);
 
 } // namespace
 
@@ -211,7 +213,7 @@ std::string connection::complaint(coro::time_point now) {
   return {};
 }
 
-void connection::look_after(coro::time_point now) {
+void connection::look_after(coro::time_point now, bool crowded) {
   if (broken_) return;
   if (const std::string why = complaint(now); !why.empty()) {
     observer_.bad_client(stream_->remote(), why);
@@ -220,6 +222,9 @@ void connection::look_after(coro::time_point now) {
              (stalled_ && service_.memory().replies.nearly_full() && now - stalled_since_ >= reply_patience)) {
     give_up_slow(); // other clients need the memory
   } else if (service_.options().only_health && now - since_ >= health_only_for) {
+    break_off();
+  } else if (crowded && service_.guest().is_guest() && !service_.has_requests() && now - since_ >= guest_patience) {
+    observer_.bad_client(stream_->remote(), "it showed no user with a role, and other clients need its place");
     break_off();
   } else if (tls_ != nullptr && tls_->revoked()) {
     observer_.bad_client(stream_->remote(), "its certificate was revoked");

@@ -39,8 +39,8 @@ class connection : protected service::protocol {
   void break_off();
 
   /// Checks regularly that the client sends whole requests and reads its replies, and lets the reader continue if there
-  /// is room.
-  void look_after(coro::time_point now);
+  /// is room. `crowded`: places for clients are scarce.
+  void look_after(coro::time_point now, bool crowded);
 
  protected:
   connection(const service::parts& p, std::unique_ptr<coro::stream> s, const session_options& o, observer& watcher);

@@ -17,6 +17,10 @@ namespace {
 constexpr std::size_t request_overhead = 256;
 /// Each client may ask for so much although others use all memory. It is enough for health and status.
 constexpr std::size_t least_asked = 1024;
+/// A guest may send a request of this size although guests use their whole share.
+constexpr std::size_t least_for_guests = 4096;
+
+constexpr const char* still_joining = "this member has joined the cluster and is still catching up; ask another one";
 
 std::size_t range_bytes(const client::range_read& r) {
   return r.request.key.size() + r.request.range_end.size() + 1;
@@ -82,7 +86,27 @@ bool service::is_good(std::uint64_t id, const kv::command& c, const kv::session_
 /// The caller to write into the log: nobody, as long as the cluster never had a user. A token of a log-in shows that it
 /// has some, also to a witness and to a member that lags.
 kv::caller service::named(const node::credentials_ref& by) const {
-  return by && (by->token_at || node_.knows_users()) ? by->view() : kv::caller();
+  if (!by) return {};
+  const node::auth_view& auth = node_.auth();
+  const bool may_be_user = by->how == kv::caller::kind::user && !auth.known();
+  return by->token_at || auth.knows_users() || may_be_user ? by->view() : kv::caller();
+}
+
+void service::examine(const node::credentials_ref& by) {
+  ++lasting_;
+  const node::errand_request r{.by = by, .what = kv::errand::log_in, .deadline = {}}; // it waits only for a late log-in
+  node_.call([this, r](node::group& g) {
+    g.accounts().gate().judge(r, [this, &g, by = r.by](const node::verdict&) {
+      node::access_guard& guard = g.accounts().guard();
+      guest_.examined(guard.store().accounts().enabled() && !guard.is_guest(by->view()));
+      release(g, {.sink = this, .slot = lasting_slot});
+    });
+  });
+}
+
+bool service::has_room_for(std::size_t more, std::size_t held) const {
+  // A client must be able to log in while guests use their whole share.
+  return more <= (held + more <= least_for_guests ? memory_.requests.left() : left_in(memory_.requests));
 }
 
 void service::write(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
@@ -105,7 +129,8 @@ void service::write(std::uint64_t id, std::uint32_t slot, time_limits until, con
                      .answers = node::answers_much(c),
                      .bulk = bulk_,
                      .question = std::holds_alternative<kv::lease_question>(c),
-                     .level = kv::needed_level(c, call, who)});
+                     .level = kv::needed_level(c, call, who),
+                     .by = node_.auth().needs_users() ? by : nullptr});
 }
 
 void service::password(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
@@ -212,10 +237,19 @@ bool service::call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool 
   if (!is_within_level(id, a.what) || !admit(id, urgent)) return false;
   ++inflight_;
   const node::reply_to to = answer(id, slot, held);
-  node_.call([this, to, a = std::move(a), ask = std::move(ask)](node::group& g) {
-    g.accounts().judge(a.by, a.what, [this, &g, to, ask](const kv::result<void>& allowed) {
-      if (allowed) return ask(g, to);
-      wrote(to, allowed.error());
+  const auto patience = a.timeout.count() > 0 ? std::min(a.timeout, options_.timeout_max) : options_.timeout_default;
+  node::errand_request r{.by = std::move(a.by),
+                         .what = a.what,
+                         .deadline = loop_.now() + patience,
+                         .to = to,
+                         .linearizable = a.linearizable};
+  node_.call([this, r = std::move(r), ask = std::move(ask)](node::group& g) {
+    g.accounts().gate().judge(r, [this, &g, to = r.to, ask](const node::verdict& v) {
+      if (v) return ask(g, to);
+      if (v.refusal)
+        wrote(to, *v.refusal);
+      else
+        failed(to, v.undecided, g.is_joining() && v.undecided == node::request_errc::timeout ? still_joining : "");
       g.flush_later(*this);
     });
   });
@@ -238,7 +272,7 @@ void service::leave_lasting_place(std::size_t held) {
 }
 
 bool service::admit_lasting(std::uint64_t id, std::size_t held) {
-  if (held > memory_.watches.left()) {
+  if (held > left_in(memory_.watches)) {
     protocol_.refuse(
         id, node::request_errc::overloaded,
         "the watches and waiting calls of all clients use all memory that limits.watches_bytes_max allows");
@@ -275,8 +309,10 @@ void service::submit() {
 }
 
 bool service::may_ask() const {
-  return request_bytes_ < std::max(share(memory_.requests), least_asked) &&
-         reply_bytes_.load() < std::max(share(memory_.replies), least_asked);
+  const auto own = [this](const shared_pool& pool) {
+    return std::max(std::min(share(pool), left_in(pool)), least_asked);
+  };
+  return request_bytes_ < own(memory_.requests) && reply_bytes_.load() < own(memory_.replies);
 }
 
 std::size_t service::share(const shared_pool& pool) const {
@@ -284,7 +320,9 @@ std::size_t service::share(const shared_pool& pool) const {
 }
 
 bool service::admit(std::uint64_t id, bool urgent) {
-  if (inflight_ + writes_.size() + reads_.size() < options_.inflight_max && admission_.enter(urgent)) return true;
+  const std::size_t own = inflight_ + writes_.size() + reads_.size();
+  const bool within_share = own == 0 || !guest_.is_guest() || admission_.has_place_for_guests();
+  if (own < options_.inflight_max && within_share && admission_.enter(urgent)) return true;
   protocol_.refuse(id, node::request_errc::overloaded, node::describe(node::request_errc::overloaded));
   return false;
 }

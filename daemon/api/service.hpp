@@ -5,6 +5,7 @@
 #include "daemon/api/admission.hpp"
 #include "daemon/api/auth/tokens.hpp"
 #include "daemon/api/emulated.hpp"
+#include "daemon/api/guest_status.hpp"
 #include "daemon/api/reply_channel.hpp"
 #include "daemon/api/session_metrics.hpp"
 #include "daemon/api/shared_memory.hpp"
@@ -120,8 +121,20 @@ class service final : public node::reply_sink {
 
   /// The caller who shows this token.
   [[nodiscard]] const node::credentials_ref& caller_with(std::string_view token) {
-    return tokens_.read(token, read_at_);
+    return tokens_.read(token, read_at_, node_.auth().revision());
   }
+  [[nodiscard]] token_reader& tokens() { return tokens_; }
+  /// A request of this caller has arrived. It may show that the client is no guest.
+  void meet(const node::credentials_ref& by) {
+    if (guest_.shows(by)) examine(by);
+  }
+  [[nodiscard]] const guest_status& guest() const { return guest_; }
+  /// How many more bytes of the pool this client may take.
+  [[nodiscard]] std::size_t left_in(const shared_pool& pool) const {
+    return guest_.is_guest() ? pool.left_for_guests() : pool.left();
+  }
+  /// Whether the memory for requests has room for so many more bytes of one that has `held` so far.
+  [[nodiscard]] bool has_room_for(std::size_t more, std::size_t held) const;
   /// Refuses a request that is beyond the level of an admin socket's user, and then returns false.
   [[nodiscard]] bool is_within_level(std::uint64_t id, const kv::any_request& what);
 
@@ -155,6 +168,8 @@ class service final : public node::reply_sink {
   struct access {
     node::credentials_ref by;
     kv::errand what;
+    bool linearizable = false;           ///< see node::errand_request
+    std::chrono::milliseconds timeout{}; ///< for a member that must catch up first; 0: the default
   };
   bool call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool urgent, access a, question ask);
   /// Takes a place for a call that lasts, until release(). It takes `held` bytes of the memory for watches. Nothing: it
@@ -179,6 +194,7 @@ class service final : public node::reply_sink {
   }
   /// Whether no request is under way or gathered.
   [[nodiscard]] bool idle() const { return inflight_ == 0 && lasting_ == 0 && writes_.empty() && reads_.empty(); }
+  [[nodiscard]] bool has_requests() const { return inflight_ != 0; }
   /// Appends the replies that arrived. Returns how many requests they answer.
   [[nodiscard]] std::size_t take(wire::byte_buffer& out);
   /// When the oldest reply that take() returns was made.
@@ -228,6 +244,7 @@ class service final : public node::reply_sink {
  private:
   [[nodiscard]] bool is_good(std::uint64_t id, const kv::command& c, const kv::session_call& call,
                              const kv::caller& by);
+  void examine(const node::credentials_ref& by);
   [[nodiscard]] kv::caller named(const node::credentials_ref& by) const;
   node::read_request& read_transaction(std::uint64_t id, std::uint32_t slot, time_limits until,
                                        const node::credentials_ref& by, const proposal& encoded);
@@ -266,6 +283,7 @@ class service final : public node::reply_sink {
   bool bulk_ = false;
 
   // Either loop.
+  guest_status guest_{node_.auth(), options_.admin.has_value() || options_.only_watched};
   reply_channel channel_;
   std::atomic<std::size_t> reply_bytes_{0}; ///< made, and not yet taken by the socket
   std::atomic<bool> gone_{false};

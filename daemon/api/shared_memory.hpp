@@ -19,6 +19,11 @@ class shared_pool {
     const std::size_t now = held();
     return now < max_ ? max_ - now : 0;
   }
+  /// Guests (see guest_status) may take bytes only while half of the pool is free.
+  [[nodiscard]] std::size_t left_for_guests() const {
+    const std::size_t now = held();
+    return now < max_ / 2 ? max_ / 2 - now : 0;
+  }
   /// Whether clients that hold memory and read nothing must be closed, because they are in the way of others.
   [[nodiscard]] bool nearly_full() const { return held() > max_ - max_ / 8; }
 

@@ -59,10 +59,15 @@ struct status_row {
   std::uint64_t keys_hash = 0;           ///< kv::store::keys_hash() at `revision` and `compacted`; 0: unknown
   quorumd::revision compacted;           ///< the lowest readable revision
   bool learner = false;                  ///< whether it has no vote, according to the node that collects the rows
+  bool open = false;                     ///< whether it knows that authentication is off
   std::optional<timing_report> timing{}; ///< empty: its version does not say
   std::string corrupt;                   ///< why the node is corrupt; empty if it is not known to be
   std::string error;                     ///< why the node did not answer; then only id, name and address are known
 
+  /// Whether the answering node left the hashes out, because the caller may not see them.
+  [[nodiscard]] bool hides_hashes() const {
+    return error.empty() && !witness && marks.empty() && speaks >= kv::auth_level;
+  }
   friend bool operator==(const status_row&, const status_row&) = default;
 };
 

@@ -88,6 +88,7 @@ void fill(schema::StatusRow::Builder to, const status_row& r) {
   to.setKeysHash(r.keys_hash);
   to.setCompacted(r.compacted.value());
   to.setLearner(r.learner);
+  to.setOpen(r.open);
   if (r.settings) fill(to.initSettings(), *r.settings);
   if (r.timing) fill_timing(to.initTiming(), *r.timing);
   if (r.marks.empty()) return;
@@ -137,6 +138,7 @@ status_row read(schema::StatusRow::Reader from) {
           .keys_hash = from.getKeysHash(),
           .compacted = number<revision>(from.getCompacted()),
           .learner = from.getLearner(),
+          .open = from.getOpen(),
           .timing = from.hasTiming() ? read_timing(from.getTiming()) : std::nullopt,
           .corrupt = std::string(text(from.getCorrupt())),
           .error = std::string(text(from.getError()))};

@@ -16,7 +16,7 @@ void admission::admit(write_request r) {
   if (closed_) return seams_.failures.fail(r.to, request_errc::shutting_down);
   if (const refusal no = objection(); no.why != request_errc::none)
     return seams_.failures.fail(r.to, no.why, no.detail);
-  seams_.writes.add(std::move(r));
+  if (seams_.rights.passes(r)) seams_.writes.add(std::move(r));
 }
 
 void admission::admit(read_request r) {

@@ -2,6 +2,7 @@
 
 #include "coro/event.hpp"
 #include "coro/loop.hpp"
+#include "daemon/node/accounts/rights_gate.hpp"
 #include "daemon/node/administration/member_tracker.hpp"
 #include "daemon/node/measuring/stage_recorder.hpp"
 #include "daemon/node/reads/read_path.hpp"
@@ -20,6 +21,7 @@ class admission {
  public:
   struct seams {
     coro::loop& loop;
+    rights_gate& rights;
     write_path& writes;
     read_path& reads;
     const member_tracker& members;

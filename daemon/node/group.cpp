@@ -261,6 +261,8 @@ void group::carry_out(raft::ready& r) {
 void group::wal_persisted(group_id, raft::write_number up_to) {
   seams_.loop.assert_here();
   parts_.log.persisted(up_to);
+  parts_.state.commit_saved(parts_.log.saved_commit());
+  if (parts_.state.awaits_saved_commit()) parts_.log.save_commit(); // an earlier save was under way
   while (auto received = parts_.snapshots.take_installed(up_to.value())) replace_state(std::move(*received));
   parts_.snapshots.log_persisted();
   wake_.set();
@@ -272,13 +274,23 @@ void group::apply_some() {
   seams_.loop.worked(parts_.state.proceed(options_.slice_cost));
   parts_.stages.slice_ends(before, parts_.state.applied());
   if (!parts_.state.why_stopped().empty()) parts_.fatal.fatal(coro::fatal_cause::version, parts_.state.why_stopped());
+  if (parts_.state.awaits_saved_commit()) parts_.log.save_commit();
   if (parts_.state.applied() == before) return;
   if (parts_.state.members_changed()) follow_members();
+  state_advanced();
+  parts_.reads.applied(parts_.state.applied());
+  parts_.snapshots.applied();
+}
+
+void group::state_advanced() {
+  if (parts_.ready.look()) {
+    if (parts_.state.applied() > recovered_) parts_.log.save_commit(); // the next start is ready without a leader
+    parts_.accounts.gate().open();
+    joining_ = false;
+  }
   parts_.accounts.applied();
   parts_.core.applied(parts_.state.applied());
-  parts_.reads.applied(parts_.state.applied());
   parts_.forwards.applied(parts_.state.applied());
-  parts_.snapshots.applied();
 }
 
 /// A snapshot takes the place of the whole state.
@@ -287,10 +299,8 @@ void group::replace_state(applier::state received) {
   parts_.leases.detach();
   parts_.snapshots.replace(std::move(received));
   parts_.leases.attach(parts_.state.store());
-  parts_.accounts.applied();
-  parts_.core.applied(parts_.state.applied());
+  state_advanced();
   if (!planted(bug::sleep_through_install)) parts_.reads.applied(parts_.state.applied());
-  parts_.forwards.applied(parts_.state.applied());
   parts_.admin.members_changed();
   follow_members();
   parts_.snapshots.replaced();

@@ -11,6 +11,7 @@
 #include "daemon/node/peer_event.hpp"
 #include "daemon/node/turn_clock.hpp"
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -45,9 +46,9 @@ class group final : public storage::completion {
   /// A sink that had no room may have some now.
   void room_returned() { room_inbox_.push({}); }
   [[nodiscard]] const leader_presence& leader() const { return parts_.leader; }
-  /// See account_service.
-  [[nodiscard]] bool knows_users() const { return parts_.accounts.knows_users(); }
-  [[nodiscard]] bool needs_users() const { return parts_.accounts.needs_users(); }
+  [[nodiscard]] const auth_view& auth() const { return parts_.accounts.view(); }
+  /// Whether this node was added to a running cluster and is not ready yet (see readiness).
+  [[nodiscard]] bool is_joining() const { return joining_.load(); }
 
   // --- on the group's loop ---
   /// Endless: takes a turn whenever something came, and ticks. Cancelled to end; throws nothing else.
@@ -129,6 +130,7 @@ class group final : public storage::completion {
   // The core's output.
   void carry_out(raft::ready& r);
   void apply_some();
+  void state_advanced();
   void follow(const raft::soft_state& s);
   void follow_members();
   void replace_state(applier::state received);
@@ -156,7 +158,8 @@ class group final : public storage::completion {
   group_parts parts_;
   peer_dispatcher peers_;
   turn_clock clock_;
-  raft::ready ready_;          ///< the output that is carried out now
+  raft::ready ready_; ///< the output that is carried out now
+  std::atomic<bool> joining_{parts_.ready.joined() && !parts_.ready.holds()};
   bool accepting_puts_ = true; ///< as the observer was told last
 };
 

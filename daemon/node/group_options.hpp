@@ -6,6 +6,7 @@
 #include "daemon/kv/watch_hub.hpp"
 #include "daemon/node/accounts/password_desk.hpp"
 #include "daemon/node/leases/lease_keeper.hpp"
+#include "daemon/node/members/roster.hpp"
 #include "daemon/node/snapshots/snapshot_place.hpp"
 #include "daemon/node/snapshots/snapshot_taker.hpp"
 #include "daemon/node/state/revision_pins.hpp"
@@ -41,8 +42,9 @@ struct group_options : write_limits {
   coro::duration answers_held_max = std::chrono::seconds(1); ///< see forwarder
   snapshot_policy snapshots;
   snapshot_transfer_options transfers;
-  /// A member's number by its name; 0 if no member can have that name. By default no member can be added.
-  std::function<node_id(std::string_view)> id_of = [](std::string_view) { return node_id(); };
+  /// See member_admin::seams. By default no member can be added.
+  std::function<node_id(std::string_view, log_index)> id_of = [](std::string_view, log_index) { return node_id(); };
+  roster introduced; ///< the members as the leader named them when this node joined; index 0: it did not join
   node::consistency::options consistency;
   std::string corrupt; ///< why this node's state was corrupt when it last ran; empty if it was not
 };

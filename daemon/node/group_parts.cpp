@@ -32,6 +32,11 @@ group_parts::group_parts(const group_options& o, const group_seams& s, coro::eve
     , failures(sinks, stages.metrics().writes_failed)
     , pending([this](const pending_table::record& r, request_errc why) { failures.fail(r.to, why); })
     , state(std::move(first), o.raft.witness, pending, sinks, s.observer, o.watches)
+    , ready({.self = o.self.id,
+             .data = o.self.incarnation,
+             .recovered = recovered.commit,
+             .joined = bool(o.raft.joined_at)},
+            state)
     , watches(state.watches())
     , quota(state, s.observer)
     , replies(s.transport, core, state)
@@ -58,6 +63,7 @@ group_parts::group_parts(const group_options& o, const group_seams& s, coro::eve
     , accounts(o.passwords, s.passwords,
                {.loop = s.loop,
                 .state = state,
+                .ready = ready,
                 .soft = soft,
                 .observer = s.observer,
                 .sinks = sinks,
@@ -86,7 +92,8 @@ group_parts::group_parts(const group_options& o, const group_seams& s, coro::eve
              .peers = peers,
              .id_of = o.id_of,
              .wake = wake,
-             .incarnations = incarnations})
+             .incarnations = incarnations,
+             .bytes_after = [&wal = s.wal, group = o.raft.group](log_index i) { return wal.logged_since(group, i); }})
     , tracker({.joined_at = o.raft.joined_at,
                .recovered = recovered.commit,
                .goodbye_ticks = goodbye_timeouts * o.raft.election_ticks},
@@ -112,9 +119,10 @@ group_parts::group_parts(const group_options& o, const group_seams& s, coro::eve
                  .observer = s.observer,
                  .wake = wake,
                  .corrupt = corrupt})
-    , status(o.self, o.raft.group, core, state, s.wal, s.transport, admin, timing)
+    , status(o.self, o.raft.group, core, state, ready, s.wal, s.transport, admin, timing)
     , consistency(o.consistency, {.name = o.self.name, .status = status, .judged = std::move(judged)})
     , door({.loop = s.loop,
+            .rights = accounts.gate(),
             .writes = writes,
             .reads = reads,
             .members = tracker,
@@ -167,9 +175,12 @@ group_parts::group_parts(const group_options& o, const group_seams& s, coro::eve
     , history(s.loop, state, proposer) {
   leases.attach(state.store());
   state.audit_after(recovered.commit);
+  state.commit_saved(recovered.commit);
+  (void)ready.look();
+  accounts.applied();
   state.on_lost_rights([this] { watches.rights_lost(); });
   status.set_corrupt(corrupt);
-  admin.begin(recovered.configurations);
+  admin.begin(recovered.configurations, o.introduced);
 }
 
 group_parts::~group_parts() {
@@ -180,11 +191,13 @@ void group_parts::change_members(const client::member_change& c, const credentia
                                  member_admin::receiver done) {
   // The leader decides. Other members change nothing, and their answer says so.
   if (soft.role != raft::role::leader) return admin.change(c, deadline, std::move(done));
-  accounts.judge(by, kv::errand::change_cluster,
-                 [this, c, by, deadline, done = std::move(done)](const kv::result<void>& allowed) {
-                   if (allowed) return admin.change(c, deadline, with_audit(by, audit_of(c), done));
-                   done({.error = request_errc::denied, .text = allowed.error().message(), .reply = {}});
-                 });
+  accounts.gate().judge({.by = by, .what = kv::errand::change_cluster, .deadline = deadline},
+                        [this, c, by, deadline, done = std::move(done)](const verdict& v) {
+                          if (v) return admin.change(c, deadline, with_audit(by, audit_of(c), done));
+                          if (!v.refusal)
+                            return done({.error = v.undecided, .text = describe(v.undecided), .reply = {}});
+                          done({.error = request_errc::denied, .text = v.refusal->message(), .reply = {}});
+                        });
 }
 
 member_admin::receiver group_parts::with_audit(const credentials_ref& by, audit_record r, member_admin::receiver done) {

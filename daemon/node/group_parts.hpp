@@ -31,6 +31,7 @@
 #include "daemon/node/requests/sink_set.hpp"
 #include "daemon/node/snapshots/snapshot_service.hpp"
 #include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/readiness.hpp"
 #include "daemon/node/state/store_quota.hpp"
 #include "daemon/node/state/watches.hpp"
 #include "daemon/node/status/consistency.hpp"
@@ -110,6 +111,7 @@ struct group_parts {
   write_failures failures;
   pending_table pending;
   applier state;
+  readiness ready;
   node::watches watches;
   store_quota quota;
   forward_replies replies;

@@ -38,12 +38,23 @@ void log_driver::persist(raft::ready& r) {
                    .entries = std::move(r.entries),
                    .commit = r.commit};
   if (!timed_write_) timed_write_ = {r.number, seams_.loop.now()};
+  if (saving_ && !saving_->number) saving_ = {r.number, r.commit};
   seams_.wal.submit(std::move(w));
   r.entries = std::move(w.entries);
 }
 
+void log_driver::save_commit() {
+  if (saving_) return;
+  saving_ = commit_write{};
+  seams_.core.save_commit();
+}
+
 void log_driver::persisted(raft::write_number up_to) {
   seams_.core.persisted(up_to);
+  if (saving_ && saving_->number && saving_->number <= up_to) {
+    saved_commit_ = saving_->commit;
+    saving_.reset();
+  }
   if (timed_write_ && timed_write_->number <= up_to) {
     seams_.pace.log_took(seams_.loop.now() - timed_write_->submitted);
     timed_write_.reset();

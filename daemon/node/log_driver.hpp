@@ -47,6 +47,10 @@ class log_driver {
   void persist(raft::ready& r);
   /// Every write up to that number is durable.
   void persisted(raft::write_number up_to);
+  /// Makes the current commit index durable, unless such a write is under way.
+  void save_commit();
+  /// The commit index of the last save_commit() that is complete. A restart applies the log at least so far.
+  [[nodiscard]] log_index saved_commit() const { return saved_commit_; }
   /// Reads old entries for the core.
   void load(const raft::load_request& r) { seams_.tasks.spawn(read(r)); }
   /// The log cannot be written any more.
@@ -62,12 +66,18 @@ class log_driver {
     raft::write_number number;
     coro::time_point submitted;
   };
+  struct commit_write {
+    raft::write_number number; ///< 0: the core has not handed it out yet
+    log_index commit;
+  };
   coro::task<void> read(raft::load_request r);
   void note_hold(held_back& h);
 
   const seams seams_;
   std::deque<held_back> held_back_;
   std::optional<timed_write> timed_write_; ///< one at a time, for the pace
+  std::optional<commit_write> saving_;
+  log_index saved_commit_;
 };
 
 } // namespace quorumd::node

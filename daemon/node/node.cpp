@@ -74,6 +74,7 @@ storage::result<void> node::recover(const recovery_progress& progress, const rec
   if (recovered->promised_us != 0)
     raft.promised_ticks = recovered->promised_us / raft.tick_us + 2; // the first tick may come at any moment
   raft.joined_at = recovered->first.index;
+  options_.group.introduced = recovered->first;
   if (const auto own = recovered->first.records.find(raft.self); own != recovered->first.records.end())
     raft.witness = own->second.witness; // this never changes for a data directory
   raft.joined_term = directory_->identity().beginning_term;

@@ -77,9 +77,9 @@ class node final : private wire::peer_handler {
   /// A sink without room (reply_sink::has_room) has some again.
   void room_returned() { group_->room_returned(); }
   [[nodiscard]] const leader_presence& leader() const { return group_->leader(); }
+  [[nodiscard]] const auth_view& auth() const { return group_->auth(); }
   /// See group.
-  [[nodiscard]] bool knows_users() const { return group_->knows_users(); }
-  [[nodiscard]] bool needs_users() const { return group_->needs_users(); }
+  [[nodiscard]] bool is_joining() const { return group_->is_joining(); }
   void audit(const audit_record& r) const { seams_.observer.audited(r); }
   /// Runs f with the group, on the group's loop.
   void call(std::function<void(group&)> f);

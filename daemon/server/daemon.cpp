@@ -82,7 +82,7 @@ class server {
     int signal = catch_up();
     if (signal == 0) {
       boost::asio::co_spawn(home().get_executor(), serve_clients(), boost::asio::use_future).get();
-      while (signal == 0 && manners_.waits_for_leader() && !node_->leader().known())
+      while (signal == 0 && (node_->is_joining() || (manners_.waits_for_leader() && !node_->leader().known())))
         signal = signals_.wait_for(std::chrono::milliseconds(10));
     }
     if (signal == 0) {
@@ -159,8 +159,8 @@ class server {
     options.transport.handshakes_max = open_files_.strangers;
     if (settings_.cluster.joins())
       if (auto joined = join_cluster_of(settings_, options); !joined) return joined;
-    options.group.id_of = [cluster = options.self.cluster_name](std::string_view name) {
-      return member_id(cluster, name);
+    options.group.id_of = [cluster = options.self.cluster_name](std::string_view name, log_index changed_at) {
+      return member_id(cluster, name, changed_at);
     };
     auto opened = node::node::open(std::move(options), seams, progress, repair_by_others());
     if (!opened) return opened.error();
@@ -355,7 +355,7 @@ class server {
     const config::tls_settings& t = settings_.tls;
     const bool needs_certificates =
         t.clients == config::tls_use::required && t.client_certs == config::tls_use::required;
-    if (!needs_certificates && !node_->needs_users() && !settings_.listen.client.loopback())
+    if (!needs_certificates && !node_->auth().needs_users() && !settings_.listen.client.loopback())
       spdlog::warn("every client that reaches {} can read and change everything. Run 'quorumd auth enable', or set "
                    "tls.client_certs=required",
                    settings_.listen.client.text());

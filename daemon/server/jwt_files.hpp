@@ -18,7 +18,12 @@ class jwt_files {
     std::vector<std::string> paths = s.jwt_keys;
     paths.push_back(s.jwt_signing_key.string());
     files_.watch(paths);
-    auto read = api::jwt_keys::load({s.jwt_method, s.jwt_signing_key.string(), s.jwt_keys});
+    auto read = api::jwt_keys::load({.method = s.jwt_method,
+                                     .signing_key = s.jwt_signing_key.string(),
+                                     .more_keys = s.jwt_keys,
+                                     .audiences = s.jwt_audiences,
+                                     .issuers = s.jwt_issuers,
+                                     .checks_revision = s.jwt_check_revision});
     if (!read) return "JWT: " + read.error().what();
     keys_.replace(s.has_jwt() ? *read : nullptr);
     return {};

@@ -103,9 +103,10 @@ node::node_options node_options_of(const config::settings& s) {
   return o;
 }
 
-node_id member_id(std::string_view cluster, std::string_view name) {
-  const bool fits = config::valid_name(name) || coro::parse_endpoint(name);
-  return fits ? config::node_id_of(cluster, name) : node_id();
+node_id member_id(std::string_view cluster, std::string_view name, log_index changed_at) {
+  if (!config::valid_name(name) && !coro::parse_endpoint(name)) return {};
+  const std::string again = changed_at ? " " + std::to_string(changed_at.value()) : ""; // names contain no blanks
+  return config::node_id_of(cluster, std::string(name) + again);
 }
 
 api::client_port::options client_options_of(const config::settings& s) {

@@ -11,7 +11,7 @@ namespace quorumd::daemon {
 [[nodiscard]] node::node_options node_options_of(const config::settings& s);
 /// The id of a member in the cluster, from its name, or from its address if it has no name yet. 0 if the text is
 /// neither.
-[[nodiscard]] node_id member_id(std::string_view cluster, std::string_view name);
+[[nodiscard]] node_id member_id(std::string_view cluster, std::string_view name, log_index changed_at);
 [[nodiscard]] api::client_port::options client_options_of(const config::settings& s);
 /// The exit code for the error (config/exit_codes.hpp).
 [[nodiscard]] int exit_code_of(const storage::error& e);

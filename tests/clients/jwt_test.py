@@ -5,6 +5,7 @@ import hmac
 import http.client
 import json
 import pathlib
+import queue
 import ssl
 import time
 import unittest
@@ -39,9 +40,9 @@ class Jwt(unittest.TestCase):
         self.file(f"{name}.pub").write_text(public)
         return private, public
 
-    def configure(self, method, signing, *more):
+    def configure(self, method, signing, *more, **settings):
         c = self.cluster
-        auth = {"jwt_method": method, "jwt_signing_key": c.file(signing), "jwt_keys": [c.file(m) for m in more]}
+        auth = {"jwt_method": method, "jwt_signing_key": c.file(signing), "jwt_keys": [c.file(m) for m in more], **settings}
         self.file("n1.yaml").write_text(f"{self.config}auth: {json.dumps(auth)}\n")
         before = c.log(0).count("reload: JWT")
         c.admin("reload")
@@ -91,6 +92,75 @@ class Jwt(unittest.TestCase):
         brief = jwt.encode({**root, "exp": time.time() + 4, "revision": 1}, private, "RS256")
         self.assertIsNone(self.error(brief))
         eventually(lambda: self.error(brief) == INVALID)
+
+    def test_audience_issuer_and_revision(self):
+        private, _ = self.make_key("a", "P-256")
+
+        def works(**claims):
+            self.connect()
+            return self.error(jwt.encode({"username": "ann", **claims}, private, "ES256")) is None
+
+        self.configure("ES256", "a.key")
+        self.assertTrue(works(iat=int(time.time()), iss="any", revision=1))
+        self.assertFalse(works(aud="billing"))
+        self.assertFalse(works(iat=int(time.time()) + 600))
+        self.configure("ES256", "a.key", jwt_audiences=["quorumd"], jwt_issuers=["https://sso"], jwt_check_revision=True)
+        good = {"aud": "quorumd", "iss": "https://sso"}
+        self.assertTrue(works(**good))
+        self.assertTrue(works(**{**good, "aud": ["billing", "quorumd"]}))
+        for wrong in ({"aud": "billing"}, {"aud": []}, {"aud": 7}, {"iss": "other"}, {"revision": 1}, {"revision": "x"}):
+            self.assertFalse(works(**{**good, **wrong}), wrong)
+        self.assertFalse(works(iss="https://sso"))
+        self.assertFalse(works(aud="quorumd"))
+        own = self.log_in()
+        self.assertIsNone(self.error(own))
+        self.cluster.admin("role", "add", "other")
+        self.assertEqual(self.error(own), INVALID)
+
+    def test_calls_on_an_open_connection(self):
+        need("/usr/lib/python3/dist-packages/etcd3")
+        import grpc
+        from etcd3 import etcdrpc
+        c = self.cluster
+        private, _ = self.make_key("sso", "P-256")
+        self.make_key("a", "P-256")
+        self.configure("ES256", "a.key", "sso.pub")
+        line = grpc.secure_channel(c.client(0), grpc.ssl_channel_credentials(pathlib.Path(c.ca).read_bytes()),
+                                   [("grpc.enable_http_proxy", 0)])
+        self.addCleanup(line.close)
+
+        def stream(call, token):
+            requests = queue.Queue()
+            self.addCleanup(requests.put, None)
+            return requests, call(iter(requests.get, None), metadata=[("token", token)], timeout=30)
+
+        def refusal(ask):
+            try:
+                ask()
+            except grpc.RpcError as why:
+                return why.details()
+            return None
+
+        def get(token):
+            return refusal(lambda: etcdrpc.KVStub(line).Range(etcdrpc.RangeRequest(key=b"app/a"), metadata=[("token", token)]))
+
+        brief = jwt.encode({"username": "ann", "exp": time.time() + 4}, private, "ES256")
+        renewals, renewed = stream(etcdrpc.LeaseStub(line).LeaseKeepAlive, brief)
+        renewals.put(etcdrpc.LeaseKeepAliveRequest(ID=1))
+        next(renewed)
+        self.assertIsNone(get(brief))
+        eventually(lambda: get(brief) == INVALID)
+        renewals.put(etcdrpc.LeaseKeepAliveRequest(ID=1))
+        self.assertEqual(refusal(lambda: next(renewed)), INVALID)
+
+        lasting = jwt.encode({"username": "ann"}, private, "ES256")
+        watches, events = stream(etcdrpc.WatchStub(line).Watch, lasting)
+        watches.put(etcdrpc.WatchRequest(create_request=etcdrpc.WatchCreateRequest(key=b"app/a")))
+        self.assertFalse(next(events).canceled)
+        self.assertEqual([get(lasting) for _ in range(4)], [None] * 4)
+        self.configure("ES256", "a.key")
+        self.assertEqual(get(lasting), INVALID)
+        self.assertIn("no longer accepts", refusal(lambda: next(events)))
 
     def test_a_token_ends_with_its_password_and_its_user(self):
         self.make_key("a", "P-256")

@@ -89,6 +89,8 @@ constexpr std::array names{
     named_bug{bug::promote_by_last_look, "promote-by-last-look"},
     named_bug{bug::keep_lost_watches, "keep-lost-watches"},
     named_bug{bug::hand_over_again, "hand-over-again"},
+    named_bug{bug::ready_at_once, "ready-at-once"},
+    named_bug{bug::forget_rights, "forget-rights"},
     named_bug{bug::count_own_pause, "count-own-pause"},
     named_bug{bug::lower_at_once, "lower-at-once"},
     named_bug{bug::heartbeat_untied, "heartbeat-untied"},

@@ -13,6 +13,8 @@ namespace quorumd::api {
 namespace {
 
 constexpr const char* log_in_claim = "quorumd_login";
+/// The issuer's clock may be so far ahead. Otherwise a new token would be refused for a moment.
+constexpr std::int64_t clock_lead_s = 5;
 
 std::string to_base64url(std::string_view bytes) {
   return absl::WebSafeBase64Escape({bytes.data(), bytes.size()});
@@ -36,14 +38,26 @@ std::string text_claim(const boost::json::object& o, const char* name) {
   return v != nullptr && v->is_string() ? std::string(v->get_string()) : std::string();
 }
 
-/// Leaves `into` as it is if the claim is absent. False: the claim is not a time.
-bool time_claim(const boost::json::object& o, const char* name, std::int64_t& into) {
+/// One text or a list of texts. Other values name nobody.
+std::optional<std::vector<std::string>> audiences_in(const boost::json::object& o) {
+  const boost::json::value* v = o.if_contains("aud");
+  if (v == nullptr) return std::nullopt;
+  std::vector<std::string> all;
+  if (v->is_string()) all.emplace_back(v->get_string());
+  if (v->is_array())
+    for (const boost::json::value& one : v->get_array())
+      if (one.is_string()) all.emplace_back(one.get_string());
+  return all;
+}
+
+/// Leaves `into` as it is if the claim is absent. False: the claim is no number, or is out of range.
+bool number_claim(const boost::json::object& o, const char* name, std::int64_t& into) {
   const boost::json::value* v = o.if_contains(name);
   if (v == nullptr) return true;
   if (!v->is_number()) return false;
-  const auto seconds = v->to_number<double>();
-  if (!(seconds >= 0 && seconds < 1e18)) return false;
-  into = static_cast<std::int64_t>(seconds);
+  const auto number = v->to_number<double>();
+  if (!(number >= 0 && number < 1e18)) return false;
+  into = static_cast<std::int64_t>(number);
   return true;
 }
 
@@ -59,7 +73,7 @@ jwt_keys::~jwt_keys() = default;
 
 tls::loaded<std::shared_ptr<const jwt_keys>> jwt_keys::load(const options& o) {
   std::shared_ptr<jwt_keys> made(new jwt_keys());
-  made->method_ = o.method;
+  made->options_ = o;
   made->signs_ = !o.signing_key.empty();
   std::vector<std::string> paths = o.more_keys;
   if (made->signs_) paths.insert(paths.begin(), o.signing_key);
@@ -73,8 +87,9 @@ tls::loaded<std::shared_ptr<const jwt_keys>> jwt_keys::load(const options& o) {
 
 std::string jwt_keys::sign(const jwt_claims& c) const {
   QUORUMD_INVARIANT(signs_, "only a private key signs");
-  const boost::json::object header{{"alg", method_}, {"kid", keys_.front().id}, {"typ", "JWT"}};
-  boost::json::object claims{{"username", c.user}, {"revision", c.auth_revision}, {"exp", c.expires}};
+  const boost::json::object header{{"alg", options_.method}, {"kid", keys_.front().id}, {"typ", "JWT"}};
+  boost::json::object claims{{"username", c.user}, {"exp", c.expires}};
+  if (c.auth_revision) claims["revision"] = *c.auth_revision;
   if (c.begins != 0) claims["nbf"] = c.begins;
   if (!c.log_in.empty()) claims[log_in_claim] = c.log_in;
   const std::string text = to_base64url(serialize(header)) + "." + to_base64url(serialize(claims));
@@ -86,20 +101,42 @@ std::optional<jwt_claims> jwt_keys::verify(std::string_view token) const {
   const std::size_t first = token.find('.');
   const std::size_t second = token.rfind('.');
   const boost::json::object header = object_in(from_base64url(token.substr(0, first)));
-  if (text_claim(header, "alg") != method_ || header.contains("crit")) return std::nullopt;
+  if (text_claim(header, "alg") != options_.method || header.contains("crit")) return std::nullopt;
   const std::string id = text_claim(header, "kid");
   const std::string signature = from_base64url(token.substr(second + 1));
   const bool is_signed = std::ranges::any_of(keys_, [&](const key& k) {
     return (id.empty() || id == k.id) && k.maths.verifies(token.substr(0, second), signature);
   });
   if (!is_signed) return std::nullopt;
-  return parse_claims(from_base64url(token.substr(first + 1, second - first - 1)));
+  auto claims = parse_claims(from_base64url(token.substr(first + 1, second - first - 1)));
+  return claims && is_for_us(*claims) ? claims : std::nullopt;
+}
+
+/// RFC 8725, 3.8 and 3.9. A member's own JWT names a log-in that only this cluster knows.
+bool jwt_keys::is_for_us(const jwt_claims& c) const {
+  if (!c.log_in.empty()) return true;
+  const auto is_in = [](const std::vector<std::string>& all, const std::string& one) {
+    return std::ranges::find(all, one) != all.end();
+  };
+  if (!options_.issuers.empty() && !is_in(options_.issuers, c.issuer)) return false;
+  if (!c.audiences) return options_.audiences.empty();
+  return std::ranges::any_of(*c.audiences, [&](const std::string& one) { return is_in(options_.audiences, one); });
 }
 
 std::optional<jwt_claims> parse_claims(std::string_view json) {
   const boost::json::object o = object_in(json);
-  jwt_claims c{.user = text_claim(o, "username"), .log_in = text_claim(o, log_in_claim)};
-  if (c.user.empty() || !time_claim(o, "nbf", c.begins) || !time_claim(o, "exp", c.expires)) return std::nullopt;
+  jwt_claims c{.user = text_claim(o, "username"),
+               .log_in = text_claim(o, log_in_claim),
+               .audiences = audiences_in(o),
+               .issuer = text_claim(o, "iss")};
+  std::int64_t issued = 0;
+  if (c.user.empty() || !number_claim(o, "nbf", c.begins) || !number_claim(o, "exp", c.expires) ||
+      !number_claim(o, "iat", issued))
+    return std::nullopt;
+  c.begins = std::max(c.begins, issued - clock_lead_s);
+  std::int64_t revision = 0; // a malformed one is older than any
+  if (!number_claim(o, "revision", revision) || o.contains("revision"))
+    c.auth_revision = static_cast<std::uint64_t>(revision);
   return c;
 }
 

@@ -19,9 +19,11 @@ struct jwt_claims {
   std::string user;
   std::int64_t begins = 0;
   std::int64_t expires = INT64_MAX;
-  std::uint64_t auth_revision = 0; ///< written for etcd's sake, and never compared
+  std::optional<std::uint64_t> auth_revision{}; ///< see kv::accounts::revision()
   /// The log-in, if a member issued the JWT. The JWT then also ends with the user's password.
   std::string log_in{};
+  std::optional<std::vector<std::string>> audiences{};
+  std::string issuer{};
 };
 
 /// Signs and verifies JWTs (RFC 7519) with one method. A token's header cannot choose another one. It never changes, so
@@ -34,20 +36,27 @@ class jwt_keys {
     std::string method;                   ///< such as RS256
     std::string signing_key{};            ///< PEM file; empty: this node issues no JWT
     std::vector<std::string> more_keys{}; ///< PEM files of further keys that verify
+    // For JWTs of other issuers.
+    std::vector<std::string> audiences{}; ///< `aud` must have one of them; empty: there must be no `aud`
+    std::vector<std::string> issuers{};   ///< `iss` must be one of them; empty: any
+    bool checks_revision = false;         ///< a JWT with `revision` ends with the next change of users or roles
   };
   [[nodiscard]] static tls::loaded<std::shared_ptr<const jwt_keys>> load(const options& o);
   ~jwt_keys();
 
   [[nodiscard]] bool signs() const { return signs_; }
   [[nodiscard]] std::string sign(const jwt_claims& c) const;
-  /// Nothing unless one of the keys signed the token. The caller compares the times.
+  [[nodiscard]] bool checks_revision() const { return options_.checks_revision; }
+  /// Nothing unless one of the keys signed the token, and it is meant for this cluster. The caller compares the times
+  /// and the revision.
   [[nodiscard]] std::optional<jwt_claims> verify(std::string_view token) const;
 
  private:
   struct key;
   jwt_keys();
+  [[nodiscard]] bool is_for_us(const jwt_claims& c) const;
 
-  std::string method_;
+  options options_;
   std::vector<key> keys_; ///< the one that signs is the first
   bool signs_ = false;
 };

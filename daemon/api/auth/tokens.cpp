@@ -44,8 +44,10 @@ std::string token_text(const node::password_hasher::grant& g, const jwt_keys* si
                        .log_in = absl::WebSafeBase64Escape(g.secret.digest) + place});
 }
 
-node::credentials_ref token_reader::make(kv::caller::kind how, std::string name, log_index at) const {
-  return std::make_shared<const node::credentials>(node::credentials{how, std::move(name), at, from_});
+node::credentials_ref token_reader::make(kv::caller::kind how, std::string name, log_index at,
+                                         std::string_view jwt) const {
+  return std::make_shared<const node::credentials>(
+      node::credentials{how, std::move(name), at, from_, std::string(jwt)});
 }
 
 const node::credentials_ref& token_reader::unknown() {
@@ -53,7 +55,8 @@ const node::credentials_ref& token_reader::unknown() {
   return unknown_;
 }
 
-const node::credentials_ref& token_reader::read(std::string_view text, coro::time_point now) {
+const node::credentials_ref& token_reader::read(std::string_view text, coro::time_point now,
+                                                std::uint64_t auth_revision) {
   constexpr std::string_view scheme = "Bearer ";
   if (text.starts_with(scheme)) text.remove_prefix(scheme.size());
   if (text.size() > jwt_keys::token_bytes_max) return unknown();
@@ -74,7 +77,19 @@ const node::credentials_ref& token_reader::read(std::string_view text, coro::tim
   }
   if (!is_jwt_) return last_;
   const std::int64_t seconds = std::time(nullptr);
-  return seconds >= begins_ && seconds < expires_ ? last_ : unknown();
+  return seconds >= begins_ && seconds < expires_ && auth_revision <= revision_ ? last_ : unknown();
+}
+
+bool token_reader::keys_changed() {
+  if (keys_ == nullptr) return false;
+  const std::uint64_t changes = keys_->changes();
+  return std::exchange(key_changes_told_, changes) != changes;
+}
+
+bool token_reader::is_still_signed(const node::credentials& c) const {
+  if (c.jwt.empty()) return true;
+  const auto keys = keys_->current();
+  return keys && keys->verify(c.jwt);
 }
 
 void token_reader::read_jwt(std::string_view text) {
@@ -86,12 +101,13 @@ void token_reader::read_jwt(std::string_view text) {
   if (!claims || claims->user.size() > kv::auth_text_bytes_max) return;
   begins_ = claims->begins;
   expires_ = claims->expires;
+  revision_ = keys->checks_revision() ? claims->auth_revision.value_or(UINT64_MAX) : UINT64_MAX;
   const auto [encoded, at] = split_token(claims->log_in);
   std::string digest;
   if (claims->log_in.empty())
-    last_ = make(kv::caller::kind::user, claims->user);
+    last_ = make(kv::caller::kind::user, claims->user, {}, text);
   else if (absl::WebSafeBase64Unescape({encoded.data(), encoded.size()}, &digest) && digest.size() == digest_bytes)
-    last_ = make(kv::caller::kind::token, std::move(digest), at);
+    last_ = make(kv::caller::kind::token, std::move(digest), at, text);
 }
 
 } // namespace quorumd::api

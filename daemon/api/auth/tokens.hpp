@@ -32,11 +32,18 @@ class token_reader {
       , from_(std::move(from)) {}
 
   /// Takes a token with or without `Bearer ` before it. Any other text gives credentials that no state knows.
-  [[nodiscard]] const node::credentials_ref& read(std::string_view text, coro::time_point now);
+  /// `auth_revision` is this member's (kv::accounts::revision()).
+  [[nodiscard]] const node::credentials_ref& read(std::string_view text, coro::time_point now,
+                                                  std::uint64_t auth_revision = 0);
+  /// Whether the keys for JWTs have changed since the last call.
+  [[nodiscard]] bool keys_changed();
+  /// Whether the keys in force accept the JWT of these credentials, whatever its times say. True if there is none.
+  [[nodiscard]] bool is_still_signed(const node::credentials& c) const;
 
  private:
   void read_jwt(std::string_view text);
-  [[nodiscard]] node::credentials_ref make(kv::caller::kind how, std::string name, log_index at = {}) const;
+  [[nodiscard]] node::credentials_ref make(kv::caller::kind how, std::string name, log_index at = {},
+                                           std::string_view jwt = {}) const;
   [[nodiscard]] const node::credentials_ref& unknown();
 
   const live_jwt_keys* const keys_;
@@ -50,7 +57,9 @@ class token_reader {
   std::uint64_t key_changes_ = 0;
   std::int64_t begins_ = 0; ///< seconds since 1970
   std::int64_t expires_ = 0;
+  std::uint64_t revision_ = UINT64_MAX; ///< it ends after this revision of the users and roles
 
+  std::uint64_t key_changes_told_ = 0;
   unsigned bad_signatures_ = 0;
   coro::time_point counted_until_;
 };

@@ -56,6 +56,8 @@ void open_calls::ask_auth(std::int32_t id, const call& c, service::time_limits u
   case method::auth_disable:
     return change(kv::disable_auth{});
   case method::authenticate:
+    // Clients log in before each stream, and give the stream up if that fails. So the log-in outwaits an election.
+    if (c.head.timeout.count() == 0) until = asks().limits(asks().options().timeout_max);
     return parse<pb::AuthenticateRequest>(id, message,
                                           [&](const auto& m) { password(secret::log_in, m.name(), m.password()); });
   case method::user_add:

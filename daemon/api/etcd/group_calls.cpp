@@ -91,8 +91,15 @@ void fill_alarms(node::group& g, pb::AlarmResponse& r) {
   for (const auto& [id, why] : corrupt_members(g)) raised(id.value(), pb::CORRUPT);
 }
 
+std::optional<grpc_status> lacks_hashes(node::group& g) {
+  if (!g.state().is_witness()) return std::nullopt;
+  return grpc_status{grpc_code::failed_precondition,
+                     "etcdserver: this member is a witness, which holds no data to hash"};
+}
+
 /// The hash of the keys at the current revision. Members at the same revision have the same hash.
 std::optional<grpc_status> fill_hash(node::group& g, std::int64_t at, pb::HashKVResponse& r) {
+  if (auto none = lacks_hashes(g)) return none;
   const kv::store& s = g.state().store();
   const auto now = static_cast<std::int64_t>(s.current().value());
   if (at > now) return status_of(kv::error(kv::errc::future_revision, s.current()));
@@ -229,21 +236,28 @@ void open_calls::add_member(std::int32_t id, const service::access& a, service::
               });
 }
 
+void open_calls::list_members(std::int32_t id, const call& c, bool linearizable) {
+  const service::access a{.by = asks().options().open_members_and_renewals ? node::of_the_member() : c.head.by,
+                          .what = *errand_of(method::member_list),
+                          .linearizable = linearizable,
+                          .timeout = c.head.timeout};
+  report<pb::MemberListResponse>(id, a, [this, linearizable](node::group& g, auto& r) {
+    add_members(r, linearizable ? g.members().applied() : g.members().now(), asks().options());
+    return std::optional<grpc_status>();
+  });
+}
+
 void open_calls::ask_group(std::int32_t id, const call& c, service::time_limits until, std::string_view message) {
   const auto nothing = std::optional<grpc_status>();
   const auto change = [&](client::member_action what, std::string address = {}) {
     return client::member_change{.action = what,
                                  .members = {{.name = {}, .address = std::move(address), .new_name = {}}}};
   };
-  const service::access access{.by = c.head.by, .what = errand_of(c.head.what).value_or(kv::errand::maintain)};
+  const service::access access{
+      .by = c.head.by, .what = errand_of(c.head.what).value_or(kv::errand::maintain), .timeout = c.head.timeout};
   switch (c.head.what) {
   case method::member_list:
-    return report<pb::MemberListResponse>(
-        id, {asks().options().open_members_and_renewals ? node::of_the_member() : access.by, access.what},
-        [this, nothing](node::group& g, auto& r) {
-          add_members(r, g.members().now(), asks().options());
-          return nothing;
-        });
+    return parse<pb::MemberListRequest>(id, message, [&](const auto& m) { list_members(id, c, m.linearizable()); });
   case method::status:
     return report<pb::StatusResponse>(id, access,
                                       [nothing, version = asks().options().etcd.version](node::group& g, auto& r) {
@@ -265,7 +279,7 @@ void open_calls::ask_group(std::int32_t id, const call& c, service::time_limits 
   case method::hash:
     return report<pb::HashResponse>(id, access, [=](node::group& g, auto& r) {
       r.set_hash(short_hash(g.state().store().content_hash()));
-      return nothing;
+      return lacks_hashes(g);
     });
   case method::hash_kv:
     return parse<pb::HashKVRequest>(id, message, [&](const auto& m) {

@@ -10,6 +10,8 @@ constexpr std::size_t read_room = std::size_t{64} * 1024;
 /// Passed to the socket at a time.
 constexpr std::size_t send_room = std::size_t{128} * 1024;
 constexpr std::size_t header_bytes_max = std::size_t{32} * 1024;
+/// A call keeps so much of a header that it needs only for an error. HPACK lets one byte repeat a long header.
+constexpr std::size_t kept_header_bytes_max = 256;
 
 http2::multiplexer::options http2_options(const session_options& o) {
   const auto one = static_cast<std::uint32_t>(message_bytes_max(o) + prefix_bytes);
@@ -121,7 +123,7 @@ bool grpc_connection::header(std::int32_t id, std::string_view name, std::string
   if (call->header_bytes > header_bytes_max) return false;
   if (name == ":path") {
     call->what = known_to(asks().options().etcd, find_method(value));
-    if (call->what == method::none) call->path = value;
+    if (call->what == method::none) call->path = value.substr(0, kept_header_bytes_max);
   } else if (name == ":method") {
     call->is_post = value == "POST";
     call->is_head = value == "HEAD";
@@ -132,9 +134,9 @@ bool grpc_connection::header(std::int32_t id, std::string_view name, std::string
     if (!t) return false;
     call->timeout = *t;
   } else if (name == "grpc-encoding" && value != "identity") {
-    call->encoding = value;
+    call->encoding = value.substr(0, kept_header_bytes_max);
   } else if (name == "token" || name == "authorization" || name == "grpc-metadata-token") {
-    call->show_token(asks(), value, name != "authorization");
+    if (call->show_token(asks(), value, name != "authorization")) token_ = value;
   } else if ((name == "hasleader" || name == "grpc-metadata-hasleader") &&
              value == "true") { // JSON clients send the latter
     call->needs_leader = true;
@@ -143,11 +145,18 @@ bool grpc_connection::header(std::int32_t id, std::string_view name, std::string
 }
 
 void grpc_connection::remember_headers(std::int32_t id) {
-  if (const call_head* const call = calls_.find(id)) known_head_ = *call;
+  const call_head* const call = calls_.find(id);
+  if (call == nullptr) return;
+  known_head_ = *call;
+  known_token_ = token_;
 }
 
 void grpc_connection::same_headers(std::int32_t id) {
-  if (call_head* const call = calls_.find(id)) *call = known_head_;
+  call_head* const call = calls_.find(id);
+  if (call == nullptr) return;
+  *call = known_head_;
+  // The same text may prove less by now: a JWT expires, and its key may be removed.
+  if (call->by_header != call_head::shown::nothing) call->by = asks().caller_with(known_token_);
 }
 
 bool grpc_connection::is_call(std::int32_t id) {
@@ -199,7 +208,7 @@ void grpc_connection::request_ended(std::int32_t id) {
 void grpc_connection::take_json(std::int32_t id, json_stream& r, std::span<const std::byte> bytes, bool whole) {
   r.since = asks().read_at();
   const std::size_t most = 2 * message_bytes_max(asks().options());
-  const bool fits = r.json.bytes() + bytes.size() <= most && bytes.size() <= asks().memory().requests.left();
+  const bool fits = r.json.bytes() + bytes.size() <= most && asks().has_room_for(bytes.size(), r.json.bytes());
   std::string messages;
   const bool good = fits && r.json.take(bytes, messages) && (!whole || r.json.finish(messages));
   hold_text(r, good ? r.json.bytes() : 0);

@@ -99,7 +99,10 @@ class grpc_connection final : public connection, private http2::multiplexer::han
 
   http2::multiplexer http2_;
   open_calls calls_;
-  call_head known_head_; ///< for same_headers()
+  std::string token_; ///< of the last call that had one
+  // For same_headers().
+  call_head known_head_;
+  std::string known_token_;
   std::map<std::int32_t, json_stream> json_;
   wire::byte_buffer read_;
   bool stopping_ = false; ///< the node stops

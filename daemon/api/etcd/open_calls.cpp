@@ -12,6 +12,9 @@ constexpr std::size_t spare_body_max = 1024;
 /// than calls_uncharged.
 constexpr std::size_t call_bytes = 1024;
 constexpr std::size_t calls_uncharged = 1000;
+constexpr std::size_t guests_calls_uncharged = 100;
+/// More than the usual call that lasts takes.
+constexpr std::size_t lasting_bytes_usual = std::size_t{16} * 1024;
 /// A connection with more calls is checked once a second.
 constexpr std::size_t calls_looked_after_often = 1000;
 constexpr auto look_seldom = std::chrono::seconds(1);
@@ -23,10 +26,11 @@ std::size_t message_bytes_max(const session_options& o) {
   return o.request_bytes_max + overhead;
 }
 
-void call_head::show_token(service& asks, std::string_view text, bool first) {
-  if (by_header == shown::first_token || (by_header == shown::token && !first)) return;
+bool call_head::show_token(service& asks, std::string_view text, bool first) {
+  if (by_header == shown::first_token || (by_header == shown::token && !first)) return false;
   by_header = first ? shown::first_token : shown::token;
   by = asks.caller_with(text);
+  return true;
 }
 
 open_calls::~open_calls() {
@@ -43,9 +47,9 @@ call_head& open_calls::begin(std::int32_t id) {
   call& c = spare ? calls_.insert(std::move(*spare)).position->second : calls_[id];
   c.began = c.since = asks().read_at();
   c.head.by = asks().options().own;
-  if (calls_.size() - lasting_ <= calls_uncharged) return c.head;
+  if (calls_.size() - lasting_ <= (asks().guest().is_guest() ? guests_calls_uncharged : calls_uncharged)) return c.head;
   charge(c, &asks().memory().requests);
-  if (asks().memory().requests.left() == 0)
+  if (asks().left_in(asks().memory().requests) == 0)
     finish(id, {grpc_code::resource_exhausted, "etcdserver: too many requests are incomplete"});
   return c.head;
 }
@@ -66,6 +70,7 @@ void open_calls::data(std::int32_t id, std::span<const std::byte> bytes) {
   const auto found = calls_.find(id);
   if (found == calls_.end()) return;
   call& c = found->second;
+  asks().meet(c.head.by);
   if (c.over || (c.asked && !goes_on(c.head.what))) return; // the call was answered before its request was complete
   const std::size_t most = message_bytes_max(asks().options()) + prefix_bytes;
   if (c.body.size() + bytes.size() > most) {
@@ -77,7 +82,7 @@ void open_calls::data(std::int32_t id, std::span<const std::byte> bytes) {
   }
   // Incomplete requests have a limit for each client, and one for all clients.
   if (body_bytes_ + bytes.size() > asks().options().queue_bytes_max / 2 + most ||
-      bytes.size() > asks().memory().requests.left()) {
+      !asks().has_room_for(bytes.size(), body_bytes_)) {
     drop_body(c);
     finish(id, {grpc_code::resource_exhausted, "etcdserver: too many requests are incomplete"});
     return;
@@ -106,6 +111,11 @@ void open_calls::whole(std::int32_t id) {
   if (c.asked) return;
   if (!waiting_.empty() || !may_take()) return wait(id, c);
   take_call(id, c);
+}
+
+bool open_calls::awaits_its_standing() const {
+  return asks_.guest().is_examined() &&
+         (asks_.left_in(asks_.memory().watches) < lasting_bytes_usual || !asks_.admission().has_place_for_guests());
 }
 
 void open_calls::wait(std::int32_t id, call& c) {
@@ -198,8 +208,10 @@ bool open_calls::refuse_call(std::int32_t id, call& c) {
     finish(id, {grpc_code::unimplemented, unknown_call(c.head.path)});
     return true;
   }
-  // A watch waits for a while (watch_stream): etcdctl gives up its watch at this error, also during an election.
-  if (c.head.needs_leader && c.head.what != method::watch && !asks().node().leader().known()) {
+  // etcdctl gives up its watch at this error, also during an election. So a watch waits for a while (watch_stream), and
+  // so does the log-in that comes before it.
+  const bool waits = c.head.what == method::watch || c.head.what == method::authenticate;
+  if (c.head.needs_leader && !waits && !asks().node().leader().known()) {
     finish(id, no_leader());
     return true;
   }
@@ -215,6 +227,11 @@ bool open_calls::refuse_lasting(std::int32_t id, call& c) {
                 "etcdserver: this connection has " + std::to_string(lasting_) +
                     " watches and other long calls, as many as limits.streams_per_connection_max "
                     "allows; use another connection for more"});
+    return true;
+  }
+  if (asks().guest().is_guest() && asks().left_in(asks().memory().watches) < call_bytes) {
+    finish(id, {grpc_code::resource_exhausted,
+                "etcdserver: the long calls of clients without a role use their half of limits.watches_bytes_max"});
     return true;
   }
   c.lasts = true;
@@ -260,6 +277,7 @@ bool open_calls::look(coro::time_point now) {
   looked_at_ = now;
   spare_.trim();
   cut_off_slow(now);
+  if (asks().tokens().keys_changed()) end_unsigned_calls();
   const bool leaderless = asks().node().leader().missed(now);
   const bool all_sent = asks().reply_bytes() == 0;
   for (auto& [id, c] : calls_) {
@@ -268,10 +286,7 @@ bool open_calls::look(coro::time_point now) {
     if (c.watches && all_sent) c.watches->room_came();
     if (!leaderless || !c.head.needs_leader || !c.lasts || c.over || c.watches)
       continue; // watches notice it themselves
-    if (c.steps)
-      c.steps->fail(no_leader());
-    else
-      finish(id, no_leader());
+    end_lasting(id, c, no_leader());
   }
   return true;
 }
@@ -361,6 +376,9 @@ void open_calls::encode(wire::byte_buffer& out, const node::reply_to& to, node::
                         std::string_view text) {
   if (method_in(to.slot) == method::health_check)
     return stage_message(out, staged_kind::answer, to.id, [](wire::byte_buffer& b) { return write_serving(b, false); });
+  // etcd's client knows the usual text, and gives up the stream that needs the log-in. After this one it tries again.
+  if (method_in(to.slot) == method::authenticate && why == node::request_errc::no_quorum)
+    return stage_end(out, to.id, {grpc_code::unavailable, "etcdserver: the log-in found no leader in time"});
   stage_end(out, to.id, status_of(why, text));
 }
 

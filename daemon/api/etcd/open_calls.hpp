@@ -49,8 +49,9 @@ struct call_head {
   bool is_grpc = false;
   bool is_post = false;
 
-  /// A header with a token, of which the first counts. One that is `first` goes before the others.
-  void show_token(service& asks, std::string_view text, bool first);
+  /// A header with a token, of which the first counts. One that is `first` goes before the others. Returns whether
+  /// this one counts.
+  bool show_token(service& asks, std::string_view text, bool first);
 };
 
 /// The calls of etcd's API that one connection has under way, over any transport. It carries out each call and encodes
@@ -179,7 +180,9 @@ class open_calls {
   [[nodiscard]] bool refuse_lasting(std::int32_t id, call& c);
   static void charge(call& c, shared_pool* to);
   /// Whether there is memory and a place for one more request.
-  [[nodiscard]] bool may_take() const { return asks_.may_ask() && asks_.has_place(); }
+  [[nodiscard]] bool may_take() const { return asks_.may_ask() && asks_.has_place() && !awaits_its_standing(); }
+  /// Whether guests are short of memory, and the group is about to say whether this client is one.
+  [[nodiscard]] bool awaits_its_standing() const;
   void wait(std::int32_t id, call& c);
   void dispatch(std::int32_t id, call& c, std::string_view message);
   template <class Message, class Use>
@@ -199,6 +202,7 @@ class open_calls {
   template <class Answer>
   void reply_message(node::group& g, const node::reply_to& to, const Answer& r);
   void reply_status(node::group& g, const node::reply_to& to, const grpc_status& s);
+  void list_members(std::int32_t id, const call& c, bool linearizable);
   /// Answers with what `make` fills in after the header, or with the status that it returns.
   template <class Response>
   void report(std::int32_t id, const service::access& a,
@@ -225,6 +229,8 @@ class open_calls {
   void begin_watches(std::int32_t id, call& c);
   void take_message(std::int32_t id, call& c, std::string_view message);
   void take_watch_message(std::int32_t id, call& c, std::string_view message);
+  void end_lasting(std::int32_t id, call& c, const grpc_status& s);
+  void end_unsigned_calls();
   void take_renewal(std::int32_t id, call& c, std::string_view message);
   [[nodiscard]] bool last_answer(std::int32_t id);
   template <class Do>

@@ -3,6 +3,7 @@
 #include "daemon/api/etcd/recipe.hpp"
 #include "daemon/api/etcd/requests.hpp"
 #include "daemon/node/group.hpp"
+#include "daemon/node/state/audit_events.hpp"
 
 #include "rpc.pb.h"
 
@@ -56,10 +57,12 @@ piece_of_snapshot piece_in(std::string_view answer) {
 coro::task<bool> recipe::ask_snapshot(client::snapshot_request r) {
   answer_.reset();
   asks_.call(static_cast<std::uint64_t>(id_), slot_of(method::step), 0, false, {who_, kv::errand::copy_state},
-             [&asks = asks_, r](node::group& g, const node::reply_to& to) {
+             [&asks = asks_, r, by = who_](node::group& g, const node::reply_to& to) {
                g.copies().ask(
                    r,
-                   [&asks, &g, to](const node::snapshot_answer& a) {
+                   [&asks, &g, to, by, opens = r.handle == 0](const node::snapshot_answer& a) {
+                     if (opens && a.reply.handle != 0)
+                       g.accounts().guard().audit(by, node::audit_of(kv::errand::copy_state));
                      asks.reply(g, to, [&](wire::byte_buffer& b) {
                        if (a.error != wire::request_errc::none) return stage_end(b, to.id, status_of(a.error, a.text));
                        stage_message(b, staged_kind::answer, to.id,

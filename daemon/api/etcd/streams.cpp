@@ -3,6 +3,7 @@
 #include "rpc.pb.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 /// Calls with many requests.
@@ -34,6 +35,7 @@ watch_create create_of(const pb::WatchCreateRequest& r) {
 /// Takes complete messages while there is room for their requests.
 void open_calls::take_messages(std::int32_t id, call& c, bool in_turn) {
   if (c.waits) return;
+  if (!c.asked && awaits_its_standing()) return wait(id, c);
   if (!c.asked) begin_stream(id, c);
   std::string_view rest = c.body;
   while (!c.over && rest.size() >= prefix_bytes && rest.size() - prefix_bytes >= message_length(rest)) {
@@ -76,9 +78,7 @@ void open_calls::begin_watches(std::int32_t id, call& c) {
                                 .needs_leader = c.head.needs_leader,
                                 .by = c.head.by};
   c.watches = std::make_shared<watch_stream>(asks(), id, *place, events_, o);
-  asks().node().call([w = c.watches](node::group& g) {
-    g.accounts().judge(w->by(), kv::errand::open_stream, [w](const kv::result<void>&) { w->begin(); });
-  });
+  asks().node().call([w = c.watches](node::group&) { w->begin(); });
 }
 
 void open_calls::take_message(std::int32_t id, call& c, std::string_view message) {
@@ -93,6 +93,8 @@ void open_calls::take_renewal(std::int32_t id, call& c, std::string_view message
   parse<pb::LeaseKeepAliveRequest>(id, message, [&](const pb::LeaseKeepAliveRequest& r) {
     ++c.unanswered;
     if (asks().options().open_members_and_renewals) c.head.by = node::of_the_member();
+    if (const node::credentials_ref by = c.head.by; by && !by->jwt.empty())
+      c.head.by = asks().caller_with(by->jwt); // it may have expired since the stream began
     asks().write(static_cast<std::uint64_t>(id), slot_of(c.head.what), asks().limits({}), c.head.by,
                  kv::lease_question{.what = kv::lease_question::kind::renew,
                                     .id = lease_id(static_cast<std::uint64_t>(r.id()))});
@@ -130,7 +132,8 @@ void open_calls::take_watch_message(std::int32_t id, call& c, std::string_view m
 
 template <class Do>
 void open_calls::ask_watches(std::int32_t id, call& c, std::size_t held, Do act, std::optional<std::int64_t> cancels) {
-  asks().call(static_cast<std::uint64_t>(id), 0, held, false, {c.head.by, kv::errand::open_stream},
+  asks().call(static_cast<std::uint64_t>(id), 0, held, false,
+              {.by = c.head.by, .what = kv::errand::open_stream, .timeout = asks().options().timeout_max},
               [this, w = c.watches, act = std::move(act), cancels](node::group& g, const node::reply_to& to) {
                 w->ask(
                     [this, w, act, &g, to] {
@@ -153,14 +156,30 @@ void open_calls::left(std::int32_t id, std::size_t bytes) {
   if (found->second.pages) page_left(found->second, bytes);
 }
 
-void open_calls::stop() {
+void open_calls::end_lasting(std::int32_t id, call& c, const grpc_status& s) {
+  if (c.steps)
+    c.steps->fail(s);
+  else if (c.watches)
+    asks().node().call([w = c.watches, s](node::group&) { w->end(s); });
+  else
+    finish(id, s);
+}
+
+/// A call that lasts outlives its JWT, but not the trust in the JWT's key. After `unavailable`, clients log in again.
+void open_calls::end_unsigned_calls() {
+  std::map<const node::credentials*, bool> is_signed;
   for (auto& [id, c] : calls_) {
-    if (c.steps) c.steps->fail({grpc_code::unavailable, "etcdserver: server stopped"});
-    if (c.watches)
-      asks().node().call([w = c.watches](node::group&) {
-        w->end({grpc_code::unavailable, "etcdserver: server stopped"});
-      });
+    if (!c.lasts || c.over || !c.head.by) continue;
+    const auto [known, is_new] = is_signed.try_emplace(c.head.by.get());
+    if (is_new) known->second = asks().tokens().is_still_signed(*c.head.by);
+    if (!known->second)
+      end_lasting(id, c, {grpc_code::unavailable, "etcdserver: this member no longer accepts the call's auth token"});
   }
+}
+
+void open_calls::stop() {
+  for (auto& [id, c] : calls_)
+    if (c.steps || c.watches) end_lasting(id, c, {grpc_code::unavailable, "etcdserver: server stopped"});
 }
 
 void open_calls::close_streams() {

@@ -54,8 +54,6 @@ class watch_stream final : public call_stream, private node::watch_client {
       , options_(o)
       , encoder_(events) {}
 
-  [[nodiscard]] const node::credentials_ref& by() const { return options_.by; }
-
   // On the group's loop.
   void begin();
   /// Runs `act`, which calls create(), cancel() or ask_progress(). It runs at once, or after a response in parts that

@@ -89,7 +89,7 @@ bool http_connection::feed_call(std::string& body, bool whole) {
   since_ = asks().loop().now();
   etcd::json_call& json = call_->json;
   const std::size_t most = 2 * etcd::message_bytes_max(asks().options());
-  if (json.bytes() + body.size() > most || body.size() > asks().memory().requests.left())
+  if (json.bytes() + body.size() > most || !asks().has_room_for(body.size(), json.bytes()))
     return fail_call({etcd::grpc_code::resource_exhausted, "etcdserver: request is too large"});
   bool good = json.take(std::as_bytes(std::span(body)), messages);
   body.clear();

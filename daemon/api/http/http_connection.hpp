@@ -85,6 +85,7 @@ class http_connection final : public connection, private etcd::carrier {
   void ask_health(asked how, bool serializable);
   void ask_metrics();
   void take_pprof(bool is_read, std::string_view path, std::string_view query);
+  void serve_pprof(bool is_read, std::string_view path, std::string_view query);
   void answer_pprof(const pprof_page& page);
   void say_health(asked how, std::string_view trouble);
   void stage_health(wire::byte_buffer& out, const node::reply_to& to, std::string_view trouble);

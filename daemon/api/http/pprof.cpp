@@ -75,6 +75,19 @@ pprof_request timed(client::profile_kind what, std::string_view query, std::chro
   return {.profile = client::profile_request{.kind = what, .length = length}, .page = {}};
 }
 
+pprof_page pprof_needs_root() {
+  return {.status = 403,
+          .body = "unless authentication is known to be off, profiles are taken at listen.metrics, or with 'quorumd "
+                  "profile' on the admin socket\n"};
+}
+
+/// Whether some members with data answered, and each says that authentication is off.
+bool all_are_open(const std::vector<client::status_row>& rows) {
+  const auto knows = [](const client::status_row& r) { return r.error.empty() && !r.witness; };
+  return std::ranges::any_of(rows, knows) &&
+         std::ranges::all_of(rows, [&](const auto& r) { return !knows(r) || r.open; });
+}
+
 /// `go tool pprof` sends addresses with POST.
 bool is_pprof_symbol(std::string_view path) {
   return path == "/debug/pprof/symbol";
@@ -119,10 +132,28 @@ void http_connection::take_pprof(bool is_read, std::string_view path, std::strin
   const session_options& o = asks().options();
   if (o.admin && !kv::decide(*o.admin, kv::errand::maintain))
     return answer_pprof({.status = 403, .body = "profiles need the level operate in admin.users or admin.groups\n"});
-  if (asks().node().needs_users() && !o.only_watched && !o.admin)
-    return answer_pprof({.status = 403,
-                         .body = "while authentication is on, profiles are taken at listen.metrics, or with 'quorumd "
-                                 "profile' on the admin socket\n"});
+  if (o.only_watched || o.admin) return serve_pprof(is_read, path, query);
+  const node::auth_view& auth = asks().node().auth();
+  if (auth.needs_users()) return answer_pprof(pprof_needs_root());
+  if (auth.known()) return serve_pprof(is_read, path, query);
+  // A witness, or a member that is not ready, learns from the others whether authentication is off.
+  if (!asks().take_place(health_id)) return;
+  under_way_ = true;
+  const auto go_on = [this, is_read, path = std::string(path), query = std::string(query)](bool open) {
+    asks().leave_place();
+    answered();
+    if (broken()) return;
+    if (open) return serve_pprof(is_read, path, query);
+    answer_pprof(pprof_needs_root());
+  };
+  asks().node().call([go_on, loop = &asks().loop()](node::group& g) {
+    g.status().collect(g.now(), [go_on, loop](const std::vector<client::status_row>& rows) {
+      loop->post([go_on, open = all_are_open(rows)] { go_on(open); });
+    });
+  });
+}
+
+void http_connection::serve_pprof(bool is_read, std::string_view path, std::string_view query) {
   if (foreign_) return answer_pprof({.status = 403, .body = "pages of this origin may not take profiles\n"});
   if (!is_read && !is_pprof_symbol(path)) return answer_pprof({.status = 405, .body = "this path accepts only GET\n"});
   const pprof_request asked = pprof_request_of(path, query);

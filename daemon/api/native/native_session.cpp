@@ -26,6 +26,21 @@ node::password_request owned(const client::password_request& p) {
   return {.what = what, .name = std::string(p.name), .password = std::string(p.password)};
 }
 
+/// The hashes tell about all keys, so they need the right to inspect. A member that does not know the users shows only
+/// those of members that say that authentication is off.
+std::vector<client::status_row> shown_to(const node::credentials_ref& by, node::group& g,
+                                         std::vector<client::status_row> rows) {
+  const kv::caller who = node::caller_of(by);
+  const bool known = g.auth().known();
+  if (who.how == kv::caller::kind::member || (known && g.state().store().allows(who, kv::errand::inspect))) return rows;
+  for (client::status_row& r : rows) {
+    if (!known && r.open) continue;
+    r.marks.clear();
+    r.keys_hash = 0;
+  }
+  return rows;
+}
+
 std::size_t request_frame_max(const session_options& o) {
   constexpr std::size_t operation_bytes = 128;
   return std::max(client::client_request_frame_max,
@@ -92,7 +107,7 @@ coro::task<bool> native_session::read_once() {
 bool native_session::make_room_for_frame() {
   const std::size_t wanted = reader_.wanted();
   if (wanted <= read_bytes || frame_bytes_ != 0) return true;
-  if (wanted > asks().memory().requests.left()) return false;
+  if (!asks().has_room_for(wanted, 0)) return false;
   frame_bytes_ = wanted;
   asks().memory().requests.take(wanted);
   return true;
@@ -156,6 +171,7 @@ bool native_session::has_place(const client::client_request& r) {
 void native_session::take(const client::client_request& r) {
   const service::time_limits until = asks().limits(r.limits.remaining, r.limits.leader_wait);
   if (!token_.empty()) by_ = asks().caller_with(token_); // a JWT may have expired meanwhile
+  asks().meet(by_);
   constexpr auto plain = static_cast<std::uint32_t>(asked::plain);
   if (const auto* c = std::get_if<kv::command>(&r.body)) {
     asks().write(r.id, plain, until, by_, *c, r.call);
@@ -189,6 +205,7 @@ void native_session::take(const client::client_request& r) {
       return refuse(r.id, wire::request_errc::invalid, "this node does not support the client's protocol versions");
     asks().yields(h.bulk);
     if (!h.token.empty()) token_ = h.token.substr(0, 2 * jwt_keys::token_bytes_max); // still too long to be valid
+    if (!token_.empty()) asks().meet(asks().caller_with(token_));
     const wire::local_identity& self = asks().node().self();
     reply_at_once(r.id, client::hello_reply{.version = std::min(h.version_max, client::client_version_max),
                                             .software = self.software,
@@ -200,8 +217,9 @@ void native_session::take(const client::client_request& r) {
 void native_session::take_status(std::uint64_t id, bool all) {
   const std::size_t held = asks().node().members().size() * status_row_bytes;
   asks().call(id, 0, held, true, {by_, errand_of(client::status_request())},
-              [this, all](node::group& g, const node::reply_to& to) {
-                const auto reply = [this, to, &g](const std::vector<client::status_row>& rows) {
+              [this, all, by = by_](node::group& g, const node::reply_to& to) {
+                const auto reply = [this, to, &g, by](const std::vector<client::status_row>& whole) {
+                  const std::vector<client::status_row> rows = shown_to(by, g, whole);
                   asks().reply(g, to, [&](wire::byte_buffer& b) {
                     client::encode_reply(b, to.id, client::status_reply{.rows = rows});
                   });

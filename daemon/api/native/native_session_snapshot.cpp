@@ -1,12 +1,14 @@
 #include "daemon/api/native/errands.hpp"
 #include "daemon/api/native/native_session.hpp"
+#include "daemon/node/state/audit_events.hpp"
 
 /// Copies a snapshot for the client.
 namespace quorumd::api {
 
 void native_session::take_snapshot(std::uint64_t id, const client::snapshot_request& r) {
-  asks().call(id, 0, 0, false, {by_, errand_of(r)}, [this, r](node::group& g, const node::reply_to& to) {
-    const auto reply = [this, to, &g](const node::snapshot_answer& a) {
+  asks().call(id, 0, 0, false, {by_, errand_of(r)}, [this, r, by = by_](node::group& g, const node::reply_to& to) {
+    const auto reply = [this, to, &g, by, opens = r.handle == 0](const node::snapshot_answer& a) {
+      if (opens && a.reply.handle != 0) g.accounts().guard().audit(by, node::audit_of(kv::errand::copy_state));
       asks().reply(g, to, [&](wire::byte_buffer& b) {
         if (a.error == wire::request_errc::none)
           client::encode_reply(b, to.id, a.reply);

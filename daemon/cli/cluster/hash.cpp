@@ -51,6 +51,7 @@ coro::task<int> ask_hashes(command_context* s) {
   for (const coro::time_point until = s->loop.now() + hash_at_most;;) {
     const auto rows = co_await ask_members(s);
     if (rows.has_error()) co_return complain(rows.error());
+    if (const auto hidden = hidden_hashes(*rows)) co_return complain(*hidden);
     const hash_comparison c = compare_hashes(*rows);
     if (c.whole() || !c.differ.empty() || s->loop.now() >= until) co_return show_hashes(*s, *rows, c);
     co_await s->loop.timers().sleep_for(hash_interval);

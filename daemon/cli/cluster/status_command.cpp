@@ -145,6 +145,7 @@ coro::task<int> status(command_context* s, bool verified) {
       if (!open.empty()) remark(open);
       co_return code;
     }
+    if (const auto hidden = hidden_hashes(*rows)) co_return complain(*hidden);
     const client::verification v = client::verify(*rows);
     if (settled(*rows, v) || s->loop.now() >= until) co_return show_verified(*s, *rows, v);
     // No member reports when it has caught up, so ask again.
@@ -226,6 +227,14 @@ std::string status_json(std::span<const client::status_row> rows) {
   json_writer w(out);
   append_rows(w, rows);
   return out + "\n";
+}
+
+std::optional<error> hidden_hashes(std::span<const client::status_row> rows) {
+  const auto shows = [](const client::status_row& r) { return !r.marks.empty(); };
+  if (std::ranges::any_of(rows, shows) || std::ranges::none_of(rows, &client::status_row::hides_hashes))
+    return std::nullopt;
+  return error(config::exit_code::unavailable,
+               "permission denied: the hashes need a user with the role quorumd:monitor, at a member that holds data");
 }
 
 std::string verified_json(std::span<const client::status_row> rows, const client::verification& v) {

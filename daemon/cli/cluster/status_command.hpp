@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -24,6 +25,8 @@ namespace quorumd::cli {
 /// An array of objects. For a node that did not answer, unknown values are null, and `error` has the reason.
 [[nodiscard]] std::string status_json(std::span<const client::status_row> rows);
 /// An object with that array as `members`, and the result of the comparison.
+/// The error of a command that compares hashes, if the answering node left them out.
+[[nodiscard]] std::optional<error> hidden_hashes(std::span<const client::status_row> rows);
 [[nodiscard]] std::string verified_json(std::span<const client::status_row> rows, const client::verification& v);
 
 } // namespace quorumd::cli

@@ -148,6 +148,7 @@ struct StatusRow {
   corrupt @24 :Text;  # why the node is corrupt; empty if it is not
   learner @25 :Bool;  # whether it has no vote, according to the node that collects the rows
   timing @26 :Timing;  # null: its version does not say
+  open @27 :Bool;  # whether it knows that authentication is off
 }
 
 struct HelloReply {

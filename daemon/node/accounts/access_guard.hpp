@@ -25,6 +25,11 @@ class access_guard {
     return by ? check(by->view(), by->from, what) : check({}, {}, what);
   }
   [[nodiscard]] kv::result<void> check(const kv::caller& by, std::string_view from, const kv::any_request& what);
+  /// Whether the caller is no user, or a user without a role, while authentication is on. Guests may use only half of
+  /// what all clients share.
+  [[nodiscard]] bool is_guest(const kv::caller& by) const;
+  /// Keeps the token from ending for want of use.
+  void note_use(std::string_view digest);
   /// Reports an event to the audit log. Adds the caller's address, and the caller unless the record has a user.
   void audit(const credentials_ref& by, audit_record r);
   /// The digests of the tokens whose use the log must learn of, so that they do not end.

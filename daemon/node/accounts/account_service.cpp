@@ -8,8 +8,7 @@
 namespace quorumd::node {
 namespace {
 
-/// How long a request waits until this member has applied the log-in that its token is from.
-constexpr auto late_max = std::chrono::seconds(1);
+constexpr auto note_patience = std::chrono::seconds(1);
 
 /// An upper bound, for every protocol.
 std::size_t encoded_bytes(const kv::auth_answer& a) {
@@ -23,8 +22,17 @@ std::size_t encoded_bytes(const kv::auth_answer& a) {
 
 account_service::account_service(const password_desk::options& o, password_hasher* h, seams s)
     : seams_(std::move(s))
-    , current_(seams_.read, seams_.later)
     , guard_(seams_.state, seams_.observer)
+    , gate_({.loop = seams_.loop,
+             .state = seams_.state,
+             .ready = seams_.ready,
+             .soft = seams_.soft,
+             .sinks = seams_.sinks,
+             .is_current = seams_.is_current,
+             .read = seams_.read,
+             .write = seams_.write,
+             .later = seams_.later},
+            guard_)
     , passwords_(
           o, h,
           {.loop = seams_.loop, .guard = guard_, .sinks = seams_.sinks, .wake = seams_.wake, .propose = seams_.write}) {
@@ -32,43 +40,22 @@ account_service::account_service(const password_desk::options& o, password_hashe
 }
 
 void account_service::applied() {
-  const kv::store& s = seams_.state.store();
-  knows_users_.store(s.level() >= kv::auth_level, std::memory_order_relaxed);
-  needs_users_.store(s.accounts().enabled(), std::memory_order_relaxed);
-}
-
-bool account_service::is_late(const credentials_ref& by) const {
-  if (!by || by->how != kv::caller::kind::token || by->token_at <= seams_.state.applied()) return false;
-  const auto known = seams_.state.store().accounts().recognise(by->view());
-  return !known && known.error().code() == kv::errc::token_unknown;
-}
-
-void account_service::judge(const credentials_ref& by, kv::errand what,
-                            std::function<void(const kv::result<void>&)> then) {
-  auto say = [this, by, what, then = std::move(then)] { then(guard_.check(by, what)); };
-  // A new leader may have yet to apply a permission that was given or taken before: it decides for the others, too.
-  const bool leads = seams_.soft.role == raft::role::leader;
-  const bool is_new = what == kv::errand::change_cluster && leads && !seams_.is_current();
-  // After the waiting requests, so that the requests of a client keep their order.
-  const bool waits = is_new || is_late(by) || (by && by->how == kv::caller::kind::token && !current_.empty());
-  if (waits && seams_.soft.leader && !seams_.is_closed())
-    current_.add(std::move(say), seams_.loop.now() + late_max);
-  else
-    say();
+  const bool known = seams_.ready.holds() && !seams_.state.is_witness();
+  // A witness, and a member that joins, cannot tell whether the cluster has users.
+  view_.show(seams_.state.store(), known, !known && (seams_.ready.joined() || seams_.state.is_witness()));
 }
 
 void account_service::take_password(const reply_to& to, coro::time_point deadline, const credentials_ref& by,
                                     password_request r) {
   if (seams_.state.is_witness())
     return seams_.sinks.failed(to, request_errc::not_leader, "this node is a witness, which knows no users");
-  auto ask = [this, to, deadline, by, what = std::move(r)] {
-    if (seams_.is_closed()) return seams_.sinks.failed(to, request_errc::shutting_down);
+  // The user may have been added at another member a moment ago.
+  auto ask = [this, to, deadline, by, what = std::move(r)](request_errc why) {
+    if (seams_.is_closed()) why = request_errc::shutting_down;
+    if (why != request_errc::none) return seams_.sinks.failed(to, why);
     passwords_.ask(to, deadline, by, what);
   };
-  if (seams_.soft.role == raft::role::leader && seams_.is_current())
-    ask();
-  else
-    current_.add(std::move(ask), deadline); // the user may have been added at another member a moment ago
+  gate_.when_current(std::move(ask), deadline, to);
 }
 
 std::optional<kv::error> account_service::objection_to(const read_request& r, const kv::command* transaction) {
@@ -82,7 +69,7 @@ std::optional<kv::error> account_service::objection_to(const read_request& r, co
 }
 
 std::optional<kv::error> account_service::objection_to_question(const read_request& r) {
-  if (!needs_users()) return std::nullopt;
+  if (!view_.needs_users()) return std::nullopt;
   const auto asked = kv::decode_command(r.transaction);
   const auto allowed = asked ? guard_.check(asked->by, {}, &asked->what) : kv::result<void>();
   return allowed ? std::nullopt : std::optional(allowed.error());
@@ -90,7 +77,7 @@ std::optional<kv::error> account_service::objection_to_question(const read_reque
 
 void account_service::decide_early(write_request& r) {
   const auto asked = kv::decode_command(std::as_const(r.command).payload());
-  if (needs_users() && asked && guard_.store().allows(asked->by, &asked->what))
+  if (view_.needs_users() && asked && guard_.store().allows(asked->by, &asked->what))
     r.command = kv::encode_command(arena_, asked->what, asked->call, kv::the_member_itself);
 }
 
@@ -118,7 +105,7 @@ void account_service::keep_house() {
   kv::note_tokens n{.tokens = {used.begin(), used.end()}};
   const kv::command c = kv::auth_command{std::move(n)};
   seams_.write({.to = {},
-                .deadline = seams_.loop.now() + late_max,
+                .deadline = seams_.loop.now() + note_patience,
                 .command = kv::encode_command(arena_, c),
                 .grows = false,
                 .level = kv::auth_level});
@@ -129,7 +116,7 @@ void account_service::refuse(request_errc why, std::string_view /*detail*/) {
 }
 
 void account_service::end() {
-  current_.clear();
+  gate_.end();
   passwords_.clear(request_errc::shutting_down);
 }
 

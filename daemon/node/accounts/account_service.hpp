@@ -4,8 +4,9 @@
 #include "coro/event.hpp"
 #include "coro/loop.hpp"
 #include "daemon/kv/decision.hpp"
-#include "daemon/node/accounts/current_waits.hpp"
+#include "daemon/node/accounts/auth_view.hpp"
 #include "daemon/node/accounts/password_desk.hpp"
+#include "daemon/node/accounts/rights_gate.hpp"
 #include "daemon/node/measuring/stage_recorder.hpp"
 #include "daemon/node/requests/credentials.hpp"
 #include "daemon/node/requests/request.hpp"
@@ -13,7 +14,6 @@
 #include "daemon/node/requests/sink_set.hpp"
 #include "daemon/node/state/applier.hpp"
 
-#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <optional>
@@ -29,6 +29,7 @@ class account_service final : public request_queue {
   struct seams {
     coro::loop& loop;
     const applier& state;
+    const readiness& ready;
     const raft::soft_state& soft; ///< as the group has announced it
     node::observer& observer;
     sink_set& sinks;
@@ -47,22 +48,20 @@ class account_service final : public request_queue {
   account_service(const password_desk::options& o, password_hasher* h, seams s);
 
   // --- from any thread ---
-  /// Whether all members understand callers in commands.
-  [[nodiscard]] bool knows_users() const { return knows_users_.load(std::memory_order_relaxed); }
-  /// Whether requests need a user, as far as this member has applied the log.
-  [[nodiscard]] bool needs_users() const { return needs_users_.load(std::memory_order_relaxed); }
+  [[nodiscard]] const auth_view& view() const { return view_; }
 
   // --- on the group's loop ---
   [[nodiscard]] access_guard& guard() { return guard_; }
+  [[nodiscard]] rights_gate& gate() { return gate_; }
   /// The state goes further, or is another one.
   void applied();
-  /// Runs `then` with the decision whether the caller may do this: at once, or when this member has applied a log-in at
-  /// another one.
-  void judge(const credentials_ref& by, kv::errand what, std::function<void(const kv::result<void>&)> then);
+  /// Whether a read from this member's own state must ask the leader nevertheless: the member is not ready, or has yet
+  /// to apply the caller's log-in.
+  [[nodiscard]] bool lags_for(const read_request& r) const {
+    return (r.needs_data && !seams_.ready.holds()) || gate_.is_late(r.by);
+  }
   /// Takes a request with a password.
   void take_password(const reply_to& to, coro::time_point deadline, const credentials_ref& by, password_request r);
-  /// Whether the token is from a log-in that this member has yet to apply.
-  [[nodiscard]] bool is_late(const credentials_ref& by) const;
   /// Why the caller may not read this; nothing if the read is allowed. `transaction` is null for a range.
   [[nodiscard]] std::optional<kv::error> objection_to(const read_request& r, const kv::command* transaction);
   /// The same for a question about leases.
@@ -84,11 +83,10 @@ class account_service final : public request_queue {
  private:
   const seams seams_;
   chunk_arena arena_;
-  current_waits current_;
   access_guard guard_;
+  rights_gate gate_;
   password_desk passwords_;
-  std::atomic<bool> knows_users_{false};
-  std::atomic<bool> needs_users_{false};
+  auth_view view_;
 };
 
 } // namespace quorumd::node

@@ -4,9 +4,10 @@
 
 namespace quorumd::node {
 
-void current_waits::add(work w, coro::time_point by) {
-  waiting_.push_back({++last_id_, std::move(w)});
-  read_request any{.to = {.sink = this, .id = last_id_}, .deadline = by, .leader_by = by, .hold = {}, .range = {}};
+void current_waits::add(work w, coro::time_point deadline, const reply_to& to) {
+  waiting_.emplace(++last_id_, waiting{std::move(w), to});
+  read_request any{
+      .to = {.sink = this, .id = last_id_}, .deadline = deadline, .leader_by = deadline, .hold = {}, .range = {}};
   any.range.key = std::string_view("\0", 1);
   any.range.count_only = true;
   any.range.skip_count = true;
@@ -14,20 +15,22 @@ void current_waits::add(work w, coro::time_point by) {
   read_(std::move(any));
 }
 
-void current_waits::answered(const reply_to& to) {
-  run_([this, id = to.id] { run_up_to(id); });
+bool current_waits::gone(const reply_to& to) const {
+  const auto at = waiting_.find(to.id);
+  if (at == waiting_.end()) return true;
+  const reply_to& client = at->second.client;
+  return client.sink != nullptr && client.sink->gone(client);
 }
 
-void current_waits::run_up_to(std::uint64_t id) {
-  while (!waiting_.empty() && waiting_.front().id <= id) {
-    const work next = std::move(waiting_.front().what);
-    waiting_.pop_front();
-    next();
-  }
+void current_waits::answered(const reply_to& to, request_errc why) {
+  later_([this, id = to.id, why] {
+    if (why == request_errc::none || failure_ == failure::ends_earlier) return run_up_to(id, why);
+    if (const auto one = waiting_.extract(id)) one.mapped().what(why);
+  });
 }
 
-void current_waits::clear() {
-  run_up_to(last_id_);
+void current_waits::run_up_to(std::uint64_t id, request_errc why) {
+  while (!waiting_.empty() && waiting_.begin()->first <= id) waiting_.extract(waiting_.begin()).mapped().what(why);
 }
 
 } // namespace quorumd::node

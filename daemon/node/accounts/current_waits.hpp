@@ -4,44 +4,53 @@
 #include "daemon/node/requests/request.hpp"
 
 #include <cstdint>
-#include <deque>
 #include <functional>
+#include <map>
 #include <string_view>
 
 namespace quorumd::node {
 
 /// Work that waits until this member has applied everything that was acknowledged before. It asks as a linearizable
-/// read does, and keeps the order in which the work came. Belongs to the group's loop.
+/// read does, and runs the work in the order in which it came. Belongs to the group's loop.
 class current_waits final : public reply_sink {
  public:
-  using work = std::function<void()>;
-  /// `read` starts a linearizable read. `run` runs the work that has become ready, outside of the calls of this class.
-  current_waits(std::function<void(read_request)> read, std::function<void(work)> run)
-      : read_(std::move(read))
-      , run_(std::move(run)) {}
+  /// Gets `none`, or the reason why the member could not become current.
+  using work = std::function<void(request_errc)>;
+  /// Which work ends when a read fails.
+  enum class failure : std::uint8_t {
+    ends_one,     ///< its own: each has a deadline of its own
+    ends_earlier, ///< also all earlier work, so that the order holds
+  };
+  /// `read` starts a linearizable read. `later` runs a function outside of the calls of this class.
+  current_waits(failure f, std::function<void(read_request)> read, std::function<void(std::function<void()>)> later)
+      : failure_(f)
+      , read_(std::move(read))
+      , later_(std::move(later)) {}
 
-  /// Runs it also if no leader was found by then: this member then knows no better.
-  void add(work w, coro::time_point by);
+  /// The wait also ends when the client of `to` has left.
+  void add(work w, coro::time_point deadline, const reply_to& to = {});
   [[nodiscard]] bool empty() const { return waiting_.empty(); }
   /// Runs all that waits, at once.
-  void clear();
+  void clear(request_errc why) { run_up_to(last_id_, why); }
 
-  void wrote(const reply_to& to, const kv::result<kv::reply>&) override { answered(to); }
-  void ranged(const reply_to& to, const kv::result<kv::range_reply>&) override { answered(to); }
-  void failed(const reply_to& to, request_errc, std::string_view) override { answered(to); }
+  void wrote(const reply_to& to, const kv::result<kv::reply>&) override { answered(to, request_errc::none); }
+  void ranged(const reply_to& to, const kv::result<kv::range_reply>&) override { answered(to, request_errc::none); }
+  void failed(const reply_to& to, request_errc why, std::string_view) override { answered(to, why); }
   void flush() override {}
+  [[nodiscard]] bool gone(const reply_to& to) const override;
 
  private:
   struct waiting {
-    std::uint64_t id;
     work what;
+    reply_to client;
   };
-  void answered(const reply_to& to);
-  void run_up_to(std::uint64_t id);
+  void answered(const reply_to& to, request_errc why);
+  void run_up_to(std::uint64_t id, request_errc why);
 
+  const failure failure_;
   std::function<void(read_request)> read_;
-  std::function<void(work)> run_;
-  std::deque<waiting> waiting_;
+  std::function<void(std::function<void()>)> later_;
+  std::map<std::uint64_t, waiting> waiting_;
   std::uint64_t last_id_ = 0;
 };
 

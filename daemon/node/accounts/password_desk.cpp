@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <iterator>
 #include <utility>
+#include <vector>
 
 namespace quorumd::node {
 namespace {
@@ -58,10 +59,14 @@ void password_desk::ask(const reply_to& to, coro::time_point deadline, const cre
   if (const auto good = check(j); !good) return seams_.sinks.wrote(to, good.error());
   const lane_table::key_type key(host_of(by), j.what.name);
   const bool guesses = by_host_.count(key.first, seams_.loop.now()) != 0;
-  if (size() >= options_.waiting_max / (guesses ? 2 : 1)) return seams_.sinks.failed(to, request_errc::overloaded);
+  const auto of_host = waiting_by_host_.find(key.first);
+  const bool has_half = of_host != waiting_by_host_.end() && of_host->second >= options_.waiting_max / 2;
+  if (has_half || size() >= options_.waiting_max / (guesses ? 2 : 1))
+    return seams_.sinks.failed(to, request_errc::overloaded);
   const auto [at, is_new] = lanes_.try_emplace(key);
   at->second.jobs.push_back(std::move(j));
   ++waiting_;
+  ++waiting_by_host_[key.first];
   if (is_new) advance(at);
   work();
 }
@@ -75,7 +80,8 @@ bool password_desk::is_proven(const job& j) const {
 /// Logs in the lane's first jobs as far as their passwords are proven.
 void password_desk::advance(lane_table::iterator at) {
   std::list<job>& jobs = at->second.jobs;
-  for (; !jobs.empty() && is_proven(jobs.front()); jobs.pop_front(), --waiting_) log_in(jobs.front());
+  for (; !jobs.empty() && is_proven(jobs.front()); jobs.pop_front(), count_out(at->first.first, 1))
+    log_in(jobs.front());
   at->second.since = ++last_id_;
   if (jobs.empty()) lanes_.erase(at);
 }
@@ -115,7 +121,9 @@ void password_desk::compared(lane_table::iterator at, bool same) {
   const job& j = at->second.jobs.front();
   if (same && !j.what.password.empty()) { // etcd takes an empty password
     if (proven_.size() >= proven_max) proven_.clear();
-    proven_[j.what.name] = {.hashed = j.hashed, .digest = hasher_->keyed_digest(j.what.password)};
+    proven& known = proven_[j.what.name];
+    known.hashed = j.hashed;
+    known.digest = hasher_->keyed_digest(j.what.password);
     log_in(j);
     for (auto next = lanes_.begin(); next != lanes_.end();) { // other hosts may wait with the same password
       const auto other = next++;
@@ -140,18 +148,55 @@ void password_desk::compared(lane_table::iterator at, bool same) {
 void password_desk::finish(lane_table::iterator at) {
   at->second.jobs.pop_front();
   at->second.hashing = false;
-  --waiting_;
+  count_out(at->first.first, 1);
   --hashing_;
   advance(at);
   work();
   seams_.wake.set();
 }
 
+void password_desk::count_out(const std::string& host, std::size_t jobs) {
+  if (jobs == 0) return;
+  waiting_ -= jobs;
+  if ((waiting_by_host_[host] -= jobs) == 0) waiting_by_host_.erase(host);
+}
+
+bool password_desk::has_its_share(const std::string& user) const {
+  const kv::accounts& accounts = seams_.guard.store().accounts();
+  const kv::accounts::user* u = accounts.find_user(user);
+  const auto under_way = proposed_.find(user);
+  const std::size_t own =
+      (u != nullptr ? accounts.tokens_of(*u) : 0) + (under_way != proposed_.end() ? under_way->second : 0);
+  return own >= (accounts.tokens() < kv::tokens_max / 2 ? options_.user_tokens_max : 1);
+}
+
+void password_desk::log_in_again(const job& j, const password_hasher::grant& newest) {
+  seams_.guard.note_use(newest.secret.digest);
+  seams_.guard.audit(j.by, {.action = "log in", .user = j.what.name});
+  logging_in_[++last_id_] = {.to = j.to, .made = newest};
+  hand_out(last_id_, seams_.guard.store().current());
+}
+
+/// The job's password is proven. A member that has no token of the user at hand makes one, also beyond the share.
 void password_desk::log_in(const job& j) {
   if (j.to.sink == nullptr) return;
+  if (has_its_share(j.what.name)) {
+    const kv::accounts& accounts = seams_.guard.store().accounts();
+    const kv::accounts::user* u = accounts.find_user(j.what.name);
+    if (u == nullptr || u->password != j.hashed) return seams_.sinks.wrote(j.to, kv::error(kv::errc::log_in_failed));
+    const auto known = proven_.find(j.what.name);
+    const auto* newest = known != proven_.end() && known->second.newest ? &*known->second.newest : nullptr;
+    if (newest != nullptr && accounts.recognise({.how = kv::caller::kind::token, .name = newest->secret.digest}))
+      return log_in_again(j, *newest);
+    if (proposed_.contains(j.what.name)) {
+      parked_.emplace(j.what.name, j);
+      return;
+    }
+  }
   const password_hasher::token made = hasher_->new_token();
-  logging_in_[++last_id_] = {.to = j.to,
-                             .made = {.secret = made, .user = j.what.name, .lifetime = options_.token_idle_max}};
+  logging_in_[++last_id_] = {
+      .to = j.to, .made = {.secret = made, .user = j.what.name, .lifetime = options_.token_idle_max}, .proposed = true};
+  ++proposed_[j.what.name];
   seams_.guard.audit(j.by, {.action = "log in", .user = j.what.name});
   const auto idle_ms_max = static_cast<std::uint64_t>(options_.token_idle_max.count());
   propose({.sink = this, .id = last_id_}, j,
@@ -169,20 +214,44 @@ void password_desk::propose(const reply_to& to, const job& j, const kv::command&
 
 /// Returns where the answer goes: nowhere, if clear() has given one.
 reply_to password_desk::end_log_in(std::uint64_t id) {
-  const auto ended = logging_in_.extract(id);
-  return ended ? ended.mapped().to : reply_to();
+  auto ended = logging_in_.extract(id);
+  if (!ended) return {};
+  settle(ended.mapped());
+  return ended.mapped().to;
+}
+
+/// The log-in waits for the log no longer.
+void password_desk::settle(log_in_under_way& l) {
+  if (std::exchange(l.proposed, false) && --proposed_[l.made.user] == 0) proposed_.erase(l.made.user);
+}
+
+/// A log-in of the user has ended.
+void password_desk::resume(const std::string& user) {
+  std::vector<job> jobs;
+  while (auto one = parked_.extract(user)) jobs.push_back(std::move(one.mapped()));
+  for (const job& j : jobs) log_in(j);
 }
 
 void password_desk::wrote(const reply_to& to, const kv::result<kv::reply>& r) {
   const auto at = logging_in_.find(to.id);
   const auto* done = r ? std::get_if<kv::log_in_reply>(&r->body) : nullptr;
   if (at == logging_in_.end() || done == nullptr) return seams_.sinks.wrote(end_log_in(to.id), r);
-  at->second.made.at = done->at;
-  at->second.made.auth_revision = seams_.guard.store().accounts().revision();
+  settle(at->second);
+  password_hasher::grant& made = at->second.made;
+  made.at = done->at;
+  if (const auto known = proven_.find(made.user); known != proven_.end()) known->second.newest = made;
+  const std::string user = made.user;
+  hand_out(to.id, r->revision);
+  resume(user);
+}
+
+void password_desk::hand_out(std::uint64_t id, revision current) {
+  password_hasher::grant made = logging_in_.at(id).made;
+  made.auth_revision = seams_.guard.store().accounts().revision();
+  const log_index entry = made.at;
   hasher_->write_token(
-      at->second.made, seams_.loop,
-      [this, alive = std::weak_ptr(alive_), id = to.id, current = r->revision,
-       entry = done->at](const std::string& token) {
+      std::move(made), seams_.loop,
+      [this, alive = std::weak_ptr(alive_), id, current, entry](const std::string& token) {
         if (alive.expired()) return;
         seams_.sinks.wrote(end_log_in(id), kv::reply{current, kv::log_in_reply{.at = entry, .token = token}});
         seams_.wake.set();
@@ -201,13 +270,23 @@ void password_desk::drop(request_errc why, const std::function<bool(const job&)>
     for (job& j : jobs)
       if (j.to.sink != nullptr && which(j)) seams_.sinks.failed(std::exchange(j.to, {}), why);
     const job* stays = at->second.hashing || proven_.contains(at->first.second) ? &jobs.front() : nullptr;
-    waiting_ -= jobs.remove_if([stays](const job& j) { return j.to.sink == nullptr && &j != stays; });
+    count_out(at->first.first, jobs.remove_if([stays](const job& j) { return j.to.sink == nullptr && &j != stays; }));
     at = jobs.empty() ? lanes_.erase(at) : std::next(at);
   }
+  std::erase_if(parked_, [&](const auto& each) {
+    if (!which(each.second)) return false;
+    seams_.sinks.failed(each.second.to, why);
+    return true;
+  });
 }
 
 void password_desk::expire(coro::time_point now) {
   drop(request_errc::timeout, [now](const job& j) { return j.deadline <= now || j.to.sink->gone(j.to); });
+  for (auto at = parked_.begin(); at != parked_.end();) { // the log-in that they waited for may have failed
+    const std::string user = at->first;
+    if (!proposed_.contains(user)) resume(user);
+    at = parked_.upper_bound(user);
+  }
   for (; !delayed_.empty() && delayed_.begin()->first <= now; delayed_.erase(delayed_.begin()))
     seams_.sinks.wrote(delayed_.begin()->second, kv::error(kv::errc::log_in_failed));
 }
@@ -217,6 +296,7 @@ void password_desk::clear(request_errc why) {
   drop(why, [](const job&) { return true; });
   expire(coro::time_point::max());
   for (const auto& [id, l] : std::exchange(logging_in_, {})) seams_.sinks.failed(l.to, why);
+  proposed_.clear();
 }
 
 } // namespace quorumd::node

@@ -16,6 +16,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -35,12 +36,17 @@ struct password_request {
 /// The requests of one host about one user form a lane, and only a lane's first request is looked at. If its password
 /// was proven before, a keyed digest shows that at once. Every other password waits for the hasher, which serves hosts
 /// with few wrong passwords first. So each guess costs its lane one hash, however many a client sends at a time, and
-/// guesses do not hold up other lanes. Belongs to the group's loop.
+/// guesses do not hold up other lanes.
+///
+/// A user who has its share of the tokens gets its newest token again, instead of one more. So log-ins never end the
+/// tokens of other users. Belongs to the group's loop.
 class password_desk final : public reply_sink {
  public:
   struct options {
     std::chrono::milliseconds token_idle_max = std::chrono::minutes(5);
-    std::size_t waiting_max = 10'000; ///< hosts with recent wrong passwords may fill only half of it
+    std::size_t waiting_max = 10'000; ///< one host may fill half of it, and so may all hosts with wrong passwords
+    /// A user's share of the tokens. While half of the table is in use, the share is one token.
+    std::size_t user_tokens_max = 1024;
   };
   struct seams {
     coro::loop& loop;
@@ -59,7 +65,7 @@ class password_desk final : public reply_sink {
   void expire(coro::time_point now);
   /// Fails all requests.
   void clear(request_errc why);
-  [[nodiscard]] std::size_t size() const { return waiting_ + delayed_.size() + logging_in_.size(); }
+  [[nodiscard]] std::size_t size() const { return waiting_ + delayed_.size() + logging_in_.size() + parked_.size(); }
 
   // The answers of log-ins: the token is added to them.
   void wrote(const reply_to& to, const kv::result<kv::reply>& r) override;
@@ -84,10 +90,12 @@ class password_desk final : public reply_sink {
   struct proven {
     std::string hashed;
     std::string digest;
+    std::optional<password_hasher::grant> newest{}; ///< the user's last log-in at this member
   };
   struct log_in_under_way {
     reply_to to;
     password_hasher::grant made;
+    bool proposed = false; ///< it waits for the log, and counts in `proposed_`
   };
 
   [[nodiscard]] kv::result<void> check(job& j) const;
@@ -99,7 +107,13 @@ class password_desk final : public reply_sink {
   void hashed(lane_table::iterator at, std::string_view password);
   void finish(lane_table::iterator at);
   void drop(request_errc why, const std::function<bool(const job&)>& which);
+  void count_out(const std::string& host, std::size_t jobs);
   void log_in(const job& j);
+  [[nodiscard]] bool has_its_share(const std::string& user) const;
+  void log_in_again(const job& j, const password_hasher::grant& newest);
+  void hand_out(std::uint64_t id, revision current);
+  void settle(log_in_under_way& l);
+  void resume(const std::string& user);
   void propose(const reply_to& to, const job& j, const kv::command& c);
   [[nodiscard]] reply_to end_log_in(std::uint64_t id);
 
@@ -109,12 +123,15 @@ class password_desk final : public reply_sink {
   chunk_arena arena_;
   lane_table lanes_;
   std::size_t waiting_ = 0; ///< jobs in all lanes
+  std::map<std::string, std::size_t> waiting_by_host_;
   std::size_t hashing_ = 0; ///< at most the hasher's width
   wrong_passwords by_host_;
   wrong_passwords by_user_;
   std::multimap<coro::time_point, reply_to> delayed_; ///< wrong passwords, by the time of their answer
   std::map<std::string, proven> proven_;              ///< by user
   std::map<std::uint64_t, log_in_under_way> logging_in_;
+  std::map<std::string, std::size_t> proposed_; ///< log-ins that wait for the log, by user
+  std::multimap<std::string, job> parked_;      ///< log-ins beyond their user's share, which wait for one of those
   std::uint64_t last_id_ = 0;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(); ///< the hasher may answer after this is gone
 };

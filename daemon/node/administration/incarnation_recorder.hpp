@@ -8,6 +8,7 @@
 #include "wire/handshake.hpp"
 
 #include <cstdint>
+#include <map>
 
 namespace quorumd::node {
 
@@ -32,10 +33,11 @@ class incarnation_recorder {
   void record();
 
  private:
+  [[nodiscard]] std::map<node_id, incarnation> unrecorded() const;
   void record(node_id member, incarnation i);
 
   const seams seams_;
-  std::uint64_t recorded_at_ = 0; ///< tick
+  std::map<node_id, std::uint64_t> proposed_at_; ///< tick of the last proposal for a member
 };
 
 } // namespace quorumd::node

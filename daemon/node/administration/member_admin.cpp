@@ -14,7 +14,9 @@ namespace {
 using client::member_action;
 using wire::request_errc;
 
-constexpr std::uint64_t caught_up_entries = 1000;           // a learner that is promoted by hand may lag so much
+// A learner that is promoted by hand may lag so much.
+constexpr std::uint64_t caught_up_entries = 1000;
+constexpr std::uint64_t caught_up_bytes = std::uint64_t{8} * 1024 * 1024;
 constexpr auto transfer_patience = std::chrono::seconds(2); // an election timeout, and an election
 
 void insert(std::vector<node_id>& set, node_id id) {
@@ -47,7 +49,8 @@ client::member_role role_of(const configuration& c, node_id id) {
 
 // --- what is in force ---
 
-void member_admin::begin(const std::vector<entry>& logged) {
+void member_admin::begin(const std::vector<entry>& logged, roster introduced) {
+  introduced_ = std::move(introduced);
   in_force_ = seams_.state.members().roster();
   for (const entry& e : logged)
     if (auto next = follow(in_force_, e)) in_force_ = std::move(*next);
@@ -83,21 +86,21 @@ bool member_admin::alive(node_id id) const {
   return p && p->recently_active;
 }
 
-client::members_reply member_admin::now() const {
+client::members_reply member_admin::listed(const roster& members) const {
   const raft::soft_state soft = seams_.core.soft();
   client::members_reply r{.cluster = seams_.self.cluster,
                           .cluster_name = seams_.self.cluster_name,
-                          .index = in_force_.index,
+                          .index = members.index,
                           .changing = seams_.core.changing_members(),
                           .from_leader = soft.role == raft::role::leader,
                           .term = soft.term,
                           .rows = {}};
-  for (const auto& [id, record] : in_force_.records) {
+  for (const auto& [id, record] : members.records) {
     client::member_row row{.id = id,
                            .name = record.name,
                            .address = record.address,
-                           .role = role_of(in_force_.members, id),
-                           .promotes = record.promotes && contains(in_force_.members.learners, id),
+                           .role = role_of(members.members, id),
+                           .promotes = record.promotes && contains(members.members.learners, id),
                            .leader = id == soft.leader,
                            .witness = record.witness,
                            .priority = record.priority,
@@ -117,6 +120,18 @@ client::members_reply member_admin::now() const {
   }
   std::sort(r.rows.begin(), r.rows.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
   return r;
+}
+
+/// What the learner lacks, in words; empty if it is little enough for a voter.
+std::string member_admin::lag_of(node_id learner) const {
+  const auto p = progress_of(learner);
+  const log_index match = p ? std::min(p->match, seams_.core.last_index()) : log_index();
+  if (match.next() < seams_.core.first_index() || (p && p->state == raft::peer_progress::state::snapshot))
+    return "has yet to receive a snapshot of all data";
+  const std::uint64_t entries = seams_.core.last_index() - match;
+  if (!match || entries > caught_up_entries) return "is " + std::to_string(entries) + " entries behind";
+  const std::uint64_t bytes = seams_.bytes_after(match);
+  return bytes > caught_up_bytes ? "is " + std::to_string(bytes >> 20) + " MiB behind" : std::string();
 }
 
 member_answer member_admin::refusal(request_errc error, const std::string& text) const {
@@ -157,7 +172,7 @@ incarnation member_admin::data_seen_of(node_id id) const {
 }
 
 std::string member_admin::add(const std::string& name, const std::string& address, bool promote, roster& next) const {
-  const node_id id = name.size() <= client::member_name_max ? seams_.id_of(name) : node_id();
+  const node_id id = name.size() <= client::member_name_max ? seams_.id_of(name, in_force_.index) : node_id();
   if (!id) return "'" + name.substr(0, 80) + "' cannot be a member's name";
   if (next.find(name)) return name + " is a member already";
   if (next.records.contains(id)) return name + " has the number of " + next.name_of(id) + ": choose another name";
@@ -231,11 +246,9 @@ std::string member_admin::plan_one(const client::member_change& c, const client:
     return {}; // its record stays until the change is complete
   case member_action::promote: {
     if (contains(next.members.voters, id)) return m.name + " is a voter already";
-    const auto p = progress_of(id);
-    const std::uint64_t behind = p ? seams_.core.last_index() - std::min(p->match, seams_.core.last_index()) : 0;
     if (!c.force && !alive(id)) return m.name + " does not answer: start it first, or use --force";
-    if (!c.force && behind > caught_up_entries)
-      return m.name + " is " + std::to_string(behind) + " entries behind: wait until it has caught up, or use --force";
+    if (const std::string lag = lag_of(id); !c.force && !lag.empty())
+      return m.name + " " + lag + ": wait until it has caught up, or use --force";
     std::erase(next.members.learners, id);
     insert(next.members.voters, id);
     next.records[id].promotes = false;
@@ -402,7 +415,7 @@ void member_admin::name_newcomers(roster& next) const {
     const auto p = seams_.peers.find(id);
     if (!record.unnamed() || p == seams_.peers.end() || !p->second.up || p->second.refused) continue;
     const std::string& name = p->second.name;
-    if (name.size() <= client::member_name_max && seams_.id_of(name) && !next.find(name)) record.name = name;
+    if (name.size() <= client::member_name_max && seams_.id_of(name, {}) && !next.find(name)) record.name = name;
   }
 }
 

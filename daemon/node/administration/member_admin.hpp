@@ -39,10 +39,12 @@ class member_admin {
     raft::core& core;
     const applier& state;
     const peer_map& peers;
-    std::function<node_id(std::string_view)> id_of; ///< a member's number by its name, or by its
-                                                    ///< address while it has none; 0 if that can be neither
-    coro::event& wake;                              ///< the core has something to say
+    /// A new member's number, by its name (or its address while it has none) and by the last change of the members. So
+    /// a member that is added again gets a new one. 0 if the text can be neither a name nor an address.
+    std::function<node_id(std::string_view, log_index)> id_of;
+    coro::event& wake; ///< the core has something to say
     incarnation_recorder& incarnations;
+    std::function<std::uint64_t(log_index)> bytes_after{}; ///< in the log, after that entry
   };
 
   explicit member_admin(seams s)
@@ -51,11 +53,16 @@ class member_admin {
   /// The members by the newest entry of the log, committed or not.
   [[nodiscard]] const roster& in_force() const { return in_force_; }
   /// At the start: computes in_force() from the entries of kind `members` that are not applied yet.
-  void begin(const std::vector<entry>& logged);
+  /// `introduced`: see group_options.
+  void begin(const std::vector<entry>& logged, roster introduced = {});
+  /// The newest members that this node has heard of. A node that joined replays older ones first.
+  [[nodiscard]] const roster& newest() const { return in_force_.index < introduced_.index ? introduced_ : in_force_; }
   /// The core has other members.
   void members_changed();
 
-  [[nodiscard]] client::members_reply now() const;
+  [[nodiscard]] client::members_reply now() const { return listed(newest()); }
+  /// The members without a change that may yet be undone.
+  [[nodiscard]] client::members_reply applied() const { return listed(seams_.state.members().roster()); }
   /// Answers a node with an empty data directory that wants to join, as a learner.
   [[nodiscard]] member_answer join(const client::join_request& r) const;
   /// Changes the members. The answer comes when the change is complete or refused, or at the deadline.
@@ -84,6 +91,8 @@ class member_admin {
     wire::request_errc error = wire::request_errc::refused;
     roster next;
   };
+  [[nodiscard]] client::members_reply listed(const roster& members) const;
+  [[nodiscard]] std::string lag_of(node_id learner) const;
   [[nodiscard]] plan plan_of(const client::member_change& c) const;
   [[nodiscard]] std::string plan_one(const client::member_change& c, const client::member_spec& m, roster& next,
                                      node_id& id) const;
@@ -105,6 +114,7 @@ class member_admin {
 
   const seams seams_;
   roster in_force_;
+  roster introduced_;
   std::vector<waiter> waiting_;
   catch_up_rounds rounds_;
   log_index last_before_; ///< the log's end at the last look at learners

@@ -34,6 +34,7 @@ class membership {
   [[nodiscard]] log_index changed_at() const { return from_log_ ? roster_.index : log_index(); }
   /// The recorded incarnation of the member; nothing if there is none yet.
   [[nodiscard]] std::optional<incarnation> recorded(node_id member) const;
+  [[nodiscard]] bool has_records() const { return !recorded_.empty(); }
   /// Whether the data directory belonged to a member that was removed or replaced.
   [[nodiscard]] bool is_void(incarnation i) const { return void_.contains(i); }
   /// Why the member may not take part with that data directory, and what to do; nothing if it may. Both sides log this.

@@ -191,7 +191,7 @@ std::string difference(const std::vector<wire::member>& configured, const roster
   std::string text;
   const auto add = [&](const std::string& what) { text += (text.empty() ? "" : "; ") + what; };
   for (const wire::member& m : configured) {
-    const auto known = r.records.find(m.id);
+    const auto known = r.records.find(r.find(m.name));
     if (known == r.records.end())
       add(m.name + " is no member");
     else if (known->second.address != m.address)
@@ -199,9 +199,11 @@ std::string difference(const std::vector<wire::member>& configured, const roster
     else if (known->second.witness != m.witness)
       add(m.name + (m.witness ? " is no witness" : " is a witness"));
   }
-  for (const auto& [id, record] : r.records)
-    if (std::none_of(configured.begin(), configured.end(), [&](const auto& m) { return m.id == id; }))
+  for (const auto& each : r.records) {
+    const member_record& record = each.second;
+    if (std::none_of(configured.begin(), configured.end(), [&](const auto& m) { return m.name == record.name; }))
       add(record.name + " at " + record.address + " is a member too");
+  }
   return text;
 }
 

@@ -15,20 +15,26 @@ read_path::read_path(const seams& s, log_index recovered, std::size_t slice_cost
     , recovered_(recovered)
     , slice_cost_(slice_cost)
     , queue_([this](const read_request& r, request_errc why) { seams_.sinks.failed(r.to, why); },
-             [this](read_request r) { ready_.add(std::move(r)); })
+             [this](read_request r) { take(std::move(r)); })
     , pins_(pins)
     , ready_([this](read_request& r) { return serve(r); },
              [this](const read_request& r, request_errc why) { seams_.sinks.failed(r.to, why); }) {}
 
 void read_path::add(read_request r, coro::boot_point now) {
-  if (r.stale && seams_.accounts.is_late(r.by))
-    queue_.add(std::move(r)); // this member has yet to apply the log-in
-  else if (r.stale && seams_.state.applied() < recovered_ && !planted(bug::stale_after_start))
+  if (r.stale && seams_.state.applied() < recovered_ && !planted(bug::stale_after_start))
     queue_.wait_for(recovered_, std::move(r));
   else if (r.stale || (r.max_age.count() > 0 && queue_.has_all_since(now - r.max_age)))
-    ready_.add(std::move(r));
+    take(std::move(r));
   else
     queue_.add(std::move(r));
+}
+
+/// The state has reached the read's index.
+void read_path::take(read_request r) {
+  if (!r.stale || !seams_.accounts.lags_for(r) || planted(bug::stale_after_start)) return ready_.add(std::move(r));
+  r.stale = false;
+  queue_.add(std::move(r));
+  seams_.wake.set();
 }
 
 void read_path::serve(coro::duration at_most) {
@@ -54,12 +60,12 @@ read_server::slice read_path::serve(read_request& r) {
     return answer(r, store.range(r.range));
   }
   if (!r.under_way) {
-    pins_.keep(store, r, store.current(), seams_.loop.now());
     r.under_way = std::make_unique<read_under_way>(store, r);
     if (const auto denied = seams_.accounts.objection_to(r, r.under_way->transaction())) {
       r.under_way.reset();
       return refuse(r, *denied);
     }
+    pins_.keep(store, r, store.current(), seams_.loop.now());
   }
   kv::reading& reading = r.under_way->reading();
   const std::size_t before = reading.visits();

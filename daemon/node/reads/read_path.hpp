@@ -67,6 +67,7 @@ class read_path final : public request_queue {
   void end() override { refuse(request_errc::shutting_down, {}); }
 
  private:
+  void take(read_request r);
   [[nodiscard]] read_server::slice serve(read_request& r);
   [[nodiscard]] read_server::slice refuse(const read_request& r, const kv::error& why);
   read_server::slice answer(const read_request& r, const kv::result<kv::range_reply>& found);

@@ -38,8 +38,11 @@ storage::result<recovered_node> node_recovery::run(const recovery_progress& prog
 /// The directory says which cluster it belongs to, once it exists: the configuration file only begins one.
 storage::result<void> node_recovery::open_directory() {
   storage::identity expected = expected_identity();
-  const bool exists = storage::read_identity(seams_.files, options_.data_dir).has_value();
-  if (exists) expected.cluster = {};
+  const auto found = storage::read_identity(seams_.files, options_.data_dir);
+  if (found) expected.cluster = {};
+  // The number of a member that was added does not follow from its name.
+  if (found && found->beginning_term && found->node_name == expected.node_name)
+    out_.self.id = expected.node = found->node;
   auto directory = storage::data_directory::open(seams_.files, options_.data_dir, expected, seams_.entropy);
   if (!directory) return directory.error();
   out_.directory = std::move(*directory);

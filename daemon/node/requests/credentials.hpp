@@ -14,6 +14,7 @@ struct credentials {
   std::string name;   ///< as in kv::caller
   log_index token_at; ///< the log-in of which a token says that it is from: this member may not have applied it yet
   std::string from{}; ///< the client's address, if this member knows it
+  std::string jwt{};  ///< the JWT that proved it, if any. That proof may expire
 
   [[nodiscard]] kv::caller view() const { return {.how = how, .name = name}; }
 };

@@ -87,6 +87,7 @@ struct write_request {
   bool bulk = false;       ///< its client yields to others
   bool question = false;   ///< a lease_question, which the leader answers by itself
   std::uint16_t level = 0; ///< kv::needed_level
+  credentials_ref by{};    ///< for the audit log, while authentication is on. The command names its caller itself
 };
 
 /// A read that takes several turns, with the request that it refers to.

@@ -82,23 +82,36 @@ bool applier::begin(const entry& e) {
   case entry_kind::withheld:
     // The sender takes this node for a witness. Without the command this state would differ from the others'.
     return witness_ || stop_at(e, "it was withheld, as from a witness, and this node is none");
-  case entry_kind::command: {
-    if (witness_) return true; // a leader that does not know this node's kind sends commands
+  case entry_kind::command:
+    return witness_ || begin_command(e); // a leader that does not know this node's kind sends commands
+  }
+  return stop_at(e, "it is of the unknown kind " + std::to_string(static_cast<unsigned>(e.kind())));
+}
+
+bool applier::begin_command(const entry& e) {
+  if (!command_) {
     auto command = reader_.next(waiting_, store());
     // The leader had checked it, so a later version wrote it.
     if (!command) return stop_at(e, command.error().what());
     if (std::holds_alternative<kv::lease_question>(command->what))
       return stop_at(e, "it is a question, which none writes");
     command_ = std::move(*command);
-    if (planted(bug::ignore_sessions) || (planted(bug::forget_answered) && has_answer(command_->call)))
-      command_->call = {};
-    audited_user_.reset();
-    if (is_audited(command_->what)) audited_user_ = name_of_caller(store(), command_->by);
-    state_.store->begin(e.index(), command_->what, somebody_waits(e), command_->call, command_->by);
-    return true;
+    changes_rights_ = saved_commit_ && changes_rights(command_->what) && !planted(bug::forget_rights);
   }
-  }
-  return stop_at(e, "it is of the unknown kind " + std::to_string(static_cast<unsigned>(e.kind())));
+  if (awaits_saved_commit()) return false;
+  if (planted(bug::ignore_sessions) || (planted(bug::forget_answered) && has_answer(command_->call)))
+    command_->call = {};
+  audited_user_.reset();
+  if (is_audited(command_->what)) audited_user_ = name_of_caller(store(), command_->by);
+  state_.store->begin(e.index(), command_->what, somebody_waits(e), command_->call, command_->by);
+  return true;
+}
+
+/// A log-in is no such change: a member that forgets one refuses the token.
+bool applier::changes_rights(const kv::command& c) const {
+  if (const auto* time = std::get_if<kv::pass_time>(&c))
+    return store().accounts().ends_tokens_at(store().sessions().now_ms() + time->ms);
+  return std::holds_alternative<kv::auth_command>(c) && !kv::is_members_own(c);
 }
 
 bool applier::has_answer(const kv::session_call& c) const {
@@ -122,6 +135,7 @@ void applier::finish(const entry& e) {
     if (audited_user_ || !r) audit(e, r);
     answer(e, r);
     command_.reset();
+    changes_rights_ = false;
     look_for_lost_rights();
     return;
   }
@@ -176,6 +190,7 @@ applier::state applier::replace(state s) {
   watches_.replace(store());
   told_ = false;
   command_.reset();
+  changes_rights_ = false;
   pending_.covered(applied());
   losses_seen_ = store().accounts().losses();
   if (rights_lost_) rights_lost_(); // users may have changed in what the snapshot covers

@@ -11,6 +11,7 @@
 #include "daemon/node/requests/sink_set.hpp"
 #include "daemon/node/state/command_reader.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -43,8 +44,13 @@ class applier {
 
   /// Takes committed entries. They follow those that were taken before.
   void take(std::vector<entry>& committed);
-  /// Whether everything taken is applied, and watchers have heard of it.
-  [[nodiscard]] bool idle() const { return waiting_.empty() && told_; }
+  /// Whether proceed() has nothing to do now.
+  [[nodiscard]] bool idle() const { return (waiting_.empty() || awaits_saved_commit()) && told_; }
+  /// A restart applies the log at least up to this index. A change of rights beyond it waits, so that this member never
+  /// goes back behind rights that it has enforced. Until the first call, nothing waits.
+  void commit_saved(log_index index) { saved_commit_ = std::max(saved_commit_.value_or(index), index); }
+  /// Whether the next entry waits for commit_saved().
+  [[nodiscard]] bool awaits_saved_commit() const { return changes_rights_ && waiting_.front().index() > saved_commit_; }
   /// Applies taken entries up to about that cost, and answers their clients. Returns the cost: 1 for an entry, 1 for
   /// each KiB of its payload, and 1 for each record that it visits. Stops for good before an entry that this version
   /// does not understand, because the state would differ from the other members'.
@@ -76,6 +82,8 @@ class applier {
 
  private:
   [[nodiscard]] bool begin(const entry& e);
+  [[nodiscard]] bool begin_command(const entry& e);
+  [[nodiscard]] bool changes_rights(const kv::command& c) const;
   [[nodiscard]] bool has_answer(const kv::session_call& c) const;
   [[nodiscard]] bool stop_at(const entry& e, const std::string& what);
   void finish(const entry& e);
@@ -97,6 +105,8 @@ class applier {
   std::deque<entry> waiting_;                 ///< taken and not applied
   std::optional<kv::logged_command> command_; ///< the first one's, while it is being applied
   std::optional<std::string> audited_user_;   ///< its caller, if the audit log has it. The command may delete that user
+  bool changes_rights_ = false;               ///< that command does
+  std::optional<log_index> saved_commit_;
   command_reader reader_;
   log_index audited_;
   bool members_changed_ = false;

@@ -11,12 +11,14 @@ constexpr auto patience = std::chrono::milliseconds(500);
 } // namespace
 
 status_collector::status_collector(const wire::local_identity& self, group_id group, const raft::core& core,
-                                   const applier& state, const storage::wal& wal, wire::peer_sender& transport,
-                                   const member_admin& members, const timing_service& timing)
+                                   const applier& state, const readiness& ready, const storage::wal& wal,
+                                   wire::peer_sender& transport, const member_admin& members,
+                                   const timing_service& timing)
     : self_(self)
     , group_(group)
     , core_(core)
     , state_(state)
+    , ready_(ready)
     , wal_(wal)
     , transport_(transport)
     , members_(members)
@@ -48,6 +50,7 @@ client::status_row status_collector::own_row() const {
           .witness = state_.is_witness(),
           .keys_hash = state_.is_witness() ? 0 : store.keys_hash(),
           .compacted = store.compacted(),
+          .open = ready_.holds() && !state_.is_witness() && !store.accounts().enabled(),
           .timing = timing_.report(),
           .corrupt = corrupt_,
           .error = {}};
@@ -70,7 +73,7 @@ void status_collector::begin(coro::time_point now) {
   collection& c = open_;
   c.id = next_id_++;
   c.deadline = now + patience;
-  const roster& members = members_.in_force();
+  const roster& members = members_.newest();
   for (const auto& [id, m] : members.records) {
     const bool learner = !raft::is_voter(members.members, id);
     if (id == self_.id) {

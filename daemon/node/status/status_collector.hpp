@@ -6,6 +6,7 @@
 #include "daemon/client/cluster_status.hpp"
 #include "daemon/node/administration/member_admin.hpp"
 #include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/readiness.hpp"
 #include "daemon/node/timing/timing_service.hpp"
 #include "wire/handshake.hpp"
 #include "wire/peer_sender.hpp"
@@ -26,8 +27,8 @@ class status_collector {
   using receiver = std::function<void(const std::vector<client::status_row>&)>;
 
   status_collector(const wire::local_identity& self, group_id group, const raft::core& core, const applier& state,
-                   const storage::wal& wal, wire::peer_sender& transport, const member_admin& members,
-                   const timing_service& timing);
+                   const readiness& ready, const storage::wal& wal, wire::peer_sender& transport,
+                   const member_admin& members, const timing_service& timing);
 
   [[nodiscard]] client::status_row own_row() const;
   /// Why this node's state is corrupt, for own_row(); empty if it is not.
@@ -57,6 +58,7 @@ class status_collector {
   group_id group_;
   const raft::core& core_;
   const applier& state_;
+  const readiness& ready_;
   const storage::wal& wal_;
   wire::peer_sender& transport_;
   const member_admin& members_;

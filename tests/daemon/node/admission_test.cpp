@@ -67,6 +67,7 @@ struct door_rig : members_world {
 
   explicit door_rig(bool witness = false)
       : door({.loop = loop,
+              .rights = accounts.gate(),
               .writes = writes,
               .reads = reads,
               .members = members,

@@ -46,7 +46,7 @@ struct members_world : core_world {
                       .core = core,
                       .state = state,
                       .peers = peers,
-                      .id_of = [](std::string_view) { return node_id(); },
+                      .id_of = [](std::string_view, log_index) { return node_id(); },
                       .wake = wake,
                       .incarnations = incarnations}};
 };

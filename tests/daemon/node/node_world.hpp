@@ -112,10 +112,18 @@ struct state_world : coro::test::manual, observer {
   chunk_arena arena;
   applier state;
   const raft::soft_state no_leader{};
+  /// Tests that need a member that is not ready make their own.
+  readiness ready = [this] {
+    const planted_bug at_once(bug::ready_at_once);
+    readiness r({}, state);
+    r.look();
+    return r;
+  }();
   account_service accounts{{},
                            nullptr,
                            {.loop = loop,
                             .state = state,
+                            .ready = ready,
                             .soft = no_leader,
                             .observer = *this,
                             .sinks = sinks,

@@ -22,8 +22,9 @@ class rights_rig {
  public:
   using metadata = grpc_client::headers;
 
-  explicit rights_rig(const std::optional<kv::configure>& settings = {}, const api::session_options& o = {})
-      : rig(with(2, o))
+  explicit rights_rig(const std::optional<kv::configure>& settings = {}, const api::session_options& o = {},
+                      const api::client_port::options& port = {})
+      : rig(options_of(o, port))
       , client(at(rig)) {
     REQUIRE(served(rig.call(client::health_request{})));
     if (settings) REQUIRE(served(rig.call(kv::command(*settings))));
@@ -90,6 +91,12 @@ class rights_rig {
   metadata root;
   metadata u;
   metadata none;
+
+ private:
+  static node_rig::options options_of(const api::session_options& o, api::client_port::options port) {
+    port.session = o;
+    return {.loops = 2, .clients = port};
+  }
 };
 
 /// Every connection is as one whose certificate names the user u.

@@ -99,6 +99,15 @@ TEST_CASE("passwords: a host that guesses neither holds up another one nor fills
   CHECK(r.hash_one().empty());
 }
 
+TEST_CASE("passwords: one host fills only half of the queue, also before its first wrong password") {
+  desk_rig r;
+  for (int i = 0; i < 100; ++i) r.log_in(1, "guesser", "wrong", "user" + std::to_string(i));
+  CHECK(r.client.heard().size() == 80);
+  r.log_in(2, "operator", "right");
+  r.hash_one();
+  CHECK(r.hash_one() == answers{"wrote 2"});
+}
+
 TEST_CASE("passwords: a guess costs a hash, also if the password is proven and the client leaves") {
   desk_rig r;
   r.log_in(1, "operator", "right");

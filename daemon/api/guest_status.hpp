@@ -1,0 +1,51 @@
+#pragma once
+
+#include "daemon/node/accounts/auth_view.hpp"
+#include "daemon/node/requests/credentials.hpp"
+
+#include <atomic>
+#include <cstdint>
+
+namespace quorumd::api {
+
+/// Whether a connection is a guest. While authentication is on, it is one until it shows a user with a role. Guests get
+/// only half of each pool that all clients share, so they cannot keep users out. Only the group knows the users, so it
+/// examines the credentials.
+class guest_status {
+ public:
+  /// `trusted`: the connection is never a guest.
+  guest_status(const node::auth_view& auth, bool trusted)
+      : auth_(auth)
+      , has_role_(trusted) {}
+
+  // --- from either loop ---
+  [[nodiscard]] bool is_guest() const { return !has_role_.load(std::memory_order_relaxed) && auth_.needs_users(); }
+  [[nodiscard]] bool is_examined() const { return examining_.load(); }
+
+  // --- on the connection's loop ---
+  /// A request shows these credentials. True: the group must examine them, and call examined().
+  [[nodiscard]] bool shows(const node::credentials_ref& by) {
+    if (!is_guest() || !node::caller_of(by) || is_examined()) return false;
+    const std::uint64_t revision = auth_.revision();
+    if (by == last_ && revision == last_revision_) return false;
+    last_ = by;
+    last_revision_ = revision;
+    examining_ = true;
+    return true;
+  }
+
+  // --- on the group's loop ---
+  void examined(bool has_role) {
+    has_role_ = has_role;
+    examining_ = false;
+  }
+
+ private:
+  const node::auth_view& auth_;
+  std::atomic<bool> has_role_;
+  std::atomic<bool> examining_{false};
+  node::credentials_ref last_;      ///< examined last
+  std::uint64_t last_revision_ = 0; ///< of the users and roles at that time
+};
+
+} // namespace quorumd::api

@@ -1,0 +1,46 @@
+#pragma once
+
+#include "consensus/types/ids.hpp"
+#include "consensus/types/planted.hpp"
+#include "daemon/node/state/applier.hpp"
+
+namespace quorumd::node {
+
+/// Decides whether this member may answer from its own state. A new data directory begins with an empty state, which
+/// would say "authentication is off" and "no such key" while the member replays the cluster's past.
+///
+/// The leader records a data directory in the log when it first meets it. So a state with that record has everything
+/// that was committed before this directory existed. The record survives restarts, and so does the readiness.
+class readiness {
+ public:
+  struct options {
+    node_id self;
+    incarnation data;    ///< this member's data directory
+    log_index recovered; ///< known committed at the start
+    bool joined = false; ///< this member was added to a running cluster
+  };
+  readiness(const options& o, const applier& state)
+      : options_(o)
+      , state_(state)
+      , restored_(!o.joined && state.applied() && !state.members().has_records()) {}
+
+  /// Call it after entries were applied. True: the member has just become ready.
+  bool look() {
+    if (ready_ || state_.applied() < options_.recovered) return false;
+    ready_ = restored_ || state_.members().recorded(options_.self) == options_.data || planted(bug::ready_at_once);
+    return ready_;
+  }
+  /// Once true, it stays true.
+  [[nodiscard]] bool holds() const { return ready_; }
+  [[nodiscard]] bool joined() const { return options_.joined; }
+  /// Whether this member is one of the cluster's first, and started without a committed entry.
+  [[nodiscard]] bool is_new_founder() const { return !options_.joined && !options_.recovered; }
+
+ private:
+  const options options_;
+  const applier& state_;
+  const bool restored_; ///< the cluster began with this state, from a backup
+  bool ready_ = false;
+};
+
+} // namespace quorumd::node
