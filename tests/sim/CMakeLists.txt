@@ -17,11 +17,11 @@ target_link_libraries(quorumd_sim_etcd PRIVATE quorumd_etcd_messages PkgConfig::
 quorumd_library(sim_cluster
   SOURCES disk_trials.cpp sim_files.cpp sim_disk.cpp mutants.cpp plan.cpp process.cpp cluster.cpp situation.cpp member.cpp committed_changes.cpp commands.cpp
           clients.cpp client_sessions.cpp port_clients.cpp load.cpp renewals.cpp lease_cycles.cpp watchers.cpp member_changes.cpp nemesis.cpp edited_file.cpp
-          etcd/dialer.cpp etcd/callers.cpp etcd/informers.cpp looks.cpp surroundings.cpp tenants.cpp
+          etcd/dialer.cpp etcd/callers.cpp etcd/informers.cpp looks.cpp surroundings.cpp strangers.cpp tenants.cpp
           overrides.cpp run.cpp children.cpp sweep.cpp corpus.cpp guided.cpp shrink.cpp explain.cpp arguments.cpp
           drills.cpp etcd/text_client.cpp timing/cluster_weather.cpp timing/steady_writer.cpp timing/timing_drills.cpp
   USES quorumd_sim_world quorumd_sim_etcd quorumd_types quorumd_coro quorumd_raft quorumd_storage quorumd_kv quorumd_kv_codec
-       quorumd_client quorumd_api quorumd_wire quorumd_node quorumd_memory_files quorumd_bug_names)
+       quorumd_client quorumd_api quorumd_wire quorumd_node quorumd_memory_files quorumd_bug_names quorumd_every_call)
 
 quorumd_test(sim
   SOURCES checkers/linearizability_test.cpp checkers/cluster_checkers_test.cpp checkers/watch_checker_test.cpp checkers/list_checker_test.cpp
@@ -37,6 +37,7 @@ quorumd_test(sim_snapshots
 
 quorumd_test(sim_members
   SOURCES corrupt_test.cpp lent_entries_test.cpp members_test.cpp status_test.cpp narrow_test.cpp jobs_test.cpp edited_file_test.cpp hand_over_test.cpp
+          rights_by_state_test.cpp
   USES quorumd_sim_cluster
   TIMEOUT 300)
 

@@ -98,6 +98,8 @@ class cluster {
   [[nodiscard]] bool paused(node_id id) const;
   /// The number of starts.
   [[nodiscard]] std::uint64_t starts(node_id id) const;
+  /// The commit index that its log had at its last start.
+  [[nodiscard]] log_index recovered(node_id id) const;
   /// How long the node has not been running.
   [[nodiscard]] coro::duration away_for(node_id id) const;
   /// The time of the node's last disturbance that excuses a late answer.

@@ -113,6 +113,9 @@ void cluster::member::entry_applied(const entry& e) {
   if (e.kind() == entry_kind::members) owner.configurations_.committed(e.index(), group().core().members_at(e.index()));
   if (e.kind() == entry_kind::withheld) ++owner.counters_[counter::withheld_entries];
   if (!a.is_witness()) owner.complain(owner.changes_.applied(e, a.store(), owner.clock_.now()));
+  const kv::accounts& users = a.store().accounts();
+  const std::pair rights(users.enabled(), users.revision());
+  if (std::exchange(rights_before, rights) != rights) enforced = {e.index(), proc->the_node().self().incarnation};
   const revision current = a.store().current();
   if (current != revision_before) owner.complain(owner.acknowledgements_.committed(current.value(), payload));
   revision_before = current;
@@ -169,6 +172,7 @@ void cluster::member::snapshot_installed(log_index index) {
   owner.committed_.starts_after(name(), index);
   owner.compare_state(*this);
   revision_before = a.store().current();
+  rights_before = {a.store().accounts().enabled(), a.store().accounts().revision()};
 }
 
 /// Witnesses have no data, but know the members.
@@ -271,6 +275,9 @@ void cluster::look_at_start(member& m) {
   const hard_state hard = g.core().hard();
   m.revision_before = a.store().current();
   m.recovered = g.core().commit();
+  m.rights_before = {a.store().accounts().enabled(), a.store().accounts().revision()};
+  if (m.enforced.data == m.proc->the_node().self().incarnation && m.recovered < m.enforced.entry)
+    complain(name_of(m.id) + " forgot the change of rights in entry " + std::to_string(m.enforced.entry.value()));
   if (g.core().last_index() == log_index()) configurations_.committed({}, g.core().members());
   committed_.starts_after(m.name(), a.applied());
   if (a.applied()) compare_state(m);
@@ -281,6 +288,10 @@ void cluster::look_at_start(member& m) {
              " and restarted with " + text(hard));
   counters_[counter::torn_tails] += m.proc->the_node().log().stats().torn_batches;
   look_at(m);
+}
+
+log_index cluster::recovered(node_id id) const {
+  return at(id).recovered;
 }
 
 complaint cluster::why_too_old(node_id id, std::uint64_t revision) const {

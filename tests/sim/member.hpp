@@ -108,11 +108,17 @@ class cluster::member final : public coro::fatal_hook,
   bool seen_any = false;
   patience_checker patience;
   coro::time_point look_at_patience_again;
-  std::map<node_id, log_index> sending; ///< snapshots under way
-  node::snapshot_traffic sent;          ///< snapshots sent by the current process, as counted so far
-  log_index recovered;                  ///< commit index in its log when the current process started
-  revision revision_before;             ///< revision of the store before the next entry
-  hard_state durable;                   ///< the newest term and vote known to be durable, across starts
+  std::map<node_id, log_index> sending;         ///< snapshots under way
+  node::snapshot_traffic sent;                  ///< snapshots sent by the current process, as counted so far
+  log_index recovered;                          ///< commit index in its log when the current process started
+  revision revision_before;                     ///< revision of the store before the next entry
+  std::pair<bool, std::uint64_t> rights_before; ///< whether authentication is on, and the revision of the users
+  /// The last change of rights that it applied, across starts.
+  struct {
+    log_index entry;
+    incarnation data;
+  } enforced;
+  hard_state durable; ///< the newest term and vote known to be durable, across starts
 };
 
 } // namespace quorumd::sim

@@ -159,10 +159,12 @@ class run final : private cluster::listener {
     if (clock_.trace().printing()) clock_.trace().note(clock_.now(), describe(plan_));
     cluster_.boot_all();
     nemesis_.start();
+    changes_.start();
     take_turns(seeds_);
     go_on(plan_.trouble);
     end_coverage();
     nemesis_.stop();
+    changes_.finish();
     cluster_.heal();
     users.stop();
     if (!until([&] { return users.idle(); }, 60s)) cluster_.complain("the administrator waits for ever");

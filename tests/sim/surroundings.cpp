@@ -133,12 +133,12 @@ void stay_on_leases(plan& o) {
   o.trouble = 30s;
 }
 
-/// Users come and go in a cluster whose members stay the same.
+/// Users come and go. In every second of these runs, so do members.
 void have_tenants(plan& o) {
   o.load.tenants = true;
   o.load.clients = o.load.session_clients = o.load.watchers = 0;
   o.load.lines = o.load.api_clients = o.load.informers = 0;
-  o.spares = 0;
+  o.spares = o.seed % 32 == 15 ? 1 : 0;
 }
 
 void have_drills(plan& o) {

@@ -27,6 +27,7 @@ tenants::tenants(scheduler& s, cluster& c, counters& n)
     , counters_(n)
     , random_(s.random().fork(95))
     , entropy_(s.random().fork(96))
+    , strangers_(s, c, n)
     , loop_(s.make_loop("tenants", tenants_owner))
     , network_(c.network().attach(host_of_line(0)))
     , tasks_(std::make_unique<coro::task_group>(*loop_))
@@ -60,7 +61,13 @@ coro::task<void> tenants::administer() {
   co_await order(kv::open_session{.idle_ms_max = day_ms});
   co_await order(kv::auth_command{kv::add_user{kv::root_name, "hash"}});
   co_await order(kv::auth_command{kv::grant_role{kv::root_name, kv::root_name}});
+  co_await order(kv::auth_command{kv::add_user{"guest", "hash"}});
+  co_await order(kv::put{.key = strangers::secret_key, .value = "secret", .lease = {}});
   co_await order(kv::auth_command{kv::enable_auth{}});
+  const std::string digest = api::token_digest("guest");
+  co_await order(kv::auth_command{kv::log_in{"guest", "hash", digest, day_ms}});
+  strangers_.begin("guest." + std::to_string(logged_in_at_.value()));
+  strangers_.keep_asking();
   do {
     tenant* t = all_.emplace_back(std::make_unique<tenant>(tenant{"t" + std::to_string(all_.size())})).get();
     co_await move_in(t);

@@ -5,6 +5,7 @@
 #include "daemon/node/requests/request.hpp"
 #include "tests/sim/checkers/rights_checker.hpp"
 #include "tests/sim/cluster.hpp"
+#include "tests/sim/strangers.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -15,7 +16,7 @@ namespace quorumd::sim {
 
 /// The clients of a run with authentication. An administrator gives one tenant after the other a key, and takes the
 /// right away again. Meanwhile the tenant writes, reads and watches through the client port, also where it has no
-/// right.
+/// right. Strangers ask all the time.
 class tenants final : private node::reply_sink {
  public:
   tenants(scheduler& s, cluster& c, counters& n);
@@ -23,9 +24,12 @@ class tenants final : private node::reply_sink {
   ~tenants() override;
 
   /// No further tenant moves in.
-  void stop() { stopped_ = true; }
+  void stop() {
+    stopped_ = true;
+    strangers_.stop();
+  }
   /// Whether at least one tenant has come and gone, and none is left.
-  [[nodiscard]] bool idle() const { return idle_; }
+  [[nodiscard]] bool idle() const { return idle_ && strangers_.idle(); }
 
  private:
   struct tenant {
@@ -53,6 +57,7 @@ class tenants final : private node::reply_sink {
   prng random_;
   sim_entropy entropy_;
   rights_checker checker_;
+  strangers strangers_;
   chunk_arena arena_;
   std::unique_ptr<coro::loop> loop_;
   std::unique_ptr<coro::network> network_;

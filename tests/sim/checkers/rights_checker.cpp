@@ -20,7 +20,8 @@ std::string_view loser_by(const kv::auth_command& c) {
 template <class Variant>
 const kv::put* put_within(const Variant& v) {
   const auto* t = std::get_if<kv::txn>(&v);
-  return t != nullptr ? put_within(t->success.at(0).what) : std::get_if<kv::put>(&v);
+  if (t == nullptr) return std::get_if<kv::put>(&v);
+  return t->success.empty() ? nullptr : put_within(t->success[0].what);
 }
 
 } // namespace
