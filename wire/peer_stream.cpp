@@ -291,7 +291,7 @@ void peer_stream::probe() {
   queued();
 }
 
-coro::time_point peer_stream::watch(coro::duration patience) {
+coro::time_point peer_stream::watch(coro::duration probe_after, coro::duration patience) {
   const coro::duration half = patience / 2;
   const coro::time_point now = loop_.now();
   if (paused_) heard_ = begun_ = now; // this node itself has stopped reading
@@ -303,7 +303,7 @@ coro::time_point peer_stream::watch(coro::duration patience) {
   }
   if (const coro::secured* const tls = coro::as_secured(*stream_); tls != nullptr && tls->revoked())
     end(goodbye::cause::error, "the certificate of the other end was revoked");
-  const coro::time_point due = probed_ ? std::max(probed_at_ + half, heard_ + patience) : heard_ + half;
+  const coro::time_point due = probed_ ? std::max(probed_at_ + half, heard_ + patience) : heard_ + probe_after;
   if (ended_ || now < due) return due;
   if (probed_) {
     const auto silent = std::chrono::duration_cast<std::chrono::milliseconds>(now - heard_);
@@ -311,7 +311,7 @@ coro::time_point peer_stream::watch(coro::duration patience) {
   } else {
     probe();
   }
-  return now + half;
+  return now + probe_after;
 }
 
 } // namespace quorumd::wire

@@ -60,9 +60,9 @@ class peer_stream {
   void send(group_id group, const raft::message& m);
   /// Requests a sign of life now.
   void probe();
-  /// Ends the stream after that much silence, and sends a probe half-way. The probe always has its half, even if this
-  /// node was paused before. Returns the time of the next check.
-  coro::time_point watch(coro::duration patience);
+  /// Sends a probe after `probe_after` of silence, and ends the stream after `patience`. The probe always has half of
+  /// the patience, even if this node was paused before. Returns the time of the next check.
+  coro::time_point watch(coro::duration probe_after, coro::duration patience);
 
   [[nodiscard]] const peer_info& info() const { return info_; }
   [[nodiscard]] bool dialed_here() const { return dialed_here_; }

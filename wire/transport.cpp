@@ -189,6 +189,14 @@ coro::duration transport::impl::patience_with(node_id id) const {
   return id && id == leader.load() ? patience.load() : std::max(usual, patience.load());
 }
 
+/// The patience was measured between the leader's messages. It tells nothing about other lines, where the answer to a
+/// probe takes a round trip, or about the first message of a new stream.
+coro::time_point transport::impl::watch(transport_peer& p, coro::time_point now) const {
+  const coro::duration wanted = patience_with(p.id);
+  const bool measured = p.id == leader.load() && now - p.current->since() >= options_.election_timeout;
+  return p.current->watch(wanted / 2, measured ? wanted : std::max(wanted, options_.election_timeout));
+}
+
 /// Closes late greetings, and probes and closes silent streams. Checks each within half a heartbeat, or within a
 /// twelfth of the leader's patience if that is less. Streams that begin meanwhile are due later.
 coro::task<void> transport::impl::run_watch() {
@@ -198,7 +206,7 @@ coro::task<void> transport::impl::run_watch() {
     for (const greeting::list* const all : {&greetings_, &accepted_})
       for (greeting* g : *all) g->expire(now);
     for (const auto& p : peers)
-      if (p->current) next = std::min(next, p->current->watch(patience_with(p->id)));
+      if (p->current) next = std::min(next, watch(*p, now));
     const coro::duration pause_least = std::min(options_.heartbeat / 2, patience_with(leader.load()) / 12);
     coro::task<void> pause = loop.timers().sleep_until(std::max(next, now + pause_least));
     co_await std::move(pause);

@@ -72,8 +72,10 @@ struct transport_options {
   coro::endpoint listen; ///< port 0: the system chooses one
   std::vector<coro::endpoint> listen_also{};
 
-  /// A silent stream is closed after six of them, unless set_patience() decides otherwise. It is probed half-way.
+  /// A silent stream is probed after three heartbeats. It is closed after six, or after the election timeout if that is
+  /// longer. set_patience() may lengthen both times, and shortens them only for the stream to the leader.
   coro::duration heartbeat = std::chrono::milliseconds(50);
+  coro::duration election_timeout{}; ///< the configured one, which is above the round trip of every line
   coro::duration connect_timeout = std::chrono::seconds(2);
   coro::duration handshake_timeout = std::chrono::seconds(10);
   coro::duration frame_time_max = std::chrono::seconds(10); ///< time limit for a frame, from its first byte to its last

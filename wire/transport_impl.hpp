@@ -127,6 +127,7 @@ class transport::impl {
   [[nodiscard]] coro::task<void> run_inbox();
   [[nodiscard]] coro::task<void> run_watch();
   [[nodiscard]] coro::duration patience_with(node_id id) const;
+  [[nodiscard]] coro::time_point watch(transport_peer& p, coro::time_point now) const;
   [[nodiscard]] bool drained() const;
   [[nodiscard]] std::optional<std::string> objection(const coro::stream& s, const hello& other, node_id dialed);
   // nodes that say they were added by a change that this node does not know

@@ -50,6 +50,7 @@ storage::result<void> node::recover(const recovery_progress& progress, const rec
   raft::options& raft = options_.group.raft;
   raft.tick_us =
       static_cast<std::uint32_t>(std::chrono::duration_cast<std::chrono::microseconds>(options_.group.tick).count());
+  options_.transport.election_timeout = options_.group.tick * raft.election_ticks;
   options_.self.features |= wire::feature_member_changes | wire::feature_sessions | wire::feature_packed_chunks |
                             wire::feature_witnesses | wire::feature_leases | wire::feature_history_age |
                             wire::feature_relayed_changes | wire::feature_delegated_snapshots | wire::feature_pieces |

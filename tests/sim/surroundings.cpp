@@ -123,6 +123,23 @@ void stay_far(plan& o) {
   o.trouble = 9s;
 }
 
+/// The round trip is constant, and longer than the patience to which the followers come down between two faults.
+void stay_distant(plan& o, prng p) {
+  become_steady(o);
+  have_patience(o);
+  o.nodes = p.pick(std::array<std::uint64_t, 3>{3, 3, 5});
+  o.network.delay_least = p.between(coro::duration(120ms), coro::duration(250ms));
+  o.network.delay_most = o.network.delay_least + 300us;
+  o.transport.connect_timeout = 2s;
+  o.group.raft.election_ticks = 100;
+  o.group.timing = {.mode = client::timing_mode::measured, .most = 1s, .minute = 120ms};
+  o.load = {.clients = 8, .think_most = 100ms, .deadline_least = 5s, .deadline_most = 10s};
+  o.faults = {.crash = 4, .stop = 1, .partition = 1, .cut = 1};
+  o.fault_pause_most = 20s;
+  o.down_most = 10s;
+  o.trouble = 60s;
+}
+
 /// Leases for reads last as long as they may, so a promise that ends a little early matters.
 void stay_on_leases(plan& o) {
   become_steady(o);
@@ -190,6 +207,7 @@ void draw_surroundings(plan& o, const seeds::of_plan& root) {
   if (o.seed % 64 == 21) return stay_on_leases(o);
   if (o.seed % 64 == 27) return stay_far(o);
   if (o.seed % 64 == 29) return have_timing_drills(o);
+  if (o.seed % 64 == 45) return stay_distant(o, root.fork(123));
   const bool plain_lines = o.network.bytes_a_second == 0 && o.load.large_per_mille == 0 && o.absent == 0;
   prng which = root.fork(70);
   const std::uint64_t drawn = which.below(16);
