@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 #include <thread>
@@ -78,6 +79,19 @@ TEST_CASE("a store that has reached its quota refuses puts until there is room")
     REQUIRE(put.code == 2);
     REQUIRE_MESSAGE(put.errors.find("of the 8388608 that storage.quota_bytes allows") != std::string::npos, put.errors);
   }
+  const auto page = [&](std::size_t i, const std::string& path) {
+    raw_connection raw(c.client_place(i));
+    std::string said;
+    REQUIRE(raw.send("GET " + path + " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"));
+    REQUIRE(raw.closed_within(seconds(10), &said));
+    return said;
+  };
+  for (std::size_t i = 0; i < 3; ++i) {
+    CHECK(eventually([&] { return page(i, "/health").find("ALARM NOSPACE") != std::string::npos; }, seconds(3)));
+    CHECK(page(i, "/metrics").find("\nquorumd_store_full 1\n") != std::string::npos);
+  }
+  const std::string alarms = c.anywhere({"alarm", "list"}).output;
+  CHECK_MESSAGE(std::ranges::count(alarms, '\n') == 4, alarms);
   const auto full = c.status(leader);
   REQUIRE(full.has_value());
   REQUIRE(full->store_bytes <= 8 * mib);

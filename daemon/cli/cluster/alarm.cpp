@@ -10,6 +10,7 @@
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/keys/range_pages.hpp"
+#include "daemon/kv/quota.hpp"
 
 #include <cstdint>
 #include <string_view>
@@ -17,12 +18,20 @@
 
 namespace quorumd::cli {
 
+bool has_reached_quota(const client::status_row& r) {
+  const kv::quota_use use{.quota_bytes = r.settings ? r.settings->quota_bytes : 0,
+                          .stored_bytes = r.store_bytes,
+                          .history_bytes = r.history_bytes,
+                          .keys = r.keys};
+  return use.is_full();
+}
+
 std::optional<std::string> no_space(const client::status_row& r) {
   if (!r.error.empty()) return std::nullopt;
-  const std::uint64_t quota = r.settings ? r.settings->quota_bytes : 0;
-  if (quota != 0 && r.store_bytes >= quota)
+  if (has_reached_quota(r))
     return "the store has " + std::to_string(r.store_bytes) + " bytes, and storage.quota_bytes is " +
-           config::format_size(quota) + ". Delete keys or raise the quota: until then, puts are refused";
+           config::format_size(r.settings->quota_bytes) +
+           ". Delete keys or raise the quota: until then, puts are refused";
   if (r.accepting) return std::nullopt;
   return std::string("the disk has less free space than storage.reserve_bytes. ") +
          (r.role == raft::role::leader ? "Puts are refused until there is more"

@@ -8,6 +8,8 @@
 
 namespace quorumd::cli {
 
+/// Whether the member's store is full by storage.quota_bytes.
+[[nodiscard]] bool has_reached_quota(const client::status_row& r);
 /// Why the member would refuse puts as the leader for lack of space: the alarm NOSPACE. Empty if it would accept them.
 [[nodiscard]] std::optional<std::string> no_space(const client::status_row& r);
 

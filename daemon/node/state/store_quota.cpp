@@ -1,16 +1,34 @@
 #include "daemon/node/state/store_quota.hpp"
 
+#include "daemon/kv/quota.hpp"
+
 #include <utility>
 
 namespace quorumd::node {
+namespace {
 
-std::string store_quota::objection_to(std::uint64_t more_bytes) const {
-  const kv::store& store = state_.store();
-  if (!store.settings() || store.settings()->quota_bytes == 0) return {};
-  const std::uint64_t quota = store.settings()->quota_bytes;
-  if (store.stored_bytes() + more_bytes <= quota) return {};
-  return "the store holds " + std::to_string(store.stored_bytes()) + " bytes of the " + std::to_string(quota) +
-         " that storage.quota_bytes allows; delete keys, or raise it with 'quorumd settings storage.quota_bytes=…'";
+kv::quota_use use_of(const kv::store& store) {
+  return {.quota_bytes = store.settings() ? store.settings()->quota_bytes : 0,
+          .stored_bytes = store.stored_bytes(),
+          .history_bytes = store.history_bytes(),
+          .keys = store.keys()};
+}
+
+} // namespace
+
+std::string store_quota::objection_to(std::uint64_t request_bytes) const {
+  const kv::quota_use use = use_of(state_.store());
+  if (use.is_full())
+    return "the store holds " + std::to_string(use.stored_bytes) + " bytes of the " + std::to_string(use.quota_bytes) +
+           " that storage.quota_bytes allows; delete keys, or raise it with 'quorumd settings storage.quota_bytes=…'";
+  if (use.quota_bytes == 0 || request_bytes <= use.quota_bytes) return {};
+  return "the request alone has more than the " + std::to_string(use.quota_bytes) +
+         " bytes that storage.quota_bytes allows; raise it with 'quorumd settings storage.quota_bytes=…'";
+}
+
+bool store_quota::may_fill_up(std::uint64_t growth_bytes) const {
+  const kv::quota_use use = use_of(state_.store());
+  return use.is_full(growth_bytes) && !use.is_full();
 }
 
 /// Two bounds, so that a store at one of them does not cause a stream of messages.

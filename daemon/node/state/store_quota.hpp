@@ -16,8 +16,11 @@ class store_quota {
       : state_(state)
       , observer_(observer) {}
 
-  /// Why the store cannot take so many bytes more; empty if it can.
-  [[nodiscard]] std::string objection_to(std::uint64_t more_bytes) const;
+  /// Why the store takes no request of that size; empty if it does. A full store takes none, and any other store takes
+  /// all that are smaller than the whole quota. So puts are refused exactly while the alarm stands.
+  [[nodiscard]] std::string objection_to(std::uint64_t request_bytes) const;
+  /// Whether the store has room now, but would be full after it grew by that much.
+  [[nodiscard]] bool may_fill_up(std::uint64_t growth_bytes) const;
   /// Tells the observer when the quota is nearly used, and when it is not any more; called a few times a second.
   void keep_house();
   /// Whether the quota is nearly used, as the observer knows it.

@@ -79,6 +79,8 @@ void write_path::begin_turn() {
 bool write_path::log_has_room(const write_request& r) const {
   const std::size_t uncommitted = seams_.core.uncommitted_bytes() + batch_bytes_.all;
   if (leads() && uncommitted != 0 && uncommitted + r.command.encoded_bytes() > uncommitted_bytes_max_) return false;
+  // Only their effect shows whether the commands ahead fill the store, because they may replace or delete keys.
+  if (leads() && r.grows && seams_.quota.may_fill_up(ahead().all)) return false;
   return !r.bulk || ahead().bulk < limits_.bulk_ahead_bytes_max;
 }
 
@@ -130,14 +132,11 @@ void write_path::take() {
 /// Refuses the writes of the batch that the disk or the quota has no room for.
 void write_path::refuse_growth() {
   const std::string full = seams_.wal.accepting_puts() ? std::string() : seams_.wal.space().message;
-  std::uint64_t growing = proposed_bytes_.all;
   std::erase_if(batch_, [&](const write_request& r) {
     if (!r.grows) return false;
-    growing += payload_bytes(r);
-    const std::string why = full.empty() ? seams_.quota.objection_to(growing) : full;
+    const std::string why = full.empty() ? seams_.quota.objection_to(payload_bytes(r)) : full;
     if (why.empty()) return false;
     seams_.sinks.failed(r.to, request_errc::no_space, why);
-    growing -= payload_bytes(r);
     return true;
   });
 }

@@ -197,9 +197,11 @@ TEST_CASE("members' keys are compared where they can be") {
 TEST_CASE("alarms") {
   std::vector<client::status_row> all = rows();
   all[0].accepting = true;
-  all[0].settings = kv::settings{.quota_bytes = 513};
+  all[0].settings = kv::settings{.quota_bytes = 641};
   CHECK(alarms_table(all).empty());
   CHECK(alarms_json(all) == "[]\n");
+  all[0].settings->quota_bytes = 600; // no room for a fifth key like the four
+  CHECK_FALSE(alarms_table(all).empty());
   all[0].settings->quota_bytes = 512;
   CHECK(alarms_table(all) ==
         "id                name  role    alarm    reason\n"

@@ -158,8 +158,6 @@ TEST_CASE("grpc: a store that is full") {
   while (last.ok() && keys < 5000);
   CHECK(last.code == "8");
   CHECK(last.text == "etcdserver: mvcc: database space exceeded");
-  // The space left is smaller than one such put, but a smaller put may still succeed.
-  while (s.client.call(kv_put, put_request("k" + std::to_string(keys++), "")).ok()) CHECK(keys < 10'000);
   CHECK(alarms() == 1);
   CHECK(errors() == 1);
   pb::LeaseGrantRequest lease;

@@ -3,6 +3,7 @@
 #include "tests/consensus/storage/wal_rig.hpp"
 #include "tests/daemon/node/node_world.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 
@@ -41,10 +42,11 @@ struct write_rig : core_world {
                 .stages = stages},
                limits, std::size_t{64} * 1024 * 1024) {}
 
-  void put(std::uint64_t id, const std::string& value = "value", std::uint32_t slot = 0) {
+  void put(std::uint64_t id, const std::string& value = "value", std::uint32_t slot = 0,
+           const std::string& key = "key") {
     writes.add({.to = {.sink = &client, .slot = slot, .id = id},
                 .deadline = time.now() + 1s,
-                .command = kv::encode_command(arena, kv::put{.key = "key", .value = value})});
+                .command = kv::encode_command(arena, kv::put{.key = key, .value = value})});
   }
   /// Takes what next() gives, and proposes it.
   std::size_t turn() {
@@ -176,7 +178,7 @@ TEST_CASE("write path: a write with a large reply waits for room, and reserves i
   CHECK(r.client.reserved >= 5000);
 }
 
-TEST_CASE("write path: writes beyond the store's quota are refused, with the reason") {
+TEST_CASE("write path: writes beyond the store's quota are refused, and then the alarm stands") {
   write_rig r;
   r.lead();
   constexpr std::uint64_t quota = 2 * kv::history_bytes_least;
@@ -188,13 +190,44 @@ TEST_CASE("write path: writes beyond the store's quota are refused, with the rea
   r.turn();
   r.settle();
   CHECK(r.client.heard() == answers{"wrote 1"});
-  for (std::uint64_t id = 2; id <= 9; ++id) r.put(id, std::string(quota / 6, 'v'));
-  r.turn();
-  const answers refused = r.client.heard();
-  REQUIRE(refused.size() == 3); // the keys take some room, too
-  CHECK(refused[0].find(failure(7, request_errc::no_space, "the store holds")) == 0);
-  CHECK(r.pending.size() == 5);
+  std::size_t value_bytes = 0;
+  SUBCASE("small values") {
+    value_bytes = 4096;
+  }
+  SUBCASE("large values") {
+    value_bytes = quota / 6;
+  }
+  const std::uint64_t count = quota / value_bytes + 2;
+  for (std::uint64_t id = 1; id <= count; ++id) r.put(id, std::string(value_bytes, 'v'), 0, "key" + std::to_string(id));
+  while (r.turn() != 0) r.settle();
+  const answers all = r.client.heard();
+  REQUIRE(all.size() == count);
+  CHECK(std::ranges::count_if(
+            all, [](const std::string& a) { return a.find("the store holds") != std::string::npos; }) >= 2);
+  CHECK_FALSE(r.quota.objection_to(1).empty()); // the alarm
+  CHECK(r.state.store().stored_bytes() < quota + quota / 20);
   CHECK(r.failures_counted == 0);
+}
+
+TEST_CASE("write path: writes that only might fill the store wait for those ahead, and are not refused") {
+  write_rig r;
+  r.lead();
+  constexpr std::uint64_t quota = 2 * kv::history_bytes_least;
+  r.writes.add({.to = {},
+                .deadline = r.time.now() + 1s,
+                .command = kv::encode_command(
+                    r.arena, kv::configure{.history_bytes_max = kv::history_bytes_least, .quota_bytes = quota}),
+                .grows = false});
+  r.turn();
+  r.settle();
+  const std::string value(quota / 3, 'v');
+  const kv::txn never{.compares = {}, .success = {}, .failure = {{kv::put{.key = "key", .value = value}}}};
+  for (std::uint64_t id = 1; id <= 4; ++id)
+    r.writes.add({.to = {.sink = &r.client, .id = id},
+                  .deadline = r.time.now() + 1s,
+                  .command = kv::encode_command(r.arena, never)});
+  while (r.turn() != 0) r.settle();
+  CHECK(r.client.heard() == answers{"wrote 1", "wrote 2", "wrote 3", "wrote 4"});
 }
 
 TEST_CASE("write path: a write ends at its deadline, and earlier if no leader is found") {
