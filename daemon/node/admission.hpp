@@ -41,8 +41,11 @@ class admission {
   /// Tries again what waits for a leader: there may be one.
   void retry();
 
-  /// The node stops: refuses every new request from now on, except for further pages of an answer.
+  /// The node stops: refuses new requests of its own clients, except for further pages of an answer. Requests of other
+  /// members still get in, and go to the successor with the writes that wait.
   void close() { closed_ = true; }
+  /// After close(): no successor will take the waiting writes. Refuses them, and new requests of other members.
+  void stop_passing_on();
   [[nodiscard]] bool is_closed() const { return closed_; }
 
  private:
@@ -51,10 +54,12 @@ class admission {
     std::string detail;
   };
   [[nodiscard]] refusal objection() const;
+  [[nodiscard]] bool is_closed_to(const reply_to& to) const;
 
   const seams seams_;
   const bool witness_;
   bool closed_ = false;
+  bool passes_on_ = true;
 };
 
 } // namespace quorumd::node

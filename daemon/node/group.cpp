@@ -150,7 +150,6 @@ void group::take_ticks(std::uint32_t count, std::uint32_t counted) {
 
 /// As leader, answers questions about leases itself, and enables the features that a write needs before it takes it.
 void group::take_writes() {
-  if (parts_.door.is_closed()) parts_.writes.refuse(request_errc::shutting_down, {});
   parts_.writes.begin_turn();
   while (const write_request* r = parts_.writes.next()) {
     const bool leads = parts_.soft.role == raft::role::leader;
@@ -166,6 +165,9 @@ void group::take_writes() {
         parts_.writes.hold(); // until the level is applied
       else
         parts_.sinks.failed(parts_.writes.remove().to, request_errc::refused, why);
+    } else if (!leads && r->level != 0 && !parts_.levels.leader_supports(r->level)) {
+      const std::string why = parts_.levels.why_not_at_leader(r->level);
+      parts_.sinks.failed(parts_.writes.remove().to, request_errc::refused, why);
     } else {
       parts_.writes.take();
     }
@@ -430,13 +432,17 @@ coro::task<void> group::drain(coro::duration at_most) {
     // Members forward writes to this node until they hear of the election. Each needs an answer, or its outcome is
     // unknown. They have heard of it by the time that the successor is known here.
     const bool electing = !parts_.soft.leader && now() < election_ends;
-    if (!hands_over(successors) && !electing && finished && !parts_.reads.has_pages_left()) break;
+    const bool awaits_successor = hands_over(successors) || electing;
+    const bool has_successor = now() < parts_.passes_on_until && parts_.writes.reachable_leader();
+    if (!awaits_successor && !has_successor) parts_.door.stop_passing_on();
+    if (!awaits_successor && finished && !parts_.admin.asked() && !parts_.reads.has_pages_left()) break;
     co_await seams_.loop.timers().sleep_for(options_.tick);
   }
 }
 
 void group::fail_all() {
   parts_.door.close();
+  parts_.door.stop_passing_on();
   (void)take_peers();
   take_inbox(0);
   for (request_queue* q : parts_.queues) q->end();

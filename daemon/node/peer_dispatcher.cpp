@@ -97,6 +97,10 @@ void peer_dispatcher::receive(node_id from, wire::forward_request m) {
 void peer_dispatcher::receive(node_id from, wire::forward_reply m) {
   parts_.core.learn_commit(m.applied, m.applied_term);
   parts_.replies.leader_applied(m.applied, m.applied_term);
+  if (m.error == request_errc::invalid && m.text.empty()) { // this node found it valid before it forwarded it
+    m.error = request_errc::refused;
+    m.text = parts_.peers[from].name + " runs a version that does not know this request: upgrade it first";
+  }
   parts_.forwards.answered(from, std::move(m), parts_.state.applied());
 }
 

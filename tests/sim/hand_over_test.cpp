@@ -44,7 +44,7 @@ TEST_CASE("hand-overs of the leadership fail no write and no read") {
 }
 
 // The successor asks for votes only after its sync. Until then, the third member forwards to the former leader.
-TEST_CASE("a leader that stops leaves no forwarded write with an unknown outcome") {
+TEST_CASE("a leader that stops fails no write, read or renewal of its followers' clients") {
   for (const coro::duration sync : {1ms, 10ms, 40ms})
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
       CAPTURE(sync.count());
@@ -54,16 +54,63 @@ TEST_CASE("a leader that stops leaves no forwarded write with an unknown outcome
       test_cluster w(p);
       w.go_on(1s);
       const node_id leader = w.cluster().leader();
+      w.cluster().changes().leases().asked(7, 60s, w.clock().now());
+      w.add(kv::grant_lease{.id = lease_id(7), .ttl_s = 60});
+      w.submit();
+      REQUIRE(w.until([&] { return w.all_answered(); }, 5s));
       for (std::uint64_t n = 0; !w.cluster().down(leader); ++n) {
         REQUIRE(n < 2000);
         w.add(kv::put{.key = "key", .value = "value", .lease = {}});
+        w.add(kv::range_request{.key = "key"});
+        w.add(kv::lease_question{.what = kv::lease_question::kind::renew, .id = lease_id(7)});
         w.submit_to(node_id((leader.value() + n % 2) % 3 + 1));
         if (n == 30) w.cluster().stop(leader, 10s, 10'000h);
         w.go_on(500us);
       }
       REQUIRE(w.until([&] { return w.all_answered(); }, 5s));
       CHECK(w.unknown() == 0);
+      CHECK_MESSAGE(w.failures() == 0, w.last_failure());
     }
+}
+
+TEST_CASE("a leader that stops without a successor does not wait for its grace to end") {
+  test_cluster w(with_room(1));
+  w.go_on(1s);
+  const node_id leader = w.cluster().leader();
+  for (const node_id id : w.cluster().ids())
+    if (id != leader) w.cluster().crash(id, true, 10'000h, "the test");
+  w.cluster().stop(leader, 60s, 10'000h);
+  CHECK(w.until([&] { return w.cluster().down(leader); }, 3s));
+}
+
+TEST_CASE("a follower refuses what its leader's version cannot read, and names the leader") {
+  plan p = with_room(1);
+  p.earlier_starts = 1;
+  p.earlier_lacks = wire::feature_leases | wire::feature_auth | wire::feature_large_requests;
+  p.wal.segment_bytes = std::size_t{4} << 20;
+  test_cluster w(p);
+  w.go_on(1s);
+  const node_id leader = w.cluster().leader();
+  const node_id upgraded = w.follower();
+  w.cluster().stop(upgraded, 10s, 10ms);
+  w.go_on(2s);
+  REQUIRE(w.cluster().leader() == leader);
+  const auto answer_to = [&](const kv::command& c) {
+    w.add(c);
+    w.submit_to(upgraded);
+    REQUIRE(w.until([&] { return w.all_answered(); }, 5s));
+    return w.last_failure();
+  };
+  const std::string lacks = name_of(leader) + " runs a version that knows no ";
+  CHECK(answer_to(kv::put{.key = "key", .value = "value", .lease = {}}) == "");
+  const std::uint64_t bytes = w.cluster().network().counters().bytes;
+  CHECK(answer_to(kv::put{.key = "key", .value = std::string(3'000'000, 'v'), .lease = {}}) ==
+        lacks + "requests above 1.5 MiB or 128 operations: upgrade it first");
+  CHECK(w.cluster().network().counters().bytes - bytes < 100'000);
+  CHECK(answer_to(kv::auth_command{kv::add_user{.name = "zoe", .password = {}}}) ==
+        lacks + "users and permissions: upgrade it first");
+  CHECK(answer_to(kv::lease_question{.what = kv::lease_question::kind::renew, .id = lease_id(7)}) ==
+        lacks + "leases: upgrade it first");
 }
 
 } // namespace quorumd::sim

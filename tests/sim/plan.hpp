@@ -123,6 +123,7 @@ struct plan {
   /// For other nodes, this many first starts of each node look like an earlier version. Later ones look like this
   /// version.
   std::uint64_t earlier_starts = 0;
+  std::uint64_t earlier_lacks = 0;   ///< features that such a version lacks beyond the usual ones
   std::uint64_t edits_per_mille = 0; ///< restarts with an edited configuration file
   bool false_rows = false;           ///< a test changes the states that members hear from each other
   bool adds_witnesses = false;       ///< among new members; then no disk is lost

@@ -95,7 +95,7 @@ storage::result<void> process::open() {
   o.group.transfers.pack = (plan_.packers >> id_.value() % 64 & 1) != 0;
   if (planted(bug::count_structs)) o.group.store.answers_count_more = id_.value() % 2 * 8;
   if (plan_.staggered) o.group.snapshots.stagger = id_.value();
-  if (start_ <= plan_.earlier_starts) o.hidden_features = later_features;
+  if (start_ <= plan_.earlier_starts) o.hidden_features = later_features | plan_.earlier_lacks;
   if (file_ != nullptr) file_->apply(o);
   auto opened = node::node::open(std::move(o), {.group_loop = *group_loop_,
                                                 .network_loop = *network_loop_,

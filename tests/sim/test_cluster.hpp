@@ -10,7 +10,10 @@
 
 #include <cstdint>
 #include <functional>
+#include <string>
+#include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
 namespace quorumd::sim {
@@ -55,6 +58,7 @@ class test_cluster : private node::reply_sink {
     r.deadline = clock_.now() + std::chrono::minutes(10);
     r.command = kv::encode_command(arena_, c);
     r.grows = node::may_grow(c);
+    r.question = std::holds_alternative<kv::lease_question>(c);
     r.level = kv::needed_level(c, {});
     writes_.push_back(std::move(r));
   }
@@ -77,6 +81,8 @@ class test_cluster : private node::reply_sink {
   [[nodiscard]] std::uint64_t failures() const { return failures_; }
   /// The failures after which a client cannot tell whether its write was applied.
   [[nodiscard]] std::uint64_t unknown() const { return unknown_; }
+  /// The text of the last failure.
+  [[nodiscard]] const std::string& last_failure() const { return last_failure_; }
   [[nodiscard]] bool all_answered() const { return answered_ + failures_ == asked_; }
 
   [[nodiscard]] const raft::core& core(node_id id) { return cluster_.the_node(id).the_group().core(); }
@@ -88,7 +94,8 @@ class test_cluster : private node::reply_sink {
  private:
   void wrote(const node::reply_to&, const kv::result<kv::reply>&) override { ++answered_; }
   void ranged(const node::reply_to&, const kv::result<kv::range_reply>&) override { ++answered_; }
-  void failed(const node::reply_to&, node::request_errc why, std::string_view) override {
+  void failed(const node::reply_to&, node::request_errc why, std::string_view detail) override {
+    last_failure_ = detail.empty() ? node::describe(why) : detail;
     ++failures_;
     if (why == node::request_errc::unknown) ++unknown_;
   }
@@ -106,6 +113,7 @@ class test_cluster : private node::reply_sink {
   std::uint64_t answered_ = 0;
   std::uint64_t failures_ = 0;
   std::uint64_t unknown_ = 0;
+  std::string last_failure_;
 };
 
 } // namespace quorumd::sim

@@ -26,7 +26,7 @@ read_request lease_service::as_read(write_request question) {
 
 std::optional<write_request> lease_service::as_write(const read_request& question) {
   const auto command = kv::decode_command(question.transaction);
-  if (!command || (question.to.sink != nullptr && question.to.sink->is_for_member())) return std::nullopt;
+  if (!command) return std::nullopt;
   return write_request{.to = question.to,
                        .deadline = question.deadline,
                        .leader_by = question.leader_by,
@@ -34,7 +34,8 @@ std::optional<write_request> lease_service::as_write(const read_request& questio
                        .arrival = question.arrival,
                        .grows = false,
                        .bulk = question.bulk,
-                       .question = true};
+                       .question = true,
+                       .level = kv::lease_level};
 }
 
 void lease_service::answer(read_request& question) {

@@ -43,8 +43,7 @@ class lease_service final : public request_queue {
 
   /// The question as the read that it becomes on the leader.
   [[nodiscard]] static read_request as_read(write_request question);
-  /// The question as the write that reaches another leader; nothing if another member forwarded it, which then asks
-  /// again.
+  /// The question as the write that reaches another leader; nothing if it cannot be decoded.
   [[nodiscard]] std::optional<write_request> as_write(const read_request& question);
 
   /// Answers the question, or lets it wait until the log knows of a change of its lease.
@@ -62,8 +61,6 @@ class lease_service final : public request_queue {
   [[nodiscard]] const lease_keeper& keeper() const { return keeper_; }
 
   [[nodiscard]] std::size_t size() const override { return waiting_.size(); }
-  /// Once this node hands leadership over, they are refused.
-  [[nodiscard]] std::size_t finishing() const override { return 0; }
   void expire(coro::time_point now) override;
   void refuse(request_errc why, std::string_view detail) override;
   void end() override { refuse(request_errc::shutting_down, {}); }

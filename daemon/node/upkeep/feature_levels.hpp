@@ -34,6 +34,12 @@ class feature_levels {
   /// Proposes the level, at most once a term. Why it cannot be raised; empty: it is under way, so ask again later.
   [[nodiscard]] std::string raise(std::uint16_t level, std::uint64_t tick);
 
+  /// As follower: whether the leader can read commands of that level. A leader that cannot would call them invalid, or
+  /// close the stream. True while this node has no stream to a leader.
+  [[nodiscard]] bool leader_supports(std::uint16_t level) const;
+  /// Names the leader and the feature that it lacks.
+  [[nodiscard]] std::string why_not_at_leader(std::uint16_t level) const;
+
  private:
   struct objection {
     std::string text;   ///< which member does not support the level; empty: all do

@@ -40,6 +40,8 @@ void forwarder::answered(node_id leader, wire::forward_reply m, log_index applie
 }
 
 void forwarder::answer(const forward_table::record& of, const wire::forward_reply& m) {
+  // Leaders of earlier versions say that they stop. The client would take that for this node.
+  if (m.error == request_errc::shutting_down) return seams_.failures.fail(of.to, request_errc::not_applied);
   if (m.error != request_errc::none) return seams_.failures.fail(of.to, m.error, m.text);
   const auto r = kv::decode_result(m.result.bytes);
   if (r)

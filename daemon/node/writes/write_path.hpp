@@ -92,8 +92,6 @@ class write_path final : public request_queue {
   [[nodiscard]] node_id reachable_leader() const;
 
   [[nodiscard]] std::size_t size() const override { return waiting_.size(); }
-  /// A node that stops refuses them.
-  [[nodiscard]] std::size_t finishing() const override { return 0; }
   void expire(coro::time_point now) override;
   void refuse(request_errc why, std::string_view detail) override;
   void end() override { refuse(request_errc::shutting_down, {}); }

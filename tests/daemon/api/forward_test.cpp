@@ -39,6 +39,7 @@ class deposed_leader final : private wire::peer_handler, private wire::peer_obse
   void lead() {
     transport_.send(node_id(1), wire::raft_message{.group = group_id(1), .body = raft::heartbeat{.term = term(5)}});
   }
+  void answer_with(request_errc e) { answer_ = e; }
   [[nodiscard]] int asked() const { return asked_; }
 
  private:
@@ -64,16 +65,14 @@ class deposed_leader final : private wire::peer_handler, private wire::peer_obse
       const auto* f = std::get_if<wire::forward_request>(&m);
       if (f == nullptr) continue;
       ++asked_;
-      transport_.send(from, wire::forward_reply{.id = f->id,
-                                                .error = request_errc::not_leader,
-                                                .text = {},
-                                                .result = {},
-                                                .applied = {},
-                                                .applied_term = {}});
+      transport_.send(from,
+                      wire::forward_reply{
+                          .id = f->id, .error = answer_, .text = {}, .result = {}, .applied = {}, .applied_term = {}});
     }
   }
 
   std::atomic<int> asked_{0};
+  std::atomic<request_errc> answer_{request_errc::not_leader};
   coro::steady_clock clock_;
   coro::system_entropy entropy_;
   named_network network_;
@@ -105,4 +104,25 @@ TEST_CASE("not_leader names the leader's client address") {
     REQUIRE(code_of(*r) == request_errc::not_leader);
     CHECK(std::get<client::client_error>(r->body).leader == leader_address);
   }
+}
+
+TEST_CASE("a leader that calls a valid command invalid is named as the member to upgrade") {
+  node_rig::options two = with(1);
+  two.members = 2;
+  node_rig rig(two);
+  deposed_leader n2(rig.peer_port());
+  n2.answer_with(request_errc::invalid);
+  raw_connection c(at(rig));
+  wire::byte_buffer out;
+  put(out, 1, "key", "value");
+  REQUIRE(c.send(out));
+  CHECK(comes_true([&] {
+    n2.lead();
+    std::this_thread::sleep_for(5ms);
+    return n2.asked() == 1;
+  }));
+  const auto r = c.receive(10s);
+  REQUIRE(r.has_value());
+  REQUIRE(code_of(*r) == request_errc::refused);
+  CHECK(std::get<client::client_error>(r->body).text.find("n2 runs a version that does not know") != std::string::npos);
 }

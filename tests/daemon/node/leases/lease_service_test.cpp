@@ -95,8 +95,7 @@ TEST_CASE("lease service: questions of a node that no longer leads go to the nex
   CHECK(std::get<kv::lease_question>(command->what).id == lease_id(7));
 }
 
-// That member asks the next leader itself.
-TEST_CASE("lease service: a question that another member forwarded does not go on") {
+TEST_CASE("lease service: a question that another member forwarded goes on to the next leader too") {
   struct member_sink final : reply_sink {
     void wrote(const reply_to&, const kv::result<kv::reply>&) override {}
     void ranged(const reply_to&, const kv::result<kv::range_reply>&) override {}
@@ -107,7 +106,7 @@ TEST_CASE("lease service: a question that another member forwarded does not go o
   lease_rig r;
   read_request q = lease_service::as_read(r.renewal(1));
   q.to.sink = &member;
-  CHECK_FALSE(r.leases.as_write(q));
+  CHECK(r.leases.as_write(q));
 }
 
 TEST_CASE("lease service: waiting questions end at their deadline, or with the node") {
