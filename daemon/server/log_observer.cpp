@@ -2,6 +2,7 @@
 
 #include "config/values.hpp"
 #include "daemon/client/cluster_status.hpp"
+#include "daemon/telemetry/plain_line.hpp"
 
 #include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
@@ -204,6 +205,8 @@ void log_observer::say(spdlog::level::level_enum level, std::string_view kind, s
                        std::string line) {
   const auto left_out = repeats_.admit(kind, subject, std::chrono::steady_clock::now());
   if (!left_out) return;
+  constexpr std::size_t line_bytes_max = 1000; // strangers choose parts of these lines
+  line = telemetry::plain_line(line, line_bytes_max);
   if (*left_out != 0) line += fmt::format(" ({} similar lines omitted)", *left_out);
   spdlog::log(level, "{}", line);
 }

@@ -1,11 +1,14 @@
 #include "daemon/telemetry/logging.hpp"
 
+#include "daemon/telemetry/plain_line.hpp"
+
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
 #include <cstdlib>
 #include <memory>
+#include <string>
 
 namespace quorumd::telemetry {
 namespace {
@@ -39,6 +42,25 @@ class journal_severity final : public spdlog::custom_flag_formatter {
   }
 };
 
+/// Prints the message, which may quote peers and clients, so that it stays one line of the ordinary log.
+class plain_message final : public spdlog::custom_flag_formatter {
+ public:
+  void format(const spdlog::details::log_msg& message, const std::tm&, spdlog::memory_buf_t& out) override {
+    std::string line = plain_line({message.payload.data(), message.payload.size()}, line_bytes_max);
+    // The journal removes the severity and leading spaces. The rest must not look like an audit event.
+    if (const std::size_t first = line.find_first_not_of(' '); first != std::string::npos && line[first] == '{')
+      line.replace(first, 1, "\\x7b");
+    out.append(line.data(), line.data() + line.size());
+  }
+  [[nodiscard]] std::unique_ptr<custom_flag_formatter> clone() const override {
+    return std::make_unique<plain_message>();
+  }
+
+ private:
+  /// The journal and container runtimes split long lines, and the second part would count as a line of its own.
+  static constexpr std::size_t line_bytes_max = 4000;
+};
+
 spdlog::level::level_enum to_spdlog(config::log_level level) {
   switch (level) {
   case config::log_level::trace:
@@ -60,10 +82,11 @@ spdlog::level::level_enum to_spdlog(config::log_level level) {
 void set_up_log(config::log_level level) {
   auto logger = std::make_shared<spdlog::logger>("quorumd", std::make_shared<spdlog::sinks::stderr_sink_mt>());
   auto formatter = std::make_unique<spdlog::pattern_formatter>(spdlog::pattern_time_type::utc);
+  formatter->add_flag<plain_message>('~');
   if (std::getenv("JOURNAL_STREAM") != nullptr)
-    formatter->add_flag<journal_severity>('*').set_pattern("%*%v");
+    formatter->add_flag<journal_severity>('*').set_pattern("%*%~");
   else
-    formatter->set_pattern("%Y-%m-%dT%H:%M:%S.%eZ %l: %v");
+    formatter->set_pattern("%Y-%m-%dT%H:%M:%S.%eZ %l: %~");
   logger->set_formatter(std::move(formatter));
   logger->set_level(to_spdlog(level));
   logger->flush_on(spdlog::level::info);

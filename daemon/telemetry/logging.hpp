@@ -5,7 +5,8 @@
 namespace quorumd::telemetry {
 
 /// Sends the output of spdlog's default logger to standard error. Adds a time stamp, or under systemd the journal's
-/// severity prefix. Call it once, before any logging.
+/// severity prefix. Each message becomes one line (plain_line), so callers need not escape. Call it once, before any
+/// logging.
 void set_up_log(config::log_level level);
 
 /// May be called from any thread.

@@ -10,7 +10,7 @@ std::optional<std::uint64_t> repeat_filter::admit(std::string_view kind, std::st
   auto found = kinds_.find(kind);
   if (found == kinds_.end()) found = kinds_.emplace(kind, lines_of_kind{}).first;
   lines_of_kind& k = found->second;
-  if (k.admits(subject, now)) return std::exchange(k.left_out, 0);
+  if (k.admits(subject.substr(0, subject_bytes_max), now)) return std::exchange(k.left_out, 0);
   ++k.left_out;
   return std::nullopt;
 }
@@ -32,7 +32,8 @@ bool repeat_filter::lines_of_kind::admits_new(std::string_view subject, time_poi
     second = now;
     new_in_second = 0;
   }
-  if (new_in_second == new_subjects_max) return false;
+  if (new_in_second == new_subjects_max || rested_at >= now + new_subjects_burst * new_subject_every) return false;
+  rested_at = std::max(rested_at, now) + new_subject_every;
   ++new_in_second;
   if (subjects.size() == subjects_max)
     subjects.erase(std::min_element(subjects.begin(), subjects.end(),

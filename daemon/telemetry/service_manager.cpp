@@ -1,5 +1,7 @@
 #include "daemon/telemetry/service_manager.hpp"
 
+#include "daemon/telemetry/plain_line.hpp"
+
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -45,7 +47,7 @@ void notify(std::string_view state) {
 } // namespace
 
 void service_manager::ready(const std::string& status) {
-  notify("READY=1\nSTATUS=" + status);
+  notify("READY=1\nSTATUS=" + plain_line(status));
 }
 
 void service_manager::reloading() {
@@ -53,7 +55,7 @@ void service_manager::reloading() {
 }
 
 void service_manager::status(const std::string& text) {
-  notify("STATUS=" + text);
+  notify("STATUS=" + plain_line(text));
 }
 
 void service_manager::extend_start(std::chrono::microseconds by) {

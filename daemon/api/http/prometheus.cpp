@@ -1,5 +1,7 @@
 #include "daemon/api/http/prometheus.hpp"
 
+#include "consensus/types/hex.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cstdint>
@@ -69,7 +71,10 @@ std::string labels(std::string_view of, std::string_view le = {}) {
     out = "of=\"";
     for (const char c : of) {
       if (c == '"' || c == '\\') out += '\\';
-      out += c == '\n' ? ' ' : c;
+      if (c >= ' ' && c <= '~')
+        out += c;
+      else // one byte that is not UTF-8 would make Prometheus refuse the whole page
+        out += "\\\\x" + hex64(static_cast<unsigned char>(c)).substr(14);
     }
     out += '"';
   }

@@ -1,3 +1,4 @@
+#include "daemon/api/http/prometheus.hpp"
 #include "tests/cluster/raw_client.hpp"
 #include "tests/daemon/api/port_client.hpp"
 #include "tests/daemon/fixture/node_rig.hpp"
@@ -69,4 +70,10 @@ TEST_CASE("few reports of measurements are made at a time") {
   }
   CHECK(refused > 0);
   CHECK(refused < n);
+}
+
+TEST_CASE("a member's name stays inside its label for Prometheus") {
+  client::metrics_reply m;
+  m.readings.push_back({.name = "peer.connected", .of = "a\"\r\n\xff:1", .value = 1});
+  CHECK(api::prometheus_text(m).find(R"({of="a\"\\x0d\\x0a\\xff:1"} 1)") != std::string::npos);
 }

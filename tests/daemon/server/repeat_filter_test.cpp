@@ -45,3 +45,13 @@ TEST_CASE("many subjects are few lines") {
   CHECK(filter.admit("member", "n2 was wiped", began + 999ms) == 0u);
   CHECK(filter.admit("client", "nonsense", began + 2s) == 10000 - repeat_filter::new_subjects_max);
 }
+
+TEST_CASE("a stranger who invents subjects all the time gets three lines a minute") {
+  repeat_filter filter;
+  const repeat_filter::time_point began{};
+  std::size_t admitted = 0;
+  for (int i = 0; i < 36'000; ++i)
+    if (filter.admit("client", "nonsense " + std::to_string(i), began + i * 100ms)) ++admitted;
+  CHECK(admitted >= 3 * 60);
+  CHECK(admitted <= 3 * 60 + 64);
+}

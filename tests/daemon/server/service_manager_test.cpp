@@ -107,3 +107,11 @@ TEST_CASE("the watchdog is the one of this process") {
     CHECK_FALSE(manager.watchdog_interval());
   }
 }
+
+TEST_CASE("a status cannot add an order for the service manager") {
+  const std::string address = "@quorumd-status-" + std::to_string(::getpid());
+  notify_socket systemd(address);
+  const variable told("NOTIFY_SOCKET", address);
+  service_manager().status("a\nMAINPID=1");
+  CHECK(systemd.next() == "STATUS=a\\x0aMAINPID=1");
+}

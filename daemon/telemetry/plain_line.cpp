@@ -1,0 +1,37 @@
+#include "daemon/telemetry/plain_line.hpp"
+
+#include "config/utf8.hpp"
+
+#include <fmt/format.h>
+
+namespace quorumd::telemetry {
+namespace {
+
+/// `character` is one valid character of UTF-8, whose bytes sort like the code points.
+bool is_interpreted(std::string_view character) {
+  const auto within = [&](std::string_view first, std::string_view last) {
+    return character >= first && character <= last;
+  };
+  return character < " " || within("\x7f", "\xc2\x9f") || // C0, DEL and C1
+         within("\xe2\x80\xa8", "\xe2\x80\xae") ||        // U+2028 to U+202E
+         within("\xe2\x81\xa6", "\xe2\x81\xa9");          // U+2066 to U+2069
+}
+
+} // namespace
+
+std::string plain_line(std::string_view text, std::size_t bytes_max) {
+  std::string out;
+  while (!text.empty()) {
+    if (out.size() >= bytes_max) return out + "…";
+    const std::size_t valid = config::character_bytes(text);
+    const std::string_view character = text.substr(0, valid == 0 ? 1 : valid);
+    if (valid != 0 && !is_interpreted(character))
+      out += character;
+    else
+      for (const char c : character) out += fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
+    text.remove_prefix(character.size());
+  }
+  return out;
+}
+
+} // namespace quorumd::telemetry
