@@ -38,7 +38,8 @@ std::string printable(std::string_view text) {
 
 audit_log::audit_log(config::audit_settings s, std::string node)
     : settings_(std::move(s))
-    , node_(std::move(node)) {
+    , node_(std::move(node))
+    , budget_(settings_.daily_bytes_max) {
   if (settings_.journal || !settings_.file.empty()) writer_ = std::thread([this] { run(); });
 }
 
@@ -69,13 +70,12 @@ std::string audit_log::line_of(const node::audit_record& r, system_clock::time_p
 
 void audit_log::add(const node::audit_record& r, system_clock::time_point now) {
   if (!writer_.joinable()) return;
+  const std::string line = line_of(r, now);
   const std::lock_guard lock(mutex_);
-  const auto second = std::chrono::floor<std::chrono::seconds>(now);
-  if (std::exchange(second_, second) != second) refusals_ = 0;
-  const bool fits = r.missing.empty() ? queue_.size() < queue_bytes_max
-                                      : ++refusals_ <= refusals_a_second_max && queue_.size() < queue_bytes_max / 2;
+  const bool fits = audit_budget::covers(r) ? queue_.size() < queue_bytes_max / 2 && budget_.admits(r, line.size(), now)
+                                            : queue_.size() < queue_bytes_max;
   if (fits)
-    queue_ += line_of(r, now);
+    queue_ += line;
   else
     ++omitted_;
   if (fits || omitted_ == 1) changed_.notify_one();
@@ -95,14 +95,17 @@ std::string audit_log::append(std::string_view lines) const {
 }
 
 void audit_log::run() {
+  using std::chrono::steady_clock;
   std::string failure;
+  steady_clock::time_point count_due;
   for (bool last = false; !last;) {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [this] { return stopping_ || !queue_.empty() || omitted_ != 0; });
-    changed_.wait_for(lock, std::chrono::seconds(1), [this] { return stopping_ || !queue_.empty(); });
+    changed_.wait_until(lock, count_due, [this] { return stopping_ || !queue_.empty(); });
     last = stopping_;
     std::string lines = std::exchange(queue_, {});
-    const std::uint64_t omitted = std::exchange(omitted_, 0);
+    const std::uint64_t omitted = last || steady_clock::now() >= count_due ? std::exchange(omitted_, 0) : 0;
+    if (omitted != 0) count_due = steady_clock::now() + budget_.count_pause();
     lock.unlock();
     if (omitted != 0)
       lines += line_of({.action = "omit events", .object = std::to_string(omitted)}, system_clock::now());

@@ -2,6 +2,7 @@
 
 #include "config/config.hpp"
 #include "daemon/node/members/audit_record.hpp"
+#include "daemon/server/audit_budget.hpp"
 
 #include <chrono>
 #include <condition_variable>
@@ -17,8 +18,7 @@ namespace quorumd::daemon {
 /// for each write, so logrotate needs to tell nobody. From any thread.
 class audit_log {
  public:
-  /// Clients without any right can cause refusals. They must not fill the disk, or push changes out of the queue.
-  static constexpr std::uint64_t refusals_a_second_max = 100;
+  /// Refusals and log-ins may fill only half of it, so they push no change out.
   static constexpr std::size_t queue_bytes_max = std::size_t{4} * 1024 * 1024;
 
   audit_log(config::audit_settings s, std::string node);
@@ -40,8 +40,7 @@ class audit_log {
   std::condition_variable changed_;
   std::string queue_;
   std::uint64_t omitted_ = 0;
-  std::chrono::sys_seconds second_;
-  std::uint64_t refusals_ = 0; ///< in that second
+  audit_budget budget_;
   bool stopping_ = false;
   std::thread writer_; ///< runs only if there is a place to write to
 };
