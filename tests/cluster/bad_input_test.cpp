@@ -143,3 +143,28 @@ TEST_CASE("silent connections at the peer port do not block members") {
   c.wait_all_healthy();
   for (auto& s : silent) REQUIRE((!s->connected() || s->closed_within(seconds(10))));
 }
+
+TEST_CASE("the command line refuses an input that no cluster accepts, before it connects") {
+  cluster c("bad_input_size", {.nodes = 1});
+  const auto refusal = [&](std::vector<std::string> words, const std::string& input) {
+    words.insert(words.end(), {"--endpoint", c.endpoint(0), "--timeout", "100ms"});
+    return c.run(words, input).errors;
+  };
+  std::string operations = "\n";
+  for (int i = 0; i < 20'000; ++i) operations += "get k\n";
+  const std::string large(11'000'000, 'v');
+  CHECK(refusal({"txn"}, operations).starts_with("quorumd: txn: line 16386: the transaction is too large"));
+  CHECK(refusal({"txn"}, "\nput k " + large).starts_with("quorumd: txn: line 2: the transaction is too large"));
+  CHECK(refusal({"put", "k", "-"}, large).starts_with("quorumd: put: the value is too large"));
+  CHECK(refusal({"get", "k", "--user", "zoe"}, large).starts_with("quorumd: the password of 'zoe' is longer than"));
+}
+
+TEST_CASE("a message of the command line stays one line") {
+  cluster c("bad_input_message", {.nodes = 1});
+  c.start_all();
+  c.wait_all_healthy();
+  const std::string said = c.at(0, {"leader", "transfer", "a\nquorumd: b\x1b[2J"}).errors;
+  CHECK_MESSAGE(said.find_first_of("\n\x1b") == said.size() - 1, said);
+  const std::string missing = c.run({"import", "no\nfile"}).errors;
+  CHECK_MESSAGE(missing.starts_with("quorumd: no\\x0afile: "), missing);
+}

@@ -1,5 +1,6 @@
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/keys/range_pages.hpp"
@@ -38,8 +39,8 @@ coro::task<int> leave_invitation(command_context* s, const ca_folder* ca, const 
     json_writer(out).begin_object().key("token").text(token).key("join").text(kept->address).end_object();
     co_return print(out + "\n");
   }
-  remark("run 'quorumd member add " + i->name + "=HOST:PORT', and start " + i->name + " with --join " + kept->address +
-         " --token TOKEN");
+  remark("run 'quorumd member add " + i->name + "=HOST:PORT', and start " + i->name + " with --join " +
+         shell_word(kept->address) + " --token TOKEN");
   co_return print(token + "\n");
 }
 

@@ -147,9 +147,9 @@ std::vector<std::string> join_commands(const client::member_change& c, const cli
     const std::string address = !given.empty() || row == nullptr ? given : row->address;
     // Another machine cannot reach a loopback address.
     const bool reachable = !is_loopback(whom) || is_loopback(address);
-    out.push_back("quorumd serve --join " + (reachable ? whom : "HOST:PORT") + " --set node.name=" + names[i] +
-                  " --set listen.peer=" + (address.empty() ? "HOST:PORT" : address) +
-                  " --set listen.client=" + client_listen_of(address) + " --data-dir /var/lib/quorumd");
+    out.push_back("quorumd serve --join " + shell_word(reachable ? whom : "HOST:PORT") + " --set node.name=" +
+                  shell_word(names[i]) + " --set listen.peer=" + shell_word(address.empty() ? "HOST:PORT" : address) +
+                  " --set listen.client=" + shell_word(client_listen_of(address)) + " --data-dir /var/lib/quorumd");
   }
   return out;
 }

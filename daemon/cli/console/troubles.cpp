@@ -60,7 +60,7 @@ trouble silent_member(const client::status_row& r, const quorum& q) {
   if (!r.learner && !q.lost())
     t.text += q.answer == q.needed() ? "The cluster serves, and survives no further failure. " : "The cluster serves. ";
   t.text += "Start the member. If its machine or data is lost, replace it.";
-  t.commands = {"systemctl start quorumd", "quorumd member replace " + r.name + "=HOST:PORT"};
+  t.commands = {"systemctl start quorumd", "quorumd member replace " + shell_word(r.name + "=HOST:PORT")};
   return t;
 }
 
@@ -72,10 +72,10 @@ void add_member(std::vector<trouble>& all, const client::status_row& r, const qu
                    .title = plain_name(r) + " is corrupt",
                    .text = r.corrupt + ". It serves nothing. Keep its data directory to find the cause, and replace it "
                                        "with an empty one.",
-                   .commands = {"quorumd member replace " + r.name}});
+                   .commands = {"quorumd member replace " + shell_word(r.name)}});
   const auto why = no_space(r);
   if (!why) return;
-  const bool quota = r.settings && r.settings->quota_bytes != 0 && r.store_bytes >= r.settings->quota_bytes;
+  const bool quota = has_reached_quota(r);
   const bool leads = r.role == raft::role::leader;
   all.push_back({.how = leads ? trouble::severity::stops : trouble::severity::threatens,
                  .member = r.name,

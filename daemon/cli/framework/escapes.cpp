@@ -1,10 +1,12 @@
 #include "daemon/cli/framework/escapes.hpp"
 
 #include "config/utf8.hpp"
+#include "daemon/telemetry/plain_line.hpp"
 
 #include <absl/strings/escaping.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cstdint>
 #include <numeric>
 
@@ -57,6 +59,10 @@ void append_escaped(std::string& out, std::string_view bytes) {
       out += "\\\\";
     } else if (c < 0x20 || c == 0x7f || config::character_bytes(bytes) == 0) {
       append_hex_escape(out, c);
+    } else if (c == 0xc2 && byte_at(bytes, 1) < 0xa0) { // C1: terminals obey these control characters too
+      n = 2;
+      append_hex_escape(out, c);
+      append_hex_escape(out, byte_at(bytes, 1));
     } else {
       n = config::character_bytes(bytes);
       out.append(bytes.substr(0, n));
@@ -113,6 +119,17 @@ std::string shown(std::string_view bytes) {
   return out;
 }
 
+std::string shell_word(std::string_view text) {
+  const auto is_plain = [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
+           std::string_view("._-:/=@%+,[]").find(c) != std::string_view::npos;
+  };
+  if (!text.empty() && std::ranges::all_of(text, is_plain)) return std::string(text);
+  std::string out = "'";
+  for (const char c : telemetry::plain_line(text)) out += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return out + "'";
+}
+
 std::string grouped(std::uint64_t number) {
   std::string digits = std::to_string(number);
   for (std::size_t at = digits.size(); at > 3; at -= 3) digits.insert(at - 3, 1, ',');
@@ -149,8 +166,11 @@ std::vector<std::size_t> columns_that_fit(std::span<const std::size_t> widths, s
   return shown_ones;
 }
 
-std::string in_columns(std::span<const std::vector<std::string>> lines) {
-  if (lines.empty()) return {};
+std::string in_columns(std::span<const std::vector<std::string>> cells) {
+  if (cells.empty()) return {};
+  std::vector<std::vector<std::string>> lines(cells.begin(), cells.end());
+  for (auto& line : lines)
+    for (std::string& cell : line) cell = telemetry::plain_line(cell);
   std::vector<std::size_t> widths(lines.front().size());
   for (const auto& line : lines)
     for (std::size_t i = 0; i < std::min(widths.size(), line.size()); ++i)

@@ -32,6 +32,9 @@ void append_base64(std::string& out, std::string_view bytes);
 /// The bytes for a message: in single quotes, escaped, and truncated after 60 bytes.
 [[nodiscard]] std::string shown(std::string_view bytes);
 
+/// The text as one word of a command that is printed for pasting: in single quotes if a shell would interpret it.
+[[nodiscard]] std::string shell_word(std::string_view text);
+
 /// `1234567` as `1,234,567`.
 [[nodiscard]] std::string grouped(std::uint64_t number);
 
@@ -47,7 +50,7 @@ void append_base64(std::string& out, std::string_view bytes);
                                                         std::span<const std::size_t> first_to_go);
 
 /// Aligns the cells of all lines in columns. The first line sets the number of columns. Further cells of other lines
-/// are notes at the end of the line.
-[[nodiscard]] std::string in_columns(std::span<const std::vector<std::string>> lines);
+/// are notes at the end of the line. Control characters in cells are escaped.
+[[nodiscard]] std::string in_columns(std::span<const std::vector<std::string>> cells);
 
 } // namespace quorumd::cli

@@ -2,6 +2,7 @@
 
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
+#include "daemon/kv/command.hpp"
 
 #include <termios.h>
 #include <unistd.h>
@@ -10,6 +11,8 @@
 
 namespace quorumd::cli {
 namespace {
+
+constexpr std::size_t password_bytes_max = kv::request_bytes_max;
 
 /// Hides the typed letters while this object exists.
 class silent_terminal {
@@ -52,8 +55,11 @@ result<std::string> read_password(std::string_view of) {
   std::string password;
   {
     const silent_terminal silent;
-    for (char c = 0; ::read(STDIN_FILENO, &c, 1) == 1 && c != '\n';) password += c;
+    for (char c = 0; ::read(STDIN_FILENO, &c, 1) == 1 && c != '\n' && password.size() <= password_bytes_max;)
+      password += c;
   }
+  if (password.size() > password_bytes_max)
+    return usage("the password of " + shown(of) + " is longer than " + grouped(password_bytes_max) + " bytes");
   if (password.empty())
     return usage("the password of " + shown(of) +
                  " is missing: write NAME:PASSWORD, set QUORUMD_PASSWORD, or give it on standard input");

@@ -2,6 +2,7 @@
 
 #include "config/exit_codes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
+#include "daemon/telemetry/plain_line.hpp"
 
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -61,7 +62,7 @@ void write_message(std::string line) {
 }
 
 void complain(std::string_view message) {
-  if (!messages_are_json) return write_message("quorumd: " + std::string(message));
+  if (!messages_are_json) return write_message("quorumd: " + telemetry::plain_line(message));
   std::string out;
   json_writer(out).begin_object().key("error").text(message).end_object();
   write_message(std::move(out));
@@ -81,7 +82,7 @@ int complain(const error& e) {
 }
 
 void remark(std::string_view message) {
-  if (!messages_are_json) return write_message("quorumd: note: " + std::string(message));
+  if (!messages_are_json) return write_message("quorumd: note: " + telemetry::plain_line(message));
   std::string out;
   json_writer(out).begin_object().key("note").text(message).end_object();
   write_message(std::move(out));
@@ -98,24 +99,20 @@ bool can_ask() {
 }
 
 bool says_yes(std::string_view question) {
-  std::fprintf(stderr, "%.*s [y/N] ", static_cast<int>(question.size()), question.data());
+  std::fprintf(stderr, "%s [y/N] ", telemetry::plain_line(question).c_str());
   std::fflush(stderr);
   std::string answer;
-  for (char c = 0; ::read(STDIN_FILENO, &c, 1) == 1 && c != '\n';) answer += c;
+  for (char c = 0; ::read(STDIN_FILENO, &c, 1) == 1 && c != '\n';)
+    if (answer.size() <= std::strlen("yes")) answer += c;
   return answer == "y" || answer == "Y" || answer == "yes";
 }
 
-result<std::string> read_standard_input() {
-  std::string out;
+result<std::string> read_input_piece() {
   std::array<char, 65536> buffer;
   for (;;) {
     const ssize_t n = ::read(STDIN_FILENO, buffer.data(), buffer.size());
-    if (n == 0) return out;
-    if (n > 0) {
-      out.append(buffer.data(), static_cast<std::size_t>(n));
-    } else if (errno != EINTR) {
-      return usage(std::string("cannot read standard input: ") + std::strerror(errno));
-    }
+    if (n >= 0) return std::string(buffer.data(), static_cast<std::size_t>(n));
+    if (errno != EINTR) return usage(std::string("cannot read standard input: ") + std::strerror(errno));
   }
 }
 

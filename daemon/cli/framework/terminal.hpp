@@ -19,7 +19,8 @@ namespace quorumd::cli {
 void speak_json(bool json);
 [[nodiscard]] bool speaks_json();
 
-/// Prints an error to standard error, after `quorumd: `, or as JSON {"error": …}.
+/// Prints an error to standard error, after `quorumd: `, or as JSON {"error": …}. It may quote a server, so
+/// control characters are escaped, as in notes and questions.
 void complain(std::string_view message);
 /// The same for an error with an exit code, which it returns. JSON includes the code.
 [[nodiscard]] int complain(const error& e);
@@ -35,7 +36,7 @@ void write_message(std::string line);
 /// Prints the question to standard error and reads a line. Returns true if the answer is yes.
 [[nodiscard]] bool says_yes(std::string_view question);
 
-/// Reads all of standard input.
-[[nodiscard]] result<std::string> read_standard_input();
+/// Reads the next piece of standard input, which is empty at the end.
+[[nodiscard]] result<std::string> read_input_piece();
 
 } // namespace quorumd::cli

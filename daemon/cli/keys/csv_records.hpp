@@ -21,6 +21,8 @@ class csv_records {
 
   /// The bytes of the incomplete record.
   [[nodiscard]] std::size_t size() const { return size_; }
+  /// The fields of the incomplete record.
+  [[nodiscard]] std::size_t columns() const { return fields_.size(); }
   /// Whether the input ended inside quotes.
   [[nodiscard]] bool in_quotes() const { return at_ == place::quoted; }
 

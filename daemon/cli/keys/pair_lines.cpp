@@ -12,6 +12,9 @@
 namespace quorumd::cli {
 namespace {
 
+/// More than spreadsheets have. An empty column takes one byte of the file, but dozens in memory.
+constexpr std::size_t columns_max = 65'536;
+
 result<key_value> checked(key_value pair) {
   const std::size_t size = pair.key.size() + pair.value.size();
   if (pair.key.empty()) return usage("the key is empty");
@@ -106,6 +109,8 @@ result<std::optional<std::vector<std::string>>> pair_lines::next_record() {
     if (records_.size() == 0) line_number_ = line_ends_ + 1;
     if (c == '\n') ++line_ends_;
     complete = records_.take(c);
+    if (records_.columns() > columns_max)
+      return usage("line " + std::to_string(line_number_) + ": more than " + grouped(columns_max) + " columns");
   }
   searched_ = begin_;
   if (!complete && finished_ && records_.in_quotes())

@@ -1,5 +1,7 @@
+#include "config/exit_codes.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/keys/kv_output.hpp"
@@ -73,6 +75,19 @@ coro::task<int> put(command_context* s, put_options* o) {
   co_return print(out);
 }
 
+/// Stops at a size that no cluster accepts, with the exit code of a cluster's refusal.
+result<std::string> read_value() {
+  std::string value;
+  while (value.size() <= kv::widest_limits.bytes) {
+    const auto piece = read_input_piece();
+    if (piece.has_error()) return piece.error();
+    if (piece->empty()) return value;
+    value += *piece;
+  }
+  return error(config::exit_code::unavailable, "put: the value is too large: no request may have more than " +
+                                                   grouped(kv::widest_limits.bytes) + " bytes. Nothing was changed");
+}
+
 int run_put(const invocation& in) {
   put_options o{in.argument(0), in.argument(1), in.has("prev-kv"), in.has("hex") ? spelling::hex : spelling::escaped,
                 retry_of(in)};
@@ -88,7 +103,7 @@ int run_put(const invocation& in) {
   if (in.has("hex") && (!o.prev_kv || in.json()))
     return complain(usage("put: --hex only works with --prev-kv and text output"));
   if (o.value == "-") {
-    auto input = read_standard_input();
+    auto input = read_value();
     if (input.has_error()) return complain(input.error());
     o.value = std::move(*input);
   }

@@ -110,10 +110,8 @@ int run_txn(const invocation& in) {
                           "value_base64"));
   if (::isatty(STDIN_FILENO) == 1)
     remark("type compares, an empty line, operations, an empty line, operations otherwise; end with Ctrl-D");
-  const auto text = read_standard_input();
-  if (text.has_error()) return complain(text.error());
-  const auto parsed = parse_txn(*text);
-  if (parsed.has_error()) return complain(usage("txn: " + parsed.error().message()));
+  const auto parsed = read_txn(read_input_piece);
+  if (parsed.has_error()) return complain(error(parsed.error().exit_code(), "txn: " + parsed.error().message()));
   return run_client(in, [&](command_context& s) { return txn(&s, &*parsed, hex, retry_of(in)); });
 }
 

@@ -1,5 +1,6 @@
 #include "daemon/cli/keys/txn_text.hpp"
 
+#include "config/exit_codes.hpp"
 #include "config/utf8.hpp"
 #include "config/values.hpp"
 #include "daemon/cli/framework/escapes.hpp"
@@ -114,32 +115,64 @@ bool has_curly_quotes(std::string_view line) {
   return false;
 }
 
+constexpr std::size_t words_max = 64; // in a line
+/// The largest request with each byte as \xHH, and room for the other words.
+constexpr std::size_t line_bytes_max = 4 * kv::widest_limits.bytes + 4096;
+
 class txn_parser {
  public:
-  result<parsed_txn> parse(std::string_view file) {
-    const std::string in_utf8 = config::to_utf8(file);
-    std::string_view text = in_utf8;
-    std::size_t number = 0;
-    int part = 0;
-    while (!text.empty()) {
-      ++number;
-      const std::size_t end = text.find('\n');
-      std::string_view line = text.substr(0, end);
-      text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
-      if (line.ends_with('\r')) line.remove_suffix(1);
-      if (line.find_first_not_of(" \t") == std::string_view::npos) {
-        ++part;
-        continue;
+  result<parsed_txn> parse(const text_source& next) {
+    config::utf8_converter converter;
+    std::string text; // begins with the line that is not complete yet
+    for (bool ended = false; !ended;) {
+      const auto piece = next();
+      if (piece.has_error()) return piece.error();
+      ended = piece->empty();
+      const std::size_t searched = text.size();
+      converter.feed(text, *piece);
+      if (ended) converter.finish(text);
+      if (ended) text += '\n';
+      std::size_t begin = 0;
+      for (std::size_t end = text.find('\n', searched); end != std::string::npos; end = text.find('\n', begin)) {
+        if (auto taken = take_line(std::string_view(text).substr(begin, end - begin)); taken.has_error())
+          return taken.error();
+        begin = end + 1;
       }
-      if (auto taken = take(part, line); taken.has_error())
-        return usage("line " + std::to_string(number) + ", column " + std::to_string(taken.error().column) + ": " +
-                     taken.error().what + (has_curly_quotes(line) ? ". Type straight quotes, not curly ones" : ""));
+      text.erase(0, begin);
+      if (text.size() > line_bytes_max)
+        return too_large(grouped(kv::widest_limits.bytes) + " bytes of keys and values");
     }
     return std::move(out_);
   }
 
  private:
-  std::string_view keep(std::string bytes) { return out_.bytes.emplace_back(std::move(bytes)); }
+  /// Has the exit code of a cluster's refusal.
+  [[nodiscard]] error too_large(const std::string& limit) const {
+    return {config::exit_code::unavailable, "line " + std::to_string(line_) +
+                                                ": the transaction is too large: none may have more than " + limit +
+                                                ". Nothing was changed. Split it, or use 'quorumd import'"};
+  }
+
+  result<void> take_line(std::string_view line) {
+    if (line.ends_with('\r')) line.remove_suffix(1);
+    if (line.find_first_not_of(" \t") == std::string_view::npos)
+      part_ = std::min(part_ + 1, 3);
+    else if (auto taken = take(part_, line); taken.has_error())
+      return usage("line " + std::to_string(line_) + ", column " + std::to_string(taken.error().column) + ": " +
+                   taken.error().what + (has_curly_quotes(line) ? ". Type straight quotes, not curly ones" : ""));
+    const kv::txn& t = out_.what;
+    if (std::max({t.compares.size(), t.success.size(), t.failure.size()}) > kv::widest_limits.operations)
+      return too_large(grouped(kv::widest_limits.operations) + " compares or operations in a part");
+    if (kept_bytes_ > kv::widest_limits.bytes)
+      return too_large(grouped(kv::widest_limits.bytes) + " bytes of keys and values");
+    ++line_;
+    return {};
+  }
+
+  std::string_view keep(std::string bytes) {
+    kept_bytes_ += bytes.size();
+    return out_.bytes.emplace_back(std::move(bytes));
+  }
 
   reading<void> take(int part, std::string_view line) {
     if (part == 0) return take_compare(line);
@@ -212,6 +245,7 @@ class txn_parser {
     std::vector<placed> words;
     line_reader in(line);
     for (in.skip_space(); !in.at_end(); in.skip_space()) {
+      if (words.size() == words_max) return in.wrong("too many words. Values with spaces need quotes");
       const std::size_t column = in.column();
       const bool quoted = in.at_quote();
       auto word = quoted ? in.quoted_text() : reading<std::string>(std::string(in.word({})));
@@ -301,12 +335,19 @@ class txn_parser {
   }
 
   parsed_txn out_;
+  std::uint64_t line_ = 1;
+  int part_ = 0;
+  std::size_t kept_bytes_ = 0;
 };
 
 } // namespace
 
+result<parsed_txn> read_txn(const text_source& next) {
+  return txn_parser().parse(next);
+}
+
 result<parsed_txn> parse_txn(std::string_view text) {
-  return txn_parser().parse(text);
+  return read_txn([&]() -> result<std::string> { return std::string(std::exchange(text, {})); });
 }
 
 } // namespace quorumd::cli

@@ -4,6 +4,7 @@
 #include "daemon/kv/command.hpp"
 
 #include <deque>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -27,5 +28,10 @@ struct parsed_txn {
 /// Double quotes allow the escapes \t \n \r \" \\ \xHH, single quotes none. Quotes only count at the beginning of a
 /// word. The error names line and column, from 1.
 [[nodiscard]] result<parsed_txn> parse_txn(std::string_view text);
+
+/// Returns the next piece of a text; an empty one at its end.
+using text_source = std::function<result<std::string>()>;
+/// The same for a text in pieces. Reads no further once the transaction is larger than any cluster accepts.
+[[nodiscard]] result<parsed_txn> read_txn(const text_source& next);
 
 } // namespace quorumd::cli

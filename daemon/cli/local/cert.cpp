@@ -5,6 +5,7 @@
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/local/ca_folder.hpp"
+#include "daemon/telemetry/plain_line.hpp"
 #include "wire/tls/authority.hpp"
 #include "wire/tls/pem.hpp"
 
@@ -62,9 +63,9 @@ std::string joined(const std::vector<std::string>& names) {
 
 std::string text_of(const tls::certificate_facts& f) {
   return "subject      " + f.subject + (f.is_authority ? "  (a CA)" : "") + "\nissuer       " + f.issuer +
-         "\nnames        " + joined(f.names) + "\nvalid from   " + tls::time_text(f.begins) + "\nvalid until  " +
-         tls::time_text(f.expires) + "  (" + validity(f) + ")\nkey          " + f.key + "\nserial       " + f.serial +
-         "\nSHA-256      " + f.fingerprint + "\n";
+         "\nnames        " + telemetry::plain_line(joined(f.names)) + "\nvalid from   " + tls::time_text(f.begins) +
+         "\nvalid until  " + tls::time_text(f.expires) + "  (" + validity(f) + ")\nkey          " + f.key +
+         "\nserial       " + f.serial + "\nSHA-256      " + f.fingerprint + "\n";
 }
 
 void write_json(json_writer& w, const tls::certificate_facts& f) {

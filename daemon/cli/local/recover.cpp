@@ -73,7 +73,7 @@ int show(const invocation& in, const survivor& s, const node::directory_contents
   const int code = print(described(s.data_dir, c));
   remark("nothing was changed. If several members survive, use the one with the highest term of its last entry, or, if "
          "the terms are equal, with the highest last entry: quorumd recover --data-dir " +
-         s.data_dir + " --force-new-cluster");
+         shell_word(s.data_dir) + " --force-new-cluster");
   return code;
 }
 

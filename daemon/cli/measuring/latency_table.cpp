@@ -3,6 +3,7 @@
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/measuring/timing_table.hpp"
+#include "daemon/telemetry/plain_line.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -115,7 +116,8 @@ class node_table {
     part("encode", get("put.encode"));
     part("sync here", get("put.sync"));
     for (const auto& d : now_.distributions)
-      if (d.name == "peer.acknowledged") part("acknowledged by " + d.of, get("peer.acknowledged", d.of));
+      if (d.name == "peer.acknowledged")
+        part("acknowledged by " + telemetry::plain_line(d.of), get("peer.acknowledged", d.of));
     stage(lines, at, "apply", get("put.apply"));
     stage(lines, at, "answer", get("put.answer"));
     stage(lines, at, "reply", get("client.reply"));
@@ -162,7 +164,7 @@ class node_table {
     double scale = 0;
     for (const auto& d : now_.distributions) {
       if (d.name.empty() || std::find(names.begin(), names.end(), d.name) == names.end()) continue;
-      line l{.label = d.of.empty() ? d.name : d.name + " " + d.of,
+      line l{.label = telemetry::plain_line(d.of.empty() ? d.name : d.name + " " + d.of),
              .values = measured(now_, earlier_, d.name, d.of),
              .unit = d.unit};
       if (l.values.count() == 0) continue;

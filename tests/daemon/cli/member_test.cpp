@@ -326,4 +326,11 @@ TEST_CASE("the voters after a change of the members") {
   CHECK(order_mistake({"list", "--yes"}) == "member list: --yes only works with a change of the members");
 }
 
+TEST_CASE("an address that a member names adds nothing to a command for pasting") {
+  client::members_reply m = four();
+  for (client::member_row& r : m.rows) r.client_address = "h';$(id)\n:1";
+  const client::member_change add{.action = member_action::add, .members = {spec("n5", "h:2")}};
+  CHECK(join_commands(add, m, "h:2379").front().starts_with(R"(quorumd serve --join 'h'\'';$(id)\x0a:1' --set )"));
+}
+
 } // namespace quorumd::cli

@@ -170,4 +170,10 @@ TEST_CASE("pairs round trip") {
   }
 }
 
+TEST_CASE("a row of nothing but separators is refused before it fills the memory") {
+  CHECK(read_all(pair_format::csv, "a,1" + std::string(16'384, ',') + "\n", 4096) == std::vector<std::string>{"a=1"});
+  CHECK(read_all(pair_format::csv, "a,1" + std::string(100'000, ','), 4096) ==
+        std::vector<std::string>{"line 1: more than 65,536 columns"});
+}
+
 } // namespace quorumd::cli

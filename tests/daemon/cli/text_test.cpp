@@ -119,4 +119,10 @@ TEST_CASE("columns") {
   CHECK(in_columns({}).empty());
 }
 
+TEST_CASE("no control character of a key or a cell reaches the terminal") {
+  CHECK(escaped("\xc2\x9b\xc2\xa0") == "\\xc2\\x9b\xc2\xa0");
+  const std::vector<std::vector<std::string>> cells{{"a\nb", "\x1b[2J"}, {"c\\t", "d"}};
+  CHECK(in_columns(cells) == "a\\x0ab  \\x1b[2J\nc\\t     d\n");
+}
+
 } // namespace quorumd::cli
