@@ -39,7 +39,7 @@ constexpr etcd_flag_row etcd_flag_rows[]{
     {"cert-file key-file", mapped, "`tls.cert`, `tls.key`"},
     {"trusted-ca-file", mapped, "`tls.client_ca`. Clients then need a certificate, as in etcd"},
     {"client-cert-auth?", mapped, "`tls.client_user`: the common name is the user"},
-    {"client-cert-allowed-hostname", mapped, "`tls.client_names`"},
+    {"client-cert-allowed-cn client-cert-allowed-hostname", mapped, "`tls.client_names`"},
     {"peer-cert-file peer-key-file peer-trusted-ca-file", mapped, "`tls.member_cert`, `tls.member_key`, `tls.ca`"},
     {"peer-cert-allowed-cn peer-cert-allowed-hostname", mapped, "`tls.member_names`"},
     {"client-crl-file peer-crl-file", mapped, "`tls.crl`"},

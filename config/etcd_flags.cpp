@@ -93,8 +93,6 @@ class flag_reader {
   void take_node(const std::string& name, const yaml_node& n) {
     std::string value = n.text;
     for (const yaml_node& item : n.children) value += (value.empty() ? "" : ",") + item.text;
-    if (name == "client-cert-allowed-cn" && !value.empty())
-      return found_.push_back(mistake_at(n.key_at, "expected allowed-hostname, which also matches common names here"));
     take_or_note(name, value, n.key_at);
   }
 

@@ -103,6 +103,15 @@ class flag_translator {
     const auto parts = parts_of(both, ',');
     file_.set(key, flag, std::vector<std::string>(parts.begin(), parts.end()));
   }
+  /// Each of the two flags allows one kind of name in a certificate.
+  void copy_names(const char* key, const char* common_names, const char* hosts) {
+    std::vector<std::string> names;
+    for (const auto& [flag, kind] : {std::pair(common_names, "cn:"), {hosts, "host:"}}) {
+      const std::string list = flags_.text(flag);
+      for (const std::string_view name : parts_of(list, ',')) names.push_back(kind + std::string(name));
+    }
+    file_.set(key, flags_.has(common_names) ? common_names : hosts, names);
+  }
 
   std::uint64_t number(const char* flag, std::uint64_t otherwise = 0) {
     const auto n = flags_.has(flag) ? parse_count(flags_.text(flag)) : otherwise;
@@ -234,7 +243,7 @@ class flag_translator {
     } else if (flags_.has("client-cert-auth") && flags_.has("cert-file")) {
       wrong("client-cert-auth", "expected --trusted-ca-file beside it");
     }
-    copy_lists("tls.client_names", "client-cert-allowed-hostname");
+    copy_names("tls.client_names", "client-cert-allowed-cn", "client-cert-allowed-hostname");
     copy_lists("tls.crl", "client-crl-file", "peer-crl-file");
     copy_lists("tls.ciphers", "cipher-suites");
     const std::string lowest = flags_.text("tls-min-version", "TLS1.2");
@@ -249,7 +258,7 @@ class flag_translator {
       if (!flags_.has(flag)) wrong(flag, "expected a file, because the peer URLs have https");
       copy(key, flag);
     }
-    copy_lists("tls.member_names", "peer-cert-allowed-cn", "peer-cert-allowed-hostname");
+    copy_names("tls.member_names", "peer-cert-allowed-cn", "peer-cert-allowed-hostname");
     file_.set("tls.members_by_host", "peer-cert-file", "true");
   }
 

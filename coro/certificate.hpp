@@ -2,9 +2,7 @@
 
 #include "coro/net.hpp"
 
-#include <algorithm>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace quorumd::coro {
@@ -14,10 +12,6 @@ struct certificate {
   std::string common_name;
   std::vector<std::string> names; ///< DNS names and IP addresses of the subject alternative name
   std::string user;               ///< the user that its owner acts as; empty: none
-
-  [[nodiscard]] bool names_host(std::string_view name) const {
-    return std::find(names.begin(), names.end(), name) != names.end();
-  }
 };
 
 /// Implemented by streams that speak TLS.

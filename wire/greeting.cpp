@@ -3,6 +3,9 @@
 #include <boost/asio/error.hpp>
 #include <boost/system/system_error.hpp>
 
+#include <map>
+#include <set>
+#include <string_view>
 #include <utility>
 
 namespace quorumd::wire {
@@ -15,6 +18,10 @@ std::string describe_io(const error_code& error) {
                                           : error.message();
 }
 
+std::string host_of(const std::string& address) {
+  return address.substr(0, address.rfind(':'));
+}
+
 const char* const late = "no greeting within the time limit";
 
 } // namespace
@@ -24,6 +31,7 @@ greeting::greeting(list& all, coro::time_point deadline, std::unique_ptr<coro::s
     , place_(all.insert(all.end(), this))
     , deadline_(deadline)
     , stream_(std::move(s))
+    , host_(host_of(stream_->remote()))
     , reader_(control_frame_max, read_bytes) {}
 
 greeting::~greeting() {
@@ -36,6 +44,24 @@ bool greeting::expire(coro::time_point now) {
   expired_ = true;
   stream_->close();
   return true;
+}
+
+void greeting::make_room(const list& all, const std::vector<member>& members) {
+  std::set<std::string> of_members;
+  for (const member& m : members) of_members.insert(host_of(m.address));
+  std::map<std::string_view, std::size_t> streams_of;
+  for (const greeting* g : all)
+    if (!g->expired_) ++streams_of[g->host_];
+  greeting* chosen = nullptr;
+  std::pair<std::size_t, bool> highest;
+  for (greeting* g : all) {
+    if (g->expired_ || !g->stream_) continue;
+    const std::pair rank(streams_of[g->host_], !of_members.contains(g->host_));
+    if (rank <= highest) continue;
+    highest = rank;
+    chosen = g;
+  }
+  if (chosen != nullptr) chosen->expire(coro::time_point::max());
 }
 
 coro::task<greeting::heard> greeting::listen() {

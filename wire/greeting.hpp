@@ -13,6 +13,7 @@
 #include <memory>
 #include <string>
 #include <variant>
+#include <vector>
 
 namespace quorumd::wire {
 
@@ -40,6 +41,10 @@ class greeting {
   /// Returns whether it did so now.
   bool expire(coro::time_point now);
 
+  /// Closes one stream of a full list, so that a new one has room. The oldest stream of the host with the most streams
+  /// gives way, so a flood from one host displaces only itself. Among equals, the hosts of `members` stay longest.
+  static void make_room(const list& all, const std::vector<member>& members);
+
   [[nodiscard]] const std::string& remote() const { return stream_->remote(); }
   [[nodiscard]] coro::stream& stream() { return *stream_; }
   /// Hands over the stream, and the reader with bytes after the greeting.
@@ -55,6 +60,7 @@ class greeting {
   coro::time_point deadline_;
   bool expired_ = false;
   std::unique_ptr<coro::stream> stream_;
+  std::string host_; ///< of the other end
   frame_reader reader_;
 };
 

@@ -69,6 +69,7 @@ struct local_identity {
   std::vector<member> members; ///< with this node
   log_index members_index;     ///< index of the change of members that defined them; 0: the configuration file
   bool proof_by_host = false;  ///< a member's certificate may name the host of its address instead of the member
+  bool trusts_unknown = false; ///< over TLS, a node that claims to be a new member needs no known one to confirm it
 };
 
 /// The first message in each direction.

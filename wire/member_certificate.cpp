@@ -1,6 +1,7 @@
 #include "wire/member_certificate.hpp"
 
 #include "coro/certificate.hpp"
+#include "wire/host_names.hpp"
 
 #include <algorithm>
 
@@ -9,9 +10,7 @@ namespace {
 
 bool covers_host_of(const coro::certificate& c, const member& m) {
   const auto at = coro::parse_endpoint(m.address);
-  if (!at) return false;
-  const std::size_t dot = at->host.find('.');
-  return c.names_host(at->host) || (dot != std::string::npos && c.names_host("*" + at->host.substr(dot)));
+  return at && covers_host(c, at->host);
 }
 
 } // namespace
@@ -27,8 +26,9 @@ std::optional<std::string> check_certificate(const coro::stream& s, const local_
   if (known != self.members.end() && known->name == known->address)
     if (const auto at = coro::parse_endpoint(known->address)) wanted = at->host;
   const coro::certificate* const c = tls->peer_certificate();
-  if (c != nullptr && c->names_host(wanted)) return std::nullopt;
-  // This node does not know the address of a member that was added while it was away.
+  if (c != nullptr && has_name(*c, wanted)) return std::nullopt;
+  // This node does not know the address of a member that was added while it was away. The transport asks a known
+  // member for it.
   if (c != nullptr && self.proof_by_host && (known == self.members.end() || covers_host_of(*c, *known)))
     return std::nullopt;
   std::string names;

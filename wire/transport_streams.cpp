@@ -33,23 +33,39 @@ bool lists(const std::vector<member>& members, node_id id) {
   return std::ranges::count(members, id, &member::id) != 0;
 }
 
+/// Checks the certificate against a member of `members`, which `self` may not have applied yet.
+std::optional<std::string> check_listed(const coro::stream& s, const local_identity& self, std::vector<member> members,
+                                        node_id id) {
+  if (is_encrypted(s) && !lists(members, id)) return "it is no longer a member of the cluster";
+  local_identity told;
+  told.members = std::move(members);
+  told.proof_by_host = self.proof_by_host;
+  return check_certificate(s, told, id, {});
+}
+
+/// Why the other end is not the member that was dialed. It needs no word of the other end.
+std::optional<std::string> check_dialed(const coro::stream& s, const local_identity& self,
+                                        const std::vector<member>& reachable, node_id id) {
+  return check_listed(s, self, lists(self.members, id) ? self.members : reachable, id);
+}
+
 } // namespace
 
+/// The caller has checked the certificate.
 std::optional<std::string> transport::impl::objection(const coro::stream& s, const hello& other, node_id dialed) {
   if (auto reason = check_hello(options_.self, other, dialed)) return reason;
-  if (auto reason = check_certificate(s, options_.self, other.id, other.name)) return reason;
   if (auto reason = objection_to_stranger(s, other)) return reason;
   return handler_.check_incarnation(other.id, other.incarnation, other.members_index);
 }
 
-/// Any client with a certificate of the CA could claim a later change of members. So a known member must confirm it.
+/// Any node with a certificate of the CA could claim a later change of members. So a known member must confirm it.
 /// The stranger dials again meanwhile.
 std::optional<std::string> transport::impl::objection_to_stranger(const coro::stream& s, const hello& other) {
-  if (!is_encrypted(s) || options_.self.proof_by_host || lists(options_.self.members, other.id)) return std::nullopt;
-  local_identity told;
-  told.members = reachable_;
-  for (const auto& p : peers) told.members.insert(told.members.end(), p->vouches_for.begin(), p->vouches_for.end());
-  if (lists(told.members, other.id)) return check_certificate(s, told, other.id, other.name);
+  if (!is_encrypted(s) || lists(options_.self.members, other.id)) return std::nullopt;
+  std::vector<member> told = reachable_;
+  for (const auto& p : peers) told.insert(told.end(), p->vouches_for.begin(), p->vouches_for.end());
+  if (lists(told, other.id)) return check_listed(s, options_.self, std::move(told), other.id);
+  if (options_.self.trusts_unknown) return std::nullopt;
   for (const auto& p : peers)
     if (!p->address.empty() && !std::exchange(p->is_asked, true)) tasks_.spawn(run_question(p.get()));
   return "no member that " + options_.self.name + " knows has confirmed yet that " + other.name + " is a member";
@@ -68,7 +84,7 @@ coro::task<void> transport::impl::ask_for_members(transport_peer* p) {
   if (!at) co_return;
   coro::task<boost::system::result<stream_ptr>> come = net_.connect(loop, *at, options_.connect_timeout);
   boost::system::result<stream_ptr> connected = co_await std::move(come);
-  if (!connected || check_certificate(**connected, options_.self, p->id, {})) co_return;
+  if (!connected || check_dialed(**connected, options_.self, reachable_, p->id)) co_return;
   greeting g(greetings_, loop.now() + options_.handshake_timeout, std::move(*connected), greeting_read_bytes);
   byte_buffer words;
   encode_hello(words, {});
@@ -158,9 +174,8 @@ coro::task<void> transport::impl::run_listener(coro::acceptor* acceptor) {
     } else if (accepted_.size() >= 2 * options_.handshakes_max) {
       (*accepted)->close(); // those that gave way have not ended yet
     } else {
-      // Strangers that never finish a greeting must not keep a member out: the oldest gives way.
-      for (auto g = accepted_.begin(); accepted_.size() >= options_.handshakes_max && g != accepted_.end(); ++g)
-        if ((*g)->expire(coro::time_point::max())) break;
+      // Strangers that never finish a greeting must not keep a member out.
+      if (accepted_.size() >= options_.handshakes_max) greeting::make_room(accepted_, reachable_);
       tasks_.spawn(run_greeting(std::move(*accepted)));
     }
   }
@@ -193,7 +208,10 @@ coro::task<void> transport::impl::answer(greeting& g, hello other) {
     co_await std::move(said);
     co_return;
   }
-  std::optional<std::string> reason = objection(g.stream(), other, node_id());
+  // The certificate comes first: the other refusals tell of the cluster, and one of them stops a node.
+  std::optional<std::string> reason = check_certificate(g.stream(), options_.self, other.id, other.name);
+  const log_index removed_at = reason ? log_index() : removed_by(options_.self, other);
+  if (!reason) reason = objection(g.stream(), other, node_id());
   goodbye::cause why = goodbye::cause::refused;
   transport_peer* p = find(other.id);
   if (!reason && p == nullptr) { // the other node may know a newer change of members
@@ -209,7 +227,7 @@ coro::task<void> transport::impl::answer(greeting& g, hello other) {
     if (p->current && !p->current->ended()) p->current->probe();
   }
   if (reason) {
-    coro::task<void> refused = refuse(g, other.id, {why, std::move(*reason), removed_by(options_.self, other)});
+    coro::task<void> refused = refuse(g, other.id, {why, std::move(*reason), removed_at});
     co_await std::move(refused);
     co_return;
   }
@@ -285,6 +303,12 @@ coro::task<bool> transport::impl::dial(transport_peer* p) {
 /// Returns true if the member has a stream afterwards, this one or another.
 coro::task<bool> transport::impl::greet(transport_peer* p, stream_ptr s) {
   greeting g(greetings_, loop.now() + options_.handshake_timeout, std::move(s), greeting_read_bytes);
+  // Only the member itself hears the greeting, and only its answer counts.
+  if (std::optional<std::string> reason = check_dialed(g.stream(), options_.self, reachable_, p->id)) {
+    coro::task<void> refused = refuse(g, p->id, {goodbye::cause::refused, std::move(*reason), {}});
+    co_await std::move(refused);
+    co_return p->has_stream();
+  }
   byte_buffer words;
   encode_hello(words, make_hello(options_.self, p->id));
   coro::task<std::string> said = g.say(std::move(words));
@@ -306,7 +330,10 @@ coro::task<bool> transport::impl::greet(transport_peer* p, stream_ptr s) {
     if (news(p->dial_complaint, error)) observer_.on_dial_failed(p->id, p->address, error);
     co_return p->has_stream();
   }
-  if (std::optional<std::string> reason = objection(g.stream(), *other, p->id)) {
+  // The members may have changed during the wait.
+  std::optional<std::string> reason = check_certificate(g.stream(), options_.self, p->id, other->name);
+  if (!reason) reason = objection(g.stream(), *other, p->id);
+  if (reason) {
     coro::task<void> refused = refuse(g, p->id, {goodbye::cause::refused, std::move(*reason), {}});
     co_await std::move(refused);
     co_return false;

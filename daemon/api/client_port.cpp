@@ -15,6 +15,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
@@ -114,6 +115,8 @@ coro::task<void> client_port::run_accepting(std::shared_ptr<coro::acceptor> a, j
     place& p = *places_[next_place_++ % places_.size()];
     auto accepted = co_await a->accept(p.loop);
     if (accepted) {
+      const bool waits = !watched && coro::as_secured(**accepted) != nullptr;
+      while (waits && handshakes_are_full()) co_await home_.timers().sleep_for(pause_while_leaving);
       if (watched)
         admit_watched(p, std::move(*accepted));
       else
@@ -213,8 +216,11 @@ void client_port::look_after_all(place& p) {
   const bool scarce = !p.arriving.empty() && places_are_scarce();
   for (newcomer* n : p.arriving) {
     const bool in_the_way = scarce && now - n->since >= handshake_while_scarce && coro::as_secured(n->stream);
-    if (now < n->until && !in_the_way) continue;
-    observer_.bad_client(n->stream.remote(), "it sent no complete request within limits.handshake_timeout");
+    if ((now < n->until && !in_the_way) || std::exchange(n->dismissed, true)) continue;
+    observer_.bad_client(n->stream.remote(),
+                         now < n->until
+                             ? "its TLS handshake and first request took over a second while places were scarce"
+                             : "it sent no complete request within limits.handshake_timeout");
     n->stream.close();
   }
   for (connection* c : p.open) c->look_after(now, places_are_scarce());
@@ -255,12 +261,14 @@ coro::task<std::unique_ptr<connection>> client_port::welcome(place* p, std::uniq
   newcomer here{.stream = *s, .since = now, .until = now + o.handshake_timeout};
   std::array<std::byte, first_bytes> first{};
   const auto among = p->arriving.insert(p->arriving.end(), &here);
+  const std::optional<counted> shaking = coro::as_secured(*s) != nullptr ? enter(handshakes_, SIZE_MAX) : std::nullopt;
   auto reading = coro::transfer_all<std::byte>(s.get(), first);
   const coro::transferred read = co_await std::move(reading);
   const boost::system::error_code silent = read.error;
   const spoken protocol = protocol_of(first);
   if (!silent && protocol == spoken::invitation && !o.only_watched) co_await hand_out_invitation(p, s.get());
   p->arriving.erase(among);
+  if (here.dismissed) co_return nullptr;
   if (silent && silent != boost::asio::error::eof && coro::as_secured(*s))
     observer_.bad_client(s->remote(), silent.message());
   if (silent || p->closing) co_return nullptr;

@@ -38,7 +38,10 @@ class client_port {
     std::size_t local_clients_more =
         32; ///< further connections from this machine, so that the operator can always connect
     std::size_t health_clients_more = 16; ///< further connections that may only ask for health or status
-    std::size_t inflight_max = 65'536;    ///< requests of all clients
+    /// Connections with TLS that have sent no request yet. OpenSSL may hold 250 KB for each. While there are so many,
+    /// further ones wait in the kernel's queue.
+    std::size_t handshakes_max = 4096;
+    std::size_t inflight_max = 65'536;                              ///< requests of all clients
     std::size_t queues_bytes_max = std::size_t{256} * 1024 * 1024;  ///< for requests and replies of all clients
     std::size_t watches_bytes_max = std::size_t{256} * 1024 * 1024; ///< for watches and waiting calls of all clients
   };
@@ -87,6 +90,7 @@ class client_port {
     coro::stream& stream;
     coro::time_point since;
     coro::time_point until; ///< when it is closed if it stays silent
+    bool dismissed = false; ///< it was closed and logged
   };
   /// The connections of one loop.
   struct place {
@@ -134,7 +138,10 @@ class client_port {
                                                                 session_options o);
   [[nodiscard]] coro::task<void> hand_out_invitation(place* p, coro::stream* s);
   void look_after_all(place& p);
-  [[nodiscard]] bool places_are_scarce() const { return connections_.load() * 8 > options_.clients_max * 7; }
+  [[nodiscard]] bool handshakes_are_full() const { return handshakes_.load() >= options_.handshakes_max; }
+  [[nodiscard]] bool places_are_scarce() const {
+    return connections_.load() * 8 > options_.clients_max * 7 || handshakes_are_full();
+  }
   coro::task<void> tell_connections(void (connection::*what)());
 
   coro::loop& home_;
@@ -154,6 +161,7 @@ class client_port {
   std::atomic<std::size_t> connections_{0};
   std::atomic<std::size_t> health_connections_{0};
   std::atomic<std::size_t> watched_connections_{0};
+  std::atomic<std::size_t> handshakes_{0};
   std::atomic<std::size_t> leaving_{0};
 };
 

@@ -19,7 +19,7 @@
 #include "daemon/server/manners.hpp"
 #include "daemon/server/open_files.hpp"
 #include "daemon/server/options.hpp"
-#include "daemon/server/reload.hpp"
+#include "daemon/server/reloader.hpp"
 #include "daemon/server/security.hpp"
 #include "daemon/server/stop_signals.hpp"
 #include "daemon/telemetry/collector.hpp"
@@ -40,7 +40,6 @@
 #include <future>
 #include <memory>
 #include <optional>
-#include <sstream>
 #include <utility>
 #include <vector>
 
@@ -50,9 +49,8 @@ namespace {
 using config::exit_code::ok;
 
 constexpr std::chrono::seconds start_extension{30};
-constexpr std::chrono::seconds repair_extension{90};   ///< members may need up to a minute to send something
-constexpr std::chrono::seconds stop_margin{15};        ///< time after shutdown.grace until systemd kills the process
-constexpr std::chrono::seconds look_at_files_every{2}; ///< certificates, keys, revocation lists
+constexpr std::chrono::seconds repair_extension{90}; ///< members may need up to a minute to send something
+constexpr std::chrono::seconds stop_margin{15};      ///< time after shutdown.grace until systemd kills the process
 /// How long to wait until names and addresses to listen on exist.
 constexpr std::chrono::seconds listen_patience{30};
 
@@ -82,8 +80,7 @@ class server {
     int signal = catch_up();
     if (signal == 0) {
       boost::asio::co_spawn(home().get_executor(), serve_clients(), boost::asio::use_future).get();
-      while (signal == 0 && (node_->is_joining() || (manners_.waits_for_leader() && !node_->leader().known())))
-        signal = signals_.wait_for(std::chrono::milliseconds(10));
+      signal = wait_until_ready();
     }
     if (signal == 0) {
       announce();
@@ -114,9 +111,9 @@ class server {
   /// recovery survives an interruption like a crash.
   ended_with recover() {
     const coro::time_point began = clock_.now();
-    auto recovering = std::async(std::launch::async, [this] { return open_node(); });
+    auto recovering = std::async(std::launch::async, [this, s = settings_] { return open_node(s); });
     while (recovering.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
-      const int signal = signals_.wait_for(std::chrono::milliseconds(20));
+      const int signal = wait_for_signal(std::chrono::milliseconds(20));
       if (signal == 0) continue;
       tell_stopping(signal);
       spdlog::info("stopped during recovery; the next start repeats it");
@@ -136,7 +133,8 @@ class server {
     return std::nullopt;
   }
 
-  storage::result<void> open_node() {
+  /// `s` is a copy, because the main thread may reload the settings meanwhile.
+  storage::result<void> open_node(const config::settings& s) {
     node::node_seams seams{.group_loop = home(),
                            .network_loop = network_loop(),
                            .clock = clock_,
@@ -154,11 +152,11 @@ class server {
         .snapshot = [this](std::uint64_t done,
                            std::uint64_t total) { tell_progress("loading the snapshot", done, total); },
         .log = [this](std::uint64_t done, std::uint64_t total) { tell_progress("replaying the log", done, total); }};
-    if (auto upgraded = upgrade_directory(); !upgraded) return upgraded;
-    node::node_options options = node_options_of(settings_);
+    if (auto upgraded = upgrade_directory(s.node.data_dir.string()); !upgraded) return upgraded;
+    node::node_options options = node_options_of(s);
     options.transport.handshakes_max = open_files_.strangers;
-    if (settings_.cluster.joins())
-      if (auto joined = join_cluster_of(settings_, options); !joined) return joined;
+    if (s.cluster.joins())
+      if (auto joined = join_cluster_of(s, options); !joined) return joined;
     options.group.id_of = [cluster = options.self.cluster_name](std::string_view name, log_index changed_at) {
       return member_id(cluster, name, changed_at);
     };
@@ -168,8 +166,7 @@ class server {
     return {};
   }
 
-  storage::result<void> upgrade_directory() {
-    const std::string place = settings_.node.data_dir.string();
+  storage::result<void> upgrade_directory(const std::string& place) {
     const auto kept = node::directory_upgrade(files_, entropy_, place, [this](std::uint64_t done, std::uint64_t total) {
                         tell_progress("upgrading the data directory", done, total);
                       }).run();
@@ -237,6 +234,7 @@ class server {
     profiler_ = std::make_unique<profile::gperf_profiler>(home());
     clients_->set_profiler(*profiler_);
     collector_->set_exposed_ports(exposures(settings_).size());
+    for (const std::string& warning : exposures(settings_)) spdlog::warn("{}", warning);
     for (const std::string& unknown : admins_.add(settings_.admin.users, settings_.admin.groups))
       spdlog::warn("{}", unknown);
 
@@ -289,7 +287,7 @@ class server {
         spdlog::warn("{}: cannot listen on {} yet: {}. Trying for {} s", key, at.text(), error.message(),
                      listen_patience.count());
       manager_.extend_start(start_extension);
-      if (const int signal = signals_.wait_for(std::chrono::milliseconds(250)); signal != 0) {
+      if (const int signal = wait_for_signal(std::chrono::milliseconds(250)); signal != 0) {
         tell_stopping(signal);
         return ok;
       }
@@ -322,8 +320,23 @@ class server {
           boost::asio::co_spawn(home().get_executor(), catch_up_for(step), boost::asio::use_future).get();
       if (done) return 0;
       if (std::exchange(before, applied) != applied) manager_.extend_start(start_extension);
-      if (const int signal = signals_.wait_for(std::chrono::milliseconds(0)); signal != 0) return signal;
+      if (const int signal = wait_for_signal(std::chrono::milliseconds(0)); signal != 0) return signal;
     }
+  }
+
+  /// A node that joined is ready when it has caught up, which may take long. Returns a signal that came meanwhile, or
+  /// 0.
+  int wait_until_ready() {
+    if (node_->is_joining()) spdlog::info("catching up with the cluster. Until then, this member serves no data");
+    coro::time_point extend_at = clock_.now();
+    while (node_->is_joining() || (manners_.waits_for_leader() && !node_->leader().known())) {
+      if (node_->is_joining() && node_->leader().known() && clock_.now() >= extend_at) {
+        manager_.extend_start(start_extension);
+        extend_at = clock_.now() + start_extension / 3;
+      }
+      if (const int signal = wait_for_signal(std::chrono::milliseconds(10)); signal != 0) return signal;
+    }
+    return 0;
   }
 
   coro::task<std::pair<bool, log_index>> catch_up_for(coro::duration at_most) {
@@ -351,7 +364,6 @@ class server {
   }
 
   void announce() {
-    for (const std::string& warning : exposures(settings_)) spdlog::warn("{}", warning);
     const config::tls_settings& t = settings_.tls;
     const bool needs_certificates =
         t.clients == config::tls_use::required && t.client_certs == config::tls_use::required;
@@ -364,29 +376,26 @@ class server {
   }
 
   int wait_for_stop() {
-    for (;;) {
-      const auto at_most = security_.any() || settings_.auth.has_jwt() ? look_at_files_every : std::chrono::hours(24);
-      const int signal = signals_.wait(at_most);
-      if (signal != 0 && signal != SIGHUP) return signal;
-      reloaded done = signal == SIGHUP ? reload_all() : reloaded();
-      security_.look(done);
-      jwt_.look(settings_.auth, done);
-      std::istringstream report(done.report);
-      for (std::string line; std::getline(report, line);)
-        audit_.add({.action = "reload", .object = line, .error = done.refused ? "a part was refused" : ""});
-    }
+    announced_ = true;
+    for (;;)
+      if (const int signal = wait_for_signal(reloader_.idle_for()); signal != 0) return signal;
   }
 
-  reloaded reload_all() {
-    manager_.reloading();
-    reloaded done = reload(settings_, reread_);
-    if (done.admins) reload_admins();
-    security_.reload(settings_.tls, done);
-    jwt_.reload(settings_.auth, done);
-    clients_->invited().set_terms(join_token::terms_of(settings_.tls));
-    telemetry::set_log_level(settings_.log.level);
-    manager_.ready("serving clients at " + settings_.listen.client.text());
-    return done;
+  /// Returns a signal that stops the daemon, or 0. Every wait of the main thread is this one, because a start may wait
+  /// for other members, which in turn wait for this node's new certificate.
+  int wait_for_signal(std::chrono::milliseconds at_most) {
+    const int signal = signals_.wait(at_most);
+    if (signal != 0 && signal != SIGHUP) return signal;
+    if (signal == SIGHUP) reload_all();
+    reloader_.look();
+    return 0;
+  }
+
+  void reload_all() {
+    if (announced_) manager_.reloading(); // systemd would take the end of a reload for the end of the start
+    if (reloader_.reload_all().admins) reload_admins();
+    if (clients_) clients_->invited().set_terms(join_token::terms_of(settings_.tls));
+    if (announced_) manager_.ready("serving clients at " + settings_.listen.client.text());
   }
 
   void reload_admins() {
@@ -424,11 +433,12 @@ class server {
     return code;
   }
 
-  config::settings settings_; ///< in force; belongs to the main thread once the loops run
+  config::settings settings_; ///< in force; belongs to the main thread
   const reread& reread_;
   const file_shares open_files_;
   manners& manners_;
   int stopped_by_ = 0;
+  bool announced_ = false;     ///< systemd has heard that the node is ready
   const stop_signals signals_; // created before any thread
   telemetry::service_manager manager_;
   coro::steady_clock clock_;
@@ -437,6 +447,7 @@ class server {
   security security_{network_};
   jwt_files jwt_;
   audit_log audit_{settings_.audit, settings_.node.name};
+  reloader reloader_{settings_, reread_, security_, jwt_, audit_};
   storage::posix_files files_{storage::posix_files::owner::directory};
   log_observer observer_{node_options_of(settings_).self.members, node_options_of(settings_).group.initial, audit_};
   std::vector<std::unique_ptr<coro::loop>> loops_;

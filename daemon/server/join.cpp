@@ -1,9 +1,11 @@
 #include "daemon/server/join.hpp"
 
 #include "consensus/storage/data_directory.hpp"
+#include "coro/certificate.hpp"
 #include "coro/loop.hpp"
 #include "daemon/client/client.hpp"
 #include "wire/greeting.hpp"
+#include "wire/host_names.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_future.hpp>
@@ -35,6 +37,13 @@ coro::task<void> end_when_late(coro::loop* l, wire::greeting* g) {
   g->expire(l->now());
 }
 
+/// The new node knows no member's name yet, so the host is all that a certificate can prove.
+bool may_be_at(const coro::stream& s, const std::string& host) {
+  const coro::secured* const tls = coro::as_secured(s);
+  if (tls == nullptr || !tls->encrypted()) return true;
+  return tls->peer_certificate() != nullptr && wire::covers_host(*tls->peer_certificate(), host);
+}
+
 /// Asks a member at its peer address. Without an answer, `why` gets the reason.
 coro::task<std::optional<coro::endpoint>> client_address_of(coro::loop* l, coro::network* n, coro::endpoint peer,
                                                             std::string* why) {
@@ -43,6 +52,11 @@ coro::task<std::optional<coro::endpoint>> client_address_of(coro::loop* l, coro:
   *why = coro::to_string(peer) + ": ";
   if (!dialed) {
     *why += dialed.error().message();
+    co_return std::nullopt;
+  }
+  if (!may_be_at(**dialed, peer.host)) {
+    *why +=
+        "its certificate is not for " + peer.host + ". Name a host of the member's certificate in cluster.join_peers";
     co_return std::nullopt;
   }
   wire::greeting::list alone;

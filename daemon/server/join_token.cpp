@@ -12,9 +12,9 @@
 
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 
 namespace quorumd::daemon {
 namespace {
@@ -56,9 +56,9 @@ tls::loaded<tls::invitation> fetch_invitation(const join_token& token, const con
   const coro::steady_clock clock;
   coro::loop loop("invitation", clock);
   coro::asio_network plain;
-  tls::secure_network network(
-      plain,
-      {.client = token.clients == config::tls_use::off ? nullptr : std::make_shared<tls::live_context>(*context)});
+  tls::secure_network network(plain, {.client = token.terms.clients == config::tls_use::off
+                                                    ? nullptr
+                                                    : std::make_shared<tls::live_context>(*context)});
   loop.start();
   auto asking = exchange_once(&loop, &network, {member.host, member.port},
                               std::string(tls::invitation_greeting) + tls::invitation_proof(token.secret));
@@ -79,6 +79,7 @@ tls::loaded<tls::invitation> fetch_invitation(const join_token& token, const con
 } // namespace
 
 std::string join_token::terms_of(const config::tls_settings& s) {
+  // tls.trust_unknown_members is for one start of one node, so a new member must not copy it.
   const bool more = !s.client_ca.empty() || !s.crl.empty() || !s.client_names.empty() || !s.member_names.empty() ||
                     s.members_by_host || s.only_v1_3 || !s.ciphers.empty() ||
                     s.client_user != config::tls_user::common_name;
@@ -98,19 +99,7 @@ std::optional<join_token> join_token::parse(std::string_view text) {
   const std::string_view secret = text.substr(terms_digits + 1);
   if (secret.size() != tls::invitation_secret_digits) return std::nullopt;
   const auto use = [text](std::size_t i) { return static_cast<config::tls_use>(text[i] - '0'); };
-  return join_token{use(0), use(1), use(2), text[3] != '0', std::string(secret)};
-}
-
-std::vector<std::string> join_token::settings(const std::filesystem::path& data_dir) const {
-  const auto word = [](config::tls_use u) {
-    return std::string(std::array{"off", "optional", "required"}.at(static_cast<std::size_t>(u)));
-  };
-  return {"tls.members=" + word(members),
-          "tls.clients=" + word(clients),
-          "tls.client_certs=" + word(client_certs),
-          "tls.ca=" + (data_dir / "tls-ca.crt").string(),
-          "tls.cert=" + (data_dir / "tls-member.crt").string(),
-          "tls.key=" + (data_dir / "tls-member.key").string()};
+  return join_token{{use(0), use(1), use(2)}, text[3] != '0', std::string(secret)};
 }
 
 std::string accept_invitation(const join_token& token, const config::settings& s) {

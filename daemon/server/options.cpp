@@ -54,6 +54,7 @@ wire::local_identity identity_of(const config::settings& s) {
   self.name = s.node.name;
   self.client_address = s.advertise.client.text();
   self.proof_by_host = s.tls.members_by_host;
+  self.trusts_unknown = s.tls.trust_unknown_members;
   self.software = QUORUMD_VERSION;
   for (const config::member& m : s.cluster.members)
     self.members.push_back({config::node_id_of(s.cluster.name, m.name), m.name, m.peer.text(), m.witness});

@@ -1,6 +1,7 @@
 #include "daemon/server/security.hpp"
 
 #include "daemon/server/listeners.hpp"
+#include "wire/host_names.hpp"
 #include "wire/tls/authority.hpp"
 
 #include <fmt/ranges.h>
@@ -106,35 +107,54 @@ std::string security::open(const config::settings& s) {
   if (!settings_.any()) return {};
   watch_files();
   workers_ = std::make_unique<tls::handshake_workers>(std::clamp(std::thread::hardware_concurrency() / 2, 1U, 4U));
+  dial_worker_ = std::make_unique<tls::handshake_workers>(1, "tls-dial", coro::thread_worker::priority::normal);
   std::string wrong = check_own_name(settings_);
   if (settings_.clients != tls_use::off) {
     client_port_ = use(client_port_options, wrong);
-    tls::secure_network::options o{.workers = workers_.get(), .or_plain = settings_.clients == tls_use::optional};
+    tls::secure_network::options o{.workers = dial_worker_.get(), .or_plain = settings_.clients == tls_use::optional};
     o.client = use(client_options, wrong);
     clients_ = std::make_unique<tls::secure_network>(plain_, std::move(o));
   }
   if (settings_.metrics != tls_use::off) metrics_port_ = use(metrics_port_options, wrong);
   if (settings_.members != tls_use::off) {
-    tls::secure_network::options o{
-        .workers = workers_.get(), .names_host = false, .or_plain = settings_.members == tls_use::optional};
+    members_port_worker_ = std::make_unique<tls::handshake_workers>(1, "tls-members");
+    tls::secure_network::options o{.workers = members_port_worker_.get(),
+                                   .dial_workers = dial_worker_.get(),
+                                   .names_host = false,
+                                   .or_plain = settings_.members == tls_use::optional};
     o.client = use(member_options, wrong);
     o.server = use(members_port_options, wrong);
     members_ = std::make_unique<tls::secure_network>(plain_, std::move(o));
   }
   if (!wrong.empty()) return "TLS: " + wrong;
-  for (const std::string& warning : roles_.front().live->current()->warnings()) spdlog::warn("TLS: {}", warning);
+  for (const std::string& warning : warnings()) spdlog::warn("TLS: {}", warning);
+  if (settings_.members != tls_use::off && settings_.trust_unknown_members)
+    spdlog::warn("TLS: tls.trust_unknown_members lets every node with a member's certificate claim to be a member. "
+                 "Remove it and restart once this node has caught up");
   count_days();
   return {};
 }
 
-/// With another name in its certificate, the other members would refuse this node.
+std::vector<std::string> security::warnings() const {
+  std::vector<std::string> all;
+  for (const role& r : roles_) {
+    const auto files = r.live->current();
+    for (const std::string& warning : files->warnings())
+      if (std::ranges::count(all, warning) == 0) all.push_back(warning);
+  }
+  return all;
+}
+
+/// With a user's certificate, or with another name in it, the other members would refuse this node.
 std::string security::check_own_name(const config::tls_settings& s) const {
   if (settings_.members == tls_use::off || settings_.members_by_host) return {};
   const std::string file = member_options(s).certificate;
   const auto found = tls::describe_file(file);
   if (!found) return found.error().what();
   const std::vector<std::string>& names = found->front().names;
-  if (std::find(names.begin(), names.end(), name_) != names.end()) return {};
+  if (found->front().is_user)
+    return file + ": the certificate is a user's. The extended key usage of a member's allows servers and clients";
+  if (wire::has_name({.common_name = {}, .names = names, .user = {}}, name_)) return {};
   return fmt::format("{}: the certificate is for {}, and this node is {}. A member's certificate has the member's name "
                      "among its alternative names",
                      file, names.empty() ? "no name" : fmt::format("{}", fmt::join(names, ", ")), name_);
@@ -163,7 +183,7 @@ void security::reload(const config::tls_settings& s, reloaded& out) {
     out.refuse("TLS: the files were not taken, and those read before stay in use: " + wrong);
     return;
   }
-  for (const std::string& warning : roles_.front().live->current()->warnings()) out.warn("TLS: " + warning);
+  for (const std::string& warning : warnings()) out.warn("TLS: " + warning);
   warned_ = {};
   count_days();
   out.tell(fmt::format("TLS: certificates, keys and revocation lists were read again; this node's certificate is valid "

@@ -53,13 +53,18 @@ class security {
   use(tls::context_options (*options)(const config::tls_settings&), std::string& wrong);
   [[nodiscard]] std::string read_all(const config::tls_settings& s);
   [[nodiscard]] std::string check_own_name(const config::tls_settings& s) const;
+  /// Those of all roles, each once.
+  [[nodiscard]] std::vector<std::string> warnings() const;
   void watch_files();
   void count_days();
 
   coro::network& plain_;
   std::string name_; ///< this node's
   config::tls_settings settings_;
+  // Members have threads of their own, so that they never wait for the handshakes of clients.
   std::unique_ptr<tls::handshake_workers> workers_;
+  std::unique_ptr<tls::handshake_workers> members_port_worker_;
+  std::unique_ptr<tls::handshake_workers> dial_worker_; ///< only this node gives it work
   std::vector<role> roles_;
   std::shared_ptr<const tls::live_context> client_port_;
   std::shared_ptr<const tls::live_context> metrics_port_;

@@ -20,16 +20,10 @@ class stop_signals {
     // A limit on the size of files is then an error of the write, which is treated as a full disk.
     std::signal(SIGXFSZ, SIG_IGN);
   }
-  /// Also SIGHUP. 0: none came within that time.
-  [[nodiscard]] int wait(std::chrono::seconds at_most) const {
-    const timespec limit{.tv_sec = at_most.count(), .tv_nsec = 0};
-    return std::max(sigtimedwait(&set_, nullptr, &limit), 0);
-  }
-  /// The signal that ends the daemon, or 0 if none came within that time: what is starting has just read its settings.
-  [[nodiscard]] int wait_for(std::chrono::milliseconds at_most) const {
+  /// SIGTERM, SIGINT or SIGHUP. 0: none came within that time.
+  [[nodiscard]] int wait(std::chrono::milliseconds at_most) const {
     const timespec limit{.tv_sec = at_most.count() / 1000, .tv_nsec = at_most.count() % 1000 * 1'000'000};
-    const int which = sigtimedwait(&set_, nullptr, &limit);
-    return which == SIGTERM || which == SIGINT ? which : 0;
+    return std::max(sigtimedwait(&set_, nullptr, &limit), 0);
   }
 
  private:

@@ -84,10 +84,41 @@ def handshakes(c):
               f"{(processor_us(c) - before) / count:.0f} us of the server each")
 
 
-def log_ins(c, users=10):
-    crowd = c.file("crowd")
-    run(["go", "build", "-o", crowd, str(pathlib.Path(__file__).with_name("crowd.go"))], timeout=600,
+def build(c, name):
+    run(["go", "build", "-o", c.file(name), str(pathlib.Path(__file__).with_name(f"{name}.go"))], timeout=600,
         env={"GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "GOFLAGS": ""})
+    return c.file(name)
+
+
+def meeting(c, clients=3000, rounds=3, patience=60):
+    """All members restart. The first one is back earlier, so its clients are in their handshakes when the others start."""
+    storm, took = build(c, "storm"), []
+    c.cli(0, "put", "a", "1")
+
+    def all_serve():
+        return all(run([QUORUMD, "--socket", c.file(f"n{i + 1}.sock"), "--timeout", "1s", "get", "a"]) for i in range(3))
+
+    for _ in range(rounds):
+        for i in range(3):
+            c.kill(i)
+        with subprocess.Popen([storm, str(clients), *map(c.client, range(3))]) as crowd:
+            c.start(0)
+            time.sleep(2)
+            began = time.monotonic()
+            for i in (1, 2):
+                c.start(i)
+            try:
+                eventually(all_serve, patience=patience)
+                took.append(f"{time.monotonic() - began:.1f} s")
+            except AssertionError:
+                took.append(f"more than {patience} s")
+            finally:
+                crowd.kill()
+    print(f"beside {clients} clients that reconnect to each member, all members serve linearizable reads after {', '.join(took)}")
+
+
+def log_ins(c, users=10):
+    crowd = build(c, "crowd")
     for n in range(users):
         c.admin("user", "add", f"u{n}:password")
         c.admin("user", "grant", f"u{n}", "app")
@@ -121,6 +152,7 @@ def main():
     puts(plain, secure)
     plain.close()
     handshakes(secure)
+    meeting(secure)
     secure.close()
     guarded = GuardedCluster("users", prefix="")
     log_ins(guarded)

@@ -1,6 +1,6 @@
 # Tests of real etcd clients with real clusters. Each is a Python program. If its client is missing on this machine, it
 # is skipped (exit code 77). './dev setup clients' installs all clients.
-foreach(client console differential etcd3gw etcdctl go_clientv3 grpcpp guards http invitation jwt npm_etcd3 patroni prometheus
+foreach(client certificates console differential etcd3gw etcdctl go_clientv3 grpcpp guards http invitation jwt npm_etcd3 patroni prometheus
                python_etcd3 tls users as_etcd etcd_snapshot mirror)
   add_test(NAME clients/${client} COMMAND /usr/bin/python3 -W ignore -B ${CMAKE_CURRENT_SOURCE_DIR}/${client}_test.py)
   set_tests_properties(clients/${client} PROPERTIES

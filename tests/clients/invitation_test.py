@@ -1,6 +1,7 @@
 """Members get their certificates from `quorumd init --tls`, and from the token of `quorumd invite`."""
 
 import os
+import pathlib
 import socket
 import ssl
 import subprocess
@@ -26,8 +27,8 @@ class Invitations(unittest.TestCase):
 
     def serve(self, token, folder="new"):
         c = self.cluster
-        return [QUORUMD, "serve", "--join", c.client(0), "--token", token, "--name", "n2", "--data-dir", c.file(folder),
-                "--set", f"listen.peer={c.peer(1)}", "--set", f"listen.client={c.client(1)}"]
+        return [QUORUMD, "serve", "--join", c.client(0), *(("--token", token) if token else ()), "--name", "n2",
+                "--data-dir", c.file(folder), "--set", f"listen.peer={c.peer(1)}", "--set", f"listen.client={c.client(1)}"]
 
     def start(self, words):
         self.cluster.processes.append(subprocess.Popen(words))
@@ -51,6 +52,47 @@ class Invitations(unittest.TestCase):
         c.stop(1)
         self.start(self.serve(token))
         eventually(lambda: c.cli(1, "get", "app/a").stdout == "1\n")
+
+    def test_a_member_keeps_tls_without_its_token(self):
+        c = self.guarded()
+        token = self.invite()
+        self.start(self.serve(token))
+        c.admin("member", "add", f"n2={c.peer(1)}")
+        c.cli(1, "put", "app/a", "1")
+
+        def restart(words):
+            c.kill(-1)
+            self.start(words)
+            eventually(lambda: c.cli(1, "get", "app/a").stdout == "1\n")
+            self.assertIn("it wants a certificate",
+                          run([QUORUMD, "--endpoint", c.client(1), "--cacert", c.ca, "health"], check=False).stderr)
+
+        restart(self.serve(None))
+        c.kill(-1)
+        terms = pathlib.Path(c.file("new/tls-terms"))
+        terms.write_text("tls.members=required\n", encoding="utf-8")
+        self.assertIn("expected the line tls.clients=", run(self.serve(None), check=False, timeout=10).stderr)
+        terms.unlink()  # as an earlier version left the directory
+        self.assertIn("Start it once with its token", run(self.serve(None), check=False, timeout=10).stderr)
+        restart(self.serve(token))
+        restart(self.serve(None))
+
+        c.admin("snapshot", "save", c.file("backup"))
+        restored = run([QUORUMD, "snapshot", "restore", c.file("backup"), "--data-dir", c.file("restored")])
+        self.assertIn("will serve clients without TLS", restored.stderr)
+        c.kill(-1)
+        recovered = run([QUORUMD, "recover", "--data-dir", c.file("new"), "--force-new-cluster"])
+        self.assertIn("it keeps the certificate of its invitation", recovered.stderr)
+
+    def test_a_user_has_a_certificate_of_its_own_kind(self):
+        c = self.guarded()
+        c.cert("issue", "--user", "ann", "--force")
+        self.assertIn("(a user)", c.cert("show", c.file("ann.crt")).stdout)
+        c.cli(0, "put", "app/a", "1")
+        done = run([QUORUMD, "serve", "--data-dir", c.file("ann"), "--name", "ann", "--set", "tls.members=required",
+                    *(f"--set=tls.{key}={c.file(name)}" for key, name in (("ca", "ca.crt"), ("cert", "ann.crt"), ("key", "ann.key")))],
+                   check=False, timeout=10)
+        self.assertIn("the certificate is a user's", done.stderr)
 
     def test_a_plain_client_port(self):
         c = self.use(SecureCluster("invite", nodes=1, settings=("tls.members=required",)))

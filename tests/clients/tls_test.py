@@ -2,6 +2,7 @@
 
 import json
 import os
+import resource
 import signal
 import socket
 import ssl
@@ -98,17 +99,26 @@ class PlainAndTls(Clients):
         with socket.create_connection(self.at.split(":")) as s, self.assertRaises(ssl.SSLError):
             old.wrap_socket(s)
         self.logged("it asks for a protocol that is not spoken on this port")
+        with socket.create_connection(self.at.split(":")) as s:  # a first message of 64 KiB, in records of one byte
+            try:
+                s.sendall(b"".join(b"\x16\x03\x01\x00\x01" + bytes([b]) for b in b"\x01\x01\x00\x00" + bytes(30_000)))
+            except ConnectionError:
+                pass
+            self.logged("it sent more than 128 KiB during the TLS handshake")
 
     def half_handshakes(self):
-        """A thousand that never end one keep nobody out."""
+        """More than the port takes at a time never end one, and keep nobody out."""
+        files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+        resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
         hello = b"\x16\x03\x01\x02\x00\x01\x00"
         silent = []
         try:
-            for i in range(1000):
+            for i in range(min(4200, files - 100)):
                 s = socket.create_connection(self.at.split(":"))
                 s.sendall(hello[:1 + i % len(hello)])
                 silent.append(s)
             eventually(lambda: self.quorumd("--cacert", self.ca, "put", "c", "1") == "OK\n")
+            self.logged("took over a second while places were scarce")
         finally:
             for s in silent:
                 s.close()

@@ -3,6 +3,8 @@
 #include "wire/tls/context.hpp"
 #include "wire/tls/openssl.hpp"
 
+#include <algorithm>
+
 using namespace quorumd;
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -13,7 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const coro::certificate c = tls::describe(parsed.get(), user);
     std::string all = c.user + c.common_name;
     for (const std::string& name : c.names) all += name;
-    QUORUMD_INVARIANT(all.find('\0') == std::string::npos && !c.names_host(""), "names are whole");
+    QUORUMD_INVARIANT(all.find('\0') == std::string::npos && std::ranges::count(c.names, "") == 0, "names are whole");
   }
   return 0;
 }

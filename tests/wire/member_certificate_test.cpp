@@ -80,4 +80,7 @@ TEST_CASE("a certificate for a member's host counts only if that is configured")
   CHECK(accepts("*.db.example"));
   CHECK_FALSE(accepts("*.example"));
   CHECK_FALSE(accepts("10.0.0.2"));
+  CHECK(accepts("N1.DB.example"));
+  self.members[0].address = "10.0.0.1:2380";
+  CHECK_FALSE(accepts("*.0.0.1"));
 }

@@ -16,6 +16,7 @@ namespace quorumd::tls {
 namespace {
 
 constexpr int serial_bits = 127;
+constexpr std::size_t common_name_bytes_max = 64; ///< RFC 5280; OpenSSL leaves a longer one out
 
 refusal openssl_refusal(const std::string& what) {
   const char* const why = ERR_reason_error_string(ERR_peek_error());
@@ -73,6 +74,15 @@ std::string alternative_names(const std::vector<std::string>& names) {
   return out;
 }
 
+/// With tls.client_user: alternative_name, a user needs such a name. It has the kind of a mail address, which members
+/// of all versions ignore. OpenSSL's text form would give the names `copy` and `move` another meaning.
+bool add_user_name(X509* to, const std::string& name) {
+  const names_ptr names(GENERAL_NAMES_new());
+  GENERAL_NAME* const one = a2i_GENERAL_NAME(nullptr, nullptr, nullptr, GEN_EMAIL, name.c_str(), 0);
+  return one != nullptr && sk_GENERAL_NAME_push(names.get(), one) > 0 &&
+         X509_add1_ext_i2d(to, NID_subject_alt_name, names.get(), 0, X509V3_ADD_DEFAULT) == 1;
+}
+
 certificate_ptr blank(const std::string& common_name, EVP_PKEY* key, std::time_t begins, std::time_t expires) {
   certificate_ptr c(X509_new());
   X509_set_version(c.get(), 2);
@@ -91,6 +101,11 @@ bool may_stand_in_extension(const std::string& name) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '-' ||
            c == '_' || c == ':' || c == '*';
   });
+}
+
+bool may_name_user(std::string name) {
+  std::ranges::replace(name, '@', '_');
+  return name.size() <= common_name_bytes_max && may_stand_in_extension(name);
 }
 
 std::string hex_text(const unsigned char* bytes, std::size_t n) {
@@ -125,6 +140,7 @@ certificate_facts facts_of(X509* c) {
   f.begins = time_of(X509_get0_notBefore(c));
   f.expires = time_of(X509_get0_notAfter(c));
   f.is_authority = X509_check_ca(c) != 0;
+  f.is_user = !f.is_authority && (X509_get_extended_key_usage(c) & (XKU_SSL_SERVER | XKU_ANYEKU)) == 0;
   return f;
 }
 
@@ -135,6 +151,8 @@ loaded<identity> make_authority(const std::string& name, std::chrono::seconds va
   if (!key) return openssl_refusal("no key could be made");
   const std::time_t now = std::time(nullptr);
   const certificate_ptr c = blank(name, key.get(), now - 300, now + valid.count());
+  if (X509_NAME_entry_count(X509_get_subject_name(c.get())) == 0)
+    return openssl_refusal("a CA's name has 1 to 64 characters");
   X509_set_issuer_name(c.get(), X509_get_subject_name(c.get()));
   const bool good = add_extension(c.get(), c.get(), NID_basic_constraints, "critical,CA:TRUE") &&
                     add_extension(c.get(), c.get(), NID_key_usage, "critical,keyCertSign,cRLSign") &&
@@ -151,6 +169,9 @@ loaded<identity> issue(const identity& authority, const subject& s) {
     return openssl_refusal("the CA's certificate and key do not belong together");
   for (const std::string& name : s.names)
     if (!may_stand_in_extension(name)) return refusal("'" + name + "' is neither a DNS name nor an IP address");
+  if (s.is_user && !s.names.empty()) return refusal("a user's certificate names no host");
+  if (s.is_user && !may_name_user(s.common_name))
+    return refusal("a user's name in a certificate has up to 64 letters, digits and characters of . - _ : * @");
   const key_ptr key(EVP_EC_gen("P-256"));
   if (!key) return openssl_refusal("no key could be made");
   const std::time_t now = std::time(nullptr);
@@ -161,9 +182,10 @@ loaded<identity> issue(const identity& authority, const subject& s) {
   const bool good =
       add_extension(c.get(), ca.get(), NID_basic_constraints, "critical,CA:FALSE") &&
       add_extension(c.get(), ca.get(), NID_key_usage, "critical,digitalSignature") &&
-      add_extension(c.get(), ca.get(), NID_ext_key_usage, "serverAuth,clientAuth") &&
+      add_extension(c.get(), ca.get(), NID_ext_key_usage, s.is_user ? "clientAuth" : "serverAuth,clientAuth") &&
       add_extension(c.get(), ca.get(), NID_subject_key_identifier, "hash") &&
       add_extension(c.get(), ca.get(), NID_authority_key_identifier, "keyid") &&
+      (!s.is_user || add_user_name(c.get(), s.common_name)) &&
       (s.names.empty() || add_extension(c.get(), ca.get(), NID_subject_alt_name, alternative_names(s.names))) &&
       X509_sign(c.get(), ca_key.get(), EVP_sha256()) != 0;
   if (!good) return openssl_refusal("the certificate for " + s.common_name + " could not be made");
@@ -176,6 +198,8 @@ loaded<std::string> revoke(const identity& authority, const std::string& certifi
   const key_ptr ca_key = parse_key(authority.key);
   const certificate_ptr revoked = parse_certificate(certificate);
   if (!ca || !ca_key) return openssl_refusal("the CA cannot be read");
+  if (X509_check_private_key(ca.get(), ca_key.get()) != 1)
+    return openssl_refusal("the CA's certificate and key do not belong together");
   if (!revoked) return openssl_refusal("the certificate to revoke cannot be read");
   if (X509_NAME_cmp(X509_get_issuer_name(revoked.get()), X509_get_subject_name(ca.get())) != 0)
     return refusal("the certificate was issued by another CA");
@@ -184,6 +208,8 @@ loaded<std::string> revoke(const identity& authority, const std::string& certifi
     const bio_ptr from(BIO_new_mem_buf(before.data(), static_cast<int>(before.size())));
     list.reset(PEM_read_bio_X509_CRL(from.get(), nullptr, nullptr, nullptr));
     if (!list) return openssl_refusal("the earlier revocation list cannot be read");
+    if (X509_NAME_cmp(X509_CRL_get_issuer(list.get()), X509_get_subject_name(ca.get())) != 0)
+      return refusal("the earlier revocation list is another CA's, so it cannot revoke this certificate: move it away");
   } else {
     list.reset(X509_CRL_new());
     X509_CRL_set_version(list.get(), 1);

@@ -20,11 +20,14 @@ struct subject {
   std::vector<std::string> names; ///< DNS names and IP addresses
   std::chrono::seconds valid{std::chrono::hours(24 * 365)};
   std::chrono::seconds begins_in{-300}; ///< other machines' clocks may be behind
+  /// A user's certificate is for clients only, and `names` must be empty. So it never passes as a member's or a
+  /// server's.
+  bool is_user = false;
 };
 
 /// A CA of that name, which signs its own certificate.
 [[nodiscard]] loaded<identity> make_authority(const std::string& name, std::chrono::seconds valid);
-/// A certificate for servers and clients. It never outlives the CA's own.
+/// A certificate for servers and clients, or for a user. It never outlives the CA's own.
 [[nodiscard]] loaded<identity> issue(const identity& authority, const subject& s);
 /// A revocation list in PEM: the certificates of `before`, an earlier list or empty, and this one, in PEM.
 [[nodiscard]] loaded<std::string> revoke(const identity& authority, const std::string& certificate,
@@ -41,6 +44,7 @@ struct certificate_facts {
   std::chrono::system_clock::time_point begins;
   std::chrono::system_clock::time_point expires;
   bool is_authority = false;
+  bool is_user = false; ///< its extended key usage allows no servers
 };
 /// All certificates of a file, in its order.
 [[nodiscard]] loaded<std::vector<certificate_facts>> describe_file(const std::string& path);

@@ -1,7 +1,10 @@
 #include "wire/tls/context.hpp"
 
+#include "wire/host_names.hpp"
+#include "wire/tls/chain_rules.hpp"
 #include "wire/tls/openssl.hpp"
 #include "wire/tls/pem.hpp"
+#include "wire/tls/system_authorities.hpp"
 
 #include <arpa/inet.h>
 #include <sys/stat.h>
@@ -30,10 +33,12 @@ std::string text_of(const ASN1_STRING* s) {
   return out.find('\0') == std::string::npos ? out : std::string(); // half a name could be another one's
 }
 
+/// Empty if there are several.
 std::string common_name_of(const X509* certificate) {
   const X509_NAME* const subject = X509_get_subject_name(certificate);
   const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-  return at < 0 ? std::string() : text_of(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
+  if (at < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, at) >= 0) return {};
+  return text_of(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
 }
 
 std::string address_text(const ASN1_OCTET_STRING* address) {
@@ -44,18 +49,13 @@ std::string address_text(const ASN1_OCTET_STRING* address) {
   return text.data();
 }
 
-/// Called for each certificate of a chain, after OpenSSL has judged it.
-int verify(int good, X509_STORE_CTX* chain) {
-  if (good != 1) return good;
-  const auto* ssl = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
-  const auto* c = static_cast<const context*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)));
-  X509* const one = X509_STORE_CTX_get_current_cert(chain);
-  const bool own = X509_STORE_CTX_get_error_depth(chain) == 0;
-  const int wrong = c->is_revoked(one)           ? X509_V_ERR_CERT_REVOKED
-                    : own && !c->is_allowed(one) ? X509_V_ERR_APPLICATION_VERIFICATION
-                                                 : X509_V_OK;
-  if (wrong != X509_V_OK) X509_STORE_CTX_set_error(chain, wrong);
-  return wrong == X509_V_OK ? 1 : 0;
+/// `cn:` and `host:` limit an allowed name to one kind, as etcd's flags do.
+bool matches(const coro::certificate& c, std::string_view allowed) {
+  constexpr std::string_view common = "cn:";
+  constexpr std::string_view host = "host:";
+  if (allowed.starts_with(common)) return !c.common_name.empty() && allowed.substr(common.size()) == c.common_name;
+  if (allowed.starts_with(host)) return wire::covers_host(c, allowed.substr(host.size()));
+  return !allowed.empty() && (allowed == c.common_name || allowed == c.user || wire::has_name(c, allowed));
 }
 
 int choose_protocol(SSL* ssl, const unsigned char** out, unsigned char* out_bytes, const unsigned char* offered,
@@ -115,7 +115,7 @@ std::string context::read_all() {
                    : options_.peer_certificate == demand::optional && options_.server
                        ? SSL_VERIFY_PEER
                        : SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
-  SSL_CTX_set_verify(native_, mode, verify);
+  apply_chain_rules(native_, mode);
   choose_protocols();
   for (auto read :
        {&context::limit_ciphers, &context::read_identity, &context::read_authorities, &context::read_revocations})
@@ -179,7 +179,7 @@ std::string context::read_identity() {
 
 std::string context::read_authorities() {
   if (options_.authorities.empty()) {
-    if (!options_.server && options_.peer_certificate != demand::off) SSL_CTX_set_default_verify_paths(native_);
+    if (!options_.server && options_.peer_certificate != demand::off) trust(native_, system_places());
     return {};
   }
   std::vector<certificate_ptr> all;
@@ -212,8 +212,12 @@ std::string context::read_revocations() {
                X509_CRL_verify(crl.get(), X509_get0_pubkey(a.get())) == 1;
       });
       ERR_clear_error();
+      // A CA's list outlives the CA during a rotation. A refusal of the files would keep that CA trusted. The list
+      // stays in force, because it may also be that of an intermediate CA which only the other end shows.
       if (ca == authorities.end() && !authorities.empty())
-        return path + ": the revocation list of " + issuer + " is signed by none of the CAs in " + options_.authorities;
+        warnings_.push_back(path + ": the revocation list of " + issuer +
+                            " is signed by none of the trusted CAs. It stays in force. If its CA is retired, remove it "
+                            "from tls.crl");
       const ASN1_TIME* const next = X509_CRL_get0_nextUpdate(crl.get());
       if (next != nullptr && X509_cmp_current_time(next) < 0)
         warnings_.push_back(path + ": a newer revocation list of " + issuer + " was due on " +
@@ -235,9 +239,7 @@ bool context::is_revoked(x509_st* certificate) const {
 bool context::is_allowed(x509_st* certificate) const {
   if (options_.allowed.empty()) return true;
   const coro::certificate c = describe(certificate, options_.user);
-  return std::any_of(options_.allowed.begin(), options_.allowed.end(), [&](const std::string& name) {
-    return name == c.common_name || name == c.user || c.names_host(name);
-  });
+  return std::ranges::any_of(options_.allowed, [&](const std::string& name) { return matches(c, name); });
 }
 
 coro::certificate describe(x509_st* certificate, user_name user) {
@@ -253,7 +255,9 @@ coro::certificate describe(x509_st* certificate, user_name user) {
                        : n->type == GEN_IPADD ? address_text(n->d.iPAddress)
                                               : std::string();
     if (is_text && alternative.empty()) alternative = text;
-    if (!text.empty() && (n->type == GEN_DNS || n->type == GEN_IPADD)) out.names.push_back(std::move(text));
+    // An address among the DNS names would escape a CA's constraints on addresses.
+    const bool names_host = n->type == GEN_IPADD || (n->type == GEN_DNS && !wire::is_ip_address(text));
+    if (!text.empty() && names_host) out.names.push_back(std::move(text));
   }
   if (user != user_name::none) out.user = user == user_name::common_name ? out.common_name : alternative;
   return out;

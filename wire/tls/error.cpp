@@ -28,7 +28,11 @@ std::string verification_text(int result) {
   case X509_V_ERR_CERT_SIGNATURE_FAILURE:
     return "its certificate is from a CA that is not trusted here";
   case X509_V_ERR_APPLICATION_VERIFICATION:
-    return "its certificate has none of the names in tls.client_names";
+    return "its certificate has none of the names in tls.client_names, or in tls.member_names";
+  case verdict_several_common_names:
+    return "its certificate has several common names, so its user is ambiguous: issue it again with one";
+  case verdict_only_for_clients:
+    return "its certificate is a user's: the extended key usage of a member's also allows servers";
   case X509_V_ERR_CERT_REVOKED:
     return "its certificate was revoked";
   case X509_V_ERR_HOSTNAME_MISMATCH:
@@ -94,6 +98,8 @@ class tls_category final : public boost::system::error_category {
       return "it closed the connection during the TLS handshake";
     case errc::floods:
       return "it asks for new keys and does not read the answers";
+    case errc::talks_too_much:
+      return "it sent more than 128 KiB during the TLS handshake";
     }
     return "TLS failed";
   }

@@ -10,7 +10,12 @@ enum class errc : int {
   plain_bytes = 1, ///< it does not speak TLS
   ended,           ///< it closed the connection during the handshake
   floods,          ///< it makes this end answer and does not read the answers
+  talks_too_much,  ///< its part of the handshake is larger than any client's
 };
+
+/// Results of verifications beside OpenSSL's own, which are smaller.
+inline constexpr int verdict_several_common_names = 1001;
+inline constexpr int verdict_only_for_clients = 1002;
 
 [[nodiscard]] const boost::system::error_category& category();
 [[nodiscard]] boost::system::error_code make_error_code(errc e);

@@ -83,13 +83,12 @@ bool may_be_plain(const error_code& e) {
 
 } // namespace
 
-handshake_workers::handshake_workers(std::size_t threads) {
+handshake_workers::handshake_workers(std::size_t threads, const std::string& name, coro::thread_worker::priority p) {
   for (std::size_t i = 0; i < threads; ++i)
-    workers_.push_back(
-        std::make_unique<coro::thread_worker>("tls-" + std::to_string(i), coro::thread_worker::priority::humble));
+    workers_.push_back(std::make_unique<handshake_worker>(name + "-" + std::to_string(i), p));
 }
 
-coro::worker& handshake_workers::next() {
+handshake_worker& handshake_workers::next() {
   return *workers_[turn_.fetch_add(1, std::memory_order_relaxed) % workers_.size()];
 }
 
@@ -108,8 +107,9 @@ coro::task<result<stream_ptr>> secure_network::connect(coro::loop& owner, coro::
   auto dialing = below_.connect(owner, to, timeout);
   result<stream_ptr> dialed = co_await std::move(dialing);
   if (!dialed || !options_.client) co_return dialed;
+  handshake_workers* const workers = options_.dial_workers != nullptr ? options_.dial_workers : options_.workers;
   secure_stream::options o{.context = options_.client,
-                           .worker = options_.workers != nullptr ? &options_.workers->next() : nullptr,
+                           .worker = workers != nullptr ? &workers->next() : nullptr,
                            .host = options_.names_host ? to.host : std::string()};
   auto secured = std::make_unique<secure_stream>(owner, std::move(*dialed), std::move(o));
   auto greeting = shake_hands_until(&owner, secured.get(), until);

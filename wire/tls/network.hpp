@@ -1,8 +1,8 @@
 #pragma once
 
 #include "coro/net.hpp"
-#include "coro/worker.hpp"
 #include "wire/tls/context.hpp"
+#include "wire/tls/handshake_worker.hpp"
 
 #include <atomic>
 #include <cstddef>
@@ -15,12 +15,13 @@ namespace quorumd::tls {
 /// Threads that compute handshakes, so that no loop waits for one and only so many run at a time.
 class handshake_workers {
  public:
-  explicit handshake_workers(std::size_t threads);
+  explicit handshake_workers(std::size_t threads, const std::string& name = "tls",
+                             coro::thread_worker::priority p = coro::thread_worker::priority::humble);
   /// Each in turn; from any thread.
-  [[nodiscard]] coro::worker& next();
+  [[nodiscard]] handshake_worker& next();
 
  private:
-  std::vector<std::unique_ptr<coro::thread_worker>> workers_;
+  std::vector<std::unique_ptr<handshake_worker>> workers_;
   std::atomic<std::size_t> turn_{0};
 };
 
@@ -36,7 +37,8 @@ class secure_network final : public coro::network {
     std::shared_ptr<const live_context> client{}; ///< to dial; null: without TLS
     std::shared_ptr<const live_context> server{}; ///< to listen; null: without TLS
     handshake_workers* workers = nullptr;
-    bool names_host = true; ///< a server's certificate must name the host that was dialed
+    handshake_workers* dial_workers = nullptr; ///< null: `workers` compute the handshakes of dials, too
+    bool names_host = true;                    ///< a server's certificate must name the host that was dialed
     /// Moving from one to the other: plain connections are accepted, and dialed where the other end has no TLS.
     bool or_plain = false;
   };

@@ -4,8 +4,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <sys/stat.h>
-
 #include <array>
 #include <cerrno>
 #include <cstdio>
@@ -36,10 +34,17 @@ bool ended_well() {
   return ERR_GET_LIB(last) == ERR_LIB_PEM && ERR_GET_REASON(last) == PEM_R_NO_START_LINE;
 }
 
+/// The system would take the part before a zero byte, which is another file.
+std::string check_path(const std::string& path) {
+  const std::size_t zero = path.find('\0');
+  return zero == std::string::npos ? "" : path.substr(0, zero) + ": a zero byte follows in the file's name";
+}
+
 } // namespace
 
 std::string read_file(const std::string& path, std::string& into) {
   into.clear();
+  if (std::string wrong = check_path(path); !wrong.empty()) return wrong;
   std::FILE* const f = std::fopen(path.c_str(), "re");
   if (f == nullptr) return path + ": " + std::strerror(errno);
   std::array<char, 16384> part{};
@@ -54,6 +59,7 @@ std::string read_file(const std::string& path, std::string& into) {
 }
 
 std::string write_file(const std::string& path, std::string_view text, bool secret) {
+  if (std::string wrong = check_path(path); !wrong.empty()) return wrong;
   const std::string part = path + ".part";
   ::unlink(part.c_str());
   const int folder = ::open(std::filesystem::absolute(path).parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -1,10 +1,13 @@
 #include "wire/tls/secure_stream.hpp"
 
+#include "coro/task_group.hpp"
+#include "wire/host_names.hpp"
+#include "wire/tls/chain_rules.hpp"
 #include "wire/tls/error.hpp"
 #include "wire/tls/openssl.hpp"
 
 #include <boost/asio/error.hpp>
-#include <boost/asio/ip/address.hpp>
+#include <boost/asio/this_coro.hpp>
 #include <boost/system/system_error.hpp>
 
 #include <algorithm>
@@ -19,6 +22,8 @@ using boost::system::error_code;
 using boost::system::result;
 
 constexpr std::size_t greeting_read_bytes = std::size_t{4} * 1024;
+/// Limit of the bytes that a client sends during the handshake. Go takes no message above 64 KiB.
+constexpr std::size_t greeting_bytes_max = std::size_t{128} * 1024;
 /// Encrypted with one call: several records leave in one write.
 constexpr std::size_t write_bytes_max = std::size_t{128} * 1024;
 /// Limit of the bytes that OpenSSL answers by itself while the other end reads nothing.
@@ -91,6 +96,34 @@ struct secure_stream::callbacks {
   }
 };
 
+/// One step of the handshake, from its place in the worker's queue to its end.
+class secure_stream::step final : public coro::worker::job {
+ public:
+  explicit step(secure_stream& s)
+      : changed(s.loop_)
+      , stream_(s) {}
+
+  void submit(bool is_first) { ticket_ = stream_.options_.worker->submit(*this, stream_.loop_, is_first); }
+  /// Ends the step without a result, unless it has begun.
+  void withdraw() {
+    if (!ended && stream_.options_.worker->withdraw(ticket_)) done();
+  }
+  void run() override { result = stream_.advance(); }
+  void done() override {
+    ended = true;
+    changed.set();
+  }
+
+  std::optional<progress> result; ///< the worker's until `ended`
+  bool ended = false;
+  coro::event changed;
+  wire::byte_buffer early{0}; ///< read meanwhile; in_ is the worker's
+
+ private:
+  secure_stream& stream_;
+  handshake_worker::ticket ticket_;
+};
+
 secure_stream::secure_stream(coro::loop& l, std::unique_ptr<coro::stream> below, options o)
     : loop_(l)
     , below_(std::move(below))
@@ -109,14 +142,10 @@ secure_stream::secure_stream(coro::loop& l, std::unique_ptr<coro::stream> below,
   }
   SSL_set_connect_state(ssl_);
   if (options_.host.empty()) return;
-  error_code no_address;
-  (void)boost::asio::ip::make_address(options_.host, no_address);
-  if (no_address) {
-    SSL_set_tlsext_host_name(ssl_, options_.host.c_str());
-    SSL_set1_host(ssl_, options_.host.c_str());
-  } else {
-    X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_), options_.host.c_str());
-  }
+  expect_host(ssl_, &options_.host);
+  // RFC 6066 allows neither an address nor a dot at the end.
+  const std::string name = options_.host.substr(0, options_.host.find_last_not_of('.') + 1);
+  if (!wire::is_ip_address(name) && name.find('\0') == std::string::npos) SSL_set_tlsext_host_name(ssl_, name.c_str());
 }
 
 secure_stream::~secure_stream() {
@@ -136,6 +165,52 @@ secure_stream::progress secure_stream::advance() {
   if (SSL_get_error(ssl_, returned) == SSL_ERROR_WANT_READ) return progress::wants_more;
   why_ = reason_of(returned);
   return progress::failed;
+}
+
+/// Throws operation_aborted if this end was closed or cancelled meanwhile.
+coro::task<secure_stream::progress> secure_stream::advance_on_worker() {
+  const bool throws = co_await boost::asio::this_coro::throw_if_cancelled();
+  co_await boost::asio::this_coro::throw_if_cancelled(false); // the worker refers to this frame
+  const bool is_first = context_->options().server && !answered_;
+  step s(*this);
+  step_ = &s;
+  s.submit(is_first);
+  coro::task_group watching(loop_);
+  if (is_first) watching.spawn(watch_for_end());
+  bool cancelled = false;
+  while (!s.ended || watching.alive() != 0) {
+    if (s.ended) watching.cancel();
+    auto waiting = s.ended ? watching.join() : s.changed.wait();
+    try {
+      co_await std::move(waiting);
+    } catch (const boost::system::system_error&) {
+      cancelled = true;
+      s.withdraw();
+    }
+  }
+  step_ = nullptr;
+  in_.append(s.early.bytes());
+  co_await boost::asio::this_coro::throw_if_cancelled(throws);
+  if (cancelled || closed_) throw boost::system::system_error(boost::asio::error::operation_aborted);
+  if (!s.result) why_ = make_error_code(errc::ended);
+  co_return s.result.value_or(progress::failed);
+}
+
+/// A client that leaves before the server's answer cannot finish the handshake, so its signature is not computed. Later
+/// on, the end of its bytes may follow a whole request.
+coro::task<void> secure_stream::watch_for_end() {
+  for (;;) {
+    co_await below_->readable();
+    const auto got = below_->read_some({step_->early.prepare(greeting_read_bytes), greeting_read_bytes});
+    if (!got && coro::would_block(got.error())) continue;
+    if (got) {
+      step_->early.commit(*got);
+      greeting_bytes_ += *got;
+    } else {
+      step_->withdraw();
+    }
+    co_return;
+  }
 }
 
 /// OpenSSL does not look again at the certificate of a session that is resumed.
@@ -195,11 +270,12 @@ coro::task<error_code> secure_stream::shake_hands() {
 coro::task<error_code> secure_stream::greet() {
   const bool server = context_->options().server;
   for (bool first = true;; first = false) {
-    if (server || !first) {
+    if ((server || !first) && in_.empty()) {
       auto more = read_more();
       const error_code ended = co_await std::move(more);
       if (ended) co_return ended;
     }
+    if (server && greeting_bytes_ > greeting_bytes_max) co_return make_error_code(errc::talks_too_much);
     if (server && !std::exchange(recognized_, true)) {
       const error_code other = look_at_first_bytes();
       if (other || state_ == state::plain) co_return other;
@@ -208,10 +284,10 @@ coro::task<error_code> secure_stream::greet() {
     if (options_.worker == nullptr) {
       p = advance();
     } else {
-      auto step = [this] { return advance(); };
-      auto running = coro::run_on(*options_.worker, loop_, step);
+      auto running = advance_on_worker();
       p = co_await std::move(running);
     }
+    answered_ = answered_ || !unsent_.empty();
     const error_code why = why_; // the answer, or the alert that says why not, leaves before this end closes
     auto sending = send_all();
     const error_code unsent = co_await std::move(sending);
@@ -226,6 +302,7 @@ coro::task<error_code> secure_stream::read_more() {
     const auto got = below_->read_some({in_.prepare(greeting_read_bytes), greeting_read_bytes});
     if (got) {
       in_.commit(*got);
+      greeting_bytes_ += *got;
       co_return error_code();
     }
     const bool said_nothing = context_->options().server && !recognized_; // as a scanner of ports does
@@ -371,7 +448,14 @@ void secure_stream::close() {
     ERR_clear_error();
     (void)send_unsent();
   }
+  if (step_ != nullptr) step_->withdraw();
   below_->close();
+}
+
+void secure_stream::abort() {
+  closed_ = true;
+  if (step_ != nullptr) step_->withdraw();
+  below_->abort();
 }
 
 bool secure_stream::revoked() const {

@@ -4,9 +4,9 @@
 #include "coro/event.hpp"
 #include "coro/loop.hpp"
 #include "coro/net.hpp"
-#include "coro/worker.hpp"
 #include "wire/byte_buffer.hpp"
 #include "wire/tls/context.hpp"
+#include "wire/tls/handshake_worker.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -22,7 +22,8 @@ struct ssl_st;
 namespace quorumd::tls {
 
 /// TLS over another stream. The handshake runs inside the first readable() or writable(), so code that accepts or dials
-/// need not know of it. Its computations run on a worker, if there is one, and hold up no loop.
+/// need not know of it. Its computations run on a worker, if there is one, and hold up no loop. A connection that
+/// either end closes leaves the worker's queue.
 ///
 /// Bytes count as written once the stream below has taken their records. OpenSSL encrypts whole records, and the socket
 /// may take half of one. The last byte is then reported as not written, until the rest has left. So a writer that
@@ -31,9 +32,9 @@ class secure_stream final : public coro::stream, public coro::secured {
  public:
   struct options {
     std::shared_ptr<const live_context> context;
-    coro::worker* worker = nullptr; ///< for the handshake; null: the loop computes it
-    bool or_plain = false;          ///< a client that does not begin with TLS is served without
-    std::string host{};             ///< that the server's certificate must name; empty: any that its CA issued
+    handshake_worker* worker = nullptr; ///< for the handshake; null: the loop computes it
+    bool or_plain = false;              ///< a client that does not begin with TLS is served without
+    std::string host{};                 ///< that the server's certificate must name; empty: any that its CA issued
   };
   /// The role is the context's.
   secure_stream(coro::loop& l, std::unique_ptr<coro::stream> below, options o);
@@ -48,7 +49,7 @@ class secure_stream final : public coro::stream, public coro::secured {
   [[nodiscard]] coro::task<void> readable() override;
   [[nodiscard]] coro::task<void> writable() override;
   void close() override;
-  void abort() override { below_->abort(); }
+  void abort() override;
   void heed_abort() override { below_->heed_abort(); }
   void limit_unsent(std::size_t bytes) override { below_->limit_unsent(bytes); }
   [[nodiscard]] std::size_t undelivered_bytes() override { return below_->undelivered_bytes(); }
@@ -72,8 +73,11 @@ class secure_stream final : public coro::stream, public coro::secured {
   enum class progress : std::uint8_t { wants_more, done, failed };
   struct callbacks;
   friend struct callbacks;
+  class step;
 
   [[nodiscard]] progress advance();
+  [[nodiscard]] coro::task<progress> advance_on_worker();
+  [[nodiscard]] coro::task<void> watch_for_end();
   [[nodiscard]] boost::system::error_code judge();
   [[nodiscard]] boost::system::error_code reason_of(int returned);
   [[nodiscard]] coro::task<boost::system::error_code> greet();
@@ -92,9 +96,12 @@ class secure_stream final : public coro::stream, public coro::secured {
   state state_ = state::greeting;
   bool greeting_now_ = false; ///< a coroutine drives the handshake
   bool closed_ = false;
-  coro::event greeted_;           ///< for the one that waits beside it
-  bool recognized_ = false;       ///< the first bytes were looked at
-  boost::system::error_code why_; ///< it failed
+  coro::event greeted_;            ///< for the one that waits beside it
+  bool recognized_ = false;        ///< the first bytes were looked at
+  bool answered_ = false;          ///< this end has sent its first part of the handshake
+  std::size_t greeting_bytes_ = 0; ///< read during the handshake
+  step* step_ = nullptr;           ///< the one at the worker
+  boost::system::error_code why_;  ///< it failed
   std::optional<coro::certificate> certificate_;
 
   wire::byte_buffer in_{0};           ///< read during the handshake, and not yet by OpenSSL

@@ -9,6 +9,7 @@
 #include "daemon/cli/local/node_settings.hpp"
 #include "daemon/cli/local/snapshot_text.hpp"
 #include "daemon/node/recovery/offline.hpp"
+#include "daemon/server/invited_files.hpp"
 #include "daemon/server/options.hpp"
 
 #include <algorithm>
@@ -72,6 +73,9 @@ int run_restore(const invocation& in) {
   const int code = print(in.json() ? snapshot_json(plan.data_dir, *restored) : snapshot_text(plan.data_dir, *restored));
   if (settings->cluster.members.size() > 1)
     remark("restore the same file with the same options on every member before you start them");
+  if (settings->tls.cert.empty() && !daemon::invited_files(plan.data_dir).exist())
+    remark("a backup has no certificates, so this member will serve clients without TLS. If it was invited, copy the "
+           "files tls-* from its old data directory before you start it");
   return code;
 }
 
@@ -135,7 +139,8 @@ command_spec snapshot_command() {
               "                 'serve', with --config, or with --data-dir for a cluster of one. Run it on every\n"
               "                 member, with the same file and options, then start them\n"
               "\n"
-              "'status' and 'restore' also take etcd's snapshots.\n"
+              "'status' and 'restore' also take etcd's snapshots. A backup has no certificates, not even those\n"
+              "that an invited member keeps in its data directory as tls-*.\n"
               "\n"
               "A restored cluster is a new one: it refuses members and data directories of the old cluster. Its\n"
               "revisions go back to the snapshot's. If clients remember revisions, for example to watch keys,\n"

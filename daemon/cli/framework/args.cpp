@@ -223,7 +223,8 @@ class parser {
           d.add_options()(name.c_str(), po::value<std::vector<std::string>>(), "");
     };
     for (const auto& o : command_->options) add(o);
-    for (const auto& o : globals) add(o);
+    for (const auto& o : globals)
+      if (find_option(command_->options, o.name) == nullptr) add(o);
     return d;
   }
 

@@ -42,13 +42,22 @@ result<tls::identity> ca_folder::authority() const {
 
 result<tls::identity> ca_folder::issue(const std::string& name, const std::vector<std::string>& hosts,
                                        std::uint64_t days) const {
+  tls::subject s{.common_name = name, .names = {name}, .valid = validity_of(days)};
+  for (const std::string& host : hosts)
+    if (std::ranges::count(s.names, host) == 0) s.names.push_back(host);
+  return sign(s);
+}
+
+result<tls::identity> ca_folder::issue_for_user(const std::string& name, std::uint64_t days) const {
+  return sign({.common_name = name, .names = {}, .valid = validity_of(days), .is_user = true});
+}
+
+result<tls::identity> ca_folder::sign(const tls::subject& s) const {
+  const std::string& name = s.common_name;
   if (name == "ca" || name.find('/') != std::string::npos || name.starts_with('.') || name.empty())
     return usage(shown(name) + " cannot be the name of a file: choose another one");
   const auto ca = authority();
   if (ca.has_error()) return ca.error();
-  tls::subject s{.common_name = name, .names = {name}, .valid = validity_of(days)};
-  for (const std::string& host : hosts)
-    if (std::ranges::count(s.names, host) == 0) s.names.push_back(host);
   auto made = tls::issue(*ca, s);
   if (!made) return usage(made.error().what());
   return *std::move(made);

@@ -29,12 +29,16 @@ class ca_folder {
   /// Makes a certificate for the name and the hosts. It writes nothing.
   [[nodiscard]] result<tls::identity> issue(const std::string& name, const std::vector<std::string>& hosts,
                                             std::uint64_t days = certificate_days) const;
+  /// Makes a certificate that can be no member's. It writes nothing.
+  [[nodiscard]] result<tls::identity> issue_for_user(const std::string& name, std::uint64_t days) const;
   /// Writes NAME.crt, and NAME.key unless the key is empty.
   [[nodiscard]] result<void> write(const std::string& name, const tls::identity& made) const;
   /// Adds the certificate in that file to ca.crl.
   [[nodiscard]] result<void> revoke(const std::string& path, std::uint64_t days) const;
 
  private:
+  [[nodiscard]] result<tls::identity> sign(const tls::subject& s) const;
+
   std::string path_;
   bool force_;
 };

@@ -31,12 +31,20 @@ int run_ca(const invocation& in, const ca_folder& ca) {
 }
 
 int run_issue(const invocation& in, const ca_folder& ca) {
-  if (in.argument_count() < 2)
-    return complain(usage("cert issue: NAME is missing: a member's name, or that of a user"));
-  const std::string& name = in.argument(1);
-  const auto made = ca.issue(name, in.all("host"), in.count("days", ca_folder::certificate_days));
+  // Scripts pass the global --user to every command, so it does not change the certificate of another NAME.
+  const bool for_user = in.has("user") && (in.argument_count() < 2 || in.argument(1) == in.text("user"));
+  if (in.has("user") && !for_user) remark("cert issue: --user has no effect beside another NAME");
+  if (for_user && in.has("host")) return complain(usage("cert issue --user NAME: a user's certificate has no --host"));
+  if (!for_user && in.argument_count() < 2)
+    return complain(usage("cert issue: NAME is missing: a member's name, or --user NAME"));
+  const std::string name = for_user ? in.text("user") : in.argument(1);
+  const std::uint64_t days = in.count("days", ca_folder::certificate_days);
+  const auto made = for_user ? ca.issue_for_user(name, days) : ca.issue(name, in.all("host"), days);
   if (made.has_error()) return complain(made.error());
   if (const auto written = ca.write(name, *made); written.has_error()) return complain(written.error());
+  if (!for_user && !in.has("host"))
+    remark("this certificate can act as a member called " + name + ". For a user, run 'quorumd cert issue --user " +
+           name + "' instead");
   return print(ca.file(name + ".crt") + "\n" + ca.file(name + ".key") + "\n");
 }
 
@@ -62,10 +70,11 @@ std::string joined(const std::vector<std::string>& names) {
 }
 
 std::string text_of(const tls::certificate_facts& f) {
-  return "subject      " + f.subject + (f.is_authority ? "  (a CA)" : "") + "\nissuer       " + f.issuer +
-         "\nnames        " + telemetry::plain_line(joined(f.names)) + "\nvalid from   " + tls::time_text(f.begins) +
-         "\nvalid until  " + tls::time_text(f.expires) + "  (" + validity(f) + ")\nkey          " + f.key +
-         "\nserial       " + f.serial + "\nSHA-256      " + f.fingerprint + "\n";
+  const char* const kind = f.is_authority ? "  (a CA)" : f.is_user ? "  (a user)" : "";
+  return "subject      " + f.subject + kind + "\nissuer       " + f.issuer + "\nnames        " +
+         telemetry::plain_line(joined(f.names)) + "\nvalid from   " + tls::time_text(f.begins) + "\nvalid until  " +
+         tls::time_text(f.expires) + "  (" + validity(f) + ")\nkey          " + f.key + "\nserial       " + f.serial +
+         "\nSHA-256      " + f.fingerprint + "\n";
 }
 
 void write_json(json_writer& w, const tls::certificate_facts& f) {
@@ -75,7 +84,8 @@ void write_json(json_writer& w, const tls::certificate_facts& f) {
   w.begin_object().key("subject").text(f.subject).key("issuer").text(f.issuer).key("names").begin_array();
   for (const std::string& n : f.names) w.text(n);
   w.end_array().key("valid_from_unix").number(seconds(f.begins)).key("valid_until_unix").number(seconds(f.expires));
-  w.key("is_ca").boolean(f.is_authority).key("key").text(f.key).key("serial").text(f.serial);
+  w.key("is_ca").boolean(f.is_authority).key("is_user").boolean(f.is_user);
+  w.key("key").text(f.key).key("serial").text(f.serial);
   w.key("sha256").text(f.fingerprint).end_object();
 }
 
@@ -117,18 +127,21 @@ command_spec cert_command() {
                        .kind = option_kind::text,
                        .help = "issue: a DNS name or an IP address by which it is dialed; may be repeated",
                        .repeated = true},
+                      {"user", "NAME", option_kind::text, "issue: for this user, and never for a member"},
                       {"days", "N", option_kind::positive, "how long it is valid; default: 365, and 3650 for a CA"},
                       {"name", "NAME", option_kind::text, "ca: the CA's name"},
                       {"force", "", option_kind::flag, "write over existing files"}},
           .details = "  ca           makes a CA: ca.crt, which every node and client gets, and ca.key, which signs\n"
                      "  issue NAME   makes NAME.crt and NAME.key. A member's certificate has its name in the cluster,\n"
-                     "               and each --host by which clients and members dial it; a client's has its user's\n"
+                     "               and each --host by which clients and members dial it\n"
+                     "  issue --user NAME\n"
+                     "               makes them for a user. Such a certificate never passes as a member's\n"
                      "  revoke FILE  adds the certificate in FILE to ca.crl, the revocation list\n"
                      "  show FILE    prints what the certificates in FILE say\n"
                      "A running node reads changed files within seconds. Certificates of other CAs do as well.",
           .examples = {"quorumd cert ca --dir tls",
                        "quorumd cert issue n1 --host db1.example --host 10.0.0.1 --dir tls",
-                       "quorumd cert issue ann --days 90 --dir tls", "quorumd cert show tls/n1.crt"},
+                       "quorumd cert issue --user ann --days 90 --dir tls", "quorumd cert show tls/n1.crt"},
           .run = run_cert,
           .common = {.endpoints = false, .timeout = false}};
 }

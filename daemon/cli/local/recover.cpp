@@ -8,6 +8,7 @@
 #include "daemon/cli/local/node_settings.hpp"
 #include "daemon/cli/local/snapshot_text.hpp"
 #include "daemon/node/recovery/offline.hpp"
+#include "daemon/server/invited_files.hpp"
 
 #include <utility>
 
@@ -99,8 +100,13 @@ int run_recover(const invocation& in) {
   const bool forced = in.has("force-new-cluster");
   const auto done = forced ? node::force_new_cluster(files, entropy, s->data_dir, s->address)
                            : node::examine(files, entropy, s->data_dir);
-  if (done) return forced ? tell_done(in, *done) : show(in, *s, *done);
-  return complain(done.error());
+  if (!done) return complain(done.error());
+  if (!forced) return show(in, *s, *done);
+  const int code = tell_done(in, *done);
+  if (daemon::invited_files(s->data_dir).exist())
+    remark("it keeps the certificate of its invitation, in the files tls-*. Members whose data directories you empty "
+           "lose theirs: invite them again");
+  return code;
 }
 
 } // namespace

@@ -11,21 +11,34 @@
 namespace quorumd::cli {
 namespace {
 
-int serve_invited(const invocation& in, const std::string& text, const config::settings& configured) {
-  const auto refuse = [](const std::string& why) {
-    return complain(error(config::exit_code::configuration, "--token: " + why));
-  };
+int refuse_start(const std::string& why) {
+  return complain(error(config::exit_code::configuration, why));
+}
+
+/// Writes the files of the invitation, unless they exist. Returns the exit code.
+int take_invitation(const invocation& in, const std::string& text, const config::settings& configured) {
   const auto token = daemon::join_token::parse(text);
-  if (!token) return refuse("expected the whole token that 'quorumd invite' printed");
+  if (!token) return refuse_start("--token: expected the whole token that 'quorumd invite' printed");
+  const daemon::invited_files files(configured.node.data_dir);
   const bool has_tls = !configured.tls.cert.empty();
+  if (!has_tls && files.are_complete()) return config::exit_code::ok;
   if (!has_tls && token->has_more_rules)
-    return refuse("the cluster uses tls.crl, tls.client_ca or other further rules for TLS. Copy a member's "
-                  "section tls into this node's configuration. The token then fills tls.ca, tls.cert and tls.key");
-  const auto read = *settings_of(in, has_tls ? std::vector<std::string>() : token->settings(configured.node.data_dir));
-  const auto settings = read();
+    return refuse_start(
+        "--token: the cluster uses tls.crl, tls.client_ca or other further rules for TLS. Copy a member's "
+        "section tls into this node's configuration. The token then fills tls.ca, tls.cert and tls.key");
+  const auto settings = (*settings_of(in, has_tls ? std::vector<std::string>() : files.settings(token->terms)))();
   if (settings.has_error()) return complain(settings.error());
-  if (const std::string wrong = daemon::accept_invitation(*token, *settings); !wrong.empty()) return refuse(wrong);
-  return daemon::serve(*settings, read);
+  std::string wrong = daemon::accept_invitation(*token, *settings);
+  if (wrong.empty() && !has_tls) wrong = files.keep(token->terms);
+  return wrong.empty() ? config::exit_code::ok : refuse_start("--token: " + wrong);
+}
+
+int serve_invited(const invocation& in, const daemon::invited_files& files) {
+  const auto terms = files.terms();
+  if (!terms) return refuse_start(terms.error().what());
+  const auto read = *settings_of(in, files.settings(*terms));
+  const auto settings = read();
+  return settings ? daemon::serve(*settings, read) : complain(settings.error());
 }
 
 int run_serve(const invocation& in) {
@@ -35,7 +48,10 @@ int run_serve(const invocation& in) {
   if (settings.has_error()) return complain(settings.error());
   const char* const variable = std::getenv("QUORUMD_TOKEN");
   const std::string token = in.text("token", variable == nullptr ? "" : variable);
-  return token.empty() ? daemon::serve(*settings, *read) : serve_invited(in, token, *settings);
+  if (!token.empty())
+    if (const int code = take_invitation(in, token, *settings); code != config::exit_code::ok) return code;
+  const daemon::invited_files files(settings->node.data_dir);
+  return settings->tls.cert.empty() && files.exist() ? serve_invited(in, files) : daemon::serve(*settings, *read);
 }
 
 std::vector<option_spec> serve_options() {

@@ -44,11 +44,13 @@ TEST_CASE("a reload takes other certificates") {
   fresh.tls.cert = "b.crt";
   fresh.tls.crl = {"ca.crl"};
   fresh.tls.members = config::tls_use::required;
+  fresh.tls.trust_unknown_members = true;
   const daemon::reread again = [&] { return config::result<config::settings>(fresh); };
   const daemon::reloaded out = daemon::reload(current, again);
   CHECK(current.tls.cert == "b.crt");
   CHECK(current.tls.crl == fresh.tls.crl);
   CHECK(current.tls.members == config::tls_use::off);
+  CHECK_FALSE(current.tls.trust_unknown_members);
   CHECK(out.report.find("tls.cert is now b.crt instead of a.crt\n") != std::string::npos);
   CHECK(out.report.find("tls.members stays off until a restart. Then it becomes required\n") != std::string::npos);
   CHECK_FALSE(out.refused);

@@ -45,22 +45,40 @@ TEST_CASE("files that cannot be used are refused with their reason") {
   CHECK(says(refused(no_list), "text.crl: expected a revocation list in PEM or DER"));
 }
 
-// A list that no trusted CA signed could keep anybody out.
-TEST_CASE("a revocation list is one of the trusted CAs'") {
+// After a rotation, the old CA's list is still among the files. A refusal would keep that CA trusted.
+TEST_CASE("a revocation list of no trusted CA is only a warning") {
   const ca_folder ca;
-  const ca_folder stranger("another CA");
+  ca.issue("own", {.common_name = "own"});
+  for (const std::string name : {"old CA", "test CA"}) {
+    const ca_folder old(name);
+    const identity theirs = old.issue("theirs", {.common_name = "theirs"});
+    context_options o = ca.options("own", true);
+    o.revocations = {ca.write("old.crl", revoke(old.authority(), theirs.certificate, "", 24h).value())};
+    const auto read = context::load(o);
+    REQUIRE(read.has_value());
+    REQUIRE((*read)->warnings().size() == 1);
+    CHECK(says((*read)->warnings()[0], "the revocation list of CN=" + name + " is signed by none of the trusted CAs"));
+  }
+}
+
+TEST_CASE("a CA does not continue the revocation list of another one") {
+  const ca_folder old("old CA");
+  const ca_folder ca;
+  const identity theirs = old.issue("theirs", {.common_name = "theirs"});
   const identity own = ca.issue("own", {.common_name = "own"});
-  const identity theirs = stranger.issue("theirs", {.common_name = "theirs"});
+  const std::string before = revoke(old.authority(), theirs.certificate, "", 24h).value();
+  CHECK(revoke(ca.authority(), own.certificate, before, 24h).has_error());
+}
+
+TEST_CASE("no name is cut short") {
+  const ca_folder ca;
+  ca.issue("own", {.common_name = "own"});
   context_options o = ca.options("own", true);
-  o.revocations = {ca.write("own.crl", revoke(ca.authority(), own.certificate, "", 24h).value())};
-  CHECK(refused(o).empty());
-  o.revocations = {ca.write("theirs.crl", revoke(stranger.authority(), theirs.certificate, "", 24h).value())};
-  CHECK(says(refused(o), "the revocation list of CN=another CA is signed by none of the CAs in "));
-  // The same name does not help.
-  const ca_folder twin;
-  const identity twins = twin.issue("twins", {.common_name = "twins"});
-  o.revocations = {ca.write("twin.crl", revoke(twin.authority(), twins.certificate, "", 24h).value())};
-  CHECK(says(refused(o), "is signed by none of the CAs"));
+  o.authorities += std::string("\0.other", 7);
+  CHECK(says(refused(o), "a zero byte follows in the file's name"));
+  CHECK(make_authority(std::string(65, 'a'), 24h).has_error());
+  for (const std::string& name : {std::string(65, 'a'), std::string("root\0a", 6)})
+    CHECK(tls::issue(ca.authority(), {.common_name = name, .is_user = true}).has_error());
 }
 
 TEST_CASE("doubtful files cause warnings") {

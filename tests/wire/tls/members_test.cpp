@@ -28,6 +28,21 @@ void issue_for(const ca_folder& ca, const std::string& name) {
   ca.issue(name, {.common_name = name, .names = {name}});
 }
 
+wire::transport_options claim_of_n9() {
+  wire::transport_options claim = wire::test::options_for(9);
+  claim.self.members.push_back({node_id(9), "n9", "n9:1"});
+  claim.self.members_index = log_index(100);
+  return claim;
+}
+
+/// The member `id`, after a change that removed the member `gone`.
+wire::transport_options without(std::uint64_t gone, std::uint64_t id) {
+  wire::transport_options o = wire::test::options_for(id);
+  std::erase_if(o.self.members, [&](const wire::member& m) { return m.id == node_id(gone); });
+  o.self.members_index = log_index(100);
+  return o;
+}
+
 } // namespace
 
 TEST_CASE("members meet over TLS, and only with their own certificates") {
@@ -66,11 +81,14 @@ TEST_CASE("a node that claims a later change of members needs a known member to 
   secure_network one = secured(w.net, ca, "n1", workers);
   secure_network two = secured(w.net, ca, "n2", workers);
   secure_network nine = secured(w.net, ca, "n9", workers);
-  rig_node a(w.loop, w.net, wire::test::options_for(1), &one);
+  wire::transport_options own = wire::test::options_for(1);
+  SUBCASE("by names") {}
+  SUBCASE("by hosts") {
+    own.self.proof_by_host = true;
+  }
+  rig_node a(w.loop, w.net, own, &one);
   rig_node b(w.loop, w.net, wire::test::options_for(2), &two);
-  wire::transport_options claim = wire::test::options_for(9);
-  claim.self.members.push_back({node_id(9), "n9", "n9:1"});
-  claim.self.members_index = log_index(100);
+  const wire::transport_options claim = claim_of_n9();
   rig_node stranger(w.loop, w.net, claim, &nine);
   REQUIRE(a.seen.saw("refused n9: no member that n1 knows has confirmed", 2));
   CHECK(a.seen.count("up n9") == 0);
@@ -78,6 +96,68 @@ TEST_CASE("a node that claims a later change of members needs a known member to 
   on(w.loop, [&] { b.wire->set_members(claim.self.members_index, claim.self.members, claim.self.members); });
   CHECK(a.seen.saw("up n9"));
   CHECK(a.seen.count("up n2") != 0);
+}
+
+TEST_CASE("a node that trusts unknown members needs no confirmation") {
+  const ca_folder ca;
+  for (const char* const name : {"n1", "n9"}) issue_for(ca, name);
+  handshake_workers workers(1);
+  world w;
+  secure_network one = secured(w.net, ca, "n1", workers);
+  secure_network nine = secured(w.net, ca, "n9", workers);
+  wire::transport_options own = wire::test::options_for(1);
+  own.self.trusts_unknown = true;
+  rig_node a(w.loop, w.net, own, &one);
+  rig_node stranger(w.loop, w.net, claim_of_n9(), &nine);
+  CHECK(a.seen.saw("up n9"));
+}
+
+TEST_CASE("only the member that was dialed can say that this node was removed") {
+  const ca_folder ca;
+  for (const char* const name : {"n1", "n2", "ann"}) issue_for(ca, name);
+  handshake_workers workers(1);
+  world w;
+  secure_network one = secured(w.net, ca, "n1", workers);
+  secure_network two = secured(w.net, ca, "n2", workers);
+  secure_network ann = secured(w.net, ca, "ann", workers);
+  rig_node a(w.loop, w.net, wire::test::options_for(1), &one);
+  {
+    rig_node b(w.loop, w.net, without(1, 2), &ann);
+    CHECK(a.seen.saw("refused n2: its certificate is for ann, and not for n2"));
+    CHECK(b.seen.count("refused n1") == 0); // it never heard the greeting
+  }
+  CHECK(a.seen.count("removed") == 0);
+  CHECK(a.seen.count("refused by") == 0);
+  rig_node b(w.loop, w.net, without(1, 2), &two);
+  CHECK(a.seen.saw("removed as of 100, says n2"));
+}
+
+TEST_CASE("a node with another one's certificate learns nothing of the cluster") {
+  const ca_folder ca;
+  for (const char* const name : {"n1", "ann"}) issue_for(ca, name);
+  handshake_workers workers(1);
+  world w;
+  secure_network one = secured(w.net, ca, "n1", workers);
+  secure_network ann = secured(w.net, ca, "ann", workers);
+  rig_node a(w.loop, w.net, without(2, 1), &one);
+  rig_node b(w.loop, w.net, wire::test::options_for(2), &ann);
+  CHECK(b.seen.saw("refused by n1: its certificate is for ann, and not for n2"));
+  CHECK(b.seen.count("removed") == 0);
+}
+
+TEST_CASE("a user with the name of a member is not that member") {
+  const ca_folder ca;
+  issue_for(ca, "n1");
+  ca.issue("user", {.common_name = "n2", .is_user = true});
+  handshake_workers workers(1);
+  world w;
+  secure_network one = secured(w.net, ca, "n1", workers);
+  secure_network user = secured(w.net, ca, "user", workers);
+  rig_node a(w.loop, w.net, wire::test::options_for(1), &one);
+  rig_node b(w.loop, w.net, wire::test::options_for(2), &user);
+  CHECK(a.seen.saw("refused n0: its certificate is a user's"));
+  CHECK(a.seen.saw("dial failed n2 n2:1: its certificate is not meant for this"));
+  CHECK(a.seen.count("up n2") == 0);
 }
 
 // As in the middle of a move from plain connections to TLS, or back.

@@ -7,6 +7,7 @@
 
 #include <doctest/doctest.h>
 
+#include <future>
 #include <numeric>
 #include <optional>
 #include <string>
@@ -150,7 +151,7 @@ TEST_CASE("a secured stream carries what a plain one does") {
   const auto server = live(ca.options("server", true));
   running_loop l("tls");
   handshake_workers workers(1);
-  for (coro::worker* const w : {static_cast<coro::worker*>(nullptr), &workers.next()})
+  for (handshake_worker* const w : {static_cast<handshake_worker*>(nullptr), &workers.next()})
     l.run(exercise(&l.get(), {.context = client, .worker = w, .host = "127.0.0.1"}, {.context = server, .worker = w}));
 }
 
@@ -308,6 +309,79 @@ TEST_CASE("new files are for new handshakes, and revocation for all") {
   l.run(keep(&l.get(), {.context = live(ca.options("bob", false))}, {.context = server}, &e));
   CHECK(e.server_error.message() == "its certificate was revoked"); // the second list has the first one's, too
   l.run(drop(&e));
+}
+
+TEST_CASE("a user's certificate names its user in both ways") {
+  const ca_folder ca;
+  ca.issue("server", {.common_name = "server"});
+  ca.issue("ann", {.common_name = "ann@example", .is_user = true});
+  running_loop l("tls");
+  for (const user_name kind : {user_name::common_name, user_name::alternative_name}) {
+    context_options strict = ca.options("server", true);
+    strict.peer_certificate = demand::required;
+    strict.user = kind;
+    ends e;
+    l.run(keep(&l.get(), {.context = live(ca.options("ann", false))}, {.context = live(strict)}, &e));
+    REQUIRE(e.server->peer_certificate() != nullptr);
+    CHECK(e.server->peer_certificate()->user == "ann@example");
+    CHECK(e.server->peer_certificate()->names.empty());
+    l.run(drop(&e));
+  }
+}
+
+namespace {
+
+/// Keeps the worker busy.
+struct obstacle final : coro::worker::job {
+  void run() override { gone.get_future().wait(); }
+  void done() override { ended = true; }
+  std::promise<void> gone;
+  bool ended = false;
+};
+
+template <class F>
+coro::task<bool> comes_true(coro::loop* l, F f) {
+  for (const auto until = l->now() + 10s; !f() && l->now() < until;) co_await l->timers().sleep_for(1ms);
+  co_return f();
+}
+
+coro::task<void> close_in_queue(coro::loop* l, secure_stream::options client, secure_stream::options server,
+                                bool by_server) {
+  handshake_worker* const worker = server.worker;
+  obstacle busy;
+  (void)worker->submit(busy, *l, false);
+  const auto is_empty = [worker] { return worker->waiting() == 0; };
+  co_await comes_true(l, is_empty);
+  stream_ptr a;
+  stream_ptr b;
+  co_await coro::test::connect_pair(l, "", &a, &b);
+  ends e{.client = std::make_unique<secure_stream>(*l, std::move(a), std::move(client)),
+         .server = std::make_unique<secure_stream>(*l, std::move(b), std::move(server))};
+  coro::task_group both(*l);
+  both.spawn(greet(e.client.get(), &e.client_error));
+  both.spawn(greet(e.server.get(), &e.server_error));
+  const bool queued = co_await comes_true(l, [worker] { return worker->waiting() == 1; });
+  CHECK(queued);
+  (by_server ? e.server : e.client)->close();
+  const bool ended = co_await comes_true(l, [&both] { return both.alive() == 0; });
+  CHECK(ended);
+  CHECK(is_empty());
+  CHECK(e.server_error == (by_server ? error_code(errors::operation_aborted) : make_error_code(errc::ended)));
+  busy.gone.set_value();
+  co_await both.join();
+  co_await comes_true(l, [&busy] { return busy.ended; });
+}
+
+} // namespace
+
+TEST_CASE("a connection that either end closes leaves the worker's queue") {
+  const ca_folder ca;
+  ca.issue("server", {.common_name = "server"});
+  running_loop l("tls");
+  handshake_workers workers(1);
+  for (const bool by_server : {true, false})
+    l.run(close_in_queue(&l.get(), {.context = live(ca.options("", false))},
+                         {.context = live(ca.options("server", true)), .worker = &workers.next()}, by_server));
 }
 
 } // namespace quorumd::tls::test

@@ -1,0 +1,16 @@
+#pragma once
+
+#include "wire/tls/context.hpp"
+#include "wire/tls/openssl.hpp"
+
+/// The rules for the other end's chain of certificates. They follow Go's crypto/x509, and so etcd, where OpenSSL's own
+/// differ.
+namespace quorumd::tls {
+
+/// Lets the handshakes of `native` apply the rules. Its application data must be its `context`.
+void apply_chain_rules(SSL_CTX* native, int verify_mode);
+
+/// The certificate of this connection's server must cover the host. The text must outlive the connection.
+void expect_host(SSL* connection, const std::string* host);
+
+} // namespace quorumd::tls
