@@ -60,7 +60,7 @@ class greeting {
   coro::time_point deadline_;
   bool expired_ = false;
   std::unique_ptr<coro::stream> stream_;
-  std::string host_; ///< of the other end
+  std::string host_; ///< the other end's address, without its port
   frame_reader reader_;
 };
 

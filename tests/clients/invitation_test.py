@@ -70,6 +70,7 @@ class Invitations(unittest.TestCase):
         restart(self.serve(None))
         c.kill(-1)
         terms = pathlib.Path(c.file("new/tls-terms"))
+        self.assertEqual(terms.read_bytes(), b"tls.members=required\ntls.clients=required\ntls.client_certs=required\n")
         terms.write_text("tls.members=required\n", encoding="utf-8")
         self.assertIn("expected the line tls.clients=", run(self.serve(None), check=False, timeout=10).stderr)
         terms.unlink()  # as an earlier version left the directory

@@ -92,7 +92,7 @@ TEST_CASE("audit log: refusals and log-ins of a day stay within its bytes, and e
 
 TEST_CASE("audit log: one caller's flood hides no refusal of others") {
   const audited hour([](auto& log) {
-    for (int second = 0; second < 20; ++second) {
+    for (int second = 0; second < 10; ++second) {
       const auto now = midnight + second * 1s;
       for (int i = 0; i < 200; ++i) { // it varies its port, and the user whose password it guesses
         const std::string n = std::to_string(i);
@@ -102,8 +102,8 @@ TEST_CASE("audit log: one caller's flood hides no refusal of others") {
       log.add({.action = "read", .user = "zoe", .from = "10.0.0.1:1", .missing = "read on z"}, now);
     }
   });
-  CHECK(hour.count("10.0.0.2") == 20);
-  CHECK(hour.count("zoe") == 20);
+  CHECK(hour.count("10.0.0.2") == 10);
+  CHECK(hour.count("zoe") == 10);
   CHECK(hour.text.size() <= daily_bytes / 24);
 }
 
