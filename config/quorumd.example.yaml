@@ -104,9 +104,12 @@ tls:
   # member_key: /etc/quorumd/tls/n1-peer.key
   # If set, a member's certificate must also have one of these names.
   member_names: []
-  # Accepts members as etcd does: a certificate may name the host instead of the member, and any node with a
-  # certificate of tls.ca may claim to be a new member. Give clients another CA then. (false, true)
+  # Accepts members as etcd does: a certificate may name the member's host instead of the member. (false,
+  # true)
   members_by_host: false
+  # Lets any node with a member's certificate claim to be a new member. Set it for one start only, if all
+  # members that this node knows are gone. (false, true)
+  trust_unknown_members: false
   # Refuses TLS 1.2. (false, true)
   only_v1_3: false
   # If set, TLS 1.2 uses only these cipher suites. It never uses others than ECDHE with AES-GCM or ChaCha20.
@@ -124,6 +127,13 @@ auth:
   # jwt_signing_key: /etc/quorumd/jwt/2027.key
   # Further keys in PEM whose JWTs are valid: an earlier signing key, or the public key of another issuer.
   jwt_keys: []
+  # A JWT of another issuer must have one of these in its claim `aud`. If empty, it must not have that claim.
+  jwt_audiences: []
+  # If set, a JWT of another issuer must have one of these as its claim `iss`.
+  jwt_issuers: []
+  # Refuses a JWT whose claim `revision` is older than the last change of users or roles, as etcd does.
+  # (false, true)
+  jwt_check_revision: false
   # Lets clients of etcd's API list the members and renew leases without a user. Patroni before 4.1.1 needs
   # it. (false, true)
   open_members_and_renewals: false
@@ -137,6 +147,9 @@ audit:
   # file: /var/log/quorumd/audit.log
   # Writes the audit log to standard error, which is the journal under systemd. (false, true)
   journal: false
+  # The most bytes that refusals and log-ins add to the audit log in a day. A line counts the events beyond
+  # that. (1MiB to 1TiB)
+  daily_bytes_max: 256MiB
 
 # Timing and limits of replication. Use the same timing on every member.
 raft:

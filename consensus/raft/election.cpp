@@ -67,9 +67,11 @@ node_id core::state::faster_disk() const {
   const write_tracker::in_flight* own = writes.oldest();
   if (own == nullptr) return {};
   const std::uint64_t waits = now - *writes.waiting_since();
+  // A write of the commit index alone has no counterpart at the others, so the next entry stands in for it.
+  const log_index compared = std::max(own->last, writes.durable().next());
   std::vector<node_id> others;
   for (const follower_progress& p : peers)
-    if (p.match() < own->last || faster_times * p.write_ticks > waits) others.push_back(p.id());
+    if (p.match() < compared || faster_times * p.write_ticks > waits) others.push_back(p.id());
   return transfer_target(others);
 }
 

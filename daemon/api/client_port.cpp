@@ -35,6 +35,9 @@ constexpr auto health_says_within = std::chrono::seconds(1);
 /// others out.
 constexpr auto handshake_while_scarce = std::chrono::seconds(1);
 
+/// Places that only the admin socket may take, because guests on this machine can take the others.
+constexpr std::size_t admins_more = 4;
+
 bool from_this_machine(const std::string& remote) {
   const auto at = coro::parse_endpoint(remote);
   if (!at) return false;
@@ -148,7 +151,8 @@ void client_port::admit(place& p, std::unique_ptr<coro::stream> s, const judge& 
   const bool local = who || from_this_machine(s->remote());
   std::optional<counted> one;
   if (!refusal) {
-    one = enter(connections_, options_.clients_max + (local ? options_.local_clients_more : 0));
+    one =
+        enter(connections_, options_.clients_max + (local ? options_.local_clients_more : 0) + (who ? admins_more : 0));
     if (!one) {
       one = enter(health_connections_, options_.health_clients_more);
       o.only_health = true;

@@ -28,6 +28,7 @@ constexpr auto delivery_look_every = std::chrono::milliseconds(2);
 constexpr auto health_only_for = std::chrono::seconds(10);
 /// How long a guest may stay while places for clients are scarce.
 constexpr auto guest_patience = std::chrono::seconds(2);
+constexpr auto busy_guest_patience = std::chrono::seconds(5); ///< it may wait for its log-in
 
 } // namespace
 
@@ -213,6 +214,11 @@ std::string connection::complaint(coro::time_point now) {
   return {};
 }
 
+bool connection::is_in_the_way(coro::time_point now) const {
+  return service_.guest().is_guest() &&
+         now - since_ >= (service_.has_requests() ? busy_guest_patience : guest_patience);
+}
+
 void connection::look_after(coro::time_point now, bool crowded) {
   if (broken_) return;
   if (const std::string why = complaint(now); !why.empty()) {
@@ -223,8 +229,9 @@ void connection::look_after(coro::time_point now, bool crowded) {
     give_up_slow(); // other clients need the memory
   } else if (service_.options().only_health && now - since_ >= health_only_for) {
     break_off();
-  } else if (crowded && service_.guest().is_guest() && !service_.has_requests() && now - since_ >= guest_patience) {
-    observer_.bad_client(stream_->remote(), "it showed no user with a role, and other clients need its place");
+  } else if (service_.has_overdrawn() || (crowded && is_in_the_way(now))) {
+    observer_.bad_client(stream_->remote(),
+                         "it showed no user with a role, and other clients need its place or memory");
     break_off();
   } else if (tls_ != nullptr && tls_->revoked()) {
     observer_.bad_client(stream_->remote(), "its certificate was revoked");

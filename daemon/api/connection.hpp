@@ -102,6 +102,7 @@ class connection : protected service::protocol {
   coro::task<void> write_out();
   void give_up_slow();
   [[nodiscard]] bool too_slow() const;
+  [[nodiscard]] bool is_in_the_way(coro::time_point now) const;
   [[nodiscard]] bool settled() const { return service_.idle() && out_.empty() && all_made(); }
 
   coro::loop& loop_;

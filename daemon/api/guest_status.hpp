@@ -19,7 +19,11 @@ class guest_status {
       , has_role_(trusted) {}
 
   // --- from either loop ---
-  [[nodiscard]] bool is_guest() const { return !has_role_.load(std::memory_order_relaxed) && auth_.needs_users(); }
+  /// A witness and a member that joins do not know the users, so all their clients are guests.
+  [[nodiscard]] bool is_guest() const {
+    return !has_role_.load(std::memory_order_relaxed) &&
+           (auth_.needs_users() || (!auth_.known() && auth_.knows_users()));
+  }
   [[nodiscard]] bool is_examined() const { return examining_.load(); }
 
   // --- on the connection's loop ---
@@ -45,7 +49,7 @@ class guest_status {
   std::atomic<bool> has_role_;
   std::atomic<bool> examining_{false};
   node::credentials_ref last_;      ///< examined last
-  std::uint64_t last_revision_ = 0; ///< of the users and roles at that time
+  std::uint64_t last_revision_ = 0; ///< the users' revision at that time
 };
 
 } // namespace quorumd::api

@@ -104,9 +104,20 @@ void service::examine(const node::credentials_ref& by) {
   });
 }
 
-bool service::has_room_for(std::size_t more, std::size_t held) const {
+bool service::awaits_its_standing() const {
+  constexpr std::size_t lasting_call_bytes = std::size_t{16} * 1024; // more than the usual one takes
+  return guest_.is_examined() && (left_in(memory_.watches) < lasting_call_bytes || !admission_.has_place_for_guests());
+}
+
+bool service::has_room_for(std::size_t more, std::size_t held) {
+  if (more > memory_.requests.left()) return false;
   // A client must be able to log in while guests use their whole share.
-  return more <= (held + more <= least_for_guests ? memory_.requests.left() : left_in(memory_.requests));
+  if (held + more <= least_for_guests) return true;
+  const bool is_examined = guest_.is_examined(); // first, because the verdict may come meanwhile
+  if (more <= left_in(memory_.requests)) return true;
+  // A user's first request arrives together with its token.
+  borrowed_ = borrowed_ || is_examined;
+  return is_examined;
 }
 
 void service::write(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,

@@ -129,12 +129,16 @@ class service final : public node::reply_sink {
     if (guest_.shows(by)) examine(by);
   }
   [[nodiscard]] const guest_status& guest() const { return guest_; }
+  /// Whether guests are short of room, and the group is about to say whether this client is one.
+  [[nodiscard]] bool awaits_its_standing() const;
   /// How many more bytes of the pool this client may take.
   [[nodiscard]] std::size_t left_in(const shared_pool& pool) const {
     return guest_.is_guest() ? pool.left_for_guests() : pool.left();
   }
   /// Whether the memory for requests has room for so many more bytes of one that has `held` so far.
-  [[nodiscard]] bool has_room_for(std::size_t more, std::size_t held) const;
+  [[nodiscard]] bool has_room_for(std::size_t more, std::size_t held);
+  /// Whether the client took more than the guests' share while it was examined, and has turned out to be a guest.
+  [[nodiscard]] bool has_overdrawn() const { return borrowed_ && !guest_.is_examined() && guest_.is_guest(); }
   /// Refuses a request that is beyond the level of an admin socket's user, and then returns false.
   [[nodiscard]] bool is_within_level(std::uint64_t id, const kv::any_request& what);
 
@@ -281,6 +285,7 @@ class service final : public node::reply_sink {
   std::size_t lasting_ = 0;       ///< calls that last
   std::size_t request_bytes_ = 0; ///< for requests under way
   bool bulk_ = false;
+  bool borrowed_ = false; ///< see has_overdrawn()
 
   // Either loop.
   guest_status guest_{node_.auth(), options_.admin.has_value() || options_.only_watched};

@@ -5,6 +5,7 @@ import json
 import pathlib
 import signal
 import subprocess
+import time
 import unittest
 import urllib.error
 import urllib.request
@@ -132,6 +133,30 @@ class Guards(unittest.TestCase):
                                         {"Grpc-Metadata-Hasleader": "true"})
         c.start(1)
         self.assertIn("token", json.load(DIRECT.open(asking, timeout=60)))
+
+    def test_etcdctl_keeps_its_watch_if_the_member_stops_during_the_log_in(self):
+        c = self.begin()
+        self.guard()
+        out = pathlib.Path(f"{c.folder}/events")
+        with out.open("w", encoding="utf-8") as events:
+            watch = subprocess.Popen(["etcdctl", "--endpoints", c.client(0), "--user", "root:sesame", "watch", "k"],
+                                     stdout=events, stderr=events)
+        self.addCleanup(watch.kill)
+
+        def sees(value):
+            self.admin("put", "k", value)
+            return value in out.read_text(encoding="utf-8")
+
+        eventually(lambda: sees("before"))
+        for i in range(3):
+            c.kill(i)
+        c.start(0)
+        time.sleep(4)  # etcdctl dials again after a second or two, and its log-in then waits for a leader
+        c.stop(0)
+        for i in range(3):
+            c.start(i)
+        eventually(lambda: watch.poll() is not None or sees("after"), patience=60)
+        self.assertIsNone(watch.poll(), out.read_text(encoding="utf-8"))
 
     def test_second_routes(self):
         c = self.begin("http.pprof=true")

@@ -9,7 +9,7 @@ using namespace quorumd;
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string text(fuzz::input(data, size).text());
   if (const auto token = daemon::join_token::parse(text.substr(0, text.find('\n'))))
-    QUORUMD_INVARIANT(config::single_node("/data", token->settings("/data")).has_value(),
+    QUORUMD_INVARIANT(config::single_node("/data", daemon::invited_files("/data").settings(token->terms)).has_value(),
                       "a token gives valid settings");
   const std::string sealed = tls::seal({"n4", "authorities", {"certificate", "key"}}, text);
   QUORUMD_INVARIANT(tls::unseal(sealed, text).value().own.key == "key", "the secret opens its invitation");

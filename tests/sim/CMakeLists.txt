@@ -37,9 +37,12 @@ quorumd_test(sim_snapshots
 
 quorumd_test(sim_members
   SOURCES corrupt_test.cpp lent_entries_test.cpp members_test.cpp status_test.cpp narrow_test.cpp jobs_test.cpp edited_file_test.cpp hand_over_test.cpp
-          long_line_test.cpp rights_by_state_test.cpp
+          long_line_test.cpp
   USES quorumd_sim_cluster
   TIMEOUT 300)
+
+# The sweep covers the same code under a sanitizer.
+quorumd_test(sim_rights SOURCES rights_by_state_test.cpp USES quorumd_sim_cluster UNSANITIZED)
 
 quorumd_test(sim_steady
   SOURCES steady_test.cpp group_commit_test.cpp sleep_test.cpp held_up_test.cpp slow_disks_test.cpp

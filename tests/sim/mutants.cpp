@@ -89,7 +89,7 @@ constexpr std::array mutants{
     mutant{bug::allow_nested, 15},
     mutant{bug::keep_tokens, 79},
     mutant{bug::keep_lost_watches, 15},
-    mutant{bug::ready_at_once, 15},
+    mutant{bug::ready_at_once, 47},
     mutant{bug::forget_rights, 15},
     mutant{bug::count_own_pause, 29},
     mutant{bug::lower_at_once, 29},

@@ -236,17 +236,6 @@ void open_calls::add_member(std::int32_t id, const service::access& a, service::
               });
 }
 
-void open_calls::list_members(std::int32_t id, const call& c, bool linearizable) {
-  const service::access a{.by = asks().options().open_members_and_renewals ? node::of_the_member() : c.head.by,
-                          .what = *errand_of(method::member_list),
-                          .linearizable = linearizable,
-                          .timeout = c.head.timeout};
-  report<pb::MemberListResponse>(id, a, [this, linearizable](node::group& g, auto& r) {
-    add_members(r, linearizable ? g.members().applied() : g.members().now(), asks().options());
-    return std::optional<grpc_status>();
-  });
-}
-
 void open_calls::ask_group(std::int32_t id, const call& c, service::time_limits until, std::string_view message) {
   const auto nothing = std::optional<grpc_status>();
   const auto change = [&](client::member_action what, std::string address = {}) {
@@ -257,7 +246,15 @@ void open_calls::ask_group(std::int32_t id, const call& c, service::time_limits 
       .by = c.head.by, .what = errand_of(c.head.what).value_or(kv::errand::maintain), .timeout = c.head.timeout};
   switch (c.head.what) {
   case method::member_list:
-    return parse<pb::MemberListRequest>(id, message, [&](const auto& m) { list_members(id, c, m.linearizable()); });
+    return parse<pb::MemberListRequest>(id, message, [&](const auto& m) {
+      service::access whose = access;
+      if (asks().options().open_members_and_renewals) whose.by = node::of_the_member();
+      whose.linearizable = m.linearizable();
+      report<pb::MemberListResponse>(id, whose, [this, nothing, committed = m.linearizable()](node::group& g, auto& r) {
+        add_members(r, committed ? g.members().applied() : g.members().now(), asks().options());
+        return nothing;
+      });
+    });
   case method::status:
     return report<pb::StatusResponse>(id, access,
                                       [nothing, version = asks().options().etcd.version](node::group& g, auto& r) {

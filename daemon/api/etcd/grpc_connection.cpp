@@ -208,14 +208,17 @@ void grpc_connection::request_ended(std::int32_t id) {
 void grpc_connection::take_json(std::int32_t id, json_stream& r, std::span<const std::byte> bytes, bool whole) {
   r.since = asks().read_at();
   const std::size_t most = 2 * message_bytes_max(asks().options());
-  const bool fits = r.json.bytes() + bytes.size() <= most && asks().has_room_for(bytes.size(), r.json.bytes());
+  if (const call_head* const head = calls_.find(id)) asks().meet(head->by);
+  const bool too_large = r.json.bytes() + bytes.size() > most;
+  const bool fits = !too_large && asks().has_room_for(bytes.size(), r.json.bytes());
   std::string messages;
   const bool good = fits && r.json.take(bytes, messages) && (!whole || r.json.finish(messages));
   hold_text(r, good ? r.json.bytes() : 0);
   if (!good) {
     calls_.closed(id);
-    return end(id, fits ? grpc_status{grpc_code::invalid_argument, r.json.wrong()}
-                        : grpc_status{grpc_code::resource_exhausted, "etcdserver: request is too large"});
+    return end(id, fits        ? grpc_status{grpc_code::invalid_argument, r.json.wrong()}
+                   : too_large ? request_too_large()
+                               : no_room_for_request());
   }
   if (!messages.empty()) calls_.data(id, std::as_bytes(std::span(messages)));
   if (whole) calls_.whole(id);

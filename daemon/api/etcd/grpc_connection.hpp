@@ -99,7 +99,7 @@ class grpc_connection final : public connection, private http2::multiplexer::han
 
   http2::multiplexer http2_;
   open_calls calls_;
-  std::string token_; ///< of the last call that had one
+  std::string token_; ///< the last one that a call showed
   // For same_headers().
   call_head known_head_;
   std::string known_token_;

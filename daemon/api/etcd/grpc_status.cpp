@@ -134,6 +134,18 @@ grpc_status lease_too_large() {
   return {grpc_code::resource_exhausted, "etcdserver: the keys or leases do not fit into one answer"};
 }
 
+grpc_status request_too_large() {
+  return says(grpc_code::resource_exhausted, "request is too large");
+}
+
+grpc_status no_room_for_request() {
+  return says(grpc_code::resource_exhausted, "too many requests are incomplete");
+}
+
+grpc_status token_is_over() {
+  return says(grpc_code::unavailable, "this member no longer accepts the call's auth token");
+}
+
 grpc_status no_leader() {
   return {grpc_code::unavailable, "etcdserver: no leader"};
 }

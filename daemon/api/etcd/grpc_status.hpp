@@ -53,6 +53,12 @@ inline constexpr std::uint64_t answer_bytes_max = (std::uint64_t{1} << 31) - 1;
 [[nodiscard]] grpc_status lease_too_large();
 /// The error for a call that needs a leader.
 [[nodiscard]] grpc_status no_leader();
+/// For JSON that is longer than any message.
+[[nodiscard]] grpc_status request_too_large();
+/// Ends a call that lasts, whose JWT is no longer valid. After this code, clients log in again.
+[[nodiscard]] grpc_status token_is_over();
+/// The memory for requests is used up.
+[[nodiscard]] grpc_status no_room_for_request();
 
 /// Encodes a text for grpc-message: percent signs and bytes other than printable ASCII become %XX.
 [[nodiscard]] std::string percent_encoded(std::string_view text);

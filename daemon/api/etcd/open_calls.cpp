@@ -13,11 +13,14 @@ constexpr std::size_t spare_body_max = 1024;
 constexpr std::size_t call_bytes = 1024;
 constexpr std::size_t calls_uncharged = 1000;
 constexpr std::size_t guests_calls_uncharged = 100;
-/// More than the usual call that lasts takes.
-constexpr std::size_t lasting_bytes_usual = std::size_t{16} * 1024;
 /// A connection with more calls is checked once a second.
 constexpr std::size_t calls_looked_after_often = 1000;
 constexpr auto look_seldom = std::chrono::seconds(1);
+
+grpc_status no_room_for_guests() {
+  return {grpc_code::resource_exhausted,
+          "etcdserver: the long calls of clients without a role use their half of limits.watches_bytes_max"};
+}
 
 } // namespace
 
@@ -49,8 +52,7 @@ call_head& open_calls::begin(std::int32_t id) {
   c.head.by = asks().options().own;
   if (calls_.size() - lasting_ <= (asks().guest().is_guest() ? guests_calls_uncharged : calls_uncharged)) return c.head;
   charge(c, &asks().memory().requests);
-  if (asks().left_in(asks().memory().requests) == 0)
-    finish(id, {grpc_code::resource_exhausted, "etcdserver: too many requests are incomplete"});
+  if (asks().left_in(asks().memory().requests) == 0) finish(id, no_room_for_request());
   return c.head;
 }
 
@@ -84,7 +86,7 @@ void open_calls::data(std::int32_t id, std::span<const std::byte> bytes) {
   if (body_bytes_ + bytes.size() > asks().options().queue_bytes_max / 2 + most ||
       !asks().has_room_for(bytes.size(), body_bytes_)) {
     drop_body(c);
-    finish(id, {grpc_code::resource_exhausted, "etcdserver: too many requests are incomplete"});
+    finish(id, no_room_for_request());
     return;
   }
   c.body.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
@@ -111,11 +113,6 @@ void open_calls::whole(std::int32_t id) {
   if (c.asked) return;
   if (!waiting_.empty() || !may_take()) return wait(id, c);
   take_call(id, c);
-}
-
-bool open_calls::awaits_its_standing() const {
-  return asks_.guest().is_examined() &&
-         (asks_.left_in(asks_.memory().watches) < lasting_bytes_usual || !asks_.admission().has_place_for_guests());
 }
 
 void open_calls::wait(std::int32_t id, call& c) {
@@ -230,8 +227,7 @@ bool open_calls::refuse_lasting(std::int32_t id, call& c) {
     return true;
   }
   if (asks().guest().is_guest() && asks().left_in(asks().memory().watches) < call_bytes) {
-    finish(id, {grpc_code::resource_exhausted,
-                "etcdserver: the long calls of clients without a role use their half of limits.watches_bytes_max"});
+    finish(id, no_room_for_guests());
     return true;
   }
   c.lasts = true;
@@ -277,10 +273,22 @@ bool open_calls::look(coro::time_point now) {
   looked_at_ = now;
   spare_.trim();
   cut_off_slow(now);
-  if (asks().tokens().keys_changed()) end_unsigned_calls();
+  // A call that lasts outlives its JWT, but not the trust in the JWT's key.
+  const bool new_keys = asks().tokens().keys_changed();
+  std::map<const node::credentials*, bool> verified;
+  const auto is_signed = [&](const node::credentials& by) {
+    const auto [known, is_new] = verified.try_emplace(&by);
+    if (is_new) known->second = asks().tokens().is_still_signed(by);
+    return known->second;
+  };
   const bool leaderless = asks().node().leader().missed(now);
   const bool all_sent = asks().reply_bytes() == 0;
+  // Strangers may have opened their calls before this member knew that it needs users.
+  const bool sheds =
+      asks().node().auth().needs_users() && asks().memory().watches.nearly_full() && asks().guest().is_guest();
   for (auto& [id, c] : calls_) {
+    if (sheds && c.lasts && !c.over && !node::caller_of(c.head.by)) end_lasting(id, c, no_room_for_guests());
+    if (new_keys && c.lasts && !c.over && c.head.by && !is_signed(*c.head.by)) end_lasting(id, c, token_is_over());
     if (c.steps) c.steps->look(now);
     // If other clients' replies took the memory, no event of this connection tells when it is free again.
     if (c.watches && all_sent) c.watches->room_came();
@@ -376,10 +384,10 @@ void open_calls::encode(wire::byte_buffer& out, const node::reply_to& to, node::
                         std::string_view text) {
   if (method_in(to.slot) == method::health_check)
     return stage_message(out, staged_kind::answer, to.id, [](wire::byte_buffer& b) { return write_serving(b, false); });
-  // etcd's client knows the usual text, and gives up the stream that needs the log-in. After this one it tries again.
-  if (method_in(to.slot) == method::authenticate && why == node::request_errc::no_quorum)
-    return stage_end(out, to.id, {grpc_code::unavailable, "etcdserver: the log-in found no leader in time"});
-  stage_end(out, to.id, status_of(why, text));
+  grpc_status s = status_of(why, text);
+  // etcd's client knows the usual texts, and gives up the stream that needs the log-in. After another it tries again.
+  if (method_in(to.slot) == method::authenticate && s.code == grpc_code::unavailable) s.text += "; log in again";
+  stage_end(out, to.id, s);
 }
 
 } // namespace quorumd::api::etcd

@@ -180,9 +180,7 @@ class open_calls {
   [[nodiscard]] bool refuse_lasting(std::int32_t id, call& c);
   static void charge(call& c, shared_pool* to);
   /// Whether there is memory and a place for one more request.
-  [[nodiscard]] bool may_take() const { return asks_.may_ask() && asks_.has_place() && !awaits_its_standing(); }
-  /// Whether guests are short of memory, and the group is about to say whether this client is one.
-  [[nodiscard]] bool awaits_its_standing() const;
+  [[nodiscard]] bool may_take() const { return asks_.may_ask() && asks_.has_place() && !asks_.awaits_its_standing(); }
   void wait(std::int32_t id, call& c);
   void dispatch(std::int32_t id, call& c, std::string_view message);
   template <class Message, class Use>
@@ -202,7 +200,6 @@ class open_calls {
   template <class Answer>
   void reply_message(node::group& g, const node::reply_to& to, const Answer& r);
   void reply_status(node::group& g, const node::reply_to& to, const grpc_status& s);
-  void list_members(std::int32_t id, const call& c, bool linearizable);
   /// Answers with what `make` fills in after the header, or with the status that it returns.
   template <class Response>
   void report(std::int32_t id, const service::access& a,
@@ -230,7 +227,6 @@ class open_calls {
   void take_message(std::int32_t id, call& c, std::string_view message);
   void take_watch_message(std::int32_t id, call& c, std::string_view message);
   void end_lasting(std::int32_t id, call& c, const grpc_status& s);
-  void end_unsigned_calls();
   void take_renewal(std::int32_t id, call& c, std::string_view message);
   [[nodiscard]] bool last_answer(std::int32_t id);
   template <class Do>

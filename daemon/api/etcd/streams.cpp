@@ -3,7 +3,6 @@
 #include "rpc.pb.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 /// Calls with many requests.
@@ -35,7 +34,7 @@ watch_create create_of(const pb::WatchCreateRequest& r) {
 /// Takes complete messages while there is room for their requests.
 void open_calls::take_messages(std::int32_t id, call& c, bool in_turn) {
   if (c.waits) return;
-  if (!c.asked && awaits_its_standing()) return wait(id, c);
+  if (!c.asked && asks().awaits_its_standing()) return wait(id, c);
   if (!c.asked) begin_stream(id, c);
   std::string_view rest = c.body;
   while (!c.over && rest.size() >= prefix_bytes && rest.size() - prefix_bytes >= message_length(rest)) {
@@ -114,6 +113,10 @@ void open_calls::take_watch_message(std::int32_t id, call& c, std::string_view m
   parse<pb::WatchRequest>(id, message, [&](const pb::WatchRequest& r) {
     switch (r.request_union_case()) {
     case pb::WatchRequest::kCreateRequest: {
+      // A refusal would make the client give the watch up. After this end it logs in again and resumes all of them.
+      if (const node::credentials_ref by = c.head.by;
+          by && !by->jwt.empty() && asks().caller_with(by->jwt)->jwt.empty())
+        return end_lasting(id, c, token_is_over());
       watch_create w = create_of(r.create_request());
       const std::size_t held = w.key.size() + w.range_end.size();
       return ask_watches(id, c, held, [w = std::move(w)](watch_stream& s) { s.create(w); });
@@ -163,18 +166,6 @@ void open_calls::end_lasting(std::int32_t id, call& c, const grpc_status& s) {
     asks().node().call([w = c.watches, s](node::group&) { w->end(s); });
   else
     finish(id, s);
-}
-
-/// A call that lasts outlives its JWT, but not the trust in the JWT's key. After `unavailable`, clients log in again.
-void open_calls::end_unsigned_calls() {
-  std::map<const node::credentials*, bool> is_signed;
-  for (auto& [id, c] : calls_) {
-    if (!c.lasts || c.over || !c.head.by) continue;
-    const auto [known, is_new] = is_signed.try_emplace(c.head.by.get());
-    if (is_new) known->second = asks().tokens().is_still_signed(*c.head.by);
-    if (!known->second)
-      end_lasting(id, c, {grpc_code::unavailable, "etcdserver: this member no longer accepts the call's auth token"});
-  }
 }
 
 void open_calls::stop() {

@@ -89,8 +89,9 @@ bool http_connection::feed_call(std::string& body, bool whole) {
   since_ = asks().loop().now();
   etcd::json_call& json = call_->json;
   const std::size_t most = 2 * etcd::message_bytes_max(asks().options());
-  if (json.bytes() + body.size() > most || !asks().has_room_for(body.size(), json.bytes()))
-    return fail_call({etcd::grpc_code::resource_exhausted, "etcdserver: request is too large"});
+  if (const etcd::call_head* const head = calls_.find(call_->id)) asks().meet(head->by);
+  if (json.bytes() + body.size() > most) return fail_call(etcd::request_too_large());
+  if (!asks().has_room_for(body.size(), json.bytes())) return fail_call(etcd::no_room_for_request());
   bool good = json.take(std::as_bytes(std::span(body)), messages);
   body.clear();
   whole = whole || (socket_ && json.has_all());

@@ -136,7 +136,7 @@ void http_connection::take_pprof(bool is_read, std::string_view path, std::strin
   const node::auth_view& auth = asks().node().auth();
   if (auth.needs_users()) return answer_pprof(pprof_needs_root());
   if (auth.known()) return serve_pprof(is_read, path, query);
-  // A witness, or a member that is not ready, learns from the others whether authentication is off.
+  // A witness learns from the others whether authentication is off. A member that is not ready catches up first.
   if (!asks().take_place(health_id)) return;
   under_way_ = true;
   const auto go_on = [this, is_read, path = std::string(path), query = std::string(query)](bool open) {
@@ -146,10 +146,12 @@ void http_connection::take_pprof(bool is_read, std::string_view path, std::strin
     if (open) return serve_pprof(is_read, path, query);
     answer_pprof(pprof_needs_root());
   };
-  asks().node().call([go_on, loop = &asks().loop()](node::group& g) {
-    g.status().collect(g.now(), [go_on, loop](const std::vector<client::status_row>& rows) {
-      loop->post([go_on, open = all_are_open(rows)] { go_on(open); });
-    });
+  asks().node().call([go_on, loop = &asks().loop(), patience = o.timeout_default](node::group& g) {
+    const auto tell = [go_on, loop](bool open) { loop->post([go_on, open] { go_on(open); }); };
+    if (g.state().is_witness())
+      return g.status().collect(g.now(), [tell](const auto& rows) { tell(all_are_open(rows)); });
+    g.accounts().gate().judge({.by = {}, .what = kv::errand::maintain, .deadline = g.now() + patience},
+                              [tell](const node::verdict& v) { tell(bool(v)); });
   });
 }
 

@@ -122,7 +122,7 @@ client::members_reply member_admin::listed(const roster& members) const {
   return r;
 }
 
-/// What the learner lacks, in words; empty if it is little enough for a voter.
+/// The learner's lag in words; empty if it is small enough for a voter.
 std::string member_admin::lag_of(node_id learner) const {
   const auto p = progress_of(learner);
   const log_index match = p ? std::min(p->match, seams_.core.last_index()) : log_index();

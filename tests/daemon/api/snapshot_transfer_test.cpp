@@ -1,3 +1,4 @@
+#include "consensus/types/planted.hpp"
 #include "coro/entropy.hpp"
 #include "daemon/node/snapshots/state_writer.hpp"
 #include "tests/daemon/api/port_client.hpp"
@@ -247,6 +248,7 @@ TEST_CASE("a snapshot is compressed, except for members of older versions") {
 // A chunk that cannot be decompressed ends the transfer. Both sides learn the reason and the sender. The next transfer
 // works.
 TEST_CASE("a damaged compressed chunk is refused, and the log names its sender") {
+  const planted_bug once_led(bug::ready_at_once); // no leader records this node
   failures log;
   node_rig::options three = with(1);
   three.members = 3;

@@ -60,6 +60,20 @@ TEST_CASE("guests: their long calls leave half of the memory for watches") {
   }
 }
 
+TEST_CASE("guests: long calls from before authentication began make room") {
+  rights_rig r({}, {}, {.watches_bytes_max = std::size_t{256} * 1024});
+  r.must("Auth/AuthDisable", etcdserverpb::AuthDisableRequest());
+  grpc_client early(at(r.rig));
+  std::int32_t last = 0;
+  for (int i = 0; i < 200; ++i)
+    last = early.begin("/grpc.health.v1.Health/Watch", grpc_client::framed(grpc::health::v1::HealthCheckRequest()));
+  REQUIRE_FALSE(early.wait(last).code.empty());
+  r.root.clear();
+  r.must("Auth/AuthEnable", etcdserverpb::AuthEnableRequest());
+  r.root = r.log_in("root");
+  CHECK(comes_true([&] { return root_can_watch(r); }));
+}
+
 TEST_CASE("guests: their incomplete requests leave half of the memory for requests") {
   rights_rig r({}, {}, {.queues_bytes_max = std::size_t{4} * 1024 * 1024});
   std::list<grpc_client> guests;
@@ -74,6 +88,16 @@ TEST_CASE("guests: their incomplete requests leave half of the memory for reques
   who.set_name("u");
   who.set_password("password of u");
   CHECK(fresh.call("/etcdserverpb.Auth/Authenticate", who).ok());
+  // A large first request passes while its token is examined. A guest that tries the same is closed.
+  etcdserverpb::PutRequest first;
+  first.set_key("k");
+  first.set_value(std::string(200'000, 'v'));
+  CHECK(grpc_client(at(r.rig)).call("/etcdserverpb.KV/Put", first, r.u).ok());
+  const std::size_t before = r.rig.held_bytes();
+  grpc_client pretender(at(r.rig));
+  pretender.begin("/etcdserverpb.KV/Put", std::string(200'000, '\0'), r.none, false);
+  for (int turn = 0; turn < 5; ++turn) pretender.turn(10ms);
+  CHECK(comes_true([&] { return r.rig.held_bytes() <= before; }));
 }
 
 TEST_CASE("guests: their connections make room when places are scarce") {
@@ -86,6 +110,25 @@ TEST_CASE("guests: their connections make room when places are scarce") {
   CHECK(comes_true([&] { return r.rig.connections() <= 14; }));
   CHECK(r.put("k", r.u).ok());
   CHECK(root_can_watch(r));
+}
+
+TEST_CASE("guests: wrong passwords that wait keep no place") {
+  rights_rig r({}, {}, {.clients_max = 8, .local_clients_more = 0});
+  REQUIRE(r.put("k", r.u).ok());
+  etcdserverpb::AuthenticateRequest guess;
+  guess.set_name("u");
+  std::list<grpc_client> guests;
+  while (r.rig.connections() < 8) {
+    grpc_client& guest = guests.emplace_back(at(r.rig));
+    REQUIRE(guest.call("/etcdserverpb.Auth/AuthStatus", etcdserverpb::AuthStatusRequest()).ok());
+  }
+  CHECK(comes_true([&] {
+    for (grpc_client& guest : guests) {
+      guest.begin("/etcdserverpb.Auth/Authenticate", grpc_client::framed(guess));
+      guest.turn(20ms);
+    }
+    return r.rig.bad_clients() != 0;
+  }));
 }
 
 TEST_CASE("guests: a write without the right does not enter the log") {

@@ -1,3 +1,4 @@
+#include "consensus/types/planted.hpp"
 #include "tests/daemon/api/etcd/served_rig.hpp"
 
 #include <doctest/doctest.h>
@@ -476,6 +477,7 @@ TEST_CASE("lists: clients that leave in the middle free all memory") {
 }
 
 TEST_CASE("lists: a transaction of serializable ranges needs no leader") {
+  const planted_bug once_led(bug::ready_at_once); // the node stands for one that has had a leader
   node_rig alone(
       {.loops = 1, .clients = {.session = {.timeout_default = std::chrono::milliseconds(300)}}, .members = 3});
   grpc_client c(at(alone));

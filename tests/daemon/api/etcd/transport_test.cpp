@@ -1,3 +1,4 @@
+#include "consensus/types/planted.hpp"
 #include "tests/daemon/api/etcd/grpc_client.hpp"
 #include "tests/daemon/api/port_client.hpp"
 #include "tests/daemon/fixture/node_rig.hpp"
@@ -84,6 +85,7 @@ TEST_CASE("transport: pings are answered") {
 }
 
 TEST_CASE("transport: without a leader, serializable reads are served") {
+  const planted_bug once_led(bug::ready_at_once); // the node stands for one that has had a leader
   node_rig alone(alone_of_three());
   grpc_client c(at(alone));
   pb::RangeRequest get;
@@ -100,15 +102,26 @@ TEST_CASE("transport: without a leader, serializable reads are served") {
   CHECK(status.leader() == 0);
   REQUIRE(status.errors_size() == 1);
   CHECK(status.errors(0) == "etcdserver: no leader");
-  for (const bool linearizable : {false, true}) {
-    pb::MemberListRequest list;
-    list.set_linearizable(linearizable);
-    CHECK(c.call("/etcdserverpb.Cluster/MemberList", list).as<pb::MemberListResponse>().members_size() == 3);
-  }
+  pb::MemberListRequest list;
+  CHECK(c.call("/etcdserverpb.Cluster/MemberList", list).as<pb::MemberListResponse>().members_size() == 3);
+  list.set_linearizable(true);
+  CHECK(c.call("/etcdserverpb.Cluster/MemberList", list).code == "14");
+}
+
+TEST_CASE("transport: a founder that never had a leader does not know the keys") {
+  node_rig alone(alone_of_three());
+  grpc_client c(at(alone));
+  pb::RangeRequest get;
+  get.set_key("k");
+  get.set_serializable(true);
+  CHECK(c.call(range_call, get).code == "14");
+  CHECK(c.call("/etcdserverpb.Maintenance/Hash", pb::HashRequest()).code == "14");
+  CHECK(c.call("/etcdserverpb.Maintenance/Status", pb::StatusRequest()).ok());
 }
 
 // Clients use this flag to find a member with a leader, whatever they request.
 TEST_CASE("transport: a call that needs a leader") {
+  const planted_bug once_led(bug::ready_at_once); // the node stands for one that has had a leader
   node_rig alone(alone_of_three(5s));
   grpc_client c(at(alone));
   const grpc_client::headers needs{{"hasleader", "true"}};
