@@ -23,10 +23,12 @@ std::optional<std::string> check_certificate(const coro::stream& s, const local_
       std::find_if(self.members.begin(), self.members.end(), [&](const member& m) { return m.id == id; });
   std::string wanted = known != self.members.end() ? known->name : name;
   // A member that was added by its address alone has no other name until it has started.
-  if (known != self.members.end() && known->name == known->address)
-    if (const auto at = coro::parse_endpoint(known->address)) wanted = at->host;
+  const bool unnamed = known != self.members.end() && known->name == known->address;
+  const auto at = unnamed ? coro::parse_endpoint(known->address) : std::nullopt;
+  if (at) wanted = at->host;
   const coro::certificate* const c = tls->peer_certificate();
-  if (c != nullptr && has_name(*c, wanted)) return std::nullopt;
+  // Capitals do not matter in a host's name, but n1 and N1 are two members.
+  if (c != nullptr && (at ? has_name(*c, wanted) : std::ranges::count(c->names, wanted) != 0)) return std::nullopt;
   // This node does not know the address of a member that was added while it was away. The transport asks a known
   // member for it.
   if (c != nullptr && self.proof_by_host && (known == self.members.end() || covers_host_of(*c, *known)))

@@ -21,7 +21,9 @@ audit_budget::audit_budget(std::uint64_t daily_bytes_max) {
 }
 
 bool audit_budget::covers(const node::audit_record& r) {
-  return !r.missing.empty() || r.action == log_in_action;
+  // Users who are no administrators may repeat these at will.
+  const bool repeatable = r.action == "snapshot save" || (r.action == "user password" && r.user == r.object);
+  return !r.missing.empty() || r.action == log_in_action || repeatable;
 }
 
 /// A caller is a user at a host. A client can choose its port, and the name in a log-in that fails.

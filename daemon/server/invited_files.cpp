@@ -63,9 +63,11 @@ std::string invited_files::keep(const tls_terms& terms) const {
 tls::loaded<tls_terms> invited_files::terms() const {
   const std::string path = folder_ / terms_file;
   if (!has(terms_file))
-    return tls::refusal(folder_.string() + " has the certificate of an invited member, but no " + terms_file +
-                        ", so this node does not know which ports need TLS. Start it once with its token, which need "
-                        "not be valid any more. Or add a section tls that names the files tls-* to its configuration");
+    return tls::refusal(
+        folder_.string() + " has the certificate of an invited member, but no " + terms_file +
+        ", so this node does not know which ports need TLS. Start it once with its token, which need "
+        "not be valid any more. Or give its configuration a section tls that names the files tls-*, and "
+        "sets members, clients and client_certs");
   std::string text;
   if (std::string wrong = tls::read_file(path, text); !wrong.empty()) return tls::refusal(std::move(wrong));
   tls_terms read;
@@ -82,6 +84,14 @@ std::vector<std::string> invited_files::settings(const tls_terms& terms) const {
                                "tls.cert=" + (folder_ / certificate_file).string(),
                                "tls.key=" + (folder_ / key_file).string()};
   for (const terms_line& t : all_terms) all.push_back(line_of(t, terms.*t.value));
+  return all;
+}
+
+std::vector<std::string> invited_files::modes(const tls_terms& terms, const config::tls_settings& configured) {
+  const tls_terms own{configured.members, configured.clients, configured.client_certs};
+  std::vector<std::string> all;
+  for (const terms_line& t : all_terms)
+    if (own.*t.value == tls_use::off) all.push_back(line_of(t, terms.*t.value));
   return all;
 }
 

@@ -34,6 +34,8 @@ class invited_files {
   [[nodiscard]] tls::loaded<tls_terms> terms() const;
   /// The `KEY=VALUE` settings that use the files on these terms.
   [[nodiscard]] std::vector<std::string> settings(const tls_terms& terms) const;
+  /// The settings for those terms that the configuration leaves off.
+  [[nodiscard]] static std::vector<std::string> modes(const tls_terms& terms, const config::tls_settings& configured);
 
  private:
   [[nodiscard]] bool has(const char* name) const;

@@ -1,7 +1,6 @@
 #include "daemon/server/security.hpp"
 
 #include "daemon/server/listeners.hpp"
-#include "wire/host_names.hpp"
 #include "wire/tls/authority.hpp"
 
 #include <fmt/ranges.h>
@@ -154,7 +153,7 @@ std::string security::check_own_name(const config::tls_settings& s) const {
   const std::vector<std::string>& names = found->front().names;
   if (found->front().is_user)
     return file + ": the certificate is a user's. The extended key usage of a member's allows servers and clients";
-  if (wire::has_name({.common_name = {}, .names = names, .user = {}}, name_)) return {};
+  if (std::ranges::count(names, name_) != 0) return {};
   return fmt::format("{}: the certificate is for {}, and this node is {}. A member's certificate has the member's name "
                      "among its alternative names",
                      file, names.empty() ? "no name" : fmt::format("{}", fmt::join(names, ", ")), name_);

@@ -79,7 +79,8 @@ HIDDEN_ROOT = Certificate("hidden root", None, CA)
 INTERMEDIATE = Certificate("intermediate", HIDDEN_ROOT, CA)
 NO_CA = Certificate("no CA", None, key_usage(5))
 CONSTRAINED = Certificate("constrained", ROOT, CA, x509.NameConstraints([x509.DNSName("good.example")], None))
-TRUSTED = write(ROOT.pem + INTERMEDIATE.pem + NO_CA.pem)
+TWINS = [Certificate("twin", None, CA) for _ in range(2)]
+TRUSTED = write(ROOT.pem + INTERMEDIATE.pem + NO_CA.pem + TWINS[0].pem + TWINS[1].pem)
 
 
 def chains(name):
@@ -88,6 +89,11 @@ def chains(name):
         "the usual one": (True, Certificate("a", ROOT, name)),
         "a trusted intermediate": (True, Certificate("a", INTERMEDIATE, name, shows_issuers=False)),
         "the root above it": (False, Certificate("a", HIDDEN_ROOT, name)),
+        "the first of two CAs with one name": (True, Certificate("a", TWINS[0], name)),
+        "the second of them": (True, Certificate("a", TWINS[1], name)),
+        "a stranger with their name": (False, Certificate("a", Certificate("twin", None, CA), name)),
+        "an identifier of an earlier CA": (True, Certificate("a", ROOT, name, x509.AuthorityKeyIdentifier(
+            None, [x509.DirectoryName(ROOT.name)], 7))),
         "any usage": (True, Certificate("a", ROOT, name, usages(Usage.ANY_EXTENDED_KEY_USAGE))),
         "another usage": (False, Certificate("a", ROOT, name, usages(Usage.CODE_SIGNING))),
         "a CA for another usage": (False, Certificate("a", Certificate("b", ROOT, CA, usages(Usage.CODE_SIGNING)), name)),
@@ -192,6 +198,34 @@ class Servers(EtcdLikeTest):
         c = self.server(AS_ETCD, f"--client-crl-file={ROOT.revoke(upper)}", trusted=write(ROOT.pem + upper.pem + lower.pem))
         self.assertFalse(serves(c, Certificate("a", lower)))
         self.assertTrue(serves(c, Certificate("a", ROOT)))
+
+    def test_a_revoked_ca_ends_open_connections(self):
+        upper = Certificate("upper", ROOT, CA)
+        lower = Certificate("lower", upper, CA)
+        shown = Certificate("shown", ROOT, CA)
+        lists = pathlib.Path(ROOT.revoke(INTERMEDIATE))
+        c = self.server(AS_ETCD, f"--client-crl-file={lists}", trusted=write(ROOT.pem + upper.pem + lower.pem))
+
+        def answers(line):
+            try:
+                line.sendall(b"GET /version HTTP/1.1\r\nHost: a\r\n\r\n")
+                return line.recv(9999).startswith(b"HTTP")
+            except (ssl.SSLError, ConnectionError):
+                return False
+
+        def resumed(certificate):
+            context, line = lenient(ssl.PROTOCOL_TLS_CLIENT, certificate), None
+            for _ in range(2):
+                line = context.wrap_socket(socket.create_connection((c.ip, c.port), PATIENCE), session=line and line.session)
+                self.addCleanup(line.close)
+                self.assertTrue(answers(line))
+            self.assertTrue(line.session_reused)
+            return line
+
+        lines = [resumed(Certificate("a", issuer)) for issuer in (lower, shown, ROOT)]
+        lists.write_bytes(b"".join(pathlib.Path(ROOT.revoke(ca)).read_bytes() for ca in (upper, shown)))
+        c.processes[0].send_signal(signal.SIGHUP)
+        eventually(lambda: [answers(line) for line in lines] == [False, False, True], patience=10)
 
     def test_a_retired_ca_ends_although_its_list_stays(self):
         trusted = pathlib.Path(write(ROOT.pem + HIDDEN_ROOT.pem))

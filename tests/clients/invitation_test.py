@@ -68,6 +68,8 @@ class Invitations(unittest.TestCase):
                           run([QUORUMD, "--endpoint", c.client(1), "--cacert", c.ca, "health"], check=False).stderr)
 
         restart(self.serve(None))
+        own = {"ca": "tls-ca.crt", "cert": "tls-member.crt", "key": "tls-member.key"}
+        restart([*self.serve(None), *(f"--set=tls.{key}={c.file('new/' + name)}" for key, name in own.items())])
         c.kill(-1)
         terms = pathlib.Path(c.file("new/tls-terms"))
         self.assertEqual(terms.read_bytes(), b"tls.members=required\ntls.clients=required\ntls.client_certs=required\n")
@@ -88,6 +90,7 @@ class Invitations(unittest.TestCase):
     def test_a_user_has_a_certificate_of_its_own_kind(self):
         c = self.guarded()
         c.cert("issue", "--user", "ann", "--force")
+        self.assertIn("has no password", run([QUORUMD, "cert", "issue", "--user", "ann:pw", "--dir", c.folder], check=False).stderr)
         self.assertIn("(a user)", c.cert("show", c.file("ann.crt")).stdout)
         c.cli(0, "put", "app/a", "1")
         done = run([QUORUMD, "serve", "--data-dir", c.file("ann"), "--name", "ann", "--set", "tls.members=required",

@@ -51,6 +51,8 @@ wire::local_identity cluster() {
 TEST_CASE("a member's certificate has the member's name") {
   const known_stream n2(true, coro::certificate{.common_name = "n1", .names = {"n2", "10.0.0.2"}, .user = {}});
   CHECK_FALSE(wire::check_certificate(n2, cluster(), node_id(2), "n2").has_value());
+  const known_stream capital(true, coro::certificate{.common_name = {}, .names = {"N2"}, .user = {}});
+  CHECK(wire::check_certificate(capital, cluster(), node_id(2), "n2").has_value());
   const auto as_n1 = wire::check_certificate(n2, cluster(), node_id(1), "n2");
   REQUIRE(as_n1.has_value());
   CHECK(as_n1->starts_with("its certificate is for n2, 10.0.0.2, and not for n1: "));

@@ -4,6 +4,8 @@
 #include "wire/tls/error.hpp"
 
 #include <algorithm>
+#include <memory>
+#include <string>
 
 namespace quorumd::tls {
 namespace {
@@ -41,17 +43,51 @@ int check_names(const context& own, X509* c, const std::string* host) {
   return own.is_allowed(c) ? X509_V_OK : X509_V_ERR_APPLICATION_VERIFICATION;
 }
 
+/// Finds the trusted CA that signed the certificate. OpenSSL's own search goes by key identifiers and tries no
+/// signature, so it fails with two CAs of one name, and with a CA that was renewed.
+int find_issuer(X509** issuer, X509_STORE_CTX* chain, X509* c) {
+  STACK_OF(X509)* const named = X509_STORE_CTX_get1_certs(chain, X509_get_issuer_name(c));
+  const int count = sk_X509_num(named);
+  *issuer = nullptr;
+  ERR_set_mark();
+  for (int i = 0; i < count; ++i) {
+    X509* const one = sk_X509_value(named, i);
+    const bool is_plain = count == 1 && X509_check_issued(one, c) == X509_V_OK; // its signature is verified later
+    if (!is_plain && X509_verify(c, X509_get0_pubkey(one)) != 1) continue;
+    *issuer = one;
+    if (X509_cmp_current_time(X509_get0_notBefore(one)) < 0 && X509_cmp_current_time(X509_get0_notAfter(one)) > 0)
+      break;
+  }
+  ERR_pop_to_mark();
+  if (*issuer != nullptr) X509_up_ref(*issuer);
+  sk_X509_pop_free(named, X509_free);
+  return *issuer != nullptr ? 1 : 0;
+}
+
 /// A chain ends at the first trusted CA. The file of CAs may also have that CA's issuers, and a list may revoke one.
 bool has_revoked_issuer(const context& own, X509_STORE_CTX* chain, X509* trusted) {
   certificate_ptr held;
   for (int i = 0; i < issuers_max && (X509_get_extension_flags(trusted) & EXFLAG_SS) == 0; ++i) {
     X509* issuer = nullptr;
-    if (X509_STORE_CTX_get1_issuer(&issuer, chain, trusted) != 1) break;
+    if (find_issuer(&issuer, chain, trusted) != 1) break;
     held.reset(issuer);
     if (own.is_revoked(issuer)) return true;
     trusted = issuer;
   }
   return false;
+}
+
+/// A resumed session has only the other end's own certificate. So the session keeps the CAs that came with it.
+void keep_issuers(const SSL* ssl, X509_STORE_CTX* chain) {
+  std::string all;
+  for (int i = 1; i < X509_STORE_CTX_get_num_untrusted(chain); ++i) {
+    unsigned char* der = nullptr;
+    const int bytes = i2d_X509(sk_X509_value(X509_STORE_CTX_get0_chain(chain), i), &der);
+    if (bytes > 0) all.append(reinterpret_cast<const char*>(der), static_cast<std::size_t>(bytes));
+    OPENSSL_free(der);
+  }
+  if (SSL_SESSION* const session = SSL_get_session(ssl); session != nullptr && !all.empty())
+    SSL_SESSION_set1_ticket_appdata(session, all.data(), all.size());
 }
 
 int check(X509_STORE_CTX* chain) {
@@ -62,6 +98,7 @@ int check(X509_STORE_CTX* chain) {
   const bool is_last = depth + 1 == sk_X509_num(X509_STORE_CTX_get0_chain(chain));
   if (own.is_revoked(c) || (is_last && has_revoked_issuer(own, chain, c))) return X509_V_ERR_CERT_REVOKED;
   if (const int wrong = check_usage(own.options(), c); wrong != X509_V_OK) return wrong;
+  if (depth == 0) keep_issuers(ssl, chain);
   if (depth == 0) return check_names(own, c, static_cast<const std::string*>(SSL_get_app_data(ssl)));
   // OpenSSL lets a trusted certificate sign although it does not say that it is a CA. Version 1 cannot say so.
   return (X509_get_extension_flags(c) & (EXFLAG_CA | EXFLAG_V1)) != 0 ? X509_V_OK : X509_V_ERR_INVALID_CA;
@@ -79,6 +116,7 @@ int verify(int good, X509_STORE_CTX* chain) {
 
 void apply_chain_rules(SSL_CTX* native, int verify_mode) {
   SSL_CTX_set_verify(native, verify_mode, verify);
+  X509_STORE_set_get_issuer(SSL_CTX_get_cert_store(native), find_issuer);
   X509_VERIFY_PARAM* const rules = SSL_CTX_get0_param(native);
   X509_VERIFY_PARAM_set_flags(rules, X509_V_FLAG_PARTIAL_CHAIN); // each certificate of the file is trusted, root or not
   X509_VERIFY_PARAM_set_purpose(rules, X509_PURPOSE_ANY);        // check_usage() decides
@@ -86,6 +124,27 @@ void apply_chain_rules(SSL_CTX* native, int verify_mode) {
   X509_VERIFY_PARAM_set_hostflags(rules, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
   // Level 1 refuses signatures with SHA-1 and MD5, whatever the machine's openssl.cnf says.
   SSL_CTX_set_security_level(native, std::max(SSL_CTX_get_security_level(native), 1));
+}
+
+bool is_chain_revoked(const context& now, const SSL* connection) {
+  X509* last = SSL_get0_peer_certificate(connection);
+  if (now.is_revoked(last)) return true;
+  void* kept = nullptr;
+  std::size_t bytes = 0;
+  SSL_SESSION_get0_ticket_appdata(SSL_get_session(connection), &kept, &bytes);
+  const auto* at = static_cast<const unsigned char*>(kept);
+  const unsigned char* const end = at + bytes;
+  certificate_ptr issuer;
+  while (at != end) {
+    issuer.reset(d2i_X509(nullptr, &at, end - at));
+    last = issuer.get();
+    if (last == nullptr || now.is_revoked(last)) return true;
+  }
+  const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> search(X509_STORE_CTX_new(),
+                                                                               X509_STORE_CTX_free);
+  X509_STORE* const trusted = SSL_CTX_get_cert_store(SSL_get_SSL_CTX(connection));
+  return search && X509_STORE_CTX_init(search.get(), trusted, last, nullptr) == 1 &&
+         has_revoked_issuer(now, search.get(), last);
 }
 
 void expect_host(SSL* connection, const std::string* host) {

@@ -10,6 +10,9 @@ namespace quorumd::tls {
 /// Lets the handshakes of `native` apply the rules. Its application data must be its `context`.
 void apply_chain_rules(SSL_CTX* native, int verify_mode);
 
+/// Whether a list of `now` revokes the other end's certificate or a CA above it. The other end must have shown one.
+[[nodiscard]] bool is_chain_revoked(const context& now, const SSL* connection);
+
 /// The certificate of this connection's server must cover the host. The text must outlive the connection.
 void expect_host(SSL* connection, const std::string* host);
 

@@ -462,11 +462,7 @@ bool secure_stream::revoked() const {
   const std::uint64_t changes = options_.context->changes();
   if (changes == changes_seen_ || state_ != state::open || !certificate_) return revoked_;
   changes_seen_ = changes;
-  const auto now = options_.context->current();
-  const STACK_OF(X509)* const chain = SSL_get0_verified_chain(ssl_); // none in a resumed session
-  revoked_ = revoked_ || now->is_revoked(SSL_get0_peer_certificate(ssl_));
-  for (int i = 0; chain != nullptr && !revoked_ && i < sk_X509_num(chain); ++i)
-    revoked_ = now->is_revoked(sk_X509_value(chain, i));
+  revoked_ = revoked_ || is_chain_revoked(*options_.context->current(), ssl_);
   return revoked_;
 }
 

@@ -33,10 +33,12 @@ int take_invitation(const invocation& in, const std::string& text, const config:
   return wrong.empty() ? config::exit_code::ok : refuse_start("--token: " + wrong);
 }
 
-int serve_invited(const invocation& in, const daemon::invited_files& files) {
+/// The terms also hold beside a configured certificate. Otherwise a mode that the file leaves out would become `off`.
+int serve_invited(const invocation& in, const daemon::invited_files& files, const config::tls_settings& configured) {
   const auto terms = files.terms();
   if (!terms) return refuse_start(terms.error().what());
-  const auto read = *settings_of(in, files.settings(*terms));
+  const auto read =
+      *settings_of(in, configured.cert.empty() ? files.settings(*terms) : files.modes(*terms, configured));
   const auto settings = read();
   return settings ? daemon::serve(*settings, read) : complain(settings.error());
 }
@@ -51,7 +53,8 @@ int run_serve(const invocation& in) {
   if (!token.empty())
     if (const int code = take_invitation(in, token, *settings); code != config::exit_code::ok) return code;
   const daemon::invited_files files(settings->node.data_dir);
-  return settings->tls.cert.empty() && files.exist() ? serve_invited(in, files) : daemon::serve(*settings, *read);
+  const bool is_invited = settings->tls.cert.empty() ? files.exist() : files.are_complete();
+  return is_invited ? serve_invited(in, files, settings->tls) : daemon::serve(*settings, *read);
 }
 
 std::vector<option_spec> serve_options() {

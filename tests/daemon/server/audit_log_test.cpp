@@ -90,6 +90,18 @@ TEST_CASE("audit log: refusals and log-ins of a day stay within its bytes, and e
   CHECK(day.count("T23:00:00.000Z") == 2);
 }
 
+TEST_CASE("audit log: a user who repeats what it may stays within the bytes too") {
+  const audited hour([](auto& log) {
+    for (int i = 0; i < 2000; ++i) {
+      log.add({.action = "user password", .object = "bob", .user = "bob"}, midnight + i * 1s);
+      log.add({.action = "snapshot save", .user = "bob"}, midnight + i * 1s);
+    }
+    log.add({.action = "user password", .object = "bob", .user = "root"}, midnight + 2000s);
+  });
+  CHECK(hour.text.size() <= daily_bytes / 24);
+  CHECK(hour.count(R"("user":"root")") == 1);
+}
+
 TEST_CASE("audit log: one caller's flood hides no refusal of others") {
   const audited hour([](auto& log) {
     for (int second = 0; second < 10; ++second) {
