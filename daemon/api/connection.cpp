@@ -221,6 +221,7 @@ bool connection::is_in_the_way(coro::time_point now) const {
 
 void connection::look_after(coro::time_point now, bool crowded) {
   if (broken_) return;
+  service_.meet(service_.guest().last_shown()); // a watch sends nothing more, and this member may know its user by now
   if (const std::string why = complaint(now); !why.empty()) {
     observer_.bad_client(stream_->remote(), why);
     break_off();
@@ -231,7 +232,7 @@ void connection::look_after(coro::time_point now, bool crowded) {
     break_off();
   } else if (service_.has_overdrawn() || (crowded && is_in_the_way(now))) {
     observer_.bad_client(stream_->remote(),
-                         "it showed no user with a role, and other clients need its place or memory");
+                         "other clients need its place or memory, and this member knows no role of it");
     break_off();
   } else if (tls_ != nullptr && tls_->revoked()) {
     observer_.bad_client(stream_->remote(), "its certificate was revoked");

@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 
 namespace quorumd::api {
 
@@ -29,14 +30,16 @@ class guest_status {
   // --- on the connection's loop ---
   /// A request shows these credentials. True: the group must examine them, and call examined().
   [[nodiscard]] bool shows(const node::credentials_ref& by) {
-    if (!is_guest() || !node::caller_of(by) || is_examined()) return false;
-    const std::uint64_t revision = auth_.revision();
+    if (has_role_.load(std::memory_order_relaxed) || !node::caller_of(by) || is_examined()) return false;
+    const auto revision = is_guest() ? std::optional(auth_.revision()) : std::nullopt;
     if (by == last_ && revision == last_revision_) return false;
     last_ = by;
     last_revision_ = revision;
-    examining_ = true;
-    return true;
+    examining_ = revision.has_value();
+    return revision.has_value();
   }
+  /// The credentials that were shown last. A change of the users may change the verdict about them.
+  [[nodiscard]] const node::credentials_ref& last_shown() const { return last_; }
 
   // --- on the group's loop ---
   void examined(bool has_role) {
@@ -48,8 +51,8 @@ class guest_status {
   const node::auth_view& auth_;
   std::atomic<bool> has_role_;
   std::atomic<bool> examining_{false};
-  node::credentials_ref last_;      ///< examined last
-  std::uint64_t last_revision_ = 0; ///< the users' revision at that time
+  node::credentials_ref last_;
+  std::optional<std::uint64_t> last_revision_; ///< the users' revision when they were examined
 };
 
 } // namespace quorumd::api

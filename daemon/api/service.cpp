@@ -116,8 +116,9 @@ bool service::has_room_for(std::size_t more, std::size_t held) {
   const bool is_examined = guest_.is_examined(); // first, because the verdict may come meanwhile
   if (more <= left_in(memory_.requests)) return true;
   // A user's first request arrives together with its token.
-  borrowed_ = borrowed_ || is_examined;
-  return is_examined;
+  if (!is_examined || more > memory_.requests.left_for_examined()) return false;
+  borrowed_ = true;
+  return true;
 }
 
 void service::write(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,

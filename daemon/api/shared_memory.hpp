@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 
@@ -15,19 +16,17 @@ class shared_pool {
   void take(std::size_t bytes) { held_.fetch_add(bytes, std::memory_order_relaxed); }
   void give(std::size_t bytes) { held_.fetch_sub(bytes, std::memory_order_relaxed); }
   [[nodiscard]] std::size_t held() const { return held_.load(std::memory_order_relaxed); }
-  [[nodiscard]] std::size_t left() const {
-    const std::size_t now = held();
-    return now < max_ ? max_ - now : 0;
-  }
+  [[nodiscard]] std::size_t left() const { return left_of(max_); }
   /// Guests (see guest_status) may take bytes only while half of the pool is free.
-  [[nodiscard]] std::size_t left_for_guests() const {
-    const std::size_t now = held();
-    return now < max_ / 2 ? max_ / 2 - now : 0;
-  }
+  [[nodiscard]] std::size_t left_for_guests() const { return left_of(max_ / 2); }
+  /// Clients whose credentials are being examined must leave a quarter.
+  [[nodiscard]] std::size_t left_for_examined() const { return left_of(max_ - max_ / 4); }
   /// Whether clients that hold memory and read nothing must be closed, because they are in the way of others.
   [[nodiscard]] bool nearly_full() const { return held() > max_ - max_ / 8; }
 
  private:
+  [[nodiscard]] std::size_t left_of(std::size_t bytes) const { return bytes - std::min(held(), bytes); }
+
   const std::size_t max_;
   std::atomic<std::size_t> held_{0};
 };

@@ -39,8 +39,8 @@ def write(content):
 class Certificate:
     """`file` has the certificate, its issuers below the root, and its key."""
 
-    def __init__(self, names, issuer, *extensions, digest=hashes.SHA256(), shows_issuers=True):
-        self.key = ec.generate_private_key(ec.SECP256R1())
+    def __init__(self, names, issuer, *extensions, digest=hashes.SHA256(), shows_issuers=True, key=None):
+        self.key = key or ec.generate_private_key(ec.SECP256R1())
         self.name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, n) for n in names.split("/")])
         signer = issuer or self
         self.serial = x509.random_serial_number()
@@ -80,7 +80,9 @@ INTERMEDIATE = Certificate("intermediate", HIDDEN_ROOT, CA)
 NO_CA = Certificate("no CA", None, key_usage(5))
 CONSTRAINED = Certificate("constrained", ROOT, CA, x509.NameConstraints([x509.DNSName("good.example")], None))
 TWINS = [Certificate("twin", None, CA) for _ in range(2)]
-TRUSTED = write(ROOT.pem + INTERMEDIATE.pem + NO_CA.pem + TWINS[0].pem + TWINS[1].pem)
+NARROW = Certificate("widened", None, CA, usages(Usage.CODE_SIGNING), x509.SubjectKeyIdentifier(b"1"))
+WIDENED = Certificate("widened", None, CA, x509.SubjectKeyIdentifier(b"2"), key=NARROW.key)
+TRUSTED = write(b"".join(c.pem for c in (ROOT, INTERMEDIATE, NO_CA, *TWINS, NARROW, WIDENED)))
 
 
 def chains(name):
@@ -94,6 +96,8 @@ def chains(name):
         "a stranger with their name": (False, Certificate("a", Certificate("twin", None, CA), name)),
         "an identifier of an earlier CA": (True, Certificate("a", ROOT, name, x509.AuthorityKeyIdentifier(
             None, [x509.DirectoryName(ROOT.name)], 7))),
+        "a CA that was issued again with more usages": (True, Certificate(
+            "a", WIDENED, name, x509.AuthorityKeyIdentifier(b"2", None, None))),
         "any usage": (True, Certificate("a", ROOT, name, usages(Usage.ANY_EXTENDED_KEY_USAGE))),
         "another usage": (False, Certificate("a", ROOT, name, usages(Usage.CODE_SIGNING))),
         "a CA for another usage": (False, Certificate("a", Certificate("b", ROOT, CA, usages(Usage.CODE_SIGNING)), name)),

@@ -1,10 +1,12 @@
 """Members that are not ready, witnesses and restarts, with real processes: strangers get nothing from them."""
 
 import base64
+import http.client
 import json
 import pathlib
 import signal
 import subprocess
+import tempfile
 import time
 import unittest
 import urllib.error
@@ -12,7 +14,7 @@ import urllib.request
 
 from cluster import QUORUMD, Cluster, eventually, need, run
 
-need("etcdctl")
+need("etcdctl", "openssl")
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
@@ -92,6 +94,32 @@ class Guards(unittest.TestCase):
         eventually(lambda: self.open(2, "/livez").status == 200)
         self.assertIn("n3", c.cli(2, "status").stdout)
         self.assertEqual(c.cli(2, "get", "secret", "--stale", "--timeout", "1s", check=False).returncode, 2)
+
+    def test_a_watch_from_before_the_member_knew_its_user_is_no_guest(self):
+        key = tempfile.NamedTemporaryFile()  # pylint: disable=consider-using-with
+        self.addCleanup(key.close)
+        run(["openssl", "genpkey", "-algorithm", "ED25519", "-out", key.name])
+        settings = ("limits.clients_max=40", "auth.jwt_method=EdDSA", f"auth.jwt_signing_key={key.name}")
+        c = self.begin(*settings)
+        c.cli(0, "import", "-", stdin="".join(f"secret{i}\tvalue\n" for i in range(60_000)))
+        self.guard()
+        root = {"Authorization": self.post(0, "auth/authenticate", {"name": "root", "password": "sesame"})["token"]}
+        self.admin("member", "add", f"n4={c.peer(3)}", "--no-promote", "--timeout", "1s", check=False)
+        self.join(*settings)
+        line = http.client.HTTPConnection(c.client(3), timeout=20)
+        self.addCleanup(line.close)
+        eventually(lambda: line.connect() is None, pause=0.001)
+        line.request("POST", "/v3/watch", json.dumps({"create_request": {"key": b64("k")}}), root)
+        stream = line.getresponse()
+        self.assertTrue(json.loads(stream.readline())["result"]["created"])
+        time.sleep(2)
+        for _ in range(36):
+            stranger = http.client.HTTPConnection(c.client(3), timeout=20)
+            self.addCleanup(stranger.close)
+            stranger.request("GET", "/version")
+        eventually(lambda: "other clients need its place" in c.log(3))
+        self.admin("put", "k", "v")
+        self.assertIn("events", json.loads(stream.readline())["result"])
 
     def test_a_restart_keeps_the_last_change_of_rights(self):
         c = self.begin()

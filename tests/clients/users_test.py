@@ -151,7 +151,7 @@ class Users(ClusterTest):
         self.audited(user="zoe", action="log in", outcome="refused")
         self.audited(user="zoe", action="put", missing="write on z")
         self.assertIn("127.", self.audited(user="zoe", missing="read on z/ up to z0")[0]["from"])
-        self.assertIn("refused 'put' to zoe: it needs write on z", c.log(0))
+        self.assertRegex(c.log(0), r"refused 'put' to zoe at [0-9.:]+: it needs write on z")
         c.stop(1)
         c.start(1)
         eventually(lambda: c.healthy(1))

@@ -49,14 +49,19 @@ int find_issuer(X509** issuer, X509_STORE_CTX* chain, X509* c) {
   STACK_OF(X509)* const named = X509_STORE_CTX_get1_certs(chain, X509_get_issuer_name(c));
   const int count = sk_X509_num(named);
   *issuer = nullptr;
+  int best = -1;
   ERR_set_mark();
   for (int i = 0; i < count; ++i) {
     X509* const one = sk_X509_value(named, i);
-    const bool is_plain = count == 1 && X509_check_issued(one, c) == X509_V_OK; // its signature is verified later
+    const bool fits = X509_check_issued(one, c) == X509_V_OK; // by its key identifier and its key's usage
+    const bool is_plain = count == 1 && fits;                 // its signature is verified later
     if (!is_plain && X509_verify(c, X509_get0_pubkey(one)) != 1) continue;
-    *issuer = one;
-    if (X509_cmp_current_time(X509_get0_notBefore(one)) < 0 && X509_cmp_current_time(X509_get0_notAfter(one)) > 0)
-      break;
+    const bool is_valid =
+        X509_cmp_current_time(X509_get0_notBefore(one)) < 0 && X509_cmp_current_time(X509_get0_notAfter(one)) > 0;
+    if (const int rank = (is_valid ? 2 : 0) + (fits ? 1 : 0); rank > best) {
+      best = rank;
+      *issuer = one;
+    }
   }
   ERR_pop_to_mark();
   if (*issuer != nullptr) X509_up_ref(*issuer);

@@ -31,6 +31,9 @@ void read_path::add(read_request r, coro::boot_point now) {
 
 /// The state has reached the read's index.
 void read_path::take(read_request r) {
+  // A healthy member can also serve from its own state. So a health check waits while such a read would.
+  if (!r.needs_data && !r.stale && seams_.accounts.lags_for({}))
+    return queue_.wait_for(seams_.state.applied().next(), std::move(r));
   if (!r.stale || !seams_.accounts.lags_for(r) || planted(bug::stale_after_start)) return ready_.add(std::move(r));
   r.stale = false;
   queue_.add(std::move(r));
