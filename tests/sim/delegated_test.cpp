@@ -73,15 +73,23 @@ TEST_CASE("a follower that becomes leader while it sends a snapshot continues as
 }
 
 TEST_CASE("a follower whose snapshot is too old takes a new one before it sends it") {
-  plan p = delegated_snapshots();
-  p.staggered = true;
-  world w(std::move(p));
-  const auto [leader, behind, other] = one_comes_back(w, 48);
-  CHECK(w.until([&] { return w.caught_up(behind); }, 600s));
-  CHECK(w.counts()[counter::snapshots_installed] == 1);
-  CHECK(w.counts()[counter::snapshots_delegated] == 1);
-  CHECK(sent_by(w, leader).file_bytes == 0);
-  CHECK(sent_by(w, other).file_bytes != 0);
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) { // who has the older snapshot is chance
+    plan p = delegated_snapshots();
+    p.staggered = true;
+    p.seed = seed;
+    world w(std::move(p));
+    const auto [leader, behind, other] = nodes_of(w);
+    w.leave_behind(behind, 48);
+    if (files_of(w, other, ".snap").empty() || w.core(other).first_index() >= w.core(leader).first_index()) continue;
+    w.cluster().heal();
+    CHECK(w.until([&] { return w.caught_up(behind); }, 600s));
+    CHECK(w.counts()[counter::snapshots_installed] == 1);
+    CHECK(w.until([&] { return w.counts()[counter::snapshots_delegated] == 1; }, 10s));
+    CHECK(sent_by(w, leader).file_bytes == 0);
+    CHECK(sent_by(w, other).file_bytes != 0);
+    return;
+  }
+  FAIL("no follower had an older snapshot than its leader");
 }
 
 // Usually the follower waits for a while after its last snapshot, and for new writes.

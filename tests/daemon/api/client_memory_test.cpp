@@ -89,6 +89,7 @@ TEST_CASE("requests that wait do not block health, status and small reads") {
                               .inflight_max = by_number ? std::size_t{20} : std::size_t{65'536},
                               .queues_bytes_max = std::size_t{6} << 20}});
     REQUIRE(served(rig.call(kv::command(kv::put{.key = "key", .value = "value"}))));
+    REQUIRE(served(rig.call(client::health_request{}))); // the member is ready
     rig.hold_disk();
     std::vector<std::unique_ptr<raw_connection>> others;
     wire::byte_buffer out;
