@@ -73,7 +73,7 @@ TEST_CASE("a follower that becomes leader while it sends a snapshot continues as
 }
 
 TEST_CASE("a follower whose snapshot is too old takes a new one before it sends it") {
-  for (std::uint64_t seed = 1; seed <= 30; ++seed) { // who has the older snapshot is chance
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) { // the seed decides which snapshot is older
     plan p = delegated_snapshots();
     p.staggered = true;
     p.seed = seed;
