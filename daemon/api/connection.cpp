@@ -221,7 +221,8 @@ bool connection::is_in_the_way(coro::time_point now) const {
 
 void connection::look_after(coro::time_point now, bool crowded) {
   if (broken_) return;
-  service_.meet(service_.guest().last_shown()); // a watch sends nothing more, and this member may know its user by now
+  // A watch sends nothing more, and this member may know its user by now. A node that stops may never answer.
+  if (!stopped_) service_.meet(service_.guest().last_shown());
   if (const std::string why = complaint(now); !why.empty()) {
     observer_.bad_client(stream_->remote(), why);
     break_off();
