@@ -169,6 +169,14 @@ void open_calls::end_lasting(std::int32_t id, call& c, const grpc_status& s) {
 }
 
 void open_calls::stop() {
+  // The group may have ended when their turn comes, and then nothing would answer them.
+  for (const std::int32_t id : std::exchange(waiting_, {})) {
+    const auto found = calls_.find(id);
+    if (found == calls_.end()) continue;
+    call& c = found->second;
+    c.waits = false;
+    if (!c.steps && !c.watches && !c.over) finish(id, {grpc_code::unavailable, "etcdserver: server stopped"});
+  }
   for (auto& [id, c] : calls_)
     if (c.steps || c.watches) end_lasting(id, c, {grpc_code::unavailable, "etcdserver: server stopped"});
 }
