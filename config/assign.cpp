@@ -1,5 +1,6 @@
 #include "config/table.hpp"
 #include "config/values.hpp"
+#include "consensus/types/overloaded.hpp"
 
 #include <algorithm>
 #include <span>
@@ -7,13 +8,6 @@
 namespace quorumd::config {
 
 namespace {
-
-template <class... Fs>
-struct overloaded : Fs... {
-  using Fs::operator()...;
-};
-template <class... Fs>
-overloaded(Fs...) -> overloaded<Fs...>;
 
 using words = std::span<const std::string_view>;
 

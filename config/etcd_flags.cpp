@@ -5,8 +5,9 @@
 #include "config/variables.hpp"
 #include "config/yaml_tree.hpp"
 
+#include <absl/strings/ascii.h>
+
 #include <algorithm>
-#include <cctype>
 
 namespace quorumd::config {
 namespace {
@@ -14,7 +15,7 @@ namespace {
 /// `ETCD_DATA_DIR` is `etcd-data-dir`.
 std::string as_flag(std::string_view text) {
   std::string out;
-  for (const char c : text) out += c == '_' ? '-' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  for (const char c : text) out += c == '_' ? '-' : absl::ascii_tolower(c);
   return out;
 }
 

@@ -1,6 +1,9 @@
 #include "config/values.hpp"
 
 #include "config/utf8.hpp"
+#include "consensus/types/hex.hpp"
+
+#include <absl/strings/ascii.h>
 
 #include <algorithm>
 #include <array>
@@ -33,13 +36,6 @@ constexpr bool is_digit(char c) {
 }
 constexpr bool is_letter(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return out;
 }
 
 void skip_blanks(std::string_view& text) {
@@ -81,7 +77,8 @@ std::optional<quantity> take_quantity(std::string_view& text) {
 /// One letter counts as it is written, since `M` is no minute; longer words count in any case.
 bool is_named(const unit& u, std::string_view word) {
   if (u.name == word) return true;
-  return word.size() > 1 && u.others.find(" " + lower(word) + " ") != std::string_view::npos;
+  return word.size() > 1 &&
+         u.others.find(" " + absl::AsciiStrToLower(std::string(word)) + " ") != std::string_view::npos;
 }
 
 template <std::size_t N>
@@ -149,9 +146,9 @@ std::string why_no_size(std::string_view text) {
   const auto q = take_quantity(text);
   if (!q) return {};
   if (text.starts_with(',')) return std::string(comma_reason);
-  const std::string word = lower(q->word);
+  const std::string word = absl::AsciiStrToLower(std::string(q->word));
   for (const unit& u : size_units) {
-    const std::string letter = lower(u.name.substr(0, 1));
+    const std::string letter = absl::AsciiStrToLower(std::string(u.name.substr(0, 1)));
     if (u.factor == 1 || (word != letter && word != letter + "b")) continue;
     // 64MB is 64,000,000 bytes to some programs and 67,108,864 to others.
     const std::string number = std::string(q->whole) + (q->decimals.empty() ? "" : "." + std::string(q->decimals));
@@ -209,12 +206,11 @@ std::vector<std::string_view> parts_of(std::string_view text, char separator) {
 
 std::string in_quotes(std::string_view text) {
   constexpr std::size_t shown_max = 80;
-  constexpr std::string_view hex = "0123456789abcdef";
   std::string out = "`";
   for (const char c : text.substr(0, shown_max)) {
     const auto byte = static_cast<unsigned char>(c);
     if (byte < 0x20 || byte == 0x7f)
-      out.append("\\x").append(1, hex[byte >> 4]).append(1, hex[byte & 15]);
+      append_hex_escape(out, byte);
     else
       out.push_back(c);
   }

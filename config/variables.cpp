@@ -1,5 +1,7 @@
 #include "config/variables.hpp"
 
+#include <absl/strings/ascii.h>
+
 #include <algorithm>
 
 namespace quorumd::config {
@@ -7,14 +9,6 @@ namespace quorumd::config {
 namespace {
 
 constexpr std::string_view prefix = "QUORUMD_";
-
-char upper(char c) {
-  return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-}
-
-char lower(char c) {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-}
 
 } // namespace
 
@@ -27,14 +21,14 @@ std::vector<std::string> quorumd_variables(const char* const* all) {
 
 std::string variable_of(std::string_view path) {
   std::string out(prefix);
-  for (const char c : path) out += c == '.' ? '_' : upper(c);
+  for (const char c : path) out += c == '.' ? '_' : absl::ascii_toupper(c);
   return out;
 }
 
 std::string path_of_variable(std::string_view name) {
   std::string out;
   if (name.starts_with(prefix)) name.remove_prefix(prefix.size());
-  for (const char c : name) out += lower(c);
+  for (const char c : name) out += absl::ascii_tolower(c);
   if (const std::size_t end = out.find('_'); end != std::string::npos)
     out[end] = '.'; // no section's name contains an underscore
   return out;

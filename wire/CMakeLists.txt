@@ -1,3 +1,4 @@
+find_package(absl REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 
@@ -6,7 +7,7 @@ quorumd_library(wire
   SOURCES byte_buffer.cpp chunk_packing.cpp frame.cpp greeting.cpp handshake.cpp host_names.cpp inbound_window.cpp outbound_queue.cpp peer_decode.cpp
           peer_encode.cpp peer_stream.cpp error_text.cpp transport.cpp transport_streams.cpp member_certificate.cpp
   USES quorumd_types quorumd_metrics quorumd_raft quorumd_coro)
-target_link_libraries(quorumd_wire PRIVATE quorumd_wire_schema PkgConfig::ZSTD)
+target_link_libraries(quorumd_wire PRIVATE quorumd_wire_schema PkgConfig::ZSTD absl::strings)
 
 add_subdirectory(http2)
 add_subdirectory(tls)

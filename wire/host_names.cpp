@@ -1,5 +1,6 @@
 #include "wire/host_names.hpp"
 
+#include <absl/strings/ascii.h>
 #include <boost/asio/ip/address.hpp>
 
 #include <algorithm>
@@ -21,19 +22,15 @@ std::optional<ip::address_v6::bytes_type> address_in(std::string_view text) {
   return (a.is_v4() ? ip::make_address_v6(ip::v4_mapped, a.to_v4()) : a.to_v6()).to_bytes();
 }
 
-char lower(char c) {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-}
-
 bool same_name(std::string_view a, std::string_view b) {
-  return !a.empty() && a != "." && std::ranges::equal(a, b, {}, lower, lower);
+  return !a.empty() && a != "." && std::ranges::equal(a, b, {}, absl::ascii_tolower, absl::ascii_tolower);
 }
 
 /// Labels are not empty and do not begin with a hyphen. Underscores are common in private networks.
 bool is_host_name(std::string_view name) {
   char before = '.';
   for (const char c : name) {
-    const bool may_begin = (lower(c) >= 'a' && lower(c) <= 'z') || (c >= '0' && c <= '9') || c == '_';
+    const bool may_begin = absl::ascii_isalnum(c) || c == '_';
     if (!may_begin && (before == '.' || (c != '.' && c != '-'))) return false;
     before = c;
   }

@@ -1,5 +1,7 @@
 #include "consensus/storage/group_log.hpp"
 
+#include "consensus/types/overloaded.hpp"
+
 #include <algorithm>
 #include <utility>
 #include <variant>
@@ -10,13 +12,6 @@ namespace {
 std::string text(log_index i) {
   return std::to_string(i.value());
 }
-
-template <class... F>
-struct overloaded : F... {
-  using F::operator()...;
-};
-template <class... F>
-overloaded(F...) -> overloaded<F...>;
 
 /// Offset of the entries in the encoded record.
 std::uint64_t distance(const record& r, const entries_record& e) {

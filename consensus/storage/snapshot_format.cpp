@@ -1,10 +1,10 @@
 #include "consensus/storage/snapshot_format.hpp"
 
 #include "consensus/types/crc32c.hpp"
+#include "consensus/types/hex.hpp"
 #include "consensus/types/little_endian.hpp"
 
 #include <charconv>
-#include <cstdio>
 
 namespace quorumd::storage {
 namespace {
@@ -120,10 +120,7 @@ std::optional<snapshot_footer> parse_snapshot_footer(std::span<const std::byte> 
 }
 
 std::string snapshot_name(group_id group, log_index index, quorumd::term term, std::string_view kind) {
-  char text[64];
-  std::snprintf(text, sizeof text, "%016llx-%016llx-%016llx", static_cast<unsigned long long>(group.value()),
-                static_cast<unsigned long long>(index.value()), static_cast<unsigned long long>(term.value()));
-  return text + std::string(kind);
+  return hex64(group.value()) + '-' + hex64(index.value()) + '-' + hex64(term.value()) + std::string(kind);
 }
 
 std::optional<parsed_snapshot_name> parse_snapshot_name(std::string_view name, std::string_view kind) {

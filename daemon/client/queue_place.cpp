@@ -1,17 +1,11 @@
 #include "daemon/client/queue_place.hpp"
 
-#include <array>
-#include <charconv>
+#include "consensus/types/hex.hpp"
+
 #include <utility>
 
 namespace quorumd::client {
 namespace {
-
-std::string hexadecimal(std::uint64_t n) {
-  std::array<char, 16> text{};
-  const auto end = std::to_chars(text.data(), text.data() + text.size(), n, 16).ptr;
-  return {text.data(), end};
-}
 
 kv::compare created_at(std::string_view key, revision r) {
   return {.key = key,
@@ -37,7 +31,7 @@ kv::range_request name_queue::holder() const {
 
 queue_place::queue_place(std::string_view name, std::string value, lease_id lease)
     : queue_(name)
-    , key_(queue_.prefix() + hexadecimal(lease.value()))
+    , key_(queue_.prefix() + short_hex(lease.value()))
     , value_(std::move(value))
     , lease_(lease) {}
 

@@ -1,5 +1,7 @@
 #include "daemon/server/audit_log.hpp"
 
+#include "consensus/types/hex.hpp"
+
 #include <fmt/chrono.h>
 #include <spdlog/spdlog.h>
 
@@ -8,6 +10,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdint>
 #include <cstdio>
 #include <cstring>
 #include <utility>
@@ -32,7 +35,7 @@ std::string printable(std::string_view text) {
     if (c >= ' ' && c <= '~' && c != '\\')
       out += c;
     else
-      out += fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
+      append_hex_escape(out, static_cast<std::uint8_t>(c));
   return out;
 }
 

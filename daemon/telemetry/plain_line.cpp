@@ -1,8 +1,9 @@
 #include "daemon/telemetry/plain_line.hpp"
 
 #include "config/utf8.hpp"
+#include "consensus/types/hex.hpp"
 
-#include <fmt/format.h>
+#include <cstdint>
 
 namespace quorumd::telemetry {
 namespace {
@@ -28,7 +29,7 @@ std::string plain_line(std::string_view text, std::size_t bytes_max) {
     if (valid != 0 && !is_interpreted(character))
       out += character;
     else
-      for (const char c : character) out += fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
+      for (const char c : character) append_hex_escape(out, static_cast<std::uint8_t>(c));
     text.remove_prefix(character.size());
   }
   return out;

@@ -1,5 +1,6 @@
 #include "wire/tls/authority.hpp"
 
+#include "consensus/types/hex.hpp"
 #include "wire/tls/openssl.hpp"
 #include "wire/tls/pem.hpp"
 
@@ -109,12 +110,10 @@ bool may_name_user(std::string name) {
 }
 
 std::string hex_text(const unsigned char* bytes, std::size_t n) {
-  constexpr const char* digits = "0123456789abcdef";
   std::string out;
   for (std::size_t i = 0; i < n; ++i) {
     if (i != 0) out += ':';
-    out += digits[bytes[i] >> 4];
-    out += digits[bytes[i] & 15];
+    append_hex(out, bytes[i]);
   }
   return out;
 }

@@ -1,5 +1,6 @@
 #include "wire/tls/invitation.hpp"
 
+#include "consensus/types/hex.hpp"
 #include "consensus/types/invariant.hpp"
 #include "wire/tls/openssl.hpp"
 
@@ -43,7 +44,7 @@ std::string new_invitation_secret() {
   std::string digits(invitation_secret_digits, '\0');
   const int drawn = RAND_priv_bytes(room_of(digits), static_cast<int>(digits.size()));
   QUORUMD_INVARIANT(drawn == 1, "OpenSSL has random numbers");
-  for (char& c : digits) c = "0123456789abcdef"[c & 15];
+  for (char& c : digits) c = lower_hex_digits[c & 15];
   return digits;
 }
 
