@@ -20,35 +20,13 @@ namespace {
 constexpr std::uint32_t directory_format_version = 1;
 constexpr const char* identity_name = "identity";
 constexpr const char* identity_temporary = "identity.tmp";
-constexpr const char* doubt_name = "corrupt";
-constexpr std::size_t doubt_bytes_max = 4096;
+constexpr const char* corruption_marker_name = "corrupt";
+constexpr std::size_t corruption_marker_bytes_max = 4096;
 constexpr const char* log_directory = "wal";
 constexpr std::size_t identity_bytes_max = std::size_t{256} * 1024;
 
 std::string hex32(std::uint32_t value) {
   return hex64(value).substr(8);
-}
-
-std::string hex(std::span<const std::byte> bytes) {
-  static constexpr char digits[] = "0123456789abcdef";
-  std::string text;
-  for (const std::byte b : bytes) {
-    text += digits[std::to_integer<unsigned>(b) >> 4];
-    text += digits[std::to_integer<unsigned>(b) & 15];
-  }
-  return text;
-}
-
-std::optional<std::vector<std::byte>> bytes_from(std::string_view text) {
-  if (text.size() % 2 != 0) return std::nullopt;
-  std::vector<std::byte> bytes(text.size() / 2);
-  for (std::size_t i = 0; i < bytes.size(); ++i) {
-    unsigned value = 0;
-    const char* at = text.data() + 2 * i;
-    if (std::from_chars(at, at + 2, value, 16).ptr != at + 2) return std::nullopt;
-    bytes[i] = static_cast<std::byte>(value);
-  }
-  return bytes;
 }
 
 std::span<const std::byte> bytes_of(std::string_view s) {
@@ -63,7 +41,7 @@ std::string encode(const identity& i) {
   text += "node_id " + hex64(i.node.value()) + '\n';
   text += "node_name " + i.node_name + '\n';
   text += "incarnation " + hex64(i.incarnation.value()) + '\n';
-  if (!i.beginning.empty()) text += "beginning " + hex(i.beginning) + '\n';
+  if (!i.beginning.empty()) text += "beginning " + hex_of_bytes(i.beginning) + '\n';
   if (i.beginning_term) text += "beginning_term " + hex64(i.beginning_term.value()) + '\n';
   if (i.promised_us != 0) text += "promised_us " + hex64(i.promised_us) + '\n';
   return text + "crc32c " + hex32(crc32c(bytes_of(text))) + '\n';
@@ -102,7 +80,8 @@ result<identity> decode(const std::string& path, std::string_view text) {
                  "the data directory has format version " + std::to_string(version.value_or(0)) +
                      ", and this quorumd reads " + std::to_string(directory_format_version) +
                      ": start the version that wrote it");
-  auto beginning = values.contains("beginning") ? bytes_from(values["beginning"]) : std::vector<std::byte>();
+  auto beginning = values.contains("beginning") ? bytes_of_hex<std::vector<std::byte>>(values["beginning"])
+                                                : std::vector<std::byte>();
   const auto cluster = number(values, "cluster_id", 16);
   const auto node = number(values, "node_id", 16);
   const auto incarnation = number(values, "incarnation", 16);
@@ -287,22 +266,22 @@ result<std::unique_ptr<data_directory>> data_directory::open(file_system& fs, st
   return std::unique_ptr<data_directory>(new data_directory(std::move(path), std::move(*lock), std::move(*found)));
 }
 
-result<std::string> read_doubt(file_system& fs, const std::string& path) {
-  const result<std::unique_ptr<file>> f = fs.open(join(path, doubt_name), file_system::mode::read);
+result<std::string> read_corruption_marker(file_system& fs, const std::string& path) {
+  const result<std::unique_ptr<file>> f = fs.open(join(path, corruption_marker_name), file_system::mode::read);
   if (!f && f.error().code == error_code::not_found) return std::string();
   if (!f) return f.error();
   const result<std::uint64_t> bytes = (*f)->size();
   if (!bytes) return bytes.error();
-  std::string text(static_cast<std::size_t>(std::min<std::uint64_t>(*bytes, doubt_bytes_max)), ' ');
+  std::string text(static_cast<std::size_t>(std::min<std::uint64_t>(*bytes, corruption_marker_bytes_max)), ' ');
   const result<std::size_t> read = (*f)->read(0, std::as_writable_bytes(std::span(text)));
   if (!read) return read.error();
   text.resize(*read);
   return text.empty() ? "it was noted earlier that this state is corrupt" : text;
 }
 
-result<void> write_doubt(file_system& fs, const std::string& path, const std::string& why) {
-  if (!why.empty()) return write_whole(fs, path, doubt_name, why.substr(0, doubt_bytes_max));
-  const result<void> removed = fs.remove(join(path, doubt_name));
+result<void> write_corruption_marker(file_system& fs, const std::string& path, const std::string& why) {
+  if (!why.empty()) return write_whole(fs, path, corruption_marker_name, why.substr(0, corruption_marker_bytes_max));
+  const result<void> removed = fs.remove(join(path, corruption_marker_name));
   if (!removed && removed.error().code != error_code::not_found) return removed;
   return fs.sync_directory(path);
 }

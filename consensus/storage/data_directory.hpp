@@ -30,7 +30,7 @@ struct identity {
 };
 
 /// The data directory of a node: `LOCK`, `identity`, `wal/`, `snapshots/`, and `corrupt` if the state is
-/// (read_doubt()). This object holds the lock.
+/// (read_corruption_marker()). This object holds the lock.
 class data_directory {
  public:
   /// Opens the directory, or creates it if it is missing or empty. Checks that an existing one belongs to that cluster
@@ -70,8 +70,12 @@ class data_directory {
 [[nodiscard]] result<identity> read_identity(file_system& fs, const std::string& path);
 
 /// The content of the file `corrupt`: the reason why the state in the directory is corrupt. Empty if it is not.
-[[nodiscard]] result<std::string> read_doubt(file_system& fs, const std::string& path);
+[[nodiscard]] result<std::string> read_corruption_marker(file_system& fs, const std::string& path);
 /// Writes that file durably.
-[[nodiscard]] result<void> write_doubt(file_system& fs, const std::string& path, const std::string& why);
+[[nodiscard]] result<void> write_corruption_marker(file_system& fs, const std::string& path, const std::string& why);
+
+// The former names, which only daemon/node still uses.
+inline constexpr auto& read_doubt = read_corruption_marker;
+inline constexpr auto& write_doubt = write_corruption_marker;
 
 } // namespace quorumd::storage

@@ -200,7 +200,7 @@ TEST_CASE("a corrupt leader refuses a request for its snapshot") {
   for (const node_id id : w.cluster().ids()) {
     w.cluster().crash(id, false, 10'000h, "the test");
     REQUIRE(w.until([&] { return w.cluster().down(id); }, 1s));
-    REQUIRE(storage::write_doubt(w.cluster().disk(id).files(), "/data", "it differs").has_value());
+    REQUIRE(storage::write_corruption_marker(w.cluster().disk(id).files(), "/data", "it differs").has_value());
   }
   w.cluster().heal();
   REQUIRE(w.until([&] { return bool(w.cluster().leader()); }, 10s));

@@ -190,7 +190,7 @@ void drills::stop_beside_corrupt() {
   const node_id sound(6 - leader.value() - odd.value());
   cluster_.crash(odd, false, 1h, "it turns corrupt");
   if (!until_([&] { return cluster_.down(odd); }, 5s)) return cluster_.complain("a crashed node does not end");
-  if (!storage::write_doubt(cluster_.disk(odd).memory(), "/data", "a drill"))
+  if (!storage::write_corruption_marker(cluster_.disk(odd).memory(), "/data", "a drill"))
     return cluster_.complain("a drill cannot mark a member as corrupt");
   cluster_.come_back(odd);
   settle();
