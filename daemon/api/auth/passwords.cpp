@@ -1,5 +1,6 @@
 #include "daemon/api/auth/passwords.hpp"
 
+#include "consensus/types/hex.hpp"
 #include "consensus/types/invariant.hpp"
 #include "daemon/api/auth/jwt.hpp"
 #include "daemon/api/auth/tokens.hpp"
@@ -35,27 +36,6 @@ std::string random_bytes(std::size_t n) {
   const int drawn = RAND_bytes(reinterpret_cast<unsigned char*>(out.data()), static_cast<int>(n));
   QUORUMD_INVARIANT(drawn == 1, "OpenSSL has random numbers");
   return out;
-}
-
-std::string hex(std::string_view bytes) {
-  static constexpr char digits[] = "0123456789abcdef";
-  std::string out;
-  for (const char c : bytes) {
-    out += digits[static_cast<unsigned char>(c) >> 4];
-    out += digits[static_cast<unsigned char>(c) & 15];
-  }
-  return out;
-}
-
-std::optional<std::string> bytes_of_hex(std::string_view text) {
-  std::string out(text.size() / 2, '\0');
-  for (std::size_t i = 0; i < out.size(); ++i) {
-    unsigned value = 0;
-    const auto [end, wrong] = std::from_chars(text.data() + 2 * i, text.data() + 2 * i + 2, value, 16);
-    if (wrong != std::errc() || end != text.data() + 2 * i + 2) return std::nullopt;
-    out[i] = static_cast<char>(value);
-  }
-  return text.size() % 2 == 0 ? std::optional(out) : std::nullopt;
 }
 
 /// Empty if there is not enough memory.
@@ -123,7 +103,7 @@ std::string hash_password(std::string_view password, unsigned log_cost) {
   const std::string salt = random_bytes(salt_bytes);
   const std::string key = scrypt(password, salt, log_cost);
   QUORUMD_INVARIANT(!key.empty(), "scrypt has memory");
-  return std::string(method) + std::to_string(log_cost) + "$" + hex(salt) + "$" + hex(key);
+  return std::string(method) + std::to_string(log_cost) + "$" + hex_of_bytes(salt) + "$" + hex_of_bytes(key);
 }
 
 bool is_password_hash(std::string_view hashed) {

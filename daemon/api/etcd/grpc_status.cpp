@@ -1,5 +1,6 @@
 #include "daemon/api/etcd/grpc_status.hpp"
 
+#include "consensus/types/hex.hpp"
 #include "daemon/api/etcd/call_counts.hpp"
 
 #include <array>
@@ -160,17 +161,13 @@ const char* code_name(std::size_t code) {
 }
 
 std::string percent_encoded(std::string_view text) {
-  static constexpr char digits[] = "0123456789ABCDEF";
   std::string out;
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
-    if (byte >= 0x20 && byte < 0x7f && c != '%') {
+    if (byte >= 0x20 && byte < 0x7f && c != '%')
       out += c;
-      continue;
-    }
-    out += '%';
-    out += digits[byte >> 4];
-    out += digits[byte & 15];
+    else
+      append_percent_escape(out, byte);
   }
   return out;
 }

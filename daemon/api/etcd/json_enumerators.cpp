@@ -1,5 +1,6 @@
 #include "daemon/api/etcd/json_enumerators.hpp"
 
+#include <absl/strings/ascii.h>
 #include <boost/json/basic_parser_impl.hpp>
 #include <google/protobuf/descriptor.h>
 
@@ -32,9 +33,8 @@ bool is_name_in(const gp::EnumDescriptor& all, std::string name) {
   std::int32_t number = 0;
   const auto read = std::from_chars(name.data(), name.data() + name.size(), number);
   if (read.ec == std::errc() && read.ptr == name.data() + name.size()) return true;
-  std::transform(name.begin(), name.end(), name.begin(), [](char c) {
-    return c == '-' ? '_' : c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  });
+  std::transform(name.begin(), name.end(), name.begin(),
+                 [](char c) { return c == '-' ? '_' : absl::ascii_toupper(c); });
   return all.FindValueByName(name) != nullptr;
 }
 

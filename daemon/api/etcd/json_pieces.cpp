@@ -1,12 +1,11 @@
 #include "daemon/api/etcd/json_pieces.hpp"
 
 #include "daemon/api/etcd/grpc_text.hpp"
+#include "daemon/api/etcd/varint.hpp"
 
 #include <absl/strings/escaping.h>
 #include <boost/json/serialize.hpp>
 #include <google/protobuf/descriptor.h>
-
-#include <optional>
 
 namespace quorumd::api::etcd {
 namespace {
@@ -15,21 +14,6 @@ using google::protobuf::FieldDescriptor;
 
 constexpr std::uint64_t wire_varint = 0;
 constexpr std::uint64_t wire_bytes = 2;
-constexpr std::size_t varint_bytes_max = 10;
-
-/// Removes a number from the front. Nothing: it is incomplete, or invalid if `wrong` is set.
-std::optional<std::uint64_t> next_varint(std::string_view& rest, bool& wrong) {
-  std::uint64_t v = 0;
-  for (std::size_t i = 0; i < rest.size() && i < varint_bytes_max; ++i) {
-    const auto byte = static_cast<unsigned char>(rest[i]);
-    v |= std::uint64_t{byte & 0x7fU} << (7 * i);
-    if (byte >= 0x80) continue;
-    rest.remove_prefix(i + 1);
-    return v;
-  }
-  wrong = rest.size() >= varint_bytes_max;
-  return std::nullopt;
-}
 
 void print_number(const FieldDescriptor& f, std::uint64_t v, std::string& text) {
   switch (f.type()) {
@@ -97,31 +81,31 @@ bool json_pieces::take(std::span<const std::byte> bytes, std::string& text) {
 json_pieces::step json_pieces::take_field(std::string_view& rest, std::string& text) {
   frame& in = open_.back();
   std::string_view at = rest;
-  bool wrong = false;
-  const auto tag = next_varint(at, wrong);
-  const auto value = tag ? next_varint(at, wrong) : std::nullopt;
-  if (!value) return wrong || rest.size() >= in.left ? step::wrong : step::incomplete;
-  const FieldDescriptor* const f = in.type->FindFieldByNumber(static_cast<int>(*tag >> 3));
-  const std::uint64_t kind = *tag & 7;
+  std::uint64_t tag = 0;
+  std::uint64_t value = 0;
+  if (!take_varint(at, varint_bytes_max, tag) || !take_varint(at, varint_bytes_max, value))
+    return at.size() >= varint_bytes_max || rest.size() >= in.left ? step::wrong : step::incomplete;
+  const FieldDescriptor* const f = in.type->FindFieldByNumber(static_cast<int>(tag >> 3));
+  const std::uint64_t kind = tag & 7;
   const bool in_bytes =
       f != nullptr && (f->type() == FieldDescriptor::TYPE_BYTES || f->type() == FieldDescriptor::TYPE_STRING);
   const bool is_message = f != nullptr && f->type() == FieldDescriptor::TYPE_MESSAGE;
   if (f == nullptr || kind != (in_bytes || is_message ? wire_bytes : wire_varint)) return step::wrong;
   const std::uint64_t head = rest.size() - at.size();
-  const std::uint64_t whole = head + (kind == wire_bytes ? *value : 0);
+  const std::uint64_t whole = head + (kind == wire_bytes ? value : 0);
   if (head > in.left || whole - head > in.left - head) return step::wrong;
-  if (in_bytes && at.size() < *value) return step::incomplete;
+  if (in_bytes && at.size() < value) return step::incomplete;
   in.left -= whole;
   begin_value(*f, text);
   rest = at;
   if (is_message) {
     text += '{';
-    open_.push_back({.type = f->message_type(), .left = *value});
+    open_.push_back({.type = f->message_type(), .left = value});
   } else if (in_bytes) {
-    print_bytes(*f, rest.substr(0, *value), text);
-    rest.remove_prefix(*value);
+    print_bytes(*f, rest.substr(0, value), text);
+    rest.remove_prefix(value);
   } else {
-    print_number(*f, *value, text);
+    print_number(*f, value, text);
   }
   end_messages(text);
   return step::done;

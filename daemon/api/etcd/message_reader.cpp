@@ -1,5 +1,7 @@
 #include "daemon/api/etcd/message_reader.hpp"
 
+#include "daemon/api/etcd/varint.hpp"
+
 #include <cstddef>
 
 namespace quorumd::api::etcd {
@@ -8,22 +10,8 @@ namespace {
 enum wire_type : std::uint32_t { varint, fixed64, bytes, group, group_end, fixed32 };
 
 constexpr unsigned tag_bytes_max = 5;
-constexpr unsigned number_bytes_max = 10;
 constexpr unsigned size_bytes_max = 5;
 constexpr std::uint64_t size_max = (std::uint64_t{1} << 31) - 1 - 16;
-
-/// Removes a number from the front. False: there is none within so many bytes.
-bool take_varint(std::string_view& rest, unsigned bytes_max, std::uint64_t& n) {
-  n = 0;
-  for (unsigned i = 0; i < bytes_max && i < rest.size(); ++i) {
-    const auto byte = static_cast<std::uint8_t>(rest[i]);
-    n |= static_cast<std::uint64_t>(byte & 0x7f) << (7 * i);
-    if ((byte & 0x80) != 0) continue;
-    rest.remove_prefix(i + 1);
-    return true;
-  }
-  return false;
-}
 
 } // namespace
 
@@ -58,7 +46,7 @@ bool message_reader::read_content(int depth) {
 }
 
 bool message_reader::read_number() {
-  return take_varint(rest_, number_bytes_max, number_);
+  return take_varint(rest_, varint_bytes_max, number_);
 }
 
 bool message_reader::read_text() {

@@ -2,11 +2,11 @@
 
 #include "consensus/types/hex.hpp"
 #include "daemon/api/etcd/methods.hpp"
+#include "daemon/api/http/prometheus.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cstdint>
-#include <cstdio>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -38,7 +38,8 @@ class page {
     store();
     one("etcd_server_version", "gauge", "The version of etcd that this node answers as.",
         "{server_version=\"" + std::string(version) + "\"}", "1");
-    if (m_.id) one("etcd_server_id", "gauge", "The member's id.", "{server_id=\"" + hex(m_.id) + "\"}", "1");
+    if (m_.id)
+      one("etcd_server_id", "gauge", "The member's id.", "{server_id=\"" + short_hex(m_.id.value()) + "\"}", "1");
     begin("etcd_disk_wal_fsync_duration_seconds", "histogram", "Syncs of the log.");
     distribution("etcd_disk_wal_fsync_duration_seconds", "log.sync", {}, {}, fsync_buckets);
     round_trips();
@@ -103,7 +104,7 @@ class page {
       const auto who = std::ranges::find(m_.members, r.of, &client::named_member::name);
       if (r.name != reading || who == m_.members.end()) continue;
       if (std::exchange(first, false)) begin(name, "counter", help);
-      out_ += name + "{" + label + "=\"" + hex(who->id) + "\"} " + std::to_string(r.value) + "\n";
+      out_ += name + "{" + label + "=\"" + short_hex(who->id.value()) + "\"} " + std::to_string(r.value) + "\n";
     }
   }
 
@@ -129,7 +130,7 @@ class page {
       if (first)
         begin(name, "histogram", "From sending entries to a follower until its answer, without the time of its disk.");
       first = false;
-      distribution(name, "peer.wire", d.of, "To=\"" + hex(who->id) + "\"", round_trip_buckets);
+      distribution(name, "peer.wire", d.of, "To=\"" + short_hex(who->id.value()) + "\"", round_trip_buckets);
     }
   }
 
@@ -171,31 +172,20 @@ class page {
 
   void process() {
     if (const auto ns = value("process.cpu_ns"))
-      one("process_cpu_seconds_total", "counter", "Processor time that the process has used.", {}, seconds_of(*ns));
+      one("process_cpu_seconds_total", "counter", "Processor time that the process has used.", {},
+          prometheus_seconds(*ns));
     some("process_resident_memory_bytes", "Resident memory.", "process.resident_bytes");
     some("process_virtual_memory_bytes", "Virtual memory.", "process.virtual_bytes");
     some("process_open_fds", "Open file descriptors.", "process.open_files");
     some("process_max_fds", "The largest number of open file descriptors.", "process.files_max");
     if (const auto ns = value("process.start_time_ns"); ns.value_or(0) != 0)
-      one("process_start_time_seconds", "gauge", "Start time of the process, since 1970.", {}, seconds_of(*ns));
+      one("process_start_time_seconds", "gauge", "Start time of the process, since 1970.", {}, prometheus_seconds(*ns));
   }
 
   [[nodiscard]] std::optional<std::uint64_t> value(std::string_view name) const {
     const auto found =
         std::find_if(m_.readings.begin(), m_.readings.end(), [&](const auto& r) { return r.name == name; });
     return found == m_.readings.end() ? std::nullopt : std::optional(found->value);
-  }
-
-  static std::string hex(node_id id) {
-    std::string text = hex64(id.value());
-    return text.substr(
-        std::min(text.find_first_not_of('0'), text.size() - 1)); // without leading zeros, as etcd writes numbers
-  }
-
-  static std::string seconds_of(std::uint64_t ns) {
-    char text[32];
-    std::snprintf(text, sizeof text, "%.15g", static_cast<double>(ns) / 1e9);
-    return text;
   }
 
   void begin(std::string_view name, std::string_view type, std::string_view help) {
@@ -233,10 +223,10 @@ class page {
     const auto bucket = [&](const std::string& le, std::uint64_t n) {
       out_ += series + "_bucket{" + prefix + "le=\"" + le + "\"} " + std::to_string(n) + "\n";
     };
-    for (const std::uint64_t bound : buckets) bucket(seconds_of(bound), h.count_up_to(bound));
+    for (const std::uint64_t bound : buckets) bucket(prometheus_seconds(bound), h.count_up_to(bound));
     bucket("+Inf", h.count());
     const std::string labels = label.empty() ? label : "{" + label + "}";
-    out_ += series + "_sum" + labels + " " + seconds_of(h.sum()) + "\n";
+    out_ += series + "_sum" + labels + " " + prometheus_seconds(h.sum()) + "\n";
     out_ += series + "_count" + labels + " " + std::to_string(h.count()) + "\n";
   }
 

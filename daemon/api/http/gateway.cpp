@@ -1,8 +1,7 @@
+#include "consensus/types/hex.hpp"
 #include "daemon/api/http/http_connection.hpp"
 #include "daemon/api/http/http_text.hpp"
 
-#include <array>
-#include <charconv>
 #include <utility>
 
 /// etcd's API in JSON.
@@ -13,9 +12,7 @@ constexpr std::string_view json_type = "application/json";
 
 /// The line in front of a chunk.
 std::string chunk_size(std::size_t bytes) {
-  std::array<char, 16> digits{};
-  const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), bytes, 16).ptr;
-  return std::string(digits.data(), end) + "\r\n";
+  return short_hex(bytes) + "\r\n";
 }
 
 } // namespace

@@ -53,12 +53,6 @@ std::string plain(std::uint64_t v) {
   return std::to_string(v);
 }
 
-std::string seconds(std::uint64_t ns) {
-  char text[32];
-  std::snprintf(text, sizeof text, "%.15g", static_cast<double>(ns) / 1e9);
-  return text;
-}
-
 std::string metric_name(std::string_view name) {
   std::string out = "quorumd_";
   for (const char c : name) out += c == '.' || c == '-' ? '_' : c;
@@ -74,7 +68,7 @@ std::string labels(std::string_view of, std::string_view le = {}) {
       if (c >= ' ' && c <= '~')
         out += c;
       else // one byte that is not UTF-8 would make Prometheus refuse the whole page
-        out += "\\\\x" + hex64(static_cast<unsigned char>(c)).substr(14);
+        append_hex_escape(out += '\\', static_cast<std::uint8_t>(c));
     }
     out += '"';
   }
@@ -96,7 +90,7 @@ struct shown_as {
 shown_as form_of(metric_unit u) {
   switch (u) {
   case metric_unit::nanoseconds:
-    return {"_seconds", time_bounds, seconds};
+    return {"_seconds", time_bounds, prometheus_seconds};
   case metric_unit::bytes:
     return {"_size_bytes", byte_bounds, plain};
   case metric_unit::count:
@@ -119,15 +113,21 @@ void append(std::string& out, const client::reading& r, bool first) {
   std::string name = metric_name(time ? r.name.substr(0, r.name.size() - 3) + "_seconds" : r.name);
   if (grows) name += "_total";
   if (first) describe(out, name, grows ? "counter" : "gauge", r.name);
-  out += name + labels(r.of) + " " + (time ? seconds(r.value) : plain(r.value)) + "\n";
+  out += name + labels(r.of) + " " + (time ? prometheus_seconds(r.value) : plain(r.value)) + "\n";
 }
 
 } // namespace
 
+std::string prometheus_seconds(std::uint64_t ns) {
+  char text[32];
+  std::snprintf(text, sizeof text, "%.15g", static_cast<double>(ns) / 1e9);
+  return text;
+}
+
 std::string prometheus_text(const client::metrics_reply& m) {
   std::string out;
   out += "# HELP quorumd_up_seconds Since the node was started.\n# TYPE quorumd_up_seconds gauge\nquorumd_up_seconds " +
-         seconds(static_cast<std::uint64_t>(m.up.count()) * 1'000'000) + "\n";
+         prometheus_seconds(static_cast<std::uint64_t>(m.up.count()) * 1'000'000) + "\n";
   // Prometheus wants all series of one name together.
   for (std::size_t i = 0; i < m.distributions.size(); ++i) {
     const client::distribution& d = m.distributions[i];
