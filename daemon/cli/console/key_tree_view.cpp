@@ -3,6 +3,8 @@
 #include "coro/task_group.hpp"
 #include "daemon/cli/keys/range_pages.hpp"
 
+#include <absl/strings/ascii.h>
+
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -24,13 +26,9 @@ std::string end_of(std::string_view prefix) {
   return prefix.empty() ? zero_byte : kv::prefix_end(prefix);
 }
 
-char lower_case(char c) {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-}
-
 bool contains(std::string_view key, std::string_view text) {
   return std::search(key.begin(), key.end(), text.begin(), text.end(),
-                     [](char a, char b) { return lower_case(a) == lower_case(b); }) != key.end();
+                     [](char a, char b) { return absl::ascii_tolower(a) == absl::ascii_tolower(b); }) != key.end();
 }
 
 /// Reads keys without their values. keys_in() has them if there is no error.

@@ -1,25 +1,23 @@
 #include "daemon/cli/console/url_text.hpp"
 
+#include "consensus/types/hex.hpp"
+
 #include <algorithm>
 #include <charconv>
 
 namespace quorumd::cli {
 
 std::string url_encoded(std::string_view bytes) {
-  static constexpr std::string_view digits = "0123456789ABCDEF";
   std::string out;
   out.reserve(bytes.size());
   for (const char c : bytes) {
     const auto b = static_cast<unsigned char>(c);
     const bool plain = (b >= 'a' && b <= 'z') || (b >= 'A' && b <= 'Z') || (b >= '0' && b <= '9') || b == '-' ||
                        b == '.' || b == '_' || b == '~';
-    if (plain) {
+    if (plain)
       out += c;
-    } else {
-      out += '%';
-      out += digits[b >> 4];
-      out += digits[b & 15];
-    }
+    else
+      append_percent_escape(out, b);
   }
   return out;
 }
@@ -32,12 +30,9 @@ std::optional<std::string> url_decoded(std::string_view text) {
       out += text[i];
       continue;
     }
-    unsigned byte = 0;
-    if (i + 2 >= text.size()) return std::nullopt;
-    const char* const digits = text.data() + i + 1;
-    const auto [end, wrong] = std::from_chars(digits, digits + 2, byte, 16);
-    if (wrong != std::errc() || end != digits + 2) return std::nullopt;
-    out += static_cast<char>(byte);
+    const auto byte = byte_of_hex(text.substr(i + 1, 2));
+    if (!byte) return std::nullopt;
+    out += static_cast<char>(*byte);
     i += 2;
   }
   return out;

@@ -4,6 +4,7 @@
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/other_words.hpp"
 
+#include <absl/strings/ascii.h>
 #include <boost/program_options.hpp>
 
 #include <algorithm>
@@ -79,12 +80,6 @@ const option_spec* find_option(std::span<const option_spec> options, std::string
 
 error in_command(const command_spec& c, const std::string& what) {
   return usage(std::string(c.name) + ": " + what + " (see 'quorumd help " + std::string(c.name) + "')");
-}
-
-std::string lower(std::string text) {
-  for (char& c : text)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return text;
 }
 
 /// `500ms`, or a number of seconds.
@@ -253,7 +248,7 @@ class parser {
     if (o == nullptr) o = find_option(globals, name);
     if (o == nullptr) return in_command(*command_, "unknown option '--" + name + "'");
     std::string text = value.empty() ? std::string() : value.front();
-    const std::string mistake = mistake_in(*o, o->kind == option_kind::choice ? lower(text) : text);
+    const std::string mistake = mistake_in(*o, o->kind == option_kind::choice ? absl::AsciiStrToLower(text) : text);
     if (!mistake.empty()) return in_command(*command_, mistake);
     if (!applies(*o, command_->common) && find_option(command_->options, name) == nullptr) {
       out.remarks_.push_back(without_effect(*o));
@@ -261,7 +256,7 @@ class parser {
     }
     auto& values = out.options_[std::string(o->name)];
     if (!values.empty() && !o->repeated) return in_command(*command_, "--" + std::string(o->name) + " is given twice");
-    values.push_back(o->kind == option_kind::choice ? lower(std::move(text)) : std::move(text));
+    values.push_back(o->kind == option_kind::choice ? absl::AsciiStrToLower(text) : std::move(text));
     return {};
   }
 

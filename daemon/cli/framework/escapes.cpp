@@ -1,6 +1,7 @@
 #include "daemon/cli/framework/escapes.hpp"
 
 #include "config/utf8.hpp"
+#include "consensus/types/hex.hpp"
 #include "daemon/telemetry/plain_line.hpp"
 
 #include <absl/strings/escaping.h>
@@ -13,17 +14,8 @@
 namespace quorumd::cli {
 namespace {
 
-constexpr char hex_digits[] = "0123456789abcdef";
-
 std::uint8_t byte_at(std::string_view s, std::size_t i) {
   return static_cast<std::uint8_t>(s[i]);
-}
-
-int hex_value(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
 }
 
 error bad_escape(std::size_t at, const std::string& what) {
@@ -31,12 +23,6 @@ error bad_escape(std::size_t at, const std::string& what) {
 }
 
 } // namespace
-
-void append_hex_escape(std::string& out, std::uint8_t byte) {
-  out += "\\x";
-  out += hex_digits[byte >> 4];
-  out += hex_digits[byte & 15];
-}
 
 bool is_utf8(std::string_view bytes) {
   while (!bytes.empty()) {
@@ -86,10 +72,9 @@ result<void> append_unescaped(std::string& out, std::string_view text) {
     } else if (kind == '\\') {
       out += '\\';
     } else if (kind == 'x') {
-      const int high = i + 2 < text.size() ? hex_value(text[i + 2]) : -1;
-      const int low = i + 3 < text.size() ? hex_value(text[i + 3]) : -1;
-      if (high < 0 || low < 0) return bad_escape(i, "expected two hexadecimal digits after \\x");
-      out += static_cast<char>(high * 16 + low);
+      const auto byte = byte_of_hex(text.substr(i + 2, 2));
+      if (!byte) return bad_escape(i, "expected two hexadecimal digits after \\x");
+      out += static_cast<char>(*byte);
       i += 2;
     } else {
       return bad_escape(i, "expected one of the escapes \\t \\n \\\\ \\xHH");

@@ -18,9 +18,6 @@ namespace quorumd::cli {
 /// characters and bytes that are not UTF-8 as \xHH.
 void append_escaped(std::string& out, std::string_view bytes);
 
-/// Appends \xHH.
-void append_hex_escape(std::string& out, std::uint8_t byte);
-
 /// Reverses append_escaped(). The error names the column, from 1.
 [[nodiscard]] result<void> append_unescaped(std::string& out, std::string_view text);
 

@@ -3,17 +3,12 @@
 #include "config/keys.hpp"
 #include "daemon/version/version.hpp"
 
+#include <absl/strings/ascii.h>
+
 #include <string_view>
 
 namespace quorumd::cli {
 namespace {
-
-std::string upper(std::string_view text) {
-  std::string out(text);
-  for (char& c : out)
-    if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
-  return out;
-}
 
 /// Escapes a text for roff, and writes it in ASCII.
 std::string inline_text(std::string_view text) {
@@ -73,9 +68,9 @@ void append_man_options(std::string& out, std::span<const option_spec> options) 
 }
 
 std::string heading(std::string_view name, int section) {
-  return ".\\\" Made from the program's own tables by 'quorumd help --man'.\n.TH " + upper(name) + " " +
-         std::to_string(section) + " \"\" \"quorumd " + version::number() + "\" \"quorumd\"\n.SH NAME\n" +
-         inline_text(name);
+  return ".\\\" Made from the program's own tables by 'quorumd help --man'.\n.TH " +
+         absl::AsciiStrToUpper(std::string(name)) + " " + std::to_string(section) + " \"\" \"quorumd " +
+         version::number() + "\" \"quorumd\"\n.SH NAME\n" + inline_text(name);
 }
 
 constexpr std::string_view endings = R"(.SH EXIT STATUS

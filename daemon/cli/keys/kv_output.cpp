@@ -1,5 +1,6 @@
 #include "daemon/cli/keys/kv_output.hpp"
 
+#include "consensus/types/hex.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 
 namespace quorumd::cli {
