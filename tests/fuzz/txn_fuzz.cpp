@@ -4,6 +4,7 @@
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/validate_command.hpp"
 #include "tests/fuzz/input.hpp"
+#include "tests/support/parse_txn.hpp"
 
 using namespace quorumd;
 

@@ -47,7 +47,6 @@ class pair_lines {
   /// The next pair, or nothing until more input is fed. The error names the line by its number.
   [[nodiscard]] result<std::optional<key_value>> next();
 
-  [[nodiscard]] std::uint64_t line_number() const { return line_number_; }
   /// The part of the input that was returned so far, in bytes of the file.
   [[nodiscard]] std::uint64_t taken_bytes() const { return taken_bytes_ * (text_.is_utf16() ? 2 : 1); }
   [[nodiscard]] const pair_doubts& doubts() const { return doubts_; }

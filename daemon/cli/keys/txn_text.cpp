@@ -346,8 +346,4 @@ result<parsed_txn> read_txn(const text_source& next) {
   return txn_parser().parse(next);
 }
 
-result<parsed_txn> parse_txn(std::string_view text) {
-  return read_txn([&]() -> result<std::string> { return std::string(std::exchange(text, {})); });
-}
-
 } // namespace quorumd::cli

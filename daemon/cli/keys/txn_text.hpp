@@ -16,6 +16,9 @@ struct parsed_txn {
   kv::txn what;
 };
 
+/// Returns the next piece of a text; an empty one at its end.
+using text_source = std::function<result<std::string>()>;
+
 /// Parses etcdctl's text form: lines of compares, an empty line, the operations of `success`, an empty line, those of
 /// `failure`. Each part may be empty.
 ///
@@ -27,11 +30,7 @@ struct parsed_txn {
 ///
 /// Double quotes allow the escapes \t \n \r \" \\ \xHH, single quotes none. Quotes only count at the beginning of a
 /// word. The error names line and column, from 1.
-[[nodiscard]] result<parsed_txn> parse_txn(std::string_view text);
-
-/// Returns the next piece of a text; an empty one at its end.
-using text_source = std::function<result<std::string>()>;
-/// The same for a text in pieces. Reads no further once the transaction is larger than any cluster accepts.
+/// Reads no further once the transaction is larger than any cluster accepts.
 [[nodiscard]] result<parsed_txn> read_txn(const text_source& next);
 
 } // namespace quorumd::cli

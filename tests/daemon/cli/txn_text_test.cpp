@@ -1,4 +1,5 @@
 #include "daemon/cli/keys/txn_text.hpp"
+#include "tests/support/parse_txn.hpp"
 
 #include <doctest/doctest.h>
 
