@@ -112,16 +112,6 @@ etcd_flag find_etcd_flag(std::string_view name) {
   return {};
 }
 
-std::string etcd_flags_markdown() {
-  std::string out = "| flag | is | effect or reason |\n| --- | --- | --- |\n";
-  for (const etcd_flag_row& row : etcd_flag_rows) {
-    for (const etcd_flag& f : flags_of(row))
-      out.append(out.ends_with('\n') ? "| `--" : ", `--").append(f.name).append("`");
-    out.append(" | ").append(treatment_words[static_cast<int>(row.how)]).append(" | ").append(row.text).append(" |\n");
-  }
-  return out;
-}
-
 std::string etcd_flags_help() {
   std::string out;
   for (const etcd_flag_row& row : etcd_flag_rows) {

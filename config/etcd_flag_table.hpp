@@ -27,8 +27,7 @@ struct etcd_flag {
 };
 [[nodiscard]] etcd_flag find_etcd_flag(std::string_view name);
 
-/// All flags as a Markdown table, and as text for a terminal.
-[[nodiscard]] std::string etcd_flags_markdown();
+/// All flags as text for a terminal.
 [[nodiscard]] std::string etcd_flags_help();
 
 } // namespace quorumd::config

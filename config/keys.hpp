@@ -27,9 +27,4 @@ struct key_change {
 };
 [[nodiscard]] std::vector<key_change> changed_keys(const settings& before, const settings& after);
 
-/// The keys as a Markdown table with a heading row, for the documentation.
-[[nodiscard]] std::string keys_markdown();
-/// The example file: every key with its default and a comment. The required keys describe a cluster of one on loopback.
-[[nodiscard]] std::string example_yaml();
-
 } // namespace quorumd::config

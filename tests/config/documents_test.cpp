@@ -1,5 +1,5 @@
-#include "config/etcd_flag_table.hpp"
 #include "config/keys.hpp"
+#include "tests/config/documents.hpp"
 #include "tests/config/sample.hpp"
 
 #include <doctest/doctest.h>

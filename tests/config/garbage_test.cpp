@@ -1,4 +1,4 @@
-#include "config/keys.hpp"
+#include "tests/config/documents.hpp"
 #include "tests/config/sample.hpp"
 
 #include <doctest/doctest.h>
