@@ -46,13 +46,6 @@ std::optional<lease_record> leases::next(lease_id after) const {
   return at == all_.end() ? std::nullopt : std::optional(at->second->is);
 }
 
-std::uint64_t leases::key_count(lease_id id) const {
-  const auto at = all_.find(id);
-  if (at == all_.end()) return 0;
-  const lease& l = *at->second;
-  return making_ && l.changed_in == making_ ? l.keys_before : l.keys.size();
-}
-
 /// Whether the key was attached to the lease before the revision in progress.
 bool leases::shows(const record& r, lease_id of) const {
   if (!making_ || r.newest().mod != making_) return true;
@@ -153,24 +146,14 @@ result<void> leases::restore(const lease_record& l, log_index applied) {
 
 // --- keys ---
 
-/// Notes the number of keys before the first change of the revision in progress.
-void leases::counts(lease& l) const {
-  if (l.changed_in == making_) return;
-  l.changed_in = making_;
-  l.keys_before = l.keys.size();
-}
-
 void leases::move(record& r, lease_id from, lease_id to, revision making) {
   making_ = making;
   if (from) {
-    lease& l = of(from);
-    counts(l);
-    l.keys.erase(&r);
+    of(from).keys.erase(&r);
     moved_.insert(moved_.end(), moved{from, &r}); // inserts come mostly in order
   }
   if (to) {
     lease& l = of(to);
-    counts(l);
     l.keys.insert(l.keys.end(), &r);
   }
 }

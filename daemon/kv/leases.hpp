@@ -57,8 +57,6 @@ class leases {
   /// The lease with the next higher id. Start with {} to get all. Ids are ordered as unsigned numbers.
   [[nodiscard]] std::optional<lease_record> next(lease_id after) const;
   [[nodiscard]] std::size_t size() const { return all_.size(); }
-  /// The number of attached keys. O(log n).
-  [[nodiscard]] std::uint64_t key_count(lease_id id) const;
   /// At most keys_max attached keys after `after`, in order. An empty `after` starts at the first. The views are valid
   /// until the store's next begin or proceed.
   [[nodiscard]] std::vector<std::string_view> keys(lease_id id, std::string_view after, std::size_t keys_max) const;
@@ -108,8 +106,6 @@ class leases {
   struct lease {
     lease_record is;
     absl::btree_set<record*, by_key> keys; ///< including the revision that is being made
-    std::uint64_t keys_before = 0;         ///< the number of keys before `changed_in`
-    revision changed_in;
   };
   struct place {
     lease_id from;
@@ -132,7 +128,6 @@ class leases {
   using table = absl::btree_map<lease_id, std::unique_ptr<lease>>;
 
   [[nodiscard]] lease& of(lease_id id) const;
-  void counts(lease& l) const;
   [[nodiscard]] bool shows(const record& r, lease_id of) const;
   void changes(const lease_record& before) const;
 

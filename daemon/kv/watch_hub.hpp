@@ -31,7 +31,7 @@ struct watch_hub_options {
 /// of the state: the hub only reads history. Belongs to the store's loop; must be destroyed before the store. A watcher
 /// is either
 ///
-/// - in step: it has everything up to delivered(), and advance() delivers the next revision to it and all others in
+/// - in step: it has everything up to `delivered_`, and advance() delivers the next revision to it and all others in
 ///   step;
 /// - catching up: catch_up() delivers history to it in turns, until it is in step. Nothing keeps history for it: if the
 ///   next changes that it needs are compacted, it is cancelled;
@@ -70,8 +70,6 @@ class watch_hub {
   /// Continues with the watchers that catch up, in turns. Returns whether none is left that can continue.
   [[nodiscard]] bool catch_up(std::size_t visits_max);
 
-  /// The watchers in step have everything up to this revision.
-  [[nodiscard]] revision delivered() const { return delivered_; }
   /// The watcher has everything up to this revision. Empty: it has ended.
   [[nodiscard]] std::optional<revision> progress(watch_id id) const;
   /// The watcher's key and range_end. The watcher must exist.
@@ -93,7 +91,7 @@ class watch_hub {
     group* of;
     audience* to;
     revision starts_later;       ///< the future revision at which it starts; 0: it has started
-    change_place next;           ///< it has everything before this; for a watcher in step, delivered() counts instead
+    change_place next;           ///< it has everything before this; for a watcher in step, delivered_ counts instead
     pursuit* catching = nullptr; ///< null unless it catches up
     bool stalled = false;        ///< its sink has no room
     std::size_t slot = 0;        ///< its place in the list that contains it: its group's, its pursuit's or its sink's
@@ -187,7 +185,7 @@ class watch_hub {
 
   const watch_hub_options options_;
   const store* store_;
-  revision delivered_;
+  revision delivered_; ///< the watchers in step have everything up to this revision
   std::uint64_t last_id_ = 0;
   std::uint64_t deliveries_ = 0;
   std::uint64_t visits_ = 0; ///< by advance(), without the work in progress

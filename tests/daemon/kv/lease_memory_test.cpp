@@ -23,7 +23,7 @@ TEST_CASE("large leases that are granted again and again leave little behind") {
   for (int round = 0; round < 40; ++round) {
     m(grant_lease{.id = lease_id(7), .ttl_s = 60});
     m(all);
-    REQUIRE(m.s.leases().key_count(lease_id(7)) == keys.size());
+    REQUIRE(m.s.leases().keys(lease_id(7), {}, keys.size() + 1).size() == keys.size());
     m(revoke_lease{lease_id(7)});
   }
   CHECK(m.s.leases().left_behind() < 4 * keys.size());

@@ -381,7 +381,7 @@ TEST_CASE("leases go through a snapshot") {
     CHECK(shown_lease(copy.leases().find(lease_id(4))) == "4 for 60 s, of 5");
     CHECK(shown_lease(copy.leases().find(lease_id(5))) == "5 for 60 s, of 6, 1500 ms");
     CHECK(copy.leases().keys(lease_id(4), {}, 9) == std::vector<std::string_view>{"b"});
-    CHECK(copy.leases().key_count(lease_id(5)) == 1);
+    CHECK(copy.leases().keys(lease_id(5), {}, 9).size() == 1);
     CHECK(text(copy.apply(log_index(99), revoke(5))) == "r7: done");
   }
 }
@@ -400,7 +400,7 @@ TEST_CASE("a restored state has the leases of the snapshot") {
   const auto restored = build(c, 1, {.as_of = revision(3), .without_sessions = true});
   CHECK(text(restored->range({.key = "a", .range_end = rest})) == "r3 2/2 [a=v c2 m2 v1, b=v c3 m3 v1 l2]");
   CHECK(restored->leases().size() == 1);
-  CHECK(restored->leases().key_count(lease_id(2)) == 1);
+  CHECK(restored->leases().keys(lease_id(2), {}, 9).size() == 1);
   CHECK(text(restored->apply(log_index(20), revoke(2))) == "r4: done");
   CHECK(text(restored->apply(log_index(21), delete_range{.key = "a"})) == "r5: deleted 1 []");
 }

@@ -332,7 +332,7 @@ class run {
       REQUIRE(s.leases().next(last) == l);
       last = l.id;
       const std::vector<std::string> keys = model_.keys_of(l.id);
-      REQUIRE(s.leases().key_count(l.id) == keys.size());
+      REQUIRE(s.leases().keys(l.id, {}, keys.size() + 1).size() == keys.size());
       attached_ += keys.empty() ? 0 : 1;
       const std::size_t page = 1 + random_.below(3);
       std::vector<std::string> found;

@@ -4,6 +4,7 @@
 #include "daemon/kv/result.hpp"
 #include "daemon/kv/store.hpp"
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -35,7 +36,7 @@ struct machine {
   }
   /// The keys of a lease in one line.
   [[nodiscard]] std::string keys(std::uint64_t lease) const {
-    std::string out = std::to_string(s.leases().key_count(lease_id(lease))) + ":";
+    std::string out = std::to_string(s.leases().keys(lease_id(lease), {}, SIZE_MAX).size()) + ":";
     for (const std::string_view key : s.leases().keys(lease_id(lease), {}, 100)) (out += ' ') += key;
     return out;
   }

@@ -7,6 +7,7 @@
 
 #include <doctest/doctest.h>
 
+#include <cstdint>
 #include <functional>
 #include <vector>
 
@@ -110,7 +111,7 @@ TEST_CASE("a snapshot's blocks contain the leases") {
     REQUIRE(built.has_value());
     CHECK(built->store->content_hash() == store.content_hash());
     CHECK(built->store->leases().size() == store.leases().size());
-    CHECK(built->store->leases().key_count(lease_id(1)) == store.leases().key_count(lease_id(1)));
+    CHECK(built->store->leases().keys(lease_id(1), {}, SIZE_MAX) == store.leases().keys(lease_id(1), {}, SIZE_MAX));
   };
   apply(kv::open_session{.nonce = 1, .idle_ms_max = 5000});
   check(0);
