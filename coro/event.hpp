@@ -21,7 +21,6 @@ class event {
   ~event();
 
   void set();
-  [[nodiscard]] bool is_set() const { return set_; }
   /// Consumes the event without waiting. Returns whether it was set.
   bool consume() { return std::exchange(set_, false); }
   /// Returns once the event is set, and consumes it. Only one coroutine may wait. Throws operation_aborted when

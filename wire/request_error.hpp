@@ -31,10 +31,6 @@ inline constexpr std::uint8_t request_errc_last = 15;
 /// One or two words for the command line, such as "not leader".
 [[nodiscard]] const char* name_of(request_errc code);
 
-/// Whether the command certainly had no effect, so that it may be sent again.
-[[nodiscard]] constexpr bool certainly_not_applied(request_errc code) {
-  return code != request_errc::unknown;
-}
 /// Whether the same request may succeed later or at another node.
 [[nodiscard]] constexpr bool worth_retrying(request_errc code) {
   switch (code) {

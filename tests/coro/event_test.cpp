@@ -44,11 +44,10 @@ TEST_CASE("an early set is kept for one wait") {
   m.on_loop([&] {
     e.set();
     e.set();
-    CHECK(e.is_set());
     g.spawn(wait_twice(&m, &e));
   });
   CHECK(m.heard() == words{"once"});
-  CHECK_FALSE(e.is_set());
+  CHECK_FALSE(e.consume());
   m.on_loop([&] { e.set(); });
   CHECK(m.heard() == words{"twice"});
   CHECK(g.alive() == 0);
@@ -65,7 +64,7 @@ TEST_CASE("set does not run the waiter") {
     m.said.push_back("set returned");
   });
   CHECK(m.heard() == words{"set returned", "a woke"});
-  CHECK_FALSE(e.is_set());
+  CHECK_FALSE(e.consume());
 }
 
 TEST_CASE("consume takes the wake") {
@@ -74,7 +73,7 @@ TEST_CASE("consume takes the wake") {
   CHECK_FALSE(e.consume());
   m.on_loop([&] { e.set(); });
   CHECK(e.consume());
-  CHECK_FALSE(e.is_set());
+  CHECK_FALSE(e.consume());
 }
 
 // A cancelled wait ends with operation_aborted. A later set() is kept for the next wait.
@@ -89,7 +88,6 @@ TEST_CASE("a cancelled wait loses no wake") {
     e.set();
   });
   CHECK(m.heard() == words{"first was cancelled"});
-  CHECK(e.is_set());
   m.on_loop([&] { second.spawn(wait_and_say(&m, &e, "second")); });
   CHECK(m.heard() == words{"second woke"});
 }

@@ -124,9 +124,9 @@ TEST_CASE("a mailbox with its owner's event") {
   event any(m.loop);
   box.set_waker(any);
   box.push(1);
-  CHECK_FALSE(any.is_set());
+  CHECK_FALSE(any.consume());
   m.drain();
-  CHECK(any.is_set());
+  CHECK(any.consume());
 }
 
 // A mailbox records the size of each batch and the wait of its oldest item. An empty take() does not count as a batch.

@@ -329,7 +329,7 @@ void clients::ranged(const node::reply_to& to, const kv::result<kv::range_reply>
 void clients::failed(const node::reply_to& to, node::request_errc why, std::string_view) {
   client* c = waiting(to);
   if (c == nullptr) return;
-  const bool known = wire::certainly_not_applied(why);
+  const bool known = why != node::request_errc::unknown;
   ++counters_[known ? counter::refused_requests : counter::unknown_outcomes];
   clock_.record("refused", c->asked.value(), static_cast<std::uint64_t>(why));
   if (c->what != client::doing::operation) return rest(*c);

@@ -72,7 +72,7 @@ void lease_cycles::wrote(const node::reply_to& to, const kv::result<kv::reply>& 
 }
 
 void lease_cycles::failed(const node::reply_to& to, node::request_errc why, std::string_view) {
-  if (to.generation == generation_) ended(false, !wire::certainly_not_applied(why));
+  if (to.generation == generation_) ended(false, why == node::request_errc::unknown);
 }
 
 void lease_cycles::node_gone(node_id id) {

@@ -67,10 +67,6 @@ void revision_pins::release(kv::store& s, const reply_to& of) {
   });
 }
 
-bool revision_pins::holds(revision r) const {
-  return std::any_of(pins_.begin(), pins_.end(), [r](const pin& p) { return p.at == r; });
-}
-
 bool revision_pins::has_answers() const {
   return std::any_of(pins_.begin(), pins_.end(), [](const pin& p) { return p.of != answer(); });
 }

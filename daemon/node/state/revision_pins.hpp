@@ -35,7 +35,6 @@ class revision_pins {
   void keep_rest(kv::store& s, const read_request& r, const kv::result<kv::reply>& made, coro::time_point now);
   /// The answer was sent completely, or its client has left.
   void release(kv::store& s, const reply_to& of);
-  [[nodiscard]] bool holds(revision r) const;
   /// Gives up the pins that are due.
   void expire(kv::store& s, coro::time_point now);
   /// Gives up all pins. Call this before the store goes.

@@ -213,9 +213,8 @@ TEST_CASE("nesting is bounded") {
 
 // An error answer has its code, whether the request may be repeated, and the leader's address.
 TEST_CASE("errors tell not applied from unknown") {
-  CHECK(certainly_not_applied(request_errc::not_applied));
-  CHECK(certainly_not_applied(request_errc::overloaded));
-  CHECK_FALSE(certainly_not_applied(request_errc::unknown));
+  CHECK(worth_retrying(request_errc::not_applied));
+  CHECK(worth_retrying(request_errc::overloaded));
   CHECK(worth_retrying(request_errc::not_leader));
   CHECK_FALSE(worth_retrying(request_errc::unknown));
   CHECK_FALSE(worth_retrying(request_errc::store));

@@ -46,14 +46,14 @@ TEST_CASE("a pinned revision outlives its compaction for as long as it is read")
   pins.keep(r.store, old, at(0ms), 10s);
   r.put("new");
   r.compact();
-  CHECK(pins.holds(old));
+  CHECK(r.store.readable(old));
   CHECK(r.read(old) == "old");
   pins.expire(r.store, at(9s));
   pins.keep(r.store, old, at(9s), 10s);
   pins.expire(r.store, at(18s));
   CHECK(r.read(old) == "old");
   pins.expire(r.store, at(19s));
-  CHECK_FALSE(pins.holds(old));
+  CHECK_FALSE(r.store.readable(old));
   CHECK(r.store.range({.key = "key", .revision = old}).error().code() == kv::errc::compacted);
   const std::uint64_t before = r.store.held_bytes();
   while (r.store.compact_step(100)) {
@@ -71,11 +71,11 @@ TEST_CASE("a pin that needs too much history is released") {
   for (int i = 0; i < 9; ++i) r.put(std::string(1000, 'x'));
   r.compact();
   pins.expire(r.store, at(1ms));
-  CHECK(pins.holds(old));
+  CHECK(r.store.readable(old));
   for (int i = 0; i < 9; ++i) r.put(std::string(1000, 'x'));
   r.compact();
   pins.expire(r.store, at(2ms));
-  CHECK_FALSE(pins.holds(old));
+  CHECK_FALSE(r.store.readable(old));
 }
 
 // The number of pinned revisions and their time are limited.
