@@ -16,9 +16,9 @@
 #include "daemon/server/jwt_files.hpp"
 #include "daemon/server/listeners.hpp"
 #include "daemon/server/log_observer.hpp"
-#include "daemon/server/manners.hpp"
 #include "daemon/server/open_files.hpp"
 #include "daemon/server/options.hpp"
+#include "daemon/server/process_lifecycle.hpp"
 #include "daemon/server/reloader.hpp"
 #include "daemon/server/security.hpp"
 #include "daemon/server/stop_signals.hpp"
@@ -57,11 +57,11 @@ constexpr std::chrono::seconds listen_patience{30};
 /// A running daemon. Its parts are created from bottom to top and destroyed from top to bottom.
 class server {
  public:
-  server(const config::settings& s, const reread& again, const file_shares& f, manners& m)
+  server(const config::settings& s, const reread& again, const file_shares& f, process_lifecycle& l)
       : settings_(s)
       , reread_(again)
       , open_files_(f)
-      , manners_(m) {
+      , lifecycle_(l) {
     const std::size_t n = loops_of(s);
     for (std::size_t i = 0; i < n; ++i)
       loops_.push_back(std::make_unique<coro::loop>("loop-" + std::to_string(i), clock_));
@@ -117,7 +117,7 @@ class server {
       if (signal == 0) continue;
       tell_stopping(signal);
       spdlog::info("stopped during recovery; the next start repeats it");
-      std::_Exit(manners_.end(ok, stopped_by_));
+      std::_Exit(lifecycle_.end(ok, stopped_by_));
     }
     if (const auto opened = recovering.get(); !opened) {
       spdlog::critical("{}", opened.error().message());
@@ -140,7 +140,7 @@ class server {
                            .clock = clock_,
                            .network = security_.members(),
                            .entropy = entropy_,
-                           .fatal = manners_,
+                           .fatal = lifecycle_,
                            .files = files_,
                            .log_worker = log_worker_,
                            .prepare_worker = prepare_worker_,
@@ -329,7 +329,7 @@ class server {
   int wait_until_ready() {
     if (node_->is_joining()) spdlog::info("catching up with the cluster. Until then, this member serves no data");
     coro::time_point extend_at = clock_.now();
-    while (node_->is_joining() || (manners_.waits_for_leader() && !node_->leader().known())) {
+    while (node_->is_joining() || (lifecycle_.waits_for_leader() && !node_->leader().known())) {
       if (node_->is_joining() && node_->leader().known() && clock_.now() >= extend_at) {
         manager_.extend_start(start_extension);
         extend_at = clock_.now() + start_extension / 3;
@@ -371,7 +371,7 @@ class server {
       spdlog::warn("every client that reaches {} can read and change everything. Run 'quorumd auth enable', or set "
                    "tls.client_certs=required",
                    settings_.listen.client.text());
-    manners_.announce(settings_, node_->self());
+    lifecycle_.announce(settings_, node_->self());
     manager_.ready("serving clients at " + settings_.listen.client.text());
   }
 
@@ -419,7 +419,7 @@ class server {
     auto ended = boost::asio::co_spawn(l.get_executor(), std::move(step), boost::asio::use_future);
     if (ended.wait_for(until - clock_.now()) == std::future_status::ready) return ended.get();
     spdlog::warn("shutdown.grace is over, so the daemon exits now. Requests without an answer have an unknown outcome");
-    std::_Exit(manners_.end(ok, stopped_by_));
+    std::_Exit(lifecycle_.end(ok, stopped_by_));
   }
 
   coro::task<void> end_tasks() {
@@ -436,7 +436,7 @@ class server {
   config::settings settings_; ///< in force; belongs to the main thread
   const reread& reread_;
   const file_shares open_files_;
-  manners& manners_;
+  process_lifecycle& lifecycle_;
   int stopped_by_ = 0;
   bool announced_ = false;     ///< systemd has heard that the node is ready
   const stop_signals signals_; // created before any thread
@@ -478,12 +478,12 @@ int serve(const config::settings& settings, const reread& again, bool as_etcd) {
   for (const std::string& warning : config::warnings(settings)) spdlog::warn("{}", warning);
   const file_shares files = share_files(settings, raise_open_files());
   tell_of_files(settings, files);
-  manners m(as_etcd);
-  std::optional<server> s(std::in_place, settings, again, files, m);
+  process_lifecycle lifecycle(as_etcd);
+  std::optional<server> s(std::in_place, settings, again, files, lifecycle);
   const int code = s->run();
   const int signal = s->stopped_by();
   s.reset();
-  return m.end(code, signal);
+  return lifecycle.end(code, signal);
 }
 
 } // namespace quorumd::daemon

@@ -1,4 +1,4 @@
-#include "daemon/server/manners.hpp"
+#include "daemon/server/process_lifecycle.hpp"
 
 #include "config/exit_codes.hpp"
 #include "daemon/server/listeners.hpp"
@@ -26,7 +26,7 @@ int code_of(coro::fatal_cause cause) {
 
 } // namespace
 
-void manners::announce(const config::settings& s, const wire::local_identity& self) const {
+void process_lifecycle::announce(const config::settings& s, const wire::local_identity& self) const {
   spdlog::info("ready: clients at {}, peers at {}, admin socket {}", s.listen.client.text(), s.listen.peer.text(),
                s.listen.admin.string());
   if (!as_etcd_) return;
@@ -40,7 +40,7 @@ void manners::announce(const config::settings& s, const wire::local_identity& se
       spdlog::info("serving {}client requests on {}", tls && !l.plain ? "" : "insecure ", l.at.text());
 }
 
-int manners::end(int code, int signal) const {
+int process_lifecycle::end(int code, int signal) const {
   spdlog::default_logger()->flush();
   if (!as_etcd_) return code;
   if (signal != 0) { // a container's first process survives this and exits with 0, as etcd does
@@ -53,7 +53,7 @@ int manners::end(int code, int signal) const {
   return code == config::exit_code::ok ? 0 : 1;
 }
 
-void manners::fatal(coro::fatal_cause cause, const std::string& reason) {
+void process_lifecycle::fatal(coro::fatal_cause cause, const std::string& reason) {
   spdlog::critical("{}", reason);
   std::_Exit(end(code_of(cause)));
 }

@@ -9,9 +9,9 @@
 namespace quorumd::daemon {
 
 /// How the process tells its starter that it is ready or has ended: in quorumd's way, or in etcd's.
-class manners final : public coro::fatal_hook {
+class process_lifecycle final : public coro::fatal_hook {
  public:
-  explicit manners(bool as_etcd)
+  explicit process_lifecycle(bool as_etcd)
       : as_etcd_(as_etcd) {}
 
   /// Whether the node is ready only once it knows a leader.
