@@ -30,7 +30,6 @@ class loop {
 
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] executor get_executor() { return context_.get_executor(); }
-  [[nodiscard]] boost::asio::io_context& context() { return context_; }
   [[nodiscard]] coro::timers& timers() { return timers_; }
   [[nodiscard]] time_point now() const { return timers_.now(); }
   /// See clock::worked.

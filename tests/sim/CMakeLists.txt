@@ -1,6 +1,6 @@
 # The simulator: real nodes on virtual time, where one seed decides everything.
 quorumd_library(sim_world
-  SOURCES seeds.cpp words.cpp coverage.cpp ready_handlers.cpp scheduler.cpp fiber.cpp sim_worker.cpp sim_network.cpp connection.cpp timing/weather.cpp checkers/history.cpp checkers/model.cpp
+  SOURCES seeds.cpp words.cpp coverage.cpp scheduler.cpp fiber.cpp sim_worker.cpp sim_network.cpp connection.cpp timing/weather.cpp checkers/history.cpp checkers/model.cpp
           checkers/linearizability.cpp checkers/cluster_checkers.cpp checkers/change_history.cpp
           checkers/watch_checker.cpp checkers/list_checker.cpp checkers/lease_checker.cpp checkers/service_checker.cpp checkers/members_checker.cpp checkers/rights_checker.cpp
   USES quorumd_types quorumd_coro quorumd_kv quorumd_model)

@@ -33,7 +33,7 @@ void scheduler::turn(std::uint64_t number) {
 std::unique_ptr<coro::loop> scheduler::make_loop(std::string name, std::uint64_t owner) {
   owners_clock& c = clock(owner);
   auto l = std::make_unique<coro::loop>(std::move(name), c, coro::loop::drive::manual);
-  runners_.push_back({l.get(), owner, &c, ready_handlers(l->context())});
+  runners_.push_back({l.get(), owner, &c});
   return l;
 }
 
@@ -121,7 +121,7 @@ bool scheduler::run_ready() {
     if (runners_[at].paused || runners_[at].busy_until > now_) continue;
     const std::uint64_t owner = runners_[at].owner;
     runners_[at].clock->held = runners_[at].held;
-    const bool ran = runners_[at].ready.any() && runners_[at].loop->run_one_ready();
+    const bool ran = runners_[at].loop->run_one_ready();
     runners_[at].held = std::exchange(runners_[at].clock->held, std::nullopt);
     note_work(runners_[at]);
     if (!ran) continue;

@@ -4,7 +4,6 @@
 #include "coro/loop.hpp"
 #include "tests/sim/coverage.hpp"
 #include "tests/sim/prng.hpp"
-#include "tests/sim/ready_handlers.hpp"
 #include "tests/sim/seeds.hpp"
 #include "tests/sim/trace.hpp"
 
@@ -142,7 +141,6 @@ class scheduler final : public coro::clock {
     coro::loop* loop;
     std::uint64_t owner;
     owners_clock* clock;
-    ready_handlers ready;
     bool paused = false;
     std::optional<reading> held{}; ///< until a handler reports work
     coro::time_point busy_until{};
