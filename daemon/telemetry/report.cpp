@@ -1,5 +1,7 @@
 #include "daemon/telemetry/report.hpp"
 
+#include "daemon/api/etcd/call_counts.hpp"
+
 #include <dirent.h>
 #include <sys/resource.h>
 #include <unistd.h>
