@@ -30,7 +30,9 @@ target_include_directories(quorumd_etcd_messages SYSTEM INTERFACE ${CMAKE_CURREN
 quorumd_library(api
   SOURCES client_port.cpp connection.cpp service.cpp auth/jwt.cpp auth/passwords.cpp auth/tokens.cpp
           native/native_session.cpp native/native_session_members.cpp native/native_session_reports.cpp native/native_session_snapshot.cpp native/native_session_watch.cpp native/watch_waits.cpp
-          http/etcd_metrics.cpp http/gateway.cpp http/http_connection.cpp http/http_text.cpp http/pprof.cpp http/prometheus.cpp http/websocket.cpp
+          http/call_transport.cpp http/etcd_metrics.cpp http/health_endpoint.cpp http/http_connection.cpp http/http_exchange.cpp http/http_router.cpp
+          http/http_text.cpp http/metrics_endpoint.cpp http/pprof_endpoint.cpp http/prometheus.cpp http/request_reader.cpp http/websocket.cpp
+          etcd/json_gateway.cpp
           etcd/auth_calls.cpp etcd/call_stream.cpp etcd/open_calls.cpp etcd/dispatch.cpp etcd/downgrade.cpp etcd/event_encoder.cpp etcd/group_calls.cpp etcd/grpc_connection.cpp etcd/grpc_text.cpp etcd/json_call.cpp etcd/json_enumerators.cpp etcd/json_pieces.cpp etcd/message_reader.cpp etcd/methods.cpp etcd/paged_answer.cpp etcd/open_calls_pages.cpp etcd/recipe.cpp etcd/recipe_snapshot.cpp
           etcd/requests.cpp etcd/responses.cpp etcd/staging.cpp etcd/grpc_status.cpp etcd/streams.cpp etcd/watch_stream.cpp etcd/first_reads.cpp
   USES quorumd_types quorumd_storage quorumd_metrics quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire quorumd_http2 quorumd_node

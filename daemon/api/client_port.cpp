@@ -2,7 +2,9 @@
 
 #include "coro/certificate.hpp"
 #include "coro/whole_io.hpp"
+#include "daemon/api/etcd/event_encoder.hpp"
 #include "daemon/api/etcd/grpc_connection.hpp"
+#include "daemon/api/etcd/json_gateway.hpp"
 #include "daemon/api/http/http_connection.hpp"
 #include "daemon/api/native/native_session.hpp"
 #include "wire/tls/invitation.hpp"
@@ -303,7 +305,10 @@ coro::task<std::unique_ptr<connection>> client_port::welcome(place* p, std::uniq
     co_return std::make_unique<http_connection>(
         parts, std::move(s), o, observer_,
         http_connection::helpers{.reports = reporter_, .profiles = o.admin || o.profiles ? profiler_ : nullptr},
-        *events_, first);
+        [this](service& of, etcd_gateway::host& host) {
+          return etcd::make_json_gateway(of, host, observer_, *events_);
+        },
+        first);
   }
   co_return nullptr;
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/api/etcd/call_counts.hpp"
+#include "daemon/api/call_counts.hpp"
 #include "metrics/histogram.hpp"
 
 namespace quorumd::api {
@@ -10,7 +10,7 @@ struct session_metrics {
   metrics::histogram receive; ///< from the read of a request to its submission to the group
   metrics::histogram reply;   ///< from the oldest reply of a batch until the socket has taken the batch
   metrics::histogram batch;   ///< requests in one read of a socket
-  etcd::call_counts calls;    ///< calls of etcd's API since the node's start
+  call_counts calls;          ///< calls of etcd's API since the node's start
 
   void merge(const session_metrics& o) {
     receive.merge(o.receive);

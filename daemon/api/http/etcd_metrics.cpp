@@ -1,7 +1,6 @@
 #include "daemon/api/http/etcd_metrics.hpp"
 
 #include "consensus/types/hex.hpp"
-#include "daemon/api/etcd/methods.hpp"
 #include "daemon/api/http/prometheus.hpp"
 
 #include <algorithm>
@@ -33,7 +32,7 @@ class page {
   explicit page(const client::metrics_reply& m)
       : m_(m) {}
 
-  std::string take(std::string_view version) {
+  std::string take(std::string_view version, const grpc_type_lookup& type_of) {
     raft();
     store();
     one("etcd_server_version", "gauge", "The version of etcd that this node answers as.",
@@ -44,8 +43,8 @@ class page {
     distribution("etcd_disk_wal_fsync_duration_seconds", "log.sync", {}, {}, fsync_buckets);
     round_trips();
     traffic();
-    calls();
-    call_times();
+    calls(type_of);
+    call_times(type_of);
     return std::move(out_);
   }
   std::string take_process() {
@@ -108,13 +107,13 @@ class page {
     }
   }
 
-  void call_times() {
+  void call_times(const grpc_type_lookup& type_of) {
     constexpr std::string_view name = "grpc_server_handling_seconds";
     bool first = true;
     for (const client::distribution& d : m_.distributions) {
       if (d.name != "grpc.handling") continue;
       if (std::exchange(first, false)) begin(name, "histogram", "From the first bytes of a call until its end.");
-      distribution(name, d.name, d.of, call_labels(d.of), handling_buckets);
+      distribution(name, d.name, d.of, call_labels(d.of, type_of), handling_buckets);
     }
   }
 
@@ -134,7 +133,7 @@ class page {
     }
   }
 
-  void calls() {
+  void calls(const grpc_type_lookup& type_of) {
     struct counter {
       std::string_view name;
       std::string_view reading;
@@ -152,17 +151,15 @@ class page {
         if (r.name != c.reading) continue;
         if (first) begin(c.name, "counter", c.help);
         first = false;
-        out_ += std::string(c.name) + "{" + call_labels(r.of) + "} " + std::to_string(r.value) + "\n";
+        out_ += std::string(c.name) + "{" + call_labels(r.of, type_of) + "} " + std::to_string(r.value) + "\n";
       }
     }
   }
   /// `of` is `etcdserverpb.KV/Put OK`, with or without the status code.
-  static std::string call_labels(std::string_view of) {
+  static std::string call_labels(std::string_view of, const grpc_type_lookup& type_of) {
     const std::size_t slash = std::min(of.find('/'), of.size());
     const std::size_t blank = std::min(of.find(' '), of.size());
-    const std::string path = "/" + std::string(of.substr(0, blank));
-    const etcd::method m = etcd::find_method(path);
-    const char* const type = etcd::goes_on(m) ? "bidi_stream" : etcd::answers_go_on(m) ? "server_stream" : "unary";
+    const std::string type(type_of("/" + std::string(of.substr(0, blank))));
     std::string out;
     if (blank != of.size()) out += "grpc_code=\"" + std::string(of.substr(blank + 1)) + "\",";
     const std::string_view called = slash == of.size() ? std::string_view() : of.substr(slash + 1, blank - slash - 1);
@@ -240,8 +237,9 @@ std::string process_metrics_text(const client::metrics_reply& m) {
   return page(m).take_process();
 }
 
-std::string etcd_metrics_text(const client::metrics_reply& m, std::string_view version) {
-  return page(m).take(version);
+std::string etcd_metrics_text(const client::metrics_reply& m, std::string_view version,
+                              const grpc_type_lookup& type_of) {
+  return page(m).take(version, type_of);
 }
 
 } // namespace quorumd::api

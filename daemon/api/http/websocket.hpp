@@ -13,25 +13,24 @@
 namespace quorumd::api {
 
 /// The server's side of a WebSocket (RFC 6455), without I/O. receive() takes the client's bytes and passes on its
-/// messages. say() and add() make frames, and send() hands them out.
+/// messages. The frames for the client wait until move_output_to().
 class websocket {
  public:
-  /// A longer message ends the WebSocket. receive() calls `heard` with each part of a message as it arrives.
-  websocket(std::size_t message_bytes_max, std::function<void(std::string_view)> heard);
+  /// A longer message ends the WebSocket. receive() calls `on_data` with each part of a message as it arrives.
+  websocket(std::size_t message_bytes_max, std::function<void(std::string_view)> on_data);
   ~websocket();
   websocket(const websocket&) = delete;
   websocket& operator=(const websocket&) = delete;
 
-  /// False once the client has closed the WebSocket or broken the protocol. send() then has the close frame.
+  /// False once the client has closed the WebSocket or broken the protocol. The output then has the close frame.
   [[nodiscard]] bool receive(std::span<const std::byte> bytes);
-  /// One text.
-  void say(std::string_view text);
-  /// A piece of one text. Call say() and close() only after its last piece.
-  void add(std::string_view piece, bool last);
-  /// Ends the WebSocket. Nothing can be said after it.
+  void send_text(std::string_view text);
+  /// A piece of one text. Call send_text() and close() only after its last piece.
+  void send_fragment(std::string_view piece, bool last);
+  /// Ends the WebSocket. Nothing is sent after it.
   void close();
   /// Moves all frames that wait to the end of `out`.
-  void send(wire::byte_buffer& out);
+  void move_output_to(wire::byte_buffer& out);
 
   /// The Sec-WebSocket-Accept that answers a request's Sec-WebSocket-Key.
   [[nodiscard]] static std::string accept_of(std::string_view key);
@@ -49,10 +48,10 @@ class websocket {
   void write(std::uint8_t opcode, std::string_view payload, bool last);
 
   std::size_t message_bytes_max_;
-  std::function<void(std::string_view)> heard_;
+  std::function<void(std::string_view)> on_data_;
   std::unique_ptr<incoming> in_;
-  wire::byte_buffer out_{0}; ///< frames that wait for send()
-  bool in_pieces_ = false;   ///< add() has begun a text
+  wire::byte_buffer out_{0}; ///< frames for the client
+  bool in_pieces_ = false;   ///< send_fragment() has begun a text
   bool reading_ = true;
   bool closed_ = false; ///< the close frame is written, which must be the last one
 };

@@ -47,7 +47,7 @@ struct rig {
   bool take(std::string_view bytes) { return socket.receive(std::as_bytes(std::span(bytes))); }
   std::string said() {
     quorumd::wire::byte_buffer out;
-    socket.send(out);
+    socket.move_output_to(out);
     return {reinterpret_cast<const char*>(out.bytes().data()), out.size()};
   }
 
@@ -70,7 +70,7 @@ TEST_CASE("websocket: frames of every length, whole and byte by byte") {
     for (const char c : frames) REQUIRE(slow.take({&c, 1}));
     CHECK(slow.heard == payload + '\xff');
 
-    whole.socket.say(payload);
+    whole.socket.send_text(payload);
     const std::string said = whole.said();
     const std::string length = n < 126       ? big_endian(n, 1)
                                : n <= 0xffff ? '\x7e' + big_endian(n, 2)
@@ -92,12 +92,12 @@ TEST_CASE("websocket: a character and a ping may lie between two frames of a tex
 
 TEST_CASE("websocket: a text in pieces is one text, and nothing follows a close") {
   rig r;
-  r.socket.add("ab", false);
-  r.socket.add("c", false);
-  r.socket.add({}, true);
-  r.socket.say("d");
+  r.socket.send_fragment("ab", false);
+  r.socket.send_fragment("c", false);
+  r.socket.send_fragment({}, true);
+  r.socket.send_text("d");
   r.socket.close();
-  r.socket.say("late");
+  r.socket.send_text("late");
   CHECK(r.said() == std::string("\x01\x02"
                                 "ab"
                                 "\x00\x01"
@@ -142,4 +142,33 @@ TEST_CASE("websocket: invalid frames end it, with the reason") {
   CHECK(refused(frame_of_client(last | text_op, std::string(1001, 'x'))) == close_reason(1009)); // too long
   CHECK(refused(frame_of_client(text_op, std::string(600, 'x')) + frame_of_client(last, std::string(401, 'x'))) ==
         close_reason(1009));
+}
+
+TEST_CASE("websocket: a text has only the shortest forms of Unicode's scalar values") {
+  for (const char* valid : {"\x7f", "\xc2\x80", "\xdf\xbf", "\xe0\xa0\x80", "\xed\x9f\xbf", "\xee\x80\x80",
+                            "\xf0\x90\x80\x80", "\xf4\x8f\xbf\xbf"}) {
+    rig r;
+    CHECK(r.take(frame_of_client(last | text_op, valid)));
+    CHECK(r.heard == valid);
+  }
+  // Each of these fails before its message ends.
+  for (const char* invalid : {"\x80", "\xc1", "\xc2\x7f", "\xc2\xc0", "\xe0\x9f", "\xed\xa0", "\xf0\x8f", "\xf4\x90",
+                              "\xf5", "\xf1\x80\x80z"}) {
+    rig r;
+    CHECK_FALSE(r.take(frame_of_client(text_op, invalid)));
+    CHECK(r.said() == close_reason(1007));
+  }
+}
+
+TEST_CASE("websocket: a close needs a code that clients may send, and a reason in UTF-8") {
+  const auto answer_to = [](const std::string& payload) {
+    rig r;
+    CHECK_FALSE(r.take(frame_of_client(last | close_op, payload)));
+    return r.said();
+  };
+  for (const unsigned code : {1000U, 1003U, 1007U, 1013U, 3000U, 4999U})
+    CHECK(answer_to(big_endian(code, 2)) == close_reason(static_cast<std::uint16_t>(code)));
+  for (const unsigned code : {0U, 999U, 1004U, 1006U, 1014U, 2999U})
+    CHECK(answer_to(big_endian(code, 2)) == close_reason(1002));
+  CHECK(answer_to(big_endian(1000, 2) + "\xc3") == close_reason(1002));
 }

@@ -1,14 +1,16 @@
-#include "daemon/api/http/pprof.hpp"
+#include "daemon/api/http/pprof_endpoint.hpp"
 
-#include "daemon/api/http/http_connection.hpp"
 #include "daemon/api/http/http_text.hpp"
 
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <chrono>
 #include <fstream>
 #include <iterator>
+#include <optional>
 #include <utility>
+#include <vector>
 
 namespace quorumd::api {
 namespace {
@@ -34,6 +36,19 @@ start</li>
 </body></html>
 )";
 
+/// A page that needs no profile.
+struct pprof_page {
+  unsigned status = 200;
+  std::string_view type = "text/plain; charset=utf-8";
+  std::string body;
+};
+
+/// The meaning of a path: a profile, or else a page.
+struct pprof_target {
+  std::optional<client::profile_request> profile;
+  pprof_page page;
+};
+
 struct absent_profile {
   std::string_view name;
   std::string_view why;
@@ -57,16 +72,16 @@ std::string command_line() {
   return all;
 }
 
-pprof_request page_of(unsigned status, std::string body) {
+pprof_target page_of(unsigned status, std::string body) {
   return {.profile = {}, .page = {.status = status, .body = std::move(body)}};
 }
 
-pprof_request timed(client::profile_kind what, std::string_view query, std::chrono::seconds unless_said) {
-  std::chrono::seconds length = unless_said;
-  if (const auto said = parameter_of(query, "seconds")) {
+pprof_target timed(client::profile_kind what, std::string_view query, std::chrono::seconds by_default) {
+  std::chrono::seconds length = by_default;
+  if (const auto given = parameter_of(query, "seconds")) {
     std::uint32_t n = 0;
-    const char* const end = said->data() + said->size();
-    const auto read = std::from_chars(said->data(), end, n);
+    const char* const end = given->data() + given->size();
+    const auto read = std::from_chars(given->data(), end, n);
     if (read.ec != std::errc() || read.ptr != end || n < 1 || n > pprof_seconds_max.count())
       return page_of(400,
                      "seconds must be a whole number from 1 to " + std::to_string(pprof_seconds_max.count()) + "\n");
@@ -93,13 +108,7 @@ bool is_pprof_symbol(std::string_view path) {
   return path == "/debug/pprof/symbol";
 }
 
-} // namespace
-
-bool is_pprof_path(std::string_view path) {
-  return path == pprof_root || (path.starts_with(pprof_root) && path[pprof_root.size()] == '/');
-}
-
-pprof_request pprof_request_of(std::string_view path, std::string_view query) {
+pprof_target pprof_target_of(std::string_view path, std::string_view query) {
   const std::string_view name = path.substr(std::min(pprof_root.size() + 1, path.size()));
   if (name.empty())
     return {.profile = {},
@@ -121,73 +130,91 @@ pprof_page pprof_is_off() {
                   "to serve them at another address\n"};
 }
 
+/// A header line with a file name for the profile.
 std::string pprof_file_lines(client::profile_kind what) {
   return std::string("Content-Disposition: attachment; filename=\"quorumd.") +
          (what == client::profile_kind::cpu ? "cpu" : "heap") + ".prof\"\r\n";
 }
 
-void http_connection::take_pprof(bool is_read, std::string_view path, std::string_view query) {
-  if (profiles_ == nullptr) return answer_pprof(pprof_is_off());
+void respond_with_page(http_exchange& exchange, const pprof_page& page) {
+  // With this header, `go tool pprof` shows the text of an error.
+  exchange.respond(page.status, page.type, page.body, page.status == 200 ? "" : "X-Go-Pprof: 1\r\n");
+}
+
+} // namespace
+
+bool pprof_endpoint::has_path(std::string_view path) {
+  return path == pprof_root || (path.starts_with(pprof_root) && path[pprof_root.size()] == '/');
+}
+
+void pprof_endpoint::serve(const request& r) {
+  if (profiler_ == nullptr) return respond_with_page(exchange_, pprof_is_off());
   // Requests for profiles name no user, and only root may have one.
-  const session_options& o = asks().options();
+  const session_options& o = service_.options();
   if (o.admin && !kv::decide(*o.admin, kv::errand::maintain))
-    return answer_pprof({.status = 403, .body = "profiles need the level operate in admin.users or admin.groups\n"});
-  if (o.only_watched || o.admin) return serve_pprof(is_read, path, query);
-  const node::auth_view& auth = asks().node().auth();
-  if (auth.needs_users()) return answer_pprof(pprof_needs_root());
-  if (auth.known()) return serve_pprof(is_read, path, query);
-  // A witness learns from the others whether authentication is off. A member that is not ready catches up first.
-  if (!asks().take_place(health_id)) return;
-  under_way_ = true;
-  const auto go_on = [this, is_read, path = std::string(path), query = std::string(query)](bool open) {
-    asks().leave_place();
-    answered();
-    if (broken()) return;
-    if (open) return serve_pprof(is_read, path, query);
-    answer_pprof(pprof_needs_root());
+    return respond_with_page(
+        exchange_, {.status = 403, .body = "profiles need the level operate in admin.users or admin.groups\n"});
+  if (o.only_watched || o.admin) return serve_permitted(r);
+  const node::auth_view& auth = service_.node().auth();
+  if (auth.needs_users()) return respond_with_page(exchange_, pprof_needs_root());
+  if (auth.known()) return serve_permitted(r);
+  serve_if_auth_is_off(r);
+}
+
+/// A witness learns from the others whether authentication is off. A member that is not ready catches up first.
+void pprof_endpoint::serve_if_auth_is_off(const request& r) {
+  if (!exchange_.take_place()) return;
+  const auto resume = [this, r](bool open) {
+    exchange_.leave_place();
+    if (exchange_.connection().is_aborted()) return;
+    if (open) return serve_permitted(r);
+    respond_with_page(exchange_, pprof_needs_root());
   };
-  asks().node().call([go_on, loop = &asks().loop(), patience = o.timeout_default](node::group& g) {
-    const auto tell = [go_on, loop](bool open) { loop->post([go_on, open] { go_on(open); }); };
-    if (g.state().is_witness())
-      return g.status().collect(g.now(), [tell](const auto& rows) { tell(all_are_open(rows)); });
-    g.accounts().gate().judge({.by = {}, .what = kv::errand::maintain, .deadline = g.now() + patience},
-                              [tell](const node::verdict& v) { tell(bool(v)); });
-  });
+  service_.node().call(
+      [resume, loop = &service_.loop(), patience = service_.options().timeout_default](node::group& g) {
+        const auto report = [resume, loop](bool open) { loop->post([resume, open] { resume(open); }); };
+        if (g.state().is_witness())
+          return g.status().collect(g.now(), [report](const auto& rows) { report(all_are_open(rows)); });
+        g.accounts().gate().judge({.by = {}, .what = kv::errand::maintain, .deadline = g.now() + patience},
+                                  [report](const node::verdict& v) { report(bool(v)); });
+      });
 }
 
-void http_connection::serve_pprof(bool is_read, std::string_view path, std::string_view query) {
-  if (foreign_) return answer_pprof({.status = 403, .body = "pages of this origin may not take profiles\n"});
-  if (!is_read && !is_pprof_symbol(path)) return answer_pprof({.status = 405, .body = "this path accepts only GET\n"});
-  const pprof_request asked = pprof_request_of(path, query);
-  if (!asked.profile) return answer_pprof(asked.page);
-  if (only_head_) return answer_pprof({.status = 405, .body = "only GET can take a profile\n"});
-  if (asks().options().only_health) return answer_pprof({.status = 503, .body = std::string(too_many_clients) + "\n"});
-  if (!asks().take_place(health_id)) return;
-  under_way_ = true;
-  const client::profile_kind what = asked.profile->kind;
-  const auto refused = profiles_->begin(this, *asked.profile, asks().loop(), [this, what](const profiler::outcome& o) {
+void pprof_endpoint::serve_permitted(const request& r) {
+  const auto refuse = [this](unsigned status, std::string_view why) {
+    respond_with_page(exchange_, {.status = status, .body = std::string(why) + "\n"});
+  };
+  if (r.foreign_origin) return refuse(403, "pages of this origin may not take profiles");
+  if (!r.is_read && !is_pprof_symbol(r.path)) return refuse(405, "this path accepts only GET");
+  const pprof_target target = pprof_target_of(r.path, r.query);
+  if (!target.profile) return respond_with_page(exchange_, target.page);
+  if (exchange_.is_head_only()) return refuse(405, "only GET can take a profile");
+  if (service_.options().only_health) return refuse(503, too_many_clients);
+  begin_profile(*target.profile);
+}
+
+void pprof_endpoint::begin_profile(const client::profile_request& profile) {
+  if (!exchange_.take_place()) return;
+  const auto done = [this, kind = profile.kind](const profiler::outcome& o) {
     profiling_ = false;
-    asks().leave_place();
-    answered();
-    if (broken()) return;
+    exchange_.leave_place();
+    if (exchange_.connection().is_aborted()) return;
     if (o.error.empty())
-      answer(200, "application/octet-stream", o.bytes, pprof_file_lines(what));
+      exchange_.respond(200, "application/octet-stream", o.bytes, pprof_file_lines(kind));
     else
-      answer_pprof({.status = 500, .body = o.error + "\n"});
-    connection::stop_reading();
-  });
-  if (!refused) {
-    profiling_ = true;
-    keep_ = false; // the connection cannot serve another request after a profile
-    return;
+      respond_with_page(exchange_, {.status = 500, .body = o.error + "\n"});
+    exchange_.connection().end_input();
+  };
+  if (const auto refused = profiler_->begin(this, profile, service_.loop(), done)) {
+    exchange_.leave_place();
+    return respond_with_page(exchange_, {.status = 503, .body = *refused + "\n"});
   }
-  asks().leave_place();
-  answered();
-  answer_pprof({.status = 503, .body = *refused + "\n"});
+  profiling_ = true;
+  exchange_.close_afterwards(); // the connection cannot serve another request after a profile
 }
 
-void http_connection::answer_pprof(const pprof_page& page) {
-  answer(page.status, page.type, page.body, page.status == 200 ? std::string_view() : pprof_error_lines);
+void pprof_endpoint::cancel() {
+  if (profiling_) profiler_->cancel(this);
 }
 
 } // namespace quorumd::api

@@ -1,0 +1,84 @@
+#include "daemon/api/http/health_endpoint.hpp"
+
+#include "daemon/api/http/http_text.hpp"
+
+#include <algorithm>
+#include <string>
+
+namespace quorumd::api {
+namespace {
+
+/// Makes a text safe within a JSON string. Quotes and backslashes become apostrophes.
+std::string json_text(std::string_view text) {
+  std::string out;
+  for (const char c : text)
+    if (static_cast<unsigned char>(c) >= 0x20) out += c == '"' || c == '\\' ? '\'' : c;
+  return out;
+}
+
+// etcd's texts.
+constexpr std::string_view corrupt_trouble = "ALARM CORRUPT";
+constexpr std::string_view leader_trouble = "RAFT NO LEADER";
+
+/// One line for each check, in etcd's form. Checks after a failed one are left out.
+std::string checks_text(bool live, std::string_view trouble) {
+  const std::string_view read = live ? "serializable_read" : "linearizable_read";
+  const auto passed = [](std::string_view check) { return "[+]" + std::string(check) + " ok\n"; };
+  const auto failed = [&](std::string_view check) {
+    return "[-]" + std::string(check) + " failed: " + std::string(trouble) + "\n";
+  };
+  if (trouble == corrupt_trouble) return failed("data_corruption");
+  return (live ? std::string() : passed("data_corruption")) + (trouble.empty() ? passed(read) + "ok\n" : failed(read));
+}
+
+} // namespace
+
+bool health_endpoint::has_path(std::string_view path) {
+  return path == "/health" || path == "/livez" || path == "/readyz";
+}
+
+void health_endpoint::serve(std::string_view path, std::string_view query) {
+  if (path == "/health") {
+    const bool but_space = has_parameter(query, "exclude=NOSPACE");
+    return begin(but_space ? check::health_but_for_space : check::health, has_parameter(query, "serializable=true"));
+  }
+  const bool live = path == "/livez";
+  if (has_parameter(query, "verbose") || parameter_of(query, "verbose"))
+    return begin(live ? check::live_verbose : check::ready_verbose, live);
+  begin(live ? check::live : check::ready, live);
+}
+
+void health_endpoint::begin(check kind, bool serializable) {
+  if (!serializable && !service_.node().leader().known()) return respond(kind, leader_trouble);
+  exchange_.defer();
+  const client::range_read any{.request = {.key = std::string_view("\0", 1), .count_only = true, .skip_count = true},
+                               .serializable = serializable};
+  const auto patience = std::min(health_patience, service_.options().timeout_default);
+  service_.range(etcd_gateway::plain_id, static_cast<std::uint32_t>(kind), service_.limits(patience), {}, any, true);
+}
+
+void health_endpoint::encode(wire::byte_buffer& out, const node::reply_to& to, std::string_view error) {
+  node::group& g = service_.node().the_group();
+  std::string_view trouble = g.corrupt().empty() ? error : corrupt_trouble;
+  if (trouble.empty() && static_cast<check>(to.slot) == check::health && g.is_full()) trouble = "ALARM NOSPACE";
+  gateway_.encode_plain(out, static_cast<char>(to.slot) + std::string(trouble));
+}
+
+void health_endpoint::take_reply(std::string_view reply) {
+  exchange_.finish();
+  respond(static_cast<check>(reply.front()), reply.substr(1));
+}
+
+void health_endpoint::respond(check kind, std::string_view trouble) {
+  const bool healthy = trouble.empty();
+  const unsigned status = healthy ? 200 : 503;
+  if (kind == check::live || kind == check::ready)
+    return exchange_.respond(status, "text/plain", healthy ? "ok" : std::string(trouble) + "\n");
+  if (kind == check::live_verbose || kind == check::ready_verbose)
+    return exchange_.respond(status, "text/plain", checks_text(kind == check::live_verbose, trouble));
+  std::string body = std::string(R"({"health":")") + (healthy ? "true" : "false") + '"';
+  if (!service_.options().etcd.before_3_5()) body += R"(,"reason":")" + json_text(trouble) + '"';
+  exchange_.respond(status, "application/json", body + '}');
+}
+
+} // namespace quorumd::api
