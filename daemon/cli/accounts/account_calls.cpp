@@ -1,10 +1,10 @@
 #include "daemon/cli/accounts/account_calls.hpp"
 
-#include "daemon/cli/cluster/member_order.hpp"
+#include "daemon/cli/framework/actions.hpp"
+#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
 
 #include <algorithm>
 #include <utility>

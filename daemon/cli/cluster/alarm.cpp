@@ -1,43 +1,20 @@
 #include "daemon/cli/cluster/alarm.hpp"
 
-#include "config/values.hpp"
 #include "consensus/types/hex.hpp"
-#include "daemon/cli/cluster/member_order.hpp"
-#include "daemon/cli/cluster/status_command.hpp"
+#include "daemon/cli/framework/actions.hpp"
+#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
-#include "daemon/kv/quota.hpp"
 
 #include <cstdint>
 #include <string_view>
 #include <vector>
 
 namespace quorumd::cli {
-
-bool has_reached_quota(const client::status_row& r) {
-  const kv::quota_use use{.quota_bytes = r.settings ? r.settings->quota_bytes : 0,
-                          .stored_bytes = r.store_bytes,
-                          .history_bytes = r.history_bytes,
-                          .keys = r.keys};
-  return use.is_full();
-}
-
-std::optional<std::string> no_space(const client::status_row& r) {
-  if (!r.error.empty()) return std::nullopt;
-  if (has_reached_quota(r))
-    return "the store has " + std::to_string(r.store_bytes) + " bytes, and storage.quota_bytes is " +
-           config::format_size(r.settings->quota_bytes) +
-           ". Delete keys or raise the quota: until then, puts are refused";
-  if (r.accepting) return std::nullopt;
-  return std::string("the disk has less free space than storage.reserve_bytes. ") +
-         (r.role == raft::role::leader ? "Puts are refused until there is more"
-                                       : "The member would refuse puts as the leader");
-}
-
 namespace {
 
 struct alarm {

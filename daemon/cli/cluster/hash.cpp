@@ -2,12 +2,13 @@
 
 #include "config/exit_codes.hpp"
 #include "consensus/types/hex.hpp"
+#include "daemon/cli/cluster/status_command.hpp"
+#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -2,6 +2,7 @@
 
 #include "config/address.hpp"
 #include "config/values.hpp"
+#include "daemon/cli/framework/actions.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/client/timetable.hpp"
 
@@ -179,27 +180,6 @@ result<member_order> read_member_order(const invocation& in) {
   if (auto named = take_new_name(in, c); named.has_error()) return named.error();
   const bool wait = c.promote && !in.has("no-wait");
   return member_order{.change = std::move(c), .wait = wait, .dry_run = in.has("dry-run"), .yes = in.has("yes")};
-}
-
-std::vector<std::string_view> listed(std::string_view words) {
-  std::vector<std::string_view> out;
-  for (std::size_t at = 0; at <= words.size();) {
-    const std::size_t end = std::min(words.find('|', at), words.size());
-    out.push_back(words.substr(at, end - at));
-    at = end + 1;
-  }
-  return out;
-}
-
-error no_such_action(const command_spec& command, std::string_view word) {
-  const std::vector<std::string_view> words = listed(command.arguments.front().name);
-  std::string all;
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    if (i != 0) all += i + 1 == words.size() ? " or " : ", ";
-    all += words[i];
-  }
-  return usage(std::string(command.name) + ": expected " + all + ", and got " + shown(word) + suggestion(word, words) +
-               " (see 'quorumd help " + std::string(command.name) + "')");
 }
 
 std::string mistake_in_timetable(std::string_view text) {

@@ -23,10 +23,6 @@ struct member_order {
 /// Parses the action, the members and the options. The error names the wrong one.
 [[nodiscard]] result<member_order> read_member_order(const invocation& in);
 
-/// Splits `show|transfer` into its words.
-[[nodiscard]] std::vector<std::string_view> listed(std::string_view words);
-/// The error for a word that is not an action of the command, whose first argument lists them.
-[[nodiscard]] error no_such_action(const command_spec& command, std::string_view word);
 /// Why the text cannot name a member; empty if it can. A member without a name is named by its address.
 [[nodiscard]] std::string mistake_in_member(std::string_view name);
 /// Why the text cannot be a new member's name; empty if it can.

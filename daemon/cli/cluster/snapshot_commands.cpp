@@ -1,13 +1,13 @@
 #include "config/exit_codes.hpp"
 #include "consensus/storage/posix_files.hpp"
-#include "daemon/cli/cluster/member_order.hpp"
 #include "daemon/cli/cluster/snapshot_save.hpp"
+#include "daemon/cli/framework/actions.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/node_settings.hpp"
 #include "daemon/cli/framework/progress_bar.hpp"
+#include "daemon/cli/framework/snapshot_text.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/local/node_settings.hpp"
-#include "daemon/cli/local/snapshot_text.hpp"
 #include "daemon/node/recovery/offline.hpp"
 #include "daemon/server/invited_files.hpp"
 #include "daemon/server/options.hpp"
@@ -108,7 +108,7 @@ int run_snapshot(const invocation& in) {
   return complain(no_such_action(in.command(), action));
 }
 
-std::vector<option_spec> options() {
+std::vector<option_spec> snapshot_options() {
   std::vector<option_spec> all = node_options();
   const std::vector<option_spec> more = {
       {"revision", "R", option_kind::positive, "restore: restore this revision, if the snapshot has its history"},
@@ -129,7 +129,7 @@ command_spec snapshot_command() {
   return {.name = "snapshot",
           .summary = "save, check and restore backups of the whole cluster",
           .arguments = {{"save|status|restore"}, {"FILE"}},
-          .options = options(),
+          .options = snapshot_options(),
           .details =
               "  save FILE      save everything acknowledged so far, with its history, and check the file. The\n"
               "                 cluster continues meanwhile. With --keep 14, FILE is a directory: the backup gets\n"

@@ -4,15 +4,15 @@
 #include "consensus/storage/posix_files.hpp"
 #include "consensus/storage/snapshot_file.hpp"
 #include "daemon/cli/cluster/dated_backups.hpp"
+#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/new_file.hpp"
+#include "daemon/cli/framework/node_settings.hpp"
 #include "daemon/cli/framework/progress_bar.hpp"
+#include "daemon/cli/framework/snapshot_text.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
-#include "daemon/cli/local/node_settings.hpp"
-#include "daemon/cli/local/snapshot_text.hpp"
 #include "daemon/etcd_files/etcd_export.hpp"
 
 #include <unistd.h>

@@ -1,16 +1,15 @@
 #include "daemon/cli/cluster/status_command.hpp"
 
 #include "config/exit_codes.hpp"
-#include "config/values.hpp"
 #include "consensus/types/hex.hpp"
+#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/node_metrics.hpp"
+#include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
-#include "daemon/cli/measuring/node_metrics.hpp"
-#include "daemon/cli/measuring/timing_table.hpp"
 
 #include <algorithm>
 #include <array>
@@ -20,9 +19,9 @@
 namespace quorumd::cli {
 namespace {
 
-constexpr std::array<std::string_view, 13> columns{"id",         "name",    "role",     "leader", "term",
-                                                   "commit",     "applied", "revision", "keys",   "store_bytes",
-                                                   "disk_bytes", "version", "lag"};
+constexpr std::array<std::string_view, 13> status_columns{"id",         "name",    "role",     "leader", "term",
+                                                          "commit",     "applied", "revision", "keys",   "store_bytes",
+                                                          "disk_bytes", "version", "lag"};
 /// Columns that a narrow terminal omits, in this order: id, disk_bytes, commit, term, version, applied, store_bytes,
 /// leader.
 constexpr std::array<std::size_t, 8> narrow_status_drops{0, 10, 5, 4, 11, 6, 9, 3};
@@ -39,7 +38,7 @@ std::vector<std::string> cells_of(std::span<const client::status_row> rows, cons
   append_escaped(name, r.name);
   if (!r.error.empty()) {
     std::vector<std::string> out{hex64(r.id.value()), name, std::string(unreachable)};
-    out.resize(columns.size(), "-");
+    out.resize(status_columns.size(), "-");
     std::string why;
     append_escaped(why, r.error);
     out.push_back(why);
@@ -65,22 +64,13 @@ std::vector<std::string> cells_of(std::span<const client::status_row> rows, cons
   return out;
 }
 
-std::uint64_t quota_of(const client::status_row& r) {
-  return r.settings ? r.settings->quota_bytes : 0;
-}
-
-bool is_nearly_full(const client::status_row& r) {
-  const std::uint64_t quota = quota_of(r);
-  return r.error.empty() && quota != 0 && r.store_bytes >= kv::nearly_used_from(quota);
-}
-
 void append_rows(json_writer& w, std::span<const client::status_row> rows) {
   w.begin_array();
   for (const auto& r : rows) {
     w.begin_object().key("id").text(hex64(r.id.value())).key("name").text(r.name);
     if (!r.error.empty()) {
       w.key("role").text(unreachable);
-      for (std::size_t i = 3; i < columns.size(); ++i) w.key(columns[i]).null();
+      for (std::size_t i = 3; i < status_columns.size(); ++i) w.key(status_columns[i]).null();
       for (const char* key : {"quota_bytes", "nearly_full", "speaks"}) w.key(key).null();
       w.key("error").text(r.error).end_object();
       continue;
@@ -160,39 +150,24 @@ int run_status(const invocation& in) {
 } // namespace
 
 std::string status_table(std::span<const client::status_row> rows, std::size_t width) {
-  std::vector<std::vector<std::string>> lines{{columns.begin(), columns.end()}};
+  std::vector<std::vector<std::string>> lines{{status_columns.begin(), status_columns.end()}};
   for (const auto& r : rows) lines.push_back(cells_of(rows, r));
-  std::array<std::size_t, columns.size()> widths{};
+  std::array<std::size_t, status_columns.size()> widths{};
   for (const auto& line : lines)
-    for (std::size_t i = 0; i < columns.size(); ++i) widths[i] = std::max(widths[i], line[i].size());
+    for (std::size_t i = 0; i < status_columns.size(); ++i) widths[i] = std::max(widths[i], line[i].size());
   const std::vector<std::size_t> fitting = columns_that_fit(widths, width, narrow_status_drops);
   std::string below;
   for (auto& line : lines) {
-    if (line.size() > columns.size() && fitting.size() < columns.size()) { // there is no room for a note
+    if (line.size() > status_columns.size() && fitting.size() < status_columns.size()) { // there is no room for a note
       below += line[1] + ": " + line.back() + "\n";
       line.pop_back();
     }
     std::vector<std::string> narrow;
     for (const std::size_t i : fitting) narrow.push_back(std::move(line[i]));
-    for (std::size_t i = columns.size(); i < line.size(); ++i) narrow.push_back(std::move(line[i])); // a note
+    for (std::size_t i = status_columns.size(); i < line.size(); ++i) narrow.push_back(std::move(line[i])); // a note
     line = std::move(narrow);
   }
   return in_columns(lines) + below;
-}
-
-std::string nearly_full(std::span<const client::status_row> rows) {
-  std::string members;
-  std::uint64_t quota = 0;
-  for (const client::status_row& r : rows) {
-    if (!is_nearly_full(r)) continue;
-    quota = quota_of(r);
-    members += members.empty() ? "" : ", ";
-    append_escaped(members, r.name);
-    members += " uses " + std::to_string(r.store_bytes * 100 / quota) + " % of it";
-  }
-  if (members.empty()) return {};
-  return "storage.quota_bytes=" + config::format_size(quota) + " is nearly used: " + members +
-         ". Above it, puts are refused. Delete keys, or raise it with 'quorumd settings storage.quota_bytes=…'";
 }
 
 std::string exposed(const client::metrics_reply& m) {
@@ -201,25 +176,6 @@ std::string exposed(const client::metrics_reply& m) {
   return m.node + " listens on " + std::to_string(ports) + (ports == 1 ? " port" : " ports") +
          " beyond its machine without TLS: others on the network can read and change the traffic. Set tls.clients and "
          "tls.members, or keep the ports on a trusted network";
-}
-
-std::string mixed_versions(std::span<const client::status_row> rows) {
-  std::uint16_t least = UINT16_MAX;
-  std::uint16_t most = 0;
-  for (const client::status_row& r : rows) {
-    if (!r.error.empty()) continue;
-    least = std::min(least, r.speaks);
-    most = std::max(most, r.speaks);
-  }
-  if (least >= most) return {};
-  std::string names;
-  for (const client::status_row& r : rows) {
-    if (!r.error.empty() || r.speaks != least) continue;
-    names += names.empty() ? "" : ", ";
-    append_escaped(names, r.name);
-  }
-  return names + (names.find(", ") == std::string::npos ? " runs" : " run") +
-         " an older version. Upgrade to use newer features";
 }
 
 std::string status_json(std::span<const client::status_row> rows) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "daemon/cli/cluster/verify.hpp"
+#include "daemon/cli/framework/command_error.hpp"
 #include "daemon/client/cluster_status.hpp"
 #include "daemon/client/metrics.hpp"
 
@@ -15,11 +16,6 @@ namespace quorumd::cli {
 /// The table for people: a heading and a line for each node. Omits less important columns if the table is wider than
 /// `width`.
 [[nodiscard]] std::string status_table(std::span<const client::status_row> rows, std::size_t width = SIZE_MAX);
-/// A warning that stores use four fifths of their quota; empty if none does.
-[[nodiscard]] std::string nearly_full(std::span<const client::status_row> rows);
-/// A warning that some members run an older version, so that the others cannot use newer features; empty if there are
-/// none.
-[[nodiscard]] std::string mixed_versions(std::span<const client::status_row> rows);
 /// A warning that a node listens beyond its machine without TLS; empty if it does not.
 [[nodiscard]] std::string exposed(const client::metrics_reply& m);
 /// An array of objects. For a node that did not answer, unknown values are null, and `error` has the reason.

@@ -1,10 +1,10 @@
 #include "config/exit_codes.hpp"
 #include "daemon/cli/console/console_service.hpp"
+#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/run_other.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
 
 #include <algorithm>
 #include <cstdlib>

@@ -3,7 +3,7 @@
 #include "daemon/cli/console/key_details.hpp"
 #include "daemon/cli/console/key_tree_view.hpp"
 #include "daemon/cli/console/page_files.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
+#include "daemon/cli/framework/answers.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -2,8 +2,8 @@
 
 #include "consensus/types/hex.hpp"
 #include "daemon/cli/console/url_text.hpp"
+#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
 
 #include <algorithm>
 #include <optional>

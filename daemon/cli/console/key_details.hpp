@@ -3,7 +3,7 @@
 #include "coro/task.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/measuring/node_metrics.hpp"
+#include "daemon/cli/framework/node_metrics.hpp"
 
 #include <boost/system/result.hpp>
 

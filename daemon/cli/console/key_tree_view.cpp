@@ -1,7 +1,7 @@
 #include "daemon/cli/console/key_tree_view.hpp"
 
 #include "coro/task_group.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
+#include "daemon/cli/framework/answers.hpp"
 
 #include <absl/strings/ascii.h>
 

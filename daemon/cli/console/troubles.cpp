@@ -1,8 +1,7 @@
 #include "daemon/cli/console/troubles.hpp"
 
-#include "daemon/cli/cluster/alarm.hpp"
-#include "daemon/cli/cluster/status_command.hpp"
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/status_notes.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -174,4 +174,15 @@ std::string in_columns(std::span<const std::vector<std::string>> cells) {
   return out;
 }
 
+std::string cropped(const std::string& line, std::size_t columns) {
+  std::size_t seen = 0;
+  std::size_t end = 0;
+  while (end < line.size()) {
+    const bool begins = (static_cast<unsigned char>(line[end]) & 0xc0) != 0x80;
+    if (begins && seen++ == columns) break;
+    ++end;
+  }
+  return line.substr(0, end);
+}
+
 } // namespace quorumd::cli

@@ -50,4 +50,7 @@ void append_base64(std::string& out, std::string_view bytes);
 /// are notes at the end of the line. Control characters in cells are escaped.
 [[nodiscard]] std::string in_columns(std::span<const std::vector<std::string>> cells);
 
+/// The first columns of the line, cut between two UTF-8 characters.
+[[nodiscard]] std::string cropped(const std::string& line, std::size_t columns);
+
 } // namespace quorumd::cli

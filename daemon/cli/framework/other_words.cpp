@@ -12,7 +12,7 @@ struct entry {
   std::string_view answer;
 };
 
-constexpr std::array<entry, 29> commands{{
+constexpr std::array<entry, 29> other_commands{{
     {" set insert write store cas ", "to set a key, use 'put' (see 'quorumd help put')"},
     {" read fetch show cat ", "to read a key, use 'get' (see 'quorumd help get')"},
     {" ls list scan keys range ", "to list keys, use 'get PREFIX --prefix --keys-only' (see 'quorumd help get')"},
@@ -49,7 +49,7 @@ constexpr std::array<entry, 29> commands{{
                                                "'restart quorumd', and 'journalctl -u quorumd' for its log"},
 }};
 
-constexpr std::array<entry, 8> options{{
+constexpr std::array<entry, 8> other_options{{
     {" insecure-transport tls ssl ca cafile capath ",
      "TLS is used with --cacert, --cert, --insecure-skip-verify or an endpoint that begins with https://"},
     {" discovery-srv ", "the nodes to talk to are named with --endpoint HOST:PORT, several with commas between"},
@@ -72,11 +72,11 @@ std::string answer(std::span<const entry> entries, std::string_view word) {
 } // namespace
 
 std::string other_command(std::string_view word) {
-  return answer(commands, word);
+  return answer(other_commands, word);
 }
 
 std::string other_option(std::string_view name) {
-  return answer(options, name);
+  return answer(other_options, name);
 }
 
 } // namespace quorumd::cli

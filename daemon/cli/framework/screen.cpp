@@ -1,7 +1,7 @@
 #include "daemon/cli/framework/screen.hpp"
 
+#include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/measuring/top_frame.hpp"
 
 #include <poll.h>
 #include <pthread.h>
@@ -22,14 +22,14 @@ constexpr std::string_view enter_words = "\033[?1049h\033[?25l\033[2J";
 constexpr std::string_view leave_words = "\033[?25h\033[?1049l";
 
 // Used by the signal handlers. Everything except the flags is written before the handlers are installed.
-termios before;
-bool have_before = false;
+termios saved_mode;
+bool has_saved_mode = false;
 volatile std::sig_atomic_t signal_taken = 0;
 volatile std::sig_atomic_t redraw = 0;
 
 constexpr std::array ending{SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
-constexpr std::array others{SIGTSTP, SIGCONT, SIGWINCH};
-std::array<struct sigaction, ending.size() + others.size()> former;
+constexpr std::array other_signals{SIGTSTP, SIGCONT, SIGWINCH};
+std::array<struct sigaction, ending.size() + other_signals.size()> former;
 
 // The functions below run in signal handlers, and may only make calls that are allowed there.
 
@@ -47,8 +47,8 @@ bool in_foreground() {
 
 void take() {
   if (!in_foreground()) return;
-  if (have_before) {
-    termios raw = before;
+  if (has_saved_mode) {
+    termios raw = saved_mode;
     raw.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);
     ::tcsetattr(STDIN_FILENO, TCSANOW, &raw);
   }
@@ -61,7 +61,7 @@ void give_back() {
   if (signal_taken == 0) return;
   signal_taken = 0;
   say(leave_words);
-  if (have_before && in_foreground()) ::tcsetattr(STDIN_FILENO, TCSANOW, &before);
+  if (has_saved_mode && in_foreground()) ::tcsetattr(STDIN_FILENO, TCSANOW, &saved_mode);
 }
 
 /// Lets the signal have its default effect on the process.
@@ -102,7 +102,7 @@ void on_size(int) {
 } // namespace
 
 screen::screen() {
-  have_before = ::isatty(STDIN_FILENO) == 1 && ::tcgetattr(STDIN_FILENO, &before) == 0;
+  has_saved_mode = ::isatty(STDIN_FILENO) == 1 && ::tcgetattr(STDIN_FILENO, &saved_mode) == 0;
   std::size_t at = 0;
   const auto handle = [&](int which, void (*f)(int)) {
     struct sigaction a {};
@@ -122,7 +122,7 @@ screen::~screen() {
   give_back();
   std::size_t at = 0;
   for (const int s : ending) ::sigaction(s, &former[at++], nullptr);
-  for (const int s : others) ::sigaction(s, &former[at++], nullptr);
+  for (const int s : other_signals) ::sigaction(s, &former[at++], nullptr);
 }
 
 screen::size screen::measure() const {
@@ -151,7 +151,7 @@ bool screen::stale() {
 }
 
 char screen::key() {
-  if (!have_before || !in_foreground()) return 0;
+  if (!has_saved_mode || !in_foreground()) return 0;
   pollfd p{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
   char c = 0;
   if (::poll(&p, 1, 0) == 1 && ::read(STDIN_FILENO, &c, 1) == 1) return c;

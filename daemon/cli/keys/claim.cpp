@@ -1,9 +1,9 @@
 #include "daemon/cli/keys/claim.hpp"
 
 #include "config/exit_codes.hpp"
+#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
 
 #include <algorithm>
 #include <csignal>

@@ -1,11 +1,11 @@
 #include "config/exit_codes.hpp"
+#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/keys/key_range.hpp"
 #include "daemon/cli/keys/kv_output.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
 
 #include <utility>
 

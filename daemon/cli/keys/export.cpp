@@ -1,4 +1,5 @@
 #include "config/exit_codes.hpp"
+#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/progress_bar.hpp"

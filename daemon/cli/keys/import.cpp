@@ -9,7 +9,6 @@
 #include "daemon/cli/framework/progress_bar.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/keys/pair_lines.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>

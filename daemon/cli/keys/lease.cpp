@@ -1,14 +1,14 @@
 #include "config/exit_codes.hpp"
 #include "config/values.hpp"
 #include "consensus/types/hex.hpp"
-#include "daemon/cli/cluster/member_order.hpp"
+#include "daemon/cli/framework/actions.hpp"
+#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/keys/lease_name.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
 
 #include <algorithm>
 #include <charconv>

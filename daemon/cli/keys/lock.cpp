@@ -1,5 +1,6 @@
 #include "config/exit_codes.hpp"
 #include "coro/utc.hpp"
+#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
@@ -8,7 +9,6 @@
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/keys/claim.hpp"
 #include "daemon/cli/keys/kv_output.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
 
 #include <unistd.h>
 

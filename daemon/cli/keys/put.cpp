@@ -1,4 +1,5 @@
 #include "config/exit_codes.hpp"
+#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
@@ -6,7 +7,6 @@
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/keys/kv_output.hpp"
 #include "daemon/cli/keys/lease_name.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
 
 #include <chrono>
 #include <optional>

@@ -4,9 +4,9 @@
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/node_settings.hpp"
+#include "daemon/cli/framework/snapshot_text.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/local/node_settings.hpp"
-#include "daemon/cli/local/snapshot_text.hpp"
 #include "daemon/node/recovery/offline.hpp"
 #include "daemon/server/invited_files.hpp"
 

@@ -1,7 +1,7 @@
 #include "config/exit_codes.hpp"
 #include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/node_settings.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/local/node_settings.hpp"
 #include "daemon/server/daemon.hpp"
 #include "daemon/server/join_token.hpp"
 

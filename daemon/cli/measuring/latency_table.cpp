@@ -2,7 +2,7 @@
 
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/measuring/timing_table.hpp"
+#include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/telemetry/plain_line.hpp"
 
 #include <algorithm>

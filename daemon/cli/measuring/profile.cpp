@@ -1,9 +1,9 @@
 #include "config/exit_codes.hpp"
+#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
 #include "daemon/cli/measuring/latency_table.hpp"
 
 #include <cerrno>

@@ -1,7 +1,7 @@
+#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
 #include "daemon/cli/measuring/timing_table.hpp"
 
 namespace quorumd::cli {

@@ -1,6 +1,8 @@
 #include "daemon/cli/measuring/timing_table.hpp"
 
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/status_notes.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -117,22 +119,6 @@ std::string timing_json(std::span<const client::status_row> rows) {
   }
   w.end_array();
   return out + "\n";
-}
-
-std::string patience_text(const client::timing_report& t) {
-  return "patience " + timeout_text(t.patience) + ": " + client::reason_text(t);
-}
-
-std::string changed_patience(std::span<const client::status_row> rows) {
-  std::string out;
-  for (const client::status_row& r : rows)
-    if (r.timing && r.timing->patience != r.timing->configured)
-      out += printed_name(r) + " has " + patience_text(*r.timing) + ". ";
-  return out.empty() ? out : out + "See 'quorumd timing'";
-}
-
-void append_patience(json_writer& w, const client::timing_report& t) {
-  w.key("patience_ms").number(in_milliseconds(t.patience), 0).key("patience_reason").text(client::name_of(t.reason));
 }
 
 } // namespace quorumd::cli

@@ -147,15 +147,4 @@ std::vector<std::string> top_frame(const std::vector<node_sight>& now, const std
   return lines;
 }
 
-std::string cropped(const std::string& line, std::size_t width) {
-  std::size_t seen = 0;
-  std::size_t end = 0;
-  while (end < line.size()) {
-    const bool begins = (static_cast<unsigned char>(line[end]) & 0xc0) != 0x80;
-    if (begins && seen++ == width) break;
-    ++end;
-  }
-  return line.substr(0, end);
-}
-
 } // namespace quorumd::cli

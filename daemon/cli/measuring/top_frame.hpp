@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/cli/measuring/node_metrics.hpp"
+#include "daemon/cli/framework/node_metrics.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -13,8 +13,5 @@ namespace quorumd::cli {
 /// quantiles cover the time between two sights, so the first frame has none.
 [[nodiscard]] std::vector<std::string> top_frame(const std::vector<node_sight>& now,
                                                  const std::vector<node_sight>& earlier, std::size_t width = SIZE_MAX);
-
-/// The first columns of the line, cut between two UTF-8 characters.
-[[nodiscard]] std::string cropped(const std::string& line, std::size_t columns);
 
 } // namespace quorumd::cli

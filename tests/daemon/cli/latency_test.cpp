@@ -1,3 +1,4 @@
+#include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/measuring/latency_table.hpp"
 #include "daemon/cli/measuring/top_frame.hpp"
 

@@ -2,6 +2,7 @@
 #include "daemon/cli/cluster/hash.hpp"
 #include "daemon/cli/cluster/status_command.hpp"
 #include "daemon/cli/framework/progress_bar.hpp"
+#include "daemon/cli/framework/status_notes.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,3 +1,4 @@
+#include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/cli/measuring/timing_table.hpp"
 
 #include <doctest/doctest.h>

@@ -1,8 +1,8 @@
-#include "daemon/cli/measuring/node_metrics.hpp"
+#include "daemon/cli/framework/node_metrics.hpp"
 
 #include "coro/task_group.hpp"
+#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/escapes.hpp"
-#include "daemon/cli/keys/range_pages.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "daemon/cli/local/ca_folder.hpp"
+#include "daemon/cli/framework/ca_folder.hpp"
 
 #include "config/exit_codes.hpp"
 #include "daemon/cli/framework/escapes.hpp"

@@ -1,4 +1,4 @@
-#include "daemon/cli/local/node_settings.hpp"
+#include "daemon/cli/framework/node_settings.hpp"
 
 #include "config/exit_codes.hpp"
 #include "daemon/cli/framework/terminal.hpp"

@@ -1,4 +1,4 @@
-#include "daemon/cli/local/snapshot_text.hpp"
+#include "daemon/cli/framework/snapshot_text.hpp"
 
 #include "consensus/types/hex.hpp"
 #include "coro/utc.hpp"

@@ -1,0 +1,93 @@
+#include "daemon/cli/framework/status_notes.hpp"
+
+#include "config/values.hpp"
+#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/kv/quota.hpp"
+
+#include <algorithm>
+
+namespace quorumd::cli {
+
+std::uint64_t quota_of(const client::status_row& r) {
+  return r.settings ? r.settings->quota_bytes : 0;
+}
+
+bool is_nearly_full(const client::status_row& r) {
+  const std::uint64_t quota = quota_of(r);
+  return r.error.empty() && quota != 0 && r.store_bytes >= kv::nearly_used_from(quota);
+}
+
+bool has_reached_quota(const client::status_row& r) {
+  const kv::quota_use use{
+      .quota_bytes = quota_of(r), .stored_bytes = r.store_bytes, .history_bytes = r.history_bytes, .keys = r.keys};
+  return use.is_full();
+}
+
+std::optional<std::string> no_space(const client::status_row& r) {
+  if (!r.error.empty()) return std::nullopt;
+  if (has_reached_quota(r))
+    return "the store has " + std::to_string(r.store_bytes) + " bytes, and storage.quota_bytes is " +
+           config::format_size(r.settings->quota_bytes) +
+           ". Delete keys or raise the quota: until then, puts are refused";
+  if (r.accepting) return std::nullopt;
+  return std::string("the disk has less free space than storage.reserve_bytes. ") +
+         (r.role == raft::role::leader ? "Puts are refused until there is more"
+                                       : "The member would refuse puts as the leader");
+}
+
+std::string nearly_full(std::span<const client::status_row> rows) {
+  std::string members;
+  std::uint64_t quota = 0;
+  for (const client::status_row& r : rows) {
+    if (!is_nearly_full(r)) continue;
+    quota = quota_of(r);
+    members += members.empty() ? "" : ", ";
+    append_escaped(members, r.name);
+    members += " uses " + std::to_string(r.store_bytes * 100 / quota) + " % of it";
+  }
+  if (members.empty()) return {};
+  return "storage.quota_bytes=" + config::format_size(quota) + " is nearly used: " + members +
+         ". Above it, puts are refused. Delete keys, or raise it with 'quorumd settings storage.quota_bytes=…'";
+}
+
+std::string mixed_versions(std::span<const client::status_row> rows) {
+  std::uint16_t least = UINT16_MAX;
+  std::uint16_t most = 0;
+  for (const client::status_row& r : rows) {
+    if (!r.error.empty()) continue;
+    least = std::min(least, r.speaks);
+    most = std::max(most, r.speaks);
+  }
+  if (least >= most) return {};
+  std::string names;
+  for (const client::status_row& r : rows) {
+    if (!r.error.empty() || r.speaks != least) continue;
+    names += names.empty() ? "" : ", ";
+    append_escaped(names, r.name);
+  }
+  return names + (names.find(", ") == std::string::npos ? " runs" : " run") +
+         " an older version. Upgrade to use newer features";
+}
+
+std::string patience_text(const client::timing_report& t) {
+  return "patience " + client::timeout_text(t.patience) + ": " + client::reason_text(t);
+}
+
+std::string changed_patience(std::span<const client::status_row> rows) {
+  std::string out;
+  for (const client::status_row& r : rows) {
+    if (!r.timing || r.timing->patience == r.timing->configured) continue;
+    append_escaped(out, r.name);
+    out += " has " + patience_text(*r.timing) + ". ";
+  }
+  return out.empty() ? out : out + "See 'quorumd timing'";
+}
+
+void append_patience(json_writer& w, const client::timing_report& t) {
+  w.key("patience_ms")
+      .number(static_cast<double>(t.patience.count()) / 1000, 0)
+      .key("patience_reason")
+      .text(client::name_of(t.reason));
+}
+
+} // namespace quorumd::cli

@@ -1,0 +1,36 @@
+#pragma once
+
+#include "daemon/cli/framework/json_output.hpp"
+#include "daemon/client/cluster_status.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+
+/// Notes about the status of members that several commands and the console show.
+namespace quorumd::cli {
+
+/// storage.quota_bytes as the member reports it; 0: there is none.
+[[nodiscard]] std::uint64_t quota_of(const client::status_row& r);
+/// Whether the member's store uses four fifths of its quota.
+[[nodiscard]] bool is_nearly_full(const client::status_row& r);
+/// Whether the member's store is full by storage.quota_bytes.
+[[nodiscard]] bool has_reached_quota(const client::status_row& r);
+/// Why the member would refuse puts as the leader for lack of space: the alarm NOSPACE. Empty if it would accept them.
+[[nodiscard]] std::optional<std::string> no_space(const client::status_row& r);
+
+/// A warning that stores use four fifths of their quota; empty if none does.
+[[nodiscard]] std::string nearly_full(std::span<const client::status_row> rows);
+/// A warning that some members run an older version, so that the others cannot use newer features; empty if there are
+/// none.
+[[nodiscard]] std::string mixed_versions(std::span<const client::status_row> rows);
+
+/// `patience 740ms: the leader was heard 350ms late`
+[[nodiscard]] std::string patience_text(const client::timing_report& t);
+/// Names the members whose patience differs from their raft.election_timeout; empty if there are none.
+[[nodiscard]] std::string changed_patience(std::span<const client::status_row> rows);
+/// Writes the members `patience_ms` and `patience_reason` into an open object.
+void append_patience(json_writer& w, const client::timing_report& t);
+
+} // namespace quorumd::cli
