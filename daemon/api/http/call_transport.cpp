@@ -1,9 +1,8 @@
 #include "daemon/api/http/call_transport.hpp"
 
+#include "consensus/types/hex.hpp"
 #include "daemon/api/http/http_text.hpp"
 
-#include <array>
-#include <charconv>
 #include <string>
 #include <utility>
 
@@ -14,9 +13,7 @@ constexpr std::string_view json_type = "application/json";
 
 /// An empty chunk ends the body.
 void write_chunk(wire::byte_buffer& out, std::string_view text) {
-  std::array<char, 16> digits{};
-  const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), text.size(), 16).ptr;
-  write_text(out, std::string(digits.data(), end) + "\r\n");
+  write_text(out, short_hex(text.size()) + "\r\n");
   write_text(out, text);
   write_text(out, "\r\n");
 }
