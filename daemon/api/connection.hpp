@@ -86,7 +86,7 @@ class connection : protected service::protocol {
   void wake_writer() { wake_.set(); }
   [[nodiscard]] coro::task<void> resumed();
   [[nodiscard]] bool broken() const { return broken_; }
-  [[nodiscard]] service& asks() { return service_; }
+  [[nodiscard]] service& the_service() { return service_; }
   [[nodiscard]] wire::byte_buffer& out() { return out_; }
   [[nodiscard]] observer& watcher() { return observer_; }
   [[nodiscard]] const std::string& remote() const { return stream_->remote(); }

@@ -29,13 +29,13 @@ void open_calls::ask_auth(std::int32_t id, const call& c, service::time_limits u
   const auto number = static_cast<std::uint64_t>(id);
   const std::uint32_t slot = slot_of(c.head.what);
   const auto change = [&](auto what) {
-    asks().write(number, slot, until, c.head.by, kv::auth_command{std::move(what)});
+    the_service().write(number, slot, until, c.head.by, kv::auth_command{std::move(what)});
   };
   const auto question = [&](kv::auth_question::kind what, std::string_view name = {}) {
-    asks().write(number, slot, until, c.head.by, kv::auth_question{.what = what, .name = name});
+    the_service().write(number, slot, until, c.head.by, kv::auth_question{.what = what, .name = name});
   };
   const auto password = [&](node::password_request::kind what, const std::string& name, const std::string& text) {
-    asks().password(number, slot, until, c.head.by, {.what = what, .name = name, .password = text});
+    the_service().password(number, slot, until, c.head.by, {.what = what, .name = name, .password = text});
   };
   // etcd's clients may hash a password themselves. They send the hash in base64.
   const auto with_hash = [&](auto what, const std::string& base64) {
@@ -57,7 +57,7 @@ void open_calls::ask_auth(std::int32_t id, const call& c, service::time_limits u
     return change(kv::disable_auth{});
   case method::authenticate:
     // Clients log in before each stream, and give the stream up if that fails. So the log-in outwaits an election.
-    if (c.head.timeout.count() == 0) until = asks().limits(asks().options().timeout_max);
+    if (c.head.timeout.count() == 0) until = the_service().limits(the_service().options().timeout_max);
     return parse<pb::AuthenticateRequest>(id, message,
                                           [&](const auto& m) { password(secret::log_in, m.name(), m.password()); });
   case method::user_add:

@@ -10,13 +10,13 @@ void call_stream::left(std::size_t bytes) {
 
 void call_stream::room_came() {
   if (!room_wanted_.exchange(false)) return;
-  asks_.node().call([self = shared_from_this()](node::group&) {
+  service_.node().call([self = shared_from_this()](node::group&) {
     if (!self->ended_) self->resume();
   });
 }
 
 void call_stream::close() {
-  asks_.node().call([self = shared_from_this()](node::group&) { self->finish(nullptr); });
+  service_.node().call([self = shared_from_this()](node::group&) { self->finish(nullptr); });
 }
 
 void call_stream::end(const grpc_status& s) {
@@ -28,7 +28,7 @@ void call_stream::finish(const grpc_status* s) {
   if (ended_) return;
   ended_ = true;
   give_up();
-  asks_.reply(the_group(), place_, [&](wire::byte_buffer& out) {
+  service_.reply(the_group(), place_, [&](wire::byte_buffer& out) {
     if (s != nullptr) stage_end(out, id_, *s);
   });
 }
@@ -36,7 +36,7 @@ void call_stream::finish(const grpc_status* s) {
 bool call_stream::has_room(std::size_t bytes) {
   const auto room = [&] {
     const std::size_t held = unsent_.load() + promised_;
-    return (held == 0 || held + bytes <= unsent_max) && asks_.has_room(place_);
+    return (held == 0 || held + bytes <= unsent_max) && service_.has_room(place_);
   };
   if (room()) return true;
   room_wanted_ = true;

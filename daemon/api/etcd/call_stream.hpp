@@ -19,7 +19,7 @@ class call_stream : public std::enable_shared_from_this<call_stream> {
   static constexpr std::size_t unsent_max = std::size_t{4} * 1024 * 1024;
 
   call_stream(service& asks, std::int32_t id, const node::reply_to& place)
-      : asks_(asks)
+      : service_(asks)
       , id_(static_cast<std::uint64_t>(id))
       , place_(place) {}
   call_stream(const call_stream&) = delete;
@@ -41,8 +41,8 @@ class call_stream : public std::enable_shared_from_this<call_stream> {
   void end(const grpc_status& s);
 
  protected:
-  [[nodiscard]] service& asks() const { return asks_; }
-  [[nodiscard]] node::group& the_group() const { return asks_.node().the_group(); }
+  [[nodiscard]] service& the_service() const { return service_; }
+  [[nodiscard]] node::group& the_group() const { return service_.node().the_group(); }
   /// Whether so many more bytes may be made. Promised bytes count until said().
   [[nodiscard]] bool has_room(std::size_t bytes);
   void promised(std::size_t bytes) { promised_ += bytes; }
@@ -50,7 +50,7 @@ class call_stream : public std::enable_shared_from_this<call_stream> {
   /// Sends a message. `encode` is described at stage_message().
   template <class Encode>
   void say(Encode encode) {
-    asks_.say(the_group(), [&](wire::byte_buffer& out) {
+    service_.say(the_group(), [&](wire::byte_buffer& out) {
       const std::size_t before = out.size();
       stage_message(out, staged_kind::part, id_, encode);
       unsent_ += out.size() - before - staged_head_bytes;
@@ -65,7 +65,7 @@ class call_stream : public std::enable_shared_from_this<call_stream> {
  private:
   void finish(const grpc_status* s);
 
-  service& asks_;
+  service& service_;
   const std::uint64_t id_;
   const node::reply_to place_;
 

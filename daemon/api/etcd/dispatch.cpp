@@ -22,20 +22,20 @@ constexpr std::chrono::milliseconds for_ever = std::chrono::hours(24 * 365);
 
 /// For reads whose answers have any size.
 kv::paging open_calls::measured() const {
-  return {.measure = listed_bytes, .sorted_bytes_max = asks_.options().sorted_bytes_max};
+  return {.measure = listed_bytes, .sorted_bytes_max = service_.options().sorted_bytes_max};
 }
 
 void open_calls::dispatch(std::int32_t id, call& c, std::string_view message) {
   const auto number = static_cast<std::uint64_t>(id);
   const std::uint32_t slot = slot_of(c.head.what);
-  const service::time_limits until = asks().limits(c.head.timeout);
-  const auto write = [&](const kv::command& command) { asks().write(number, slot, until, c.head.by, command); };
+  const service::time_limits until = the_service().limits(c.head.timeout);
+  const auto write = [&](const kv::command& command) { the_service().write(number, slot, until, c.head.by, command); };
   const auto write_if = [&](const auto& request) { return request ? write(*request) : refuse_message(id); };
   switch (c.head.what) {
   case method::range: {
     const auto r = read_of(message);
     if (!r) return refuse_message(id);
-    return asks().list(number, slot, until, c.head.by, *r, measured());
+    return the_service().list(number, slot, until, c.head.by, *r, measured());
   }
   case method::put:
     return write_if(put_of(message));
@@ -54,9 +54,9 @@ void open_calls::dispatch(std::int32_t id, call& c, std::string_view message) {
   case method::health_check:
     return parse<grpc::health::v1::HealthCheckRequest>(id, message, [&](const auto& m) {
       if (!m.service().empty()) return finish(id, {grpc_code::not_found, "unknown service"});
-      if (!asks().node().leader().known()) return say_not_serving(id);
+      if (!the_service().node().leader().known()) return say_not_serving(id);
       const auto patience = c.head.timeout.count() > 0 ? c.head.timeout : health_patience;
-      asks().range(number, slot, asks().limits(patience), c.head.by, health_read(), true);
+      the_service().range(number, slot, the_service().limits(patience), c.head.by, health_read(), true);
     });
   case method::member_list:
   case method::status:
@@ -140,7 +140,8 @@ bool open_calls::look_first(std::int32_t id, call& c, service::time_limits until
   auto reads = first_reads_of(t);
   if (!reads) return false;
   c.looks = true;
-  asks().list(static_cast<std::uint64_t>(id), slot_of(method::look), until, c.head.by, *std::move(reads), false, {});
+  the_service().list(static_cast<std::uint64_t>(id), slot_of(method::look), until, c.head.by, *std::move(reads), false,
+                     {});
   return true;
 }
 
@@ -155,8 +156,8 @@ void open_calls::take_txn(std::int32_t id, call& c, service::time_limits until, 
   const bool writes = !kv::only_reads(**t);
   if (writes && look_first(id, c, until, **t)) return;
   const kv::command command = *std::move(*t);
-  return writes ? asks().write(number, slot, until, c.head.by, command)
-                : asks().list(number, slot, until, c.head.by, command, serializable, measured());
+  return writes ? the_service().write(number, slot, until, c.head.by, command)
+                : the_service().list(number, slot, until, c.head.by, command, serializable, measured());
 }
 
 void open_calls::write_looked(std::int32_t id) {
@@ -166,16 +167,17 @@ void open_calls::write_looked(std::int32_t id) {
   const std::string_view message = std::string_view(c.body).substr(prefix_bytes);
   const kv::command changes =
       c.head.what == method::txn ? kv::command(**txn_of(message)) : kv::command(*delete_of(message));
-  asks().write(static_cast<std::uint64_t>(id), slot_of(c.head.what), asks().limits(c.head.timeout), c.head.by, changes);
+  the_service().write(static_cast<std::uint64_t>(id), slot_of(c.head.what), the_service().limits(c.head.timeout),
+                      c.head.by, changes);
   drop_body(c);
 }
 
 /// The recipe gets its own copy of the message, because the read's messages are dropped long before it ends.
 void open_calls::begin_recipe(std::int32_t id, call& c, std::string_view message) {
-  if (!asks().take_lasting_place(static_cast<std::uint64_t>(id), recipe::bytes_of(message.size()))) return;
-  const coro::time_point now = asks().loop().now();
+  if (!the_service().take_lasting_place(static_cast<std::uint64_t>(id), recipe::bytes_of(message.size()))) return;
+  const coro::time_point now = the_service().loop().now();
   c.steps = std::make_shared<recipe>(
-      recipe::parts{.asks = asks(), .by = carrier_, .events = events_, .id = id, .who = c.head.by},
+      recipe::parts{.asks = the_service(), .by = carrier_, .events = events_, .id = id, .who = c.head.by},
       c.head.timeout.count() > 0 ? now + std::min(c.head.timeout, for_ever) : coro::time_point::max());
   carrier_.run(recipe::run(c.steps, c.head.what, std::string(message)));
 }

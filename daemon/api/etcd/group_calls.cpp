@@ -133,42 +133,43 @@ std::string address_in(const std::string& url) {
 
 template <class Answer>
 void open_calls::reply_message(node::group& g, const node::reply_to& to, const Answer& r) {
-  asks().reply(g, to, [&](wire::byte_buffer& b) {
+  the_service().reply(g, to, [&](wire::byte_buffer& b) {
     stage_message(b, staged_kind::answer, to.id, [&](wire::byte_buffer& into) { return serialize(into, r); });
   });
 }
 
 void open_calls::reply_status(node::group& g, const node::reply_to& to, const grpc_status& s) {
-  asks().reply(g, to, [&](wire::byte_buffer& b) { stage_end(b, to.id, s); });
+  the_service().reply(g, to, [&](wire::byte_buffer& b) { stage_end(b, to.id, s); });
 }
 
 template <class Response>
 void open_calls::report(std::int32_t id, const service::access& a,
                         std::function<std::optional<grpc_status>(node::group&, Response&)> make) {
-  asks().call(static_cast<std::uint64_t>(id), 0, report_bytes, true, a,
-              [this, make = std::move(make)](node::group& g, const node::reply_to& to) {
-                Response r;
-                fill(*r.mutable_header(), header_now(asks().node()));
-                if (const auto refused = make(g, r)) return reply_status(g, to, *refused);
-                reply_message(g, to, r);
-              });
+  the_service().call(static_cast<std::uint64_t>(id), 0, report_bytes, true, a,
+                     [this, make = std::move(make)](node::group& g, const node::reply_to& to) {
+                       Response r;
+                       fill(*r.mutable_header(), header_now(the_service().node()));
+                       if (const auto refused = make(g, r)) return reply_status(g, to, *refused);
+                       reply_message(g, to, r);
+                     });
 }
 
 /// Only the leader can hand over its leadership.
 void open_calls::move_leader(std::int32_t id, const service::access& a, service::time_limits until,
                              std::uint64_t target) {
-  asks().call(static_cast<std::uint64_t>(id), 0, report_bytes, true, a,
-              [this, by = a.by, until, target](node::group& g, const node::reply_to& to) {
-                if (g.soft().role != raft::role::leader)
-                  return reply_status(g, to, {grpc_code::failed_precondition, "etcdserver: not leader"});
-                const auto row = row_of(g, target);
-                if (!row || row->role != client::member_role::voter)
-                  return reply_status(g, to, {grpc_code::failed_precondition, "etcdserver: bad leader transferee"});
-                g.transfer_leadership({row->name}, by, until.deadline, [this, to, &g](const node::member_answer& m) {
-                  if (m.error != wire::request_errc::none) return reply_status(g, to, status_of(m.error, m.text));
-                  reply_message(g, to, pb::MoveLeaderResponse()); // without a header, as in etcd
-                });
-              });
+  the_service().call(
+      static_cast<std::uint64_t>(id), 0, report_bytes, true, a,
+      [this, by = a.by, until, target](node::group& g, const node::reply_to& to) {
+        if (g.soft().role != raft::role::leader)
+          return reply_status(g, to, {grpc_code::failed_precondition, "etcdserver: not leader"});
+        const auto row = row_of(g, target);
+        if (!row || row->role != client::member_role::voter)
+          return reply_status(g, to, {grpc_code::failed_precondition, "etcdserver: bad leader transferee"});
+        g.transfer_leadership({row->name}, by, until.deadline, [this, to, &g](const node::member_answer& m) {
+          if (m.error != wire::request_errc::none) return reply_status(g, to, status_of(m.error, m.text));
+          reply_message(g, to, pb::MoveLeaderResponse()); // without a header, as in etcd
+        });
+      });
 }
 
 /// etcd's error for the change. Nothing: the leader decides.
@@ -198,29 +199,29 @@ void open_calls::change_members(node::group& g, const node::reply_to& to, const 
       return reply_status(g, to, {grpc_code::failed_precondition, "etcdserver: " + a.text});
     if (a.error != wire::request_errc::none) return reply_status(g, to, status_of(a.error, a.text));
     const auto answered = [&](auto r) {
-      fill(*r.mutable_header(), header_now(asks().node()));
-      add_members(r, a.reply, asks().options());
+      fill(*r.mutable_header(), header_now(the_service().node()));
+      add_members(r, a.reply, the_service().options());
       return r;
     };
     if (what.action != member_action::add) return reply_message(g, to, answered(pb::MembersResponse()));
     auto r = answered(pb::MemberAddResponse());
     for (const client::member_row& row : a.reply.rows)
-      if (row.address == what.members.at(0).address) fill(*r.mutable_member(), row, asks().options());
+      if (row.address == what.members.at(0).address) fill(*r.mutable_member(), row, the_service().options());
     reply_message(g, to, r);
   });
 }
 
 void open_calls::change_member(std::int32_t id, const service::access& a, service::time_limits until,
                                std::uint64_t member, client::member_change change) {
-  asks().call(static_cast<std::uint64_t>(id), 0, report_bytes, true, a,
-              [this, a, until, member, change = std::move(change)](node::group& g, const node::reply_to& to) {
-                const auto row = row_of(g, member);
-                if (!row) return reply_status(g, to, {grpc_code::not_found, "etcdserver: member not found"});
-                if (const auto why = objection_to(g, change, &*row)) return reply_status(g, to, *why);
-                client::member_change c = change;
-                c.members.at(0).name = row->name;
-                change_members(g, to, a, until, c);
-              });
+  the_service().call(static_cast<std::uint64_t>(id), 0, report_bytes, true, a,
+                     [this, a, until, member, change = std::move(change)](node::group& g, const node::reply_to& to) {
+                       const auto row = row_of(g, member);
+                       if (!row) return reply_status(g, to, {grpc_code::not_found, "etcdserver: member not found"});
+                       if (const auto why = objection_to(g, change, &*row)) return reply_status(g, to, *why);
+                       client::member_change c = change;
+                       c.members.at(0).name = row->name;
+                       change_members(g, to, a, until, c);
+                     });
 }
 
 /// The new member has no name until it starts. Until then its address is its name.
@@ -229,11 +230,11 @@ void open_calls::add_member(std::int32_t id, const service::access& a, service::
   client::member_change change{.action = client::member_action::add,
                                .members = {{.name = address, .address = address, .new_name = {}}},
                                .promote = promote};
-  asks().call(static_cast<std::uint64_t>(id), 0, report_bytes, true, a,
-              [this, a, until, change = std::move(change)](node::group& g, const node::reply_to& to) {
-                if (const auto why = objection_to(g, change, nullptr)) return reply_status(g, to, *why);
-                change_members(g, to, a, until, change);
-              });
+  the_service().call(static_cast<std::uint64_t>(id), 0, report_bytes, true, a,
+                     [this, a, until, change = std::move(change)](node::group& g, const node::reply_to& to) {
+                       if (const auto why = objection_to(g, change, nullptr)) return reply_status(g, to, *why);
+                       change_members(g, to, a, until, change);
+                     });
 }
 
 void open_calls::ask_group(std::int32_t id, const call& c, service::time_limits until, std::string_view message) {
@@ -248,26 +249,26 @@ void open_calls::ask_group(std::int32_t id, const call& c, service::time_limits 
   case method::member_list:
     return parse<pb::MemberListRequest>(id, message, [&](const auto& m) {
       service::access whose = access;
-      if (asks().options().open_members_and_renewals) whose.by = node::of_the_member();
+      if (the_service().options().open_members_and_renewals) whose.by = node::of_the_member();
       whose.linearizable = m.linearizable();
       report<pb::MemberListResponse>(id, whose, [this, nothing, committed = m.linearizable()](node::group& g, auto& r) {
-        add_members(r, committed ? g.members().applied() : g.members().now(), asks().options());
+        add_members(r, committed ? g.members().applied() : g.members().now(), the_service().options());
         return nothing;
       });
     });
   case method::status:
-    return report<pb::StatusResponse>(id, access,
-                                      [nothing, version = asks().options().etcd.version](node::group& g, auto& r) {
-                                        fill_status(g, r);
-                                        r.set_version(version);
-                                        return nothing;
-                                      });
+    return report<pb::StatusResponse>(
+        id, access, [nothing, version = the_service().options().etcd.version](node::group& g, auto& r) {
+          fill_status(g, r);
+          r.set_version(version);
+          return nothing;
+        });
   case method::alarm:
     return parse<pb::AlarmRequest>(id, message, [&](const auto& m) {
       const bool lists = m.action() == pb::AlarmRequest::GET;
       const service::access whose{.by = c.head.by, .what = lists ? access.what : kv::errand::change_cluster};
       report<pb::AlarmResponse>(id, whose,
-                                [nothing, old = asks().options().etcd.before_3_5()](node::group& g, auto& r) {
+                                [nothing, old = the_service().options().etcd.before_3_5()](node::group& g, auto& r) {
                                   fill_alarms(g, r);
                                   if (old) r.clear_header();
                                   return nothing;

@@ -27,8 +27,8 @@ grpc_connection::grpc_connection(const service::parts& p, std::unique_ptr<coro::
                                  observer& watcher, event_encoder& events, std::span<const std::byte> begun)
     : connection(p, std::move(s), o, watcher)
     , http2_(http2_options(o), *this)
-    , calls_(asks(), *this, events) {
-  asks().read_at(since());
+    , calls_(the_service(), *this, events) {
+  the_service().read_at(since());
   [[maybe_unused]] const bool good = http2_.receive(begun, since()); // a part of the preface
 }
 
@@ -49,7 +49,7 @@ coro::task<bool> grpc_connection::read_once() {
 }
 
 bool grpc_connection::feed(std::span<const std::byte> bytes) {
-  const bool http2 = http2_.receive(bytes, asks().read_at());
+  const bool http2 = http2_.receive(bytes, the_service().read_at());
   calls_.end_of_read();
   if (http2_.spoken_to()) heard();
   pump();
@@ -103,7 +103,7 @@ void grpc_connection::drop_replies() {
 std::string grpc_connection::complaint(coro::time_point now) {
   if (!calls_.look(now)) return connection::complaint(now);
   http2_.trim();
-  const coro::duration patience = asks().options().handshake_timeout;
+  const coro::duration patience = the_service().options().handshake_timeout;
   std::vector<std::int32_t> late = calls_.late(now, patience);
   for (const auto& [id, r] : json_)
     if (r.text_bytes != 0 && now - r.since >= patience) late.push_back(id);
@@ -122,7 +122,7 @@ bool grpc_connection::header(std::int32_t id, std::string_view name, std::string
   call->header_bytes += name.size() + value.size();
   if (call->header_bytes > header_bytes_max) return false;
   if (name == ":path") {
-    call->what = known_to(asks().options().etcd, find_method(value));
+    call->what = known_to(the_service().options().etcd, find_method(value));
     if (call->what == method::none) call->path = value.substr(0, kept_header_bytes_max);
   } else if (name == ":method") {
     call->is_post = value == "POST";
@@ -136,7 +136,7 @@ bool grpc_connection::header(std::int32_t id, std::string_view name, std::string
   } else if (name == "grpc-encoding" && value != "identity") {
     call->encoding = value.substr(0, kept_header_bytes_max);
   } else if (name == "token" || name == "authorization" || name == "grpc-metadata-token") {
-    if (call->show_token(asks(), value, name != "authorization")) token_ = value;
+    if (call->show_token(the_service(), value, name != "authorization")) token_ = value;
   } else if ((name == "hasleader" || name == "grpc-metadata-hasleader") &&
              value == "true") { // JSON clients send the latter
     call->needs_leader = true;
@@ -156,7 +156,7 @@ void grpc_connection::same_headers(std::int32_t id) {
   if (call == nullptr) return;
   *call = known_head_;
   // The same text may prove less by now: a JWT expires, and its key may be removed.
-  if (call->by_header != call_head::shown::nothing) call->by = asks().caller_with(known_token_);
+  if (call->by_header != call_head::shown::nothing) call->by = the_service().caller_with(known_token_);
 }
 
 bool grpc_connection::is_call(std::int32_t id) {
@@ -173,7 +173,7 @@ grpc_connection::json_stream* grpc_connection::find_json(std::int32_t id) {
 /// False: the request is no call, and was answered.
 bool grpc_connection::begin_json(std::int32_t id, call_head& head) {
   const std::string_view path = std::string_view(head.path).substr(0, head.path.find('?'));
-  const method what = known_to(asks().options().etcd, find_json_method(path));
+  const method what = known_to(the_service().options().etcd, find_json_method(path));
   if (what != method::none && head.is_post) {
     head.what = what;
     json_.emplace(id, json_stream{.json = json_call(what)});
@@ -206,11 +206,11 @@ void grpc_connection::request_ended(std::int32_t id) {
 }
 
 void grpc_connection::take_json(std::int32_t id, json_stream& r, std::span<const std::byte> bytes, bool whole) {
-  r.since = asks().read_at();
-  const std::size_t most = 2 * message_bytes_max(asks().options());
-  if (const call_head* const head = calls_.find(id)) asks().meet(head->by);
+  r.since = the_service().read_at();
+  const std::size_t most = 2 * message_bytes_max(the_service().options());
+  if (const call_head* const head = calls_.find(id)) the_service().meet(head->by);
   const bool too_large = r.json.bytes() + bytes.size() > most;
-  const bool fits = !too_large && asks().has_room_for(bytes.size(), r.json.bytes());
+  const bool fits = !too_large && the_service().has_room_for(bytes.size(), r.json.bytes());
   std::string messages;
   const bool good = fits && r.json.take(bytes, messages) && (!whole || r.json.finish(messages));
   hold_text(r, good ? r.json.bytes() : 0);
@@ -225,8 +225,8 @@ void grpc_connection::take_json(std::int32_t id, json_stream& r, std::span<const
 }
 
 void grpc_connection::hold_text(json_stream& r, std::size_t bytes) {
-  asks().memory().requests.take(bytes);
-  asks().memory().requests.give(r.text_bytes);
+  the_service().memory().requests.take(bytes);
+  the_service().memory().requests.give(r.text_bytes);
   r.text_bytes = bytes;
 }
 

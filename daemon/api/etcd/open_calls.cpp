@@ -41,18 +41,19 @@ open_calls::~open_calls() {
     count_end(c, grpc_code::canceled);
     charge(c, nullptr);
   }
-  asks().memory().requests.give(body_bytes_);
+  the_service().memory().requests.give(body_bytes_);
 }
 
 call_head& open_calls::begin(std::int32_t id) {
   auto spare = spare_.take();
   if (spare) spare->key() = id;
   call& c = spare ? calls_.insert(std::move(*spare)).position->second : calls_[id];
-  c.began = c.since = asks().read_at();
-  c.head.by = asks().options().own;
-  if (calls_.size() - lasting_ <= (asks().guest().is_guest() ? guests_calls_uncharged : calls_uncharged)) return c.head;
-  charge(c, &asks().memory().requests);
-  if (asks().left_in(asks().memory().requests) == 0) finish(id, no_room_for_request());
+  c.began = c.since = the_service().read_at();
+  c.head.by = the_service().options().own;
+  if (calls_.size() - lasting_ <= (the_service().guest().is_guest() ? guests_calls_uncharged : calls_uncharged))
+    return c.head;
+  charge(c, &the_service().memory().requests);
+  if (the_service().left_in(the_service().memory().requests) == 0) finish(id, no_room_for_request());
   return c.head;
 }
 
@@ -72,9 +73,9 @@ void open_calls::data(std::int32_t id, std::span<const std::byte> bytes) {
   const auto found = calls_.find(id);
   if (found == calls_.end()) return;
   call& c = found->second;
-  asks().meet(c.head.by);
+  the_service().meet(c.head.by);
   if (c.over || (c.asked && !goes_on(c.head.what))) return; // the call was answered before its request was complete
-  const std::size_t most = message_bytes_max(asks().options()) + prefix_bytes;
+  const std::size_t most = message_bytes_max(the_service().options()) + prefix_bytes;
   if (c.body.size() + bytes.size() > most) {
     drop_body(c);
     finish(id, {grpc_code::resource_exhausted, "grpc: received message larger than max (" +
@@ -83,24 +84,24 @@ void open_calls::data(std::int32_t id, std::span<const std::byte> bytes) {
     return;
   }
   // Incomplete requests have a limit for each client, and one for all clients.
-  if (body_bytes_ + bytes.size() > asks().options().queue_bytes_max / 2 + most ||
-      !asks().has_room_for(bytes.size(), body_bytes_)) {
+  if (body_bytes_ + bytes.size() > the_service().options().queue_bytes_max / 2 + most ||
+      !the_service().has_room_for(bytes.size(), body_bytes_)) {
     drop_body(c);
     finish(id, no_room_for_request());
     return;
   }
   c.body.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
   body_bytes_ += bytes.size();
-  asks().metrics().calls.received_bytes += bytes.size();
-  asks().memory().requests.take(bytes.size());
+  the_service().metrics().calls.received_bytes += bytes.size();
+  the_service().memory().requests.take(bytes.size());
   if (!goes_on(c.head.what)) return;
-  c.since = asks().read_at();
+  c.since = the_service().read_at();
   take_messages(id, c);
 }
 
 void open_calls::drop_body(call& c) {
   body_bytes_ -= c.body.size();
-  asks().memory().requests.give(c.body.size());
+  the_service().memory().requests.give(c.body.size());
   c.body.clear();
 }
 
@@ -150,7 +151,7 @@ void open_calls::count_end(std::int32_t id, grpc_code code) {
 
 void open_calls::count_end(call& c, grpc_code code) {
   if (!std::exchange(c.counted, false)) return;
-  asks().metrics().calls.times[c.head.what].record(asks().loop().now() - c.began);
+  the_service().metrics().calls.times[c.head.what].record(the_service().loop().now() - c.began);
   ++counts_of(c).ended[std::min(static_cast<std::size_t>(code), call_counts::codes - 1)];
 }
 
@@ -191,7 +192,7 @@ void open_calls::take_call(std::int32_t id, call& c) {
 
 /// Answers a call that is refused whatever its message says. Returns whether it did.
 bool open_calls::refuse_call(std::int32_t id, call& c) {
-  if (asks().options().only_health && c.head.what != method::health_check && c.head.what != method::status) {
+  if (the_service().options().only_health && c.head.what != method::health_check && c.head.what != method::status) {
     carrier_.no_place();
     finish(id, {grpc_code::unavailable, std::string("etcdserver: ") + too_many_clients});
     return true;
@@ -208,7 +209,7 @@ bool open_calls::refuse_call(std::int32_t id, call& c) {
   // etcdctl gives up its watch at this error, also during an election. So a watch waits for a while (watch_stream), and
   // so does the log-in that comes before it.
   const bool waits = c.head.what == method::watch || c.head.what == method::authenticate;
-  if (c.head.needs_leader && !waits && !asks().node().leader().known()) {
+  if (c.head.needs_leader && !waits && !the_service().node().leader().known()) {
     finish(id, no_leader());
     return true;
   }
@@ -217,7 +218,7 @@ bool open_calls::refuse_call(std::int32_t id, call& c) {
 
 /// Calls that last may use only a part of a connection's streams, so that short calls always find one.
 bool open_calls::refuse_lasting(std::int32_t id, call& c) {
-  const std::size_t streams = asks().options().streams_max;
+  const std::size_t streams = the_service().options().streams_max;
   const std::size_t most = streams - std::max<std::size_t>(streams / 8, 1);
   if (lasting_ >= most) {
     finish(id, {grpc_code::resource_exhausted,
@@ -226,13 +227,13 @@ bool open_calls::refuse_lasting(std::int32_t id, call& c) {
                     "allows; use another connection for more"});
     return true;
   }
-  if (asks().guest().is_guest() && asks().left_in(asks().memory().watches) < call_bytes) {
+  if (the_service().guest().is_guest() && the_service().left_in(the_service().memory().watches) < call_bytes) {
     finish(id, no_room_for_guests());
     return true;
   }
   c.lasts = true;
   ++lasting_;
-  charge(c, &asks().memory().watches);
+  charge(c, &the_service().memory().watches);
   return false;
 }
 
@@ -274,18 +275,18 @@ bool open_calls::look(coro::time_point now) {
   spare_.trim();
   cut_off_slow(now);
   // A call that lasts outlives its JWT, but not the trust in the JWT's key.
-  const bool new_keys = asks().tokens().keys_changed();
+  const bool new_keys = the_service().tokens().keys_changed();
   std::map<const node::credentials*, bool> verified;
   const auto is_signed = [&](const node::credentials& by) {
     const auto [known, is_new] = verified.try_emplace(&by);
-    if (is_new) known->second = asks().tokens().is_still_signed(by);
+    if (is_new) known->second = the_service().tokens().is_still_signed(by);
     return known->second;
   };
-  const bool leaderless = asks().node().leader().missed(now);
-  const bool all_sent = asks().reply_bytes() == 0;
+  const bool leaderless = the_service().node().leader().missed(now);
+  const bool all_sent = the_service().reply_bytes() == 0;
   // Strangers may have opened their calls before this member knew that it needs users.
-  const bool sheds =
-      asks().node().auth().needs_users() && asks().memory().watches.nearly_full() && asks().guest().is_guest();
+  const bool sheds = the_service().node().auth().needs_users() && the_service().memory().watches.nearly_full() &&
+                     the_service().guest().is_guest();
   for (auto& [id, c] : calls_) {
     if (sheds && c.lasts && !c.over && !node::caller_of(c.head.by)) end_lasting(id, c, no_room_for_guests());
     if (new_keys && c.lasts && !c.over && c.head.by && !is_signed(*c.head.by)) end_lasting(id, c, token_is_over());
@@ -308,7 +309,7 @@ std::size_t open_calls::take_from(service& s, std::size_t& bytes) {
     const staged next = next_staged(rest);
     const bool in_pages = next.kind == staged_kind::begun || next.kind == staged_kind::page;
     if (!carrier_.is_open(next.stream)) { // the client gave the call up
-      if (in_pages) asks().list_ended(static_cast<std::uint64_t>(next.stream));
+      if (in_pages) the_service().list_ended(static_cast<std::uint64_t>(next.stream));
       continue;
     }
     if (const auto found = calls_.find(next.stream); found != calls_.end() && found->second.steps) {
@@ -347,7 +348,7 @@ void open_calls::encode(wire::byte_buffer& out, const node::reply_to& to, const 
   if (!r) return stage_end(out, to.id, status_of(r.error()));
   const auto* lease = std::get_if<kv::lease_answer>(&r->body);
   if (lease != nullptr && lease->more) return stage_end(out, to.id, lease_too_large());
-  const response_header h = header_now(asks().node());
+  const response_header h = header_now(the_service().node());
   const staged_kind kind = goes_on(what) ? staged_kind::part : staged_kind::answer;
   const std::size_t record = out.size();
   std::uint64_t bytes = 0;
@@ -359,7 +360,7 @@ void open_calls::encode(wire::byte_buffer& out, const node::reply_to& to, const 
 void open_calls::complete(wire::byte_buffer& out, const node::reply_to& to, std::size_t record, std::uint64_t bytes) {
   if (bytes <= answer_bytes_max) return stage_rest(out, record, responses_.gaps());
   out.erase(record, out.size() - record);
-  asks_.node().the_group().answer_ended(to); // no page of this answer will be read
+  service_.node().the_group().answer_ended(to); // no page of this answer will be read
   stage_end(out, to.id, answer_too_large(bytes));
 }
 
@@ -372,7 +373,7 @@ void open_calls::encode(wire::byte_buffer& out, const node::reply_to& to, const 
   const std::uint32_t limit = limit_in(to.slot);
   if (method_in(to.slot) == method::step && r->more && (limit == 0 || r->kvs.size() < limit))
     return stage_end(out, to.id, range_too_large());
-  const response_header h = header_now(asks().node());
+  const response_header h = header_now(the_service().node());
   const std::size_t record = out.size();
   std::uint64_t bytes = 0;
   stage_message(out, staged_kind::answer, to.id,

@@ -61,7 +61,7 @@ class open_calls {
  public:
   /// All connections share the encoder.
   open_calls(service& asks, carrier& by, event_encoder& events)
-      : asks_(asks)
+      : service_(asks)
       , carrier_(*this, by)
       , events_(events) {}
   ~open_calls();
@@ -144,11 +144,11 @@ class open_calls {
     [[nodiscard]] bool is_open(std::int32_t id) const override { return to_.is_open(id); }
     void answer(std::int32_t id, std::span<const std::byte> message) override {
       of_.count_sent(id);
-      of_.asks_.metrics().calls.sent_bytes += message.size();
+      of_.service_.metrics().calls.sent_bytes += message.size();
       to_.answer(id, message);
     }
     void add(std::int32_t id, std::span<const std::byte> piece) override {
-      of_.asks_.metrics().calls.sent_bytes += piece.size();
+      of_.service_.metrics().calls.sent_bytes += piece.size();
       to_.add(id, piece);
     }
     void end(std::int32_t id, const grpc_status& s) override {
@@ -168,8 +168,8 @@ class open_calls {
     carrier& to_;
   };
 
-  [[nodiscard]] service& asks() { return asks_; }
-  [[nodiscard]] call_counts::of_method& counts_of(const call& c) { return asks_.metrics().calls[c.head.what]; }
+  [[nodiscard]] service& the_service() { return service_; }
+  [[nodiscard]] call_counts::of_method& counts_of(const call& c) { return service_.metrics().calls[c.head.what]; }
   void count_start(call& c);
   void count_sent(std::int32_t id);
   void count_end(std::int32_t id, grpc_code code);
@@ -180,7 +180,9 @@ class open_calls {
   [[nodiscard]] bool refuse_lasting(std::int32_t id, call& c);
   static void charge(call& c, shared_pool* to);
   /// Whether there is memory and a place for one more request.
-  [[nodiscard]] bool may_take() const { return asks_.may_ask() && asks_.has_place() && !asks_.awaits_its_standing(); }
+  [[nodiscard]] bool may_take() const {
+    return service_.may_ask() && service_.has_place() && !service_.awaits_its_standing();
+  }
   void wait(std::int32_t id, call& c);
   void dispatch(std::int32_t id, call& c, std::string_view message);
   template <class Message, class Use>
@@ -238,7 +240,7 @@ class open_calls {
   void refuse_message(std::int32_t id) { finish(id, {grpc_code::internal, "grpc: error unmarshalling request"}); }
   void drop_body(call& c);
 
-  service& asks_;
+  service& service_;
   counting carrier_;
   event_encoder& events_;
   std::map<std::int32_t, call> calls_;

@@ -23,19 +23,20 @@ struct open_calls::pages_under_way {
 
 void open_calls::take_pages(const staged& s) {
   const auto found = calls_.find(s.stream);
-  if (found == calls_.end()) return asks().list_ended(static_cast<std::uint64_t>(s.stream));
+  if (found == calls_.end()) return the_service().list_ended(static_cast<std::uint64_t>(s.stream));
   call& c = found->second;
   if (s.kind == staged_kind::begun) {
     std::span<const std::byte> first;
-    c.pages =
-        std::make_shared<pages_under_way>(pages_under_way{.answer = {s.content, first}, .since = asks().loop().now()});
+    c.pages = std::make_shared<pages_under_way>(
+        pages_under_way{.answer = {s.content, first}, .since = the_service().loop().now()});
     page_bytes_ += c.pages->answer.bytes();
     ++paged_;
     ++counts_of(c).sent;
     return add_piece(s.stream, c, first);
   }
   if (!c.pages)
-    return asks().list_ended(static_cast<std::uint64_t>(s.stream)); // reading the page has kept the revision again
+    return the_service().list_ended(
+        static_cast<std::uint64_t>(s.stream)); // reading the page has kept the revision again
   c.pages->asked = false;
   const std::size_t before = c.pages->answer.bytes();
   wire::byte_buffer piece(0);
@@ -52,7 +53,7 @@ void open_calls::take_pages(const staged& s) {
 
 void open_calls::add_piece(std::int32_t id, call& c, std::span<const std::byte> bytes) {
   // The client had nothing to take until now, so its time begins here.
-  if (c.pages->unsent == 0) c.pages->since = asks().loop().now();
+  if (c.pages->unsent == 0) c.pages->since = the_service().loop().now();
   c.pages->unsent += bytes.size();
   carrier_.add(id, bytes);
 }
@@ -64,14 +65,14 @@ void open_calls::ask_for_pages() {
     if (!c.pages || c.pages->asked || c.pages->unsent > answer_page_bytes) continue;
     c.pages->asked = true;
     const paged_answer::page next = c.pages->answer.next();
-    asks().next_page(static_cast<std::uint64_t>(id), slot_of(method::page), c.head.by, next.read, next.after);
+    the_service().next_page(static_cast<std::uint64_t>(id), slot_of(method::page), c.head.by, next.read, next.after);
   }
 }
 
 /// The client took a part of the answer.
 void open_calls::page_left(call& c, std::size_t bytes) {
   c.pages->unsent -= std::min(bytes, c.pages->unsent);
-  c.pages->since = asks().loop().now();
+  c.pages->since = the_service().loop().now();
 }
 
 /// The message's length was sent already, so the call can only end early, with the reason as its status.
@@ -83,7 +84,7 @@ void open_calls::cut_off(std::int32_t id, call& c, const grpc_status& s) {
 
 void open_calls::cut_off_slow(coro::time_point now) {
   if (paged_ == 0) return;
-  const coro::duration patience = asks().memory().replies.nearly_full() ? least_patience : answer_patience;
+  const coro::duration patience = the_service().memory().replies.nearly_full() ? least_patience : answer_patience;
   std::vector<std::int32_t> slow;
   for (const auto& [id, c] : calls_)
     if (c.pages && c.pages->unsent != 0 && now - c.pages->since >= patience) slow.push_back(id);
@@ -100,7 +101,7 @@ void open_calls::drop_pages(std::int32_t id, call& c) {
   page_bytes_ -= c.pages->answer.bytes();
   --paged_;
   c.pages.reset();
-  asks().list_ended(static_cast<std::uint64_t>(id));
+  the_service().list_ended(static_cast<std::uint64_t>(id));
 }
 
 } // namespace quorumd::api::etcd

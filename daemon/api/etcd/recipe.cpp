@@ -47,7 +47,7 @@ std::optional<client::queue_place::named_key> key_in(const pb::TxnResponse& r, i
 } // namespace
 
 recipe::recipe(const parts& p, coro::time_point deadline)
-    : asks_(p.asks)
+    : service_(p.asks)
     , carrier_(p.by)
     , events_(p.events)
     , id_(p.id)
@@ -70,7 +70,7 @@ coro::task<void> recipe::run(std::shared_ptr<recipe> self, method what, std::str
     by.end(self->id_, *self->failed_);
     by.said();
   }
-  self->asks_.leave_lasting_place(held);
+  self->service_.leave_lasting_place(held);
 }
 
 void recipe::take(const staged& s) {
@@ -121,17 +121,17 @@ void recipe::look(coro::time_point now) {
 
 void recipe::write(const kv::command& c) {
   answer_.reset();
-  asks_.read_at(asks_.loop().now());
-  asks_.write(static_cast<std::uint64_t>(id_), slot_of(method::step), asks_.limits({}), who_, c);
-  asks_.submit();
+  service_.read_at(service_.loop().now());
+  service_.write(static_cast<std::uint64_t>(id_), slot_of(method::step), service_.limits({}), who_, c);
+  service_.submit();
 }
 
 void recipe::read(const kv::range_request& r) {
   answer_.reset();
-  asks_.read_at(asks_.loop().now());
-  asks_.range(static_cast<std::uint64_t>(id_), slot_of(method::step, r.limit), asks_.limits({}), who_,
-              {.request = r, .serializable = false});
-  asks_.submit();
+  service_.read_at(service_.loop().now());
+  service_.range(static_cast<std::uint64_t>(id_), slot_of(method::step, r.limit), service_.limits({}), who_,
+                 {.request = r, .serializable = false});
+  service_.submit();
 }
 
 coro::task<bool> recipe::answered() {
@@ -163,7 +163,7 @@ void recipe::finish(const google::protobuf::MessageLite& m) {
 
 void recipe::take_back() {
   if (!has_key_) return;
-  asks_.write_for_nobody(who_, kv::delete_range{.key = place_->key(), .range_end = {}});
+  service_.write_for_nobody(who_, kv::delete_range{.key = place_->key(), .range_end = {}});
 }
 
 coro::task<void> recipe::serve(method what, std::string message) {
@@ -196,7 +196,7 @@ coro::task<bool> recipe::have_lease(std::int64_t asked) {
   if (!granted || !parse(r)) co_return false;
   lease_ = lease_id(static_cast<std::uint64_t>(r.id()));
   own_lease_ = true;
-  renewed_ = asks_.loop().now();
+  renewed_ = service_.loop().now();
   co_return true;
 }
 
@@ -206,7 +206,7 @@ coro::task<bool> recipe::renew() {
   const bool renewed = co_await answered();
   pb::LeaseTimeToLiveResponse r;
   if (!renewed || !parse(r)) co_return false;
-  renewed_ = asks_.loop().now();
+  renewed_ = service_.loop().now();
   if (r.ttl() < 0) fail(unknown("etcdserver: requested lease not found"));
   co_return !over();
 }
@@ -268,24 +268,24 @@ coro::task<bool> recipe::changed() {
 
 /// Waits until the client has read enough answers.
 coro::task<bool> recipe::room() {
-  while (!asks_.may_ask() && !over()) co_await changed_.wait();
+  while (!service_.may_ask() && !over()) co_await changed_.wait();
   co_return !over();
 }
 
 /// Waits at least so long. look() wakes it.
 coro::task<bool> recipe::pause(coro::duration so_long) {
-  const coro::time_point until = asks_.loop().now() + so_long;
-  while (!over() && asks_.loop().now() < until) co_await changed_.wait();
+  const coro::time_point until = service_.loop().now() + so_long;
+  while (!over() && service_.loop().now() < until) co_await changed_.wait();
   co_return !over();
 }
 
 void recipe::watch(std::initializer_list<interest> all) {
   changes_.clear();
   watch_ended_ = false;
-  const auto place = asks_.hold_place(static_cast<std::uint64_t>(id_), watch_bytes);
+  const auto place = service_.hold_place(static_cast<std::uint64_t>(id_), watch_bytes);
   if (!place) return;
   watch_ = std::make_shared<watch_stream>(
-      asks_, id_, *place, events_,
+      service_, id_, *place, events_,
       watch_stream::options{.number = static_cast<unsigned>(id_), .joined_bytes_max = joined_bytes_max, .by = who_});
   first_id_ = next_id_;
   std::vector<watch_create> creates;
@@ -296,7 +296,7 @@ void recipe::watch(std::initializer_list<interest> all) {
                        .id = next_id_++,
                        .no_put = w.no_put,
                        .no_delete = w.no_delete});
-  asks_.node().call([stream = watch_, creates = std::move(creates)](node::group&) {
+  service_.node().call([stream = watch_, creates = std::move(creates)](node::group&) {
     stream->begin();
     for (const watch_create& c : creates) stream->create(c);
   });
@@ -442,14 +442,14 @@ coro::task<void> recipe::watch_health(const health::HealthCheckRequest& r) {
   asks_health_ = true;
   while (!over()) {
     int now = health::HealthCheckResponse::SERVICE_UNKNOWN;
-    if (r.service().empty() && !asks_.node().leader().known()) {
+    if (r.service().empty() && !service_.node().leader().known()) {
       now = health::HealthCheckResponse::NOT_SERVING;
     } else if (r.service().empty()) {
       answer_.reset();
-      asks_.read_at(asks_.loop().now());
-      asks_.range(static_cast<std::uint64_t>(id_), slot_of(method::step), asks_.limits(look_at_health_every), who_,
-                  health_read(), true);
-      asks_.submit();
+      service_.read_at(service_.loop().now());
+      service_.range(static_cast<std::uint64_t>(id_), slot_of(method::step), service_.limits(look_at_health_every),
+                     who_, health_read(), true);
+      service_.submit();
       const bool said = co_await answered();
       if (!said) co_return;
       now = answer_->empty() ? health::HealthCheckResponse::NOT_SERVING : health::HealthCheckResponse::SERVING;

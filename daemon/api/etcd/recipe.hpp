@@ -120,7 +120,7 @@ class recipe {
   void finish(const google::protobuf::MessageLite& m);
   void take_back();
 
-  service& asks_;
+  service& service_;
   carrier& carrier_;
   event_encoder& events_;
   const std::int32_t id_;

@@ -56,21 +56,22 @@ piece_of_snapshot piece_in(std::string_view answer) {
 
 coro::task<bool> recipe::ask_snapshot(client::snapshot_request r) {
   answer_.reset();
-  asks_.call(static_cast<std::uint64_t>(id_), slot_of(method::step), 0, false, {who_, kv::errand::copy_state},
-             [&asks = asks_, r, by = who_](node::group& g, const node::reply_to& to) {
-               g.copies().ask(
-                   r,
-                   [&asks, &g, to, by, opens = r.handle == 0](const node::snapshot_answer& a) {
-                     if (opens && a.reply.handle != 0)
-                       g.accounts().guard().audit(by, node::audit_of(kv::errand::copy_state));
-                     asks.reply(g, to, [&](wire::byte_buffer& b) {
-                       if (a.error != wire::request_errc::none) return stage_end(b, to.id, status_of(a.error, a.text));
-                       stage_message(b, staged_kind::answer, to.id,
-                                     [&](wire::byte_buffer& into) { return append_piece(into, a.reply); });
-                     });
-                   },
-                   node::snapshot_copies::format::etcd);
-             });
+  service_.call(static_cast<std::uint64_t>(id_), slot_of(method::step), 0, false, {who_, kv::errand::copy_state},
+                [&asks = service_, r, by = who_](node::group& g, const node::reply_to& to) {
+                  g.copies().ask(
+                      r,
+                      [&asks, &g, to, by, opens = r.handle == 0](const node::snapshot_answer& a) {
+                        if (opens && a.reply.handle != 0)
+                          g.accounts().guard().audit(by, node::audit_of(kv::errand::copy_state));
+                        asks.reply(g, to, [&](wire::byte_buffer& b) {
+                          if (a.error != wire::request_errc::none)
+                            return stage_end(b, to.id, status_of(a.error, a.text));
+                          stage_message(b, staged_kind::answer, to.id,
+                                        [&](wire::byte_buffer& into) { return append_piece(into, a.reply); });
+                        });
+                      },
+                      node::snapshot_copies::format::etcd);
+                });
   const bool good = co_await answered();
   co_return good;
 }
@@ -93,19 +94,20 @@ coro::task<void> recipe::copy_snapshot(const etcdserverpb::SnapshotRequest&) {
   // The snapshot must have everything that was acknowledged before this call.
   says_codes_ = true;
   answer_.reset();
-  asks_.read_at(asks_.loop().now());
-  asks_.range(static_cast<std::uint64_t>(id_), slot_of(method::step), asks_.limits({}), who_, health_read(), true);
-  asks_.submit();
+  service_.read_at(service_.loop().now());
+  service_.range(static_cast<std::uint64_t>(id_), slot_of(method::step), service_.limits({}), who_, health_read(),
+                 true);
+  service_.submit();
   const bool heard = co_await answered();
   if (!heard) co_return;
   piece_of_snapshot opened;
-  const coro::time_point began = asks_.loop().now();
+  const coro::time_point began = service_.loop().now();
   for (log_index wanted; opened.handle == 0; wanted = log_index(opened.index)) {
     const bool asked = co_await ask_snapshot({.handle = 0, .offset = 0, .at_least = wanted});
     if (!asked) co_return;
     opened = piece_in(*answer_);
     if (opened.handle != 0) break;
-    if (!opened.note.empty() && asks_.loop().now() - began > snapshot_patience)
+    if (!opened.note.empty() && service_.loop().now() - began > snapshot_patience)
       co_return fail(
           {grpc_code::unavailable, "etcdserver: the member cannot take a snapshot: " + std::string(opened.note)});
     const bool goes_on = co_await pause(ask_again_after);

@@ -34,7 +34,7 @@ watch_create create_of(const pb::WatchCreateRequest& r) {
 /// Takes complete messages while there is room for their requests.
 void open_calls::take_messages(std::int32_t id, call& c, bool in_turn) {
   if (c.waits) return;
-  if (!c.asked && asks().awaits_its_standing()) return wait(id, c);
+  if (!c.asked && the_service().awaits_its_standing()) return wait(id, c);
   if (!c.asked) begin_stream(id, c);
   std::string_view rest = c.body;
   while (!c.over && rest.size() >= prefix_bytes && rest.size() - prefix_bytes >= message_length(rest)) {
@@ -54,7 +54,7 @@ void open_calls::take_messages(std::int32_t id, call& c, bool in_turn) {
   const std::size_t taken = c.body.size() - rest.size();
   c.body.erase(0, taken);
   body_bytes_ -= taken;
-  asks().memory().requests.give(taken);
+  the_service().memory().requests.give(taken);
   if (c.head.what == method::lease_keep_alive && c.whole && c.body.empty() && c.unanswered == 0) finish(id, {});
 }
 
@@ -69,15 +69,15 @@ void open_calls::begin_stream(std::int32_t id, call& c) {
 }
 
 void open_calls::begin_watches(std::int32_t id, call& c) {
-  const auto place = asks().hold_place(static_cast<std::uint64_t>(id), stream_bytes);
+  const auto place = the_service().hold_place(static_cast<std::uint64_t>(id), stream_bytes);
   if (!place) return;
-  const watch_stream::options o{.progress_interval = asks().options().progress_interval,
+  const watch_stream::options o{.progress_interval = the_service().options().progress_interval,
                                 .number = static_cast<unsigned>(id) / 2,
-                                .joined_bytes_max = asks().options().queue_bytes_max / 2,
+                                .joined_bytes_max = the_service().options().queue_bytes_max / 2,
                                 .needs_leader = c.head.needs_leader,
                                 .by = c.head.by};
-  c.watches = std::make_shared<watch_stream>(asks(), id, *place, events_, o);
-  asks().node().call([w = c.watches](node::group&) { w->begin(); });
+  c.watches = std::make_shared<watch_stream>(the_service(), id, *place, events_, o);
+  the_service().node().call([w = c.watches](node::group&) { w->begin(); });
 }
 
 void open_calls::take_message(std::int32_t id, call& c, std::string_view message) {
@@ -91,12 +91,12 @@ void open_calls::take_message(std::int32_t id, call& c, std::string_view message
 void open_calls::take_renewal(std::int32_t id, call& c, std::string_view message) {
   parse<pb::LeaseKeepAliveRequest>(id, message, [&](const pb::LeaseKeepAliveRequest& r) {
     ++c.unanswered;
-    if (asks().options().open_members_and_renewals) c.head.by = node::of_the_member();
+    if (the_service().options().open_members_and_renewals) c.head.by = node::of_the_member();
     if (const node::credentials_ref by = c.head.by; by && !by->jwt.empty())
-      c.head.by = asks().caller_with(by->jwt); // it may have expired since the stream began
-    asks().write(static_cast<std::uint64_t>(id), slot_of(c.head.what), asks().limits({}), c.head.by,
-                 kv::lease_question{.what = kv::lease_question::kind::renew,
-                                    .id = lease_id(static_cast<std::uint64_t>(r.id()))});
+      c.head.by = the_service().caller_with(by->jwt); // it may have expired since the stream began
+    the_service().write(static_cast<std::uint64_t>(id), slot_of(c.head.what), the_service().limits({}), c.head.by,
+                        kv::lease_question{.what = kv::lease_question::kind::renew,
+                                           .id = lease_id(static_cast<std::uint64_t>(r.id()))});
   });
 }
 
@@ -115,7 +115,7 @@ void open_calls::take_watch_message(std::int32_t id, call& c, std::string_view m
     case pb::WatchRequest::kCreateRequest: {
       // A refusal would make the client give the watch up. After this end it logs in again and resumes all of them.
       if (const node::credentials_ref by = c.head.by;
-          by && !by->jwt.empty() && asks().caller_with(by->jwt)->jwt.empty())
+          by && !by->jwt.empty() && the_service().caller_with(by->jwt)->jwt.empty())
         return end_lasting(id, c, token_is_over());
       watch_create w = create_of(r.create_request());
       const std::size_t held = w.key.size() + w.range_end.size();
@@ -135,16 +135,16 @@ void open_calls::take_watch_message(std::int32_t id, call& c, std::string_view m
 
 template <class Do>
 void open_calls::ask_watches(std::int32_t id, call& c, std::size_t held, Do act, std::optional<std::int64_t> cancels) {
-  asks().call(static_cast<std::uint64_t>(id), 0, held, false,
-              {.by = c.head.by, .what = kv::errand::open_stream, .timeout = asks().options().timeout_max},
-              [this, w = c.watches, act = std::move(act), cancels](node::group& g, const node::reply_to& to) {
-                w->ask(
-                    [this, w, act, &g, to] {
-                      act(*w);
-                      asks().release(g, to);
-                    },
-                    cancels);
-              });
+  the_service().call(static_cast<std::uint64_t>(id), 0, held, false,
+                     {.by = c.head.by, .what = kv::errand::open_stream, .timeout = the_service().options().timeout_max},
+                     [this, w = c.watches, act = std::move(act), cancels](node::group& g, const node::reply_to& to) {
+                       w->ask(
+                           [this, w, act, &g, to] {
+                             act(*w);
+                             the_service().release(g, to);
+                           },
+                           cancels);
+                     });
 }
 
 void open_calls::reply_room_came() {
@@ -163,7 +163,7 @@ void open_calls::end_lasting(std::int32_t id, call& c, const grpc_status& s) {
   if (c.steps)
     c.steps->fail(s);
   else if (c.watches)
-    asks().node().call([w = c.watches, s](node::group&) { w->end(s); });
+    the_service().node().call([w = c.watches, s](node::group&) { w->end(s); });
   else
     finish(id, s);
 }

@@ -46,7 +46,7 @@ void watch_stream::begin() {
 void watch_stream::ask(std::function<void()> act, std::optional<std::int64_t> cancels) {
   if (turn_.is_free() || (cancels && turn_.is_of(*cancels))) return act();
   turn_.wait(std::move(act));
-  if (turn_.waiting() > asks().options().inflight_max / 2)
+  if (turn_.waiting() > the_service().options().inflight_max / 2)
     end({grpc_code::unavailable, "etcdserver: too many requests wait because the client does not read a response"});
 }
 
@@ -90,7 +90,7 @@ void watch_stream::create(const watch_create& w) {
   if (!w.range_end.empty() && !kv::below(w.key, w.range_end)) return refuse("mvcc: watcher range is empty");
   if (w.id != 0 && watches_.contains(w.id)) return refuse("mvcc: duplicate watch ID provided on the WatchStream");
   const std::size_t held = w.key.size() + w.range_end.size() + watch_overhead;
-  if (held > asks().memory().watches.left())
+  if (held > the_service().memory().watches.left())
     return refuse("etcdserver: the watches of all clients take as much memory as this member gives them "
                   "(limits.watches_bytes_max)");
   const auto start = revision(static_cast<std::uint64_t>(w.start_revision < 0 ? 1 : w.start_revision));
@@ -105,7 +105,7 @@ void watch_stream::create(const watch_create& w) {
   QUORUMD_INVARIANT(added || added.error().code() == kv::errc::compacted, "the hub takes every watch of some key");
   respond({.revision = current(), .id = id, .created = true});
   if (!added) return respond({.id = id, .canceled = true, .compact_revision = added.error().bound().value()});
-  asks().memory().watches.take(held);
+  the_service().memory().watches.take(held);
   watches_.emplace(
       id,
       watch{.id = *added, .starts = start, .held = held, .progress_notify = w.progress_notify, .fragment = w.fragment});
@@ -139,7 +139,7 @@ std::uint64_t watch_stream::current() const {
 
 void watch_stream::respond(const notice& n) {
   if (ended()) return;
-  response_header h = header_now(asks().node());
+  response_header h = header_now(the_service().node());
   h.revision = n.revision;
   say([&](wire::byte_buffer& out) {
     return writer_.append(out, [&](auto& m) {
@@ -195,15 +195,15 @@ bool watch_stream::join(std::span<const std::byte> events, revision of) {
   if (joined_.size() + events.size() > options_.joined_bytes_max)
     large_ = of;
   else
-    starved_ = events.size() > asks().memory().replies.left();
+    starved_ = events.size() > the_service().memory().replies.left();
   if (large_ || starved_) return false;
   joined_.append(events);
-  asks().memory().replies.take(events.size());
+  the_service().memory().replies.take(events.size());
   return true;
 }
 
 void watch_stream::drop_joined() {
-  asks().memory().replies.give(joined_.size());
+  the_service().memory().replies.give(joined_.size());
   joined_.clear();
 }
 
@@ -226,7 +226,7 @@ void watch_stream::cancelled(std::uint64_t tag, revision floor) {
 
 void watch_stream::forget(std::int64_t id) {
   const auto found = watches_.find(id);
-  asks().memory().watches.give(found->second.held);
+  the_service().memory().watches.give(found->second.held);
   watches_.erase(found);
 }
 
@@ -235,7 +235,7 @@ void watch_stream::give_up() {
   all.forget(*this);
   for (auto& [id, w] : watches_) {
     all.hub().cancel(w.id);
-    if (!planted(bug::keep_watches)) asks().memory().watches.give(w.held);
+    if (!planted(bug::keep_watches)) the_service().memory().watches.give(w.held);
   }
   watches_.clear();
   drop_joined();

@@ -82,7 +82,7 @@ class watch_stream final : public call_stream, private node::watch_client {
   [[nodiscard]] bool has_room_for_part(std::uint64_t tag, std::size_t bytes) override;
   void deliver(const kv::delivery& d, std::span<const std::uint64_t> tags) override;
   void cancelled(std::uint64_t tag, revision floor) override;
-  [[nodiscard]] std::string_view name() const override { return asks().client(); }
+  [[nodiscard]] std::string_view name() const override { return the_service().client(); }
   // node::watch_client
   void time_came(coro::time_point now) override;
   void leader_lost() override;

@@ -31,7 +31,7 @@ void http_connection::begin_call(etcd::method what) {
   if (const auto t = etcd::parse_timeout({timeout.data(), timeout.size()})) head.timeout = *t;
   for (const char* const name : {"Grpc-Metadata-Token", "Authorization"})
     if (const auto header = request.find(name); header != request.end())
-      head.show_token(asks(), {header->value().data(), header->value().size()}, true);
+      head.show_token(the_service(), {header->value().data(), header->value().size()}, true);
   head.needs_leader = request["Grpc-Metadata-Hasleader"] == "true";
   if (!goes_on()) return;
   under_way_ = true;
@@ -50,7 +50,7 @@ void http_connection::begin_socket(etcd::method what) {
   write_text(out(), "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
                     "Sec-WebSocket-Accept: " +
                         websocket::accept_of({key.data(), key.size()}) + "\r\n\r\n");
-  socket_ = std::make_unique<websocket>(2 * etcd::message_bytes_max(asks().options()),
+  socket_ = std::make_unique<websocket>(2 * etcd::message_bytes_max(the_service().options()),
                                         [this](std::string_view text) { take_text(text); });
   flush_socket();
 }
@@ -86,12 +86,12 @@ void http_connection::flush_socket() {
 /// Takes bytes of the request's body. False: nothing more is to be read.
 bool http_connection::feed_call(std::string& body, bool whole) {
   std::string messages;
-  since_ = asks().loop().now();
+  since_ = the_service().loop().now();
   etcd::json_call& json = call_->json;
-  const std::size_t most = 2 * etcd::message_bytes_max(asks().options());
-  if (const etcd::call_head* const head = calls_.find(call_->id)) asks().meet(head->by);
+  const std::size_t most = 2 * etcd::message_bytes_max(the_service().options());
+  if (const etcd::call_head* const head = calls_.find(call_->id)) the_service().meet(head->by);
   if (json.bytes() + body.size() > most) return fail_call(etcd::request_too_large());
-  if (!asks().has_room_for(body.size(), json.bytes())) return fail_call(etcd::no_room_for_request());
+  if (!the_service().has_room_for(body.size(), json.bytes())) return fail_call(etcd::no_room_for_request());
   bool good = json.take(std::as_bytes(std::span(body)), messages);
   body.clear();
   whole = whole || (socket_ && json.has_all());
@@ -218,14 +218,14 @@ void http_connection::said() {
 
 void http_connection::hold_text(std::size_t bytes) {
   if (bytes > text_held_)
-    asks().memory().requests.take(bytes - text_held_);
+    the_service().memory().requests.take(bytes - text_held_);
   else
-    asks().memory().requests.give(text_held_ - bytes);
+    the_service().memory().requests.give(text_held_ - bytes);
   text_held_ = bytes;
 }
 
 void http_connection::take_left() {
-  if (asks().may_ask()) answered_.set();
+  if (the_service().may_ask()) answered_.set();
   calls_.take_left();
   close_ended();
 }

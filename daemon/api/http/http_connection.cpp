@@ -60,10 +60,10 @@ http_connection::http_connection(const service::parts& p, std::unique_ptr<coro::
     : connection(p, std::move(s), o, watcher)
     , reports_(h.reports)
     , profiles_(h.profiles)
-    , calls_(asks(), *this, events)
+    , calls_(the_service(), *this, events)
     , answered_(p.loop)
     , since_(since()) {
-  asks().read_at(since());
+  the_service().read_at(since());
   expect_request();
   read_.append(begun);
 }
@@ -76,21 +76,21 @@ void http_connection::expect_request() {
   parser_.emplace();
   parser_->eager(true);
   parser_->header_limit(header_bytes_max);
-  parser_->body_limit(2 * etcd::message_bytes_max(asks().options())); // JSON is longer than protobuf
+  parser_->body_limit(2 * etcd::message_bytes_max(the_service().options())); // JSON is longer than protobuf
   begun_ = false;
   routed_ = false;
-  since_ = asks().loop().now();
+  since_ = the_service().loop().now();
 }
 
 coro::task<bool> http_connection::read_once() {
   // While a client's answers or requests take all its memory, nothing more is read from it.
-  if ((under_way_ && !lasts()) || !asks().may_ask()) {
+  if ((under_way_ && !lasts()) || !the_service().may_ask()) {
     co_await answered_.wait();
     co_return true;
   }
   if (std::exchange(more_, false)) { // bytes that were read with the previous request
     const bool good = take_bytes();
-    asks().submit();
+    the_service().submit();
     co_return good;
   }
   if (!keep_ && !lasts()) co_return false;
@@ -151,7 +151,7 @@ bool http_connection::take_parsed() {
 }
 
 etcd::method http_connection::find_call(std::string_view path) {
-  return etcd::known_to(asks().options().etcd, etcd::find_json_method(path));
+  return etcd::known_to(the_service().options().etcd, etcd::find_json_method(path));
 }
 
 /// The request's head is complete. Begins a call, if it is one of etcd's API.
@@ -160,7 +160,7 @@ void http_connection::take_head() {
   only_head_ = request.method() == http::verb::head;
   const etcd::method what = find_call(target_of({request.target().data(), request.target().size()}).path);
   take_web_rules();
-  if (what != etcd::method::none && !asks().options().only_watched && !astray_ && !foreign_) {
+  if (what != etcd::method::none && !the_service().options().only_watched && !astray_ && !foreign_) {
     if (boost::beast::websocket::is_upgrade(request)) return begin_socket(what);
     if (request.method() == http::verb::post) begin_call(what);
   }
@@ -174,7 +174,7 @@ void http_connection::take_head() {
 void http_connection::take_web_rules() {
   const auto& request = parser_->get();
   static const web_rules none;
-  const web_rules& rules = asks().options().web ? *asks().options().web : none;
+  const web_rules& rules = the_service().options().web ? *the_service().options().web : none;
   const auto text_of = [&](http::field f) {
     const auto text = request[f];
     return std::string_view(text.data(), text.size());
@@ -208,7 +208,7 @@ void http_connection::take(const parser::value_type& request) {
   const bool is_read = request.method() == http::verb::get || only_head_;
   if (astray_) return answer(421, "text/plain", "the request's host is not in http.host_whitelist\n");
   if (!cors_.empty() && request.method() == http::verb::options) return answer(200, "text/plain", {});
-  const bool only_watched = asks().options().only_watched;
+  const bool only_watched = the_service().options().only_watched;
   if (foreign_ && etcd::is_json_path(path))
     return answer(403, "text/plain", "http.cors_origins does not allow pages of this origin to call this node\n");
   if (etcd::is_json_path(path) && !only_watched) {
@@ -225,7 +225,7 @@ void http_connection::take(const parser::value_type& request) {
                   std::string("unknown path; this port serves ") + (only_watched ? "" : "/v3, ") +
                       "/health, /livez, /readyz, /version, /metrics and /debug/pprof\n");
   if (!is_read) return answer(405, "text/plain", "this path accepts only GET\n");
-  if (path == "/version") return answer(200, "application/json", version_text(asks().options().etcd));
+  if (path == "/version") return answer(200, "application/json", version_text(the_service().options().etcd));
   if (path == "/metrics") return ask_metrics();
   if (path != "/health") {
     const bool live = path == "/livez";
@@ -238,28 +238,28 @@ void http_connection::take(const parser::value_type& request) {
 }
 
 void http_connection::ask_health(asked how, bool serializable) {
-  if (!serializable && !asks().node().leader().known()) return say_health(how, leader_trouble);
+  if (!serializable && !the_service().node().leader().known()) return say_health(how, leader_trouble);
   under_way_ = true;
   const client::range_read any{.request = {.key = std::string_view("\0", 1), .count_only = true, .skip_count = true},
                                .serializable = serializable};
-  const auto patience = std::min(health_patience, asks().options().timeout_default);
-  asks().range(health_id, static_cast<std::uint32_t>(how), asks().limits(patience), {}, any, true);
+  const auto patience = std::min(health_patience, the_service().options().timeout_default);
+  the_service().range(health_id, static_cast<std::uint32_t>(how), the_service().limits(patience), {}, any, true);
 }
 
 void http_connection::ask_metrics() {
-  if (reports_ == nullptr || asks().options().only_health)
+  if (reports_ == nullptr || the_service().options().only_health)
     return answer(503, "text/plain", "this node cannot serve metrics on this connection\n");
-  if (!asks().take_place(health_id)) return;
+  if (!the_service().take_place(health_id)) return;
   under_way_ = true;
-  const bool begun = reports_->report(asks().loop(), [this](const client::metrics_reply& m) {
-    asks().leave_place();
+  const bool begun = reports_->report(the_service().loop(), [this](const client::metrics_reply& m) {
+    the_service().leave_place();
     answered();
     if (broken()) return;
-    const std::string more = etcd_metrics_text(m, asks().options().etcd.version);
+    const std::string more = etcd_metrics_text(m, the_service().options().etcd.version);
     answer(200, "text/plain; version=0.0.4; charset=utf-8", prometheus_text(m) + process_metrics_text(m) + more);
   });
   if (begun) return;
-  asks().leave_place();
+  the_service().leave_place();
   answered();
   answer(503, "text/plain", "too many requests for metrics are under way; try again\n");
 }
@@ -286,13 +286,13 @@ void http_connection::say_health(asked how, std::string_view trouble) {
   if (how == asked::live_verbose || how == asked::ready_verbose)
     return answer(status, "text/plain", checks_text(how == asked::live_verbose, trouble));
   std::string body = std::string(R"({"health":")") + (healthy ? "true" : "false") + '"';
-  if (!asks().options().etcd.before_3_5()) body += R"(,"reason":")" + json_text(trouble) + '"';
+  if (!the_service().options().etcd.before_3_5()) body += R"(,"reason":")" + json_text(trouble) + '"';
   answer(status, "application/json", body + '}');
 }
 
 /// Stages the arguments of say_health(). On the group's loop.
 void http_connection::stage_health(wire::byte_buffer& out, const node::reply_to& to, std::string_view trouble) {
-  node::group& g = asks().node().the_group();
+  node::group& g = the_service().node().the_group();
   const auto how = static_cast<asked>(to.slot);
   if (!g.corrupt().empty()) trouble = corrupt_trouble;
   if (trouble.empty() && how == asked::health && g.is_full()) trouble = "ALARM NOSPACE";
@@ -377,7 +377,7 @@ void http_connection::drop_replies() {
 
 std::string http_connection::complaint(coro::time_point now) {
   static_cast<void>(calls_.look(now));
-  const bool late = now - since_ >= asks().options().handshake_timeout;
+  const bool late = now - since_ >= the_service().options().handshake_timeout;
   const bool waits = lasts() ? takes_more() && call_->json.bytes() != 0 : begun_ && !under_way_;
   if (late && waits) return "it did not complete a request in time";
   return connection::complaint(now);

@@ -129,24 +129,24 @@ std::string pprof_file_lines(client::profile_kind what) {
 void http_connection::take_pprof(bool is_read, std::string_view path, std::string_view query) {
   if (profiles_ == nullptr) return answer_pprof(pprof_is_off());
   // Requests for profiles name no user, and only root may have one.
-  const session_options& o = asks().options();
+  const session_options& o = the_service().options();
   if (o.admin && !kv::decide(*o.admin, kv::errand::maintain))
     return answer_pprof({.status = 403, .body = "profiles need the level operate in admin.users or admin.groups\n"});
   if (o.only_watched || o.admin) return serve_pprof(is_read, path, query);
-  const node::auth_view& auth = asks().node().auth();
+  const node::auth_view& auth = the_service().node().auth();
   if (auth.needs_users()) return answer_pprof(pprof_needs_root());
   if (auth.known()) return serve_pprof(is_read, path, query);
   // A witness learns from the others whether authentication is off. A member that is not ready catches up first.
-  if (!asks().take_place(health_id)) return;
+  if (!the_service().take_place(health_id)) return;
   under_way_ = true;
   const auto go_on = [this, is_read, path = std::string(path), query = std::string(query)](bool open) {
-    asks().leave_place();
+    the_service().leave_place();
     answered();
     if (broken()) return;
     if (open) return serve_pprof(is_read, path, query);
     answer_pprof(pprof_needs_root());
   };
-  asks().node().call([go_on, loop = &asks().loop(), patience = o.timeout_default](node::group& g) {
+  the_service().node().call([go_on, loop = &the_service().loop(), patience = o.timeout_default](node::group& g) {
     const auto tell = [go_on, loop](bool open) { loop->post([go_on, open] { go_on(open); }); };
     if (g.state().is_witness())
       return g.status().collect(g.now(), [tell](const auto& rows) { tell(all_are_open(rows)); });
@@ -161,27 +161,29 @@ void http_connection::serve_pprof(bool is_read, std::string_view path, std::stri
   const pprof_request asked = pprof_request_of(path, query);
   if (!asked.profile) return answer_pprof(asked.page);
   if (only_head_) return answer_pprof({.status = 405, .body = "only GET can take a profile\n"});
-  if (asks().options().only_health) return answer_pprof({.status = 503, .body = std::string(too_many_clients) + "\n"});
-  if (!asks().take_place(health_id)) return;
+  if (the_service().options().only_health)
+    return answer_pprof({.status = 503, .body = std::string(too_many_clients) + "\n"});
+  if (!the_service().take_place(health_id)) return;
   under_way_ = true;
   const client::profile_kind what = asked.profile->kind;
-  const auto refused = profiles_->begin(this, *asked.profile, asks().loop(), [this, what](const profiler::outcome& o) {
-    profiling_ = false;
-    asks().leave_place();
-    answered();
-    if (broken()) return;
-    if (o.error.empty())
-      answer(200, "application/octet-stream", o.bytes, pprof_file_lines(what));
-    else
-      answer_pprof({.status = 500, .body = o.error + "\n"});
-    connection::stop_reading();
-  });
+  const auto refused =
+      profiles_->begin(this, *asked.profile, the_service().loop(), [this, what](const profiler::outcome& o) {
+        profiling_ = false;
+        the_service().leave_place();
+        answered();
+        if (broken()) return;
+        if (o.error.empty())
+          answer(200, "application/octet-stream", o.bytes, pprof_file_lines(what));
+        else
+          answer_pprof({.status = 500, .body = o.error + "\n"});
+        connection::stop_reading();
+      });
   if (!refused) {
     profiling_ = true;
     keep_ = false; // the connection cannot serve another request after a profile
     return;
   }
-  asks().leave_place();
+  the_service().leave_place();
   answered();
   answer_pprof({.status = 503, .body = *refused + "\n"});
 }

@@ -54,19 +54,19 @@ native_session::native_session(const service::parts& p, std::unique_ptr<coro::st
     : connection(p, std::move(s), o, watcher)
     , helpers_(h)
     , by_(o.own)
-    , waits_(std::make_shared<watch_waits>(asks()))
-    , reader_(request_frame_max(asks().options()), read_bytes)
+    , waits_(std::make_shared<watch_waits>(the_service()))
+    , reader_(request_frame_max(the_service().options()), read_bytes)
     , listens_since_(since())
     , more_frames_(!begun.empty()) {
   if (begun.empty()) return;
   const std::span<std::byte> into = reader_.prepare();
   std::memcpy(into.data(), begun.data(), begun.size());
   reader_.commit(begun.size());
-  asks().read_at(since());
+  the_service().read_at(since());
 }
 
 native_session::~native_session() {
-  asks().memory().requests.give(frame_bytes_);
+  the_service().memory().requests.give(frame_bytes_);
 }
 
 coro::task<void> native_session::turn_away(std::unique_ptr<coro::stream> s, wire::request_errc code, std::string text) {
@@ -77,13 +77,13 @@ coro::task<void> native_session::turn_away(std::unique_ptr<coro::stream> s, wire
 }
 
 coro::task<bool> native_session::read_once() {
-  if (!asks().may_ask()) {
+  if (!the_service().may_ask()) {
     co_await resumed();
     co_return true;
   }
   if (more_frames_) {
     const bool all_good = take_frames();
-    asks().submit();
+    the_service().submit();
     if (!out().empty()) wake_writer();
     co_return all_good;
   }
@@ -107,16 +107,16 @@ coro::task<bool> native_session::read_once() {
 bool native_session::make_room_for_frame() {
   const std::size_t wanted = reader_.wanted();
   if (wanted <= read_bytes || frame_bytes_ != 0) return true;
-  if (!asks().has_room_for(wanted, 0)) return false;
+  if (!the_service().has_room_for(wanted, 0)) return false;
   frame_bytes_ = wanted;
-  asks().memory().requests.take(wanted);
+  the_service().memory().requests.take(wanted);
   return true;
 }
 
 bool native_session::take_frames() {
   more_frames_ = false;
   for (;;) {
-    if (!asks().may_ask()) {
+    if (!the_service().may_ask()) {
       more_frames_ = true;
       return true;
     }
@@ -124,7 +124,7 @@ bool native_session::take_frames() {
     if (!frame && frame.error().code() == wire::codec_errc::frame_too_large) {
       if (reader_.front().size() < wire::frame_reader::front_bytes) return true; // the request's id has not arrived yet
       if (refuse_too_large("the request is larger than limits.request_bytes_max, which is " +
-                           std::to_string(asks().options().request_bytes_max) + " bytes"))
+                           std::to_string(the_service().options().request_bytes_max) + " bytes"))
         continue;
     }
     if (!frame) {
@@ -133,7 +133,7 @@ bool native_session::take_frames() {
     }
     if (!*frame) return true;
     heard();
-    if (frame_bytes_ != 0) asks().memory().requests.give(std::exchange(frame_bytes_, 0));
+    if (frame_bytes_ != 0) the_service().memory().requests.give(std::exchange(frame_bytes_, 0));
     take(**frame);
     if (refused_) return false;
   }
@@ -161,7 +161,7 @@ bool native_session::has_place(const client::client_request& r) {
   const bool costs_a_place =
       std::holds_alternative<kv::command>(r.body) || std::holds_alternative<client::range_read>(r.body) ||
       std::holds_alternative<client::watch_request>(r.body) || std::holds_alternative<client::snapshot_request>(r.body);
-  if (!asks().options().only_health || !costs_a_place) return true;
+  if (!the_service().options().only_health || !costs_a_place) return true;
   watcher().too_many(remote());
   refuse(r.id, wire::request_errc::overloaded, too_many_clients);
   refused_ = true;
@@ -169,14 +169,14 @@ bool native_session::has_place(const client::client_request& r) {
 }
 
 void native_session::take(const client::client_request& r) {
-  const service::time_limits until = asks().limits(r.limits.remaining, r.limits.leader_wait);
-  if (!token_.empty()) by_ = asks().caller_with(token_); // a JWT may have expired meanwhile
-  asks().meet(by_);
+  const service::time_limits until = the_service().limits(r.limits.remaining, r.limits.leader_wait);
+  if (!token_.empty()) by_ = the_service().caller_with(token_); // a JWT may have expired meanwhile
+  the_service().meet(by_);
   constexpr auto plain = static_cast<std::uint32_t>(asked::plain);
   if (const auto* c = std::get_if<kv::command>(&r.body)) {
-    asks().write(r.id, plain, until, by_, *c, r.call);
+    the_service().write(r.id, plain, until, by_, *c, r.call);
   } else if (const auto* read = std::get_if<client::range_read>(&r.body)) {
-    asks().range(r.id, plain, until, by_, *read);
+    the_service().range(r.id, plain, until, by_, *read);
   } else if (const auto* s = std::get_if<client::status_request>(&r.body)) {
     take_status(r.id, s->all);
   } else if (std::holds_alternative<client::metrics_request>(r.body)) {
@@ -188,7 +188,7 @@ void native_session::take(const client::client_request& r) {
   } else if (const auto* copy = std::get_if<client::snapshot_request>(&r.body)) {
     take_snapshot(r.id, *copy);
   } else if (const auto* p = std::get_if<client::password_request>(&r.body)) {
-    asks().password(r.id, plain, until, by_, owned(*p));
+    the_service().password(r.id, plain, until, by_, owned(*p));
   } else if (const auto* w = std::get_if<client::watch_request>(&r.body)) {
     take_watch(r.id, *w);
   } else if (const auto* invitation = std::get_if<client::invitation_request>(&r.body)) {
@@ -198,15 +198,15 @@ void native_session::take(const client::client_request& r) {
   } else if (std::holds_alternative<client::health_request>(r.body)) {
     const client::range_read any{.request = {.key = std::string_view("\0", 1), .count_only = true, .skip_count = true},
                                  .serializable = false};
-    asks().range(r.id, static_cast<std::uint32_t>(asked::health), until, by_, any, true);
+    the_service().range(r.id, static_cast<std::uint32_t>(asked::health), until, by_, any, true);
   } else {
     const auto& h = std::get<client::client_hello>(r.body);
     if (h.version_min > client::client_version_max || h.version_max < client::client_version_min)
       return refuse(r.id, wire::request_errc::invalid, "this node does not support the client's protocol versions");
-    asks().yields(h.bulk);
+    the_service().yields(h.bulk);
     if (!h.token.empty()) token_ = h.token.substr(0, 2 * jwt_keys::token_bytes_max); // still too long to be valid
-    if (!token_.empty()) asks().meet(asks().caller_with(token_));
-    const wire::local_identity& self = asks().node().self();
+    if (!token_.empty()) the_service().meet(the_service().caller_with(token_));
+    const wire::local_identity& self = the_service().node().self();
     reply_at_once(r.id, client::hello_reply{.version = std::min(h.version_max, client::client_version_max),
                                             .software = self.software,
                                             .node_name = self.name,
@@ -215,32 +215,32 @@ void native_session::take(const client::client_request& r) {
 }
 
 void native_session::take_status(std::uint64_t id, bool all) {
-  const std::size_t held = asks().node().members().size() * status_row_bytes;
-  asks().call(id, 0, held, true, {by_, errand_of(client::status_request())},
-              [this, all, by = by_](node::group& g, const node::reply_to& to) {
-                const auto reply = [this, to, &g, by](const std::vector<client::status_row>& whole) {
-                  const std::vector<client::status_row> rows = shown_to(by, g, whole);
-                  asks().reply(g, to, [&](wire::byte_buffer& b) {
-                    client::encode_reply(b, to.id, client::status_reply{.rows = rows});
-                  });
-                };
-                if (all)
-                  g.status().collect(g.now(), reply);
-                else
-                  reply({g.status().own_row()});
-              });
+  const std::size_t held = the_service().node().members().size() * status_row_bytes;
+  the_service().call(id, 0, held, true, {by_, errand_of(client::status_request())},
+                     [this, all, by = by_](node::group& g, const node::reply_to& to) {
+                       const auto reply = [this, to, &g, by](const std::vector<client::status_row>& whole) {
+                         const std::vector<client::status_row> rows = shown_to(by, g, whole);
+                         the_service().reply(g, to, [&](wire::byte_buffer& b) {
+                           client::encode_reply(b, to.id, client::status_reply{.rows = rows});
+                         });
+                       };
+                       if (all)
+                         g.status().collect(g.now(), reply);
+                       else
+                         reply({g.status().own_row()});
+                     });
 }
 
 /// How long the client may pause within a large request.
 coro::duration native_session::frame_patience() {
-  const bool wanted = asks().memory().requests.left() < request_frame_max(asks().options());
-  return wanted ? coro::duration(stall_when_full) : coro::duration(asks().options().handshake_timeout);
+  const bool wanted = the_service().memory().requests.left() < request_frame_max(the_service().options());
+  return wanted ? coro::duration(stall_when_full) : coro::duration(the_service().options().handshake_timeout);
 }
 
 std::string native_session::complaint(coro::time_point now) {
-  if (frame_bytes_ == 0 || !asks().may_ask())
+  if (frame_bytes_ == 0 || !the_service().may_ask())
     listens_since_ = now; // the session waits for the node, not for the client
-  if (frame_bytes_ != 0 && now - std::max(asks().read_at(), listens_since_) >= frame_patience())
+  if (frame_bytes_ != 0 && now - std::max(the_service().read_at(), listens_since_) >= frame_patience())
     return "it did not complete a large request in time";
   return connection::complaint(now);
 }

@@ -71,7 +71,7 @@ class native_session final : public connection {
   void reply_at_once(std::uint64_t id, const Body& body) {
     const std::size_t before = out().size();
     client::encode_reply(out(), id, body);
-    asks().holds(out().size() - before);
+    the_service().holds(out().size() - before);
   }
   void bad(const std::string& why);
 

@@ -34,34 +34,34 @@ constexpr std::size_t wait_bytes = 512;
 void native_session::take_watch(std::uint64_t id, const client::watch_request& w) {
   auto kept = std::make_shared<const kept_watch>(w);
   const std::size_t held = 2 * (w.key.size() + w.range_end.size()) + wait_bytes;
-  asks().call(id, 0, held, false, {by_, errand_of(w)},
-              [this, waits = waits_, by = by_, kept](node::group& g, const node::reply_to& to) {
-                if (g.state().is_witness())
-                  return asks().reply(g, to, [&](wire::byte_buffer& b) {
-                    encode(b, to, wire::request_errc::refused, "this node is a witness, which holds no data to watch",
-                           {});
-                  });
-                waits->begin(g, to, by, kept->request());
-              });
+  the_service().call(id, 0, held, false, {by_, errand_of(w)},
+                     [this, waits = waits_, by = by_, kept](node::group& g, const node::reply_to& to) {
+                       if (g.state().is_witness())
+                         return the_service().reply(g, to, [&](wire::byte_buffer& b) {
+                           encode(b, to, wire::request_errc::refused,
+                                  "this node is a witness, which holds no data to watch", {});
+                         });
+                       waits->begin(g, to, by, kept->request());
+                     });
 }
 
 void native_session::take_watchers(std::uint64_t id, std::string key) {
   const std::size_t held = key.size() + wait_bytes;
-  asks().call(id, 0, held, false, {by_, errand_of(client::watchers_request())},
-              [this, key = std::move(key)](node::group& g, const node::reply_to& to) {
-                const client::watchers_reply found{.ranges =
-                                                       g.watching().hub().watching(key, client::watchers_named_max)};
-                asks().reply(g, to, [&](wire::byte_buffer& b) { client::encode_reply(b, to.id, found); });
-              });
+  the_service().call(id, 0, held, false, {by_, errand_of(client::watchers_request())},
+                     [this, key = std::move(key)](node::group& g, const node::reply_to& to) {
+                       const client::watchers_reply found{
+                           .ranges = g.watching().hub().watching(key, client::watchers_named_max)};
+                       the_service().reply(g, to, [&](wire::byte_buffer& b) { client::encode_reply(b, to.id, found); });
+                     });
 }
 
 void native_session::reply_room_came() {
-  asks().node().call([waits = waits_](node::group& g) { waits->resume(g); });
+  the_service().node().call([waits = waits_](node::group& g) { waits->resume(g); });
 }
 
 /// Otherwise the waits would keep the session until their time is up.
 void native_session::end_watches() {
-  asks().node().call([waits = waits_](node::group&) { waits->end_all(); });
+  the_service().node().call([waits = waits_](node::group&) { waits->end_all(); });
 }
 
 } // namespace quorumd::api

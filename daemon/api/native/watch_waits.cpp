@@ -49,7 +49,9 @@ class watch_waits::wait final : public node::watch_client {
     all->waits_.erase(self);
   }
 
-  [[nodiscard]] bool has_room(std::uint64_t, std::size_t) override { return !answered_ && all_->asks_.has_room(to_); }
+  [[nodiscard]] bool has_room(std::uint64_t, std::size_t) override {
+    return !answered_ && all_->service_.has_room(to_);
+  }
   void deliver(const kv::delivery& d, std::span<const std::uint64_t>) override {
     if (answered_) return;
     const kv::event& last = d.events.back();
@@ -62,7 +64,7 @@ class watch_waits::wait final : public node::watch_client {
     if (!answered_) fail(kv::error(kv::errc::compacted, floor));
     leave_soon();
   }
-  [[nodiscard]] std::string_view name() const override { return all_->asks_.client(); }
+  [[nodiscard]] std::string_view name() const override { return all_->service_.client(); }
   void time_came(coro::time_point) override { leave(); }
   void leader_lost() override {}
   void rights_lost() override {
@@ -86,7 +88,7 @@ class watch_waits::wait final : public node::watch_client {
   template <class Encode>
   void finish(Encode encode) {
     answered_ = true;
-    all_->asks_.reply(group_, to_, encode);
+    all_->service_.reply(group_, to_, encode);
   }
   /// For calls from within the hub, which must not be changed then.
   void leave_soon() { group_.watching().wake_at(*this, group_.now()); }
@@ -100,7 +102,7 @@ class watch_waits::wait final : public node::watch_client {
 };
 
 watch_waits::watch_waits(service& asks)
-    : asks_(asks) {}
+    : service_(asks) {}
 
 watch_waits::~watch_waits() = default;
 

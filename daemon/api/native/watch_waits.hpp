@@ -29,7 +29,7 @@ class watch_waits : public std::enable_shared_from_this<watch_waits> {
  private:
   class wait;
 
-  service& asks_;
+  service& service_;
   std::list<std::unique_ptr<wait>> waits_;
 };
 

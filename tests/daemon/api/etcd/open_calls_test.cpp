@@ -34,7 +34,7 @@ class bare_connection final : private api::service::protocol, private api::etcd:
       , service_({rig.home(), rig.the_node(), admission_, memory_, measured_}, {}, *this, "client")
       , calls_(service_, *this, events_) {}
 
-  [[nodiscard]] api::service& asks() { return service_; }
+  [[nodiscard]] api::service& the_service() { return service_; }
   [[nodiscard]] api::shared_memory& memory() { return memory_; }
   [[nodiscard]] api::etcd::open_calls& calls() { return calls_; }
 
@@ -110,7 +110,7 @@ struct bare_rig {
     on_loop([this] { connection.emplace(rig); });
   }
   ~bare_rig() {
-    static_cast<void>(comes_true([this] { return on_loop([this] { return connection->asks().idle(); }); }));
+    static_cast<void>(comes_true([this] { return on_loop([this] { return connection->the_service().idle(); }); }));
     on_loop([this] { connection.reset(); });
   }
   template <class F>
@@ -157,7 +157,7 @@ TEST_CASE("open calls: a client's time begins with the page that it waited for")
   std::this_thread::sleep_for(1100ms);
   const auto page_came = [&] {
     return r.on_loop([&] {
-      r.connection->asks().node().room_returned();
+      r.connection->the_service().node().room_returned();
       return r.connection->unsent(1) != 0;
     });
   };
@@ -177,7 +177,7 @@ TEST_CASE("open calls: a list whose client has left keeps no revision") {
   bare_rig r;
   const revision then = r.current();
   r.on_loop([&] {
-    api::service& asks = r.connection->asks();
+    api::service& asks = r.connection->the_service();
     leaves_now = &asks;
     const auto measure = [](const kv::key_value_view& v) {
       leaves_now->client_gone();
@@ -188,6 +188,6 @@ TEST_CASE("open calls: a list whose client has left keeps no revision") {
               {.measure = measure});
     asks.submit();
   });
-  REQUIRE(comes_true([&] { return r.on_loop([&] { return r.connection->asks().idle(); }); }));
+  REQUIRE(comes_true([&] { return r.on_loop([&] { return r.connection->the_service().idle(); }); }));
   CHECK_FALSE(r.outlives_compaction(then));
 }
