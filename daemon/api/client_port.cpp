@@ -89,7 +89,7 @@ client_port::client_port(coro::loop& home, std::vector<coro::loop*> loops, node:
     , node_(n)
     , options_(o)
     , observer_(watcher)
-    , admission_(o.inflight_max)
+    , limiter_(o.inflight_max)
     , memory_(o.queues_bytes_max, o.watches_bytes_max)
     , events_(std::make_unique<etcd::event_encoder>())
     , accepting_(home) {
@@ -277,7 +277,7 @@ coro::task<std::unique_ptr<connection>> client_port::welcome(place* p, std::uniq
     observer_.bad_client(s->remote(), silent.message());
   if (silent || p->closing) co_return nullptr;
   const service::parts parts{
-      .loop = p->loop, .node = node_, .admission = admission_, .memory = memory_, .measured = p->measured};
+      .loop = p->loop, .node = node_, .limiter = limiter_, .memory = memory_, .measured = p->measured};
   if (o.only_watched && protocol != spoken::http_1) {
     observer_.bad_client(s->remote(), "only HTTP/1.1 is spoken at listen.metrics");
     co_return nullptr;

@@ -4,12 +4,12 @@
 #include "coro/net.hpp"
 #include "coro/task.hpp"
 #include "coro/task_group.hpp"
-#include "daemon/api/admission.hpp"
 #include "daemon/api/auth/invitations.hpp"
 #include "daemon/api/connection.hpp"
 #include "daemon/api/port_observer.hpp"
 #include "daemon/api/profiler.hpp"
 #include "daemon/api/reporter.hpp"
+#include "daemon/api/request_limiter.hpp"
 #include "daemon/api/shared_memory.hpp"
 #include "daemon/node/node.hpp"
 
@@ -82,7 +82,7 @@ class client_port {
   /// Adds the measurements of the sessions on the calling loop.
   void add_to(session_metrics& sum) const;
   /// Requests of all clients that are under way.
-  [[nodiscard]] std::size_t requests() const { return admission_.count(); }
+  [[nodiscard]] std::size_t requests() const { return limiter_.count(); }
 
  private:
   /// A connection whose protocol is not known yet.
@@ -148,7 +148,7 @@ class client_port {
   node::node& node_;
   const options options_;
   observer& observer_;
-  admission admission_;
+  request_limiter limiter_;
   shared_memory memory_;
   invitations invited_;
   reporter* reporter_ = nullptr;

@@ -38,7 +38,7 @@ std::string_view copy_into(std::byte*& at, std::string_view text) {
 service::service(const parts& p, const session_options& o, protocol& by, std::string client)
     : loop_(p.loop)
     , node_(p.node)
-    , admission_(p.admission)
+    , limiter_(p.limiter)
     , memory_(p.memory)
     , metrics_(p.measured)
     , options_(o)
@@ -106,7 +106,7 @@ void service::examine(const node::credentials_ref& by) {
 
 bool service::awaits_its_standing() const {
   constexpr std::size_t lasting_call_bytes = std::size_t{16} * 1024; // more than the usual one takes
-  return guest_.is_examined() && (left_in(memory_.watches) < lasting_call_bytes || !admission_.has_place_for_guests());
+  return guest_.is_examined() && (left_in(memory_.watches) < lasting_call_bytes || !limiter_.has_place_for_guests());
 }
 
 bool service::has_room_for(std::size_t more, std::size_t held) {
@@ -235,7 +235,7 @@ void service::list(std::uint64_t id, std::uint32_t slot, time_limits until, cons
 void service::next_page(std::uint64_t id, std::uint32_t slot, const node::credentials_ref& by,
                         const client::range_read& r, std::string_view after) {
   const coro::time_point until = loop_.now() + options_.timeout_max;
-  admission_.enter_again();
+  limiter_.enter_again();
   node::reply_to to = answer(id, slot, range_bytes(r) + after.size());
   to.continues = true;
   read_range(to, {.deadline = until, .leader_by = until}, by, r, after);
@@ -303,7 +303,7 @@ bool service::take_place(std::uint64_t id) {
 
 void service::leave_place() {
   --inflight_;
-  admission_.leave(1);
+  limiter_.leave(1);
   protocol_.room_came();
 }
 
@@ -333,8 +333,8 @@ std::size_t service::share(const shared_pool& pool) const {
 
 bool service::admit(std::uint64_t id, bool urgent) {
   const std::size_t own = inflight_ + writes_.size() + reads_.size();
-  const bool within_share = own == 0 || !guest_.is_guest() || admission_.has_place_for_guests();
-  if (own < options_.inflight_max && within_share && admission_.enter(urgent)) return true;
+  const bool within_share = own == 0 || !guest_.is_guest() || limiter_.has_place_for_guests();
+  if (own < options_.inflight_max && within_share && limiter_.enter(urgent)) return true;
   protocol_.refuse(id, node::request_errc::overloaded, node::describe(node::request_errc::overloaded));
   return false;
 }
@@ -353,7 +353,7 @@ std::size_t service::take(wire::byte_buffer& out) {
   lasting_ -= came.lasting;
   request_bytes_ -= came.request_bytes;
   memory_.requests.give(came.request_bytes);
-  if (!gone_ || !planted(bug::keep_places)) admission_.leave(came.requests);
+  if (!gone_ || !planted(bug::keep_places)) limiter_.leave(came.requests);
   return came.requests;
 }
 

@@ -2,11 +2,11 @@
 
 #include "consensus/types/chunk.hpp"
 #include "coro/loop.hpp"
-#include "daemon/api/admission.hpp"
 #include "daemon/api/auth/tokens.hpp"
 #include "daemon/api/emulated.hpp"
 #include "daemon/api/guest_status.hpp"
 #include "daemon/api/reply_channel.hpp"
+#include "daemon/api/request_limiter.hpp"
 #include "daemon/api/session_metrics.hpp"
 #include "daemon/api/shared_memory.hpp"
 #include "daemon/client/protocol.hpp"
@@ -101,7 +101,7 @@ class service final : public node::reply_sink {
   struct parts {
     coro::loop& loop; ///< the connection's loop
     node::node& node;
-    api::admission& admission;
+    api::request_limiter& limiter;
     shared_memory& memory;
     session_metrics& measured;
   };
@@ -216,7 +216,7 @@ class service final : public node::reply_sink {
   [[nodiscard]] coro::loop& loop() const { return loop_; }
   [[nodiscard]] shared_memory& memory() const { return memory_; }
   [[nodiscard]] session_metrics& metrics() const { return metrics_; }
-  [[nodiscard]] api::admission& admission() const { return admission_; }
+  [[nodiscard]] api::request_limiter& limiter() const { return limiter_; }
 
   // --- on the group's loop ---
   /// Answers a call(). `encode` appends the answer, unless the client has left.
@@ -268,7 +268,7 @@ class service final : public node::reply_sink {
 
   coro::loop& loop_;
   node::node& node_;
-  api::admission& admission_;
+  api::request_limiter& limiter_;
   shared_memory& memory_;
   session_metrics& metrics_;
   const session_options options_;

@@ -31,7 +31,7 @@ class bare_connection final : private api::service::protocol, private api::etcd:
 
   explicit bare_connection(node_rig& rig)
       : memory_(2 * replies_max, replies_max)
-      , service_({rig.home(), rig.the_node(), admission_, memory_, measured_}, {}, *this, "client")
+      , service_({rig.home(), rig.the_node(), limiter_, memory_, measured_}, {}, *this, "client")
       , calls_(service_, *this, events_) {}
 
   [[nodiscard]] api::service& the_service() { return service_; }
@@ -89,7 +89,7 @@ class bare_connection final : private api::service::protocol, private api::etcd:
   void run(coro::task<void>) override {}
   void said() override {}
 
-  api::admission admission_{100};
+  api::request_limiter limiter_{100};
   api::shared_memory memory_;
   api::session_metrics measured_;
   api::etcd::event_encoder events_;

@@ -7,9 +7,9 @@ namespace quorumd::api {
 
 /// Bounds the requests of all clients that are under way on this node. Requests for health and status have urgent_more
 /// places of their own, so that they are answered when all others are refused. Any loop may call it.
-class admission {
+class request_limiter {
  public:
-  explicit admission(std::size_t requests_max)
+  explicit request_limiter(std::size_t requests_max)
       : max_(requests_max) {}
   static constexpr std::size_t urgent_more = 64;
 
