@@ -72,7 +72,7 @@ class json_call {
   [[nodiscard]] bool has_all() const { return taken_ && !goes_on(what_); }
   [[nodiscard]] bool answers_go_on() const { return quorumd::api::etcd::answers_go_on(what_); }
   /// Whether the call may take long.
-  [[nodiscard]] bool lasts() const { return answers_go_on() || is_recipe(what_); }
+  [[nodiscard]] bool lasts() const { return answers_go_on() || is_multi_step(what_); }
   /// Takes a piece of the answer's only message, and appends its JSON. The first piece has the prefix. False: the bytes
   /// are invalid.
   [[nodiscard]] bool add(std::span<const std::byte> piece, std::string& text);

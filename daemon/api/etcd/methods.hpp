@@ -100,7 +100,7 @@ inline constexpr std::size_t methods_known = static_cast<std::size_t>(method::sn
   return answers_go_on(m) || m == method::lock || m == method::campaign;
 }
 /// Whether the call takes several steps (recipe.hpp).
-[[nodiscard]] constexpr bool is_recipe(method m) {
+[[nodiscard]] constexpr bool is_multi_step(method m) {
   return m >= method::lock && m <= method::snapshot;
 }
 

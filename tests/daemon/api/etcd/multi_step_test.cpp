@@ -29,10 +29,10 @@ constexpr std::string_view lock_path = "/v3lockpb.Lock/Lock";
 constexpr std::string_view campaign_path = "/v3electionpb.Election/Campaign";
 constexpr auto still = std::chrono::milliseconds(300);
 
-struct recipe_rig {
-  explicit recipe_rig(std::size_t loops = 1)
-      : recipe_rig(with(loops)) {}
-  explicit recipe_rig(const node_rig::options& o)
+struct multi_step_rig {
+  explicit multi_step_rig(std::size_t loops = 1)
+      : multi_step_rig(with(loops)) {}
+  explicit multi_step_rig(const node_rig::options& o)
       : rig(o)
       , client(at(rig)) {
     REQUIRE(served(rig.call(client::health_request{})));
@@ -98,7 +98,7 @@ struct recipe_rig {
 
 TEST_CASE("etcd lock: clients get it in the order of their requests") {
   for (const std::size_t loops : {1U, 2U}) {
-    recipe_rig r(loops);
+    multi_step_rig r(loops);
     const auto first = r.client.wait(r.lock("n", 0x4d));
     REQUIRE(first.ok());
     CHECK(first.as<v3lockpb::LockResponse>().key() == "n/4d");
@@ -123,7 +123,7 @@ TEST_CASE("etcd lock: clients get it in the order of their requests") {
 }
 
 TEST_CASE("etcd lock: a client that gives up leaves the queue") {
-  recipe_rig r;
+  multi_step_rig r;
   REQUIRE(r.client.wait(r.lock("n", 0x4d)).ok());
   const std::int32_t second = r.lock("n", 0x4e);
   CHECK(r.client.silent(second, still));
@@ -158,7 +158,7 @@ TEST_CASE("etcd lock: a client that gives up leaves the queue") {
 
 TEST_CASE("etcd lock and election: a waiting call fails when its own lease ends, although the holder stays") {
   for (const std::size_t loops : {1U, 2U}) {
-    recipe_rig r(loops);
+    multi_step_rig r(loops);
     REQUIRE(r.client.wait(r.lock("n", 0x4d)).ok());
     REQUIRE(r.client.wait(r.campaign("e", 0x4d, "one")).ok());
     const std::int32_t locks = r.lock("n", 0x4e);
@@ -192,7 +192,7 @@ TEST_CASE("etcd lock and election: a call that cannot watch those before it ends
   c.set_lease(0x4e);
   for (const google::protobuf::MessageLite* m : std::initializer_list<const google::protobuf::MessageLite*>{&l, &c}) {
     const std::size_t held = api::etcd::recipe::bytes_of(m->ByteSizeLong()) + call_and_stream + less_than_a_watch;
-    recipe_rig r({.loops = 1, .clients = {.watches_bytes_max = held}});
+    multi_step_rig r({.loops = 1, .clients = {.watches_bytes_max = held}});
     REQUIRE(r.client.wait(r.lock("n", 0x4d)).ok());
     const auto refused = r.client.wait(r.client.begin(m == &l ? lock_path : campaign_path, grpc_client::framed(*m)));
     CHECK(refused.code == "2");
@@ -202,7 +202,7 @@ TEST_CASE("etcd lock and election: a call that cannot watch those before it ends
 }
 
 TEST_CASE("etcd election: an observer sees the next leader when the lease of the first ends") {
-  recipe_rig r;
+  multi_step_rig r;
   REQUIRE(r.client.wait(r.campaign("e", 0x4d, "one")).ok());
   election::LeaderRequest whose;
   whose.set_name("e");
@@ -221,7 +221,7 @@ TEST_CASE("etcd election: an observer sees the next leader when the lease of the
 }
 
 TEST_CASE("etcd lock: a lease of its own, and errors") {
-  recipe_rig r;
+  multi_step_rig r;
   const auto own = r.client.wait(r.lock("n", 0));
   REQUIRE(own.ok());
   const std::string key = own.as<v3lockpb::LockResponse>().key();
@@ -247,7 +247,7 @@ TEST_CASE("etcd lock: a lease of its own, and errors") {
 
 TEST_CASE("etcd election: campaign, proclaim, observe, resign") {
   for (const std::size_t loops : {1U, 2U}) {
-    recipe_rig r(loops);
+    multi_step_rig r(loops);
     const auto none = r.leader("e");
     CHECK(none.code == "2");
     CHECK(none.text == "election: no leader");
@@ -292,7 +292,7 @@ TEST_CASE("etcd election: campaign, proclaim, observe, resign") {
 
 TEST_CASE("etcd snapshot: taken, sent with its digest, and as long as it says") {
   for (const std::size_t loops : {1U, 2U}) {
-    recipe_rig r(loops);
+    multi_step_rig r(loops);
     for (int i = 0; i < 3; ++i) {
       pb::PutRequest put;
       put.set_key("k" + std::to_string(i));
@@ -319,7 +319,7 @@ TEST_CASE("etcd snapshot: taken, sent with its digest, and as long as it says") 
 
 TEST_CASE("grpc health: checked and watched") {
   namespace health = grpc::health::v1;
-  recipe_rig r;
+  multi_step_rig r;
   health::HealthCheckRequest of_all;
   const auto now = r.client.call("/grpc.health.v1.Health/Check", of_all);
   CHECK(now.as<health::HealthCheckResponse>().status() == health::HealthCheckResponse::SERVING);
