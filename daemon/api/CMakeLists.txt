@@ -29,10 +29,19 @@ target_include_directories(quorumd_etcd_messages SYSTEM INTERFACE ${CMAKE_CURREN
 
 quorumd_library(api
   SOURCES client_port.cpp connection.cpp service.cpp auth/jwt.cpp auth/passwords.cpp auth/tokens.cpp
-          native/native_session.cpp native/native_session_members.cpp native/native_session_reports.cpp native/native_session_snapshot.cpp native/native_session_watch.cpp native/watch_waits.cpp
+          cluster_admin.cpp
+          native/admin_requests.cpp native/diagnostic_requests.cpp native/native_session.cpp native/request_router.cpp
+          native/watch_requests.cpp native/watch_waits.cpp
           http/etcd_metrics.cpp http/gateway.cpp http/http_connection.cpp http/http_text.cpp http/pprof.cpp http/prometheus.cpp http/websocket.cpp
-          etcd/auth_calls.cpp etcd/call_stream.cpp etcd/open_calls.cpp etcd/dispatch.cpp etcd/downgrade.cpp etcd/event_encoder.cpp etcd/group_calls.cpp etcd/grpc_connection.cpp etcd/grpc_text.cpp etcd/json_call.cpp etcd/json_enumerators.cpp etcd/json_pieces.cpp etcd/message_reader.cpp etcd/methods.cpp etcd/paged_answer.cpp etcd/open_calls_pages.cpp etcd/recipe.cpp etcd/recipe_snapshot.cpp
-          etcd/requests.cpp etcd/responses.cpp etcd/staging.cpp etcd/grpc_status.cpp etcd/streams.cpp etcd/watch_stream.cpp etcd/first_reads.cpp
+          etcd/json_call.cpp etcd/json_enumerators.cpp etcd/json_pieces.cpp
+          etcd/answer_encoder.cpp etcd/call.cpp etcd/call_intake.cpp etcd/call_output.cpp etcd/call_table.cpp
+          etcd/dispatch.cpp etcd/grpc_connection.cpp etcd/open_calls.cpp etcd/page_sender.cpp
+          etcd/admin_call.cpp etcd/auth_calls.cpp etcd/cluster_calls.cpp etcd/concurrency_calls.cpp etcd/health_calls.cpp
+          etcd/kv_calls.cpp etcd/lease_calls.cpp etcd/maintenance_calls.cpp etcd/snapshot_call.cpp etcd/watch_call.cpp
+          etcd/call_steps.cpp etcd/call_stream.cpp etcd/contender.cpp etcd/key_watch.cpp etcd/multi_step_call.cpp
+          etcd/downgrade.cpp etcd/event_encoder.cpp etcd/first_reads.cpp etcd/grpc_status.cpp etcd/grpc_text.cpp
+          etcd/message_reader.cpp etcd/methods.cpp etcd/paged_answer.cpp etcd/requests.cpp etcd/responses.cpp
+          etcd/staging.cpp etcd/watch_stream.cpp
   USES quorumd_types quorumd_storage quorumd_metrics quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire quorumd_http2 quorumd_node
        quorumd_tls quorumd_node_accounts quorumd_node_requests quorumd_node_state)
 target_link_libraries(quorumd_api PRIVATE quorumd_etcd_messages PkgConfig::CRYPTO PkgConfig::CRYPT Boost::json absl::strings)

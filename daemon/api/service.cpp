@@ -217,6 +217,11 @@ void service::range(std::uint64_t id, std::uint32_t slot, time_limits until, con
     read.range.page_bytes_max = kv::reply_bytes_max;
 }
 
+void service::check_health(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by) {
+  const kv::range_request no_key{.key = std::string_view("\0", 1), .count_only = true, .skip_count = true};
+  range(id, slot, until, by, {.request = no_key, .serializable = false}, true);
+}
+
 void service::list(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
                    const client::range_read& r, const kv::paging& how) {
   if (auto valid = kv::validate(r.request); !valid) return protocol_.refuse(id, valid.error());

@@ -101,7 +101,7 @@ class service final : public node::reply_sink {
   struct parts {
     coro::loop& loop; ///< the connection's loop
     node::node& node;
-    api::request_limiter& limiter;
+    request_limiter& limiter;
     shared_memory& memory;
     session_metrics& measured;
   };
@@ -152,6 +152,8 @@ class service final : public node::reply_sink {
   /// `urgent` is for health checks: the answer says only that this node can serve reads, not what it stores.
   void range(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
              const client::range_read& r, bool urgent = false);
+  /// An urgent read of no key, which shows whether linearizable reads work.
+  void check_health(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by);
   /// Reads whose answers have any size. The reply has the keys for which there is room, and says how much is left
   /// (kv::range_reply::rest).
   void list(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
@@ -216,7 +218,6 @@ class service final : public node::reply_sink {
   [[nodiscard]] coro::loop& loop() const { return loop_; }
   [[nodiscard]] shared_memory& memory() const { return memory_; }
   [[nodiscard]] session_metrics& metrics() const { return metrics_; }
-  [[nodiscard]] api::request_limiter& limiter() const { return limiter_; }
 
   // --- on the group's loop ---
   /// Answers a call(). `encode` appends the answer, unless the client has left.
@@ -268,7 +269,7 @@ class service final : public node::reply_sink {
 
   coro::loop& loop_;
   node::node& node_;
-  api::request_limiter& limiter_;
+  request_limiter& limiter_;
   shared_memory& memory_;
   session_metrics& metrics_;
   const session_options options_;

@@ -2,21 +2,12 @@
 
 namespace quorumd::api::etcd {
 
-void call_stream::left(std::size_t bytes) {
-  const std::size_t now = unsent_.fetch_sub(bytes) - bytes;
-  // Waits until half of the limit is free, so that there is enough to send for a wake-up.
-  if (room_wanted_.load() && now <= unsent_max / 2) room_came();
-}
-
 void call_stream::room_came() {
-  if (!room_wanted_.exchange(false)) return;
-  service_.node().call([self = shared_from_this()](node::group&) {
-    if (!self->ended_) self->resume();
-  });
+  if (!ended_) resume();
 }
 
 void call_stream::close() {
-  service_.node().call([self = shared_from_this()](node::group&) { self->finish(nullptr); });
+  finish(nullptr);
 }
 
 void call_stream::end(const grpc_status& s) {
@@ -35,12 +26,12 @@ void call_stream::finish(const grpc_status* s) {
 
 bool call_stream::has_room(std::size_t bytes) {
   const auto room = [&] {
-    const std::size_t held = unsent_.load() + promised_;
-    return (held == 0 || held + bytes <= unsent_max) && service_.has_room(place_);
+    const std::size_t held = window_.unsent() + promised_;
+    return (held == 0 || held + bytes <= send_window::unsent_max) && service_.has_room(place_);
   };
   if (room()) return true;
-  room_wanted_ = true;
-  return room(); // left() may have run between the first check and the flag
+  window_.want_room();
+  return room(); // bytes may have left between the first check and the flag
 }
 
 } // namespace quorumd::api::etcd

@@ -1,40 +1,34 @@
 #pragma once
 
+#include "daemon/api/etcd/send_window.hpp"
 #include "daemon/api/etcd/staging.hpp"
 #include "daemon/api/service.hpp"
 #include "daemon/node/requests/request.hpp"
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 
 namespace quorumd::api::etcd {
 
-/// A call with many answers. This is its part on the group's loop, with the state that both loops share. The call holds
-/// a place of its connection, and the connection lives until the call has ended.
-class call_stream : public std::enable_shared_from_this<call_stream> {
+/// The part of a call with many answers that belongs to the group's loop. The connection reaches it through a
+/// stream_handle. The call holds a place of its connection, and the connection lives until the call has ended.
+class call_stream {
  public:
-  /// A call gets no more messages while so many bytes are unsent. It always has room if nothing is unsent.
-  static constexpr std::size_t unsent_max = std::size_t{4} * 1024 * 1024;
-
-  call_stream(service& asks, std::int32_t id, const node::reply_to& place)
-      : service_(asks)
+  call_stream(service& s, std::int32_t id, const node::reply_to& place)
+      : service_(s)
       , id_(static_cast<std::uint64_t>(id))
       , place_(place) {}
   call_stream(const call_stream&) = delete;
   call_stream& operator=(const call_stream&) = delete;
   virtual ~call_stream() = default;
 
-  // --- on the connection's loop ---
-  /// The socket took so many bytes of its messages.
-  void left(std::size_t bytes);
+  /// From either loop.
+  [[nodiscard]] send_window& window() { return window_; }
+
   /// There may be room again.
   void room_came();
-  /// The client has left.
+  /// Ends the call without a status, because the client has left.
   void close();
-
-  // --- on the group's loop ---
   /// Whether the call has ended. Requests to it then have no effect.
   [[nodiscard]] bool ended() const { return ended_; }
   /// Ends the call with that status.
@@ -53,7 +47,7 @@ class call_stream : public std::enable_shared_from_this<call_stream> {
     service_.say(the_group(), [&](wire::byte_buffer& out) {
       const std::size_t before = out.size();
       stage_message(out, staged_kind::part, id_, encode);
-      unsent_ += out.size() - before - staged_head_bytes;
+      window_.add(out.size() - before - staged_head_bytes);
     });
   }
 
@@ -68,11 +62,7 @@ class call_stream : public std::enable_shared_from_this<call_stream> {
   service& service_;
   const std::uint64_t id_;
   const node::reply_to place_;
-
-  std::atomic<std::size_t> unsent_{0};
-  std::atomic<bool> room_wanted_{false};
-
-  // The group's loop.
+  send_window window_;
   std::size_t promised_ = 0;
   bool ended_ = false;
 };

@@ -1,5 +1,7 @@
 #include "daemon/api/etcd/grpc_connection.hpp"
 
+#include "daemon/api/etcd/grpc_text.hpp"
+
 #include <algorithm>
 #include <utility>
 

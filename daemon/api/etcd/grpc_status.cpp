@@ -121,6 +121,10 @@ grpc_status status_of(wire::request_errc why, std::string_view text) {
   }
 }
 
+grpc_status concurrency_error(std::string_view text) {
+  return {grpc_code::unknown, std::string(text)};
+}
+
 grpc_status range_too_large() {
   return says(grpc_code::resource_exhausted, "the range is larger than this call can read");
 }
@@ -136,6 +140,15 @@ grpc_status lease_too_large() {
 
 grpc_status request_too_large() {
   return says(grpc_code::resource_exhausted, "request is too large");
+}
+
+grpc_status invalid_message() {
+  return {grpc_code::internal, "grpc: error unmarshalling request"};
+}
+
+grpc_status no_room_for_guests() {
+  return {grpc_code::resource_exhausted,
+          "etcdserver: the long calls of clients without a role use their half of limits.watches_bytes_max"};
 }
 
 grpc_status no_room_for_request() {

@@ -42,6 +42,8 @@ struct grpc_status {
 [[nodiscard]] grpc_status status_of(const kv::error& e);
 [[nodiscard]] grpc_status status_of(wire::request_errc why, std::string_view text);
 
+/// etcd's Lock and Election services return the errors of their steps with the code `unknown`.
+[[nodiscard]] grpc_status concurrency_error(std::string_view text);
 /// The error if a Lock, an Election or a Leader call reads too large a range.
 [[nodiscard]] grpc_status range_too_large();
 
@@ -59,6 +61,10 @@ inline constexpr std::uint64_t answer_bytes_max = (std::uint64_t{1} << 31) - 1;
 [[nodiscard]] grpc_status token_is_over();
 /// The memory for requests is used up.
 [[nodiscard]] grpc_status no_room_for_request();
+/// The long calls of guests use their share of the memory for watches.
+[[nodiscard]] grpc_status no_room_for_guests();
+/// The request is no valid protobuf message.
+[[nodiscard]] grpc_status invalid_message();
 
 /// Encodes a text for grpc-message: percent signs and bytes other than printable ASCII become %XX.
 [[nodiscard]] std::string percent_encoded(std::string_view text);

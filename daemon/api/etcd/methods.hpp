@@ -13,7 +13,7 @@ enum class method : std::uint8_t {
   none, ///< an unknown call
   range,
   page, ///< internal: the next page of an answer (paged_answer.hpp)
-  step, ///< internal: a step of a recipe (recipe.hpp)
+  step, ///< internal: a step of a multi-step call (call_steps.hpp)
   look, ///< internal: reads what a transaction or deletion would answer, before it is written
   put,
   delete_range,
@@ -99,7 +99,7 @@ inline constexpr std::size_t methods_known = static_cast<std::size_t>(method::sn
 [[nodiscard]] constexpr bool may_last(method m) {
   return answers_go_on(m) || m == method::lock || m == method::campaign;
 }
-/// Whether the call takes several steps (recipe.hpp).
+/// Whether the call takes several steps (multi_step_call.hpp).
 [[nodiscard]] constexpr bool is_multi_step(method m) {
   return m >= method::lock && m <= method::snapshot;
 }

@@ -285,8 +285,4 @@ std::optional<kv::result<kv::txn>> txn_of(std::string_view txn_request, bool* se
   return std::move(t).finish();
 }
 
-client::range_read health_read() {
-  return {.request = {.key = std::string_view("\0", 1), .count_only = true, .skip_count = true}, .serializable = false};
-}
-
 } // namespace quorumd::api::etcd

@@ -18,7 +18,5 @@ namespace quorumd::api::etcd {
 /// An error is something that the state machine cannot express: a transaction that is nested too deep, or an empty
 /// operation. `serializable` becomes true if there are ranges and all of them are serializable.
 [[nodiscard]] std::optional<kv::result<kv::txn>> txn_of(std::string_view txn_request, bool* serializable = nullptr);
-/// A read of no key, which shows whether linearizable reads work.
-[[nodiscard]] client::range_read health_read();
 
 } // namespace quorumd::api::etcd

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <cstring>
 #include <span>
+#include <string>
 #include <string_view>
 
 /// Answers on their way from the group's loop to the connection's loop. Each record has a head of fixed size, followed
@@ -28,6 +29,12 @@ struct staged {
   grpc_code code = grpc_code::ok; ///< only for `end`
   std::int32_t stream = 0;
   std::span<const std::byte> content;
+
+  [[nodiscard]] std::string_view text() const {
+    return {reinterpret_cast<const char*>(content.data()), content.size()};
+  }
+  /// Only for `end`.
+  [[nodiscard]] grpc_status status() const { return {code, std::string(text())}; }
 };
 
 inline constexpr std::size_t staged_head_bytes = 16;

@@ -49,8 +49,8 @@ class watch_stream final : public call_stream, private node::watch_client {
     bool needs_leader = false;        ///< the stream ends if there is no leader for long
     node::credentials_ref by{};       ///< the caller
   };
-  watch_stream(service& asks, std::int32_t id, const node::reply_to& place, event_encoder& events, const options& o)
-      : call_stream(asks, id, place)
+  watch_stream(service& s, std::int32_t id, const node::reply_to& place, event_encoder& events, const options& o)
+      : call_stream(s, id, place)
       , options_(o)
       , encoder_(events) {}
 

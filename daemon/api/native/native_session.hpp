@@ -2,7 +2,12 @@
 
 #include "daemon/api/auth/invitations.hpp"
 #include "daemon/api/connection.hpp"
-#include "daemon/api/native/watch_waits.hpp"
+#include "daemon/api/native/admin_requests.hpp"
+#include "daemon/api/native/diagnostic_requests.hpp"
+#include "daemon/api/native/direct_replies.hpp"
+#include "daemon/api/native/reply_encoding.hpp"
+#include "daemon/api/native/request_router.hpp"
+#include "daemon/api/native/watch_requests.hpp"
 #include "daemon/api/profiler.hpp"
 #include "daemon/api/reporter.hpp"
 #include "daemon/client/protocol.hpp"
@@ -15,8 +20,9 @@
 
 namespace quorumd::api {
 
-/// A connection of quorumd's own protocol (daemon/client/protocol.hpp).
-class native_session final : public connection {
+/// A connection of quorumd's own protocol (daemon/client/protocol.hpp). It cuts the bytes into requests and bounds
+/// their memory. request_router takes them from there.
+class native_session final : public connection, private diagnostic_requests::writer {
  public:
   struct helpers {
     reporter* reports = nullptr;  ///< null: the node serves no metrics
@@ -33,17 +39,26 @@ class native_session final : public connection {
                                                   std::string text);
 
  private:
-  /// The kind of a request, in the slot of its reply_to.
-  enum class asked : std::uint32_t { plain, health };
-
   // service::protocol
-  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::reply>& r) override;
-  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r) override;
+  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::reply>& r) override {
+    encode_native(out, to, r);
+  }
+  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r) override {
+    encode_native(out, to, r);
+  }
   void encode(wire::byte_buffer& out, const node::reply_to& to, node::request_errc why, std::string_view text,
-              std::string_view leader) override;
-  void refuse(std::uint64_t id, node::request_errc why, std::string_view text) override;
-  void refuse(std::uint64_t id, const kv::error& why) override;
-  void reply_room_came() override;
+              std::string_view leader) override {
+    encode_native(out, to, client::client_error{.code = why, .text = text, .leader = leader, .store = {}});
+  }
+  void refuse(std::uint64_t id, node::request_errc why, std::string_view text) override {
+    replies_.refuse(id, why, text);
+  }
+  void refuse(std::uint64_t id, const kv::error& why) override { replies_.send(id, kv::result<kv::reply>(why)); }
+  void reply_room_came() override { watches_.resume(); }
+
+  // diagnostic_requests::writer
+  [[nodiscard]] bool can_write() const override { return !broken(); }
+  void write_soon() override { wake_writer(); }
 
   // connection
   [[nodiscard]] coro::task<bool> read_once() override;
@@ -57,28 +72,13 @@ class native_session final : public connection {
   [[nodiscard]] bool has_place(const client::client_request& r);
   [[nodiscard]] bool refuse_too_large(const std::string& why);
   void take(std::span<const std::byte> frame);
-  void take(const client::client_request& r);
-  void take_status(std::uint64_t id, bool all);
-  void take_metrics(std::uint64_t id);
-  bool take_members(const client::client_request& r, service::time_limits until);
-  void take_invitation(std::uint64_t id, const client::invitation_request& r);
-  void take_profile(std::uint64_t id, const client::profile_request& p);
-  void take_watch(std::uint64_t id, const client::watch_request& w);
-  void take_watchers(std::uint64_t id, std::string key);
-  void end_watches();
-  void take_snapshot(std::uint64_t id, const client::snapshot_request& r);
-  template <class Body>
-  void reply_at_once(std::uint64_t id, const Body& body) {
-    const std::size_t before = out().size();
-    client::encode_reply(out(), id, body);
-    the_service().holds(out().size() - before);
-  }
   void bad(const std::string& why);
 
-  const helpers helpers_;
-  std::string token_;        ///< from the last hello that had one
-  node::credentials_ref by_; ///< the caller
-  const std::shared_ptr<watch_waits> waits_;
+  direct_replies replies_;
+  admin_requests admin_;
+  diagnostic_requests diagnostics_;
+  watch_requests watches_;
+  request_router router_;
   wire::frame_reader reader_;
   std::size_t frame_bytes_ = 0;    ///< size of the large frame that is being read
   coro::time_point listens_since_; ///< since when the session waits for the rest of a large frame

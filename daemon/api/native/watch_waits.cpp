@@ -101,13 +101,19 @@ class watch_waits::wait final : public node::watch_client {
   bool answered_ = false;
 };
 
-watch_waits::watch_waits(service& asks)
-    : service_(asks) {}
+watch_waits::watch_waits(service& s)
+    : service_(s) {}
 
 watch_waits::~watch_waits() = default;
 
 void watch_waits::begin(node::group& g, const node::reply_to& to, const node::credentials_ref& by,
                         client::watch_request w) {
+  if (g.state().is_witness())
+    return service_.reply(g, to, [&](wire::byte_buffer& b) {
+      client::encode_reply(b, to.id,
+                           client::client_error{.code = wire::request_errc::refused,
+                                                .text = "this node is a witness, which holds no data to watch"});
+    });
   const bool asks_where = !w.start.at;
   if (asks_where) w.start = {g.state().store().current().next()};
   waits_.push_front(std::make_unique<wait>(shared_from_this(), g, to, by, w.start));

@@ -15,7 +15,7 @@ namespace quorumd::api {
 /// time is up. Belongs to the group's loop. It may outlive the session for a moment.
 class watch_waits : public std::enable_shared_from_this<watch_waits> {
  public:
-  explicit watch_waits(service& asks);
+  explicit watch_waits(service& s);
   watch_waits(const watch_waits&) = delete;
   watch_waits& operator=(const watch_waits&) = delete;
   ~watch_waits();

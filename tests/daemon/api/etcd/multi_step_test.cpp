@@ -1,4 +1,4 @@
-#include "daemon/api/etcd/recipe.hpp"
+#include "daemon/api/etcd/multi_step_call.hpp"
 #include "tests/daemon/api/etcd/grpc_client.hpp"
 #include "tests/daemon/api/port_client.hpp"
 #include "tests/daemon/fixture/node_rig.hpp"
@@ -191,7 +191,8 @@ TEST_CASE("etcd lock and election: a call that cannot watch those before it ends
   c.set_name("n");
   c.set_lease(0x4e);
   for (const google::protobuf::MessageLite* m : std::initializer_list<const google::protobuf::MessageLite*>{&l, &c}) {
-    const std::size_t held = api::etcd::recipe::bytes_of(m->ByteSizeLong()) + call_and_stream + less_than_a_watch;
+    const std::size_t held =
+        api::etcd::multi_step_call::bytes_of(m->ByteSizeLong()) + call_and_stream + less_than_a_watch;
     multi_step_rig r({.loops = 1, .clients = {.watches_bytes_max = held}});
     REQUIRE(r.client.wait(r.lock("n", 0x4d)).ok());
     const auto refused = r.client.wait(r.client.begin(m == &l ? lock_path : campaign_path, grpc_client::framed(*m)));

@@ -14,6 +14,7 @@
 #include <thread>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 using namespace quorumd;
 using namespace quorumd::testing;
@@ -38,16 +39,18 @@ class bare_connection final : private api::service::protocol, private api::etcd:
   [[nodiscard]] api::shared_memory& memory() { return memory_; }
   [[nodiscard]] api::etcd::open_calls& calls() { return calls_; }
 
-  void range(std::int32_t id, const pb::RangeRequest& r) {
+  /// Begins a call with one message. `whole`: the request ends there.
+  void ask(std::int32_t id, api::etcd::method what, const google::protobuf::MessageLite& m, bool whole = true) {
     service_.read_at(service_.loop().now());
-    calls_.begin(id).what = api::etcd::method::range;
+    calls_.begin(id).what = what;
     unsent_[id] = 0;
-    const std::string message = grpc_client::framed(r);
+    const std::string message = grpc_client::framed(m);
     calls_.data(id, std::as_bytes(std::span(message)));
-    calls_.whole(id);
+    if (whole) calls_.whole(id);
     calls_.end_of_read();
     service_.submit();
   }
+  void range(std::int32_t id, const pb::RangeRequest& r) { ask(id, api::etcd::method::range, r); }
   /// Everything that the connection has of the answer leaves, and the next page is requested.
   void send(std::int32_t id) {
     calls_.left(id, std::exchange(unsent_[id], 0));
@@ -56,6 +59,8 @@ class bare_connection final : private api::service::protocol, private api::etcd:
   }
   [[nodiscard]] std::size_t unsent(std::int32_t id) { return unsent_[id]; }
   [[nodiscard]] const std::optional<grpc_status>& cut_off_with() const { return cut_off_with_; }
+  /// Each end that the call got.
+  [[nodiscard]] const std::vector<grpc_status>& ends(std::int32_t id) { return ends_[id]; }
 
  private:
   void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::reply>& r) override {
@@ -83,7 +88,7 @@ class bare_connection final : private api::service::protocol, private api::etcd:
   [[nodiscard]] bool is_open(std::int32_t id) const override { return unsent_.contains(id); }
   void answer(std::int32_t id, std::span<const std::byte> message) override { unsent_[id] += message.size(); }
   void add(std::int32_t id, std::span<const std::byte> piece) override { unsent_[id] += piece.size(); }
-  void end(std::int32_t, const grpc_status&) override {}
+  void end(std::int32_t id, const grpc_status& s) override { ends_[id].push_back(s); }
   void cut_off(std::int32_t, const grpc_status& s) override { cut_off_with_ = s; }
   void no_place() override {}
   void run(coro::task<void>) override {}
@@ -96,6 +101,7 @@ class bare_connection final : private api::service::protocol, private api::etcd:
   api::service service_;
   api::etcd::open_calls calls_;
   std::map<std::int32_t, std::size_t> unsent_;
+  std::map<std::int32_t, std::vector<grpc_status>> ends_;
   std::optional<grpc_status> cut_off_with_;
 };
 
@@ -177,17 +183,60 @@ TEST_CASE("open calls: a list whose client has left keeps no revision") {
   bare_rig r;
   const revision then = r.current();
   r.on_loop([&] {
-    api::service& asks = r.connection->the_service();
-    leaves_now = &asks;
+    api::service& service = r.connection->the_service();
+    leaves_now = &service;
     const auto measure = [](const kv::key_value_view& v) {
       leaves_now->client_gone();
       return v.key.size() + v.value.size();
     };
-    asks.read_at(asks.loop().now());
-    asks.list(1, 0, asks.limits({}), {}, {.request = {.key = "k", .range_end = "l"}, .serializable = true},
-              {.measure = measure});
-    asks.submit();
+    service.read_at(service.loop().now());
+    service.list(1, 0, service.limits({}), {}, {.request = {.key = "k", .range_end = "l"}, .serializable = true},
+                 {.measure = measure});
+    service.submit();
   });
   REQUIRE(comes_true([&] { return r.on_loop([&] { return r.connection->the_service().idle(); }); }));
   CHECK_FALSE(r.outlives_compaction(then));
+}
+
+TEST_CASE("open calls: a node that stops refuses the calls that wait for their turn, and answers those under way") {
+  using api::etcd::method;
+  constexpr std::int32_t under_way = 1;
+  constexpr std::int32_t watch = 3;
+  constexpr std::int32_t waiting_put = 5;
+  constexpr std::int32_t waiting_renewal = 7;
+  constexpr std::int32_t given_up = 9;
+  bare_rig r;
+  const revision before = r.current();
+  r.on_loop([&] {
+    bare_connection& c = *r.connection;
+    c.ask(under_way, method::put, put_request("early", "1"));
+    const std::size_t unread = c.the_service().options().queue_bytes_max;
+    c.the_service().holds(unread); // the client has no room, so further messages wait
+    c.ask(watch, method::watch, pb::WatchRequest(), false);
+    c.ask(waiting_put, method::put, put_request("late", "1"));
+    c.ask(waiting_renewal, method::lease_keep_alive, pb::LeaseKeepAliveRequest(), false);
+    c.ask(given_up, method::put, put_request("never", "1"));
+    c.calls().closed(given_up);
+    CHECK_FALSE(c.calls().settled());
+    CHECK(c.ends(waiting_put).empty());
+
+    c.calls().stop();
+    CHECK(c.calls().settled());
+    CHECK(c.ends(waiting_put).size() == 1);
+    CHECK(c.ends(waiting_renewal).size() == 1);
+    c.the_service().left(unread);
+    c.send(waiting_put); // a call that still waited would be passed on now
+  });
+  REQUIRE(comes_true([&] { return r.on_loop([&] { return r.connection->the_service().idle(); }); }));
+  const auto ends = [&](std::int32_t id) { return r.on_loop([&] { return r.connection->ends(id); }); };
+  for (const std::int32_t id : {watch, waiting_put, waiting_renewal}) {
+    CAPTURE(id);
+    REQUIRE(ends(id).size() == 1);
+    CHECK(ends(id).front().code == grpc_code::unavailable);
+    CHECK(ends(id).front().text == "etcdserver: server stopped");
+  }
+  REQUIRE(ends(under_way).size() == 1);
+  CHECK(ends(under_way).front().code == grpc_code::ok);
+  CHECK(ends(given_up).empty());
+  CHECK(r.current() == before.next());
 }

@@ -10,49 +10,49 @@ namespace quorumd::api {
 // The right that each request of quorumd's own protocol needs. Commands and reads of keys are decided by their
 // contents. A new request does not compile without a decision.
 
-[[nodiscard]] constexpr kv::errand errand_of(const client::client_hello&) {
+[[nodiscard]] constexpr kv::errand required_right(const client::client_hello&) {
   return kv::errand::log_in;
 }
-[[nodiscard]] constexpr kv::errand errand_of(const client::password_request&) {
+[[nodiscard]] constexpr kv::errand required_right(const client::password_request&) {
   return kv::errand::log_in;
 }
-[[nodiscard]] constexpr kv::errand errand_of(const client::health_request&) {
+[[nodiscard]] constexpr kv::errand required_right(const client::health_request&) {
   return kv::errand::see_health;
 }
-[[nodiscard]] constexpr kv::errand errand_of(const client::metrics_request&) {
+[[nodiscard]] constexpr kv::errand required_right(const client::metrics_request&) {
   return kv::errand::see_health;
 }
-[[nodiscard]] constexpr kv::errand errand_of(const client::status_request&) {
+[[nodiscard]] constexpr kv::errand required_right(const client::status_request&) {
   return kv::errand::see_cluster;
 }
-[[nodiscard]] constexpr kv::errand errand_of(const client::members_request&) {
+[[nodiscard]] constexpr kv::errand required_right(const client::members_request&) {
   return kv::errand::see_cluster;
 }
-[[nodiscard]] constexpr kv::errand errand_of(const client::member_change&) {
+[[nodiscard]] constexpr kv::errand required_right(const client::member_change&) {
   return kv::errand::change_cluster;
 }
-[[nodiscard]] constexpr kv::errand errand_of(const client::leader_transfer&) {
+[[nodiscard]] constexpr kv::errand required_right(const client::leader_transfer&) {
   return kv::errand::change_cluster;
 }
-[[nodiscard]] constexpr kv::errand errand_of(const client::join_request&) {
+[[nodiscard]] constexpr kv::errand required_right(const client::join_request&) {
   return kv::errand::join_cluster;
 }
-[[nodiscard]] constexpr kv::errand errand_of(const client::snapshot_request&) {
+[[nodiscard]] constexpr kv::errand required_right(const client::snapshot_request&) {
   return kv::errand::copy_state;
 }
 /// Only the admin socket takes one.
-[[nodiscard]] constexpr kv::errand errand_of(const client::profile_request&) {
+[[nodiscard]] constexpr kv::errand required_right(const client::profile_request&) {
   return kv::errand::maintain;
 }
 /// The answer names other clients and their ranges.
-[[nodiscard]] constexpr kv::errand errand_of(const client::watchers_request&) {
+[[nodiscard]] constexpr kv::errand required_right(const client::watchers_request&) {
   return kv::errand::inspect;
 }
-[[nodiscard]] constexpr kv::errand errand_of(const client::invitation_request&) {
+[[nodiscard]] constexpr kv::errand required_right(const client::invitation_request&) {
   return kv::errand::change_cluster;
 }
 /// The watch itself is a read of its keys.
-[[nodiscard]] constexpr kv::errand errand_of(const client::watch_request&) {
+[[nodiscard]] constexpr kv::errand required_right(const client::watch_request&) {
   return kv::errand::open_stream;
 }
 
@@ -68,7 +68,7 @@ struct all_decided<std::variant<Bodies...>> {
     if constexpr (std::is_same_v<Body, kv::command> || std::is_same_v<Body, client::range_read>)
       return true;
     else
-      return requires(const Body& b) { errand_of(b); };
+      return requires(const Body& b) { required_right(b); };
   }
   static constexpr bool value = (decided<Bodies>() && ...);
 };

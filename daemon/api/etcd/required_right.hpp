@@ -9,7 +9,7 @@ namespace quorumd::api::etcd {
 
 /// The right that a method needs. Empty: the call becomes commands and reads of keys, and each of them is decided by
 /// its contents. The switch has no default, so a new method does not compile without a decision.
-[[nodiscard]] constexpr std::optional<kv::errand> errand_of(method m) {
+[[nodiscard]] constexpr std::optional<kv::errand> required_right(method m) {
   switch (m) {
   case method::none:
   case method::range:

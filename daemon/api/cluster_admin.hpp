@@ -1,0 +1,87 @@
+#pragma once
+
+#include "daemon/api/auth/invitations.hpp"
+#include "daemon/api/group_reply.hpp"
+#include "daemon/api/service.hpp"
+#include "daemon/client/protocol.hpp"
+#include "daemon/node/group.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace quorumd::api {
+
+/// Carries out one caller's requests about this member and its cluster, for every protocol. The protocols only
+/// translate requests and answers. The caller's right was checked before (ask_admin()). Belongs to the group's loop.
+class cluster_admin {
+ public:
+  /// An alarm lasts as long as its cause.
+  struct alarm {
+    enum class cause : std::uint8_t { no_space, corrupt };
+    node_id member;
+    cause why;
+  };
+  struct state_hashes {
+    std::uint64_t content = 0; ///< see kv::store::content_hash()
+    std::uint64_t keys = 0;    ///< see kv::store::keys_hash()
+    revision current;
+    revision compacted;
+  };
+  /// A follower passes a change of the members to the leader, or refuses it.
+  enum class at_follower : std::uint8_t { forward, refuse };
+  enum class invited : std::uint8_t { kept, at_witness, too_many };
+
+  cluster_admin(node::group& g, node::credentials_ref by)
+      : group_(g)
+      , by_(std::move(by)) {}
+
+  /// The newest configuration, which may be uncommitted.
+  [[nodiscard]] client::members_reply members() const;
+  [[nodiscard]] client::members_reply applied_members() const;
+  /// Nothing: the newest configuration has no member with this id.
+  [[nodiscard]] std::optional<client::member_row> member(node_id id) const;
+  void change_members(const client::member_change& c, at_follower how, coro::time_point deadline,
+                      node::member_admin::receiver done) const;
+  [[nodiscard]] node::member_answer join(const client::join_request& r) const;
+  [[nodiscard]] invited invite(invitations& all, const client::invitation_request& r) const;
+
+  [[nodiscard]] bool is_leader() const;
+  /// The leader's client address. Empty if this member leads, or the address is unknown.
+  [[nodiscard]] std::string_view leader_address() const;
+  void transfer_leadership(const client::leader_transfer& t, coro::time_point deadline,
+                           node::member_admin::receiver done) const;
+
+  /// A status has hashes only if the caller may see them.
+  [[nodiscard]] client::status_row own_status() const;
+  void collect_status(node::status_collector::receiver done) const;
+  /// This member's lack of space comes first, then the corrupt members by id.
+  [[nodiscard]] std::vector<alarm> alarms() const;
+  /// Nothing: this member is a witness.
+  [[nodiscard]] std::optional<state_hashes> hashes() const;
+  [[nodiscard]] client::watchers_reply watchers(std::string_view key) const;
+
+  /// Opens a snapshot, which the audit log records, or reads a piece of an open one.
+  void read_snapshot(const client::snapshot_request& r, node::snapshot_copies::format f,
+                     node::snapshot_copies::receiver done) const;
+
+ private:
+  void hide_hashes(client::status_row& row) const;
+
+  node::group& group_;
+  node::credentials_ref by_;
+};
+
+/// Calls `ask(cluster_admin, group_reply)` on the group's loop, if the caller has the right. For the other arguments
+/// see service::call(). Call it on the connection's loop.
+template <class Ask>
+void ask_admin(service& s, std::uint64_t id, std::size_t held, bool urgent, const service::access& a, Ask ask) {
+  s.call(id, 0, held, urgent, a, [&s, by = a.by, ask = std::move(ask)](node::group& g, const node::reply_to& to) {
+    ask(cluster_admin(g, by), group_reply(s, g, to));
+  });
+}
+
+} // namespace quorumd::api

@@ -1,0 +1,34 @@
+#pragma once
+
+#include "daemon/api/etcd/responses.hpp"
+#include "daemon/kv/result.hpp"
+#include "daemon/node/node.hpp"
+#include "daemon/node/requests/request.hpp"
+#include "wire/byte_buffer.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+namespace quorumd::api::etcd {
+
+/// Stages the group's answers for one connection (staging.hpp). It knows a call only by the slot of its reply_to.
+/// Belongs to the group's loop.
+class answer_encoder {
+ public:
+  explicit answer_encoder(node::node& n)
+      : node_(n) {}
+
+  // See service::protocol.
+  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::reply>& r);
+  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r);
+  static void encode(wire::byte_buffer& out, const node::reply_to& to, node::request_errc why, std::string_view text);
+
+ private:
+  void complete(wire::byte_buffer& out, const node::reply_to& to, std::size_t record, std::uint64_t bytes);
+
+  node::node& node_;
+  response_writer responses_;
+};
+
+} // namespace quorumd::api::etcd

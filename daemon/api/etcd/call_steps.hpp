@@ -1,0 +1,81 @@
+#pragma once
+
+#include "coro/event.hpp"
+#include "coro/task.hpp"
+#include "daemon/api/etcd/call_request.hpp"
+#include "daemon/api/etcd/carrier.hpp"
+#include "daemon/api/etcd/grpc_status.hpp"
+#include "daemon/api/service.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace google::protobuf {
+class MessageLite;
+}
+
+namespace quorumd::api::etcd {
+
+/// Lets the coroutine of a multi-step call send one request at a time, wait, and answer its client. Each wait returns
+/// false if the call is over, and the coroutine must then return. Belongs to the connection's loop.
+class call_steps {
+ public:
+  explicit call_steps(const call_request& r);
+
+  [[nodiscard]] service& the_service() const { return service_; }
+  [[nodiscard]] std::int32_t id() const { return id_; }
+  [[nodiscard]] const node::credentials_ref& caller() const { return caller_; }
+
+  // Each of these begins a step.
+  void write(const kv::command& c);
+  void read(const kv::range_request& r);
+  /// See service::limits() for `patience`.
+  void check_health(std::chrono::milliseconds patience = {});
+  /// Begins a step whose request the caller passes on itself, with the call's id.
+  void expect_answer() { answer_.reset(); }
+
+  [[nodiscard]] coro::task<bool> answered();
+  /// The same, and parses the answer.
+  [[nodiscard]] coro::task<bool> answered(google::protobuf::MessageLite& into);
+  /// The answer of the last step, with its prefix. The caller may move it.
+  [[nodiscard]] std::string& answer() { return *answer_; }
+  /// Waits until the client has read enough answers.
+  [[nodiscard]] coro::task<bool> room();
+  /// Waits at least so long, until the next wake().
+  [[nodiscard]] coro::task<bool> pause(coro::duration so_long);
+  /// Waits for wake(), an answer, or the end of the call.
+  [[nodiscard]] coro::task<void> woken() { return changed_.wait(); }
+
+  /// Sends the client a message.
+  void say(const google::protobuf::MessageLite& m);
+  /// Sends the last message, and ends the call.
+  void finish(const google::protobuf::MessageLite& m);
+  /// Only the first failure counts. The client gets it with send_failure().
+  void fail(const grpc_status& s);
+  void send_failure();
+  [[nodiscard]] bool over() const { return cancelled_ || failed_; }
+
+  // For the code around the coroutine.
+  void take_answer(std::string_view bytes);
+  void cancel();
+  void wake() { changed_.set(); }
+
+ private:
+  [[nodiscard]] std::uint64_t number() const { return static_cast<std::uint64_t>(id_); }
+  void begin_step();
+
+  service& service_;
+  carrier& carrier_;
+  const std::int32_t id_;
+  const node::credentials_ref caller_;
+
+  coro::event changed_;
+  std::optional<std::string> answer_;
+  std::optional<grpc_status> failed_;
+  bool cancelled_ = false;
+};
+
+} // namespace quorumd::api::etcd

@@ -1,0 +1,134 @@
+#include "daemon/api/etcd/maintenance_calls.hpp"
+
+#include "daemon/api/etcd/admin_call.hpp"
+#include "daemon/api/etcd/downgrade.hpp"
+
+#include "rpc.pb.h"
+
+#include <cstdint>
+#include <string>
+
+namespace quorumd::api::etcd {
+namespace {
+
+namespace pb = etcdserverpb;
+
+// --- on the group's loop ---
+pb::AlarmType type_of(const cluster_admin::alarm& a) {
+  return a.why == cluster_admin::alarm::cause::no_space ? pb::NOSPACE : pb::CORRUPT;
+}
+
+void report_status(const cluster_admin& admin, const group_reply& reply) {
+  auto r = response_for<pb::StatusResponse>(reply);
+  const client::status_row row = admin.own_status();
+  r.set_version(reply.options().etcd.version);
+  r.set_dbsize(static_cast<std::int64_t>(row.store_bytes));
+  r.set_dbsizeinuse(static_cast<std::int64_t>(row.store_bytes - row.history_bytes));
+  r.set_leader(row.leader.value());
+  r.set_raftindex(row.commit.value());
+  r.set_raftterm(row.term.value());
+  r.set_raftappliedindex(row.applied.value());
+  if (const auto self = admin.member(row.id)) r.set_islearner(self->role == client::member_role::learner);
+  if (row.leader == node_id()) r.add_errors("etcdserver: no leader");
+  for (const cluster_admin::alarm& a : admin.alarms())
+    r.add_errors("memberID:" + std::to_string(a.member.value()) + " alarm:" + pb::AlarmType_Name(type_of(a)) + " ");
+  send_response(reply, r);
+}
+
+void report_alarms(const cluster_admin& admin, const group_reply& reply) {
+  auto r = response_for<pb::AlarmResponse>(reply);
+  if (reply.options().etcd.before_3_5()) r.clear_header();
+  for (const cluster_admin::alarm& a : admin.alarms()) {
+    pb::AlarmMember& raised = *r.add_alarms();
+    raised.set_memberid(a.member.value());
+    raised.set_alarm(type_of(a));
+  }
+  send_response(reply, r);
+}
+
+/// etcd's hashes have only 32 bits.
+std::uint32_t short_hash(std::uint64_t h) {
+  return static_cast<std::uint32_t>(h ^ h >> 32);
+}
+
+grpc_status witness_has_no_hash() {
+  return {grpc_code::failed_precondition, "etcdserver: this member is a witness, which holds no data to hash"};
+}
+
+void report_hash(const cluster_admin& admin, const group_reply& reply) {
+  const auto hashes = admin.hashes();
+  if (!hashes) return send_status(reply, witness_has_no_hash());
+  auto r = response_for<pb::HashResponse>(reply);
+  r.set_hash(short_hash(hashes->content));
+  send_response(reply, r);
+}
+
+/// The hash of the keys at the current revision. Members at the same revision have the same hash.
+void report_keys_hash(const cluster_admin& admin, const group_reply& reply, std::int64_t at) {
+  const auto hashes = admin.hashes();
+  if (!hashes) return send_status(reply, witness_has_no_hash());
+  const auto now = static_cast<std::int64_t>(hashes->current.value());
+  if (at > now) return send_status(reply, status_of(kv::error(kv::errc::future_revision, hashes->current)));
+  if (at > 0 && at < now)
+    return send_status(reply, {grpc_code::out_of_range, "etcdserver: only the current revision has a hash"});
+  auto r = response_for<pb::HashKVResponse>(reply);
+  r.set_hash(short_hash(hashes->keys));
+  r.set_compact_revision(hashes->compacted ? static_cast<std::int64_t>(hashes->compacted.value()) : -1);
+  r.set_hash_revision(now);
+  send_response(reply, r);
+}
+
+/// Only the leader can hand over its leadership.
+void move_leader(const cluster_admin& admin, const group_reply& reply, node_id target, coro::time_point deadline) {
+  if (!admin.is_leader()) return send_status(reply, {grpc_code::failed_precondition, "etcdserver: not leader"});
+  const auto row = admin.member(target);
+  if (!row || row->role != client::member_role::voter)
+    return send_status(reply, {grpc_code::failed_precondition, "etcdserver: bad leader transferee"});
+  admin.transfer_leadership({row->name}, deadline, [reply](const node::member_answer& a) {
+    if (a.error != wire::request_errc::none) return send_status(reply, status_of(a.error, a.text));
+    send_response(reply, pb::MoveLeaderResponse()); // without a header, as in etcd
+  });
+}
+
+/// Memory is never fragmented, so there is nothing to do.
+void defragment(const cluster_admin&, const group_reply& reply) {
+  send_response(reply, pb::DefragmentResponse()); // without a header, as in etcd
+}
+
+} // namespace
+
+void serve_maintenance(const call_request& r) {
+  const service::access a = access_of(r);
+  switch (r.head().what) {
+  case method::status:
+    return answer_in_group(r, a, report_status);
+  case method::alarm:
+    return r.parse<pb::AlarmRequest>([&](const auto& m) {
+      const bool lists = m.action() == pb::AlarmRequest::GET;
+      answer_in_group(r, {.by = a.by, .what = lists ? a.what : kv::errand::change_cluster}, report_alarms);
+    });
+  case method::hash:
+    return answer_in_group(r, a, report_hash);
+  case method::hash_kv:
+    return r.parse<pb::HashKVRequest>([&](const auto& m) {
+      answer_in_group(
+          r, a, [at = m.revision()](const auto& admin, const auto& reply) { report_keys_hash(admin, reply, at); });
+    });
+  case method::move_leader:
+    return r.parse<pb::MoveLeaderRequest>([&](const auto& m) {
+      answer_in_group(r, a, [to = node_id(m.targetid()), until = r.until()](const auto& admin, const auto& reply) {
+        move_leader(admin, reply, to, until.deadline);
+      });
+    });
+  case method::downgrade:
+    return r.parse<pb::DowngradeRequest>([&](const auto& m) {
+      answer_in_group(r, a, [why = downgrade_refusal(m.action(), m.version())](const auto&, const auto& reply) {
+        send_status(reply, why);
+      });
+    });
+  default:
+    return answer_in_group(r, a, defragment);
+  }
+}
+
+} // namespace quorumd::api::etcd

@@ -1,0 +1,129 @@
+#include "daemon/api/native/admin_requests.hpp"
+
+#include "daemon/api/cluster_admin.hpp"
+#include "daemon/api/native/required_right.hpp"
+#include "wire/tls/invitation.hpp"
+
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace quorumd::api {
+namespace {
+
+// The memory that a request takes until it is answered, for texts of usual length.
+constexpr std::size_t status_row_bytes = 2048;
+constexpr std::size_t member_row_bytes = 1024;
+constexpr std::size_t watchers_bytes = 512;
+
+// --- on the group's loop ---
+template <class Body>
+void send_body(const group_reply& reply, const Body& body) {
+  reply.send([&](wire::byte_buffer& b) { client::encode_reply(b, reply.id(), body); });
+}
+
+void send_error(const group_reply& reply, wire::request_errc why, std::string_view text, std::string_view leader = {}) {
+  send_body(reply, client::client_error{.code = why, .text = text, .leader = leader, .store = {}});
+}
+
+node::member_admin::receiver members_sender(const cluster_admin& admin, const group_reply& reply) {
+  return [admin, reply](const node::member_answer& a) {
+    if (a.error == wire::request_errc::none) return send_body(reply, a.reply);
+    const bool elsewhere = a.error == wire::request_errc::not_leader;
+    send_error(reply, a.error, a.text, elsewhere ? admin.leader_address() : std::string_view());
+  };
+}
+
+void send_status_rows(const cluster_admin& admin, const group_reply& reply, bool all) {
+  const auto send = [reply](const std::vector<client::status_row>& rows) {
+    send_body(reply, client::status_reply{.rows = rows});
+  };
+  if (all)
+    admin.collect_status(send);
+  else
+    send({admin.own_status()});
+}
+
+void keep_invitation(const cluster_admin& admin, const group_reply& reply, invitations& all,
+                     const client::invitation_request& r) {
+  switch (admin.invite(all, r)) {
+  case cluster_admin::invited::kept:
+    return send_body(reply, client::invitation_reply{reply.node().self().client_address, all.terms()});
+  case cluster_admin::invited::at_witness:
+    return send_error(reply, wire::request_errc::refused, "this node is a witness. Ask another member");
+  case cluster_admin::invited::too_many:
+    return send_error(reply, wire::request_errc::refused, "too many invitations wait at this node");
+  }
+}
+
+void send_snapshot_piece(const cluster_admin& admin, const group_reply& reply, const client::snapshot_request& r) {
+  // A client that requests many pieces and reads none gets this error, and no memory for them.
+  if (!reply.has_room())
+    return send_error(reply, wire::request_errc::overloaded, "read the requested pieces before you ask for more");
+  admin.read_snapshot(r, node::snapshot_copies::format::own, [reply](const node::snapshot_answer& a) {
+    if (a.error == wire::request_errc::none)
+      send_body(reply, a.reply);
+    else
+      send_error(reply, a.error, a.text);
+  });
+}
+
+} // namespace
+
+template <class Ask>
+void admin_requests::ask_for_rows(const request_head& h, kv::errand right, std::size_t row_bytes, Ask ask) {
+  ask_admin(service_, h.id, service_.node().members().size() * row_bytes, true, {h.by, right}, std::move(ask));
+}
+
+void admin_requests::take(const request_head& h, const client::status_request& r) {
+  ask_for_rows(h, required_right(r), status_row_bytes,
+               [all = r.all](const auto& admin, const auto& reply) { send_status_rows(admin, reply, all); });
+}
+
+void admin_requests::take(const request_head& h, const client::members_request& r) {
+  ask_for_rows(h, required_right(r), member_row_bytes,
+               [](const auto& admin, const auto& reply) { send_body(reply, admin.members()); });
+}
+
+void admin_requests::take(const request_head& h, const client::member_change& r) {
+  // A user of the admin socket cannot ask the leader instead: its port may want a certificate or a user.
+  const auto how = service_.options().admin ? cluster_admin::at_follower::forward : cluster_admin::at_follower::refuse;
+  ask_for_rows(h, required_right(r), member_row_bytes,
+               [r, how, until = h.deadline](const auto& admin, const auto& reply) {
+                 admin.change_members(r, how, until, members_sender(admin, reply));
+               });
+}
+
+void admin_requests::take(const request_head& h, const client::leader_transfer& r) {
+  ask_for_rows(h, required_right(r), member_row_bytes, [r, until = h.deadline](const auto& admin, const auto& reply) {
+    admin.transfer_leadership(r, until, members_sender(admin, reply));
+  });
+}
+
+void admin_requests::take(const request_head& h, const client::join_request& r) {
+  ask_for_rows(h, required_right(r), member_row_bytes,
+               [r](const auto& admin, const auto& reply) { members_sender(admin, reply)(admin.join(r)); });
+}
+
+void admin_requests::take(const request_head& h, const client::invitation_request& r) {
+  if (r.id.size() != tls::invitation_proof_bytes || r.sealed.size() > tls::invitation_bytes_max ||
+      r.name.size() > client::member_name_max)
+    return replies_.refuse(h.id, wire::request_errc::invalid,
+                           "the invitation is malformed, or its certificates are too large");
+  ask_admin(service_, h.id, r.sealed.size(), false, {h.by, required_right(r)},
+            [r, &all = invited_](const auto& admin, const auto& reply) { keep_invitation(admin, reply, all, r); });
+}
+
+void admin_requests::take(const request_head& h, const client::snapshot_request& r) {
+  ask_admin(service_, h.id, 0, false, {h.by, required_right(r)},
+            [r](const auto& admin, const auto& reply) { send_snapshot_piece(admin, reply, r); });
+}
+
+void admin_requests::take(const request_head& h, const client::watchers_request& r) {
+  ask_admin(
+      service_, h.id, r.key.size() + watchers_bytes, false, {h.by, required_right(r)},
+      [key = std::string(r.key)](const auto& admin, const auto& reply) { send_body(reply, admin.watchers(key)); });
+}
+
+} // namespace quorumd::api

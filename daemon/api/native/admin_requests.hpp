@@ -1,0 +1,47 @@
+#pragma once
+
+#include "daemon/api/auth/invitations.hpp"
+#include "daemon/api/native/direct_replies.hpp"
+#include "daemon/api/service.hpp"
+#include "daemon/client/protocol.hpp"
+
+#include <cstddef>
+#include <cstdint>
+
+namespace quorumd::api {
+
+/// Translates requests of quorumd's own protocol for cluster_admin, and its answers into replies. Belongs to the
+/// connection's loop.
+class admin_requests {
+ public:
+  struct request_head {
+    std::uint64_t id = 0;
+    node::credentials_ref by;
+    coro::time_point deadline;
+  };
+
+  admin_requests(service& s, direct_replies& replies, invitations& invited)
+      : service_(s)
+      , replies_(replies)
+      , invited_(invited) {}
+
+  void take(const request_head& h, const client::status_request& r);
+  void take(const request_head& h, const client::members_request& r);
+  void take(const request_head& h, const client::member_change& r);
+  void take(const request_head& h, const client::leader_transfer& r);
+  void take(const request_head& h, const client::join_request& r);
+  void take(const request_head& h, const client::invitation_request& r);
+  void take(const request_head& h, const client::snapshot_request& r);
+  void take(const request_head& h, const client::watchers_request& r);
+
+ private:
+  /// The answer has a row of `row_bytes` for each member.
+  template <class Ask>
+  void ask_for_rows(const request_head& h, kv::errand right, std::size_t row_bytes, Ask ask);
+
+  service& service_;
+  direct_replies& replies_;
+  invitations& invited_;
+};
+
+} // namespace quorumd::api
