@@ -15,28 +15,28 @@ http_connection::http_connection(const service::parts& p, std::unique_ptr<coro::
                                  observer& watcher, const helpers& h, const etcd_gateway::factory& make_gateway,
                                  std::span<const std::byte> begun)
     : connection(p, std::move(s), o, watcher)
-    , gateway_(make_gateway(asks(), *this))
+    , gateway_(make_gateway(the_service(), *this))
     , reader_(p.loop, gateway_->text_bytes_max())
-    , exchange_(asks(), out(), *this)
+    , exchange_(the_service(), out(), *this)
     , calls_(reader_, exchange_, *gateway_)
-    , health_(asks(), exchange_, *gateway_)
-    , metrics_(asks(), exchange_, *gateway_, h.reports)
-    , pprof_(asks(), exchange_, h.profiles)
-    , router_(asks().options(), exchange_, *gateway_,
+    , health_(the_service(), exchange_, *gateway_)
+    , metrics_(the_service(), exchange_, *gateway_, h.reports)
+    , pprof_(the_service(), exchange_, h.profiles)
+    , router_(the_service().options(), exchange_, *gateway_,
               {.calls = calls_, .health = health_, .metrics = metrics_, .pprof = pprof_}) {
-  asks().read_at(since());
+  the_service().read_at(since());
   reader_.input().append(begun);
 }
 
 coro::task<bool> http_connection::read_once() {
   // While a client's answers or requests take all its memory, nothing more is read from it.
-  if ((exchange_.is_pending() && !lasts()) || !asks().may_ask()) {
+  if ((exchange_.is_pending() && !lasts()) || !the_service().may_ask()) {
     co_await exchange_.may_read().wait();
     co_return true;
   }
   if (std::exchange(pipelined_, false)) {
     const bool good = take_input();
-    asks().submit();
+    the_service().submit();
     co_return good;
   }
   if (!wants_input()) co_return false;
@@ -144,7 +144,7 @@ std::size_t http_connection::take_from(service&) {
 }
 
 void http_connection::take_left() {
-  if (asks().may_ask()) exchange_.may_read().set();
+  if (the_service().may_ask()) exchange_.may_read().set();
   gateway_->resume();
 }
 
@@ -185,7 +185,7 @@ void http_connection::drop_replies() {
 
 std::string http_connection::complaint(coro::time_point now) {
   gateway_->look_after(now);
-  const bool late = now - reader_.waiting_since() >= asks().options().handshake_timeout;
+  const bool late = now - reader_.waiting_since() >= the_service().options().handshake_timeout;
   const bool incomplete = lasts() ? calls_.takes_more() && gateway_->has_incomplete_object()
                                   : reader_.has_begun() && !exchange_.is_pending();
   if (late && incomplete) return "it did not complete a request in time";
