@@ -39,7 +39,7 @@ def write(content):
 class Certificate:
     """`file` has the certificate, its issuers below the root, and its key."""
 
-    def __init__(self, names, issuer, *extensions, digest=hashes.SHA256(), shows_issuers=True, key=None):
+    def __init__(self, names, issuer, *extensions, digest=hashes.SHA256(), shows_issuers=True, key=None, ends=NOW + DAY):
         self.key = key or ec.generate_private_key(ec.SECP256R1())
         self.name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, n) for n in names.split("/")])
         signer = issuer or self
@@ -47,7 +47,7 @@ class Certificate:
         made = x509.CertificateBuilder(signer.name, self.name, self.key.public_key(), self.serial)
         for extension in extensions:
             made = made.add_extension(extension, critical=False)
-        self.pem = made.not_valid_before(NOW - DAY).not_valid_after(NOW + DAY).sign(signer.key, digest).public_bytes(PEM)
+        self.pem = made.not_valid_before(NOW - DAY).not_valid_after(ends).sign(signer.key, digest).public_bytes(PEM)
         self.chain = self.pem + (issuer.chain if shows_issuers else b"") if issuer else b""
         key = self.key.private_bytes(PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
         self.file = write((self.chain or self.pem) + key)
@@ -82,7 +82,9 @@ CONSTRAINED = Certificate("constrained", ROOT, CA, x509.NameConstraints([x509.DN
 TWINS = [Certificate("twin", None, CA) for _ in range(2)]
 NARROW = Certificate("widened", None, CA, usages(Usage.CODE_SIGNING), x509.SubjectKeyIdentifier(b"1"))
 WIDENED = Certificate("widened", None, CA, x509.SubjectKeyIdentifier(b"2"), key=NARROW.key)
-TRUSTED = write(b"".join(c.pem for c in (ROOT, INTERMEDIATE, NO_CA, *TWINS, NARROW, WIDENED)))
+EXPIRED = Certificate("renewed", ROOT, CA, ends=NOW - DAY / 2)
+NAMESAKE = Certificate("namesake", None, CA)
+TRUSTED = write(b"".join(c.pem for c in (ROOT, INTERMEDIATE, NO_CA, *TWINS, NARROW, WIDENED, EXPIRED, NAMESAKE)))
 
 
 def chains(name):
@@ -98,6 +100,10 @@ def chains(name):
             None, [x509.DirectoryName(ROOT.name)], 7))),
         "a CA that was issued again with more usages": (True, Certificate(
             "a", WIDENED, name, x509.AuthorityKeyIdentifier(b"2", None, None))),
+        "an expired intermediate": (False, Certificate("a", EXPIRED, name)),
+        "its renewal, which is sent": (True, Certificate("a", Certificate("renewed", ROOT, CA, key=EXPIRED.key), name)),
+        "an intermediate with a trusted CA's name": (True, Certificate("a", Certificate("namesake", ROOT, CA), name)),
+        "a stranger's intermediate with that name": (False, Certificate("a", Certificate("namesake", HIDDEN_ROOT, CA), name)),
         "any usage": (True, Certificate("a", ROOT, name, usages(Usage.ANY_EXTENDED_KEY_USAGE))),
         "another usage": (False, Certificate("a", ROOT, name, usages(Usage.CODE_SIGNING))),
         "a CA for another usage": (False, Certificate("a", Certificate("b", ROOT, CA, usages(Usage.CODE_SIGNING)), name)),
@@ -202,6 +208,14 @@ class Servers(EtcdLikeTest):
         c = self.server(AS_ETCD, f"--client-crl-file={ROOT.revoke(upper)}", trusted=write(ROOT.pem + upper.pem + lower.pem))
         self.assertFalse(serves(c, Certificate("a", lower)))
         self.assertTrue(serves(c, Certificate("a", ROOT)))
+
+    def test_a_revoked_ca_that_was_issued_again_counts_in_any_order(self):
+        revoked = Certificate("again", ROOT, CA)
+        again = Certificate("again", ROOT, CA, key=revoked.key)
+        for cas, accepted in (((revoked, again), True), ((again, revoked), True), ((revoked,), False)):
+            c = self.server(AS_ETCD, f"--client-crl-file={ROOT.revoke(revoked)}",
+                            trusted=write(b"".join(ca.pem for ca in (ROOT, *cas))))
+            self.assertEqual(serves(c, Certificate("a", again, shows_issuers=False)), accepted)
 
     def test_a_revoked_ca_ends_open_connections(self):
         upper = Certificate("upper", ROOT, CA)

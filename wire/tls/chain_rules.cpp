@@ -43,41 +43,69 @@ int check_names(const context& own, X509* c, const std::string* host) {
   return own.is_allowed(c) ? X509_V_OK : X509_V_ERR_APPLICATION_VERIFICATION;
 }
 
-/// Finds the trusted CA that signed the certificate. OpenSSL's own search goes by key identifiers and tries no
-/// signature, so it fails with two CAs of one name, and with a CA that was renewed.
-int find_issuer(X509** issuer, X509_STORE_CTX* chain, X509* c) {
+/// Null while OpenSSL completes this end's own chain, which belongs to no connection.
+const context* context_of(const X509_STORE_CTX* chain) {
+  const auto* ssl = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  return ssl != nullptr ? static_cast<const context*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl))) : nullptr;
+}
+
+bool is_valid_now(const X509* c) {
+  return X509_cmp_current_time(X509_get0_notBefore(c)) < 0 && X509_cmp_current_time(X509_get0_notAfter(c)) > 0;
+}
+
+/// Finds the best trusted CA that signed the certificate. OpenSSL's own search goes by key identifiers and tries no
+/// signature, so it fails with two CAs of one name, and with a CA that was renewed. Without `verifies`, the caller
+/// checks the signature of a CA that is the only one of its name.
+certificate_ptr trusted_issuer(const context* own, X509_STORE_CTX* chain, X509* c, bool verifies) {
   STACK_OF(X509)* const named = X509_STORE_CTX_get1_certs(chain, X509_get_issuer_name(c));
   const int count = sk_X509_num(named);
-  *issuer = nullptr;
+  X509* issuer = nullptr;
   int best = -1;
   ERR_set_mark();
   for (int i = 0; i < count; ++i) {
     X509* const one = sk_X509_value(named, i);
     const bool fits = X509_check_issued(one, c) == X509_V_OK; // by its key identifier and its key's usage
-    const bool is_plain = count == 1 && fits;                 // its signature is verified later
+    const bool is_plain = count == 1 && fits && !verifies;
     if (!is_plain && X509_verify(c, X509_get0_pubkey(one)) != 1) continue;
-    const bool is_valid =
-        X509_cmp_current_time(X509_get0_notBefore(one)) < 0 && X509_cmp_current_time(X509_get0_notAfter(one)) > 0;
-    if (const int rank = (is_valid ? 2 : 0) + (fits ? 1 : 0); rank > best) {
+    const int rank = (is_valid_now(one) ? 4 : 0) + (own != nullptr && own->is_revoked(one) ? 0 : 2) + (fits ? 1 : 0);
+    if (rank > best) {
       best = rank;
-      *issuer = one;
+      issuer = one;
     }
   }
   ERR_pop_to_mark();
-  if (*issuer != nullptr) X509_up_ref(*issuer);
+  if (issuer != nullptr) X509_up_ref(issuer);
   sk_X509_pop_free(named, X509_free);
+  return certificate_ptr(issuer);
+}
+
+/// Whether the other end sent a valid certificate that may be the issuer.
+bool has_sent_issuer(const X509_STORE_CTX* chain, X509* c) {
+  STACK_OF(X509)* const sent = X509_STORE_CTX_get0_untrusted(chain);
+  for (int i = 0; i < sk_X509_num(sent); ++i) {
+    X509* const one = sk_X509_value(sent, i);
+    if (one != c && X509_check_issued(one, c) == X509_V_OK && is_valid_now(one)) return true;
+  }
+  return false;
+}
+
+/// OpenSSL tries the certificates that were sent only if this finds nothing. So an unusable CA must not hide them.
+int find_issuer(X509** issuer, X509_STORE_CTX* chain, X509* c) {
+  const bool has_other = has_sent_issuer(chain, c);
+  certificate_ptr found = trusted_issuer(context_of(chain), chain, c, has_other);
+  if (found && has_other && !is_valid_now(found.get())) found.reset();
+  *issuer = found.release();
   return *issuer != nullptr ? 1 : 0;
 }
 
 /// A chain ends at the first trusted CA. The file of CAs may also have that CA's issuers, and a list may revoke one.
 bool has_revoked_issuer(const context& own, X509_STORE_CTX* chain, X509* trusted) {
-  certificate_ptr held;
+  certificate_ptr issuer;
   for (int i = 0; i < issuers_max && (X509_get_extension_flags(trusted) & EXFLAG_SS) == 0; ++i) {
-    X509* issuer = nullptr;
-    if (find_issuer(&issuer, chain, trusted) != 1) break;
-    held.reset(issuer);
-    if (own.is_revoked(issuer)) return true;
-    trusted = issuer;
+    issuer = trusted_issuer(&own, chain, trusted, false);
+    if (!issuer) break;
+    if (own.is_revoked(issuer.get())) return true;
+    trusted = issuer.get();
   }
   return false;
 }
@@ -97,7 +125,7 @@ void keep_issuers(const SSL* ssl, X509_STORE_CTX* chain) {
 
 int check(X509_STORE_CTX* chain) {
   const auto* ssl = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
-  const auto& own = *static_cast<const context*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)));
+  const context& own = *context_of(chain);
   X509* const c = X509_STORE_CTX_get_current_cert(chain);
   const int depth = X509_STORE_CTX_get_error_depth(chain);
   const bool is_last = depth + 1 == sk_X509_num(X509_STORE_CTX_get0_chain(chain));

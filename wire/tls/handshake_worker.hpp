@@ -46,6 +46,7 @@ class handshake_worker {
   };
   void run_thread(const std::string& name, coro::thread_worker::priority p);
 
+  /// Every loop submits and withdraws steps, and a mailbox cannot withdraw. Held only to change the map.
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   std::map<ticket, step> steps_;
