@@ -30,16 +30,19 @@ class guest_status {
   // --- on the connection's loop ---
   /// A request shows these credentials. True: the group must examine them, and call examined().
   [[nodiscard]] bool shows(const node::credentials_ref& by) {
-    if (has_role_.load(std::memory_order_relaxed) || !node::caller_of(by) || is_examined()) return false;
+    if (has_role_.load(std::memory_order_relaxed) || !node::caller_of(by)) return false;
+    shown_ = by;
+    if (is_examined()) return false;
     const auto revision = is_guest() ? std::optional(auth_.revision()) : std::nullopt;
-    if (by == last_ && revision == last_revision_) return false;
-    last_ = by;
-    last_revision_ = revision;
+    if (by == judged_ && revision == judged_revision_) return false;
+    judged_ = by;
+    judged_revision_ = revision;
     examining_ = revision.has_value();
     return revision.has_value();
   }
-  /// The credentials that were shown last. A change of the users may change the verdict about them.
-  [[nodiscard]] const node::credentials_ref& last_shown() const { return last_; }
+  /// The credentials that were shown last. They may have come while others were examined, and a change of the users may
+  /// change the verdict about them.
+  [[nodiscard]] const node::credentials_ref& last_shown() const { return shown_; }
 
   // --- on the group's loop ---
   void examined(bool has_role) {
@@ -51,8 +54,9 @@ class guest_status {
   const node::auth_view& auth_;
   std::atomic<bool> has_role_;
   std::atomic<bool> examining_{false};
-  node::credentials_ref last_;
-  std::optional<std::uint64_t> last_revision_; ///< the users' revision when they were examined
+  node::credentials_ref shown_;
+  node::credentials_ref judged_;                 ///< the last ones that were examined, or needed no examination
+  std::optional<std::uint64_t> judged_revision_; ///< the users' revision when they were examined
 };
 
 } // namespace quorumd::api

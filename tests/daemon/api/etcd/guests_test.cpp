@@ -1,3 +1,4 @@
+#include "daemon/api/guest_status.hpp"
 #include "tests/daemon/api/etcd/rights_rig.hpp"
 
 #include "health.pb.h"
@@ -192,6 +193,22 @@ TEST_CASE("guests: a user without a role gets half of the sessions") {
       std::ranges::count_if(all, [](const auto& each) { return each.second == request_errc::none; }) - 1;
   CHECK(opened > 0);
   CHECK(opened <= kv::sessions_max / 2);
+}
+
+TEST_CASE("guests: credentials that come while others are examined are examined afterwards") {
+  node::auth_view auth;
+  auth.show(kv::store(kv::options{}), false, true); // as on a member that joins, where every client is a guest
+  api::guest_status status(auth, false);
+  const auto user = [](const char* name) {
+    return std::make_shared<const node::credentials>(node::credentials{.how = kv::caller::kind::user, .name = name});
+  };
+  const node::credentials_ref first = user("without a role");
+  const node::credentials_ref second = user("with a role");
+  REQUIRE(status.shows(first));
+  CHECK_FALSE(status.shows(second));
+  status.examined(false);
+  CHECK(status.last_shown() == second);
+  CHECK(status.shows(status.last_shown()));
 }
 
 // scrypt pads a password with zero bytes, and bcrypt takes a C string.
