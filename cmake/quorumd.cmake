@@ -2,21 +2,33 @@
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 
 find_package(Threads REQUIRED)
 
 add_library(quorumd_flags INTERFACE)
 target_compile_options(quorumd_flags INTERFACE
   -Wall -Wextra -Wshadow -Wnon-virtual-dtor -Wimplicit-fallthrough -Werror -fno-omit-frame-pointer)
+if(CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 19)
+  # Designated initializers name the fields that differ from their defaults.
+  target_compile_options(quorumd_flags INTERFACE -Wno-missing-designated-field-initializers)
+endif()
 # Sanitizer builds and debug builds need short compile times, and release builds need fast programs.
 target_compile_definitions(quorumd_flags INTERFACE
   BOOST_ASIO_RECYCLING_ALLOCATOR_CACHE_SIZE=16 BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_DISABLE_BOOST_REGEX
   QUORUMD_VERSION="${PROJECT_VERSION}")
 target_include_directories(quorumd_flags INTERFACE ${PROJECT_SOURCE_DIR})
 target_link_libraries(quorumd_flags INTERFACE Threads::Threads)
-if(CMAKE_BUILD_TYPE STREQUAL "Release")
+if(QUORUMD_QUICK)
+  target_compile_options(quorumd_flags INTERFACE -O1 -UNDEBUG "SHELL:-mllvm -inline-threshold=25")
+elseif(CMAKE_BUILD_TYPE STREQUAL "Release")
   target_compile_options(quorumd_flags INTERFACE -O2 -g1 -UNDEBUG)
 endif()
+if(QUORUMD_TESTS)
+  target_compile_definitions(quorumd_flags INTERFACE QUORUMD_PLANTED_BUGS)
+endif()
+# Objects name their sources from the root, so that clones in other folders can share them (cmake/compile).
+add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
 if(QUORUMD_FUZZ)
   target_compile_options(quorumd_flags INTERFACE -fsanitize=fuzzer-no-link)
 endif()
@@ -86,8 +98,9 @@ endif()
 # code that a run of the simulator tests.
 set(counted_libraries)
 if(QUORUMD_COUNT)
-  set(counted_libraries raft storage kv node node_administration node_leases node_measuring node_members node_reads
-      node_recovery node_requests node_snapshots node_state node_status node_timing node_upkeep node_writes)
+  set(counted_libraries raft storage kv node node_administration node_group node_keyspace node_leases node_measuring
+      node_members node_ordering node_raft node_reads node_recovery
+      node_requests node_snapshots node_state node_status node_timing node_upkeep node_writes)
 endif()
 
 # quorumd_library(NAME SOURCES a.cpp ... USES lib ...): declares the library quorumd_NAME. A module may include only the
@@ -113,15 +126,19 @@ endfunction()
 
 # Builds all tests with the label `pool`, which use several threads, for ThreadSanitizer.
 add_custom_target(pool_tests)
-# Builds what ./dev test runs without a sanitizer: all tests but those with the label `unit`, and all benchmarks.
-add_custom_target(release_tests)
+# Builds the programs that only tests with the label `long` need.
+add_custom_target(long_tests)
 
 # For cmake/test_targets: each test program, the prefix of its cases, and its sources.
+# For tests/touched_programs: the programs with the labels `unit` and `pool`.
 file(WRITE ${PROJECT_BINARY_DIR}/test_programs.tsv "")
+file(WRITE ${PROJECT_BINARY_DIR}/unit_programs.txt "")
+file(WRITE ${PROJECT_BINARY_DIR}/pool_programs.txt "")
 
 # quorumd_test(NAME SOURCES a.cpp ... USES lib ...): declares the doctest executable test_NAME. Each of its cases is a
-# CTest test named NAME/case. With UNSANITIZED it is not built under a sanitizer. With the label `cluster` or `heavy`,
-# ./dev test runs it in the release build. All others get the label `unit`.
+# CTest test named NAME/case. With UNSANITIZED it is not built under a sanitizer. With the label `cluster` or `heavy` it
+# runs under one only on request, and all others get the label `unit`. ./dev test omits the label `long`, but for
+# the cases that tests/quick_tests.txt names. The name of the executable is a label too.
 function(quorumd_test name)
   cmake_parse_arguments(arg "UNSANITIZED" "TIMEOUT" "SOURCES;USES;LABELS" ${ARGN})
   if(arg_UNSANITIZED AND QUORUMD_SANITIZE)
@@ -142,20 +159,28 @@ function(quorumd_test name)
   else()
     quorumd_precompile(test_${target} UNOPTIMIZED) # optimizing a test's own code takes longer than it saves
   endif()
+  if("long" IN_LIST arg_LABELS AND NOT "cluster" IN_LIST arg_LABELS)
+    set_target_properties(test_${target} PROPERTIES EXCLUDE_FROM_ALL ON)
+    add_dependencies(long_tests test_${target})
+  endif()
   if("pool" IN_LIST arg_LABELS)
     add_dependencies(pool_tests test_${target})
+    file(APPEND ${PROJECT_BINARY_DIR}/pool_programs.txt "test_${target}\n")
   endif()
-  if(arg_UNSANITIZED OR "cluster" IN_LIST arg_LABELS OR "heavy" IN_LIST arg_LABELS)
-    add_dependencies(release_tests test_${target})
-  else()
+  if(NOT (arg_UNSANITIZED OR "cluster" IN_LIST arg_LABELS OR "heavy" IN_LIST arg_LABELS))
     list(APPEND arg_LABELS unit)
+    file(APPEND ${PROJECT_BINARY_DIR}/unit_programs.txt "test_${target}\n")
   endif()
+  list(APPEND arg_LABELS test_${target})
   string(REPLACE ";" "," labels "${arg_LABELS}")
   # CTest reads the cases from the executable. doctest's own script loses cases with commas or brackets in their names.
   set(list ${CMAKE_CURRENT_BINARY_DIR}/test_${target}_tests.cmake)
   add_custom_command(TARGET test_${target} POST_BUILD VERBATIM
     COMMAND sh ${PROJECT_SOURCE_DIR}/cmake/list_tests.sh $<TARGET_FILE:test_${target}> ${name}/ ${arg_TIMEOUT} "${labels}"
             > ${list})
+  if("cluster" IN_LIST arg_LABELS)
+    set_property(TARGET test_${target} APPEND PROPERTY LINK_DEPENDS ${PROJECT_SOURCE_DIR}/tests/quick_tests.txt)
+  endif()
   # A test that was not built fails when it is run.
   file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/test_${target}_include.cmake
     "if(EXISTS \"${list}\")\n  include(\"${list}\")\nelse()\n  add_test(${name}_NOT_BUILT NOT_BUILT)\n"

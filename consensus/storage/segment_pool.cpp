@@ -183,33 +183,21 @@ result<void> segment_pool::open_spare() {
     const std::lock_guard lock(mutex_);
     s = spares_.front();
   }
-  if (planted(bug::ready_before_clear)) return ready_too_early(s);
-  result<std::unique_ptr<file>> f = make_ready(s);
+  const bool clears_late = planted(bug::ready_before_clear);
+  result<std::unique_ptr<file>> f = clears_late ? fs_.open(s.path, file_system::mode::write) : make_ready(s);
   if (!f && f.error().code != error_code::no_space) return f.error();
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   if (!f) {
     now_full(f.error(), 2 * block_bytes);
     spare_blocked_ = true;
     return {};
   }
   spares_.pop_front();
-  ready_.push_back({std::move(s), std::move(*f)});
+  ready_.push_back({s, std::move(*f)});
   wanted_ = log_waits_ = false;
+  lock.unlock();
+  if (clears_late) (void)make_ready(s);
   return {};
-}
-
-/// Like open_spare(), with its last step first.
-result<void> segment_pool::ready_too_early(const segment& s) {
-  result<std::unique_ptr<file>> f = fs_.open(s.path, file_system::mode::write);
-  if (!f) return f.error();
-  {
-    const std::lock_guard lock(mutex_);
-    spares_.pop_front();
-    ready_.push_back({s, std::move(*f)});
-    wanted_ = log_waits_ = false;
-  }
-  f = make_ready(s);
-  return f ? result<void>() : f.error();
 }
 
 result<void> segment_pool::recycle() {

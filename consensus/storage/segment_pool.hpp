@@ -77,7 +77,6 @@ class segment_pool {
   [[nodiscard]] std::size_t recyclable() const;
   [[nodiscard]] result<void> fill();
   [[nodiscard]] result<void> open_spare();
-  [[nodiscard]] result<void> ready_too_early(const segment& s); ///< for bug::ready_before_clear
   [[nodiscard]] result<void> recycle();
   [[nodiscard]] result<void> create();
   [[nodiscard]] result<void> remove();

@@ -1,11 +1,11 @@
 #pragma once
 
 #include <cstdint>
-#include <utility>
 
 namespace quorumd {
 
-/// Deliberate bugs. The simulator and other tests must find each of them; production plants none.
+/// Deliberate bugs. The simulator and other tests must find each of them. They exist only in builds with
+/// tests. In the shipped program planted() is a constant, so the compiler removes them.
 enum class bug : std::uint8_t {
   none,
 
@@ -113,26 +113,16 @@ enum class bug : std::uint8_t {
   call_written_unsent, ///< a request is reported as not sent though it was written to the connection
 };
 
-namespace detail {
-inline bug planted_now = bug::none;
-} // namespace detail
+#ifdef QUORUMD_PLANTED_BUGS
+inline bug planted_now = bug::none; ///< see tests/support/planted_bug.hpp
 
 [[nodiscard]] inline bool planted(bug b) {
-  return detail::planted_now == b;
+  return planted_now == b;
 }
-
-/// Plants a bug in all code of this process for as long as this object lives. No other thread may run that code when
-/// the object is made or destroyed.
-class planted_bug {
- public:
-  explicit planted_bug(bug b)
-      : before_(std::exchange(detail::planted_now, b)) {}
-  planted_bug(const planted_bug&) = delete;
-  planted_bug& operator=(const planted_bug&) = delete;
-  ~planted_bug() { detail::planted_now = before_; }
-
- private:
-  const bug before_;
-};
+#else
+[[nodiscard]] constexpr bool planted(bug) {
+  return false;
+}
+#endif
 
 } // namespace quorumd

@@ -12,7 +12,7 @@ if(NOT QUORUMD_SANITIZE)
   target_compile_options(quorumd_count_shim PRIVATE -Wall -Wextra -Wshadow -Werror)
   target_link_libraries(quorumd_count_shim PRIVATE ${CMAKE_DL_LIBS})
   add_test(NAME bench/allocations COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/write_costs ${PROJECT_BINARY_DIR} --check)
-  set_tests_properties(bench/allocations PROPERTIES LABELS cluster TIMEOUT 120 SKIP_RETURN_CODE 77)
+  set_tests_properties(bench/allocations PROPERTIES LABELS "cluster;long" TIMEOUT 120 SKIP_RETURN_CODE 77)
 endif()
 
 add_executable(bench_greedy_client greedy_client.cpp)
@@ -34,12 +34,12 @@ add_subdirectory(rpc)
 
 # They must compile.
 get_property(targets DIRECTORY PROPERTY BUILDSYSTEM_TARGETS)
-add_dependencies(release_tests ${targets})
+add_dependencies(long_tests ${targets})
 
 set(bench_python ${CMAKE_COMMAND} -E env QUORUMD_BIN=${PROJECT_BINARY_DIR}/quorumd
   PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}:${PROJECT_SOURCE_DIR}/tests/clients /usr/bin/python3 -B)
 add_subdirectory(peers)
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT QUORUMD_SANITIZE)
   add_test(NAME bench/report COMMAND ${bench_python} ${CMAKE_CURRENT_SOURCE_DIR}/report/report_test.py ${PROJECT_BINARY_DIR})
-  set_tests_properties(bench/report PROPERTIES LABELS cluster TIMEOUT 180)
+  set_tests_properties(bench/report PROPERTIES LABELS "cluster;long" TIMEOUT 180)
 endif()

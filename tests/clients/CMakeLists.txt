@@ -4,16 +4,27 @@ foreach(client certificates console differential etcd3gw etcdctl go_clientv3 grp
                python_etcd3 tls users as_etcd etcd_snapshot mirror)
   add_test(NAME clients/${client} COMMAND /usr/bin/python3 -W ignore -B ${CMAKE_CURRENT_SOURCE_DIR}/${client}_test.py)
   set_tests_properties(clients/${client} PROPERTIES
-    LABELS cluster TIMEOUT 300 SKIP_RETURN_CODE 77
+    LABELS "cluster;long" TIMEOUT 300 SKIP_RETURN_CODE 77
     ENVIRONMENT "QUORUMD_BIN=$<TARGET_FILE:quorumd>;GRPCPP_CLIENT=${CMAKE_CURRENT_BINARY_DIR}/grpcpp_client")
 endforeach()
 set_tests_properties(clients/console clients/as_etcd clients/mirror PROPERTIES TIMEOUT 900) # these need time on a busy machine
 
+# ./dev test runs single cases of these programs. ./dev test --all omits the label `part`.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ../quick_tests.txt)
+file(STRINGS ../quick_tests.txt parts REGEX "^clients/")
+foreach(part ${parts})
+  string(REGEX MATCH "^clients/(.*)/(.*)$" matched ${part})
+  add_test(NAME ${part}
+    COMMAND /usr/bin/python3 -W ignore -B ${CMAKE_CURRENT_SOURCE_DIR}/${CMAKE_MATCH_1}_test.py ${CMAKE_MATCH_2})
+  set_tests_properties(${part} PROPERTIES
+    LABELS "quick;part" TIMEOUT 300 SKIP_RETURN_CODE 77 ENVIRONMENT "QUORUMD_BIN=$<TARGET_FILE:quorumd>")
+endforeach()
+
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(GRPCPP IMPORTED_TARGET grpc++)
 if(GRPCPP_FOUND)
-  add_executable(grpcpp_client grpcpp_client.cpp)
+  add_executable(grpcpp_client EXCLUDE_FROM_ALL grpcpp_client.cpp)
   target_link_libraries(grpcpp_client PRIVATE quorumd_flags quorumd_etcd_messages)
   target_link_libraries(grpcpp_client PRIVATE PkgConfig::GRPCPP)
-  add_dependencies(release_tests grpcpp_client)
+  add_dependencies(long_tests grpcpp_client)
 endif()

@@ -32,4 +32,4 @@ set_source_files_properties(fixtures_test.cpp PROPERTIES
   COMPILE_DEFINITIONS "QUORUMD_FIXTURES=\"${CMAKE_CURRENT_SOURCE_DIR}/fixtures\"")
 set_source_files_properties(monitoring_test.cpp PROPERTIES
   COMPILE_DEFINITIONS "QUORUMD_MONITORING=\"${PROJECT_SOURCE_DIR}/docs/monitoring\"")
-quorumd_test(cluster SOURCES ${sources} USES quorumd_cluster_harness quorumd_storage quorumd_node yaml-cpp LABELS cluster TIMEOUT 240)
+quorumd_test(cluster SOURCES ${sources} USES quorumd_cluster_harness quorumd_storage quorumd_node yaml-cpp LABELS cluster long TIMEOUT 240)

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "consensus/types/planted.hpp"
 #include "tests/model/world.hpp"
+#include "tests/support/planted_bug.hpp"
 
 #include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>

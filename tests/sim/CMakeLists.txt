@@ -33,7 +33,7 @@ quorumd_test(sim
 quorumd_test(sim_snapshots
   SOURCES snapshots_test.cpp known_blocks_test.cpp delegated_test.cpp
   USES quorumd_sim_cluster
-  LABELS heavy)
+  LABELS heavy long)
 
 quorumd_test(sim_members
   SOURCES corrupt_test.cpp lent_entries_test.cpp members_test.cpp status_test.cpp narrow_test.cpp jobs_test.cpp edited_file_test.cpp hand_over_test.cpp
@@ -49,24 +49,23 @@ quorumd_test(sim_steady
   USES quorumd_sim_cluster
   TIMEOUT 300)
 # Four times an hour of five nodes is too slow under a sanitizer, and so is shrinking, which needs many processes.
-quorumd_test(sim_hours SOURCES partial_test.cpp USES quorumd_sim_cluster UNSANITIZED)
-quorumd_test(sim_replay SOURCES replay_test.cpp guided_test.cpp USES quorumd_sim_cluster TIMEOUT 300 UNSANITIZED)
+quorumd_test(sim_hours SOURCES partial_test.cpp USES quorumd_sim_cluster LABELS long UNSANITIZED)
+quorumd_test(sim_replay SOURCES replay_test.cpp guided_test.cpp USES quorumd_sim_cluster LABELS long TIMEOUT 300 UNSANITIZED)
 
 add_executable(quorumd_sim main.cpp)
 target_link_libraries(quorumd_sim PRIVATE quorumd_sim_cluster)
 quorumd_precompile(quorumd_sim)
-add_dependencies(release_tests quorumd_sim)
 
 # ./dev timing: figures and training for measured timeouts.
 if(NOT QUORUMD_SANITIZE)
-  add_executable(quorumd_timing timing/main.cpp timing/trace_replay.cpp timing/training.cpp timing/weather_trial.cpp)
+  add_executable(quorumd_timing EXCLUDE_FROM_ALL timing/main.cpp timing/trace_replay.cpp timing/training.cpp timing/weather_trial.cpp)
   target_link_libraries(quorumd_timing PRIVATE quorumd_sim_cluster)
   quorumd_precompile(quorumd_timing)
-  add_dependencies(release_tests quorumd_timing)
+  add_dependencies(long_tests quorumd_timing)
   add_test(NAME sim/timing-calm COMMAND quorumd_timing calm 100)
   add_test(NAME sim/timing-bursts COMMAND quorumd_timing bursts)
   add_test(NAME sim/timing-table COMMAND quorumd_timing check)
-  set_tests_properties(sim/timing-calm sim/timing-bursts sim/timing-table PROPERTIES LABELS sim TIMEOUT 600)
+  set_tests_properties(sim/timing-calm sim/timing-bursts sim/timing-table PROPERTIES LABELS "sim;long" TIMEOUT 600)
 endif()
 
 # ./dev sim runs the tests that are omitted here, and longer sweeps.
@@ -76,12 +75,14 @@ if(QUORUMD_SANITIZE)
   add_test(NAME sim/sweep COMMAND quorumd_sim --seeds 1..20)
 else()
   add_test(NAME sim/sweep COMMAND quorumd_sim --seeds 1..400)
+  add_test(NAME sim/short-sweep COMMAND quorumd_sim --seeds 1..30)
+  set_tests_properties(sim/short-sweep PROPERTIES TIMEOUT 900 LABELS part PROCESSORS ${processors})
   add_test(NAME sim/determinism COMMAND quorumd_sim --seeds 1001..1020 --twice)
   add_test(NAME sim/mutants COMMAND quorumd_sim --mutants --within 100)
-  set_tests_properties(sim/determinism sim/mutants PROPERTIES TIMEOUT 900 LABELS sim PROCESSORS ${processors})
+  set_tests_properties(sim/determinism sim/mutants PROPERTIES TIMEOUT 900 LABELS "sim;long" PROCESSORS ${processors})
   # Few runs cover this, so it may need more seeds than sim/mutants.
   add_test(NAME sim/forget-checkpoint COMMAND quorumd_sim --seeds 51..60 --mutant forget-checkpoint)
-  set_tests_properties(sim/forget-checkpoint PROPERTIES LABELS sim PROCESSORS ${processors}
+  set_tests_properties(sim/forget-checkpoint PROPERTIES LABELS "sim;long" PROCESSORS ${processors}
                        PASS_REGULAR_EXPRESSION "FAILED: lease [0-9]+ ended [0-9]+ ms before its time")
 endif()
 # Heartbeats waited for an append of 137 KB on a line with 600 KB a second.
@@ -92,4 +93,4 @@ set_tests_properties(sim/seed-5191 sim/seed-1134 PROPERTIES LABELS sim)
 add_test(NAME sim/minutes COMMAND quorumd_sim --minutes 0.02 --from 7 --mutant join-anywhere)
 set_tests_properties(sim/minutes PROPERTIES LABELS sim PASS_REGULAR_EXPRESSION "seeds from 7.*seeds an hour")
 # A sweep uses all processors, so no other test may run at the same time.
-set_tests_properties(sim/sweep PROPERTIES TIMEOUT 1800 LABELS sim PROCESSORS ${processors})
+set_tests_properties(sim/sweep PROPERTIES TIMEOUT 1800 LABELS "sim;long" PROCESSORS ${processors})

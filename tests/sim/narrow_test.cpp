@@ -1,6 +1,6 @@
-#include "consensus/types/planted.hpp"
 #include "daemon/node/group.hpp"
 #include "tests/sim/test_cluster.hpp"
+#include "tests/support/planted_bug.hpp"
 
 #include <doctest/doctest.h>
 

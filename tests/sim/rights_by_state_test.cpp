@@ -1,7 +1,7 @@
-#include "consensus/types/planted.hpp"
 #include "daemon/api/auth/tokens.hpp"
 #include "tests/sim/strangers.hpp"
 #include "tests/sim/test_cluster.hpp"
+#include "tests/support/planted_bug.hpp"
 
 #include <doctest/doctest.h>
 

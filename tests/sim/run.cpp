@@ -1,6 +1,5 @@
 #include "tests/sim/run.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "tests/sim/checkers/linearizability.hpp"
 #include "tests/sim/children.hpp"
 #include "tests/sim/clients.hpp"
@@ -15,6 +14,7 @@
 #include "tests/sim/timing/cluster_weather.hpp"
 #include "tests/sim/timing/timing_drills.hpp"
 #include "tests/sim/watchers.hpp"
+#include "tests/support/planted_bug.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -125,8 +125,8 @@ class run final : private cluster::listener {
   /// Replaces the random numbers at the planned moments. The state of the run stays.
   void take_turns(const seeds& s) {
     for (const auto& [ms, number] : s.all_turns())
-      clock_.after(std::chrono::milliseconds(ms), [this, number = number] {
-        clock_.turn(number);
+      clock_.after(std::chrono::milliseconds(ms), [this, next = number] {
+        clock_.turn(next);
         cluster_.network().draw_anew();
         nemesis_.draw_anew();
         changes_.draw_anew();

@@ -19,3 +19,10 @@ add_test(NAME tidy/test_targets COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_targets
 set_tests_properties(tidy/test_targets PROPERTIES TIMEOUT 60)
 add_test(NAME tidy/segments COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/segments_test $<TARGET_FILE:quorumd>)
 set_tests_properties(tidy/segments PROPERTIES TIMEOUT 60 SKIP_RETURN_CODE 77)
+add_test(NAME tidy/quick_tests COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/quick_test ${PROJECT_SOURCE_DIR})
+add_test(NAME tidy/compile COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compile_test ${PROJECT_SOURCE_DIR} ${CMAKE_CXX_COMPILER})
+add_test(NAME tidy/touched_programs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/touched_programs_test ${PROJECT_SOURCE_DIR})
+add_test(NAME tidy/batches COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/batches_test ${PROJECT_SOURCE_DIR})
+set_tests_properties(tidy/batches tidy/quick_tests tidy/compile tidy/touched_programs PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77)
+# packaging/package_test relies on this name.
+add_test(NAME tidy/planted_bugs_show COMMAND sh -c "nm -C $<TARGET_FILE:quorumd> | grep planted_now")

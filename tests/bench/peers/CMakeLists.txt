@@ -5,7 +5,7 @@ target_link_libraries(bench_floor PRIVATE quorumd_flags quorumd_metrics)
 add_executable(bench_peers_load load.cpp grpc_protocol.cpp plain_protocol.cpp zookeeper_protocol.cpp)
 target_link_libraries(bench_peers_load PRIVATE quorumd_flags quorumd_metrics PkgConfig::NGHTTP2)
 
-add_dependencies(release_tests bench_floor bench_peers_load)
+add_dependencies(long_tests bench_floor bench_peers_load)
 
 # These two need the packages of their libraries, so no other target depends on them. compare.py builds them after it
 # has checked the packages.
@@ -19,5 +19,5 @@ add_custom_target(bench_hashicorp_server VERBATIM
 
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT QUORUMD_SANITIZE)
   add_test(NAME bench/peers COMMAND ${bench_python} ${CMAKE_CURRENT_SOURCE_DIR}/compare_test.py ${PROJECT_BINARY_DIR})
-  set_tests_properties(bench/peers PROPERTIES LABELS cluster TIMEOUT 180 SKIP_RETURN_CODE 77)
+  set_tests_properties(bench/peers PROPERTIES LABELS "cluster;long" TIMEOUT 180 SKIP_RETURN_CODE 77)
 endif()

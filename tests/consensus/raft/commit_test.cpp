@@ -1,6 +1,6 @@
 #include "harness.hpp"
 
-#include "consensus/types/planted.hpp"
+#include "tests/support/planted_bug.hpp"
 
 #include <doctest/doctest.h>
 

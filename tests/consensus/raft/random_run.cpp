@@ -5,6 +5,8 @@
 #include "consensus/raft/quorum.hpp"
 #include "consensus/raft/random.hpp"
 
+#include "tests/support/planted_bug.hpp"
+
 #include <sys/wait.h>
 #include <unistd.h>
 

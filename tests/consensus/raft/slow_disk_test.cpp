@@ -1,7 +1,7 @@
 #include "harness.hpp"
 
 #include "consensus/raft/random.hpp"
-#include "consensus/types/planted.hpp"
+#include "tests/support/planted_bug.hpp"
 
 #include <doctest/doctest.h>
 

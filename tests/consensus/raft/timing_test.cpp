@@ -1,5 +1,5 @@
-#include "consensus/types/planted.hpp"
 #include "harness.hpp"
+#include "tests/support/planted_bug.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 #include "consensus/storage/wal_format.hpp"
-#include "consensus/types/planted.hpp"
 #include "tests/consensus/storage/wal_rig.hpp"
+#include "tests/support/planted_bug.hpp"
 
 #include <algorithm>
 

@@ -1,8 +1,8 @@
-#include "consensus/types/planted.hpp"
 #include "coro/entropy.hpp"
 #include "daemon/node/snapshots/state_writer.hpp"
 #include "tests/daemon/api/port_client.hpp"
 #include "tests/support/named_network.hpp"
+#include "tests/support/planted_bug.hpp"
 #include "wire/chunk_packing.hpp"
 #include "wire/transport.hpp"
 

@@ -1,8 +1,8 @@
-#include "consensus/types/planted.hpp"
 #include "daemon/kv/key_ranges.hpp"
 #include "daemon/kv/snapshot.hpp"
 #include "daemon/kv/validate_command.hpp"
 #include "tests/daemon/kv/auth_rig.hpp"
+#include "tests/support/planted_bug.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
-#include "consensus/types/planted.hpp"
 #include "daemon/kv/key_ranges.hpp"
 #include "tests/daemon/kv/auth_rig.hpp"
+#include "tests/support/planted_bug.hpp"
 
 #include <doctest/doctest.h>
 

@@ -13,6 +13,8 @@
 #include "tests/coro/manual.hpp"
 #include "wire/peer_sender.hpp"
 
+#include "tests/support/planted_bug.hpp"
+
 #include <doctest/doctest.h>
 
 #include <memory>

@@ -1,5 +1,5 @@
-#include "consensus/types/planted.hpp"
 #include "tests/daemon/api/etcd/served_rig.hpp"
+#include "tests/support/planted_bug.hpp"
 
 #include <doctest/doctest.h>
 #include <google/protobuf/util/json_util.h>

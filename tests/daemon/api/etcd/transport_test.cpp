@@ -1,7 +1,7 @@
-#include "consensus/types/planted.hpp"
 #include "tests/daemon/api/etcd/grpc_client.hpp"
 #include "tests/daemon/api/port_client.hpp"
 #include "tests/daemon/fixture/node_rig.hpp"
+#include "tests/support/planted_bug.hpp"
 
 #include "election.pb.h"
 #include "health.pb.h"

@@ -1,5 +1,5 @@
-#include "consensus/types/planted.hpp"
 #include "daemon/node/reads/read_queue.hpp"
+#include "tests/support/planted_bug.hpp"
 
 #include <doctest/doctest.h>
 
