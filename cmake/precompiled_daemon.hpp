@@ -3,4 +3,4 @@
 
 #include "cmake/precompiled.hpp"
 #include "daemon/client/protocol.hpp"
-#include "daemon/node/node.hpp"
+#include "daemon/node/keyspace/keyspace_host.hpp"

@@ -74,8 +74,4 @@ class data_directory {
 /// Writes that file durably.
 [[nodiscard]] result<void> write_corruption_marker(file_system& fs, const std::string& path, const std::string& why);
 
-// The former names, which only daemon/node still uses.
-inline constexpr auto& read_doubt = read_corruption_marker;
-inline constexpr auto& write_doubt = write_corruption_marker;
-
 } // namespace quorumd::storage

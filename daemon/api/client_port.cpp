@@ -86,7 +86,8 @@ coro::task<void> join_on_its_loop(coro::task_group* sessions, coro::task_group* 
 
 } // namespace
 
-client_port::client_port(coro::loop& home, std::vector<coro::loop*> loops, node::node& n, options o, observer& watcher)
+client_port::client_port(coro::loop& home, std::vector<coro::loop*> loops, node::keyspace_host& n, options o,
+                         observer& watcher)
     : home_(home)
     , node_(n)
     , options_(o)
@@ -121,6 +122,7 @@ coro::task<void> client_port::run_accepting(std::shared_ptr<coro::acceptor> a, j
     auto accepted = co_await a->accept(p.loop);
     if (accepted) {
       const bool waits = !watched && coro::as_secured(**accepted) != nullptr;
+      // Further clients wait in the kernel's queue meanwhile, where they take no memory or time of this process.
       while (waits && handshakes_are_full()) co_await home_.timers().sleep_for(pause_while_leaving);
       if (watched)
         admit_watched(p, std::move(*accepted));

@@ -11,7 +11,7 @@
 #include "daemon/api/reporter.hpp"
 #include "daemon/api/request_limiter.hpp"
 #include "daemon/api/shared_memory.hpp"
-#include "daemon/node/node.hpp"
+#include "daemon/node/keyspace/keyspace_host.hpp"
 
 #include <atomic>
 #include <functional>
@@ -53,7 +53,7 @@ class client_port {
   using judge = std::function<std::optional<kv::admin_level>(const coro::credentials&)>;
 
   /// Connections are accepted on the loop `home`.
-  client_port(coro::loop& home, std::vector<coro::loop*> loops, node::node& n, options o, observer& watcher);
+  client_port(coro::loop& home, std::vector<coro::loop*> loops, node::keyspace_host& n, options o, observer& watcher);
   ~client_port();
 
   // On the home loop.
@@ -145,7 +145,7 @@ class client_port {
   coro::task<void> tell_connections(void (connection::*what)());
 
   coro::loop& home_;
-  node::node& node_;
+  node::keyspace_host& node_;
   const options options_;
   observer& observer_;
   request_limiter limiter_;

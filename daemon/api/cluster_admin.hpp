@@ -4,7 +4,7 @@
 #include "daemon/api/group_reply.hpp"
 #include "daemon/api/service.hpp"
 #include "daemon/client/protocol.hpp"
-#include "daemon/node/group.hpp"
+#include "daemon/node/keyspace/keyspace.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -35,8 +35,8 @@ class cluster_admin {
   enum class at_follower : std::uint8_t { forward, refuse };
   enum class invited : std::uint8_t { kept, at_witness, too_many };
 
-  cluster_admin(node::group& g, node::credentials_ref by)
-      : group_(g)
+  cluster_admin(node::keyspace& space, node::credentials_ref by)
+      : keyspace_(space)
       , by_(std::move(by)) {}
 
   /// The newest configuration, which may be uncommitted.
@@ -45,7 +45,7 @@ class cluster_admin {
   /// Nothing: the newest configuration has no member with this id.
   [[nodiscard]] std::optional<client::member_row> member(node_id id) const;
   void change_members(const client::member_change& c, at_follower how, coro::time_point deadline,
-                      node::member_admin::receiver done) const;
+                      node::member_receiver done) const;
   [[nodiscard]] node::member_answer join(const client::join_request& r) const;
   [[nodiscard]] invited invite(invitations& all, const client::invitation_request& r) const;
 
@@ -53,11 +53,11 @@ class cluster_admin {
   /// The leader's client address. Empty if this member leads, or the address is unknown.
   [[nodiscard]] std::string_view leader_address() const;
   void transfer_leadership(const client::leader_transfer& t, coro::time_point deadline,
-                           node::member_admin::receiver done) const;
+                           node::member_receiver done) const;
 
   /// A status has hashes only if the caller may see them.
   [[nodiscard]] client::status_row own_status() const;
-  void collect_status(node::status_collector::receiver done) const;
+  void collect_status(node::status_receiver done) const;
   /// This member's lack of space comes first, then the corrupt members by id.
   [[nodiscard]] std::vector<alarm> alarms() const;
   /// Nothing: this member is a witness.
@@ -65,13 +65,12 @@ class cluster_admin {
   [[nodiscard]] client::watchers_reply watchers(std::string_view key) const;
 
   /// Opens a snapshot, which the audit log records, or reads a piece of an open one.
-  void read_snapshot(const client::snapshot_request& r, node::snapshot_copies::format f,
-                     node::snapshot_copies::receiver done) const;
+  void read_snapshot(const client::snapshot_request& r, node::snapshot_format f, node::snapshot_receiver done) const;
 
  private:
   void hide_hashes(client::status_row& row) const;
 
-  node::group& group_;
+  node::keyspace& keyspace_;
   node::credentials_ref by_;
 };
 
@@ -79,9 +78,10 @@ class cluster_admin {
 /// see service::call(). Call it on the connection's loop.
 template <class Ask>
 void ask_admin(service& s, std::uint64_t id, std::size_t held, bool urgent, const service::access& a, Ask ask) {
-  s.call(id, 0, held, urgent, a, [&s, by = a.by, ask = std::move(ask)](node::group& g, const node::reply_to& to) {
-    ask(cluster_admin(g, by), group_reply(s, g, to));
-  });
+  s.call(id, 0, held, urgent, a,
+         [&s, by = a.by, ask = std::move(ask)](node::keyspace& space, const node::reply_to& to) {
+           ask(cluster_admin(space, by), group_reply(s, space, to));
+         });
 }
 
 } // namespace quorumd::api

@@ -11,26 +11,26 @@ namespace quorumd::api {
 /// Belongs to the group's loop.
 class group_reply {
  public:
-  group_reply(service& s, node::group& g, const node::reply_to& to)
+  group_reply(service& s, node::keyspace& space, const node::reply_to& to)
       : service_(s)
-      , group_(g)
+      , keyspace_(space)
       , to_(to) {}
 
   /// The id that the protocol gave to the request.
   [[nodiscard]] std::uint64_t id() const { return to_.id; }
-  [[nodiscard]] node::node& node() const { return service_.node(); }
+  [[nodiscard]] node::keyspace_host& node() const { return service_.node(); }
   [[nodiscard]] const session_options& options() const { return service_.options(); }
   /// Whether the client has room for a large reply.
   [[nodiscard]] bool has_room() const { return service_.has_room(to_); }
   /// `encode` appends the reply to a wire::byte_buffer, unless the client has left.
   template <class Encode>
   void send(Encode encode) const {
-    service_.reply(group_, to_, encode);
+    service_.reply(keyspace_, to_, encode);
   }
 
  private:
   service& service_;
-  node::group& group_;
+  node::keyspace& keyspace_;
   node::reply_to to_;
 };
 

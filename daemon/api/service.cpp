@@ -94,12 +94,12 @@ kv::caller service::named(const node::credentials_ref& by) const {
 
 void service::examine(const node::credentials_ref& by) {
   ++lasting_;
-  const node::errand_request r{.by = by, .what = kv::errand::log_in, .deadline = {}}; // it waits only for a late log-in
-  node_.call([this, r](node::group& g) {
-    g.accounts().gate().judge(r, [this, &g, by = r.by](const node::verdict&) {
-      node::access_guard& guard = g.accounts().guard();
+  const node::action_request r{.by = by, .what = kv::action::log_in, .deadline = {}}; // it waits only for a late log-in
+  node_.call([this, r](node::keyspace& space) {
+    space.accounts().gate().judge(r, [this, &space, by = r.by](const node::verdict&) {
+      node::access_guard& guard = space.accounts().guard();
       guest_.examined(guard.store().accounts().enabled() && !guard.is_guest(by->view()));
-      release(g, {.sink = this, .slot = lasting_slot});
+      release(space, {.sink = this, .slot = lasting_slot});
     });
   });
 }
@@ -150,9 +150,9 @@ void service::password(std::uint64_t id, std::uint32_t slot, time_limits until, 
   const kv::command change = kv::auth_command{kv::set_password{.name = r.name, .password = {}}};
   if (r.what != node::password_request::kind::log_in && !is_within_level(id, &change)) return;
   const std::size_t held = r.name.size() + r.password.size();
-  call(id, slot, held, false, {by, kv::errand::log_in},
-       [until, by, r = std::move(r)](node::group& g, const node::reply_to& to) {
-         g.accounts().take_password(to, until.deadline, by, r);
+  call(id, slot, held, false, {by, kv::action::log_in},
+       [until, by, r = std::move(r)](node::keyspace& space, const node::reply_to& to) {
+         space.accounts().take_password(to, until.deadline, by, r);
        });
 }
 
@@ -247,7 +247,7 @@ void service::next_page(std::uint64_t id, std::uint32_t slot, const node::creden
 }
 
 void service::list_ended(std::uint64_t id) {
-  node_.call([to = node::reply_to{.sink = this, .id = id}](node::group& g) { g.answer_ended(to); });
+  node_.call([to = node::reply_to{.sink = this, .id = id}](node::keyspace& space) { space.answer_ended(to); });
 }
 
 bool service::call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool urgent, access a, question ask) {
@@ -255,19 +255,19 @@ bool service::call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool 
   ++inflight_;
   const node::reply_to to = answer(id, slot, held);
   const auto patience = a.timeout.count() > 0 ? std::min(a.timeout, options_.timeout_max) : options_.timeout_default;
-  node::errand_request r{.by = std::move(a.by),
+  node::action_request r{.by = std::move(a.by),
                          .what = a.what,
                          .deadline = loop_.now() + patience,
                          .to = to,
                          .linearizable = a.linearizable};
-  node_.call([this, r = std::move(r), ask = std::move(ask)](node::group& g) {
-    g.accounts().gate().judge(r, [this, &g, to = r.to, ask](const node::verdict& v) {
-      if (v) return ask(g, to);
+  node_.call([this, r = std::move(r), ask = std::move(ask)](node::keyspace& space) {
+    space.accounts().gate().judge(r, [this, &space, to = r.to, ask](const node::verdict& v) {
+      if (v) return ask(space, to);
       if (v.refusal)
         wrote(to, *v.refusal);
       else
-        failed(to, v.undecided, g.is_joining() && v.undecided == node::request_errc::timeout ? still_joining : "");
-      g.flush_later(*this);
+        failed(to, v.undecided, space.is_joining() && v.undecided == node::request_errc::timeout ? still_joining : "");
+      space.flush_later(*this);
     });
   });
   return true;
@@ -381,7 +381,7 @@ void service::left(std::size_t reply_bytes) {
 /// The group keeps the revision of a list for its later pages. A client that has left asks for none.
 template <class Reply>
 void service::encode_or_drop(const node::reply_to& to, const Reply& r) {
-  if (gone_) return node_.the_group().answer_ended(to);
+  if (gone_) return node_.the_keyspace().answer_ended(to);
   protocol_.encode(staged_, to, r);
 }
 
@@ -398,7 +398,7 @@ void service::ranged(const node::reply_to& to, const kv::result<kv::range_reply>
 void service::failed(const node::reply_to& to, node::request_errc why, std::string_view detail) {
   const std::string_view text = detail.empty() ? node::describe(why) : detail;
   const bool elsewhere = why == node::request_errc::not_leader;
-  const std::string_view leader = elsewhere ? node_.the_group().leader_address() : std::string_view();
+  const std::string_view leader = elsewhere ? node_.the_keyspace().cluster().leader_address() : std::string_view();
   if (!gone_) protocol_.encode(staged_, to, why, text, leader);
   answer_made(to);
 }

@@ -11,7 +11,7 @@
 #include "daemon/api/shared_memory.hpp"
 #include "daemon/client/protocol.hpp"
 #include "daemon/kv/command.hpp"
-#include "daemon/node/node.hpp"
+#include "daemon/node/keyspace/keyspace_host.hpp"
 #include "daemon/node/requests/request.hpp"
 #include "wire/byte_buffer.hpp"
 
@@ -100,7 +100,7 @@ class service final : public node::reply_sink {
   };
   struct parts {
     coro::loop& loop; ///< the connection's loop
-    node::node& node;
+    node::keyspace_host& node;
     request_limiter& limiter;
     shared_memory& memory;
     session_metrics& measured;
@@ -169,12 +169,12 @@ class service final : public node::reply_sink {
   void list_ended(std::uint64_t id);
   /// Runs `ask` with the group, on the group's loop. `ask` must have reply() called once. The request takes `held`
   /// bytes until then. False: it was refused.
-  using question = std::function<void(node::group&, const node::reply_to&)>;
+  using question = std::function<void(node::keyspace&, const node::reply_to&)>;
   /// The caller of a question and the right that it needs. Without that right, the answer is the reason.
   struct access {
     node::credentials_ref by;
-    kv::errand what;
-    bool linearizable = false;           ///< see node::errand_request
+    kv::action what;
+    bool linearizable = false;           ///< see node::action_request
     std::chrono::milliseconds timeout{}; ///< for a member that must catch up first; 0: the default
   };
   bool call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool urgent, access a, question ask);
@@ -214,7 +214,7 @@ class service final : public node::reply_sink {
   void client_gone() { gone_ = true; }
   [[nodiscard]] const session_options& options() const { return options_; }
   [[nodiscard]] const std::string& client() const { return client_; } // from either loop
-  [[nodiscard]] node::node& node() const { return node_; }
+  [[nodiscard]] node::keyspace_host& node() const { return node_; }
   [[nodiscard]] coro::loop& loop() const { return loop_; }
   [[nodiscard]] shared_memory& memory() const { return memory_; }
   [[nodiscard]] session_metrics& metrics() const { return metrics_; }
@@ -222,20 +222,20 @@ class service final : public node::reply_sink {
   // --- on the group's loop ---
   /// Answers a call(). `encode` appends the answer, unless the client has left.
   template <class Encode>
-  void reply(node::group& g, const node::reply_to& to, Encode encode) {
+  void reply(node::keyspace& space, const node::reply_to& to, Encode encode) {
     if (!gone_) encode(staged_);
     answer_made(to);
-    g.flush_later(*this);
+    space.flush_later(*this);
   }
   /// Sends the client a message that answers no request.
   template <class Encode>
-  void say(node::group& g, Encode encode) {
+  void say(node::keyspace& space, Encode encode) {
     if (!gone_) encode(staged_);
-    g.flush_later(*this);
+    space.flush_later(*this);
   }
   /// Returns a held place.
-  void release(node::group& g, const node::reply_to& place) {
-    reply(g, place, [](wire::byte_buffer&) {});
+  void release(node::keyspace& space, const node::reply_to& place) {
+    reply(space, place, [](wire::byte_buffer&) {});
   }
   void wrote(const node::reply_to& to, const kv::result<kv::reply>& r) override;
   void ranged(const node::reply_to& to, const kv::result<kv::range_reply>& r) override;
@@ -268,7 +268,7 @@ class service final : public node::reply_sink {
   [[nodiscard]] std::size_t share(const shared_pool& pool) const;
 
   coro::loop& loop_;
-  node::node& node_;
+  node::keyspace_host& node_;
   request_limiter& limiter_;
   shared_memory& memory_;
   session_metrics& metrics_;

@@ -63,9 +63,9 @@ class judge {
   }
 
   [[nodiscard]] bool allows(const key_read& r) const { return reads(r.key, r.range_end); }
-  [[nodiscard]] bool allows(errand e) const {
-    return e == errand::see_cluster || (e == errand::inspect && has(monitor_role)) ||
-           (e == errand::copy_state && has(backup_role));
+  [[nodiscard]] bool allows(action e) const {
+    return e == action::see_cluster || (e == action::inspect && has(monitor_role)) ||
+           (e == action::copy_state && has(backup_role));
   }
   [[nodiscard]] bool allows(const command* c) const {
     return std::visit([this](const auto& each) { return allows(each); }, *c);
@@ -134,7 +134,7 @@ struct needed_admin_level {
   }
   admin_level operator()(const command* c) const { return std::visit(*this, *c); }
   admin_level operator()(const key_read&) const { return read; }
-  admin_level operator()(errand e) const { return e <= errand::inspect ? read : operate; }
+  admin_level operator()(action e) const { return e <= action::inspect ? read : operate; }
   admin_level operator()(const txn& t) const { return only_reads(t) ? read : all; }
   admin_level operator()(const lease_question& q) const { return q.what == lease_question::kind::renew ? all : read; }
   admin_level operator()(const auth_question&) const { return read; }
@@ -142,13 +142,13 @@ struct needed_admin_level {
   admin_level operator()(const compact&) const { return operate; }
 };
 
-bool is_open(errand e) {
-  return e == errand::see_health || e == errand::log_in || e == errand::open_stream || e == errand::see_auth ||
-         e == errand::join_cluster;
+bool is_open(action e) {
+  return e == action::see_health || e == action::log_in || e == action::open_stream || e == action::see_auth ||
+         e == action::join_cluster;
 }
 
 bool is_open(const any_request& what) {
-  if (const auto* e = std::get_if<errand>(&what)) return is_open(*e);
+  if (const auto* e = std::get_if<action>(&what)) return is_open(*e);
   const auto* c = std::get_if<const command*>(&what);
   const auto* q = c == nullptr ? nullptr : std::get_if<auth_question>(*c);
   return q != nullptr && q->what == auth_question::kind::status;

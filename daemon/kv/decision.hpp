@@ -19,7 +19,7 @@ struct key_read {
 };
 
 /// Requests that are neither commands nor reads of keys.
-enum class errand : std::uint8_t {
+enum class action : std::uint8_t {
   // Anybody, also without a user.
   see_health,   ///< whether the node serves, its version and its measurements
   log_in,       ///< log-ins: they show who the caller is
@@ -44,7 +44,7 @@ enum class admin_level : std::uint8_t {
 };
 
 /// A client's request, in any protocol.
-using any_request = std::variant<const command*, key_read, errand>;
+using any_request = std::variant<const command*, key_read, action>;
 
 /// Decides whether the caller may do this. Every protocol and every request comes here, and nothing else decides. A
 /// request that this function does not know needs root. A command in the log is decided when it is applied, so all

@@ -80,17 +80,16 @@ storage::result<void> node::recover(const recovery_progress& progress, const rec
     raft.witness = own->second.witness; // this never changes for a data directory
   raft.joined_term = directory_->identity().beginning_term;
   raft.seed = seams_.entropy.next();
-  auto doubt = storage::read_doubt(seams_.files, options_.data_dir);
-  if (!doubt) return doubt.error();
-  options_.group.corrupt = std::move(*doubt);
+  auto marker = storage::read_corruption_marker(seams_.files, options_.data_dir);
+  if (!marker) return marker.error();
+  options_.group.corrupt = std::move(*marker);
   if (!options_.group.corrupt.empty()) seams_.observer.corrupt(options_.group.corrupt);
   make_group(recovered->core, std::move(recovered->state));
   return {};
 }
 
-void node::make_group(const raft::initial_state& recovered, applier::state state) {
-  group::seams parts{
-      .loop = seams_.group_loop,
+raft_seams node::seams_of_raft() {
+  return {
       .wal = *wal_,
       .snapshots = {.files = seams_.files,
                     .directory = directory_->snapshot_directory(),
@@ -98,8 +97,6 @@ void node::make_group(const raft::initial_state& recovered, applier::state state
                     .group = options_.group.raft.group},
       .transport = *transport_,
       .snapshot_worker = seams_.snapshot_worker,
-      .observer = seams_.observer,
-      .fatal = seams_.fatal,
       .refuse =
           [this](node_id id, const std::string& reason) {
             seams_.observer.member_refused(id, reason);
@@ -116,10 +113,28 @@ void node::make_group(const raft::initial_state& recovered, applier::state state
               transport_->set_members(index, members, reachable);
             });
           },
-      .passwords = seams_.passwords,
-      .corrupt = [this](const std::string& why) { group_tasks_.spawn(note_doubt(why)); },
+      .corrupt = [this](const std::string& why) { group_tasks_.spawn(mark_corrupt(why)); },
   };
-  group_ = std::make_unique<group>(options_.group, std::move(parts), recovered, std::move(state));
+}
+
+void node::make_group(const raft::initial_state& recovered, applier::state state) {
+  const group_options& o = options_.group;
+  keyspace::origin from{.state = std::move(state),
+                        .member = {.self = o.self.id,
+                                   .data = o.self.incarnation,
+                                   .recovered = recovered.commit,
+                                   .joined = bool(o.raft.joined_at)},
+                        .witness = o.raft.witness};
+  const auto make_raft = [&](const turn_context& turn, state_machine& machine) {
+    auto made = std::make_unique<raft_ordering>(o, seams_of_raft(), turn, machine, recovered);
+    raft_ = made.get();
+    return made;
+  };
+  const group::options pace{
+      .tick = o.tick, .election_timeout = options_.transport.election_timeout, .turn_budget = o.turn_budget};
+  const group::seams around{
+      .loop = seams_.group_loop, .observer = seams_.observer, .fatal = seams_.fatal, .passwords = seams_.passwords};
+  group_ = std::make_unique<group>(pace, around, o, std::move(from), make_raft);
 }
 
 coro::task<boost::system::result<void>> node::start() {
@@ -145,10 +160,10 @@ coro::task<void> node::stop(coro::duration grace) {
   co_await transport_->stop();
 }
 
-coro::task<void> node::note_doubt(std::string why) {
-  auto write = [this, &why] { return storage::write_doubt(seams_.files, directory_->path(), why); };
+coro::task<void> node::mark_corrupt(std::string why) {
+  auto write = [this, &why] { return storage::write_corruption_marker(seams_.files, directory_->path(), why); };
   const storage::result<void> noted = co_await coro::run_on(seams_.snapshot_worker, seams_.group_loop, write);
-  if (!noted) seams_.observer.doubt_not_noted(noted.error().message());
+  if (!noted) seams_.observer.corruption_marker_failed(noted.error().message());
 }
 
 coro::task<void> node::end_group() {
@@ -159,8 +174,8 @@ coro::task<void> node::end_group() {
   co_await wal_->stop();
 }
 
-void node::call(std::function<void(group&)> f) {
-  group_->call([this, f = std::move(f)] { f(*group_); });
+void node::call(std::function<void(keyspace&)> f) {
+  group_->call([this, f = std::move(f)] { f(the_keyspace()); });
 }
 
 void node::on_peer_up(node_id id, const wire::peer_info& info) {

@@ -10,8 +10,11 @@
 #include "coro/net.hpp"
 #include "coro/task_group.hpp"
 #include "coro/worker.hpp"
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
+#include "daemon/node/group_options.hpp"
+#include "daemon/node/keyspace/keyspace_host.hpp"
 #include "daemon/node/members/node_observer.hpp"
+#include "daemon/node/raft/raft_ordering.hpp"
 #include "daemon/node/recovery/node_recovery.hpp"
 #include "daemon/node/requests/request.hpp"
 #include "wire/transport.hpp"
@@ -57,7 +60,7 @@ struct node_seams {
 /// One member of a cluster: its data directory, log, group, and the streams to the other members.
 ///
 /// Call open(), start(), and stop(). A node that was started must be stopped before it is destroyed.
-class node final : private wire::peer_handler {
+class node final : public keyspace_host, private wire::peer_handler {
  public:
   /// Recovers the data directory; see node_recovery. Blocking, before the loops run anything of this node.
   [[nodiscard]] static storage::result<std::unique_ptr<node>>
@@ -72,29 +75,26 @@ class node final : private wire::peer_handler {
   [[nodiscard]] coro::task<void> stop(coro::duration grace);
 
   // --- from any loop ---
-  void submit(std::vector<write_request>& batch) { group_->submit(batch); }
-  void submit(std::vector<read_request>& batch) { group_->submit(batch); }
-  /// A sink without room (reply_sink::has_room) has some again.
-  void room_returned() { group_->room_returned(); }
-  [[nodiscard]] const leader_presence& leader() const { return group_->leader(); }
-  [[nodiscard]] const auth_view& auth() const { return group_->auth(); }
-  /// See group.
-  [[nodiscard]] bool is_joining() const { return group_->is_joining(); }
-  void audit(const audit_record& r) const { seams_.observer.audited(r); }
-  /// Runs f with the group, on the group's loop.
-  void call(std::function<void(group&)> f);
-
-  /// This node's identity. The members in it are those at its start.
-  [[nodiscard]] const wire::local_identity& self() const { return options_.self; }
+  void submit(std::vector<write_request>& batch) override { group_->submit(batch); }
+  void submit(std::vector<read_request>& batch) override { group_->submit(batch); }
+  void room_returned() override { group_->room_returned(); }
+  void call(std::function<void(keyspace&)> f) override;
+  [[nodiscard]] const leader_presence& leader() const override { return group_->leader(); }
+  [[nodiscard]] const auth_view& auth() const override { return group_->the_keyspace().accounts().view(); }
+  void audit(const audit_record& r) const override { seams_.observer.audited(r); }
+  [[nodiscard]] const wire::local_identity& self() const override { return options_.self; }
+  [[nodiscard]] std::vector<wire::member> members() const override;
+  /// See keyspace.
+  [[nodiscard]] bool is_joining() const { return group_->the_keyspace().is_joining(); }
   /// How the members in the log differ from those of the configuration file, in words; empty if they do not.
   [[nodiscard]] const std::string& members_differ() const { return members_differ_; }
-  /// The members that this node has to reach now.
-  [[nodiscard]] std::vector<wire::member> members() const;
   [[nodiscard]] coro::endpoint peer_endpoint() const { return transport_->listening(); }
   [[nodiscard]] coro::loop& group_loop() const { return seams_.group_loop; }
   [[nodiscard]] coro::loop& network_loop() const { return seams_.network_loop; }
   /// On the group's loop.
   [[nodiscard]] group& the_group() { return *group_; }
+  [[nodiscard]] keyspace& the_keyspace() override { return group_->the_keyspace(); }
+  [[nodiscard]] raft_ordering& the_raft() { return *raft_; }
   [[nodiscard]] storage::wal& log() { return *wal_; }
   /// On the network loop.
   [[nodiscard]] wire::transport& transport() { return *transport_; }
@@ -103,10 +103,11 @@ class node final : private wire::peer_handler {
   node(node_options o, node_seams s);
   [[nodiscard]] recovery_options recovery() const;
   [[nodiscard]] storage::result<void> recover(const recovery_progress& progress, const recovery_repair& repair);
+  [[nodiscard]] raft_seams seams_of_raft();
   void make_group(const raft::initial_state& recovered, applier::state state);
   coro::task<void> run_group();
   coro::task<void> end_group();
-  coro::task<void> note_doubt(std::string why);
+  coro::task<void> mark_corrupt(std::string why);
 
   void on_peer_up(node_id id, const wire::peer_info& info) override;
   void on_peer_down(node_id id, const std::string& reason) override;
@@ -124,7 +125,8 @@ class node final : private wire::peer_handler {
   std::unique_ptr<storage::wal> wal_;
   std::unique_ptr<wire::transport> transport_;
   std::unique_ptr<group> group_;
-  coro::task_group group_tasks_; ///< the group's loop
+  raft_ordering* raft_ = nullptr; ///< the group owns it
+  coro::task_group group_tasks_;  ///< the group's loop
 
   mutable std::mutex members_mutex_; ///< held to copy a few numbers, at a handshake or when they change
   membership members_;

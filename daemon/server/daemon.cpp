@@ -341,7 +341,7 @@ class server {
 
   coro::task<std::pair<bool, log_index>> catch_up_for(coro::duration at_most) {
     const bool done = co_await node_->the_group().catch_up(at_most);
-    co_return std::pair(done, node_->the_group().state().applied());
+    co_return std::pair(done, node_->the_keyspace().store().applied());
   }
 
   coro::task<void> serve_admins() {

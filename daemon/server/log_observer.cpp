@@ -179,7 +179,7 @@ void log_observer::corrupt(const std::string& why) {
                      "'quorumd member replace', and start it with an empty data directory",
                      why);
 }
-void log_observer::doubt_not_noted(const std::string& why) {
+void log_observer::corruption_marker_failed(const std::string& why) {
   spdlog::error("cannot save this on disk, so a restart would forget it: {}", why);
 }
 void log_observer::space_changed(bool accepting, const std::string& detail) {

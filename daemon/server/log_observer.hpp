@@ -43,7 +43,7 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
   void patience_changed(std::chrono::microseconds before, const client::timing_report& now) override;
   void settings_changed(const kv::settings& s) override;
   void corrupt(const std::string& why) override;
-  void doubt_not_noted(const std::string& why) override;
+  void corruption_marker_failed(const std::string& why) override;
   void space_changed(bool accepting, const std::string& detail) override;
   void quota_nearly_used(bool is, std::uint64_t stored_bytes, std::uint64_t quota_bytes) override;
 

@@ -66,13 +66,14 @@ void collector::look_at_loop(gathering& g, coro::loop& l) {
     node::group& group = node_.the_group();
     r.group = group.metrics();
     r.depths = group.depths();
-    r.row = group.status().own_row();
-    r.watches = group.state().watches().size();
-    r.leases = group.state().store().leases().size();
-    r.operations = group.state().store().operations();
-    r.full = group.is_full();
-    r.corrupt = !group.corrupt().empty();
-    r.nearly_full = group.is_nearly_full();
+    node::keyspace& keys = group.the_keyspace();
+    r.row = keys.cluster().own_status();
+    r.watches = keys.watching().hub().size();
+    r.leases = keys.store().leases().size();
+    r.operations = keys.store().operations();
+    r.full = keys.is_full();
+    r.corrupt = !keys.corrupt().empty();
+    r.nearly_full = keys.quota().is_nearly_used();
     group.add_to(r.mailboxes);
   }
   if (&l == &node_.network_loop()) r.peers = node_.transport().counters();

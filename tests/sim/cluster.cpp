@@ -65,7 +65,7 @@ void cluster::complain(complaint c) {
 
 /// Describes the end of the member's log, and its configuration.
 std::string cluster::standing(const member& m) {
-  const raft::core& c = m.proc->the_node().the_group().core();
+  const raft::core& c = m.proc->the_node().the_raft().core();
   std::string s = "at " + std::to_string(c.last_index().value()) + " of term " +
                   std::to_string(c.term_at(c.last_index()).value()) + ", committed " +
                   std::to_string(c.commit().value()) + ", members";
@@ -340,7 +340,8 @@ std::vector<node_id> cluster::members() const {
   }
   std::vector<node_id> all;
   if (knows == nullptr) return all;
-  for (const auto& [id, record] : knows->proc->the_node().the_group().members().in_force().records) all.push_back(id);
+  for (const auto& [id, record] : knows->proc->the_node().the_raft().members().admin().in_force().records)
+    all.push_back(id);
   return all;
 }
 
@@ -439,7 +440,7 @@ void cluster::end(member& m) {
 /// The average time in which a member writes two snapshots: one that is under way at the last entry, and the next one.
 /// Each slice is a job, and has at least an eighth of its maximum size.
 coro::duration cluster::two_snapshots(const member& m) const {
-  const kv::store& s = m.proc->the_node().the_group().state().store();
+  const kv::store& s = m.proc->the_node().the_keyspace().store();
   const std::uint64_t records = s.current().value() - s.compacted().value() + s.keys();
   const std::uint64_t slices = 1 + 8 * s.stored_bytes() / plan_.group.snapshots.slice_bytes;
   return plan_.snapshot_worker.most * std::min(records, slices);

@@ -1,5 +1,5 @@
 #include "consensus/storage/data_directory.hpp"
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 #include "tests/sim/snapshot_world.hpp"
 
 #include <doctest/doctest.h>
@@ -21,17 +21,17 @@ using client::member_action;
 /// Returns once the comparison was made.
 void seem_diverged(test_cluster& w, node_id at, const std::vector<node_id>& others) {
   constexpr std::uint64_t rounds_max = 1000; // comparisons by the node
-  node::group& g = w.cluster().the_node(at).the_group();
-  const auto asks = [&g] { return g.status().asked(); };
+  node::node& asked = w.cluster().the_node(at);
+  const auto asks = [&asked] { return asked.the_raft().members().asked(); };
   REQUIRE(w.until([&] { return !asks(); }, 1s));
   REQUIRE(w.until(asks, 100s));
   for (const node_id id : others) {
-    client::status_row row = w.cluster().the_node(id).the_group().status().own_row();
+    client::status_row row = w.cluster().the_node(id).the_keyspace().cluster().own_status();
     for (client::state_mark& m : row.marks) ++m.hash;
     node::peer_event e{.from = id, .messages = {}, .hold = {}};
     for (std::uint64_t n = 1; n <= rounds_max; ++n)
       e.messages.emplace_back(wire::status_answer{.id = n, .row = client::encode_status(row)});
-    g.deliver(std::move(e));
+    asked.the_group().deliver(std::move(e));
   }
   REQUIRE(w.until([&] { return !asks(); }, 1s));
 }
@@ -45,15 +45,15 @@ plan compared() {
   return p;
 }
 
-node::group& group_of(test_cluster& w, node_id id) {
-  return w.cluster().the_node(id).the_group();
+node::keyspace& keyspace_of(test_cluster& w, node_id id) {
+  return w.cluster().the_node(id).the_keyspace();
 }
 
 /// Changes the members through the leader.
 void change(test_cluster& w, client::member_change c) {
   std::optional<node::member_answer> answer;
-  w.cluster().the_node(w.cluster().leader()).call([&](node::group& g) {
-    g.change_members(c, {}, g.now() + 5s, [&](const node::member_answer& a) { answer = a; });
+  w.cluster().the_node(w.cluster().leader()).call([&](node::keyspace& space) {
+    space.cluster().change_members(c, {}, space.now() + 5s, [&](const node::member_answer& a) { answer = a; });
   });
   REQUIRE(w.until([&] { return answer.has_value(); }, 10s));
   REQUIRE_MESSAGE(answer->error == node::request_errc::none, answer->text);
@@ -71,13 +71,13 @@ void check_one_differs(test_cluster& w) {
   const node_id third(6 - odd.value() - leader.value());
   w.go_on(2s);
   seem_diverged(w, leader, {odd});
-  CHECK_MESSAGE(group_of(w, leader).corrupt().empty(), group_of(w, leader).corrupt());
-  CHECK(group_of(w, leader).corrupt_members().contains(odd));
-  CHECK(group_of(w, leader).corrupt_members().size() == 1);
+  CHECK_MESSAGE(keyspace_of(w, leader).corrupt().empty(), keyspace_of(w, leader).corrupt());
+  CHECK(keyspace_of(w, leader).cluster().corrupt_members().contains(odd));
+  CHECK(keyspace_of(w, leader).cluster().corrupt_members().size() == 1);
   seem_diverged(w, third, {odd});
-  CHECK_MESSAGE(group_of(w, third).corrupt().empty(), group_of(w, third).corrupt());
+  CHECK_MESSAGE(keyspace_of(w, third).corrupt().empty(), keyspace_of(w, third).corrupt());
   seem_diverged(w, odd, {leader, third});
-  CHECK_FALSE(group_of(w, odd).corrupt().empty());
+  CHECK_FALSE(keyspace_of(w, odd).corrupt().empty());
   w.add(kv::put{.key = "still", .value = "here", .lease = {}});
   w.submit();
   CHECK(w.until([&] { return w.all_answered(); }, 5s));
@@ -98,7 +98,7 @@ TEST_CASE("a leader that stops hands over to a sound member, although another on
     const node_id third(6 - odd.value() - leader.value());
     if (known) seem_diverged(w, leader, {odd});
     seem_diverged(w, odd, {leader, third});
-    REQUIRE_FALSE(group_of(w, odd).corrupt().empty());
+    REQUIRE_FALSE(keyspace_of(w, odd).corrupt().empty());
     w.cluster().stop(leader, 10s, 10'000h);
     CHECK(w.until([&] { return w.core(third).soft().serving; }, known ? 500ms : 2s));
   }
@@ -131,12 +131,12 @@ TEST_CASE("a learner does not make a majority") {
   change(w, {.action = member_action::add, .members = {spec(3, false)}, .promote = false});
   const node_id leader = w.cluster().leader();
   const node_id other(3 - leader.value());
-  w.cluster().join(node_id(3), node::introduction_from(group_of(w, leader).members().now()));
+  w.cluster().join(node_id(3), node::introduction_from(keyspace_of(w, leader).cluster().members()));
   REQUIRE(w.until([&] { return w.cluster().up(node_id(3)) && w.core(node_id(3)).commit() == w.core(leader).commit(); },
                   20s));
   w.go_on(2s);
   seem_diverged(w, leader, {other});
-  CHECK_FALSE(group_of(w, leader).corrupt().empty());
+  CHECK_FALSE(keyspace_of(w, leader).corrupt().empty());
 }
 
 namespace {
@@ -146,7 +146,7 @@ void turn_corrupt(world& w, node_id id) {
   std::vector<node_id> others = w.cluster().ids();
   std::erase(others, id);
   seem_diverged(w, id, others);
-  REQUIRE_FALSE(w.cluster().the_node(id).the_group().corrupt().empty());
+  REQUIRE_FALSE(w.cluster().the_node(id).the_keyspace().corrupt().empty());
 }
 
 } // namespace
@@ -175,19 +175,19 @@ TEST_CASE("a corrupt member gives up the snapshot that it is taking") {
   p.false_rows = true;
   world w(std::move(p));
   const node_id odd = w.follower();
-  node::group& g = w.cluster().the_node(odd).the_group();
-  REQUIRE(w.until([&] { return g.status().asked(); }, 100s));
+  node::node& n = w.cluster().the_node(odd);
+  REQUIRE(w.until([&] { return n.the_raft().members().asked(); }, 100s));
   w.write(48); // takes a minute to write
   REQUIRE(w.until([&] { return !files_of(w, odd, ".tmp").empty(); }, 10s));
   turn_corrupt(w, odd);
   REQUIRE_FALSE(files_of(w, odd, ".tmp").empty());
   const log_index first = w.core(odd).first_index();
   CHECK(w.until([&] { return files_of(w, odd, ".tmp").empty(); }, 39s));
-  REQUIRE_FALSE(g.corrupt().empty());
+  REQUIRE_FALSE(n.the_keyspace().corrupt().empty());
   CHECK(files_of(w, odd, ".snap").empty());
   CHECK(w.core(odd).first_index() == first);
   // Once its state is found equal, it takes a snapshot.
-  REQUIRE(w.until([&] { return g.corrupt().empty(); }, 41s));
+  REQUIRE(w.until([&] { return n.the_keyspace().corrupt().empty(); }, 41s));
   w.write(1);
   CHECK(w.until([&] { return !files_of(w, odd, ".snap").empty(); }, 400s));
 }
@@ -205,13 +205,13 @@ TEST_CASE("a corrupt leader refuses a request for its snapshot") {
   w.cluster().heal();
   REQUIRE(w.until([&] { return bool(w.cluster().leader()); }, 10s));
   const node_id leader = w.cluster().leader();
-  node::group& g = w.cluster().the_node(leader).the_group();
-  REQUIRE_FALSE(g.corrupt().empty());
+  node::node& n = w.cluster().the_node(leader);
+  REQUIRE_FALSE(n.the_keyspace().corrupt().empty());
   const std::uint64_t broken = w.counts()[counter::snapshots_broken];
   node::peer_event asked{.from = w.follower(), .messages = {}, .hold = {}};
   asked.messages.emplace_back(wire::snapshot_credit{
       .group = group_id(1), .transfer = 0, .offset = 1, .status = wire::snapshot_status::wanted, .text = {}});
-  g.deliver(std::move(asked));
+  n.the_group().deliver(std::move(asked));
   CHECK(w.until([&] { return w.counts()[counter::snapshots_broken] == broken + 1; }, 5s));
   w.go_on(5s);
   CHECK(sent_by(w, leader).file_bytes == 0);
@@ -231,7 +231,9 @@ TEST_CASE("a corrupt leader hands over even if the others have full volumes") {
   const node_id leader = w.cluster().leader();
   std::vector<node_id> others = w.cluster().ids();
   std::erase(others, leader);
-  const auto full = [&](node_id id) { return !w.cluster().the_node(id).the_group().status().own_row().accepting; };
+  const auto full = [&](node_id id) {
+    return !w.cluster().the_node(id).the_keyspace().cluster().own_status().accepting;
+  };
   for (const node_id id : others) {
     sim_disk& disk = w.cluster().disk(id);
     disk.set_capacity(disk.used_bytes() + 10 * mebibyte);

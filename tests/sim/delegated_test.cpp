@@ -1,4 +1,4 @@
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 #include "tests/sim/snapshot_world.hpp"
 
 #include <doctest/doctest.h>
@@ -100,7 +100,7 @@ TEST_CASE("a follower whose snapshot is too old takes a new one without the usua
   p.group.snapshots.retry_after = 100s;
   world w(std::move(p));
   const auto [leader, behind, other] = nodes_of(w);
-  const auto accepting = [&] { return w.cluster().the_node(other).the_group().status().own_row().accepting; };
+  const auto accepting = [&] { return w.cluster().the_node(other).the_keyspace().cluster().own_status().accepting; };
   w.cluster().crash(behind, false, 10'000h, "the test");
   w.write(50);
   REQUIRE(w.until([&] { return !files_of(w, other, ".snap").empty(); }, 10s));

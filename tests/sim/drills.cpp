@@ -2,7 +2,7 @@
 
 #include "consensus/raft/quorum.hpp"
 #include "consensus/storage/data_directory.hpp"
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 
 #include <array>
 #include <memory>
@@ -123,7 +123,7 @@ void drills::read_after_sleep() {
     batch[0].to = {.sink = &read_};
     batch[0].range.key = "k";
     batch[0].max_age = 100ms;
-    const coro::time_point now = cluster_.the_node(sleeper).the_group().now();
+    const coro::time_point now = cluster_.the_node(sleeper).the_keyspace().now();
     batch[0].arrival = {.received = now, .handed = now};
     batch[0].deadline = now + 5s;
     read_.at = {};
@@ -151,13 +151,13 @@ void drills::leave_half() {
 /// The acknowledgements of a newcomer's first disk do not count for its second one.
 void drills::lose_first_disk() {
   const node_id fourth(4);
-  const raft::core& leader = cluster_.the_node(cluster_.leader()).the_group().core();
+  const raft::core& leader = cluster_.the_node(cluster_.leader()).the_raft().core();
   if (change(client::member_action::add, fourth) != node::request_errc::none)
     return cluster_.complain("a member cannot be added");
   join(fourth);
   const auto acknowledged = [&](const raft::peer_progress& p) { return p.id == fourth && p.match != log_index(); };
   until_([&] { return std::ranges::any_of(leader.progress(), acknowledged); }, 5s);
-  if (cluster_.the_node(cluster_.leader()).the_group().state().members().recorded(fourth)) return; // too late
+  if (cluster_.the_node(cluster_.leader()).the_keyspace().state().members().recorded(fourth)) return; // too late
   cluster_.expel(fourth, "a drill");
   join(fourth);
   if (!until_([&] { return raft::is_voter(leader.members(), fourth) && cluster_.why_not_settled().empty(); }, 5s))
@@ -171,8 +171,9 @@ node::request_errc drills::change(client::member_action action, node_id who) {
       .members = {{.name = name_of(who), .address = adds ? address_of(who) : "", .new_name = {}}},
       .promote = adds};
   const auto answer = std::make_shared<std::optional<node::request_errc>>();
-  cluster_.the_node(cluster_.leader()).call([=](node::group& g) {
-    g.change_members(c, {}, g.now() + 500ms, [=](const node::member_answer& a) { *answer = a.error; });
+  cluster_.the_node(cluster_.leader()).call([=](node::keyspace& space) {
+    space.cluster().change_members(c, {}, space.now() + 500ms,
+                                   [=](const node::member_answer& a) { *answer = a.error; });
   });
   until_([&] { return answer->has_value(); }, 1s);
   return answer->value_or(node::request_errc::unknown);
@@ -180,7 +181,7 @@ node::request_errc drills::change(client::member_action action, node_id who) {
 
 void drills::join(node_id who) {
   if (!until_([&] { return cluster_.down(who); }, 5s)) return cluster_.complain("a crashed node does not end");
-  cluster_.join(who, node::introduction_from(cluster_.the_node(cluster_.leader()).the_group().members().now()));
+  cluster_.join(who, node::introduction_from(cluster_.the_node(cluster_.leader()).the_keyspace().cluster().members()));
 }
 
 /// A leader that stops finds the sound follower, though it has not heard that the other one is corrupt.

@@ -1,4 +1,4 @@
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 #include "tests/sim/test_cluster.hpp"
 
 #include <doctest/doctest.h>
@@ -35,8 +35,8 @@ void change_members(test_cluster& w) {
       .action = client::member_action::update,
       .members = {{.name = "n1", .address = address_of(node_id(1)), .new_name = {}, .priority = 50}}};
   std::optional<node::member_answer> answer;
-  w.cluster().the_node(w.cluster().leader()).call([&](node::group& g) {
-    g.change_members(c, {}, g.now() + 5s, [&](const node::member_answer& a) { answer = a; });
+  w.cluster().the_node(w.cluster().leader()).call([&](node::keyspace& space) {
+    space.cluster().change_members(c, {}, space.now() + 5s, [&](const node::member_answer& a) { answer = a; });
   });
   REQUIRE(w.until([&] { return answer.has_value(); }, 10s));
   REQUIRE_MESSAGE(answer->error == node::request_errc::none, answer->text);
@@ -53,7 +53,7 @@ void restart_with(test_cluster& w, node_id id, const edited_file& file) {
 }
 
 std::string value_at(test_cluster& w, node_id id, std::string_view key) {
-  const auto r = w.cluster().the_node(id).the_group().state().store().range({.key = key});
+  const auto r = w.cluster().the_node(id).the_keyspace().store().range({.key = key});
   return r && !r->kvs.empty() ? std::string(r->kvs.front().value) : std::string();
 }
 
@@ -94,7 +94,7 @@ TEST_CASE("a witness stays one if its file now calls it a full member") {
     put(w, "key", 10);
     w.go_on(2s);
     CHECK(value_at(w, witness, "key").empty());
-    CHECK(w.cluster().the_node(witness).the_group().state().applied() == w.core(w.cluster().leader()).commit());
+    CHECK(w.cluster().the_node(witness).the_keyspace().state().applied() == w.core(w.cluster().leader()).commit());
   }
 }
 

@@ -32,8 +32,8 @@ TEST_CASE("hand-overs of the leadership fail no write and no read") {
       w.add(kv::range_request{.key = "key"});
       w.submit_to(node_id(n % 3 + 1));
       if (n == 30)
-        w.cluster().the_node(w.cluster().leader()).call([next](node::group& g) {
-          g.transfer_leadership({name_of(next)}, {}, g.now() + 1s, [](const node::member_answer&) {});
+        w.cluster().the_node(w.cluster().leader()).call([next](node::keyspace& space) {
+          space.cluster().transfer_leadership({name_of(next)}, {}, space.now() + 1s, [](const node::member_answer&) {});
         });
       w.go_on(400us);
     }

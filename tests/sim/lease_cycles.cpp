@@ -1,7 +1,7 @@
 #include "tests/sim/lease_cycles.hpp"
 
 #include "daemon/kv/codec/command_codec.hpp"
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 
 #include <utility>
 #include <vector>

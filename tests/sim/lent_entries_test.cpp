@@ -1,4 +1,4 @@
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 #include "tests/sim/snapshot_world.hpp"
 
 #include <doctest/doctest.h>

@@ -35,7 +35,7 @@ TEST_CASE("on long lines, the streams last through a long calm, and a lost leade
     w.go_on(2s);
     const std::uint64_t connections = w.cluster().network().counters().connections;
     w.go_on(20s);
-    const auto patience = w.cluster().the_node(w.follower()).the_group().timing().patience;
+    const auto patience = w.cluster().the_node(w.follower()).the_raft().timing().patience;
     REQUIRE(patience == (mode == client::timing_mode::measured ? 100ms : 1s));
     CHECK(w.cluster().network().counters().connections == connections);
     w.cluster().crash(w.cluster().leader(), true, 10'000h, "the test");

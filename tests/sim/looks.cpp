@@ -20,7 +20,7 @@ constexpr std::size_t frames_under_way = 65536; // log entries in memory, in add
 void cluster::look_at_leases(const member& leads) {
   for (const auto& m : members_) {
     if (m->id == leads.id || m->now != member::phase::up || !m->proc->has_node()) continue;
-    const raft::core& core = m->group().core();
+    const raft::core& core = m->the_raft().core();
     if (core.soft().term >= leads.seen.soft.term) continue;
     const std::uint64_t now = clock_.clock_of(m->id.value()).boot_us();
     if (const std::uint64_t until = core.lease_until_us(); until > now)
@@ -44,20 +44,21 @@ void cluster::look_at_memory(const member& m, const raft::core& core) {
 void cluster::look_at_learners(member& m) {
   if (m.seen.soft.role != raft::role::leader || !m.seen.soft.serving || clock_.now() < look_at_learners_again_) return;
   look_at_learners_again_ = clock_.now() + 10ms;
-  node::group& g = m.group();
+  const raft::core& core = m.the_raft().core();
+  const node::roster& members = m.the_raft().members().admin().in_force();
   const std::pair<node_id, term> led{m.id, m.seen.soft.term};
-  const bool at_rest = !g.core().changing_members() && g.state().applied() >= g.members().in_force().index &&
-                       m.disturbed_at < clock_.now();
+  const bool at_rest =
+      !core.changing_members() && m.state().applied() >= members.index && m.disturbed_at < clock_.now();
   if (std::exchange(promoting_, led) != led || !at_rest) return promotions_.begin_anew();
   std::vector<promotion_checker::learner> learners;
-  for (const raft::peer_progress& p : g.core().progress()) {
-    const auto record = g.members().in_force().records.find(p.id);
-    if (record == g.members().in_force().records.end() || !record->second.promotes) continue;
-    if (!raft::is_voter(g.core().members(), p.id) && g.state().members().recorded(p.id) && p.recently_active &&
+  for (const raft::peer_progress& p : core.progress()) {
+    const auto record = members.records.find(p.id);
+    if (record == members.records.end() || !record->second.promotes) continue;
+    if (!raft::is_voter(core.members(), p.id) && m.state().members().recorded(p.id) && p.recently_active &&
         p.state == raft::peer_progress::state::replicate)
       learners.push_back({p.id, p.match});
   }
-  complain(promotions_.look(learners, g.core().last_index(), clock_.now()));
+  complain(promotions_.look(learners, core.last_index(), clock_.now()));
 }
 
 void cluster::member::patience_changed(std::chrono::microseconds before, const client::timing_report& t) {
@@ -69,12 +70,12 @@ void cluster::look_at_patience(member& m) {
   if (!plan_.measures_timing() || clock_.now() < m.look_at_patience_again) return;
   m.look_at_patience_again = clock_.now() + 10ms;
   const node::timing_options& o = plan_.group.timing;
-  const client::timing_report t = m.group().timing();
+  const client::timing_report t = m.the_raft().timing();
   const patience_checker::rules r{.least = std::min(o.least, t.configured),
                                   .most = plan_.patience_most(),
                                   .minute = o.minute,
                                   .tick = plan_.group.tick};
-  if (const std::string wrong = m.patience.look(r, t, m.group().soft(), clock_.now()); !wrong.empty())
+  if (const std::string wrong = m.patience.look(r, t, m.the_raft().soft(), clock_.now()); !wrong.empty())
     complain(name_of(m.id) + " " + wrong);
 }
 
@@ -86,7 +87,7 @@ void cluster::hold_up(node_id id, coro::duration length) {
   m.tell(told::topic::fault, "has a thread that pauses for " + std::to_string(length / 1ms) + " ms");
   m.disturbed_at = std::max(m.disturbed_at, clock_.now() + length);
   m.clock_stands_until = std::max(m.clock_stands_until, clock_.now() + length);
-  m.proc->the_node().call([](node::group&) {}); // starts a turn, which reads the clock now
+  m.proc->the_node().call([](node::keyspace&) {}); // starts a turn, which reads the clock now
   clock_.hold_up(m.proc->the_node().group_loop(), length);
 }
 

@@ -2,7 +2,7 @@
 
 #include "consensus/raft/quorum.hpp"
 #include "consensus/storage/snapshot_file.hpp"
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -34,7 +34,7 @@ std::uint64_t payload_hash(std::span<const std::byte> payload) {
 }
 
 bool cluster::member::votes(node_id who) const {
-  const std::vector<node_id>& voters = proc->the_node().the_group().core().members().voters;
+  const std::vector<node_id>& voters = proc->the_node().the_raft().core().members().voters;
   return std::find(voters.begin(), voters.end(), who) != voters.end();
 }
 
@@ -106,11 +106,12 @@ void cluster::member::entry_applied(const entry& e) {
   const std::uint64_t payload = hash_of(e.payload());
   owner.clock_.record("applied", id.value(), e.index().value(), payload);
   if (now == phase::crashing || (now == phase::ending && crashed)) return; // effects of a crashed process do not count
-  const node::applier& a = group().state();
+  const node::applier& a = state();
   const std::uint64_t what = e.kind() == entry_kind::withheld ? 0 : mix(payload + static_cast<std::uint64_t>(e.kind()));
-  owner.complain(owner.committed_.applied(name(), e.index(), {e.term(), what, group().core().hard().term}));
+  owner.complain(owner.committed_.applied(name(), e.index(), {e.term(), what, the_raft().core().hard().term}));
   owner.compare_state(*this);
-  if (e.kind() == entry_kind::members) owner.configurations_.committed(e.index(), group().core().members_at(e.index()));
+  if (e.kind() == entry_kind::members)
+    owner.configurations_.committed(e.index(), the_raft().core().members_at(e.index()));
   if (e.kind() == entry_kind::withheld) ++owner.counters_[counter::withheld_entries];
   if (!a.is_witness()) owner.complain(owner.changes_.applied(e, a.store(), owner.clock_.now()));
   const kv::accounts& users = a.store().accounts();
@@ -143,7 +144,7 @@ void cluster::member::snapshot_send_ended(node_id to, log_index, const std::stri
   if (!why.empty()) ++owner.counters_[counter::snapshots_broken];
   sending.erase(to);
   if (crashed) return;
-  const node::snapshot_traffic before = std::exchange(sent, group().metrics().snapshots_sent);
+  const node::snapshot_traffic before = std::exchange(sent, proc->the_node().the_group().metrics().snapshots_sent);
   const std::uint64_t bytes = sent.file_bytes - before.file_bytes;
   const std::uint64_t saved = bytes - (sent.wire_bytes - before.wire_bytes);
   owner.counters_[saved != 0 ? counter::snapshot_bytes_packed : counter::snapshot_bytes_plain] +=
@@ -168,7 +169,7 @@ void cluster::member::snapshot_installed(log_index index) {
   if (owner.quiet_ && owner.plan_.network.bytes_a_second != 0) ++owner.counters_[counter::narrow_snapshots];
   owner.clock_.record("installed", id.value(), index.value());
   if (crashed) return;
-  const node::applier& a = group().state();
+  const node::applier& a = state();
   owner.committed_.starts_after(name(), index);
   owner.compare_state(*this);
   revision_before = a.store().current();
@@ -177,7 +178,7 @@ void cluster::member::snapshot_installed(log_index index) {
 
 /// Witnesses have no data, but know the members.
 void cluster::compare_state(member& m) {
-  const node::applier& a = m.group().state();
+  const node::applier& a = m.state();
   const std::uint64_t members = hash_of(a.members().encode());
   complain(rosters_.holds(m.name(), a.applied(), members));
   if (a.is_witness()) return;
@@ -213,7 +214,7 @@ void cluster::look_at_leader(member& m) {
       m.heard[other->id] = clock_.now();
   }
   const auto hears = [&](node_id id) { return id == m.id || clock_.now() - m.heard[id] <= timeout; };
-  if (raft::quorum_holds(m.group().core().members(), hears)) {
+  if (raft::quorum_holds(m.the_raft().core().members(), hears)) {
     m.deaf_since.reset();
     return;
   }
@@ -270,15 +271,14 @@ void cluster::look_at_candidate(const member& m) {
 void cluster::look_at_start(member& m) {
   look_at_files(m);
   m.sending.clear();
-  const node::group& g = m.group();
-  const node::applier& a = g.state();
-  const hard_state hard = g.core().hard();
+  const node::applier& a = m.state();
+  const hard_state hard = m.the_raft().core().hard();
   m.revision_before = a.store().current();
-  m.recovered = g.core().commit();
+  m.recovered = m.the_raft().core().commit();
   m.rights_before = {a.store().accounts().enabled(), a.store().accounts().revision()};
   if (m.enforced.data == m.proc->the_node().self().incarnation && m.recovered < m.enforced.entry)
     complain(name_of(m.id) + " forgot the change of rights in entry " + std::to_string(m.enforced.entry.value()));
-  if (g.core().last_index() == log_index()) configurations_.committed({}, g.core().members());
+  if (m.the_raft().core().last_index() == log_index()) configurations_.committed({}, m.the_raft().core().members());
   committed_.starts_after(m.name(), a.applied());
   if (a.applied()) compare_state(m);
   const bool forgot =
@@ -317,7 +317,7 @@ std::string cluster::why_ports_hold() const {
 }
 
 void cluster::look_at_members(const member& m, const log_view& log) {
-  const raft::core& core = m.proc->the_node().the_group().core();
+  const raft::core& core = m.proc->the_node().the_raft().core();
   const entry* since = core.members_entry();
   const complaint wrong =
       configurations_.has(log, {.in_force = core.members(),
@@ -328,14 +328,13 @@ void cluster::look_at_members(const member& m, const log_view& log) {
 }
 
 void cluster::look_at(member& m) {
-  const node::group& g = m.group();
-  const raft::core& core = g.core();
+  const raft::core& core = m.the_raft().core();
   member::sight s{.soft = core.soft(),
                   .first = core.first_index(),
                   .last = core.last_index(),
                   .last_term = core.term_at(core.last_index()),
                   .commit = core.commit(),
-                  .applied = g.state().applied(),
+                  .applied = m.state().applied(),
                   .hard = core.hard()};
   const storage::wal& log = m.proc->the_node().log();
   const bool written = !core.has_ready() && !log.failed() && log.stats().queued_bytes == 0;

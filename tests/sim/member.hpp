@@ -63,7 +63,8 @@ class cluster::member final : public coro::fatal_hook,
   void begins(told::topic t, const std::string& text) const;
   void ends(told::topic t) const;
   [[nodiscard]] process_name name() const { return {id, starts}; }
-  [[nodiscard]] node::group& group() { return proc->the_node().the_group(); }
+  [[nodiscard]] node::raft_ordering& the_raft() { return proc->the_node().the_raft(); }
+  [[nodiscard]] const node::applier& state() { return proc->the_node().the_keyspace().state(); }
   /// Whether that node is a voter, by this member's configuration.
   [[nodiscard]] bool votes(node_id who) const;
 

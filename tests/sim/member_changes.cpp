@@ -1,6 +1,6 @@
 #include "tests/sim/member_changes.hpp"
 
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 
 #include <algorithm>
 #include <array>
@@ -102,9 +102,9 @@ node_id member_changes::any_of(const std::vector<node_id>& ids) {
 void member_changes::act() {
   const node_id leader = cluster_.leader();
   if (!leader) return;
-  node::group& g = cluster_.the_node(leader).the_group();
-  const node::roster now = g.members().in_force();
-  if (random_.fork(1).per_mille(plan_.lost_newcomers_per_mille) && lose_a_newcomer(g)) return;
+  node::node& n = cluster_.the_node(leader);
+  const node::roster now = n.the_raft().members().admin().in_force();
+  if (random_.fork(1).per_mille(plan_.lost_newcomers_per_mille) && lose_a_newcomer(n)) return;
   const auto& voters = now.members.voters;
   const auto& learners = now.members.learners;
   if (plan_.only_adds) return add(now);
@@ -113,7 +113,7 @@ void member_changes::act() {
   switch (more != 0 && random_.per_mille(more) ? several : random_.below(8)) {
   case 0:
   case 1:
-    if (!g.core().changing_members()) add(now); // otherwise a removed node may still be a member
+    if (!n.the_raft().core().changing_members()) add(now); // otherwise a removed node may still be a member
     break;
   case 2:
     if (voters.size() > 2) ask(change_of(member_action::remove, any_of(voters)));
@@ -129,7 +129,7 @@ void member_changes::act() {
     if (voters.size() > 2) ask(change_of(member_action::demote, any_of(voters)));
     break;
   case 5:
-    lose_a_disk(g);
+    lose_a_disk(n);
     break;
   case several: {
     if (voters.size() < 3) break;
@@ -156,7 +156,7 @@ void member_changes::add(const node::roster& now) {
   // A deposed leader may not know that another leader has added the node.
   for (const node_id seen_by : cluster_.ids()) {
     if (!cluster_.up(seen_by)) continue;
-    const node::roster known = cluster_.the_node(seen_by).the_group().members().in_force();
+    const node::roster known = cluster_.the_node(seen_by).the_raft().members().admin().in_force();
     std::erase_if(others, [&](node_id id) { return known.records.contains(id); });
   }
   if (others.empty()) return;
@@ -172,16 +172,16 @@ void member_changes::add(const node::roster& now) {
 /// again as if nothing had happened. A removed node that does not know of its removal must also know the data
 /// directory. Otherwise it might form a majority with the member, in its old configuration (docs/raft.md, at the end).
 /// No node may have a pending change that would later leave only the lost member.
-void member_changes::lose_a_disk(node::group& leading) {
-  const auto& voters = leading.members().in_force().members.voters;
+void member_changes::lose_a_disk(node::node& leading) {
+  const auto& voters = leading.the_raft().members().admin().in_force().members.voters;
   if (voters.size() < 3 || clock_.now() - asked_at_ < settled || asked_and_waits()) return;
   // Entries that only the lost member and a witness acknowledged would exist nowhere.
-  if (!leading.members().in_force().witnesses().empty()) return;
+  if (!leading.the_raft().members().admin().in_force().witnesses().empty()) return;
   const node_id who = any_of(voters);
   for (const node_id id : cluster_.ids()) {
     if (cluster_.outside(id)) continue;
-    if (!cluster_.up(id) || cluster_.the_node(id).the_group().core().changing_members()) return;
-    if (!cluster_.the_node(id).the_group().state().members().recorded(who)) return;
+    if (!cluster_.up(id) || cluster_.the_node(id).the_raft().core().changing_members()) return;
+    if (!cluster_.the_node(id).the_keyspace().state().members().recorded(who)) return;
   }
   lost_ = who;
   lost_at_ = clock_.now();
@@ -195,12 +195,12 @@ void member_changes::lose_a_disk(node::group& leading) {
 
 /// Loses the disk of a learner whose data directory is not in the log yet. It joins again with a new one. No commit
 /// depends on its log, unless it is about to become a voter.
-bool member_changes::lose_a_newcomer(node::group& leading) {
-  if (leading.core().changing_members() || asked_and_waits()) return false;
+bool member_changes::lose_a_newcomer(node::node& leading) {
+  if (leading.the_raft().core().changing_members() || asked_and_waits()) return false;
   // A single voter may promote it before it notices the loss. Two voters survive the loss of neither.
-  if (leading.core().members().voters.size() < 2) return false;
-  for (const node_id who : leading.members().in_force().members.learners) {
-    if (!cluster_.up(who) || leading.state().members().recorded(who)) continue;
+  if (leading.the_raft().core().members().voters.size() < 2) return false;
+  for (const node_id who : leading.the_raft().members().admin().in_force().members.learners) {
+    if (!cluster_.up(who) || leading.the_keyspace().state().members().recorded(who)) continue;
     ++counters_[counter::lost_newcomers];
     cluster_.expel(who, "its new disk is lost");
     return true;
@@ -212,9 +212,9 @@ bool member_changes::lose_a_newcomer(node::group& leading) {
 void member_changes::find_lost_newcomer() {
   const node_id leader = plan_.lost_newcomers_per_mille == 0 ? node_id() : cluster_.leader();
   if (!leader) return;
-  node::group& g = cluster_.the_node(leader).the_group();
-  for (const auto& [id, record] : g.members().in_force().records) {
-    const auto recorded = g.state().members().recorded(id);
+  node::node& n = cluster_.the_node(leader);
+  for (const auto& [id, record] : n.the_raft().members().admin().in_force().records) {
+    const auto recorded = n.the_keyspace().state().members().recorded(id);
     const bool there = cluster_.up(id) && !cluster_.outside(id);
     if (!recorded || (there && cluster_.the_node(id).self().incarnation == *recorded)) continue;
     if (!there && !cluster_.outside(id)) continue; // it will return
@@ -234,10 +234,11 @@ void member_changes::bring_back() {
   }
   const node_id leader = cluster_.leader();
   if (!leader) return;
-  node::group& g = cluster_.the_node(leader).the_group();
-  if (!g.core().soft().serving || g.state().applied() < g.core().commit())
+  node::node& n = cluster_.the_node(leader);
+  if (!n.the_raft().core().soft().serving || n.the_keyspace().state().applied() < n.the_raft().core().commit())
     return; // the leader does not know yet which directory is recorded
-  if (!g.members().in_force().records.contains(lost_) || !g.state().members().recorded(lost_)) {
+  if (!n.the_raft().members().admin().in_force().records.contains(lost_) ||
+      !n.the_keyspace().state().members().recorded(lost_)) {
     ++counters_[counter::replaced_disks]; // it may join again, or was removed
     lost_ = node_id();
     return;
@@ -253,23 +254,24 @@ void member_changes::ask(client::member_change c) {
   if (clock_.trace().heeded())
     clock_.trace().tell(clock_.now(),
                         told::moment(told::topic::member, name_of(leader) + " is asked to " + text_of(c)));
-  std::vector<node_id> staying = cluster_.the_node(leader).the_group().members().in_force().members.voters;
+  std::vector<node_id> staying = cluster_.the_node(leader).the_raft().members().admin().in_force().members.voters;
   for (const client::member_spec& m : c.members)
     std::erase_if(staying, [&](node_id id) { return name_of(id) == m.name; });
   nemesis_.members_change(staying);
   asked_.push_back({leader, cluster_.starts(leader), std::make_shared<bool>(false)});
   cluster_.the_node(leader).call([this, leader, c = std::move(c),
                                   until = clock_.at_owner(leader.value(), clock_.now() + patience),
-                                  begun = asked_.back().begun](node::group& g) {
+                                  begun = asked_.back().begun, &n = cluster_.the_node(leader)](node::keyspace&) {
     *begun = true;
-    const std::vector<node_id> before = g.members().in_force().members.voters;
-    g.members().change(c, until, [this](const node::member_answer& a) {
+    node::member_admin& admin = n.the_raft().members().admin();
+    const std::vector<node_id> before = admin.in_force().members.voters;
+    admin.change(c, until, [this](const node::member_answer& a) {
       if (clock_.trace().heeded())
         clock_.trace().tell(clock_.now(), told::moment(told::topic::member,
                                                        "change of members: " + (a.text.empty() ? "done" : a.text)));
       if (a.error == wire::request_errc::none) ++counters_[counter::member_changes];
     });
-    look_at_voters(leader, before, g.members().in_force().members.voters);
+    look_at_voters(leader, before, admin.in_force().members.voters);
   });
 }
 
@@ -297,12 +299,12 @@ void member_changes::transfer() {
   std::vector<node_id> others = cluster_.members();
   std::erase(others, cluster_.leader());
   nemesis_.members_change(others);
-  cluster_.the_node(cluster_.leader())
-      .call([this, until = clock_.at_owner(cluster_.leader().value(), clock_.now() + patience)](node::group& g) {
-        g.members().transfer({}, until, [this](const node::member_answer& a) {
-          if (a.error == wire::request_errc::none) ++counters_[counter::transfers];
-        });
-      });
+  node::node& n = cluster_.the_node(cluster_.leader());
+  n.call([this, &n, until = clock_.at_owner(cluster_.leader().value(), clock_.now() + patience)](node::keyspace&) {
+    n.the_raft().members().admin().transfer({}, until, [this](const node::member_answer& a) {
+      if (a.error == wire::request_errc::none) ++counters_[counter::transfers];
+    });
+  });
 }
 
 /// A node that is away asks a member whether it may join, like serve --join, and continues with the leader that the
@@ -314,8 +316,8 @@ void member_changes::poll_joins() {
   for (const node_id id : cluster_.ids()) {
     if (!cluster_.outside(id) || id == lost_) continue;
     const node_id leader = cluster_.leader();
-    cluster_.the_node(leader && random_.below(4) != 0 ? leader : any_of(up)).call([this, id](node::group& g) {
-      const node::member_answer a = g.members().join({.name = name_of(id), .address = address_of(id)});
+    cluster_.the_node(leader && random_.below(4) != 0 ? leader : any_of(up)).call([this, id](node::keyspace& space) {
+      const node::member_answer a = space.cluster().join({.name = name_of(id), .address = address_of(id)});
       if (a.error != wire::request_errc::none || stopped_) return;
       clock_.after(1ms, [this, id, told = node::introduction_from(a.reply)] {
         if (stopped_ || !cluster_.outside(id)) return;

@@ -32,8 +32,8 @@ class member_changes {
   void turn(const fault& f);
   void act();
   void bring_back();
-  void lose_a_disk(node::group& leading);
-  bool lose_a_newcomer(node::group& leading);
+  void lose_a_disk(node::node& leading);
+  bool lose_a_newcomer(node::node& leading);
   void find_lost_newcomer();
   void add(const node::roster& now);
   void ask(client::member_change c);

@@ -1,5 +1,5 @@
 #include "consensus/raft/quorum.hpp"
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 #include "tests/sim/test_cluster.hpp"
 
 #include <doctest/doctest.h>
@@ -31,8 +31,8 @@ client::member_change change(member_action action, const std::string& name, cons
 /// The node's answer to the request, within that time.
 node::member_answer asked(test_cluster& w, node_id of, const client::member_change& c, coro::duration time = 5s) {
   std::optional<node::member_answer> answer;
-  w.cluster().the_node(of).call([&](node::group& g) {
-    g.change_members(c, {}, g.now() + time, [&](const node::member_answer& a) { answer = a; });
+  w.cluster().the_node(of).call([&](node::keyspace& space) {
+    space.cluster().change_members(c, {}, space.now() + time, [&](const node::member_answer& a) { answer = a; });
   });
   REQUIRE(w.until([&] { return answer.has_value(); }, 10s));
   return *answer;
@@ -41,8 +41,9 @@ node::member_answer asked(test_cluster& w, node_id of, const client::member_chan
 /// The node's answer to a node that wants to join.
 node::member_answer asked_to_join(test_cluster& w, node_id of, node_id who) {
   std::optional<node::member_answer> answer;
-  w.cluster().the_node(of).call(
-      [&](node::group& g) { answer = g.members().join({.name = name_of(who), .address = address_of(who)}); });
+  w.cluster().the_node(of).call([&](node::keyspace& space) {
+    answer = space.cluster().join({.name = name_of(who), .address = address_of(who)});
+  });
   REQUIRE(w.until([&] { return answer.has_value(); }, 1s));
   return *answer;
 }
@@ -79,10 +80,10 @@ TEST_CASE("the data directory of a member that is removed at once is void") {
   const node_id gone = w.follower();
   const incarnation its = w.cluster().the_node(gone).self().incarnation;
   const node_id leader = w.cluster().leader();
-  node::group& g = w.cluster().the_node(leader).the_group();
+  node::node& n = w.cluster().the_node(leader);
   const auto removal = change(member_action::remove, name_of(gone), {});
   while (asked(w, leader, removal).error != request_errc::none) w.go_on(10ms); // until the leader has met all members
-  CHECK(g.state().members().is_void(its));
+  CHECK(n.the_keyspace().state().members().is_void(its));
 }
 
 // A node that is not the leader must not forward a request that the leader cannot read, because that would break the
@@ -114,22 +115,22 @@ TEST_CASE("a member without a name gets the new priority together with its new a
   const node_id fourth(4);
   const std::string address = address_of(fourth);
   REQUIRE(asked(w, leader, change(member_action::add, address, address)).error == request_errc::none);
-  node::group& g = w.cluster().the_node(leader).the_group();
+  node::node& n = w.cluster().the_node(leader);
   // The member has started, but has no name of its own.
-  g.deliver({.from = fourth,
-             .what = node::peer_event::kind::up,
-             .incarnation = incarnation(4444),
-             .features = UINT64_MAX,
-             .members_index = {},
-             .name = {},
-             .client_address = {},
-             .messages = {},
-             .hold = {}});
+  n.the_group().deliver({.from = fourth,
+                         .what = node::peer_event::kind::up,
+                         .incarnation = incarnation(4444),
+                         .features = UINT64_MAX,
+                         .members_index = {},
+                         .name = {},
+                         .client_address = {},
+                         .messages = {},
+                         .hold = {}});
   client::member_change moved = change(member_action::update, address, "elsewhere:4");
   moved.members[0].priority = 70;
   const auto a = asked(w, leader, moved);
   REQUIRE_MESSAGE(a.error == request_errc::none, a.text);
-  const node::roster& now = g.members().in_force();
+  const node::roster& now = n.the_raft().members().admin().in_force();
   CHECK(now.records.size() == 4);
   REQUIRE(now.records.contains(fourth));
   CHECK(now.records.at(fourth).name == "elsewhere:4");
@@ -157,8 +158,9 @@ TEST_CASE("a node that joins accepts the log of a leader that was replaced since
   };
   REQUIRE(w.until([&] { return w.cluster().leader() && votes(); }, 10s));
   w.go_on(2s); // its new directory is recorded
-  w.cluster().the_node(w.cluster().leader()).call([&](node::group& g) {
-    g.members().transfer({.to = name_of(replaced)}, g.now() + 5s, [](const node::member_answer&) {});
+  w.cluster().the_node(w.cluster().leader()).call([&](node::keyspace& space) {
+    space.cluster().transfer_leadership({.to = name_of(replaced)}, {}, space.now() + 5s,
+                                        [](const node::member_answer&) {});
   });
   REQUIRE(w.until([&] { return w.cluster().leader() == replaced; }, 10s));
   w.go_on(1s);
@@ -250,7 +252,7 @@ TEST_CASE("a new member that loses its disk and joins again gets the whole log, 
       return false;
     };
     REQUIRE(w.until(acknowledged, 5s));
-    REQUIRE_FALSE(w.cluster().the_node(leader).the_group().state().members().recorded(fourth));
+    REQUIRE_FALSE(w.cluster().the_node(leader).the_keyspace().state().members().recorded(fourth));
     w.cluster().expel(fourth, "the test");
     REQUIRE(w.until([&] { return w.cluster().down(fourth); }, 5s));
     join(w, fourth);

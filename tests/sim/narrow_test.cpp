@@ -1,4 +1,4 @@
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 #include "tests/sim/test_cluster.hpp"
 #include "tests/support/planted_bug.hpp"
 

@@ -2,6 +2,7 @@
 
 #include "consensus/types/invariant.hpp"
 #include "consensus/types/planted.hpp"
+#include "tests/sim/early_rights.hpp"
 
 #include <cstdlib>
 #include <string_view>
@@ -134,8 +135,10 @@ coro::task<void> process::live(process* p) {
 }
 
 void process::serve_clients() {
+  if (planted(bug::decide_when_proposed)) faulty_host_ = std::make_unique<early_rights>(*node_);
+  node::keyspace_host& host = faulty_host_ ? *faulty_host_ : *node_;
   port_ = std::make_unique<api::client_port>(*network_loop_,
-                                             std::vector<coro::loop*>{group_loop_.get(), network_loop_.get()}, *node_,
+                                             std::vector<coro::loop*>{group_loop_.get(), network_loop_.get()}, host,
                                              plan_.port, seams_.clients);
   auto listening = network_->listen(*network_loop_, client_endpoint_of(id_));
   QUORUMD_INVARIANT(listening.has_value(), "a simulated node can always listen");
@@ -154,20 +157,20 @@ std::string process::why_port_holds() const {
 
 std::string process::why_node_holds() const {
   constexpr std::size_t heartbeats = 4096;
-  const node::group& g = node_->the_group();
-  const node::queue_depths d = g.depths();
+  const node::queue_depths d = node_->the_group().depths();
   const auto holds = [this](std::uint64_t n, const std::string& what) {
     return name_of(id_) + " still has " + std::to_string(n) + " " + what;
   };
   if (const std::uint64_t n = d.proposed + d.forwarded + d.waiting + d.reads; n != 0)
     return holds(n, "requests without a waiting client");
   if (d.reserved_bytes != 0) return holds(d.reserved_bytes, "bytes set aside for answers to other members");
-  if (const std::size_t n = g.core().uncommitted_bytes(); n != 0) return holds(n, "bytes that are not committed");
-  if (const std::size_t n = g.core().cached_bytes(); n > plan_.group.raft.cache_bytes_max)
+  if (const std::size_t n = node_->the_raft().core().uncommitted_bytes(); n != 0)
+    return holds(n, "bytes that are not committed");
+  if (const std::size_t n = node_->the_raft().core().cached_bytes(); n > plan_.group.raft.cache_bytes_max)
     return holds(n, "bytes of its log in memory");
   if (const std::uint64_t n = node_->log().stats().queued_bytes; n != 0) return holds(n, "bytes to write");
-  const std::size_t leases = g.state().store().leases().size();
-  if (const std::size_t n = g.lease_times().looks(); n > leases)
+  const std::size_t leases = node_->the_keyspace().store().leases().size();
+  if (const std::size_t n = node_->the_keyspace().lease_times().looks(); n > leases)
     return holds(n, "times of leases in its queue, for " + std::to_string(leases) + " leases");
   const wire::transport& streams = node_->transport();
   for (const wire::member& m : node_->members())

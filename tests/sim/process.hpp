@@ -84,6 +84,7 @@ class process {
   sim_worker prepare_worker_;
   sim_worker snapshot_worker_;
   std::unique_ptr<node::node> node_;
+  std::unique_ptr<node::keyspace_host> faulty_host_; ///< between the port and the node, if a planted bug needs it
   std::unique_ptr<api::client_port> port_;
   std::unique_ptr<coro::event> stop_;
   std::unique_ptr<coro::task_group> tasks_;

@@ -1,7 +1,7 @@
 #include "tests/sim/renewals.hpp"
 
 #include "daemon/kv/codec/command_codec.hpp"
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 
 #include <algorithm>
 #include <string>
@@ -46,7 +46,7 @@ void renewals::later(renewal& r, coro::duration pause, node_id of) {
 void renewals::leads(node_id id) {
   const node_id before = std::exchange(leader_, id);
   if (!before || before == id || !cluster_.up(before)) return;
-  if (cluster_.the_node(before).the_group().soft().role != raft::role::leader) return; // it knows of the new leader
+  if (cluster_.the_node(before).the_raft().soft().role != raft::role::leader) return; // it knows of the new leader
   for (renewal& r : all_) {
     if (r.waits || r.left == 0 || random_.below(4) == 0) continue;
     r.left = 1;

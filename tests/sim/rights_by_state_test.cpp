@@ -54,8 +54,9 @@ class guarded_cluster : public test_cluster {
   }
   node::member_answer change(const client::member_change& c) {
     std::optional<node::member_answer> answer;
-    cluster().the_node(cluster().leader()).call([&](node::group& g) {
-      g.change_members(c, node::of_the_member(), g.now() + 5s, [&](const node::member_answer& a) { answer = a; });
+    cluster().the_node(cluster().leader()).call([&](node::keyspace& space) {
+      space.cluster().change_members(c, node::of_the_member(), space.now() + 5s,
+                                     [&](const node::member_answer& a) { answer = a; });
     });
     REQUIRE(until([&] { return answer.has_value(); }, 10s));
     return *answer;
@@ -70,8 +71,8 @@ class guarded_cluster : public test_cluster {
   void start_fourth() {
     const node::member_answer told = cluster()
                                          .the_node(cluster().leader())
-                                         .the_group()
-                                         .members()
+                                         .the_keyspace()
+                                         .cluster()
                                          .join({.name = name_of(fourth), .address = address_of(fourth)});
     REQUIRE(told.error == node::request_errc::none);
     cluster().join(fourth, node::introduction_from(told.reply));
@@ -140,13 +141,13 @@ TEST_CASE("rights by state: a member that joins, restarts half-way, and is cut o
   for (int i = 0; i < 3; ++i) w.write_much();
   w.guard();
   w.start_fourth();
-  const auto applied = [&] { return w.cluster().the_node(w.fourth).the_group().state().applied(); };
+  const auto applied = [&] { return w.cluster().the_node(w.fourth).the_keyspace().state().applied(); };
   REQUIRE(w.until([&] { return applied() > log_index(100); }, 5s));
   for (const node_id id : w.cluster().ids()) w.cluster().crash(id, false, 1h, "the test");
   w.go_on(1s);
   w.cluster().come_back(w.fourth);
   w.refuses(w.fourth);
-  CHECK(w.cluster().the_node(w.fourth).the_group().members().now().rows.size() == 4);
+  CHECK(w.cluster().the_node(w.fourth).the_keyspace().cluster().members().rows.size() == 4);
 }
 
 TEST_CASE("rights by state: a member that restarts alone") {

@@ -203,7 +203,7 @@ class run final : private cluster::listener {
     cluster_.calm();
     const auto quiet = [&] {
       const node_id leader = cluster_.leader();
-      return leader && !changes_.has_lost() && !cluster_.the_node(leader).the_group().core().changing_members() &&
+      return leader && !changes_.has_lost() && !cluster_.the_node(leader).the_raft().core().changing_members() &&
              !may_yield(leader);
     };
     if (!until(quiet, 20s)) return;           // the final checks find the error
@@ -212,13 +212,13 @@ class run final : private cluster::listener {
     if (good() && behind && !quiet()) cluster_.come_back(behind);
     if (!good() || !quiet()) return;
     const node_id leader = cluster_.leader();
-    const term led = cluster_.the_node(leader).the_group().soft().term;
+    const term led = cluster_.the_node(leader).the_raft().soft().term;
     tell("the calm phase begins");
     cluster_.expect_quiet();
     if (behind) bring_back(behind, leader);
     go_on(plan_.calm);
     if (!good()) return;
-    const bool leads = cluster_.leader() == leader && cluster_.the_node(leader).the_group().soft().term == led;
+    const bool leads = cluster_.leader() == leader && cluster_.the_node(leader).the_raft().soft().term == led;
     if (!leads) cluster_.complain("n" + std::to_string(leader.value()) + " lost the leadership of a calm cluster");
   }
 
@@ -230,7 +230,7 @@ class run final : private cluster::listener {
            std::any_of(voters.begin(), voters.end(), [&](node_id v) { return plan_.log_worker_of(v).most < own; });
   }
 
-  [[nodiscard]] const raft::core& core(node_id id) { return cluster_.the_node(id).the_group().core(); }
+  [[nodiscard]] const raft::core& core(node_id id) { return cluster_.the_node(id).the_raft().core(); }
 
   /// On slow lines, keeps one member away until it needs a snapshot or much of the log. Returns that member, or 0.
   node_id leave_one_behind() {

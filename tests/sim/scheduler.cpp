@@ -71,6 +71,7 @@ void scheduler::at(coro::time_point when, std::function<void()> f) {
 
 std::uint64_t scheduler::owners_clock::boot_us() const {
   const auto us = [](coro::duration d) { return std::chrono::duration_cast<std::chrono::microseconds>(d).count(); };
+  if (planted(bug::promise_from_before)) held.reset();
   const coro::time_point at = held ? held->at : time.now();
   const std::int64_t passed = us(at - time.start_) * (1000 + drift) / 1000 + us(jumped);
   return (owner + 1) * 1'000'000'000 + static_cast<std::uint64_t>(passed);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "consensus/types/planted.hpp"
 #include "coro/clock.hpp"
 #include "coro/loop.hpp"
 #include "tests/sim/coverage.hpp"
@@ -113,7 +114,8 @@ class scheduler final : public coro::clock {
     }
     [[nodiscard]] std::uint64_t boot_us() const override;
     void worked(std::size_t visits) const override {
-      held.reset();
+      // With this bug a turn counts its ticks by the time before the pause. Its next look at boot_us() ends the pause.
+      if (visits != 0 || !planted(bug::promise_from_before)) held.reset();
       time.worked(visits * static_cast<std::size_t>(slowness));
     }
     void stand_still(coro::time_point until) {

@@ -22,7 +22,7 @@ std::uint32_t cluster::situation() const {
   }
   std::uint32_t s = std::min(leaders, 2U) * 2 + (stands ? 1 : 0);
   if (leads == nullptr) return s;
-  const raft::core& core = leads->proc->the_node().the_group().core();
+  const raft::core& core = leads->proc->the_node().the_raft().core();
   const configuration& known = core.members();
   const auto gone = static_cast<std::size_t>(
       std::count_if(known.voters.begin(), known.voters.end(), [&](node_id id) { return !lives(at(id)); }));
@@ -34,7 +34,7 @@ std::uint32_t cluster::situation() const {
     conflicts |= m->seen.last > leads->seen.last ||
                  (m->seen.last >= leads->seen.first && core.term_at(m->seen.last) != m->seen.last_term);
     needs_snapshot |= m->seen.last.next() < leads->seen.first;
-    differ |= m->proc->the_node().the_group().core().members() != known;
+    differ |= m->proc->the_node().the_raft().core().members() != known;
   }
   for (const bool is : {gone != 0, 2 * gone >= known.voters.size(), conflicts, needs_snapshot, differ, known.joint(),
                         core.changing_members(), !known.learners.empty(), !leads->votes(leads->id), !lives(*leads),

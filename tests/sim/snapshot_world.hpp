@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 #include "tests/sim/test_cluster.hpp"
 
 #include <doctest/doctest.h>
@@ -66,7 +66,7 @@ class world final : public test_cluster {
   }
   [[nodiscard]] bool caught_up(node_id id) {
     return cluster().up(id) && cluster().leader() && core(id).commit() == core(cluster().leader()).commit() &&
-           cluster().the_node(id).the_group().state().applied() == core(id).commit();
+           cluster().the_node(id).the_keyspace().state().applied() == core(id).commit();
   }
 
  private:

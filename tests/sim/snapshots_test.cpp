@@ -1,4 +1,4 @@
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 #include "tests/sim/snapshot_world.hpp"
 
 #include <doctest/doctest.h>
@@ -216,8 +216,8 @@ TEST_CASE("a full member takes its snapshot as soon as its state is small") {
   p.group.snapshots.retry_after = 10h;
   world w(p);
   const node_id full = w.follower();
-  node::group& group = w.cluster().the_node(full).the_group();
-  const auto accepting = [&] { return group.status().own_row().accepting; };
+  node::keyspace& keys = w.cluster().the_node(full).the_keyspace();
+  const auto accepting = [&] { return keys.cluster().own_status().accepting; };
   w.write(8);
   w.go_on(1s);
   sim_disk& disk = w.cluster().disk(full);
@@ -229,7 +229,7 @@ TEST_CASE("a full member takes its snapshot as soon as its state is small") {
   w.add(kv::command(kv::delete_range{.key = "k", .range_end = "l"}));
   w.submit();
   w.go_on(1s);
-  w.add(kv::command(kv::compact{group.state().store().current()}));
+  w.add(kv::command(kv::compact{keys.store().current()}));
   w.submit();
   CHECK(w.until(accepting, 5s));
   CHECK(w.failures() == 0);

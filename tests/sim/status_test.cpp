@@ -1,4 +1,4 @@
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 #include "tests/sim/cluster.hpp"
 
 #include <doctest/doctest.h>
@@ -58,9 +58,9 @@ TEST_CASE("many status requests cause only a few requests to each member") {
   std::size_t rows = 0;
   constexpr std::size_t clients = 1000;
   const coro::time_point began = w.clock.now();
-  w.nodes.the_node(asked).call([&](node::group& g) {
+  w.nodes.the_node(asked).call([&](node::keyspace& space) {
     for (std::size_t i = 0; i < clients; ++i)
-      g.status().collect(g.now(), [&](const std::vector<client::status_row>& r) {
+      space.cluster().collect_status([&](const std::vector<client::status_row>& r) {
         ++answered;
         for (const client::status_row& row : r) rows += row.error.empty() ? 1 : 0;
       });

@@ -121,7 +121,7 @@ TEST_CASE("reads of all keys and compaction do not cost the leader its leadershi
 // Compacted versions must not stay in memory until a command that takes a second is applied.
 TEST_CASE("compacted versions are freed while a long command is applied") {
   world w(in_slices());
-  const kv::store& leader = w.cluster().the_node(w.cluster().leader()).the_group().state().store();
+  const kv::store& leader = w.cluster().the_node(w.cluster().leader()).the_keyspace().store();
   w.add(kv::command(kv::compact{leader.current()})); // so that the compaction first skips all newer versions
   w.add(kv::command(kv::delete_range{.key = "key1", .range_end = "key2"}));
   w.add(kv::command(kv::put{.key = "other", .value = "v", .lease = {}})); // the compaction excludes the deletion

@@ -1,6 +1,6 @@
 #include "tests/sim/strangers.hpp"
 
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 #include "tests/support/every_call.hpp"
 
 #include "election.pb.h"
@@ -168,7 +168,7 @@ void strangers::look_at_members() {
     if (cluster_.down(id) && !cluster_.disk(id).memory().exists("/data/identity")) guarded_.insert(id);
     if (!cluster_.up(id)) continue;
     node::node& n = cluster_.the_node(id);
-    const node::applier& state = n.the_group().state();
+    const node::applier& state = n.the_keyspace().state();
     if (state.store().accounts().enabled() || state.is_witness()) guarded_.insert(id);
     const bool new_founder = !n.auth().known() && !n.is_joining() && !cluster_.recovered(id);
     if (state.is_witness() || new_founder) without_users_.insert(id);
@@ -176,7 +176,7 @@ void strangers::look_at_members() {
 }
 
 void strangers::look_at_secret(node_id at) {
-  kv::store& s = const_cast<kv::store&>(cluster_.the_node(at).the_group().state().store());
+  kv::store& s = const_cast<kv::store&>(cluster_.the_node(at).the_keyspace().store());
   if (!s.accounts().enabled() || s.busy()) return;
   const auto found = s.range({.key = secret_key});
   if (!found || found->kvs.size() != 1 || found->kvs[0].version != 1)

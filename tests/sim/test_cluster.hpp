@@ -2,7 +2,7 @@
 
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/command.hpp"
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 #include "daemon/node/requests/request.hpp"
 #include "tests/sim/cluster.hpp"
 
@@ -85,7 +85,7 @@ class test_cluster : private node::reply_sink {
   [[nodiscard]] const std::string& last_failure() const { return last_failure_; }
   [[nodiscard]] bool all_answered() const { return answered_ + failures_ == asked_; }
 
-  [[nodiscard]] const raft::core& core(node_id id) { return cluster_.the_node(id).the_group().core(); }
+  [[nodiscard]] const raft::core& core(node_id id) { return cluster_.the_node(id).the_raft().core(); }
   [[nodiscard]] node_id follower() const { return node_id(cluster_.leader().value() % plan_.nodes + 1); }
   [[nodiscard]] sim::cluster& cluster() { return cluster_; }
   [[nodiscard]] scheduler& clock() { return clock_; }

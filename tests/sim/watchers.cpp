@@ -1,6 +1,6 @@
 #include "tests/sim/watchers.hpp"
 
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 
 #include <algorithm>
 #include <array>
@@ -26,44 +26,44 @@ class watchers::seat final : public node::watch_client {
       , looks_every_(looks_every) {}
 
   // --- on the group's loop ---
-  void sit(node::group& g) {
+  void sit(node::keyspace& space) {
     if (left_) return;
-    if (g.state().is_witness()) return give_up();
-    group_ = &g;
+    if (space.is_witness()) return give_up();
+    keyspace_ = &space;
     if (std::exchange(of_.begins_now, false))
       of_.sees = watch_checker(of_.sees.wish(), {store().current().value() + 1});
     while (!id_) {
       const watch_wish& wish = of_.sees.wish();
       const history_place from = of_.sees.next();
-      const auto added = g.watching().hub().add({.key = wish.key,
-                                                 .range_end = wish.end,
-                                                 .start = revision(from.revision),
-                                                 .start_sub = from.sub,
-                                                 .no_put = wish.no_put,
-                                                 .no_delete = wish.no_delete,
-                                                 .prev_kv = wish.prev_kv},
-                                                *this, of_.number);
+      const auto added = space.watching().hub().add({.key = wish.key,
+                                                     .range_end = wish.end,
+                                                     .start = revision(from.revision),
+                                                     .start_sub = from.sub,
+                                                     .no_put = wish.no_put,
+                                                     .no_delete = wish.no_delete,
+                                                     .prev_kv = wish.prev_kv},
+                                                    *this, of_.number);
       if (added)
         id_ = *added;
       else if (!refused(added.error()))
         return give_up();
     }
-    g.watching().add(*this);
-    g.watching().wake_at(*this, g.now() + looks_every_);
-    if (of_.needs_leader) g.watching().need_leader(*this);
+    space.watching().add(*this);
+    space.watching().wake_at(*this, space.now() + looks_every_);
+    if (of_.needs_leader) space.watching().need_leader(*this);
   }
   void leave() {
     if (left_) return;
     look();
     left_ = true;
-    if (group_ != nullptr) {
-      group_->watching().forget(*this);
-      group_->watching().hub().cancel(id_);
+    if (keyspace_ != nullptr) {
+      keyspace_->watching().forget(*this);
+      keyspace_->watching().hub().cancel(id_);
     }
     all_.stands_up(of_);
   }
   void resume() {
-    if (!left_) group_->watching().hub().resume(*this);
+    if (!left_) keyspace_->watching().hub().resume(*this);
   }
 
   [[nodiscard]] bool has_room(std::uint64_t, std::size_t bytes) override {
@@ -93,17 +93,18 @@ class watchers::seat final : public node::watch_client {
     if (left_) return;
     id_ = {};
     lost(floor);
-    group_->watching().forget(*this);
+    keyspace_->watching().forget(*this);
     give_up();
   }
   void time_came(coro::time_point now) override {
     look();
-    group_->watching().wake_at(*this, now + looks_every_);
+    keyspace_->watching().wake_at(*this, now + looks_every_);
   }
   void leader_lost() override {
     if (left_) return;
     ++all_.counters_[counter::leaderless_watchers];
-    if (!group_->leaderless()) complain("its node says that it has no leader, and knows one");
+    if (!all_.cluster_.the_node(of_.at).leader().missed(keyspace_->now()))
+      complain("its node says that it has no leader, and knows one");
     all_.clock_.after(1ms, [&all = all_, &of = of_] { all.leave(of); });
   }
 
@@ -119,9 +120,9 @@ class watchers::seat final : public node::watch_client {
   void read() {
     reading_ = false;
     unread_ = 0;
-    if (left_ || group_ == nullptr || !std::exchange(refused_, false)) return;
+    if (left_ || keyspace_ == nullptr || !std::exchange(refused_, false)) return;
     ++all_.counters_[counter::watchers_without_room];
-    all_.cluster_.the_node(of_.at).call([this](node::group&) { resume(); });
+    all_.cluster_.the_node(of_.at).call([this](node::keyspace&) { resume(); });
   }
   [[nodiscard]] bool has_all() {
     if (left_ || !id_) return false;
@@ -130,7 +131,7 @@ class watchers::seat final : public node::watch_client {
   }
 
  private:
-  [[nodiscard]] const kv::store& store() const { return group_->state().store(); }
+  [[nodiscard]] const kv::store& store() const { return keyspace_->store(); }
   void complain(const complaint& c) {
     if (!c.empty())
       all_.cluster_.complain("watcher " + std::to_string(of_.number) + " at " + name_of(of_.at) + ": " + c);
@@ -138,7 +139,7 @@ class watchers::seat final : public node::watch_client {
   /// Checks that the watcher has everything that it was told to have.
   void look() {
     if (left_ || !id_) return;
-    if (const auto through = group_->watching().hub().progress(id_))
+    if (const auto through = keyspace_->watching().hub().progress(id_))
       complain(of_.sees.has_all(all_.cluster_.changes().history(), through->value()));
   }
   void lost(revision floor) {
@@ -166,7 +167,7 @@ class watchers::seat final : public node::watch_client {
   watchers& all_;
   watcher& of_;
   const coro::duration looks_every_;
-  node::group* group_ = nullptr; ///< while it watches there
+  node::keyspace* keyspace_ = nullptr; ///< while it watches there
   kv::watch_id id_;
   bool left_ = false;
   std::uint64_t unread_ = 0; ///< bytes
@@ -233,7 +234,7 @@ void watchers::come(watcher& w) {
   w.sits = seats_.back().get();
   clock_.record("watch", w.number, w.at.value(), w.sees.next().revision);
   ++counters_[counter::watches];
-  cluster_.the_node(w.at).call([s = w.sits](node::group& g) { s->sit(g); });
+  cluster_.the_node(w.at).call([s = w.sits](node::keyspace& space) { s->sit(space); });
 }
 
 void watchers::come_soon(watcher& w) {
@@ -251,7 +252,7 @@ void watchers::move_later(watcher& w) {
 /// Done in the next turn of its node.
 void watchers::leave(watcher& w) {
   if (w.sits == nullptr) return;
-  cluster_.the_node(w.at).call([s = w.sits](node::group&) { s->leave(); });
+  cluster_.the_node(w.at).call([s = w.sits](node::keyspace&) { s->leave(); });
 }
 
 void watchers::stands_up(watcher& w) {

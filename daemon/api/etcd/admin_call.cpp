@@ -12,10 +12,10 @@ namespace quorumd::api::etcd {
 
 service::access access_of(const call_request& r) {
   const call_head& head = r.head();
-  return {.by = head.by, .what = required_right(head.what).value_or(kv::errand::maintain), .timeout = head.timeout};
+  return {.by = head.by, .what = required_right(head.what).value_or(kv::action::maintain), .timeout = head.timeout};
 }
 
-void fill_header(etcdserverpb::ResponseHeader& to, node::node& n) {
+void fill_header(etcdserverpb::ResponseHeader& to, node::keyspace_host& n) {
   const response_header h = header_now(n);
   to.set_cluster_id(h.cluster);
   to.set_member_id(h.member);

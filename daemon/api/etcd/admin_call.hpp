@@ -30,7 +30,7 @@ void answer_in_group(const call_request& r, const service::access& a, Answer ans
 }
 
 // --- on the group's loop ---
-void fill_header(etcdserverpb::ResponseHeader& to, node::node& n);
+void fill_header(etcdserverpb::ResponseHeader& to, node::keyspace_host& n);
 /// An empty response with the current header.
 template <class Response>
 [[nodiscard]] Response response_for(const group_reply& reply) {

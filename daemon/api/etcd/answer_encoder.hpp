@@ -2,7 +2,7 @@
 
 #include "daemon/api/etcd/responses.hpp"
 #include "daemon/kv/result.hpp"
-#include "daemon/node/node.hpp"
+#include "daemon/node/keyspace/keyspace_host.hpp"
 #include "daemon/node/requests/request.hpp"
 #include "wire/byte_buffer.hpp"
 
@@ -16,7 +16,7 @@ namespace quorumd::api::etcd {
 /// Belongs to the group's loop.
 class answer_encoder {
  public:
-  explicit answer_encoder(node::node& n)
+  explicit answer_encoder(node::keyspace_host& n)
       : node_(n) {}
 
   // See service::protocol.
@@ -27,7 +27,7 @@ class answer_encoder {
  private:
   void complete(wire::byte_buffer& out, const node::reply_to& to, std::size_t record, std::uint64_t bytes);
 
-  node::node& node_;
+  node::keyspace_host& node_;
   response_writer responses_;
 };
 

@@ -19,7 +19,7 @@ void call_stream::finish(const grpc_status* s) {
   if (ended_) return;
   ended_ = true;
   give_up();
-  service_.reply(the_group(), place_, [&](wire::byte_buffer& out) {
+  service_.reply(the_keyspace(), place_, [&](wire::byte_buffer& out) {
     if (s != nullptr) stage_end(out, id_, *s);
   });
 }

@@ -36,7 +36,7 @@ class call_stream {
 
  protected:
   [[nodiscard]] service& the_service() const { return service_; }
-  [[nodiscard]] node::group& the_group() const { return service_.node().the_group(); }
+  [[nodiscard]] node::keyspace& the_keyspace() const { return service_.node().the_keyspace(); }
   /// Whether so many more bytes may be made. Promised bytes count until said().
   [[nodiscard]] bool has_room(std::size_t bytes);
   void promised(std::size_t bytes) { promised_ += bytes; }
@@ -44,7 +44,7 @@ class call_stream {
   /// Sends a message. `encode` is described at stage_message().
   template <class Encode>
   void say(Encode encode) {
-    service_.say(the_group(), [&](wire::byte_buffer& out) {
+    service_.say(the_keyspace(), [&](wire::byte_buffer& out) {
       const std::size_t before = out.size();
       stage_message(out, staged_kind::part, id_, encode);
       window_.add(out.size() - before - staged_head_bytes);

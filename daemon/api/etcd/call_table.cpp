@@ -83,10 +83,10 @@ void call_table::close(call& c) {
 
 std::optional<grpc_status> call_table::append(call& c, std::span<const std::byte> bytes) {
   const std::size_t most = message_bytes_max(service_.options()) + prefix_bytes;
-  if (c.body.size() + bytes.size() > most) {
+  if (const std::size_t received = c.body.size() + bytes.size(); received > most) {
     drop_body(c);
     return grpc_status{grpc_code::resource_exhausted, "grpc: received message larger than max (" +
-                                                          std::to_string(c.body.size() + bytes.size()) + " vs. " +
+                                                          std::to_string(received) + " vs. " +
                                                           std::to_string(most - prefix_bytes) + ")"};
   }
   // Incomplete requests have a limit for each client, and one for all clients.

@@ -43,7 +43,7 @@ void key_watch::start(std::initializer_list<interest> all) {
                        .id = next_id_++,
                        .no_put = w.no_put,
                        .no_delete = w.no_delete});
-  s.node().call([stream, creates = std::move(creates)](node::group&) {
+  s.node().call([stream, creates = std::move(creates)](node::keyspace&) {
     stream->begin();
     for (const watch_create& c : creates) stream->create(c);
   });

@@ -105,7 +105,7 @@ void serve_maintenance(const call_request& r) {
   case method::alarm:
     return r.parse<pb::AlarmRequest>([&](const auto& m) {
       const bool lists = m.action() == pb::AlarmRequest::GET;
-      answer_in_group(r, {.by = a.by, .what = lists ? a.what : kv::errand::change_cluster}, report_alarms);
+      answer_in_group(r, {.by = a.by, .what = lists ? a.what : kv::action::change_cluster}, report_alarms);
     });
   case method::hash:
     return answer_in_group(r, a, report_hash);

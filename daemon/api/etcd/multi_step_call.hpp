@@ -17,7 +17,7 @@ class multi_step_call : public long_call {
  public:
   /// The memory that a call takes while it runs. A lock's name is in its key and in its requests.
   [[nodiscard]] static constexpr std::size_t bytes_of(std::size_t message_bytes) {
-    constexpr std::size_t state_bytes = 568;
+    constexpr std::size_t state_bytes = 568; // about the size of the largest derived class
     return 4 * message_bytes + state_bytes;
   }
   /// Takes a place of the service for the call, and starts its coroutine.

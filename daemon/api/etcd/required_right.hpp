@@ -9,7 +9,7 @@ namespace quorumd::api::etcd {
 
 /// The right that a method needs. Empty: the call becomes commands and reads of keys, and each of them is decided by
 /// its contents. The switch has no default, so a new method does not compile without a decision.
-[[nodiscard]] constexpr std::optional<kv::errand> required_right(method m) {
+[[nodiscard]] constexpr std::optional<kv::action> required_right(method m) {
   switch (m) {
   case method::none:
   case method::range:
@@ -50,32 +50,32 @@ namespace quorumd::api::etcd {
   case method::observe:
     return std::nullopt;
   case method::watch:
-    return kv::errand::open_stream;
+    return kv::action::open_stream;
   case method::authenticate:
-    return kv::errand::log_in;
+    return kv::action::log_in;
   case method::health_check:
   case method::health_watch:
-    return kv::errand::see_health;
+    return kv::action::see_health;
   case method::member_list:
   case method::status:
   case method::alarm: // a request that raises or ends one needs change_cluster
-    return kv::errand::see_cluster;
+    return kv::action::see_cluster;
   case method::move_leader:
   case method::member_add:
   case method::member_remove:
   case method::member_update:
   case method::member_promote:
-    return kv::errand::change_cluster;
+    return kv::action::change_cluster;
   case method::hash:
   case method::hash_kv:
-    return kv::errand::inspect;
+    return kv::action::inspect;
   case method::snapshot:
-    return kv::errand::copy_state;
+    return kv::action::copy_state;
   case method::defragment:
   case method::downgrade:
-    return kv::errand::maintain;
+    return kv::action::maintain;
   }
-  return kv::errand::maintain;
+  return kv::action::maintain;
 }
 
 } // namespace quorumd::api::etcd

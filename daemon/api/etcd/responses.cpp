@@ -109,13 +109,13 @@ void put_responses(Sink& s, const kv::txn_reply& t, std::uint64_t after, std::ui
 
 } // namespace
 
-response_header header_now(node::node& n) {
+response_header header_now(node::keyspace_host& n) {
   const wire::local_identity& self = n.self();
-  const node::group& g = n.the_group();
+  const node::keyspace& space = n.the_keyspace();
   return {.cluster = self.cluster.value(),
           .member = self.id.value(),
-          .term = g.core().hard().term.value(),
-          .revision = g.state().store().current().value()};
+          .term = space.cluster().current_term().value(),
+          .revision = space.store().current().value()};
 }
 
 std::uint64_t response_writer::append(wire::byte_buffer& out, response_header h, const kv::range_reply& r) {

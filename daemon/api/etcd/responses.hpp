@@ -4,7 +4,7 @@
 #include "daemon/api/etcd/message_writer.hpp"
 #include "daemon/api/etcd/methods.hpp"
 #include "daemon/kv/result.hpp"
-#include "daemon/node/node.hpp"
+#include "daemon/node/keyspace/keyspace_host.hpp"
 #include "wire/byte_buffer.hpp"
 
 #include <cstdint>
@@ -13,7 +13,7 @@
 namespace quorumd::api::etcd {
 
 /// The header of an answer that this node makes now. On the group's loop.
-[[nodiscard]] response_header header_now(node::node& n);
+[[nodiscard]] response_header header_now(node::keyspace_host& n);
 
 /// Encodes replies of the state machine as etcd's messages. They are views of the store, so encode them before the next
 /// command.

@@ -61,7 +61,7 @@ piece_of_snapshot piece_in(std::string_view answer) {
 
 /// On the group's loop.
 void stage_piece(const cluster_admin& admin, const group_reply& reply, const client::snapshot_request& r) {
-  admin.read_snapshot(r, node::snapshot_copies::format::etcd, [reply](const node::snapshot_answer& a) {
+  admin.read_snapshot(r, node::snapshot_format::etcd, [reply](const node::snapshot_answer& a) {
     if (a.error != wire::request_errc::none) return send_status(reply, status_of(a.error, a.text));
     reply.send([&](wire::byte_buffer& out) {
       stage_message(out, staged_kind::answer, reply.id(),
@@ -126,7 +126,7 @@ class snapshot_call final : public multi_step_call {
   coro::task<bool> ask(client::snapshot_request r) {
     steps().expect_answer();
     ask_admin(steps().the_service(), static_cast<std::uint64_t>(steps().id()), 0, false,
-              {steps().caller(), kv::errand::copy_state},
+              {steps().caller(), kv::action::copy_state},
               [r](const cluster_admin& admin, const group_reply& reply) { stage_piece(admin, reply, r); });
     return steps().answered();
   }

@@ -2,7 +2,7 @@
 
 #include "daemon/api/etcd/call_stream.hpp"
 #include "daemon/api/etcd/grpc_status.hpp"
-#include "daemon/node/node.hpp"
+#include "daemon/node/keyspace/keyspace_host.hpp"
 
 #include <cstddef>
 #include <memory>
@@ -13,7 +13,7 @@ namespace quorumd::api::etcd {
 /// Tells a call_stream on the group's loop what happens to its client. Belongs to the connection's loop.
 class stream_handle {
  public:
-  stream_handle(node::node& n, std::shared_ptr<call_stream> stream)
+  stream_handle(node::keyspace_host& n, std::shared_ptr<call_stream> stream)
       : node_(n)
       , stream_(std::move(stream)) {}
 
@@ -23,18 +23,18 @@ class stream_handle {
   }
   /// There may be room again.
   void room_came() {
-    if (stream_->window().take_wish()) node_.call([stream = stream_](node::group&) { stream->room_came(); });
+    if (stream_->window().take_wish()) node_.call([stream = stream_](node::keyspace&) { stream->room_came(); });
   }
   /// The client has left.
   void close() {
-    node_.call([stream = stream_](node::group&) { stream->close(); });
+    node_.call([stream = stream_](node::keyspace&) { stream->close(); });
   }
   void end(const grpc_status& s) {
-    node_.call([stream = stream_, s](node::group&) { stream->end(s); });
+    node_.call([stream = stream_, s](node::keyspace&) { stream->end(s); });
   }
 
  private:
-  node::node& node_;
+  node::keyspace_host& node_;
   std::shared_ptr<call_stream> stream_;
 };
 

@@ -82,12 +82,12 @@ class watch_call final : public long_call {
   void ask(std::size_t held, std::optional<std::int64_t> cancels, Act act) {
     service& s = context_.service;
     s.call(static_cast<std::uint64_t>(call_.id), 0, held, false,
-           {.by = call_.head.by, .what = kv::errand::open_stream, .timeout = s.options().timeout_max},
-           [&s, stream = stream_, act = std::move(act), cancels](node::group& g, const node::reply_to& to) {
+           {.by = call_.head.by, .what = kv::action::open_stream, .timeout = s.options().timeout_max},
+           [&s, stream = stream_, act = std::move(act), cancels](node::keyspace& space, const node::reply_to& to) {
              stream->ask(
-                 [&s, stream, act, &g, to] {
+                 [&s, stream, act, &space, to] {
                    act(*stream);
-                   s.release(g, to);
+                   s.release(space, to);
                  },
                  cancels);
            });
@@ -111,7 +111,7 @@ std::shared_ptr<long_call> open_watch(const call_context& context, call& c) {
                                 .needs_leader = c.head.needs_leader,
                                 .by = c.head.by};
   auto stream = std::make_shared<watch_stream>(s, c.id, *place, context.events, o);
-  s.node().call([stream](node::group&) { stream->begin(); });
+  s.node().call([stream](node::keyspace&) { stream->begin(); });
   return std::make_shared<watch_call>(context, c, std::move(stream));
 }
 

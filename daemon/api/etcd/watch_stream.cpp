@@ -5,7 +5,7 @@
 #include "daemon/api/etcd/call_counts.hpp"
 #include "daemon/api/etcd/responses.hpp"
 #include "daemon/kv/key_ranges.hpp"
-#include "daemon/node/group.hpp"
+#include "daemon/node/keyspace/keyspace.hpp"
 
 #include <algorithm>
 #include <string>
@@ -33,14 +33,14 @@ std::string reason_of(const kv::error& e) {
 } // namespace
 
 void watch_stream::begin() {
-  node::group& g = the_group();
-  if (g.state().is_witness())
+  node::keyspace& space = the_keyspace();
+  if (space.is_witness())
     return end({grpc_code::unavailable, "etcdserver: this member is a witness, which holds no data to watch"});
-  if (!g.corrupt().empty()) return state_lost();
-  g.watching().add(*this);
+  if (!space.corrupt().empty()) return state_lost();
+  space.watching().add(*this);
   if (!options_.needs_leader) return;
-  if (g.leaderless()) return leader_lost();
-  g.watching().need_leader(*this);
+  if (the_service().node().leader().missed(space.now())) return leader_lost();
+  space.watching().need_leader(*this);
 }
 
 void watch_stream::ask(std::function<void()> act, std::optional<std::int64_t> cancels) {
@@ -51,12 +51,12 @@ void watch_stream::ask(std::function<void()> act, std::optional<std::int64_t> ca
 }
 
 kv::result<void> watch_stream::allows(std::string_view key, std::string_view range_end) {
-  const kv::store& s = the_group().state().store();
+  const kv::store& s = the_keyspace().store();
   if (!s.accounts().enabled()) return {};
   const kv::key_read what{.key = key.empty() ? std::string_view("\0", 1) : key, .range_end = range_end};
   if (!who_)
     if (const auto known = s.accounts().recognise(node::caller_of(options_.by))) who_ = *known;
-  node::access_guard& guard = the_group().accounts().guard();
+  node::access_guard& guard = the_keyspace().accounts().guard();
   const kv::accounts::user* u = who_ ? s.accounts().user_of(*who_) : nullptr;
   if (u == nullptr) return guard.check(options_.by, what);
   return guard.check({.how = kv::caller::kind::user, .name = u->name}, options_.by->from, what);
@@ -65,7 +65,7 @@ kv::result<void> watch_stream::allows(std::string_view key, std::string_view ran
 void watch_stream::rights_lost() {
   std::vector<std::pair<std::int64_t, std::string>> lost;
   for (const auto& [id, w] : watches_) {
-    const auto [key, range_end] = the_group().watching().hub().range_of(w.id);
+    const auto [key, range_end] = the_keyspace().watching().hub().range_of(w.id);
     if (const auto allowed = allows(key, range_end); !allowed) lost.emplace_back(id, reason_of(allowed.error()));
   }
   std::sort(lost.begin(), lost.end());
@@ -74,7 +74,7 @@ void watch_stream::rights_lost() {
 
 /// It was not the client who ended it.
 void watch_stream::end_watch(std::int64_t id, const std::string& reason) {
-  the_group().watching().hub().cancel(watches_.find(id)->second.id);
+  the_keyspace().watching().hub().cancel(watches_.find(id)->second.id);
   forget(id);
   const auto tell = [this, id, reason] {
     respond({.revision = current(), .id = id, .canceled = true, .reason = reason});
@@ -95,13 +95,13 @@ void watch_stream::create(const watch_create& w) {
                   "(limits.watches_bytes_max)");
   const auto start = revision(static_cast<std::uint64_t>(w.start_revision < 0 ? 1 : w.start_revision));
   const std::int64_t id = name_for(w.id);
-  const auto added = the_group().watching().hub().add({.key = w.key,
-                                                       .range_end = w.range_end,
-                                                       .start = start,
-                                                       .no_put = w.no_put,
-                                                       .no_delete = w.no_delete,
-                                                       .prev_kv = w.prev_kv},
-                                                      *this, static_cast<std::uint64_t>(id));
+  const auto added = the_keyspace().watching().hub().add({.key = w.key,
+                                                          .range_end = w.range_end,
+                                                          .start = start,
+                                                          .no_put = w.no_put,
+                                                          .no_delete = w.no_delete,
+                                                          .prev_kv = w.prev_kv},
+                                                         *this, static_cast<std::uint64_t>(id));
   QUORUMD_INVARIANT(added || added.error().code() == kv::errc::compacted, "the hub takes every watch of some key");
   respond({.revision = current(), .id = id, .created = true});
   if (!added) return respond({.id = id, .canceled = true, .compact_revision = added.error().bound().value()});
@@ -110,7 +110,7 @@ void watch_stream::create(const watch_create& w) {
       id,
       watch{.id = *added, .starts = start, .held = held, .progress_notify = w.progress_notify, .fragment = w.fragment});
   if (!w.progress_notify || next_progress_ != coro::time_point::max()) return;
-  next_progress_ = the_group().now() + interval();
+  next_progress_ = the_keyspace().now() + interval();
   wake_again();
 }
 
@@ -123,7 +123,7 @@ std::int64_t watch_stream::name_for(std::int64_t asked) {
 void watch_stream::cancel(std::int64_t id) {
   const auto found = watches_.find(id);
   if (ended() || found == watches_.end()) return;
-  the_group().watching().hub().cancel(found->second.id);
+  the_keyspace().watching().hub().cancel(found->second.id);
   forget(id);
   respond({.revision = current(), .id = id, .canceled = true});
   if (turn_.is_of(id)) end_turn();
@@ -134,7 +134,7 @@ void watch_stream::refuse(std::string_view reason) {
 }
 
 std::uint64_t watch_stream::current() const {
-  return the_group().state().store().current().value();
+  return the_keyspace().store().current().value();
 }
 
 void watch_stream::respond(const notice& n) {
@@ -231,7 +231,7 @@ void watch_stream::forget(std::int64_t id) {
 }
 
 void watch_stream::give_up() {
-  node::watches& all = the_group().watching();
+  node::watches& all = the_keyspace().watching();
   all.forget(*this);
   for (auto& [id, w] : watches_) {
     all.hub().cancel(w.id);
@@ -243,7 +243,7 @@ void watch_stream::give_up() {
 }
 
 void watch_stream::resume() {
-  the_group().watching().hub().resume(*this);
+  the_keyspace().watching().hub().resume(*this);
 }
 
 void watch_stream::leader_lost() {
@@ -257,7 +257,7 @@ void watch_stream::state_lost() {
 void watch_stream::ask_progress() {
   if (ended() || watches_.empty()) return;
   progress_asked_ = true;
-  answer_progress(the_group().now());
+  answer_progress(the_keyspace().now());
   wake_again();
 }
 
@@ -280,7 +280,7 @@ void watch_stream::cancel_too_large() {
   if (!large_) return;
   const revision at = *std::exchange(large_, std::nullopt);
   const std::int64_t id = turn_.whose();
-  the_group().watching().hub().cancel(watches_.find(id)->second.id);
+  the_keyspace().watching().hub().cancel(watches_.find(id)->second.id);
   forget(id);
   const std::string why = "etcdserver: the events of revision " + std::to_string(at.value()) +
                           " are too large for one response: watch with fragments";
@@ -291,7 +291,7 @@ void watch_stream::cancel_too_large() {
 void watch_stream::answer_progress(coro::time_point now) {
   ask_again_ = coro::time_point::max();
   if (!progress_asked_) return;
-  if (!turn_.is_free() || !the_group().watching().hub().in_step(*this)) {
+  if (!turn_.is_free() || !the_keyspace().watching().hub().in_step(*this)) {
     ask_again_ = now + progress_pause;
     return;
   }
@@ -305,7 +305,7 @@ void watch_stream::send_progress(coro::time_point now) {
     next_progress_ = now + progress_pause;
     return;
   }
-  kv::watch_hub& hub = the_group().watching().hub();
+  kv::watch_hub& hub = the_keyspace().watching().hub();
   const revision latest(current());
   bool anybody = false;
   for (auto& [id, w] : watches_) {
@@ -325,8 +325,8 @@ coro::duration watch_stream::interval() {
 void watch_stream::wake_again() {
   if (ended()) return;
   const bool now = large_ || starved_ || turn_.is_over();
-  const coro::time_point due = now ? the_group().now() : std::min(ask_again_, next_progress_);
-  the_group().watching().wake_at(*this, due);
+  const coro::time_point due = now ? the_keyspace().now() : std::min(ask_again_, next_progress_);
+  the_keyspace().watching().wake_at(*this, due);
 }
 
 } // namespace quorumd::api::etcd

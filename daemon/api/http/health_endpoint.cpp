@@ -58,9 +58,9 @@ void health_endpoint::begin(check kind, bool serializable) {
 }
 
 void health_endpoint::encode(wire::byte_buffer& out, const node::reply_to& to, std::string_view error) {
-  node::group& g = service_.node().the_group();
-  std::string_view trouble = g.corrupt().empty() ? error : corrupt_trouble;
-  if (trouble.empty() && static_cast<check>(to.slot) == check::health && g.is_full()) trouble = "ALARM NOSPACE";
+  node::keyspace& space = service_.node().the_keyspace();
+  std::string_view trouble = space.corrupt().empty() ? error : corrupt_trouble;
+  if (trouble.empty() && static_cast<check>(to.slot) == check::health && space.is_full()) trouble = "ALARM NOSPACE";
   gateway_.encode_plain(out, static_cast<char>(to.slot) + std::string(trouble));
 }
 

@@ -151,7 +151,7 @@ void pprof_endpoint::serve(const request& r) {
   if (profiler_ == nullptr) return respond_with_page(exchange_, pprof_is_off());
   // Requests for profiles name no user, and only root may have one.
   const session_options& o = service_.options();
-  if (o.admin && !kv::decide(*o.admin, kv::errand::maintain))
+  if (o.admin && !kv::decide(*o.admin, kv::action::maintain))
     return respond_with_page(
         exchange_, {.status = 403, .body = "profiles need the level operate in admin.users or admin.groups\n"});
   if (o.only_watched || o.admin) return serve_permitted(r);
@@ -171,12 +171,12 @@ void pprof_endpoint::serve_if_auth_is_off(const request& r) {
     respond_with_page(exchange_, pprof_needs_root());
   };
   service_.node().call(
-      [resume, loop = &service_.loop(), patience = service_.options().timeout_default](node::group& g) {
+      [resume, loop = &service_.loop(), patience = service_.options().timeout_default](node::keyspace& space) {
         const auto report = [resume, loop](bool open) { loop->post([resume, open] { resume(open); }); };
-        if (g.state().is_witness())
-          return g.status().collect(g.now(), [report](const auto& rows) { report(all_are_open(rows)); });
-        g.accounts().gate().judge({.by = {}, .what = kv::errand::maintain, .deadline = g.now() + patience},
-                                  [report](const node::verdict& v) { report(bool(v)); });
+        if (space.is_witness())
+          return space.cluster().collect_status([report](const auto& rows) { report(all_are_open(rows)); });
+        space.accounts().gate().judge({.by = {}, .what = kv::action::maintain, .deadline = space.now() + patience},
+                                      [report](const node::verdict& v) { report(bool(v)); });
       });
 }
 

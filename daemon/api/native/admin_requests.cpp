@@ -27,7 +27,7 @@ void send_error(const group_reply& reply, wire::request_errc why, std::string_vi
   send_body(reply, client::client_error{.code = why, .text = text, .leader = leader, .store = {}});
 }
 
-node::member_admin::receiver members_sender(const cluster_admin& admin, const group_reply& reply) {
+node::member_receiver members_sender(const cluster_admin& admin, const group_reply& reply) {
   return [admin, reply](const node::member_answer& a) {
     if (a.error == wire::request_errc::none) return send_body(reply, a.reply);
     const bool elsewhere = a.error == wire::request_errc::not_leader;
@@ -61,7 +61,7 @@ void send_snapshot_piece(const cluster_admin& admin, const group_reply& reply, c
   // A client that requests many pieces and reads none gets this error, and no memory for them.
   if (!reply.has_room())
     return send_error(reply, wire::request_errc::overloaded, "read the requested pieces before you ask for more");
-  admin.read_snapshot(r, node::snapshot_copies::format::own, [reply](const node::snapshot_answer& a) {
+  admin.read_snapshot(r, node::snapshot_format::own, [reply](const node::snapshot_answer& a) {
     if (a.error == wire::request_errc::none)
       send_body(reply, a.reply);
     else
@@ -72,7 +72,7 @@ void send_snapshot_piece(const cluster_admin& admin, const group_reply& reply, c
 } // namespace
 
 template <class Ask>
-void admin_requests::ask_for_rows(const request_head& h, kv::errand right, std::size_t row_bytes, Ask ask) {
+void admin_requests::ask_for_rows(const request_head& h, kv::action right, std::size_t row_bytes, Ask ask) {
   ask_admin(service_, h.id, service_.node().members().size() * row_bytes, true, {h.by, right}, std::move(ask));
 }
 

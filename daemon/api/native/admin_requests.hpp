@@ -37,7 +37,7 @@ class admin_requests {
  private:
   /// The answer has a row of `row_bytes` for each member.
   template <class Ask>
-  void ask_for_rows(const request_head& h, kv::errand right, std::size_t row_bytes, Ask ask);
+  void ask_for_rows(const request_head& h, kv::action right, std::size_t row_bytes, Ask ask);
 
   service& service_;
   direct_replies& replies_;

@@ -10,50 +10,50 @@ namespace quorumd::api {
 // The right that each request of quorumd's own protocol needs. Commands and reads of keys are decided by their
 // contents. A new request does not compile without a decision.
 
-[[nodiscard]] constexpr kv::errand required_right(const client::client_hello&) {
-  return kv::errand::log_in;
+[[nodiscard]] constexpr kv::action required_right(const client::client_hello&) {
+  return kv::action::log_in;
 }
-[[nodiscard]] constexpr kv::errand required_right(const client::password_request&) {
-  return kv::errand::log_in;
+[[nodiscard]] constexpr kv::action required_right(const client::password_request&) {
+  return kv::action::log_in;
 }
-[[nodiscard]] constexpr kv::errand required_right(const client::health_request&) {
-  return kv::errand::see_health;
+[[nodiscard]] constexpr kv::action required_right(const client::health_request&) {
+  return kv::action::see_health;
 }
-[[nodiscard]] constexpr kv::errand required_right(const client::metrics_request&) {
-  return kv::errand::see_health;
+[[nodiscard]] constexpr kv::action required_right(const client::metrics_request&) {
+  return kv::action::see_health;
 }
-[[nodiscard]] constexpr kv::errand required_right(const client::status_request&) {
-  return kv::errand::see_cluster;
+[[nodiscard]] constexpr kv::action required_right(const client::status_request&) {
+  return kv::action::see_cluster;
 }
-[[nodiscard]] constexpr kv::errand required_right(const client::members_request&) {
-  return kv::errand::see_cluster;
+[[nodiscard]] constexpr kv::action required_right(const client::members_request&) {
+  return kv::action::see_cluster;
 }
-[[nodiscard]] constexpr kv::errand required_right(const client::member_change&) {
-  return kv::errand::change_cluster;
+[[nodiscard]] constexpr kv::action required_right(const client::member_change&) {
+  return kv::action::change_cluster;
 }
-[[nodiscard]] constexpr kv::errand required_right(const client::leader_transfer&) {
-  return kv::errand::change_cluster;
+[[nodiscard]] constexpr kv::action required_right(const client::leader_transfer&) {
+  return kv::action::change_cluster;
 }
-[[nodiscard]] constexpr kv::errand required_right(const client::join_request&) {
-  return kv::errand::join_cluster;
+[[nodiscard]] constexpr kv::action required_right(const client::join_request&) {
+  return kv::action::join_cluster;
 }
-[[nodiscard]] constexpr kv::errand required_right(const client::snapshot_request&) {
-  return kv::errand::copy_state;
+[[nodiscard]] constexpr kv::action required_right(const client::snapshot_request&) {
+  return kv::action::copy_state;
 }
 /// Only the admin socket takes one.
-[[nodiscard]] constexpr kv::errand required_right(const client::profile_request&) {
-  return kv::errand::maintain;
+[[nodiscard]] constexpr kv::action required_right(const client::profile_request&) {
+  return kv::action::maintain;
 }
 /// The answer names other clients and their ranges.
-[[nodiscard]] constexpr kv::errand required_right(const client::watchers_request&) {
-  return kv::errand::inspect;
+[[nodiscard]] constexpr kv::action required_right(const client::watchers_request&) {
+  return kv::action::inspect;
 }
-[[nodiscard]] constexpr kv::errand required_right(const client::invitation_request&) {
-  return kv::errand::change_cluster;
+[[nodiscard]] constexpr kv::action required_right(const client::invitation_request&) {
+  return kv::action::change_cluster;
 }
 /// The watch itself is a read of its keys.
-[[nodiscard]] constexpr kv::errand required_right(const client::watch_request&) {
-  return kv::errand::open_stream;
+[[nodiscard]] constexpr kv::action required_right(const client::watch_request&) {
+  return kv::action::open_stream;
 }
 
 namespace detail {

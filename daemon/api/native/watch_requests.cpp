@@ -34,17 +34,17 @@ void watch_requests::take(std::uint64_t id, const node::credentials_ref& by, con
   auto kept = std::make_shared<const kept_watch>(w);
   const std::size_t held = 2 * (w.key.size() + w.range_end.size()) + wait_bytes;
   service_.call(id, 0, held, false, {by, required_right(w)},
-                [waits = waits_, by, kept](node::group& g, const node::reply_to& to) {
-                  waits->begin(g, to, by, kept->request());
+                [waits = waits_, by, kept](node::keyspace& space, const node::reply_to& to) {
+                  waits->begin(space, to, by, kept->request());
                 });
 }
 
 void watch_requests::resume() {
-  service_.node().call([waits = waits_](node::group& g) { waits->resume(g); });
+  service_.node().call([waits = waits_](node::keyspace& space) { waits->resume(space); });
 }
 
 void watch_requests::end_all() {
-  service_.node().call([waits = waits_](node::group&) { waits->end_all(); });
+  service_.node().call([waits = waits_](node::keyspace&) { waits->end_all(); });
 }
 
 } // namespace quorumd::api

@@ -13,10 +13,10 @@ constexpr std::chrono::milliseconds wait_max{60'000};
 
 class watch_waits::wait final : public node::watch_client {
  public:
-  wait(std::shared_ptr<watch_waits> all, node::group& g, const node::reply_to& to, const node::credentials_ref& by,
-       kv::change_place start)
+  wait(std::shared_ptr<watch_waits> all, node::keyspace& space, const node::reply_to& to,
+       const node::credentials_ref& by, kv::change_place start)
       : all_(std::move(all))
-      , group_(g)
+      , keyspace_(space)
       , to_(to)
       , by_(by)
       , start_(start) {}
@@ -34,17 +34,17 @@ class watch_waits::wait final : public node::watch_client {
   void refuse() {
     finish([&](wire::byte_buffer& b) {
       client::encode_reply(b, to_.id,
-                           client::client_error{.code = wire::request_errc::corrupt, .text = group_.corrupt()});
+                           client::client_error{.code = wire::request_errc::corrupt, .text = keyspace_.corrupt()});
     });
   }
   /// Leaves the group and destroys this object.
   void leave() {
     if (!answered_) {
-      const auto through = group_.watching().hub().progress(id);
+      const auto through = keyspace_.watching().hub().progress(id);
       answer(std::max(start_, kv::change_place{through ? through->next() : revision()}), {});
     }
-    group_.watching().forget(*this);
-    if (id) group_.watching().hub().cancel(id);
+    keyspace_.watching().forget(*this);
+    if (id) keyspace_.watching().hub().cancel(id);
     const std::shared_ptr<watch_waits> all = std::move(all_);
     all->waits_.erase(self);
   }
@@ -69,7 +69,7 @@ class watch_waits::wait final : public node::watch_client {
   void leader_lost() override {}
   void rights_lost() override {
     if (answered_ || !id) return;
-    const auto [key, range_end] = group_.watching().hub().range_of(id);
+    const auto [key, range_end] = keyspace_.watching().hub().range_of(id);
     const auto allowed = allows(key, range_end);
     if (allowed) return;
     fail(allowed.error());
@@ -77,7 +77,7 @@ class watch_waits::wait final : public node::watch_client {
   }
   [[nodiscard]] kv::result<void> allows(std::string_view key, std::string_view range_end) const {
     const kv::key_read what{.key = key.empty() ? std::string_view("\0", 1) : key, .range_end = range_end};
-    return group_.accounts().guard().check(by_, what);
+    return keyspace_.accounts().guard().check(by_, what);
   }
   void state_lost() override {
     if (!answered_) refuse();
@@ -88,13 +88,13 @@ class watch_waits::wait final : public node::watch_client {
   template <class Encode>
   void finish(Encode encode) {
     answered_ = true;
-    all_->service_.reply(group_, to_, encode);
+    all_->service_.reply(keyspace_, to_, encode);
   }
   /// For calls from within the hub, which must not be changed then.
-  void leave_soon() { group_.watching().wake_at(*this, group_.now()); }
+  void leave_soon() { keyspace_.watching().wake_at(*this, keyspace_.now()); }
 
   std::shared_ptr<watch_waits> all_;
-  node::group& group_;
+  node::keyspace& keyspace_;
   const node::reply_to to_;
   const node::credentials_ref by_;
   const kv::change_place start_;
@@ -106,21 +106,21 @@ watch_waits::watch_waits(service& s)
 
 watch_waits::~watch_waits() = default;
 
-void watch_waits::begin(node::group& g, const node::reply_to& to, const node::credentials_ref& by,
+void watch_waits::begin(node::keyspace& space, const node::reply_to& to, const node::credentials_ref& by,
                         client::watch_request w) {
-  if (g.state().is_witness())
-    return service_.reply(g, to, [&](wire::byte_buffer& b) {
+  if (space.is_witness())
+    return service_.reply(space, to, [&](wire::byte_buffer& b) {
       client::encode_reply(b, to.id,
                            client::client_error{.code = wire::request_errc::refused,
                                                 .text = "this node is a witness, which holds no data to watch"});
     });
   const bool asks_where = !w.start.at;
-  if (asks_where) w.start = {g.state().store().current().next()};
-  waits_.push_front(std::make_unique<wait>(shared_from_this(), g, to, by, w.start));
+  if (asks_where) w.start = {space.store().current().next()};
+  waits_.push_front(std::make_unique<wait>(shared_from_this(), space, to, by, w.start));
   wait& one = *waits_.front();
   one.self = waits_.begin();
-  g.watching().add(one);
-  if (!g.corrupt().empty()) {
+  space.watching().add(one);
+  if (!space.corrupt().empty()) {
     one.refuse();
     return one.leave();
   }
@@ -128,25 +128,25 @@ void watch_waits::begin(node::group& g, const node::reply_to& to, const node::cr
     one.fail(allowed.error());
     return one.leave();
   }
-  const auto added = g.watching().hub().add({.key = w.key,
-                                             .range_end = w.range_end,
-                                             .start = w.start.at,
-                                             .start_sub = w.start.sub,
-                                             .no_put = w.no_put,
-                                             .no_delete = w.no_delete,
-                                             .prev_kv = w.prev_kv},
-                                            one, 0);
+  const auto added = space.watching().hub().add({.key = w.key,
+                                                 .range_end = w.range_end,
+                                                 .start = w.start.at,
+                                                 .start_sub = w.start.sub,
+                                                 .no_put = w.no_put,
+                                                 .no_delete = w.no_delete,
+                                                 .prev_kv = w.prev_kv},
+                                                one, 0);
   if (added)
     one.id = *added;
   else
     one.fail(added.error());
   if (added && asks_where) one.answer(w.start, {});
   if (!added || asks_where) return one.leave();
-  g.watching().wake_at(one, g.now() + std::clamp(w.wait, std::chrono::milliseconds(0), wait_max));
+  space.watching().wake_at(one, space.now() + std::clamp(w.wait, std::chrono::milliseconds(0), wait_max));
 }
 
-void watch_waits::resume(node::group& g) {
-  for (const auto& one : waits_) g.watching().hub().resume(*one);
+void watch_waits::resume(node::keyspace& space) {
+  for (const auto& one : waits_) space.watching().hub().resume(*one);
 }
 
 void watch_waits::end_all() {

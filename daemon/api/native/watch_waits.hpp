@@ -20,9 +20,9 @@ class watch_waits : public std::enable_shared_from_this<watch_waits> {
   watch_waits& operator=(const watch_waits&) = delete;
   ~watch_waits();
 
-  void begin(node::group& g, const node::reply_to& to, const node::credentials_ref& by, client::watch_request w);
+  void begin(node::keyspace& space, const node::reply_to& to, const node::credentials_ref& by, client::watch_request w);
   /// Continues requests whose client has room again.
-  void resume(node::group& g);
+  void resume(node::keyspace& space);
   /// Answers all waiting requests with what they have.
   void end_all();
 

@@ -26,9 +26,8 @@ account_service::account_service(const password_desk::options& o, password_hashe
     , gate_({.loop = seams_.loop,
              .state = seams_.state,
              .ready = seams_.ready,
-             .soft = seams_.soft,
+             .log = seams_.log,
              .sinks = seams_.sinks,
-             .is_current = seams_.is_current,
              .read = seams_.read,
              .write = seams_.write,
              .later = seams_.later},
@@ -51,7 +50,7 @@ void account_service::take_password(const reply_to& to, coro::time_point deadlin
     return seams_.sinks.failed(to, request_errc::not_leader, "this node is a witness, which knows no users");
   // The user may have been added at another member a moment ago.
   auto ask = [this, to, deadline, by, what = std::move(r)](request_errc why) {
-    if (seams_.is_closed()) why = request_errc::shutting_down;
+    if (seams_.admitted.is_closed()) why = request_errc::shutting_down;
     if (why != request_errc::none) return seams_.sinks.failed(to, why);
     passwords_.ask(to, deadline, by, what);
   };
@@ -75,12 +74,6 @@ std::optional<kv::error> account_service::objection_to_question(const read_reque
   return allowed ? std::nullopt : std::optional(allowed.error());
 }
 
-void account_service::decide_early(write_request& r) {
-  const auto asked = kv::decode_command(std::as_const(r.command).payload());
-  if (view_.needs_users() && asked && guard_.store().allows(asked->by, &asked->what))
-    r.command = kv::encode_command(arena_, asked->what, asked->call, kv::the_member_itself);
-}
-
 void account_service::answer(const read_request& r) {
   seams_.loop.worked(1);
   const kv::store& s = seams_.state.store();
@@ -99,9 +92,9 @@ void account_service::answer(const read_request& r) {
 }
 
 /// Commands keep their token alive by themselves. The log learns of other requests now and then.
-void account_service::keep_house() {
+void account_service::maintain() {
   const std::set<std::string> used = guard_.take_used_tokens();
-  if (used.empty() || seams_.is_closed()) return;
+  if (used.empty() || seams_.admitted.is_closed()) return;
   kv::note_tokens n{.tokens = {used.begin(), used.end()}};
   const kv::command c = kv::auth_command{std::move(n)};
   seams_.write({.to = {},

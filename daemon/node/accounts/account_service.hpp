@@ -1,6 +1,5 @@
 #pragma once
 
-#include "consensus/raft/core.hpp"
 #include "coro/event.hpp"
 #include "coro/loop.hpp"
 #include "daemon/kv/decision.hpp"
@@ -8,6 +7,7 @@
 #include "daemon/node/accounts/password_desk.hpp"
 #include "daemon/node/accounts/rights_gate.hpp"
 #include "daemon/node/measuring/stage_recorder.hpp"
+#include "daemon/node/requests/admission.hpp"
 #include "daemon/node/requests/credentials.hpp"
 #include "daemon/node/requests/request.hpp"
 #include "daemon/node/requests/request_queue.hpp"
@@ -30,14 +30,12 @@ class account_service final : public request_queue {
     coro::loop& loop;
     const applier& state;
     const readiness& ready;
-    const raft::soft_state& soft; ///< as the group has announced it
+    const command_log& log;
+    const admission& admitted;
     node::observer& observer;
     sink_set& sinks;
     stage_recorder& stages;
     coro::event& wake; ///< another turn is due
-    /// Whether this node has applied everything that earlier leaders did.
-    std::function<bool()> is_current;
-    std::function<bool()> is_closed; ///< the node stops
     // Both let a request in, as one of a client.
     std::function<void(read_request)> read;
     std::function<void(write_request)> write;
@@ -66,12 +64,10 @@ class account_service final : public request_queue {
   [[nodiscard]] std::optional<kv::error> objection_to(const read_request& r, const kv::command* transaction);
   /// The same for a question about leases.
   [[nodiscard]] std::optional<kv::error> objection_to_question(const read_request& r);
-  /// For bug::decide_when_proposed.
-  void decide_early(write_request& r);
   /// Answers a question about users and roles.
   void answer(const read_request& r);
   /// Tells the log which tokens were used; called a few times a second.
-  void keep_house();
+  void maintain();
 
   [[nodiscard]] std::size_t size() const override { return passwords_.size(); }
   /// Clients that guess passwords must not delay a stop.

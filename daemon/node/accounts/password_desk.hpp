@@ -59,7 +59,7 @@ class password_desk final : public reply_sink {
   /// Without a hasher, every request is refused.
   password_desk(const options& o, password_hasher* h, seams s);
 
-  /// The state must have everything that was acknowledged before the request (current_waits).
+  /// The state must have everything that was acknowledged before the request (read_barrier).
   void ask(const reply_to& to, coro::time_point deadline, const credentials_ref& by, password_request r);
   /// Fails the requests that are past their deadline, and answers wrong passwords whose delay is over.
   void expire(coro::time_point now);

@@ -20,13 +20,9 @@ constexpr auto command_time = std::chrono::seconds(5);
 rights_gate::rights_gate(seams s, access_guard& guard)
     : seams_(std::move(s))
     , guard_(guard)
-    , unready_(current_waits::failure::ends_one, seams_.read, seams_.later)
-    , strict_(current_waits::failure::ends_one, seams_.read, seams_.later)
-    , briefly_(current_waits::failure::ends_earlier, seams_.read, seams_.later) {}
-
-bool rights_gate::leads_and_is_current() const {
-  return seams_.soft.role == raft::role::leader && seams_.is_current();
-}
+    , unready_(read_barrier::failure::ends_one, seams_.read, seams_.later)
+    , strict_(read_barrier::failure::ends_one, seams_.read, seams_.later)
+    , briefly_(read_barrier::failure::ends_earlier, seams_.read, seams_.later) {}
 
 bool rights_gate::is_late(const credentials_ref& by) const {
   if (!by || by->how != kv::caller::kind::token || by->token_at <= seams_.state.applied()) return false;
@@ -34,27 +30,27 @@ bool rights_gate::is_late(const credentials_ref& by) const {
   return !known && known.error().code() == kv::errc::token_unknown;
 }
 
-// --- errands ---
+// --- actions ---
 
 /// Operators must see why a member is not ready. So it tells its administrators who the members are, and a new founder
 /// without a leader tells everybody, as a witness does.
-bool rights_gate::needs_state(const errand_request& r) const {
+bool rights_gate::needs_state(const action_request& r) const {
   const bool by_member = caller_of(r.by).how == kv::caller::kind::member;
   switch (r.what) {
-  case kv::errand::see_health:
-  case kv::errand::log_in:
-  case kv::errand::join_cluster:
+  case kv::action::see_health:
+  case kv::action::log_in:
+  case kv::action::join_cluster:
     return false;
-  case kv::errand::see_cluster:
-    return !by_member && (!seams_.ready.is_new_founder() || seams_.soft.leader);
-  case kv::errand::change_cluster:
+  case kv::action::see_cluster:
+    return !by_member && (!seams_.ready.is_new_founder() || seams_.log.has_leader());
+  case kv::action::change_cluster:
     return !by_member;
   default:
     return true;
   }
 }
 
-void rights_gate::judge(errand_request r, receiver then) {
+void rights_gate::judge(action_request r, receiver then) {
   const bool is_early = (!seams_.ready.holds() || !unready_.empty()) && needs_state(r);
   if (!r.linearizable && !is_early) return judge_soon(std::move(r), std::move(then));
   const auto go_on = [this, r, then = std::move(then)](request_errc why) {
@@ -64,22 +60,22 @@ void rights_gate::judge(errand_request r, receiver then) {
   (r.linearizable ? strict_ : unready_).add(go_on, r.deadline, r.to);
 }
 
-void rights_gate::judge_soon(errand_request r, receiver then) {
+void rights_gate::judge_soon(action_request r, receiver then) {
   // This member may have yet to apply the last change of the rights or of the members.
-  const bool may_lag = r.what == kv::errand::change_cluster && !leads_and_is_current();
+  const bool may_lag = r.what == kv::action::change_cluster && !seams_.log.leads_and_is_current();
   const bool follows_others = r.by && r.by->how == kv::caller::kind::token && !briefly_.empty();
-  if (!seams_.soft.leader || !(may_lag || follows_others || is_late(r.by))) return then(decide(r));
+  if (!seams_.log.has_leader() || !(may_lag || follows_others || is_late(r.by))) return then(decide(r));
   briefly_.add([this, r = std::move(r), then = std::move(then)](request_errc) { then(decide(r)); },
                seams_.loop.now() + brief_wait);
 }
 
-verdict rights_gate::decide(const errand_request& r) {
+verdict rights_gate::decide(const action_request& r) {
   const auto allowed = guard_.check(r.by, r.what);
   return allowed ? verdict{} : verdict{.refusal = allowed.error()};
 }
 
-void rights_gate::when_current(current_waits::work w, coro::time_point deadline, const reply_to& to) {
-  if (leads_and_is_current()) return w(request_errc::none);
+void rights_gate::when_current(read_barrier::work w, coro::time_point deadline, const reply_to& to) {
+  if (seams_.log.leads_and_is_current()) return w(request_errc::none);
   strict_.add(std::move(w), deadline, to);
 }
 
@@ -88,7 +84,7 @@ void rights_gate::open() {
 }
 
 void rights_gate::end() {
-  for (current_waits* waits : {&unready_, &strict_, &briefly_}) waits->clear(request_errc::shutting_down);
+  for (read_barrier* waits : {&unready_, &strict_, &briefly_}) waits->clear(request_errc::shutting_down);
 }
 
 // --- writes ---

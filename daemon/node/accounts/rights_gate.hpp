@@ -1,10 +1,10 @@
 #pragma once
 
-#include "consensus/raft/core.hpp"
 #include "coro/loop.hpp"
 #include "daemon/kv/decision.hpp"
 #include "daemon/node/accounts/access_guard.hpp"
-#include "daemon/node/accounts/current_waits.hpp"
+#include "daemon/node/accounts/read_barrier.hpp"
+#include "daemon/node/requests/command_log.hpp"
 #include "daemon/node/requests/credentials.hpp"
 #include "daemon/node/requests/request.hpp"
 #include "daemon/node/requests/sink_set.hpp"
@@ -20,9 +20,9 @@
 namespace quorumd::node {
 
 /// A request that is neither a command nor a read of keys.
-struct errand_request {
+struct action_request {
   credentials_ref by;
-  kv::errand what;
+  kv::action what;
   coro::time_point deadline;
   reply_to to{};             ///< only tells whether the client has left
   bool linearizable = false; ///< the state must have everything that was acknowledged before
@@ -45,10 +45,8 @@ class rights_gate {
     coro::loop& loop;
     const applier& state;
     const readiness& ready;
-    const raft::soft_state& soft; ///< as the group has announced it
+    const command_log& log;
     sink_set& sinks;
-    /// Whether this node has applied everything that earlier leaders did.
-    std::function<bool()> is_current;
     // Both let a request in, as one of a client.
     std::function<void(read_request)> read;
     std::function<void(write_request)> write;
@@ -58,12 +56,12 @@ class rights_gate {
   rights_gate(seams s, access_guard& guard);
 
   /// Runs `then` at once or later. The requests of one stream of watches keep their order.
-  void judge(errand_request r, receiver then);
+  void judge(action_request r, receiver then);
   /// Whether the write may go on to the log. If not, the gate has taken it, and answers it or lets it in again. So a
   /// caller without the right costs no disk. The store still decides when it applies the command.
   [[nodiscard]] bool passes(write_request& r);
   /// Runs the work once this member has everything that was acknowledged before.
-  void when_current(current_waits::work w, coro::time_point deadline, const reply_to& to);
+  void when_current(read_barrier::work w, coro::time_point deadline, const reply_to& to);
   /// Whether the token is from a log-in that this member has yet to apply.
   [[nodiscard]] bool is_late(const credentials_ref& by) const;
 
@@ -73,18 +71,17 @@ class rights_gate {
   void end();
 
  private:
-  [[nodiscard]] bool leads_and_is_current() const;
-  [[nodiscard]] bool needs_state(const errand_request& r) const;
-  void judge_soon(errand_request r, receiver then);
-  [[nodiscard]] verdict decide(const errand_request& r);
+  [[nodiscard]] bool needs_state(const action_request& r) const;
+  void judge_soon(action_request r, receiver then);
+  [[nodiscard]] verdict decide(const action_request& r);
   void decide_when_current(write_request r, std::string token);
   [[nodiscard]] std::optional<kv::error> beyond_guests_share(const kv::logged_command& c);
 
   const seams seams_;
   access_guard& guard_;
-  current_waits unready_; ///< requests that came before this member was ready
-  current_waits strict_;  ///< these fail without a leader
-  current_waits briefly_; ///< these are decided after a second, also without a leader
+  read_barrier unready_; ///< requests that came before this member was ready
+  read_barrier strict_;  ///< these fail without a leader
+  read_barrier briefly_; ///< these are decided after a second, also without a leader
   /// Writes that wait in `strict_`, by their token. Its later writes wait too, so that they keep their order.
   std::map<std::string, std::size_t, std::less<>> waiting_by_token_;
   bool lets_in_ = false; ///< a write that has waited is passing

@@ -8,7 +8,7 @@ constexpr std::uint64_t patience_ticks = 50; // until what was proposed is appli
 } // namespace
 
 /// A member is not ready before its record, so only repetitions wait.
-void incarnation_recorder::keep_house(std::uint64_t tick) {
+void incarnation_recorder::maintain(std::uint64_t tick) {
   std::erase_if(proposed_at_, [tick](const auto& each) { return tick - each.second >= patience_ticks; });
   for (const auto& [id, data] : unrecorded())
     if (proposed_at_.emplace(id, tick).second) record(id, data);

@@ -28,7 +28,7 @@ class incarnation_recorder {
       : seams_(s) {}
 
   /// Called a few times a second while this node leads.
-  void keep_house(std::uint64_t tick);
+  void maintain(std::uint64_t tick);
   /// Records the members that are connected now.
   void record();
 

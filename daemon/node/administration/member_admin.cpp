@@ -396,7 +396,7 @@ std::optional<member_answer> member_admin::outcome(const waiter& w, coro::time_p
                  "the change was begun and is not over in time: 'quorumd member list' shows when it is");
 }
 
-void member_admin::keep_house(coro::time_point now_is) {
+void member_admin::maintain(coro::time_point now_is) {
   for (std::size_t i = 0; i < waiting_.size();) {
     auto over = outcome(waiting_[i], now_is);
     if (!over) {

@@ -7,6 +7,7 @@
 #include "daemon/client/members.hpp"
 #include "daemon/node/administration/catch_up_rounds.hpp"
 #include "daemon/node/administration/incarnation_recorder.hpp"
+#include "daemon/node/members/member_answer.hpp"
 #include "daemon/node/members/peer_map.hpp"
 #include "daemon/node/members/roster.hpp"
 #include "daemon/node/state/applier.hpp"
@@ -21,18 +22,11 @@
 
 namespace quorumd::node {
 
-/// The answer to a request about the members.
-struct member_answer {
-  wire::request_errc error = wire::request_errc::none;
-  std::string text; ///< why, and what to do
-  client::members_reply reply;
-};
-
 /// Lists and changes the members of a group. It checks a requested change, hands it to the core, and answers when the
 /// change is complete. As leader it promotes learners that have caught up. Belongs to the group's loop.
 class member_admin {
  public:
-  using receiver = std::function<void(const member_answer&)>;
+  using receiver = member_receiver;
   struct seams {
     const coro::loop& loop;
     const wire::local_identity& self;
@@ -71,7 +65,7 @@ class member_admin {
   void transfer(const client::leader_transfer& t, coro::time_point deadline, receiver done);
 
   /// Called a few times a second: answers requests that are complete or late, and promotes learners.
-  void keep_house(coro::time_point now);
+  void maintain(coro::time_point now);
   /// Whether a request waits for its answer.
   [[nodiscard]] bool asked() const { return !waiting_.empty(); }
   /// Answers every request: the node stops.

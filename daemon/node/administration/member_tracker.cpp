@@ -37,7 +37,7 @@ void member_tracker::tell() {
 
 void member_tracker::check() {
   const membership& known = seams_.state.members();
-  // A removed member leaves by itself: see keep_house().
+  // A removed member leaves by itself: see maintain().
   if (known.is_void(seams_.self.incarnation) && raft::is_member(known.roster().members, seams_.self.id))
     return seams_.fatal.fatal(coro::fatal_cause::identity,
                               "this node cannot go on: " +
@@ -57,7 +57,7 @@ void member_tracker::told_removed(log_index by) {
   if (by > options_.joined_at) removed_by_ = by;
 }
 
-bool member_tracker::keep_house(std::uint64_t tick) {
+bool member_tracker::maintain(std::uint64_t tick) {
   if (std::erase_if(reachable_, [tick](const auto& r) { return r.second.until != 0 && r.second.until <= tick; }) != 0)
     tell();
   // If the log could not tell this node in time, the members that refuse its streams do.

@@ -23,7 +23,7 @@ class member_tracker {
   struct seams {
     const wire::local_identity& self;
     raft::core& core;
-    const raft::soft_state& soft; ///< as the group has announced it
+    const raft::soft_state& soft; ///< as it was announced last
     const applier& state;
     const member_admin& admin;
     peer_map& peers;
@@ -50,7 +50,7 @@ class member_tracker {
   /// Another member said that this node was removed by the change at that index.
   void told_removed(log_index by);
   /// Called a few times a second. Stops this node some time after its removal. True when it has just learned of it.
-  [[nodiscard]] bool keep_house(std::uint64_t tick);
+  [[nodiscard]] bool maintain(std::uint64_t tick);
 
   /// The members without data, by the newest entry of the log. A removed one stays until it has learned that.
   [[nodiscard]] const std::vector<node_id>& witnesses() const { return witnesses_; }

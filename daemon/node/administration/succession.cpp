@@ -16,7 +16,7 @@ constexpr std::uint64_t keeps_up_entries = 10'000; // it may lag so much, becaus
 
 } // namespace
 
-void succession::keep_house(std::uint64_t ticks) {
+void succession::maintain(std::uint64_t ticks) {
   now_ = ticks;
   priorities_.follow(seams_.admin.in_force().records); // a follower warns of a missing time zone before it leads
   if (!leads()) {

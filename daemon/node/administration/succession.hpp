@@ -40,7 +40,7 @@ class succession {
       , priorities_(seams_.observer) {}
 
   /// Called a few times a second.
-  void keep_house(std::uint64_t ticks);
+  void maintain(std::uint64_t ticks);
   /// A member's status has arrived. False if this class did not ask for it.
   bool answered(std::uint64_t query, node_id member, const client::status_row& its);
 

@@ -69,7 +69,7 @@ void lease_service::keep_time() {
   tell(keeper_.take_urgent());
 }
 
-void lease_service::keep_house(coro::duration every) {
+void lease_service::maintain(coro::duration every) {
   tell(keeper_.take_checkpoints(every));
 }
 

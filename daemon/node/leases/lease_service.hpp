@@ -55,7 +55,7 @@ class lease_service final : public request_queue {
   /// As leader, once a turn: proposes what is due.
   void keep_time();
   /// As leader, every `every`: also proposes checkpoints of leases that are not renewed.
-  void keep_house(coro::duration every);
+  void maintain(coro::duration every);
   /// When the next turn is due; max(): none is.
   [[nodiscard]] coro::time_point due() const;
   [[nodiscard]] const lease_keeper& keeper() const { return keeper_; }

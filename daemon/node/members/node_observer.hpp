@@ -48,7 +48,7 @@ class observer {
   /// This member's state is corrupt, and why; empty: it equals the majority's again.
   virtual void corrupt(const std::string& /*why*/) {}
   /// The reason of corrupt() could not be stored: a restart would forget it.
-  virtual void doubt_not_noted(const std::string& /*why*/) {}
+  virtual void corruption_marker_failed(const std::string& /*why*/) {}
   virtual void space_changed(bool /*accepting*/, const std::string& /*detail*/) {}
   /// The store uses four fifths of storage.quota_bytes, or less than three quarters again. A quota of 0 means no limit.
   virtual void quota_nearly_used(bool /*is*/, std::uint64_t /*stored_bytes*/, std::uint64_t /*quota_bytes*/) {}

@@ -50,12 +50,13 @@ class read_path final : public request_queue {
   /// A client that had no room for its reply may have some.
   void room_returned() { ready_.room_returned(); }
 
-  /// The state is about to be replaced by a snapshot: reads that are under way begin again.
+  /// The state is about to be replaced by a snapshot: reads that are under way begin again. An answer of several
+  /// pages fails if the snapshot lacks its revision.
   void begin_anew();
   /// The client of that answer needs no further page of it.
   void answer_ended(const reply_to& to) { pins_.release(seams_.state.store(), to); }
   /// Gives up revisions that nobody has read for long; called a few times a second.
-  void keep_house() { pins_.expire(seams_.state.store(), seams_.loop.now()); }
+  void maintain() { pins_.expire(seams_.state.store(), seams_.loop.now()); }
   /// Whether a client is in the middle of an answer of several pages.
   [[nodiscard]] bool has_pages_left() const { return pins_.has_answers(); }
   /// Call this before the store goes.
@@ -77,7 +78,7 @@ class read_path final : public request_queue {
   const std::size_t slice_cost_;
   read_queue queue_;
   revision_pins pins_;
-  read_server ready_; ///< refers to the state
+  read_server ready_;    ///< refers to the state
 };
 
 } // namespace quorumd::node

@@ -54,7 +54,7 @@ class reply_sink {
   virtual void failed(const reply_to& to, request_errc why, std::string_view detail) = 0;
   /// The turn ends: pass the answers on.
   virtual void flush() = 0;
-  /// Whether the client has room for a large reply now. If not, the request waits until group::room_returned().
+  /// Whether the client has room for a large reply now. If not, the request waits until keyspace_host::room_returned().
   [[nodiscard]] virtual bool has_room(const reply_to& /*to*/) const { return true; }
   /// Reserves to.reserved bytes until wrote() or failed(). The reply of an applied command cannot wait for room.
   virtual void reserve(const reply_to& /*to*/) {}

@@ -8,8 +8,8 @@
 
 namespace quorumd::node {
 
-/// A place where requests of clients wait. The group keeps every such place in one list, so that each request ends:
-/// with its answer, at its deadline, or when the node stops. Belongs to the group's loop.
+/// A place where requests of clients wait. Each request ends: with its answer, at its deadline, or when the node stops.
+/// Belongs to the group's loop.
 class request_queue {
  public:
   virtual ~request_queue() = default;

@@ -4,4 +4,4 @@ quorumd_library(node_snapshots
           snapshot_delegation.cpp snapshot_installer.cpp snapshot_pace.cpp snapshot_sender.cpp
           snapshot_service.cpp snapshot_taker.cpp state_builder.cpp state_writer.cpp witness.cpp
   USES quorumd_types quorumd_metrics quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client
-       quorumd_wire quorumd_etcd_files quorumd_node_members quorumd_node_measuring quorumd_node_state)
+       quorumd_wire quorumd_etcd_files quorumd_node_members quorumd_node_requests quorumd_node_measuring quorumd_node_state)

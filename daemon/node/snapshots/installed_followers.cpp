@@ -26,7 +26,7 @@ void installed_followers::sending(node_id id) {
   ++found->second.in_vain;
 }
 
-void installed_followers::keep_house() {
+void installed_followers::maintain() {
   if (followers_.empty()) return;
   const std::vector<consensus_view::follower> all = context_.consensus.followers();
   for (auto it = followers_.begin(); it != followers_.end();) {

@@ -26,7 +26,7 @@ class installed_followers {
   /// This node no longer leads.
   void clear() { followers_.clear(); }
   /// Forgets followers that have caught up, make no progress, or are no members any more; called a few times a second.
-  void keep_house();
+  void maintain();
   /// See snapshot_holders.
   [[nodiscard]] std::optional<log_index> pinned(log_index floor) const;
   /// How many snapshot intervals of log may be kept for followers: 2, and twice as many for each time that a follower

@@ -1,7 +1,7 @@
 #include "daemon/node/snapshots/snapshot_copies.hpp"
 
 #include "daemon/etcd_files/etcd_export.hpp"
-#include "daemon/node/snapshots/witness.hpp"
+#include "daemon/node/requests/admission.hpp"
 
 #include <algorithm>
 #include <array>
@@ -154,7 +154,7 @@ void snapshot_copies::answer(std::uint64_t ticket, const snapshot_answer& a) {
   context_.wake.set(); // answers leave at the end of a turn
 }
 
-void snapshot_copies::keep_house() {
+void snapshot_copies::maintain() {
   const coro::time_point now = context_.loop.now();
   std::erase_if(copies_, [&](const auto& c) { return !c.second.busy && now - c.second.asked > idle_max; });
 }

@@ -3,6 +3,7 @@
 #include "coro/task.hpp"
 #include "coro/task_group.hpp"
 #include "daemon/client/protocol.hpp"
+#include "daemon/node/members/cluster_view.hpp"
 #include "daemon/node/snapshots/snapshot_context.hpp"
 #include "daemon/node/snapshots/snapshot_taker.hpp"
 
@@ -18,32 +19,23 @@ class etcd_export;
 
 namespace quorumd::node {
 
-/// The answer to a client that copies a snapshot. The views are valid until the receiver returns.
-struct snapshot_answer {
-  wire::request_errc error = wire::request_errc::none;
-  std::string text; ///< why, and what to do
-  client::snapshot_reply reply;
-};
-
 /// Lets clients copy the newest snapshot piece by piece, as it is on the disk. A snapshot that a client copies stays
 /// readable when a newer one replaces it, until the client has asked for no piece for a while. Belongs to the group's
 /// loop.
 class snapshot_copies {
  public:
-  using receiver = std::function<void(const snapshot_answer&)>;
+  using receiver = snapshot_receiver;
 
   snapshot_copies(snapshot_context& context, snapshot_taker& taker, coro::task_group& tasks)
       : context_(context)
       , taker_(taker)
       , tasks_(tasks) {}
 
-  /// A copy in etcd's format is made while the client asks. So its pieces come in order, whatever the offset, and are
-  /// empty while the total is 0.
-  enum class format : std::uint8_t { own, etcd };
+  using format = snapshot_format;
   /// Answers soon. If a snapshot has to be taken first, the client asks again.
   void ask(const client::snapshot_request& r, receiver done, format f = format::own);
   /// Closes snapshots that nobody copies any more; called a few times a second.
-  void keep_house();
+  void maintain();
   /// Answers every client: the node stops.
   void end();
 

@@ -90,7 +90,7 @@ void snapshot_delegation::stop_all() {
     context_.observer.snapshot_order_ended(o.by, to, "this node no longer leads");
 }
 
-void snapshot_delegation::keep_house() {
+void snapshot_delegation::maintain() {
   const coro::time_point now = context_.loop.now();
   for (auto it = orders_.begin(); it != orders_.end();) {
     const auto [to, o] = *it++;

@@ -31,7 +31,7 @@ class snapshot_delegation {
   /// This node no longer leads.
   void stop_all();
   /// Gives up orders whose follower is silent; called a few times a second.
-  void keep_house();
+  void maintain();
   /// See snapshot_holders.
   [[nodiscard]] std::optional<log_index> pinned(log_index floor) const;
 

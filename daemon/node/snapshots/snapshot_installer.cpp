@@ -36,7 +36,7 @@ void snapshot_installer::peer_lost(node_id peer) {
   came_.set();
 }
 
-void snapshot_installer::keep_house() {
+void snapshot_installer::maintain() {
   if (has_useless()) came_.set();
   if (!life_ || context_.loop.now() - life_->said < life_interval) return;
   life_->said = context_.loop.now();

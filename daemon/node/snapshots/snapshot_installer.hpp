@@ -30,7 +30,7 @@ class snapshot_installer {
   void peer_lost(node_id peer);
   /// Tells the sender that this node is still working, and removes files that are not needed any more; called a few
   /// times a second.
-  void keep_house();
+  void maintain();
 
   /// Returns the prepared state of the snapshot, which the core installs.
   [[nodiscard]] applier::state take_prepared(const snapshot_mark& mark);

@@ -139,7 +139,7 @@ coro::task<snapshot_sender::open_reader> snapshot_sender::open(node_id to, trans
   co_return reader;
 }
 
-/// Waits for the next snapshot, which keep_house() demands.
+/// Waits for the next snapshot, which maintain() demands.
 coro::task<void> snapshot_sender::wait_for_newer(transfer& t) {
   while (t.renewals == renewals_ && !t.failed) co_await t.changed.wait();
 }
@@ -239,7 +239,7 @@ void snapshot_sender::stop_all(const std::string& why) {
   for (auto& [to, t] : transfers_) fail(*t, why);
 }
 
-void snapshot_sender::keep_house() {
+void snapshot_sender::maintain() {
   if (damaged_) taker_.take_now();
   const coro::time_point now = context_.loop.now();
   const bool report_due = now - reported_ >= report_interval;

@@ -38,7 +38,7 @@ class snapshot_sender {
   /// Ends all transfers.
   void stop_all(const std::string& why);
   /// Gives up transfers whose receivers are silent; called a few times a second.
-  void keep_house();
+  void maintain();
   /// Another snapshot is the newest now.
   void renewed();
   /// See snapshot_holders.

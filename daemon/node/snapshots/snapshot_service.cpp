@@ -71,13 +71,13 @@ void snapshot_service::state_lost(const std::string& why) {
   taker_.give_up("this node's state is corrupt");
 }
 
-void snapshot_service::keep_house() {
-  sender_.keep_house();
-  delegation_.keep_house();
-  installed_.keep_house();
-  installer_.keep_house();
-  taker_.keep_house();
-  copies_.keep_house();
+void snapshot_service::maintain() {
+  sender_.maintain();
+  delegation_.maintain();
+  installed_.maintain();
+  installer_.maintain();
+  taker_.maintain();
+  copies_.maintain();
 }
 
 std::optional<log_index> snapshot_service::pinned(log_index floor) const {

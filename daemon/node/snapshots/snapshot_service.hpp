@@ -61,7 +61,7 @@ class snapshot_service final : private snapshot_holders {
   /// The state is corrupt: no snapshot of it may reach anybody.
   void state_lost(const std::string& why);
   /// Called a few times a second.
-  void keep_house();
+  void maintain();
   /// Answers the clients that copy a snapshot: the node stops.
   void end() { copies_.end(); }
 

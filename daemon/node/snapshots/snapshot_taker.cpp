@@ -22,7 +22,7 @@ void snapshot_taker::applied() {
   if (fits_now || (many && has_logged(bytes_for_state()))) due_.set();
 }
 
-void snapshot_taker::keep_house() {
+void snapshot_taker::maintain() {
   const bool full = !context_.wal.accepting_puts();
   const bool stuck = context_.wal.waits_for_room();
   if (!stuck || !waits_for_log_)

@@ -63,7 +63,7 @@ class snapshot_taker {
   /// The state machine has applied more.
   void applied();
   /// Looks at the size of the log and at the free space; called a few times a second.
-  void keep_house();
+  void maintain();
   /// The log's durable end has moved.
   void log_persisted() {
     if (waits_for_log_) persisted_.set();

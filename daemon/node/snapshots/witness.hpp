@@ -10,10 +10,6 @@
 /// Witnesses vote by the terms and indexes of the log, and have no data.
 namespace quorumd::node {
 
-/// The answer to clients that ask a witness for data.
-inline constexpr const char* witness_refusal =
-    "this member is a witness, which votes and holds no data: ask another member";
-
 /// A store without keys that has applied everything up to the index.
 [[nodiscard]] std::unique_ptr<kv::store> empty_store(log_index applied);
 

@@ -99,8 +99,11 @@ bool applier::begin_command(const entry& e) {
     changes_rights_ = saved_commit_ && changes_rights(command_->what) && !planted(bug::forget_rights);
   }
   if (awaits_saved_commit()) return false;
-  if (planted(bug::ignore_sessions) || (planted(bug::forget_answered) && has_answer(command_->call)))
-    command_->call = {};
+  if (planted(bug::ignore_sessions)) command_->call = {};
+  if (planted(bug::forget_answered) && command_->call) {
+    const auto known = store().sessions().known(command_->call);
+    if (known && known->has_error() && known->error().code() == kv::errc::session_answered) command_->call = {};
+  }
   audited_user_.reset();
   if (is_audited(command_->what)) audited_user_ = name_of_caller(store(), command_->by);
   state_.store->begin(e.index(), command_->what, somebody_waits(e), command_->call, command_->by);
@@ -112,11 +115,6 @@ bool applier::changes_rights(const kv::command& c) const {
   if (const auto* time = std::get_if<kv::pass_time>(&c))
     return store().accounts().ends_tokens_at(store().sessions().now_ms() + time->ms);
   return std::holds_alternative<kv::auth_command>(c) && !kv::is_members_own(c);
-}
-
-bool applier::has_answer(const kv::session_call& c) const {
-  const auto known = c ? store().sessions().known(c) : std::nullopt;
-  return known && known->has_error() && known->error().code() == kv::errc::session_answered;
 }
 
 bool applier::stop_at(const entry& e, const std::string& what) {

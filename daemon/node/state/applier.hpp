@@ -84,7 +84,6 @@ class applier {
   [[nodiscard]] bool begin(const entry& e);
   [[nodiscard]] bool begin_command(const entry& e);
   [[nodiscard]] bool changes_rights(const kv::command& c) const;
-  [[nodiscard]] bool has_answer(const kv::session_call& c) const;
   [[nodiscard]] bool stop_at(const entry& e, const std::string& what);
   void finish(const entry& e);
   void audit(const entry& e, const kv::result<kv::reply>& r);

@@ -67,15 +67,15 @@ struct describer {
     return act("role revoke", {c.role, c.key, c.range_end});
   }
 
-  audit_record operator()(kv::errand e) const {
+  audit_record operator()(kv::action e) const {
     switch (e) {
-    case kv::errand::inspect:
+    case kv::action::inspect:
       return act("inspect");
-    case kv::errand::copy_state:
+    case kv::action::copy_state:
       return act("snapshot save");
-    case kv::errand::change_cluster:
+    case kv::action::change_cluster:
       return act("change the cluster");
-    case kv::errand::maintain:
+    case kv::action::maintain:
       return act("maintain");
     default:
       return act("status");

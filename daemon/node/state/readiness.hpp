@@ -33,6 +33,7 @@ class readiness {
   /// Once true, it stays true.
   [[nodiscard]] bool holds() const { return ready_; }
   [[nodiscard]] bool joined() const { return options_.joined; }
+  [[nodiscard]] log_index recovered() const { return options_.recovered; }
   /// Whether this member is one of the cluster's first, and started without a committed entry.
   [[nodiscard]] bool is_new_founder() const { return !options_.joined && !options_.recovered; }
 

@@ -32,7 +32,7 @@ bool store_quota::may_fill_up(std::uint64_t growth_bytes) const {
 }
 
 /// Two bounds, so that a store at one of them does not cause a stream of messages.
-void store_quota::keep_house() {
+void store_quota::maintain() {
   const kv::store& store = state_.store();
   const std::uint64_t quota = store.settings() ? store.settings()->quota_bytes : 0;
   const std::uint64_t bound = nearly_used_ ? kv::nearly_used_until(quota) : kv::nearly_used_from(quota);

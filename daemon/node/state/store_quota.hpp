@@ -22,7 +22,7 @@ class store_quota {
   /// Whether the store has room now, but would be full after it grew by that much.
   [[nodiscard]] bool may_fill_up(std::uint64_t growth_bytes) const;
   /// Tells the observer when the quota is nearly used, and when it is not any more; called a few times a second.
-  void keep_house();
+  void maintain();
   /// Whether the quota is nearly used, as the observer knows it.
   [[nodiscard]] bool is_nearly_used() const { return nearly_used_; }
 

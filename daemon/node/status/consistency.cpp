@@ -16,7 +16,7 @@ bool contains(const std::vector<std::string>& names, const std::string& name) {
 
 } // namespace
 
-void consistency::keep_house(coro::time_point now) {
+void consistency::maintain(coro::time_point now) {
   if (options_.every <= options_.every.zero()) return;
   if (next_ == coro::time_point()) next_ = now + std::min<coro::duration>(options_.every, after_start);
   if (now < next_) return;

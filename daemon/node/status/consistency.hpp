@@ -35,7 +35,7 @@ class consistency {
       , seams_(std::move(s)) {}
 
   /// Called a few times a second.
-  void keep_house(coro::time_point now);
+  void maintain(coro::time_point now);
   /// The corrupt members and the reasons, by the last comparison that each took part in.
   [[nodiscard]] const std::map<node_id, std::string>& corrupt() const { return corrupt_; }
   [[nodiscard]] std::vector<node_id> corrupt_ids() const {

@@ -5,6 +5,7 @@
 #include "coro/clock.hpp"
 #include "daemon/client/cluster_status.hpp"
 #include "daemon/node/administration/member_admin.hpp"
+#include "daemon/node/members/cluster_view.hpp"
 #include "daemon/node/state/applier.hpp"
 #include "daemon/node/state/readiness.hpp"
 #include "daemon/node/timing/timing_service.hpp"
@@ -24,7 +25,7 @@ namespace quorumd::node {
 /// requests do not cost the other members more. Belongs to the group's loop.
 class status_collector {
  public:
-  using receiver = std::function<void(const std::vector<client::status_row>&)>;
+  using receiver = status_receiver;
 
   status_collector(const wire::local_identity& self, group_id group, const raft::core& core, const applier& state,
                    const readiness& ready, const storage::wal& wal, wire::peer_sender& transport,

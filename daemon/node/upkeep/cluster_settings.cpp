@@ -2,14 +2,14 @@
 
 namespace quorumd::node {
 
-void cluster_settings::keep_house() {
+void cluster_settings::maintain() {
   const auto& settings = state_.store().settings();
   if (!settings || settings == told_) return;
   told_ = settings;
   observer_.settings_changed(*settings);
 }
 
-void cluster_settings::begin(term leads_in, std::uint64_t tick) {
+void cluster_settings::begin(term leads_in) {
   const auto& in_force = state_.store().settings();
   if ((in_force && !enforced_) || proposed_in_ == leads_in) return;
   kv::configure c{.keep_revisions = initial_.keep_revisions,
@@ -19,7 +19,7 @@ void cluster_settings::begin(term leads_in, std::uint64_t tick) {
   if (initial_.keep_for_ms != 0 || (in_force && in_force->keep_for_ms != 0)) {
     if (state_.store().level() >= kv::age_level)
       c.keep_for_ms = initial_.keep_for_ms;
-    else if (levels_.raise(kv::age_level, tick).empty())
+    else if (log_.raise_level(kv::age_level).empty())
       return; // until the level is applied. If a member does not support it, the cluster begins without that limit
   }
   if (log_.propose(kv::command(c))) proposed_in_ = leads_in;

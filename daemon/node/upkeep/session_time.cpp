@@ -5,7 +5,7 @@
 
 namespace quorumd::node {
 
-void session_time::keep_house(coro::time_point now) {
+void session_time::maintain(coro::time_point now) {
   if (state_.store().sessions().size() == 0 && state_.store().accounts().tokens() == 0) {
     counted_to_.reset();
     return;

@@ -19,7 +19,7 @@ class session_time {
       , interval_(interval) {}
 
   /// Called a few times a second while this node leads.
-  void keep_house(coro::time_point now);
+  void maintain(coro::time_point now);
   /// This node no longer leads.
   void stop_leading() { counted_to_.reset(); }
 

@@ -6,9 +6,9 @@
 #include "daemon/node/requests/request.hpp"
 #include "daemon/node/requests/request_queue.hpp"
 #include "daemon/node/requests/sink_set.hpp"
+#include "daemon/node/requests/write_failures.hpp"
 #include "daemon/node/writes/forward_table.hpp"
 #include "daemon/node/writes/held_answers.hpp"
-#include "daemon/node/writes/write_failures.hpp"
 #include "wire/peer_sender.hpp"
 
 #include <cstddef>

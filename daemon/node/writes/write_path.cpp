@@ -25,8 +25,8 @@ void write_path::add(write_request r) {
     waiting_.add(std::move(r));
 }
 
-node_id write_path::reachable_leader() const {
-  return seams_.soft.leader && seams_.transport.connected(seams_.soft.leader) ? seams_.soft.leader : node_id();
+node_id reachable_leader(const raft::soft_state& s, const wire::peer_sender& transport) {
+  return s.leader && transport.connected(s.leader) ? s.leader : node_id();
 }
 
 /// Commands that are on their way to a majority and into the state, or to the leader.
@@ -38,7 +38,7 @@ write_path::command_bytes write_path::ahead() const {
 bool write_path::may_take() const {
   if (refused_ || ahead().all >= limits_.ahead_bytes_max) return false;
   if (leads()) return true;
-  const node_id leader = reachable_leader();
+  const node_id leader = reachable_leader(seams_.soft, seams_.transport);
   return leader && seams_.transport.writable(leader);
 }
 
@@ -207,7 +207,7 @@ void write_path::stop_leading() {
 }
 
 void write_path::expire(coro::time_point now) {
-  const bool led = leads() || reachable_leader();
+  const bool led = leads() || reachable_leader(seams_.soft, seams_.transport);
   const request_errc why = led ? request_errc::timeout : request_errc::no_quorum;
   waiting_.erase_if([&](const write_request& r) {
     const bool gone = r.to.sink != nullptr && r.to.sink->gone(r.to);

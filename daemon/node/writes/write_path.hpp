@@ -9,13 +9,13 @@
 #include "daemon/node/requests/request.hpp"
 #include "daemon/node/requests/request_queue.hpp"
 #include "daemon/node/requests/sink_set.hpp"
+#include "daemon/node/requests/write_failures.hpp"
 #include "daemon/node/state/applier.hpp"
 #include "daemon/node/state/store_quota.hpp"
 #include "daemon/node/writes/batch_merger.hpp"
 #include "daemon/node/writes/batch_rhythm.hpp"
 #include "daemon/node/writes/forwarder.hpp"
 #include "daemon/node/writes/group_commit.hpp"
-#include "daemon/node/writes/write_failures.hpp"
 #include "wire/peer_sender.hpp"
 
 #include <cstddef>
@@ -24,6 +24,9 @@
 #include <vector>
 
 namespace quorumd::node {
+
+/// The member to forward to; 0 if there is none.
+[[nodiscard]] node_id reachable_leader(const raft::soft_state& s, const wire::peer_sender& transport);
 
 struct write_limits {
   std::size_t waiting_max = 65'536; ///< requests that wait for a leader
@@ -37,17 +40,17 @@ struct write_limits {
 /// The leader then appends the writes of a turn as one batch, and a follower forwards them. Belongs to the group's
 /// loop.
 ///
-/// Each turn the group takes the writes whose turn it is:
+/// Each turn the owner takes the writes whose turn it is:
 ///
 ///     writes.begin_turn();
-///     while (write_request* r = writes.next()) writes.take(); // or hold() or remove(), as the group decides about *r
+///     while (write_request* r = writes.next()) writes.take(); // or hold() or remove(), as the owner decides about *r
 ///     writes.propose();
 class write_path final : public request_queue {
  public:
   struct seams {
     coro::loop& loop;
     raft::core& core;
-    const raft::soft_state& soft; ///< as the group has announced it
+    const raft::soft_state& soft; ///< as it was announced last
     const storage::wal& wal;
     const wire::peer_sender& transport;
     const applier& state;
@@ -87,9 +90,6 @@ class write_path final : public request_queue {
   void retry() { refused_ = false; }
   /// This node no longer leads.
   void stop_leading();
-
-  /// The member to forward to; 0 if there is none.
-  [[nodiscard]] node_id reachable_leader() const;
 
   [[nodiscard]] std::size_t size() const override { return waiting_.size(); }
   void expire(coro::time_point now) override;

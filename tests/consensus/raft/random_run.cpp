@@ -4,7 +4,6 @@
 
 #include "consensus/raft/quorum.hpp"
 #include "consensus/raft/random.hpp"
-
 #include "tests/support/planted_bug.hpp"
 
 #include <sys/wait.h>

@@ -128,15 +128,15 @@ TEST_CASE("decisions: leases are their keys'") {
 TEST_CASE("decisions: root changes the cluster, and every user may see its status") {
   const decisions d;
   const caller none = user_named("none");
-  for (const errand e :
-       {errand::see_health, errand::log_in, errand::open_stream, errand::see_auth, errand::join_cluster})
+  for (const action e :
+       {action::see_health, action::log_in, action::open_stream, action::see_auth, action::join_cluster})
     CHECK(d.says({}, e) == "ok");
-  CHECK(d.says({}, errand::see_cluster) == nobody);
-  CHECK(d.says(none, errand::see_cluster) == "ok");
+  CHECK(d.says({}, action::see_cluster) == nobody);
+  CHECK(d.says(none, action::see_cluster) == "ok");
   const std::vector<command> changes{compact{revision(2)}, configure{}, auth_command{enable_auth{}},
                                      auth_command{disable_auth{}}, auth_command{add_user{.name = "x", .password = {}}}};
-  std::vector<any_request> for_root{errand::change_cluster, errand::copy_state, errand::maintain,
-                                    static_cast<errand>(200)};
+  std::vector<any_request> for_root{action::change_cluster, action::copy_state, action::maintain,
+                                    static_cast<action>(200)};
   for (const command& c : changes) for_root.emplace_back(&c);
   for (const any_request& what : for_root) {
     CHECK(d.says({}, what) == nobody);

@@ -6,14 +6,13 @@
 #include "daemon/node/measuring/stage_recorder.hpp"
 #include "daemon/node/members/membership.hpp"
 #include "daemon/node/members/node_observer.hpp"
+#include "daemon/node/requests/command_log.hpp"
 #include "daemon/node/requests/pending_table.hpp"
-#include "daemon/node/requests/proposer.hpp"
 #include "daemon/node/requests/sink_set.hpp"
 #include "daemon/node/state/applier.hpp"
 #include "tests/coro/manual.hpp"
-#include "wire/peer_sender.hpp"
-
 #include "tests/support/planted_bug.hpp"
+#include "wire/peer_sender.hpp"
 
 #include <doctest/doctest.h>
 
@@ -101,6 +100,20 @@ inline std::string failure(std::uint64_t id, request_errc why, const std::string
 
 using answers = std::vector<std::string>;
 
+/// An ordering of commands without a leader.
+struct idle_log : command_log {
+  bool propose(std::span<const kv::command>) override { return false; }
+  bool propose(entry_kind, std::span<const std::byte>) override { return false; }
+  void submit(write_request) override {}
+  void confirm_reads(std::uint64_t) override {}
+  std::string raise_level(std::uint16_t) override { return "there is no leader"; }
+  void save_commit() override {}
+  void applied() override {}
+  [[nodiscard]] bool has_leader() const override { return false; }
+  [[nodiscard]] term serving_term() const override { return {}; }
+  [[nodiscard]] bool leads_and_is_current() const override { return false; }
+};
+
 /// A loop on virtual time, and a state machine that applies commands as if a majority had committed them.
 struct state_world : coro::test::manual, observer {
   explicit state_world(const roster& members = {})
@@ -113,7 +126,8 @@ struct state_world : coro::test::manual, observer {
   pending_table pending{[this](const pending_table::record& r, request_errc why) { sinks.failed(r.to, why); }};
   chunk_arena arena;
   applier state;
-  const raft::soft_state no_leader{};
+  idle_log no_leader;
+  admission admitted{false};
   /// Tests that need a member that is not ready make their own.
   readiness ready = [this] {
     const planted_bug at_once(bug::ready_at_once);
@@ -126,7 +140,8 @@ struct state_world : coro::test::manual, observer {
                            {.loop = loop,
                             .state = state,
                             .ready = ready,
-                            .soft = no_leader,
+                            .log = no_leader,
+                            .admitted = admitted,
                             .observer = *this,
                             .sinks = sinks,
                             .stages = stages,
@@ -144,7 +159,7 @@ struct state_world : coro::test::manual, observer {
 };
 
 /// A leader's log that keeps what is proposed until commit() applies it.
-struct fake_log final : proposer {
+struct fake_log final : idle_log {
   explicit fake_log(state_world& w)
       : world(w) {}
 

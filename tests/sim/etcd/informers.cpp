@@ -219,7 +219,7 @@ class informers::informer final : public line::user {
     std::uint64_t most = 0;
     for (const node_id id : all_.cluster_.ids())
       if (all_.cluster_.up(id))
-        most = std::max(most, all_.cluster_.the_node(id).the_group().state().store().compacted().value());
+        most = std::max(most, all_.cluster_.the_node(id).the_keyspace().store().compacted().value());
     return most;
   }
 

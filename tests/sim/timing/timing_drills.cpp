@@ -1,6 +1,6 @@
 #include "tests/sim/timing/timing_drills.hpp"
 
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 
 #include <algorithm>
 #include <array>
@@ -95,8 +95,8 @@ void timing_drills::hear_leader_late() {
   expect(soft(before.leader) == before, "a leader lost its place within the patience of its followers");
   if (!good()) return;
   const std::vector<node_id> others = followers();
-  cluster_.the_node(before.leader).call([to = name_of(others[0])](node::group& g) {
-    g.transfer_leadership({to}, {}, g.now() + 1s, [](const node::member_answer&) {});
+  cluster_.the_node(before.leader).call([to = name_of(others[0])](node::keyspace& space) {
+    space.cluster().transfer_leadership({to}, {}, space.now() + 1s, [](const node::member_answer&) {});
   });
   rest(100ms);
   expect(cluster_.leader() == others[0] && timing(others[1]).patience <= configured_,
@@ -110,8 +110,9 @@ void timing_drills::remove_patient_member() {
   expect(timing(leader).patience > 1s, "the leader has less patience than a follower");
   const client::member_change c{.action = client::member_action::remove,
                                 .members = {{.name = name_of(patient), .address = {}, .new_name = {}}}};
-  cluster_.the_node(leader).call(
-      [c](node::group& g) { g.change_members(c, {}, g.now() + 1s, [](const node::member_answer&) {}); });
+  cluster_.the_node(leader).call([c](node::keyspace& space) {
+    space.cluster().change_members(c, {}, space.now() + 1s, [](const node::member_answer&) {});
+  });
   expect(until_([&] { return timing(leader).patience == configured_; }, 300 * options_.minute),
          "the patience of a removed member still counts");
 }
@@ -174,11 +175,11 @@ std::vector<node_id> timing_drills::followers() const {
 }
 
 client::timing_report timing_drills::timing(node_id id) const {
-  return cluster_.the_node(id).the_group().timing();
+  return cluster_.the_node(id).the_raft().timing();
 }
 
 raft::soft_state timing_drills::soft(node_id id) const {
-  return cluster_.the_node(id).the_group().soft();
+  return cluster_.the_node(id).the_raft().soft();
 }
 
 } // namespace quorumd::sim

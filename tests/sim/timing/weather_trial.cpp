@@ -1,6 +1,6 @@
 #include "tests/sim/timing/weather_trial.hpp"
 
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 #include "tests/sim/children.hpp"
 #include "tests/sim/timing/cluster_weather.hpp"
 #include "tests/sim/timing/steady_writer.hpp"
@@ -79,11 +79,11 @@ class trial_run final : private cluster::listener {
   /// The largest one; 0 if no leader serves that has a follower.
   [[nodiscard]] coro::duration patience_of_followers() {
     const node_id leader = cluster_.leader();
-    if (!leader || !cluster_.the_node(leader).the_group().soft().serving) return 0s;
+    if (!leader || !cluster_.the_node(leader).the_raft().soft().serving) return 0s;
     coro::duration most{};
     for (const node_id id : cluster_.ids())
-      if (id != leader && cluster_.up(id) && cluster_.the_node(id).the_group().soft().leader == leader)
-        most = std::max<coro::duration>(most, cluster_.the_node(id).the_group().timing().patience);
+      if (id != leader && cluster_.up(id) && cluster_.the_node(id).the_raft().soft().leader == leader)
+        most = std::max<coro::duration>(most, cluster_.the_node(id).the_raft().timing().patience);
     return most;
   }
 

@@ -182,7 +182,7 @@ TEST_CASE("etcd lock and election: a waiting call fails when its own lease ends,
 
 // The memory is enough for a waiting call and its stream, but not for its watches.
 TEST_CASE("etcd lock and election: a call that cannot watch those before it ends with the reason") {
-  constexpr std::size_t call_and_stream = 2 * 1024;
+  constexpr std::size_t call_and_stream = 2048;
   constexpr std::size_t less_than_a_watch = 256;
   v3lockpb::LockRequest l;
   l.set_name("n");

@@ -130,10 +130,10 @@ struct bare_rig {
   bool outlives_compaction(revision r) {
     REQUIRE(served(rig.call(kv::command(kv::put{.key = "k", .value = "newer"}))));
     REQUIRE(served(rig.call(kv::command(kv::compact{r.next()}))));
-    return on_loop([&] { return rig.the_node().the_group().state().store().readable(r); });
+    return on_loop([&] { return rig.the_node().the_keyspace().store().readable(r); });
   }
   [[nodiscard]] revision current() {
-    return on_loop([this] { return rig.the_node().the_group().state().store().current(); });
+    return on_loop([this] { return rig.the_node().the_keyspace().store().current(); });
   }
 
   node_rig rig{with(1)};

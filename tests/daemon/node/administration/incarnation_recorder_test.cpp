@@ -15,15 +15,15 @@ TEST_CASE("incarnation recorder: records the first data directory of each connec
   r.lead();
   r.meet(n2, 0, incarnation(22));
   r.meet(n3, 0, incarnation(33)); // no member
-  r.incarnations.keep_house(100);
+  r.incarnations.maintain(100);
   CHECK(r.told == std::map<node_id, incarnation>{{n1, incarnation(11)}, {n2, incarnation(22)}});
   CHECK(r.log.entries.size() == 2);
-  r.incarnations.keep_house(120); // the entries may be on their way
+  r.incarnations.maintain(120); // the entries may be on their way
   CHECK(r.log.entries.size() == 2);
   r.log.commit();
   CHECK(r.state.members().recorded(n2) == incarnation(22));
   r.meet(n2, 0, incarnation(23));
-  r.incarnations.keep_house(200);
+  r.incarnations.maintain(200);
   CHECK(r.log.entries.empty());
 }
 

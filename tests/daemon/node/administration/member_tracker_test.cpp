@@ -51,9 +51,9 @@ TEST_CASE("member tracker: a removed member stays reachable until it had time to
   r.change(next);
   r.tracker.follow(100);
   CHECK(r.reachable == std::vector<std::string>{"n1", "n2"});
-  CHECK_FALSE(r.tracker.keep_house(159));
+  CHECK_FALSE(r.tracker.maintain(159));
   CHECK(r.reachable.size() == 2);
-  CHECK_FALSE(r.tracker.keep_house(160));
+  CHECK_FALSE(r.tracker.maintain(160));
   CHECK(r.reachable == std::vector<std::string>{"n1"});
   CHECK_FALSE(r.tracker.is_removed());
 }
@@ -77,12 +77,12 @@ TEST_CASE("member tracker: a node that was removed refuses requests first, and s
   tracker_rig r;
   r.tracker.follow(0);
   r.tracker.told_removed(log_index(7));
-  CHECK(r.tracker.keep_house(10));
+  CHECK(r.tracker.maintain(10));
   CHECK(r.tracker.is_removed());
   CHECK(r.tracker.removal() == "n1 was removed from cluster test (its members as of entry 7 refuse it)");
-  CHECK_FALSE(r.tracker.keep_house(69));
+  CHECK_FALSE(r.tracker.maintain(69));
   CHECK(r.fatal_reasons.empty());
-  CHECK_FALSE(r.tracker.keep_house(70));
+  CHECK_FALSE(r.tracker.maintain(70));
   REQUIRE(r.fatal_reasons.size() == 1);
   CHECK(r.fatal_reasons[0].find("quorumd member add n1=HOST:PORT") != std::string::npos);
 }
@@ -91,7 +91,7 @@ TEST_CASE("member tracker: a node that has a leader is a member, whatever a stra
   tracker_rig r;
   r.lead();
   r.tracker.told_removed(log_index(7));
-  CHECK_FALSE(r.tracker.keep_house(10));
+  CHECK_FALSE(r.tracker.maintain(10));
   CHECK_FALSE(r.tracker.is_removed());
 }
 

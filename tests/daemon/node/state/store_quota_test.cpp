@@ -22,7 +22,7 @@ struct quota_rig : state_world {
     apply(kv::compact{state.store().current()});
     while (state.store().compact_step(1000)) {
     }
-    quota.keep_house();
+    quota.maintain();
   }
 };
 

@@ -18,28 +18,20 @@ TEST_CASE("cluster settings: the first leader proposes its own, once a term and 
     std::vector<std::uint64_t> told;
     void settings_changed(const kv::settings& s) override { told.push_back(s.quota_bytes); }
   } r;
-  r.lead();
-  feature_levels levels({.self = n1,
-                         .core = r.core,
-                         .soft = r.soft,
-                         .state = r.state,
-                         .members = r.admin,
-                         .peers = r.peers,
-                         .log = r.log});
   kv::settings mine;
   mine.history_bytes_max = kv::history_bytes_least;
   mine.quota_bytes = 4 * kv::history_bytes_least;
-  cluster_settings settings(mine, r.state, levels, r.log, r);
-  settings.keep_house();
+  cluster_settings settings(mine, r.state, r.log, r);
+  settings.maintain();
   CHECK(r.told.empty());
-  settings.begin(term(2), 0);
-  settings.begin(term(2), 0);
+  settings.begin(term(2));
+  settings.begin(term(2));
   CHECK(r.log.proposed.size() == 1);
   r.log.commit();
-  settings.keep_house();
-  settings.keep_house();
+  settings.maintain();
+  settings.maintain();
   CHECK(r.told == std::vector<std::uint64_t>{mine.quota_bytes});
-  settings.begin(term(3), 0);
+  settings.begin(term(3));
   CHECK(r.log.proposed.empty());
 }
 
@@ -47,24 +39,24 @@ TEST_CASE("session time: the log hears how much time passed, and a pause counts 
   state_world w;
   fake_log log(w);
   session_time time(w.state, log, 10s);
-  time.keep_house(w.time.now());
+  time.maintain(w.time.now());
   w.time.advance(1h);
-  time.keep_house(w.time.now());
+  time.maintain(w.time.now());
   CHECK(log.proposed.empty()); // no session is open
   w.apply(kv::raise_level{kv::session_level});
   w.apply(kv::open_session{.nonce = 1, .idle_ms_max = 100'000});
   REQUIRE(w.state.store().sessions().size() == 1);
-  time.keep_house(w.time.now());
+  time.maintain(w.time.now());
   w.time.advance(9s);
-  time.keep_house(w.time.now());
+  time.maintain(w.time.now());
   CHECK(log.proposed.empty());
   w.time.advance(2s);
-  time.keep_house(w.time.now());
+  time.maintain(w.time.now());
   auto passed = log.take<kv::pass_time>();
   REQUIRE(passed.size() == 1);
   CHECK(passed[0].ms == 11'000);
   w.time.advance(1h);
-  time.keep_house(w.time.now());
+  time.maintain(w.time.now());
   passed = log.take<kv::pass_time>();
   REQUIRE(passed.size() == 1);
   CHECK(passed[0].ms == 20'000);

@@ -1,0 +1,199 @@
+#include "daemon/node/group/group.hpp"
+
+#include "consensus/types/invariant.hpp"
+
+#include <boost/asio/error.hpp>
+#include <boost/asio/this_coro.hpp>
+
+#include <algorithm>
+#include <exception>
+#include <utility>
+
+namespace quorumd::node {
+
+namespace {
+constexpr std::uint32_t sleep_ticks_max = 15; // well below an election timeout, whatever was missed
+constexpr std::uint64_t expiry_ticks = 2;     // wire::remaining_behind() leaves time for it
+} // namespace
+
+group::group(const options& o, const seams& s, const keyspace_options& keys, keyspace::origin from,
+             const ordering_maker& make)
+    : options_(o)
+    , recovered_(from.member.recovered)
+    , loop_(s.loop)
+    , wake_(loop_)
+    , writes_inbox_(loop_, wake_)
+    , reads_inbox_(loop_, wake_)
+    , peers_inbox_(loop_, wake_)
+    , calls_inbox_(loop_, wake_)
+    , room_inbox_(loop_, wake_)
+    , tasks_(loop_)
+    , fatal_(s.fatal)
+    , clock_(loop_, wake_, tasks_, o.tick)
+    , stages_(loop_)
+    , failures_(sinks_, stages_.metrics().writes_failed)
+    , admitted_(from.witness)
+    , leader_(o.election_timeout)
+    , context_{loop_,   wake_,  tasks_,    fatal_,  s.observer, clock_,
+               stages_, sinks_, failures_, queues_, admitted_,  leader_}
+    , keyspace_(keys, context_,
+                {.passwords = s.passwords, .later = [this](std::function<void()> f) { call(std::move(f)); }},
+                std::move(from))
+    , ordering_(make(context_, keyspace_)) {
+  keyspace_.connect(*ordering_, ordering_->cluster());
+}
+
+coro::task<void> group::run() {
+  tasks_.spawn(run_turns());
+  clock_.start();
+  sleep_until_due();
+  ordering_->start();
+  // Cancelled, this coroutine still waits until nothing of the group runs on.
+  co_await boost::asio::this_coro::throw_if_cancelled(false);
+  std::exception_ptr failure;
+  while (tasks_.alive() != 0) {
+    try {
+      co_await tasks_.join();
+    } catch (const boost::system::system_error& e) {
+      if (e.code() != boost::asio::error::operation_aborted) failure = std::current_exception();
+      tasks_.cancel();
+    }
+  }
+  ordering_->stopped();
+  if (!failure) co_return;
+  try {
+    std::rethrow_exception(failure);
+  } catch (const std::exception& e) {
+    // Half a group must not go on: its clients would wait for ever.
+    invariant_broken("no task of the group fails", e.what(), __FILE__, __LINE__);
+  }
+}
+
+// --- a turn ---
+
+coro::task<void> group::run_turns() {
+  for (;;) {
+    co_await wake_.wait();
+    if (!fatal_.failed()) turn();
+  }
+}
+
+/// Consensus first, then the state machine, until everything is done or the time of the turn is over. The rest
+/// continues in the next turn, after other work that waits for the loop.
+void group::turn() {
+  loop_.assert_here();
+  stages_.turn_begins();
+  keep_time(take_inboxes());
+  ordering_->propose_writes();
+  keyspace_.ask_ordering();
+  work_until(now() + options_.turn_budget);
+  ordering_->end_output();
+  keyspace_.serve(options_.turn_budget);
+  if (const coro::time_point due = ordering_->writes_due(); due == coro::time_point())
+    wake_.set();
+  else
+    clock_.wake_by(due);
+  sinks_.flush();
+  sleep_until_due();
+  stages_.turn_ends();
+}
+
+/// Returns the ticks that have ended. They are counted after the messages are fetched, because a follower's promise
+/// runs from the ticks. If this thread were held up between the count and the fetch, the promise would end early.
+std::uint32_t group::take_inboxes() {
+  peers_inbox_.fetch();
+  loop_.worked(0); // on virtual time, a thread that was held up knows it from here on
+  const std::uint32_t ticks = ordering_->begin_turn();
+  // Peers first: they decide whether this node may propose.
+  peers_inbox_.handle([this](peer_event& e) { ordering_->take(e); });
+  calls_inbox_.take([](const std::function<void()>& f) { f(); });
+  const bool writes = writes_inbox_.take([this](write_request& r) { keyspace_.admit(std::move(r)); });
+  const bool reads = reads_inbox_.take([this](read_request& r) { keyspace_.admit(std::move(r)); });
+  ordering_->end_input(writes || reads);
+  if (room_inbox_.take([](std::monostate) {})) keyspace_.room_returned();
+  return ticks;
+}
+
+void group::keep_time(std::uint32_t ticks) {
+  const bool expiry_due = clock_.passes(expiry_ticks, ticks);
+  const bool maintenance_due = clock_.passes(turn_clock::maintenance_ticks, ticks);
+  clock_.add(ticks);
+  if (expiry_due) queues_.expire(now());
+  if (!maintenance_due) return;
+  keyspace_.maintain();
+  ordering_->maintain();
+  keyspace_.maintain_as_leader();
+}
+
+void group::work_until(coro::time_point until) {
+  while (!fatal_.failed() && (ordering_->proceed() || keyspace_.apply_some())) {
+    if (now() < until) continue;
+    wake_.set();
+    return;
+  }
+}
+
+/// Sees to a turn at the next tick that does something. The clock counts the others, so that an idle node sleeps.
+void group::sleep_until_due() {
+  std::uint32_t ticks = std::min(ordering_->idle_ticks(), sleep_ticks_max);
+  // An idle member does its periodic work when its leader's heartbeats come, or its own leave.
+  if (queues_.any_waits())
+    ticks = std::min({ticks, clock_.until_next(expiry_ticks), clock_.until_next(turn_clock::maintenance_ticks)});
+  clock_.sleep(ticks, keyspace_.due());
+}
+
+// --- the beginning and the end ---
+
+coro::task<bool> group::catch_up(coro::duration at_most) {
+  const coro::time_point until = now() + at_most;
+  while (keyspace_.store().applied() < recovered_ && now() < until) co_await loop_.timers().sleep_for(options_.tick);
+  co_return keyspace_.store().applied() >= recovered_;
+}
+
+coro::task<void> group::drain(coro::duration at_most) {
+  const coro::time_point until = now() + at_most;
+  admitted_.close();
+  while (now() < until) {
+    const bool finished = queues_.finished();
+    const ordering::departure d = ordering_->depart();
+    if (!d.passes_on) stop_passing_on();
+    if (d.done && finished && !keyspace_.has_pages_left()) break;
+    co_await loop_.timers().sleep_for(options_.tick);
+  }
+}
+
+/// No successor will take the waiting writes.
+void group::stop_passing_on() {
+  if (!admitted_.stop_passing_on()) return;
+  queues_[waits_for::proposal].refuse(request_errc::shutting_down, {});
+  wake_.set();
+}
+
+void group::fail_all() {
+  admitted_.close();
+  stop_passing_on();
+  (void)take_inboxes();
+  queues_.end();
+  ordering_->end();
+  sinks_.flush();
+}
+
+// --- measurements ---
+
+queue_depths group::depths() const {
+  return {.proposed = queues_[waits_for::commit].size(),
+          .forwarded = queues_[waits_for::leader].size(),
+          .waiting = queues_[waits_for::proposal].size(),
+          .reads = queues_[waits_for::read].size(),
+          .sessions = keyspace_.store().sessions().size(),
+          .reserved_bytes = ordering_->reserved_bytes()};
+}
+
+void group::add_to(group_mailboxes& sum) {
+  writes_inbox_.add_to(sum.writes);
+  reads_inbox_.add_to(sum.reads);
+  peers_inbox_.add_to(sum.peers);
+  calls_inbox_.add_to(sum.calls);
+}
+
+} // namespace quorumd::node

@@ -1,0 +1,207 @@
+#include "daemon/node/keyspace/keyspace.hpp"
+
+#include "consensus/types/planted.hpp"
+
+#include <utility>
+
+namespace quorumd::node {
+
+namespace {
+// Shares of the turn's budget.
+constexpr int compaction_share = 4;
+constexpr int watches_share = 4;
+constexpr int reads_share = 2;
+constexpr int reads_share_beside_writes = 8; // a put takes several turns, so they are shorter meanwhile
+} // namespace
+
+/// Lets the parts refer to an ordering that is made after them.
+class keyspace::log_link final : public command_log {
+ public:
+  void connect(command_log& log) { log_ = &log; }
+
+  bool propose(std::span<const kv::command> commands) override { return log_->propose(commands); }
+  bool propose(entry_kind kind, std::span<const std::byte> payload) override { return log_->propose(kind, payload); }
+  void submit(write_request r) override { log_->submit(std::move(r)); }
+  void confirm_reads(std::uint64_t number) override { log_->confirm_reads(number); }
+  std::string raise_level(std::uint16_t level) override { return log_->raise_level(level); }
+  void save_commit() override { log_->save_commit(); }
+  void applied() override { log_->applied(); }
+  [[nodiscard]] bool has_leader() const override { return log_->has_leader(); }
+  [[nodiscard]] term serving_term() const override { return log_->serving_term(); }
+  [[nodiscard]] bool leads_and_is_current() const override { return log_->leads_and_is_current(); }
+
+ private:
+  command_log* log_ = nullptr;
+};
+
+keyspace::keyspace(const keyspace_options& o, const turn_context& c, seams s, origin from)
+    : context_(c)
+    , slice_cost_(o.slice_cost)
+    , recovered_(from.member.recovered)
+    , log_(std::make_unique<log_link>())
+    , pending_([this](const pending_table::record& r, request_errc why) { context_.failures.fail(r.to, why); })
+    , state_(std::move(from.state), from.witness, pending_, c.sinks, c.observer, o.watches)
+    , ready_(from.member, state_)
+    , watches_(state_.watches())
+    , quota_(state_, c.observer)
+    , accounts_(o.passwords, s.passwords,
+                {.loop = c.loop,
+                 .state = state_,
+                 .ready = ready_,
+                 .log = *log_,
+                 .admitted = c.admitted,
+                 .observer = c.observer,
+                 .sinks = c.sinks,
+                 .stages = c.stages,
+                 .wake = c.wake,
+                 .read = [this](read_request r) { admit(std::move(r)); },
+                 .write = [this](write_request r) { admit(std::move(r)); },
+                 .later = std::move(s.later)})
+    , leases_({.loop = c.loop, .log = *log_, .sinks = c.sinks, .stages = c.stages, .wake = c.wake}, o.leases,
+              c.clock.tick())
+    , reads_({.loop = c.loop,
+              .state = state_,
+              .accounts = accounts_,
+              .leases = leases_,
+              .sinks = c.sinks,
+              .stages = c.stages,
+              .wake = c.wake},
+             recovered_, o.slice_cost, o.pins)
+    , settings_(o.initial, state_, *log_, c.observer, o.enforces_settings)
+    , sessions_(state_, *log_, o.time_interval)
+    , history_(c.loop, state_, *log_)
+    , joining_(ready_.joined()) {
+  c.queues.set(waits_for::password, accounts_);
+  c.queues.set(waits_for::commit, pending_);
+  c.queues.set(waits_for::read, reads_);
+  c.queues.set(waits_for::lease, leases_);
+  leases_.attach(state_.store());
+  state_.audit_after(recovered_);
+  state_.commit_saved(recovered_);
+  state_.on_lost_rights([this] { watches_.rights_lost(); });
+}
+
+keyspace::~keyspace() {
+  reads_.detach();
+}
+
+void keyspace::connect(command_log& log, cluster_view& cluster) {
+  log_->connect(log);
+  cluster_ = &cluster;
+  state_changed();
+}
+
+// --- requests ---
+
+void keyspace::admit(write_request r) {
+  if (const auto no = context_.admitted.objection_to(r)) return context_.failures.fail(r.to, no.why, no.detail);
+  if (accounts_.gate().passes(r)) log_->submit(std::move(r));
+}
+
+void keyspace::admit(read_request r) {
+  context_.stages.read_taken(r);
+  if (const auto no = context_.admitted.objection_to(r)) return context_.sinks.failed(r.to, no.why, no.detail);
+  reads_.add(std::move(r), real_time());
+}
+
+void keyspace::answer_question(write_request r) {
+  read_request question = lease_service::as_read(std::move(r));
+  if (planted(bug::renew_without_quorum) && leases_.keeper().leads()) return reads_.serve_now(std::move(question));
+  admit(std::move(question));
+}
+
+void keyspace::ask_ordering() {
+  keep_leases();
+  if (reads_.queue().has_gathered()) log_->confirm_reads(reads_.queue().ask(real_time()));
+}
+
+void keyspace::keep_leases() {
+  const bool leads = log_->serving_term() && log_->leads_and_is_current();
+  for (read_request& r : leases_.follow(leads)) {
+    if (leads)
+      reads_.serve_now(std::move(r));
+    else if (auto question = leases_.as_write(r))
+      admit(std::move(*question));
+    else
+      context_.sinks.failed(r.to, request_errc::not_leader);
+  }
+  if (leads) leases_.keep_time();
+}
+
+void keyspace::reads_confirmed(std::uint64_t number, std::optional<log_index> index) {
+  reads_.queue().answered(number, index, state_.applied(), real_time());
+}
+
+void keyspace::retry_reads() {
+  reads_.queue().retry();
+  if (reads_.queue().has_gathered()) context_.wake.set();
+}
+
+void keyspace::serve(coro::duration budget) {
+  if (history_.free_some(budget / compaction_share)) context_.wake.set();
+  if (!watches_.serve(context_.loop, context_.leader.missed(now()), budget / watches_share)) context_.wake.set();
+  const bool has_writes = pending_.size() != 0 || context_.queues[waits_for::proposal].size() != 0;
+  reads_.serve(budget / (has_writes ? reads_share_beside_writes : reads_share));
+}
+
+// --- the state ---
+
+bool keyspace::apply_some() {
+  if (state_.idle()) return false;
+  const log_index before = state_.applied();
+  context_.stages.slice_begins();
+  context_.loop.worked(state_.proceed(slice_cost_));
+  context_.stages.slice_ends(before, state_.applied());
+  if (!state_.why_stopped().empty()) context_.fatal.fatal(coro::fatal_cause::version, state_.why_stopped());
+  if (state_.awaits_saved_commit()) log_->save_commit();
+  if (state_.applied() == before) return true;
+  log_->applied();
+  state_changed();
+  reads_.applied(state_.applied());
+  return true;
+}
+
+void keyspace::replace_state(const std::function<void()>& swap) {
+  reads_.begin_anew();
+  leases_.detach();
+  swap();
+  leases_.attach(state_.store());
+  state_changed();
+  if (!planted(bug::sleep_through_install)) reads_.applied(state_.applied());
+}
+
+/// The state was recovered, went further, or was replaced.
+void keyspace::state_changed() {
+  if (ready_.look()) {
+    if (state_.applied() > recovered_) log_->save_commit(); // the next start is ready without a leader
+    accounts_.gate().open();
+    joining_ = false;
+  }
+  accounts_.applied();
+}
+
+// --- periodic work ---
+
+void keyspace::maintain() {
+  reads_.maintain();
+  accounts_.maintain();
+  settings_.maintain();
+  quota_.maintain();
+  history_.note_age();
+}
+
+void keyspace::maintain_as_leader() {
+  const term leads_in = log_->serving_term();
+  if (!leads_in) return;
+  settings_.begin(leads_in);
+  sessions_.maintain(now());
+  leases_.maintain(context_.clock.tick() * turn_clock::maintenance_ticks);
+  history_.compact();
+}
+
+void keyspace::stopped_leading() {
+  history_.stop_leading();
+  sessions_.stop_leading();
+}
+
+} // namespace quorumd::node

@@ -1,0 +1,26 @@
+#pragma once
+
+#include "coro/clock.hpp"
+#include "daemon/kv/store.hpp"
+#include "daemon/kv/watch_hub.hpp"
+#include "daemon/node/accounts/password_desk.hpp"
+#include "daemon/node/leases/lease_keeper.hpp"
+#include "daemon/node/state/revision_pins.hpp"
+
+#include <chrono>
+#include <cstddef>
+
+namespace quorumd::node {
+
+struct keyspace_options {
+  std::size_t slice_cost = 256;   ///< cost between two looks at the clock: see applier::proceed
+  kv::settings initial;           ///< the cluster's settings, if this node leads before there are any
+  bool enforces_settings = false; ///< they replace the cluster's whenever this node begins to lead
+  revision_pin_options pins;
+  password_desk::options passwords;
+  lease_keeper::options leases;
+  kv::watch_hub_options watches;
+  coro::duration time_interval = std::chrono::seconds(20); ///< see session_time
+};
+
+} // namespace quorumd::node

@@ -1,0 +1,46 @@
+#pragma once
+
+#include "daemon/node/accounts/account_service.hpp"
+#include "daemon/node/requests/pending_table.hpp"
+#include "daemon/node/requests/request.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/readiness.hpp"
+#include "daemon/node/state/store_quota.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+
+namespace quorumd::node {
+
+/// A keyspace as the ordering of commands sees it. Belongs to the group's loop.
+class state_machine {
+ public:
+  virtual ~state_machine() = default;
+
+  /// Takes the committed entries.
+  [[nodiscard]] virtual applier& state_to_change() = 0;
+  /// Takes the writes that are in the log, so that they are answered when they are applied.
+  [[nodiscard]] virtual pending_table& pending() = 0;
+  [[nodiscard]] virtual const store_quota& quota() const = 0;
+  [[nodiscard]] virtual const readiness& ready() const = 0;
+  /// Decides who may change the cluster.
+  [[nodiscard]] virtual account_service& accounts() = 0;
+
+  /// Takes a write that another member forwarded.
+  virtual void admit(write_request r) = 0;
+  /// As leader: takes a question about leases, which is answered without an entry.
+  virtual void answer_question(write_request r) = 0;
+  /// The answer to command_log::confirm_reads(); no index if the leader could not confirm it.
+  virtual void reads_confirmed(std::uint64_t number, std::optional<log_index> index) = 0;
+  /// There may be a leader for the reads that wait for one.
+  virtual void retry_reads() = 0;
+
+  /// A snapshot takes the place of the whole state. `swap` calls applier::replace(), while nothing refers to the store.
+  virtual void replace_state(const std::function<void()>& swap) = 0;
+  virtual void stopped_leading() = 0;
+  /// The state is corrupt, so its watches end.
+  virtual void state_lost() = 0;
+};
+
+} // namespace quorumd::node

@@ -1,0 +1,91 @@
+#include "daemon/node/raft/peer_dispatcher.hpp"
+
+#include <chrono>
+#include <variant>
+
+namespace quorumd::node {
+
+void peer_dispatcher::take(peer_event& e) {
+  // A stranger gets an entry too: it may be a member by a change that this node does not know yet.
+  peer_state& p = context_.peers[e.from];
+  switch (e.what) {
+  case peer_event::kind::up:
+    begin_stream(e, p);
+    break;
+  case peer_event::kind::down:
+    p.up = false;
+    end_stream(e.from);
+    break;
+  case peer_event::kind::full:
+    context_.core.set_writable(e.from, false);
+    break;
+  case peer_event::kind::room:
+    context_.core.set_writable(e.from, true);
+    break;
+  case peer_event::kind::messages:
+    if (!p.up || p.refused) break;
+    seams_.timing.heard(e.from);
+    for (wire::peer_message& m : e.messages) std::visit([&](auto& body) { receive(e.from, std::move(body)); }, m);
+    break;
+  case peer_event::kind::removed:
+    seams_.cluster.told_removed(e.members_index);
+    break;
+  }
+}
+
+void peer_dispatcher::begin_stream(peer_event& e, peer_state& p) {
+  const bool another_disk = p.incarnation && p.incarnation != e.incarnation;
+  p = {.up = true,
+       .refused = false,
+       .incarnation = e.incarnation,
+       .features = e.features,
+       .members_index = e.members_index,
+       .name = std::move(e.name),
+       .client_address = std::move(e.client_address)};
+  seams_.writes.stream_began(e.from);
+  seams_.snapshots.peer_began(e.from);
+  context_.core.stream_began(e.from);
+  seams_.timing.stream_began(e.from, e.boot);
+  seams_.cluster.stream_began();
+  // A member may lose its first disk before that is on record, and come again with another one.
+  if (another_disk && !p.refused) context_.core.replaced(e.from);
+  if (context_.soft.leader == e.from) seams_.writes.retry();
+}
+
+void peer_dispatcher::end_stream(node_id peer) {
+  seams_.writes.stream_lost(peer);
+  seams_.snapshots.peer_lost(peer);
+  seams_.cluster.stream_lost(peer);
+  context_.core.unreachable(peer);
+  context_.core.stream_reset(peer);
+}
+
+void peer_dispatcher::receive(node_id from, wire::raft_message m) {
+  if (m.group != group_) return;
+  if (const auto* r = std::get_if<raft::append_response>(&m.body); r != nullptr && r->accepted)
+    context_.stages.acknowledged(from, r->match, std::chrono::microseconds(r->held_us));
+  // A node that stops, or whose state is corrupt, takes no leadership.
+  const admission& a = context_.admitted;
+  if ((a.is_closed() || !a.corrupt().empty()) && std::holds_alternative<raft::timeout_now>(m.body)) return;
+  if (std::holds_alternative<raft::read_index_request>(m.body)) seams_.timing.asked();
+  if (const auto* beat = std::get_if<raft::heartbeat>(&m.body)) {
+    context_.core.step(from, *beat);
+    seams_.timing.took(from, *beat);
+  } else if (const auto* answer = std::get_if<raft::heartbeat_response>(&m.body)) {
+    context_.core.step(from, *answer);
+    seams_.timing.took(from, *answer);
+  } else {
+    context_.core.step(from, std::move(m.body));
+  }
+}
+
+void peer_dispatcher::receive(node_id from, wire::forward_request m) {
+  seams_.timing.asked();
+  seams_.writes.take(from, std::move(m));
+}
+
+void peer_dispatcher::receive(node_id from, const wire::snapshot_credit& m) {
+  seams_.snapshots.take(from, m, context_.leads() ? context_.soft.term : term());
+}
+
+} // namespace quorumd::node

@@ -1,0 +1,64 @@
+#pragma once
+
+#include "daemon/node/ordering/peer_event.hpp"
+#include "daemon/node/raft/raft_cluster.hpp"
+#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/raft/raft_writes.hpp"
+#include "daemon/node/recovery/entry_lender.hpp"
+#include "daemon/node/snapshots/snapshot_service.hpp"
+#include "daemon/node/timing/timing_service.hpp"
+
+#include <utility>
+
+namespace quorumd::node {
+
+/// Hands the messages of the other members to the part that each is for. Belongs to the group's loop.
+class peer_dispatcher {
+ public:
+  struct seams {
+    timing_service& timing;
+    raft_writes& writes;
+    raft_cluster& cluster;
+    snapshot_service& snapshots;
+  };
+  peer_dispatcher(const raft_context& c, const seams& s)
+      : context_(c)
+      , seams_(s)
+      , group_(c.options.raft.group)
+      , lender_(c.outside.wal, c.outside.transport, c.tasks) {}
+
+  void take(peer_event& e);
+
+ private:
+  void begin_stream(peer_event& e, peer_state& p);
+  void end_stream(node_id peer);
+  void receive(node_id from, wire::raft_message m);
+  void receive(node_id from, wire::forward_request m);
+  void receive(node_id from, wire::forward_reply m) { seams_.writes.take(from, std::move(m)); }
+  void receive(node_id from, const wire::snapshot_credit& m);
+  void receive(node_id from, wire::snapshot_chunk m) { seams_.snapshots.take(from, std::move(m)); }
+  void receive(node_id from, wire::snapshot_known m) {
+    if (m.group == group_) seams_.snapshots.take(from, std::move(m));
+  }
+  void receive(node_id from, const wire::snapshot_order& m) {
+    if (m.group == group_) seams_.snapshots.take(from, m);
+  }
+  void receive(node_id from, const wire::snapshot_report& m) {
+    if (m.group == group_) seams_.snapshots.take(from, m);
+  }
+  void receive(node_id from, const wire::entry_query& m) {
+    if (m.group == group_) lender_.take(from, m);
+  }
+  void receive(node_id, const wire::entry_answer&) {} // too late: this node runs
+  void receive(node_id from, const wire::status_query& m) { seams_.cluster.take(from, m); }
+  void receive(node_id from, const wire::status_answer& m) { seams_.cluster.take(from, m); }
+  void receive(node_id from, const wire::relay_request& m) { seams_.cluster.take(from, m); }
+  void receive(node_id from, const wire::relay_reply& m) { seams_.cluster.take(from, m); }
+
+  const raft_context context_;
+  const seams seams_;
+  const group_id group_;
+  entry_lender lender_;
+};
+
+} // namespace quorumd::node

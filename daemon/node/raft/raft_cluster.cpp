@@ -1,0 +1,179 @@
+#include "daemon/node/raft/raft_cluster.hpp"
+
+#include "daemon/kv/codec/command_codec.hpp"
+#include "daemon/node/state/audit_events.hpp"
+
+#include <memory>
+#include <utility>
+
+namespace quorumd::node {
+namespace {
+constexpr std::uint64_t goodbye_timeouts = 2; // election timeouts for a removed member to learn of its removal
+} // namespace
+
+raft_cluster::raft_cluster(const raft_context& c, seams s, const std::vector<entry>& logged)
+    : context_(c)
+    , seams_(std::move(s))
+    , incarnations_({.self = c.options.self,
+                     .core = c.core,
+                     .state = c.state,
+                     .peers = c.peers,
+                     .log = c.log,
+                     .observer = c.observer})
+    , admin_({.loop = c.loop,
+              .self = c.options.self,
+              .core = c.core,
+              .state = c.state,
+              .peers = c.peers,
+              .id_of = c.options.id_of,
+              .wake = c.wake,
+              .incarnations = incarnations_,
+              .bytes_after = [&wal = c.outside.wal,
+                              group = c.options.raft.group](log_index i) { return wal.logged_since(group, i); }})
+    , tracker_({.joined_at = c.options.raft.joined_at,
+                .recovered = c.machine.ready().recovered(),
+                .goodbye_ticks = goodbye_timeouts * c.options.raft.election_ticks},
+               {.self = c.options.self,
+                .core = c.core,
+                .soft = c.soft,
+                .state = c.state,
+                .admin = admin_,
+                .peers = c.peers,
+                .observer = c.observer,
+                .fatal = c.fatal,
+                .refuse = c.outside.refuse,
+                .changed = c.outside.members_changed})
+    , relay_(c.options.raft.group, c.outside.transport, c.first_id())
+    , succession_({.clock = c.loop.timers().the_clock(),
+                   .group = c.options.raft.group,
+                   .self = c.options.raft.self,
+                   .core = c.core,
+                   .admin = admin_,
+                   .peers = c.peers,
+                   .wal = c.outside.wal,
+                   .transport = c.outside.transport,
+                   .observer = c.observer,
+                   .wake = c.wake,
+                   .corrupt = c.admitted.corrupt()})
+    , status_(c.options.self, c.options.raft.group, c.core, c.state, c.machine.ready(), c.outside.wal,
+              c.outside.transport, admin_, seams_.timing)
+    , consistency_(
+          c.options.consistency,
+          {.name = c.options.self.name, .status = status_, .judged = [this](const std::string& why) { judged(why); }}) {
+  c.admitted.set_corrupt(c.options.corrupt);
+  status_.set_corrupt(c.options.corrupt);
+  admin_.begin(logged, c.options.introduced);
+}
+
+void raft_cluster::follow_members() {
+  std::vector<node_id> others;
+  for (const auto& [id, record] : admin_.in_force().records)
+    if (id != context_.options.raft.self) others.push_back(id);
+  context_.stages.follow(others);
+  seams_.timing.members_changed();
+  tracker_.follow(context_.clock.ticks());
+}
+
+void raft_cluster::maintain_requests() {
+  const coro::time_point now = context_.loop.now();
+  status_.expire(now);
+  admin_.maintain(now);
+  relay_.expire(now);
+  const bool has_just_learned = tracker_.maintain(context_.clock.ticks());
+  context_.admitted.set_removed(tracker_.is_removed() ? tracker_.removal() : std::string());
+  if (has_just_learned) context_.queues.refuse(request_errc::not_leader, tracker_.removal());
+}
+
+void raft_cluster::maintain_members() {
+  if (!context_.admitted.is_closed()) {
+    succession_.maintain(context_.clock.ticks());
+    if (!context_.options.raft.witness) consistency_.maintain(context_.loop.now());
+  }
+  context_.core.set_corrupt(consistency_.corrupt_ids());
+  if (context_.soft.serving) incarnations_.maintain(context_.clock.ticks());
+}
+
+/// Stops serving a state that turned out to be corrupt, or serves it again. The first reason stays.
+void raft_cluster::judged(const std::string& why) {
+  if (context_.admitted.corrupt().empty() == why.empty()) return;
+  context_.admitted.set_corrupt(why);
+  status_.set_corrupt(why);
+  context_.observer.corrupt(why);
+  context_.outside.corrupt(why);
+  if (why.empty()) return;
+  context_.queues[waits_for::commit].end(); // the answers would come from that state
+  context_.queues.refuse(request_errc::corrupt, why);
+  context_.machine.state_lost();
+  seams_.corrupted();
+}
+
+void raft_cluster::end() {
+  status_.end();
+  admin_.end();
+  relay_.end();
+}
+
+// --- other members ---
+
+void raft_cluster::take(node_id from, const wire::status_answer& m) {
+  wire::decoded<client::status_row> row = client::decode_status(m.row);
+  if (row.has_value() && succession_.answered(m.id, from, *row)) return;
+  status_.answered(context_.loop.now(), from, m.id, std::move(row));
+}
+
+void raft_cluster::take(node_id from, const wire::relay_request& m) {
+  relay_.carry_out(from, m, context_.loop.now(), [this](const auto& c, coro::time_point deadline, auto done) {
+    const auto by = kv::caller_in(c.by);
+    const credentials_ref who = !by || !*by ? credentials_ref()
+                                            : std::make_shared<const credentials>(credentials{
+                                                  .how = by->how, .name = std::string(by->name), .token_at = {}});
+    change_here(c, who, deadline, std::move(done));
+  });
+}
+
+// --- clients ---
+
+std::string_view raft_cluster::leader_address() const {
+  const auto found = context_.peers.find(context_.soft.leader);
+  return found == context_.peers.end() ? std::string_view() : found->second.client_address;
+}
+
+void raft_cluster::change_members(const client::member_change& c, const credentials_ref& by, coro::time_point deadline,
+                                  member_receiver done) {
+  const node_id leader = reachable_leader(context_.soft, context_.outside.transport);
+  const auto its = context_.peers.find(leader);
+  const bool relays = its != context_.peers.end() && (its->second.features & wire::feature_relayed_changes) != 0;
+  if (leads() || !relays) return change_here(c, by, deadline, std::move(done));
+  client::member_change passed_on = c;
+  passed_on.by = kv::principal_of(caller_of(by));
+  relay_.ask(leader, passed_on, context_.loop.now(), deadline, std::move(done));
+}
+
+void raft_cluster::change_here(const client::member_change& c, const credentials_ref& by, coro::time_point deadline,
+                               member_receiver done) {
+  // The leader decides. Other members change nothing, and their answer says so.
+  if (!leads()) return admin_.change(c, deadline, std::move(done));
+  const auto decided = [this, c, by, deadline, done = std::move(done)](const verdict& v) {
+    if (v) return admin_.change(c, deadline, with_audit(by, audit_of(c), done));
+    if (!v.refusal) return done({.error = v.undecided, .text = describe(v.undecided), .reply = {}});
+    done({.error = request_errc::denied, .text = v.refusal->message(), .reply = {}});
+  };
+  context_.machine.accounts().gate().judge({.by = by, .what = kv::action::change_cluster, .deadline = deadline},
+                                           decided);
+}
+
+void raft_cluster::transfer_leadership(const client::leader_transfer& t, const credentials_ref& by,
+                                       coro::time_point deadline, member_receiver done) {
+  admin_.transfer(t, deadline, with_audit(by, {.action = "leader transfer", .object = t.to}, std::move(done)));
+}
+
+/// Returns a receiver that also reports the outcome to the audit log.
+member_receiver raft_cluster::with_audit(const credentials_ref& by, audit_record r, member_receiver done) {
+  return [this, by, r = std::move(r), done = std::move(done)](const member_answer& a) mutable {
+    if (a.error != request_errc::none) r.error = a.text.empty() ? std::string(describe(a.error)) : a.text;
+    if (a.error != request_errc::not_leader) context_.machine.accounts().guard().audit(by, r);
+    done(a);
+  };
+}
+
+} // namespace quorumd::node

@@ -1,0 +1,95 @@
+#pragma once
+
+#include "daemon/node/administration/incarnation_recorder.hpp"
+#include "daemon/node/administration/member_admin.hpp"
+#include "daemon/node/administration/member_relay.hpp"
+#include "daemon/node/administration/member_tracker.hpp"
+#include "daemon/node/administration/succession.hpp"
+#include "daemon/node/members/cluster_view.hpp"
+#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/snapshots/snapshot_copies.hpp"
+#include "daemon/node/status/consistency.hpp"
+#include "daemon/node/status/status_collector.hpp"
+#include "daemon/node/timing/timing_service.hpp"
+
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace quorumd::node {
+
+/// The members of a Raft group: who they are, their status, and changes of the members and of the leader. Belongs to
+/// the group's loop.
+class raft_cluster final : public cluster_view {
+ public:
+  struct seams {
+    timing_service& timing;
+    std::function<snapshot_copies&()> copies;
+    /// This member's state has turned out to be corrupt.
+    std::function<void()> corrupted;
+  };
+  /// `logged`: see member_admin::begin().
+  raft_cluster(const raft_context& c, seams s, const std::vector<entry>& logged);
+
+  /// The core has other members.
+  void core_changed_members() { admin_.members_changed(); }
+  /// Other members may be in force, or applied.
+  void follow_members();
+  /// Periodic work: answers requests about the cluster, and notices this member's removal.
+  void maintain_requests();
+  /// Periodic work: hands the leadership over, compares the states, and records data directories.
+  void maintain_members();
+  /// Whether a request about the cluster waits for its answer.
+  [[nodiscard]] bool asked() const { return status_.asked() || admin_.asked() || relay_.asked(); }
+  /// Answers every such request: the node stops.
+  void end();
+
+  void stream_began() { tracker_.check(); }
+  void stream_lost(node_id peer) { relay_.broken(peer); }
+  void told_removed(log_index by) { tracker_.told_removed(by); }
+  void take(node_id from, const wire::status_query& m) { status_.asked_by(from, m); }
+  void take(node_id from, const wire::status_answer& m);
+  void take(node_id from, const wire::relay_request& m);
+  void take(node_id from, const wire::relay_reply& m) { relay_.answered(from, m); }
+
+  [[nodiscard]] member_admin& admin() { return admin_; }
+  [[nodiscard]] const std::vector<node_id>& witnesses() const { return tracker_.witnesses(); }
+
+ private:
+  [[nodiscard]] term current_term() const override { return context_.core.hard().term; }
+  [[nodiscard]] bool leads() const override { return context_.leads(); }
+  [[nodiscard]] std::string_view leader_address() const override;
+  [[nodiscard]] client::status_row own_status() const override { return status_.own_row(); }
+  void collect_status(status_receiver done) override { status_.collect(context_.loop.now(), std::move(done)); }
+  [[nodiscard]] const std::map<node_id, std::string>& corrupt_members() const override {
+    return consistency_.corrupt();
+  }
+  [[nodiscard]] bool has_space() const override { return context_.outside.wal.accepting_puts(); }
+  [[nodiscard]] client::members_reply members() const override { return admin_.now(); }
+  [[nodiscard]] client::members_reply applied_members() const override { return admin_.applied(); }
+  [[nodiscard]] member_answer join(const client::join_request& r) const override { return admin_.join(r); }
+  void change_here(const client::member_change& c, const credentials_ref& by, coro::time_point deadline,
+                   member_receiver done) override;
+  void change_members(const client::member_change& c, const credentials_ref& by, coro::time_point deadline,
+                      member_receiver done) override;
+  void transfer_leadership(const client::leader_transfer& t, const credentials_ref& by, coro::time_point deadline,
+                           member_receiver done) override;
+  void copy_snapshot(const client::snapshot_request& r, snapshot_format f, snapshot_receiver done) override {
+    seams_.copies().ask(r, std::move(done), f);
+  }
+
+  [[nodiscard]] member_receiver with_audit(const credentials_ref& by, audit_record r, member_receiver done);
+  void judged(const std::string& why);
+
+  const raft_context context_;
+  const seams seams_;
+  incarnation_recorder incarnations_;
+  member_admin admin_;
+  member_tracker tracker_;
+  member_relay relay_;
+  succession succession_;
+  status_collector status_;
+  consistency consistency_;
+};
+
+} // namespace quorumd::node

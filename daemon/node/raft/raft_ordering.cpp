@@ -1,0 +1,238 @@
+#include "daemon/node/raft/raft_ordering.hpp"
+
+#include "consensus/types/planted.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <span>
+
+namespace quorumd::node {
+
+namespace {
+constexpr int successor_timeouts = 3; // election timeouts for a member to take over from a leader that stops
+} // namespace
+
+raft_ordering::raft_ordering(const raft_ordering_options& o, raft_seams s, const turn_context& turn,
+                             state_machine& machine, const raft::initial_state& recovered)
+    : options_(o)
+    , outside_(std::move(s))
+    , state_(machine.state_to_change())
+    , core_(options_.raft, recovered)
+    , soft_(core_.soft())
+    , proposer_(core_, state_)
+    , view_(core_, options_.raft.joined_at)
+    , context_{turn, options_, outside_, machine, state_, core_, soft_, peers_, proposer_}
+    , timing_(options_.timing, options_.raft,
+              {.loop = turn.loop,
+               .core = core_,
+               .transport = outside_.transport,
+               .peers = peers_,
+               .observer = turn.observer})
+    , cluster_(context_,
+               {.timing = timing_,
+                .copies = [this]() -> snapshot_copies& { return snapshots_.copies(); },
+                .corrupted = [this] { snapshots_.state_lost(context_.admitted.corrupt()); }},
+               recovered.configurations)
+    , levels_({.self = options_.raft.self,
+               .core = core_,
+               .soft = soft_,
+               .state = state_,
+               .members = cluster_.admin(),
+               .peers = peers_,
+               .log = proposer_})
+    , writes_(context_, levels_)
+    , snapshots_(options_.snapshots, {.place = outside_.snapshots,
+                                      .loop = turn.loop,
+                                      .worker = outside_.snapshot_worker,
+                                      .tasks = turn.tasks,
+                                      .consensus = view_,
+                                      .state = state_,
+                                      .wal = outside_.wal,
+                                      .transport = outside_.transport,
+                                      .observer = turn.observer,
+                                      .fatal = turn.fatal,
+                                      .wake = turn.wake,
+                                      .peers = peers_,
+                                      .witnesses = cluster_.witnesses(),
+                                      .corrupt = turn.admitted.corrupt(),
+                                      .transfers = options_.transfers,
+                                      .store = options_.store,
+                                      .slices = turn.stages.metrics().snapshot_slice,
+                                      .sent = turn.stages.metrics().snapshots_sent,
+                                      .witness = options_.raft.witness})
+    , log_({.group = options_.raft.group,
+            .loop = turn.loop,
+            .wal = outside_.wal,
+            .core = core_,
+            .transport = outside_.transport,
+            .witnesses = cluster_.witnesses(),
+            .stages = turn.stages,
+            .pace = snapshots_.pace(),
+            .wake = turn.wake,
+            .tasks = turn.tasks,
+            .fatal = turn.fatal})
+    , dispatcher_(context_, {.timing = timing_, .writes = writes_, .cluster = cluster_, .snapshots = snapshots_})
+    , successors_(election_timeout() * successor_timeouts) {
+  cluster_.follow_members();
+}
+
+void raft_ordering::start() {
+  outside_.wal.attach(options_.raft.group, context_.loop, *this);
+  if (!soft_.leader) context_.leader.lost(context_.loop.now());
+  snapshots_.start();
+}
+
+// --- the core's input ---
+
+std::uint32_t raft_ordering::begin_turn() {
+  timing_.turn_begins(context_.clock.overdue());
+  const std::uint32_t ticks = context_.clock.count(timing_.patience_ticks());
+  const std::uint32_t quiet = std::min(ticks, core_.quiet_ticks());
+  for (std::uint32_t i = 0; i < quiet; ++i) core_.tick();
+  ticks_owed_ = ticks - quiet;
+  core_.set_clock(lease_clock(), ticks_owed_); // after the fetch: a lease must hold when a read was asked for
+  return ticks;
+}
+
+void raft_ordering::end_input(bool asked) {
+  if (asked) timing_.asked();
+  timing_.apply();
+  for (; ticks_owed_ != 0; --ticks_owed_) core_.tick();
+}
+
+void raft_ordering::maintain() {
+  snapshots_.maintain();
+  cluster_.maintain_requests();
+  if (soft_.leader) writes_.retry();
+  const bool accepting = outside_.wal.accepting_puts();
+  if (std::exchange(accepting_puts_, accepting) != accepting)
+    context_.observer.space_changed(accepting, outside_.wal.space().message);
+  cluster_.maintain_members();
+}
+
+void raft_ordering::confirm_reads(std::uint64_t number) {
+  core_.set_clock(lease_clock());
+  context_.stages.reads_asked(number, core_.lease_holds());
+  core_.read_index({.boot = options_.self.boot, .sequence = number});
+}
+
+std::uint32_t raft_ordering::idle_ticks() const {
+  const std::uint32_t ticks = std::min(core_.quiet_ticks() + 1, timing_.sleep_ticks_max());
+  return cluster_.asked() ? std::min(ticks, context_.clock.until_next(turn_clock::maintenance_ticks)) : ticks;
+}
+
+// --- the core's output ---
+
+bool raft_ordering::proceed() {
+  if (!core_.has_ready()) return false;
+  ready_.clear();
+  core_.take(ready_);
+  carry_out(ready_);
+  return true;
+}
+
+void raft_ordering::carry_out(raft::ready& r) {
+  stage_recorder& stages = context_.stages;
+  timing_.stamp(r.messages);
+  log_.send(r.messages);
+  if (r.install) snapshots_.install(r.number.value(), *r.install);
+  if (r.number) log_.persist(r);
+  stages.queued();
+  if (!r.committed.empty()) stages.committed(r.committed.back().index());
+  state_.take(r.committed);
+  for (const raft::read_state& answer : r.reads) {
+    if (answer.context.boot != options_.self.boot) continue; // an earlier life of this node asked
+    stages.reads_answered(answer.context.sequence, answer.ok, answer.index, state_.applied());
+    context_.machine.reads_confirmed(answer.context.sequence, answer.ok ? std::optional(answer.index) : std::nullopt);
+  }
+  for (const raft::load_request& l : r.loads) log_.load(l);
+  for (const node_id to : r.snapshots) snapshots_.send(to, core_.soft().term);
+  if (r.soft) follow(*r.soft);
+  if (r.members) {
+    cluster_.core_changed_members();
+    cluster_.follow_members();
+  }
+}
+
+void raft_ordering::follow(const raft::soft_state& s) {
+  const raft::soft_state before = std::exchange(soft_, s);
+  if (before.role != s.role || before.leader != s.leader || before.term != s.term) context_.observer.role_changed(s);
+  if (s.leader && before.leader != s.leader) ++context_.stages.metrics().leader_changes;
+  if (before.leader != s.leader || before.term != s.term) snapshots_.leader_changed();
+  if (before.role == raft::role::leader && s.role != raft::role::leader) {
+    snapshots_.stop_leading();
+    writes_.stop_leading(context_.clock.tick() * timing_.patience_ticks());
+    context_.machine.stopped_leading();
+  }
+  if (before.role != raft::role::leader && s.role == raft::role::leader) levels_.began_to_lead(context_.clock.ticks());
+  if (s.leader)
+    context_.leader.found();
+  else if (before.leader)
+    context_.leader.lost(context_.loop.now());
+  if (before.term != s.term || before.role != s.role) context_.stages.role_changed();
+  timing_.apply();
+  if (s.leader) writes_.retry();
+}
+
+// --- the log and the state ---
+
+void raft_ordering::wal_persisted(group_id, raft::write_number up_to) {
+  context_.loop.assert_here();
+  log_.persisted(up_to);
+  state_.commit_saved(log_.saved_commit());
+  if (state_.awaits_saved_commit()) log_.save_commit(); // an earlier save was under way
+  while (auto received = snapshots_.take_installed(up_to.value())) replace_state(std::move(*received));
+  snapshots_.log_persisted();
+  context_.wake.set();
+}
+
+void raft_ordering::applied() {
+  if (state_.members_changed()) cluster_.follow_members();
+  follow_state();
+  snapshots_.applied();
+}
+
+void raft_ordering::replace_state(applier::state received) {
+  context_.machine.replace_state([&] { snapshots_.replace(std::move(received)); });
+  follow_state();
+  cluster_.core_changed_members();
+  cluster_.follow_members();
+  snapshots_.replaced();
+}
+
+void raft_ordering::follow_state() {
+  core_.applied(state_.applied());
+  writes_.applied();
+}
+
+// --- the end ---
+
+/// Whether another member may yet take the leadership over from this one.
+bool raft_ordering::hands_over() {
+  if (!context_.leads() || core_.members().voters.size() <= 1) return false;
+  // In its first moments a leader has not heard the others.
+  if (!soft_.serving) return true;
+  const auto best = [this](std::span<const node_id> except) { return core_.transfer_target(except); };
+  const node_id to = planted(bug::hand_over_again) ? best({}) : successors_.next(context_.loop.now(), best);
+  if (to) core_.transfer_leadership(to);
+  context_.wake.set();
+  return to || planted(bug::hand_over_again);
+}
+
+ordering::departure raft_ordering::depart() {
+  const coro::time_point now = context_.loop.now();
+  if (context_.leads()) election_ends_ = now + election_timeout();
+  // Members forward writes to this node until they hear of the election. Each needs an answer, or its outcome is
+  // unknown. They have heard of it by the time that the successor is known here.
+  const bool electing = !soft_.leader && now < election_ends_;
+  const bool awaits_successor = hands_over() || electing;
+  return {.done = !awaits_successor && !cluster_.admin().asked(),
+          .passes_on = awaits_successor || writes_.has_successor()};
+}
+
+void raft_ordering::end() {
+  cluster_.end();
+  snapshots_.end();
+}
+
+} // namespace quorumd::node

@@ -1,0 +1,100 @@
+#pragma once
+
+#include "daemon/node/administration/feature_levels.hpp"
+#include "daemon/node/administration/hand_over.hpp"
+#include "daemon/node/ordering/ordering.hpp"
+#include "daemon/node/raft/log_driver.hpp"
+#include "daemon/node/raft/peer_dispatcher.hpp"
+#include "daemon/node/raft/raft_cluster.hpp"
+#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/raft/raft_proposer.hpp"
+#include "daemon/node/raft/raft_view.hpp"
+#include "daemon/node/raft/raft_writes.hpp"
+
+#include <cstdint>
+#include <utility>
+
+namespace quorumd::node {
+
+/// Orders commands with a Raft core, and carries out the core's output: messages leave while the log writes,
+/// acknowledgements leave when it has written, and committed entries go to the state machine. Belongs to the group's
+/// loop.
+class raft_ordering final : public ordering, private storage::completion {
+ public:
+  raft_ordering(const raft_ordering_options& o, raft_seams s, const turn_context& turn, state_machine& machine,
+                const raft::initial_state& recovered);
+
+  // For the simulator's checks.
+  [[nodiscard]] const raft::core& core() const { return core_; }
+  [[nodiscard]] const raft::soft_state& soft() const { return soft_; }
+  [[nodiscard]] raft_cluster& members() { return cluster_; }
+  [[nodiscard]] client::timing_report timing() const { return timing_.report(); }
+
+ private:
+  // ordering
+  void start() override;
+  void stopped() override { outside_.wal.detach(options_.raft.group); }
+  std::uint32_t begin_turn() override;
+  void take(peer_event& e) override { dispatcher_.take(e); }
+  void end_input(bool asked) override;
+  void maintain() override;
+  void propose_writes() override { writes_.propose(); }
+  bool proceed() override;
+  void end_output() override { snapshots_.drop_unwanted(); }
+  coro::time_point writes_due() override { return writes_.due(); }
+  [[nodiscard]] std::uint32_t idle_ticks() const override;
+  departure depart() override;
+  void end() override;
+  cluster_view& cluster() override { return cluster_; }
+  [[nodiscard]] std::size_t reserved_bytes() const override { return writes_.reserved_bytes(); }
+
+  // command_log
+  bool propose(std::span<const kv::command> commands) override { return proposer_.propose(commands); }
+  bool propose(entry_kind kind, std::span<const std::byte> bytes) override { return proposer_.propose(kind, bytes); }
+  void submit(write_request r) override { writes_.add(std::move(r)); }
+  void confirm_reads(std::uint64_t number) override;
+  std::string raise_level(std::uint16_t level) override { return levels_.raise(level, context_.clock.ticks()); }
+  void save_commit() override { log_.save_commit(); }
+  void applied() override;
+  [[nodiscard]] bool has_leader() const override { return bool(soft_.leader); }
+  [[nodiscard]] term serving_term() const override { return soft_.serving ? soft_.term : term(); }
+  [[nodiscard]] bool leads_and_is_current() const override { return context_.leads() && levels_.is_known(); }
+
+  // storage::completion
+  void wal_persisted(group_id, raft::write_number up_to) override;
+  void wal_failed(const storage::error& e) override { log_.failed(e); }
+
+  void carry_out(raft::ready& r);
+  void follow(const raft::soft_state& s);
+  void follow_state();
+  void replace_state(applier::state received);
+  [[nodiscard]] bool hands_over();
+  [[nodiscard]] std::uint64_t lease_clock() const { return context_.loop.timers().the_clock().boot_us(); }
+  [[nodiscard]] coro::duration election_timeout() const { return context_.clock.tick() * options_.raft.election_ticks; }
+
+  const raft_ordering_options options_;
+  const raft_seams outside_;
+  applier& state_;
+  raft::core core_;
+  raft::soft_state soft_; ///< as it was announced last
+  peer_map peers_;
+  raft_proposer proposer_;
+  raft_view view_;
+  const raft_context context_;
+
+  timing_service timing_;
+  raft_cluster cluster_;
+  feature_levels levels_;
+  raft_writes writes_;
+  snapshot_service snapshots_;
+  log_driver log_;
+  peer_dispatcher dispatcher_;
+
+  raft::ready ready_;              ///< the output that is carried out now
+  std::uint32_t ticks_owed_ = 0;   ///< the core counts these after this turn's messages
+  bool accepting_puts_ = true;     ///< as the observer was told last
+  hand_over successors_;           ///< while this member departs
+  coro::time_point election_ends_; ///< likewise
+};
+
+} // namespace quorumd::node
