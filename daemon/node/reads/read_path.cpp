@@ -101,6 +101,11 @@ read_server::slice read_path::refuse(const read_request& r, const kv::error& why
 }
 
 read_server::slice read_path::answer(const read_request& r, const kv::result<kv::range_reply>& found) {
+  if (!found && r.to.continues && found.error().code() == kv::errc::compacted && r.range.revision <= replaced_at_) {
+    // The client asked for nothing that was compacted, so it may simply ask again.
+    seams_.sinks.failed(r.to, request_errc::timeout, "this member installed a snapshot during the answer: ask again");
+    return {};
+  }
   // Again, for the client's next read of that revision.
   if (found) pins_.keep(seams_.state.store(), r, found->revision, seams_.loop.now());
   seams_.sinks.ranged(r.to, found);
@@ -112,6 +117,7 @@ read_server::slice read_path::answer(const read_request& r, const kv::result<kv:
 }
 
 void read_path::begin_anew() {
+  replaced_at_ = seams_.state.store().current();
   ready_.begin_anew();
   pins_.clear(seams_.state.store());
 }

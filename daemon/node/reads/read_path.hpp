@@ -78,6 +78,7 @@ class read_path final : public request_queue {
   const std::size_t slice_cost_;
   read_queue queue_;
   revision_pins pins_;
+  revision replaced_at_; ///< the last revision of the state that a snapshot replaced
   read_server ready_;    ///< refers to the state
 };
 

@@ -1,6 +1,6 @@
 #include "tests/sim/etcd/informers.hpp"
 
-#include "daemon/node/group.hpp"
+#include "daemon/node/group/group.hpp"
 #include "tests/sim/checkers/list_checker.hpp"
 
 #include <algorithm>
@@ -115,7 +115,6 @@ class informers::informer final : public line::user {
     r.limit = page_;
     r.revision = revision(revision_);
     message_.reset();
-    installs_ = all_.counters_[counter::snapshots_installed];
     call_ = line_->begin(request_of(r, random_.below(3) == 0));
   }
 
@@ -239,9 +238,7 @@ class informers::informer final : public line::user {
   void ended(std::uint64_t call, const ending& how) override {
     if (!line_ || call != call_) return;
     if (!watches_ && how.code == 0) return take_page();
-    // A snapshot that replaces the state also takes the revision of a large answer that is under way.
-    const bool may_be_gone = revision_ != 0 || all_.counters_[counter::snapshots_installed] != installs_;
-    const bool expected = how.code == ending::unavailable || (how.code == ending::out_of_range && may_be_gone) ||
+    const bool expected = how.code == ending::unavailable || (how.code == ending::out_of_range && revision_ != 0) ||
                           how.says("too many requests");
     if (!expected) return nonsense("code " + std::to_string(how.code) + ", " + how.text);
     move();
@@ -273,7 +270,6 @@ class informers::informer final : public line::user {
   std::uint64_t page_ = 0; ///< keys in one page; 0: all
   std::string after_;
   std::uint64_t revision_ = 0; ///< revision of the first page
-  std::uint64_t installs_ = 0; ///< snapshots that were installed before this page was asked for
   std::vector<seen_change> listed_;
   // The watches by number, starting at 1. They survive a change of the connection.
   std::vector<watched> watched_;

@@ -89,6 +89,27 @@ TEST_CASE("read path: a large read goes on over several turns, and begins again 
   CHECK(heard == answers{"ranged 1"});
 }
 
+TEST_CASE("read path: a page whose revision a snapshot took may be asked again, and is not called compacted") {
+  path_rig r;
+  for (int i = 0; i < 3; ++i) r.apply(kv::put{.key = "key", .value = "v"});
+  const revision first_page = r.state.store().current();
+  r.reads.begin_anew();
+  for (int i = 0; i < 3; ++i) r.apply(kv::put{.key = "key", .value = "v"});
+  r.apply(kv::compact{r.state.store().current()});
+  const auto read_at = [&](std::uint64_t id, revision at, bool continues) {
+    read_request page = r.request(id, "key", "l");
+    page.range.revision = at;
+    page.to.continues = continues;
+    r.reads.serve_now(std::move(page));
+    return r.serve();
+  };
+  CHECK(read_at(1, first_page, true) ==
+        answers{failure(1, request_errc::timeout, "this member installed a snapshot during the answer: ask again")});
+  // The store answers these: the client named the revision itself, or its answer began after the snapshot.
+  CHECK(read_at(2, first_page, false) == answers{"ranged 2"});
+  CHECK(read_at(3, first_page.next(), true) == answers{"ranged 3"});
+}
+
 TEST_CASE("read path: every waiting read is answered at the end") {
   path_rig r;
   r.add(r.request(1));
