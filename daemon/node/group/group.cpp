@@ -144,12 +144,14 @@ void group::sleep_until_due() {
 
 // --- the beginning and the end ---
 
+/// Looks once a tick. This runs once, at the start, and an event would cost every turn.
 coro::task<bool> group::catch_up(coro::duration at_most) {
   const coro::time_point until = now() + at_most;
   while (keyspace_.store().applied() < recovered_ && now() < until) co_await loop_.timers().sleep_for(options_.tick);
   co_return keyspace_.store().applied() >= recovered_;
 }
 
+/// Looks once a tick, because the hand-over has timeouts of its own.
 coro::task<void> group::drain(coro::duration at_most) {
   const coro::time_point until = now() + at_most;
   admitted_.close();
