@@ -84,8 +84,8 @@ constexpr etcd_flag_row etcd_flag_rows[]{
     {"initial-election-tick-advance? max-learners downgrade-check-time feature-gates socket-reuse-port? "
      "next-cluster-version-compatible?",
      noted, "quorumd has no such setting"},
-    {"cluster-active-size cluster-remove-delay cluster-sync-interval config force? max-result-buffer "
-     "max-retry-attempts peer-heartbeat-interval peer-election-timeout retry-interval snapshot? v? vv?",
+    {"cluster-active-size? cluster-remove-delay? cluster-sync-interval? config? force? max-result-buffer? "
+     "max-retry-attempts? peer-heartbeat-interval? peer-election-timeout? retry-interval? snapshot? v? vv?",
      noted, ignored_by_etcd},
     {"proxy-failure-wait proxy-refresh-interval proxy-dial-timeout proxy-write-timeout proxy-read-timeout "
      "discovery-fallback discovery-proxy discovery-dial-timeout discovery-request-timeout "

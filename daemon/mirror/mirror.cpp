@@ -184,7 +184,7 @@ class mirroring {
     s.is_equal = !is_changed && is_still_equal(source_, copy_);
     if (*s.is_equal || copy_.has_moved()) return s;
     throw objection{"the target has taken over at revision " + std::to_string(m.revision) + " of the source, and " +
-                    (is_changed ? "clients have changed the target since then" : "the source differs from it now")};
+                    (is_changed ? "clients have changed the target since then" : "the two sides differ now")};
   }
 
   /// Asks the source for its revision, and remembers when.

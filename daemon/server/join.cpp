@@ -35,6 +35,7 @@ struct newcomer {
   std::vector<std::string> addresses; ///< its own, for the other members; the main one first
   config::address member;             ///< the client address of a member; no host: it asks `peers`
   std::vector<coro::endpoint> peers;
+  std::vector<std::string> peer_names{}; ///< only a first member knows them
 };
 
 newcomer newcomer_of(const config::settings& s) {
@@ -59,11 +60,13 @@ coro::task<void> end_when_late(coro::loop* l, wire::greeting* g, coro::duration 
   g->expire(l->now());
 }
 
-/// The new node knows no member's name yet, so the host is all that a certificate can prove.
-bool may_be_at(const coro::stream& s, const std::string& host) {
+/// A node that joins knows no member's name yet, so the host is all that a certificate can prove to it.
+bool may_be_member(const coro::stream& s, const newcomer& who, const std::string& host) {
   const coro::secured* const tls = coro::as_secured(s);
   if (tls == nullptr || !tls->must_name_member()) return true;
-  return tls->peer_certificate() != nullptr && wire::covers_host(*tls->peer_certificate(), host);
+  const coro::certificate* const c = tls->peer_certificate();
+  return c != nullptr &&
+         (wire::covers_host(*c, host) || std::ranges::find_first_of(c->names, who.peer_names) != c->names.end());
 }
 
 /// Asks a member at its peer address. Without an answer, `why` gets the reason.
@@ -77,7 +80,7 @@ coro::task<std::optional<wire::hello>> greet_as_newcomer(coro::loop* l, coro::ne
     *why += dialed.error().message();
     co_return std::nullopt;
   }
-  if (!may_be_at(**dialed, peer.certified_host())) {
+  if (!may_be_member(**dialed, *who, peer.certified_host())) {
     *why += "its certificate is not for " + peer.certified_host() +
             ". Name a host of the member's certificate in cluster.join_peers";
     co_return std::nullopt;
@@ -192,8 +195,11 @@ T ask_once(coro::task<T> (*question)(coro::loop*, const newcomer*, const join_se
 storage::result<void> check_first_start(const config::settings& settings, const wire::local_identity& self,
                                         join_seams s) {
   newcomer who = newcomer_of(settings);
-  for (const wire::member& m : self.members)
-    if (m.id != self.id) std::ranges::copy(wire::endpoints_of(m.address, m.urls), std::back_inserter(who.peers));
+  for (const wire::member& m : self.members) {
+    if (m.id == self.id) continue;
+    std::ranges::copy(wire::endpoints_of(m.address, m.urls), std::back_inserter(who.peers));
+    who.peer_names.push_back(m.name);
+  }
   const std::string data_dir = settings.node.data_dir.string();
   const auto known = storage::read_identity(s.files, data_dir);
   if (who.peers.empty() || known || known.error().code != storage::error_code::not_found) return {};

@@ -29,7 +29,7 @@ class Equal(MirrorTest):
         self.assertIn("equal at revision 2", run(mirror(source, target)).stdout)
         a.compact(a.write(put(b"k", b"late")))
         for options in ([], ["--until-equal"]):
-            self.refuses(mirror(source, target, *options), 2, "the source differs from it now")
+            self.refuses(mirror(source, target, *options), 2, "the two sides differ now")
         b.write(put(b"k", b"new"))
         self.refuses(mirror(source, target), 2, "clients have changed the target")
         self.assertEqual((mark_of(b), b.pairs()), (ended, {b"k": b"new"}))
@@ -39,7 +39,7 @@ class Equal(MirrorTest):
         source.client().grant(8, 600)
         switch(source, target)
         source.client().grant(9, 600)
-        self.refuses(mirror(source, target, "--until-equal"), 2, "the source differs from it now")
+        self.refuses(mirror(source, target, "--until-equal"), 2, "the two sides differ now")
 
     def test_twins_are_two_clusters(self):
         source, target = self.cluster(AS_ETCD), self.cluster(AS_ETCD)

@@ -13,7 +13,7 @@ import threading
 import unittest
 
 from cluster import eventually, run
-from etcd_like import AS_ETCD, ETCD, Client, EtcdLikeTest, etcdctl, put
+from etcd_like import AS_ETCD, ETCD, Client, EtcdLikeTest, etcdctl, put, quorumd
 
 # Under the name etcd, no advice names a key of quorumd's own file, or its way to join.
 OWN_WORDS = re.compile(r" --join|'quorumd member| (tls|listen|cluster|advertise|node|limits|storage)\.[a-z_]+[ =,]")
@@ -256,13 +256,27 @@ class Certificates(Situation):
             seen.append([urls[0].split(":")[0] for _, urls in sorted(members(c, at=i).items())])
         return seen
 
-    def test_members_without_urls_keep_their_scheme_beside_a_new_listener(self):
+    def without_urls(self):
+        """Two stopped members. Earlier versions stored no URLs."""
         c = self.cluster(AS_ETCD, 2, ["--peer-auto-tls"])
-        for i in range(2):  # earlier versions stored no URLs
+        for i in range(2):
             (c.folder / f"{i}.yaml").write_text(re.sub(r"  peer_urls: .*\n|tls:\n(  .*\n)*", "", run([*c.words(i), "--print-config"]).stdout))
             c.processes[i] = subprocess.Popen([AS_ETCD[0], "serve", "--config", c.folder / f"{i}.yaml"], stderr=subprocess.DEVNULL)
         self.assertTrue(replicates(c))
         c.stop()
+        return c
+
+    def test_moved_members_without_urls_keep_their_scheme(self):
+        c = self.without_urls()
+        for i in range(2):
+            c.launch(i)
+        for i in range(2):
+            eventually(lambda i=i: quorumd("--endpoint", c.address(0), "member", "update", f"m{i}={c.address(i, 3)}"))
+        c.stop()
+        self.assertTrue(replicates(start_with(c, [[f"--listen-peer-urls={c.url(i, 3)},https://{c.address(i, 2)}"] for i in range(2)])))
+
+    def test_members_without_urls_keep_their_scheme_beside_a_new_listener(self):
+        c = self.without_urls()
         start_with(c, [[f"--listen-peer-urls={c.url(i, 1)},https://{c.address(i, 2)}"] for i in range(2)])
         c.ctl("member", "update", id_of(c, "m0"), "--peer-urls", f"https://{c.address(0, 2)}")
         self.assertEqual(members(c), {"m0": ["https://2"], "m1": ["http://11"]})
@@ -314,6 +328,11 @@ class Values(Situation):
         last = [c.client().write(put(b"k")) for _ in range(10)][-1]
         eventually(lambda: "compacted" in c.ctl("get", "k", f"--rev={last - 6}", check=False).stderr)
         c.ctl("get", "k", f"--rev={last - 5}")
+
+    @alike(True)
+    def test_a_flag_that_etcd_ignores_takes_no_value(self, program):
+        c = self.cluster(program)
+        return run([*c.words(), "--config", "etcd.yml"], check=False).returncode != 0
 
     @alike(True)
     def test_values_that_only_go_reads(self, program):

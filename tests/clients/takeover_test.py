@@ -7,10 +7,11 @@ import os
 import random
 import shutil
 import subprocess
+import time
 import unittest
 
 from cluster import PATIENCE, QUORUMD, eventually, need, run
-from etcd_like import AS_ETCD, ETCD, EtcdLike, EtcdLikeTest, delete, etcdctl, grpc, put, rpc
+from etcd_like import AS_ETCD, ETCD, EtcdLike, EtcdLikeTest, delete, etcdctl, grpc, put, quorumd, rpc
 
 need("strace", "setpriv")
 
@@ -324,13 +325,39 @@ class Runbooks(TakeoverTest):
             return [(e.returncode, "has already been bootstrapped" in e.stderr) for e in ended]
         self.assertEqual(self.agree(runbook, 3), [(1, True)] * 2)
 
+    def test_a_restarted_member_remembers_that_the_others_had_started(self):
+        c = self.site(AS_ETCD, 3).put_import(self.backup()).start()
+        eventually(lambda: sum(c.log(i).count("recording the data directory") for i in range(3)) >= 3)
+        time.sleep(1)  # m0 learns of the commit
+        for i in (2, 1, 0):
+            c.kill(i)
+        c.launch(0)
+        eventually(lambda: "candidate" in c.log())
+        for i in (1, 2):
+            self.refused(c.sh("rm -rf ./*", i), "has already been bootstrapped", i=i)
+
+    def test_a_certificate_without_a_host_tells_of_an_earlier_start(self):
+        c = self.site(AS_ETCD, 2)
+        tls = c.folder / "tls"
+        quorumd("cert", "ca", "--dir", tls)
+        urls = [f"https://{c.address(i, 1)}" for i in range(2)]
+        flags = [[f"--peer-cert-file={tls}/m{i}.crt", f"--peer-key-file={tls}/m{i}.key", f"--peer-trusted-ca-file={tls}/ca.crt",
+                  "--peer-client-cert-auth", f"--listen-peer-urls={urls[i]}", f"--initial-advertise-peer-urls={urls[i]}",
+                  f"--initial-cluster=m0={urls[0]},m1={urls[1]}"] for i in range(2)]
+        for i in range(2):
+            quorumd("cert", "issue", f"m{i}", "--dir", tls)
+            c.launch(i, *flags[i])
+        eventually(lambda: sum(c.log(i).count("recording the data directory") for i in range(2)) >= 2)
+        c.write(A).kill(1)
+        self.refused(c.sh("rm -rf member", 1), "has already been bootstrapped", *flags[1], i=1)
+
     def test_the_folder_quorumd_alone(self):
         c = self.site(AS_ETCD).put_import(self.backup()).start().write(AB).halt()
         for _ in range(2):
             self.assertEqual(c.sh("mv quorumd ..; rm -rf ./*; mv ../quorumd .").start().halt_with_pairs(), AB)
-        self.refused(c.sh("mv quorumd quorumd.old"), "Bring that folder here too")
-        self.refused(c.sh("mkdir quorumd"), "Bring that folder here too")
-        other = self.site(AS_ETCD).start().halt().sh(f"rm -r member quorumd; cp -a {c.data()}/quorumd.old quorumd")
+        self.refused(c.sh("mv quorumd quorumd.old"), "quorumd.old. To continue with it")
+        self.refused(c.sh("mv quorumd.old ..; mkdir quorumd"), "Bring that folder here too")
+        other = self.site(AS_ETCD).start().halt().sh(f"rm -r member quorumd; cp -a {c.folder}/quorumd.old quorumd")
         self.refused(other, "comes from another data directory")
         c.launch(0, "--initial-cluster-state=existing", f"--initial-cluster=m0={c.url(0, 1)},m1={c.url(1, 1)}")
         eventually(lambda: "cannot join yet" in c.log())
@@ -361,7 +388,10 @@ class Runbooks(TakeoverTest):
         saved = self.backup()
         c = self.site(AS_ETCD).restore(saved).start().write({b"b": b"2"}).halt()
         self.assertEqual(c.sh(unmark).start().halt_with_pairs(), AB)
-        self.refused(c.sh(f"{unmark}; touch -d yesterday quorumd.origin").put_restored_member(saved), "Move away the one")
+        slow_copy = "mkdir ../x; cp -r quorumd* ../x; sleep 1.2; cp -r member ../x; rm -r ./*; mv ../x/* ."
+        self.assertEqual(c.sh(f"{unmark}; {slow_copy}").start().halt_with_pairs(), AB)
+        self.assertIn("This looks like a copy", c.log())
+        self.refused(c.sh(f"{unmark}; sleep 1.2").put_restored_member(saved), "Move away the one")
         self.refused(c.sh("rm -r quorumd"), "has taken over its folder 'member' before")
         c.sh("mkdir -p quorumd/snapshots; touch quorumd/LOCK quorumd/snapshots/half.tmp")  # their interrupted import
         self.assertEqual(c.start().client().pairs(), A)

@@ -11,6 +11,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -42,6 +43,26 @@ std::string unused_name(const std::string& first) {
   std::string name = first;
   for (int n = 2; may_exist(name); ++n) name = first + '-' + std::to_string(n);
   return name;
+}
+
+/// Whether a copy has written these files and dropped their times. It writes one file after the other, whereas a log
+/// creates its next file while it still writes the last one.
+bool looks_copied(const std::string& folder) {
+  using moment = std::pair<std::int64_t, std::uint32_t>;
+  std::set<std::pair<moment, moment>> lives; // the creation and the last write of each file
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
+    struct statx s {};
+    if (::statx(AT_FDCWD, at->path().c_str(), 0, STATX_BTIME | STATX_MTIME, &s) != 0 || (s.stx_mask & STATX_BTIME) == 0)
+      return false;
+    lives.emplace(moment(s.stx_btime.tv_sec, s.stx_btime.tv_nsec), moment(s.stx_mtime.tv_sec, s.stx_mtime.tv_nsec));
+  }
+  moment last{};
+  for (const auto& [created, written] : lives) {
+    if (created < last || written < created) return false;
+    last = written;
+  }
+  return lives.size() > 1;
 }
 
 std::size_t count_members(const std::string& initial_cluster) {
@@ -100,7 +121,11 @@ storage::result<void> etcd_data_dir::plan(config::etcd_flags& flags) {
       return refusal("its folder 'quorumd' comes from another data directory. To continue with its data, remove "
                      "'quorumd/etcd-pairing'. To start without data, move 'quorumd' away");
   }
-  if (const auto aside = find_set_aside(import_failed)) return plan_paired_node(*aside);
+  // If no other `member` was paired since and no import took the node's place, the operator has moved the node.
+  if (const auto aside = import_failed || !member_.is_at_home() ? find_set_aside() : std::nullopt) {
+    comes_back_ = aside->folder;
+    return plan_paired_node(aside->pairing);
+  }
   if (has_node(node_) && mark)
     return refusal("its folder 'member' belongs to another folder 'quorumd' than this one, and does not have that "
                    "node's data. Bring the two folders from the same place. To continue with this 'quorumd', remove "
@@ -135,13 +160,7 @@ storage::result<void> etcd_data_dir::take_back_import(std::optional<etcd_pairing
 /// An earlier version made the node, or `quorumd snapshot restore` did.
 storage::result<void> etcd_data_dir::plan_unpaired_node() {
   if (member_.holds() == member_content::database) {
-    bool is_known = member_.mark() ? !member_.has_changed() : member_.matches_origin();
-    // Restores often have the same weak fingerprint. A database that etcd has served from does not.
-    if (is_known && !member_.mark() && member_.is_newer_than_origin()) {
-      const auto paths = etcd_files::log_files_in(files_, member_.log_folder());
-      const auto log = paths ? etcd_files::read_etcd_log(files_, *paths, UINT64_MAX) : paths.error();
-      is_known = log && log->was_led;
-    }
+    const bool is_known = member_.mark() ? !member_.has_changed() : member_.matches_origin() && !was_restored_again();
     if (!is_known) return refusal(two_kinds_of_data);
   }
   if (may_exist(import_))
@@ -149,6 +168,20 @@ storage::result<void> etcd_data_dir::plan_unpaired_node() {
                    "outdated");
   resumes_ = true;
   return {};
+}
+
+/// Restores often have the same weak fingerprint, so the times decide. A database that etcd has served from has its
+/// own.
+bool etcd_data_dir::was_restored_again() {
+  if (!member_.is_newer_than_origin()) return false;
+  const auto paths = etcd_files::log_files_in(files_, member_.log_folder());
+  const auto log = paths ? etcd_files::read_etcd_log(files_, *paths, UINT64_MAX) : paths.error();
+  if (log && log->was_led) return false;
+  if (!looks_copied(storage::join(node_, "wal"))) return true;
+  remark("warning: the folder 'member' is newer than the node that began with it. This looks like a copy of the whole "
+         "directory, so the node continues with its data. If you have restored a backup, stop the node and run the "
+         "restore again");
+  return false;
 }
 
 storage::result<void> etcd_data_dir::plan_paired_node(const etcd_pairing& own) {
@@ -162,17 +195,13 @@ storage::result<void> etcd_data_dir::plan_paired_node(const etcd_pairing& own) {
                  "remove 'quorumd/etcd-pairing'");
 }
 
-/// Finds the node that was set aside when this `member` was moved away. If no other `member` was paired since and no
-/// import took its place, the operator has moved the node.
-std::optional<etcd_pairing> etcd_data_dir::find_set_aside(bool import_failed) {
-  const auto names =
-      member_.mark() && (import_failed || !member_.is_at_home()) ? files_.list(path_) : std::vector<std::string>();
+/// Finds the node that was set aside when this `member` was moved away.
+std::optional<etcd_data_dir::former_node> etcd_data_dir::find_set_aside() {
+  const auto names = member_.mark() ? files_.list(path_) : std::vector<std::string>();
   for (const std::string& name : names ? *names : std::vector<std::string>()) {
     if (!name.starts_with(set_aside_name) || !has_node(file(name))) continue;
     const auto its = read_pairing(files_, storage::join(file(name), pairing_name));
-    if (!its || !*its || (*its)->is_importing || (*its)->id != member_.mark()->id) continue;
-    comes_back_ = file(name);
-    return *its;
+    if (its && *its && !(*its)->is_importing && (*its)->id == member_.mark()->id) return former_node{file(name), **its};
   }
   return std::nullopt;
 }
@@ -206,15 +235,25 @@ storage::result<void> etcd_data_dir::plan_beside_used_member(bool joins) {
     return refusal("its folder 'member' was restored from a copy of member/snap/db. Under quorumd that file has no "
                    "data. Restore a file of 'etcdctl snapshot save'");
   if (joins) return {};
+  if (const auto aside = find_set_aside())
+    return refusal("the data of its folder 'member' is in " + aside->folder +
+                   ". To continue with it, put that folder in the place of 'quorumd'. To start without data, remove "
+                   "'member'");
   if (member_.holds() == member_content::placeholder)
     return was_begun_ ? outcome()
                       : refusal("its folder 'member' has no data, because quorumd keeps the data beside it, in "
                                 "'quorumd'. Bring that folder here too. To start without data, remove 'member'");
   const std::optional<etcd_pairing>& mark = member_.mark();
   const std::string traces = !mark ? "" : mark->is_marked ? member_.mark_file() + " and " : "'quorumd.pairing' and ";
-  return refusal("quorumd has taken over its folder 'member' before, so 'member' lacks all writes since then, and the "
-                 "node in 'quorumd' is gone. To join a cluster, start with --initial-cluster-state=existing. To start "
-                 "without data, remove 'member'. To take its old data again, remove " +
+  // Versions without marks left the same trace when they refused the folder.
+  const std::string past = mark ? "quorumd has taken over its folder 'member' before, so 'member' lacks all writes "
+                                  "since then, and the node in 'quorumd' is gone"
+                                : "an earlier version of quorumd has taken over its folder 'member' before, or refused "
+                                  "it. After a takeover, 'member' lacks all later writes, and the node in 'quorumd' is "
+                                  "gone";
+  return refusal(past +
+                 ". To join a cluster, start with --initial-cluster-state=existing. To start "
+                 "without data, remove 'member'. To take its old data, remove " +
                  traces + "'quorumd.origin'");
 }
 

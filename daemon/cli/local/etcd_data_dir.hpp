@@ -42,6 +42,10 @@ class etcd_data_dir {
 
  private:
   using outcome = storage::result<void>;
+  struct former_node {
+    std::string folder;
+    etcd_pairing pairing;
+  };
 
   [[nodiscard]] std::string file(const std::string& name) const { return storage::join(path_, name); }
   [[nodiscard]] storage::error refusal(const std::string& why) const;
@@ -49,11 +53,12 @@ class etcd_data_dir {
   [[nodiscard]] outcome take_back_import(std::optional<etcd_pairing>& own);
 
   [[nodiscard]] outcome plan_unpaired_node();
+  [[nodiscard]] bool was_restored_again();
   [[nodiscard]] outcome plan_paired_node(const etcd_pairing& own);
   [[nodiscard]] outcome plan_import(config::etcd_flags& flags);
   [[nodiscard]] outcome plan_new_node(config::etcd_flags& flags);
   [[nodiscard]] outcome plan_beside_used_member(bool joins);
-  [[nodiscard]] std::optional<etcd_pairing> find_set_aside(bool import_failed);
+  [[nodiscard]] std::optional<former_node> find_set_aside();
 
   [[nodiscard]] outcome make_room();
   [[nodiscard]] outcome set_aside(const std::string& why);

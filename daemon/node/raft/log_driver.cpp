@@ -44,7 +44,10 @@ void log_driver::persist(raft::ready& r) {
 }
 
 void log_driver::save_commit() {
-  if (saving_) return;
+  if (saving_) {
+    saves_again_ = saving_->number && saving_->commit < seams_.core.commit();
+    return;
+  }
   saving_ = commit_write{};
   seams_.core.save_commit();
 }
@@ -54,6 +57,7 @@ void log_driver::persisted(raft::write_number up_to) {
   if (saving_ && saving_->number && saving_->number <= up_to) {
     saved_commit_ = saving_->commit;
     saving_.reset();
+    if (std::exchange(saves_again_, false)) save_commit();
   }
   if (timed_write_ && timed_write_->number <= up_to) {
     seams_.pace.log_took(seams_.loop.now() - timed_write_->submitted);

@@ -77,6 +77,7 @@ class log_driver {
   std::deque<held_back> held_back_;
   std::optional<timed_write> timed_write_; ///< one at a time, for the pace
   std::optional<commit_write> saving_;
+  bool saves_again_ = false; ///< the save under way lacks a commit that was asked for
   log_index saved_commit_;
 };
 

@@ -16,6 +16,7 @@ raft_ordering::raft_ordering(const raft_ordering_options& o, raft_seams s, const
                              state_machine& machine, const raft::initial_state& recovered)
     : options_(o)
     , outside_(std::move(s))
+    , recovered_commit_(recovered.commit)
     , state_(machine.state_to_change())
     , core_(options_.raft, recovered)
     , soft_(core_.soft())
@@ -180,14 +181,17 @@ void raft_ordering::wal_persisted(group_id, raft::write_number up_to) {
   context_.loop.assert_here();
   log_.persisted(up_to);
   state_.commit_saved(log_.saved_commit());
-  if (state_.awaits_saved_commit()) log_.save_commit(); // an earlier save was under way
   while (auto received = snapshots_.take_installed(up_to.value())) replace_state(std::move(*received));
   snapshots_.log_persisted();
   context_.wake.set();
 }
 
 void raft_ordering::applied() {
-  if (state_.members_changed()) cluster_.follow_members();
+  if (state_.members_changed()) {
+    cluster_.follow_members();
+    // After a restart without a leader, this member still tells an emptied one that it had started.
+    if (state_.applied() > recovered_commit_) log_.save_commit();
+  }
   follow_state();
   snapshots_.applied();
 }

@@ -74,6 +74,7 @@ class raft_ordering final : public ordering, private storage::completion {
 
   const raft_ordering_options options_;
   const raft_seams outside_;
+  const log_index recovered_commit_;
   applier& state_;
   raft::core core_;
   raft::soft_state soft_; ///< as it was announced last
