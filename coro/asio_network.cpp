@@ -6,11 +6,11 @@
 #include <boost/asio/basic_socket_acceptor.hpp>
 #include <boost/asio/basic_stream_socket.hpp>
 #include <boost/asio/basic_waitable_timer.hpp>
+#include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/ip/basic_resolver.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ip/v6_only.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
-#include <boost/asio/post.hpp>
 
 #include <netinet/tcp.h>
 #include <sys/ioctl.h>
@@ -83,8 +83,9 @@ class asio_stream final : public stream {
  public:
   using socket = boost::asio::basic_stream_socket<Protocol, executor>;
 
-  explicit asio_stream(socket s)
-      : socket_(std::move(s))
+  asio_stream(loop& owner, socket s)
+      : ready_(owner.ready())
+      , socket_(std::move(s))
       , remote_(name_of(socket_)) {
     error_code error;
     socket_.non_blocking(true, error);
@@ -171,17 +172,18 @@ class asio_stream final : public stream {
   /// socket that is closed during the wait.
   task<void> wait(typename socket::wait_type what) {
     return boost::asio::async_initiate<const use_task_t, void(error_code)>(
-        [this, what](auto handler) {
-          if (socket_.is_open()) {
-            socket_.async_wait(what, std::move(handler));
-            return;
-          }
-          const error_code aborted = boost::asio::error::operation_aborted;
-          boost::asio::post(socket_.get_executor(), [h = std::move(handler), aborted]() mutable { h(aborted); });
+        [this, what](waiting_task t) {
+          if (!socket_.is_open()) return ready_.resume(std::move(t), boost::asio::error::operation_aborted);
+          const auto slot = boost::asio::get_associated_cancellation_slot(t);
+          auto resume = [&ready = ready_, w = std::move(t)](error_code why) mutable {
+            ready.resume_from_socket(std::move(w), why);
+          };
+          socket_.async_wait(what, boost::asio::bind_cancellation_slot(slot, std::move(resume)));
         },
         use_task);
   }
 
+  run_queue& ready_;
   socket socket_;
   std::string remote_;
   std::shared_ptr<bool> reset_ = std::make_shared<bool>(false); ///< the pending wait may outlive the stream
@@ -208,7 +210,7 @@ class asio_acceptor final : public acceptor {
     auto [error] = co_await acceptor_.async_accept(peer, as_tuple);
     if (error == boost::asio::error::operation_aborted) throw boost::system::system_error(error);
     if (error) co_return error;
-    co_return std::unique_ptr<stream>(std::make_unique<asio_stream<Protocol>>(std::move(peer)));
+    co_return std::unique_ptr<stream>(std::make_unique<asio_stream<Protocol>>(owner, std::move(peer)));
   }
 
   void close() override {
@@ -347,7 +349,7 @@ task<result<std::unique_ptr<stream>>> asio_network::connect(loop& owner, endpoin
   if (d->expired) co_return boost::asio::error::make_error_code(boost::asio::error::timed_out);
   if (d->error == boost::asio::error::operation_aborted) throw boost::system::system_error(d->error);
   if (d->error) co_return d->error;
-  co_return std::unique_ptr<stream>(std::make_unique<asio_stream<tcp>>(std::move(d->socket)));
+  co_return std::unique_ptr<stream>(std::make_unique<asio_stream<tcp>>(owner, std::move(d->socket)));
 }
 
 task<result<std::unique_ptr<stream>>> asio_network::connect_local(loop& owner, std::string path) {
@@ -360,7 +362,7 @@ task<result<std::unique_ptr<stream>>> asio_network::connect_local(loop& owner, s
   // If the listener's queue is full, the kernel returns EAGAIN. Asio waits, and then wrongly reports a connection.
   s.remote_endpoint(error);
   if (error) co_return boost::asio::error::make_error_code(boost::asio::error::try_again);
-  co_return std::unique_ptr<stream>(std::make_unique<asio_stream<local>>(std::move(s)));
+  co_return std::unique_ptr<stream>(std::make_unique<asio_stream<local>>(owner, std::move(s)));
 }
 
 result<std::unique_ptr<acceptor>> asio_network::listen(loop& owner, endpoint at) {

@@ -2,7 +2,6 @@
 
 #include <boost/asio/associated_cancellation_slot.hpp>
 #include <boost/asio/error.hpp>
-#include <boost/asio/post.hpp>
 
 #include <cstdio>
 #include <cstdlib>
@@ -27,10 +26,10 @@ void event::set() {
 
 task<void> event::wait() {
   return boost::asio::async_initiate<const use_task_t, void(boost::system::error_code)>(
-      [this](handler h) { begin(std::move(h)); }, use_task);
+      [this](waiting_task h) { begin(std::move(h)); }, use_task);
 }
 
-void event::begin(handler h) {
+void event::begin(waiting_task h) {
   loop_.assert_here();
   if (waiter_) {
     std::fprintf(stderr, "quorumd: broken invariant: two coroutines wait for one event of loop '%s'\n",
@@ -47,11 +46,11 @@ void event::begin(handler h) {
 }
 
 void event::complete(boost::system::error_code why) {
-  handler h = std::move(*waiter_);
+  waiting_task h = std::move(*waiter_);
   waiter_.reset();
   // A later cancellation of this coroutine must not reach the next waiter, nor an event that was destroyed.
   boost::asio::get_associated_cancellation_slot(h).clear();
-  boost::asio::post(loop_.get_executor(), [w = std::move(h), why]() mutable { w(why); });
+  loop_.ready().resume(std::move(h), why);
 }
 
 } // namespace quorumd::coro

@@ -3,8 +3,6 @@
 #include "coro/loop.hpp"
 #include "coro/task.hpp"
 
-#include <boost/asio/async_result.hpp>
-
 #include <optional>
 #include <utility>
 
@@ -28,13 +26,12 @@ class event {
   [[nodiscard]] task<void> wait();
 
  private:
-  using handler = boost::asio::async_result<use_task_t, void(boost::system::error_code)>::handler_type;
-  void begin(handler h);
+  void begin(waiting_task h);
   void complete(boost::system::error_code why);
 
   loop& loop_;
   bool set_ = false;
-  std::optional<handler> waiter_;
+  std::optional<waiting_task> waiter_;
 };
 
 } // namespace quorumd::coro

@@ -30,18 +30,31 @@ class loop::asio_timer final : public timers::driver {
   }
 
   void arm(time_point earliest) override {
-    if (armed_ && earliest >= at_) return;
+    if (!armed_ || earliest < at_) set(earliest);
+  }
+
+  /// Setting the timer costs less than a wake-up in vain. A deadline that moves on in small steps causes few of either.
+  void postponed(time_point earliest) override {
+    if (armed_ && at_ != time_point::min() && earliest - at_ > (at_ - timers_.now()) / 2) set(earliest);
+  }
+
+ private:
+  void set(time_point earliest) {
     armed_ = true;
     at_ = earliest;
     timer_.expires_at(earliest);
     timer_.async_wait([this, earliest](boost::system::error_code error) {
       if (error || !armed_ || at_ != earliest) return;
-      armed_ = false;
+      // The woken coroutines set their next deadlines first. Until then, the timer counts as armed for the past.
+      at_ = time_point::min();
       timers_.fire_due();
+      boost::asio::post(timer_.get_executor(), [this] {
+        armed_ = false;
+        if (const auto next = timers_.earliest()) set(*next);
+      });
     });
   }
 
- private:
   void disarm() {
     armed_ = false;
     timer_.cancel();
@@ -59,7 +72,8 @@ class loop::asio_timer final : public timers::driver {
 loop::loop(std::string name, const clock& c, drive d)
     : name_(std::move(name))
     , context_(1)
-    , timers_(c, context_.get_executor()) {
+    , ready_(context_.get_executor(), c, d == drive::thread)
+    , timers_(c, ready_) {
   if (d == drive::thread) {
     timer_ = std::make_unique<asio_timer>(context_, timers_);
     timers_.set_driver(timer_.get());

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "coro/clock.hpp"
+#include "coro/run_queue.hpp"
 #include "coro/task.hpp"
 #include "coro/timers.hpp"
 
@@ -31,6 +32,7 @@ class loop {
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] executor get_executor() { return context_.get_executor(); }
   [[nodiscard]] coro::timers& timers() { return timers_; }
+  [[nodiscard]] run_queue& ready() { return ready_; }
   [[nodiscard]] time_point now() const { return timers_.now(); }
   /// See clock::worked.
   void worked(std::size_t visits) const { timers_.the_clock().worked(visits); }
@@ -38,7 +40,7 @@ class loop {
   /// Runs f on this loop, later. Any thread may call it.
   template <class F>
   void post(F&& f) {
-    boost::asio::post(context_, std::forward<F>(f));
+    ready_.post(std::forward<F>(f));
   }
 
   /// Continues after the other work that waits for this loop.
@@ -66,6 +68,7 @@ class loop {
 
   std::string name_;
   boost::asio::io_context context_;
+  run_queue ready_;
   coro::timers timers_;
   std::unique_ptr<asio_timer> timer_;
   std::unique_ptr<boost::asio::executor_work_guard<executor>> work_;

@@ -2,7 +2,6 @@
 
 #include <boost/asio/associated_cancellation_slot.hpp>
 #include <boost/asio/error.hpp>
-#include <boost/asio/post.hpp>
 
 namespace quorumd::coro {
 
@@ -10,7 +9,41 @@ timers::~timers() = default;
 
 task<void> timers::sleep_until(time_point deadline) {
   return boost::asio::async_initiate<const use_task_t, void(boost::system::error_code)>(
-      [this, deadline](handler wake) { add(deadline, std::move(wake)); }, use_task);
+      [this, deadline](waiting_task wake) {
+        const key k{deadline, next_number_++};
+        auto slot = boost::asio::get_associated_cancellation_slot(wake);
+        if (slot.is_connected()) slot.assign([this, k](boost::asio::cancellation_type) { cancel(k); });
+        add(k, std::move(wake));
+      },
+      use_task);
+}
+
+task<void> timers::alarm::wait() {
+  return boost::asio::async_initiate<const use_task_t, void(boost::system::error_code)>(
+      [this](waiting_task wake) {
+        key_.second = timers_.next_number_++;
+        auto slot = boost::asio::get_associated_cancellation_slot(wake);
+        if (slot.is_connected()) slot.assign([this](boost::asio::cancellation_type) { timers_.cancel(key_); });
+        timers_.add(key_, std::move(wake));
+      },
+      use_task);
+}
+
+void timers::alarm::set(time_point deadline) {
+  if (deadline == key_.first) return;
+  sleepers& all = timers_.sleepers_;
+  const std::optional<time_point> before = timers_.earliest();
+  auto node = all.extract(key_);
+  key_.first = deadline;
+  if (node.empty()) return; // no coroutine waits
+  node.key() = key_;
+  all.insert(std::move(node));
+  const time_point earliest = all.begin()->first.first;
+  if (timers_.driver_ == nullptr || earliest == before) return;
+  if (earliest < before)
+    timers_.driver_->arm(earliest);
+  else
+    timers_.driver_->postponed(earliest);
 }
 
 time_point timers::after(duration d) const {
@@ -18,10 +51,7 @@ time_point timers::after(duration d) const {
   return d < time_point::max() - t ? t + d : time_point::max();
 }
 
-void timers::add(time_point deadline, handler wake) {
-  const key k{deadline, next_number_++};
-  auto slot = boost::asio::get_associated_cancellation_slot(wake);
-  if (slot.is_connected()) slot.assign([this, k](boost::asio::cancellation_type) { cancel(k); });
+void timers::add(key k, waiting_task wake) {
   sleepers::iterator at;
   if (spare_.empty()) {
     at = sleepers_.try_emplace(k).first;
@@ -31,7 +61,7 @@ void timers::add(time_point deadline, handler wake) {
     spare_.pop_back();
   }
   at->second.emplace(std::move(wake));
-  if (driver_ != nullptr && at == sleepers_.begin()) driver_->arm(deadline);
+  if (driver_ != nullptr && at == sleepers_.begin()) driver_->arm(k.first);
 }
 
 void timers::cancel(key k) {
@@ -44,14 +74,14 @@ void timers::cancel(key k) {
 void timers::complete(sleepers::iterator sleeper, boost::system::error_code why) {
   auto node = sleepers_.extract(sleeper);
   const time_point deadline = node.key().first;
-  handler wake = std::move(*node.mapped());
+  waiting_task wake = std::move(*node.mapped());
   node.mapped().reset();
   spare_.push_back(std::move(node));
-  boost::asio::post(executor_, [this, deadline, w = std::move(wake), why]() mutable { this->wake(w, deadline, why); });
+  ready_.post([this, deadline, w = std::move(wake), why]() mutable { this->wake(w, deadline, why); });
 }
 
 /// Resumes a sleeping coroutine, and measures how late it is.
-void timers::wake(handler& w, time_point deadline, boost::system::error_code why) {
+void timers::wake(waiting_task& w, time_point deadline, boost::system::error_code why) {
   if (!why) {
     const duration late = now() - deadline;
     lag_.record(late);

@@ -1,10 +1,9 @@
 #pragma once
 
 #include "coro/clock.hpp"
+#include "coro/run_queue.hpp"
 #include "coro/task.hpp"
 #include "metrics/histogram.hpp"
-
-#include <boost/asio/async_result.hpp>
 
 #include <cstdint>
 #include <map>
@@ -17,18 +16,40 @@ namespace quorumd::coro {
 /// The deadlines of one loop in one queue. In production a single Asio timer waits for the earliest. The simulator
 /// takes them from the queue itself.
 class timers {
+  /// A deadline, and a unique number that orders equal deadlines.
+  using key = std::pair<time_point, std::uint64_t>;
+
  public:
-  /// Learns when the earliest deadline becomes earlier, and when a cancellation removes the last one.
+  /// Learns when the earliest deadline becomes earlier, when an alarm postpones it, and when a cancellation removes the
+  /// last one.
   class driver {
    public:
     virtual ~driver() = default;
     virtual void arm(time_point earliest) = 0;
+    virtual void postponed(time_point /*earliest*/) {}
     virtual void idle() {}
   };
 
-  timers(const clock& c, executor e)
+  /// A deadline that can move while one coroutine waits for it. It must outlive the wait.
+  class alarm {
+   public:
+    explicit alarm(timers& t)
+        : timers_(t) {}
+    alarm(const alarm&) = delete;
+    alarm& operator=(const alarm&) = delete;
+
+    void set(time_point deadline);
+    /// Returns at the deadline that was set last. Throws operation_aborted when cancelled.
+    [[nodiscard]] task<void> wait();
+
+   private:
+    timers& timers_;
+    key key_{time_point::max(), UINT64_MAX};
+  };
+
+  timers(const clock& c, run_queue& ready)
       : clock_(c)
-      , executor_(e) {}
+      , ready_(ready) {}
   timers(const timers&) = delete;
   timers& operator=(const timers&) = delete;
   ~timers();
@@ -52,18 +73,15 @@ class timers {
   std::size_t fire_due();
 
  private:
-  using handler = boost::asio::async_result<use_task_t, void(boost::system::error_code)>::handler_type;
-  /// A deadline, and a unique number that orders equal deadlines.
-  using key = std::pair<time_point, std::uint64_t>;
-  using sleepers = std::map<key, std::optional<handler>>;
+  using sleepers = std::map<key, std::optional<waiting_task>>;
   [[nodiscard]] time_point after(duration d) const;
-  void add(time_point deadline, handler wake);
+  void add(key k, waiting_task wake);
   void cancel(key k);
   void complete(sleepers::iterator sleeper, boost::system::error_code why);
-  void wake(handler& w, time_point deadline, boost::system::error_code why);
+  void wake(waiting_task& w, time_point deadline, boost::system::error_code why);
 
   const clock& clock_;
-  executor executor_;
+  run_queue& ready_;
   driver* driver_ = nullptr;
   metrics::histogram lag_;
   duration recent_lag_{};

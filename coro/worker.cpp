@@ -5,20 +5,19 @@
 
 namespace quorumd::coro {
 
-thread_worker::thread_worker(std::string name, priority p)
-    : thread_([this, p, name = std::move(name)] {
-      // On Linux this concerns only the calling thread. If it is not allowed, the thread keeps its priority.
-      if (p == priority::humble) ::setpriority(PRIO_PROCESS, 0, ::getpriority(PRIO_PROCESS, 0) + 5);
-      run_thread(name);
-    }) {}
+thread_worker::thread_worker(std::string name, priority p) {
+  ::sem_init(&changed_, 0, 0);
+  thread_ = std::thread([this, p, name = std::move(name)] {
+    // On Linux this concerns only the calling thread. If it is not allowed, the thread keeps its priority.
+    if (p == priority::humble) ::setpriority(PRIO_PROCESS, 0, ::getpriority(PRIO_PROCESS, 0) + 5);
+    run_thread(name);
+  });
+}
 
 thread_worker::~thread_worker() {
-  {
-    const std::lock_guard lock(mutex_);
-    stopping_ = true;
-  }
-  changed_.notify_one();
+  ::sem_post(&changed_); // without a batch, this ends the thread
   thread_.join();
+  ::sem_destroy(&changed_);
 }
 
 void thread_worker::submit(job& j, loop& back) {
@@ -28,16 +27,16 @@ void thread_worker::submit(job& j, loop& back) {
     first = items_.empty();
     items_.push_back({&j, &back});
   }
-  if (first) changed_.notify_one();
+  if (first) ::sem_post(&changed_);
 }
 
 void thread_worker::run_thread(const std::string& name) {
   pthread_setname_np(pthread_self(), name.substr(0, 15).c_str());
   std::vector<item> batch;
   for (;;) {
+    if (::sem_wait(&changed_) != 0) continue; // a signal interrupted it
     {
-      std::unique_lock lock(mutex_);
-      changed_.wait(lock, [this] { return stopping_ || !items_.empty(); });
+      const std::lock_guard lock(mutex_);
       if (items_.empty()) return;
       batch.swap(items_);
     }

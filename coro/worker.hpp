@@ -6,7 +6,8 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/system/system_error.hpp>
 
-#include <condition_variable>
+#include <semaphore.h>
+
 #include <exception>
 #include <mutex>
 #include <optional>
@@ -57,9 +58,9 @@ class thread_worker final : public worker {
   void run_thread(const std::string& name);
 
   std::mutex mutex_;
-  std::condition_variable changed_;
+  /// Counts batches, and the end. A condition variable needs a third system call for each, and std::semaphore spins.
+  sem_t changed_{};
   std::vector<item> items_;
-  bool stopping_ = false;
   std::thread thread_;
 };
 

@@ -26,6 +26,32 @@ task<void> tick(manual* m, duration every, int times) {
   }
 }
 
+task<void> ring(manual* m, timers::alarm* a) {
+  for (;;) {
+    co_await a->wait();
+    a->set(time_point::max());
+    m->said.push_back("ring");
+  }
+}
+
+TEST_CASE("an alarm rings at the deadline that was set last") {
+  manual m;
+  timers::alarm a(m.loop.timers());
+  task_group g(m.loop);
+  a.set(m.time.now() + 10ms);
+  m.on_loop([&] { g.spawn(ring(&m, &a)); });
+  a.set(m.time.now() + 30ms);
+  CHECK(m.advance(20ms) == 0);
+  a.set(m.time.now() + 1ms);
+  m.advance(1ms);
+  CHECK(m.heard() == words{"ring"});
+  CHECK(m.advance(1h) == 0);
+  a.set(m.time.now() + 1ms);
+  m.on_loop([&] { g.cancel(); });
+  CHECK(g.alive() == 0);
+  CHECK_FALSE(m.loop.timers().earliest());
+}
+
 // Equal deadlines wake in the order of their creation, and nothing wakes early.
 TEST_CASE("sleepers wake in order") {
   manual m;
