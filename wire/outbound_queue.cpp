@@ -8,13 +8,15 @@
 namespace quorumd::wire {
 namespace {
 
-bool out_of_date(const raft::heartbeat&, const raft::heartbeat&) {
-  return false;
+/// A notice that replaces a heartbeat gets that heartbeat's answer.
+void replace(raft::heartbeat& waiting, raft::heartbeat next) {
+  next.is_notice = next.is_notice && waiting.is_notice;
+  waiting = next;
 }
 
 /// An answer to a message from an older term must not replace a waiting answer with a higher round in the same term.
-bool out_of_date(const raft::heartbeat_response& next, const raft::heartbeat_response& waiting) {
-  return next.term == waiting.term && next.round < waiting.round;
+void replace(raft::heartbeat_response& waiting, const raft::heartbeat_response& next) {
+  if (next.term != waiting.term || next.round >= waiting.round) waiting = next;
 }
 
 /// The latest heartbeat of a group replaces a waiting one.
@@ -24,8 +26,8 @@ void merge(std::vector<Beat>& waiting, group_id group, const Body& body) {
       std::lower_bound(waiting.begin(), waiting.end(), group, [](const Beat& b, group_id g) { return b.group < g; });
   if (at == waiting.end() || at->group != group)
     waiting.insert(at, Beat{group, body});
-  else if (!out_of_date(body, at->body))
-    at->body = body;
+  else
+    replace(at->body, body);
 }
 
 } // namespace

@@ -452,7 +452,8 @@ class peer_reader {
                                             .commit = number<log_index>(from.getCommit()),
                                             .round = from.getRound(),
                                             .sent_us = from.getSentUs(),
-                                            .within_us = from.getWithinUs()});
+                                            .within_us = from.getWithinUs(),
+                                            .is_notice = from.getNotice()});
   }
   void read_responses(capnp::List<schema::HeartbeatResponse>::Reader list) {
     require(list.size() <= heartbeats_per_frame_max, codec_errc::count, "too many heartbeats in one frame");

@@ -356,6 +356,7 @@ void encode_heartbeats(byte_buffer& out, std::span<const group_heartbeat> list) 
         at.setRound(part[i].body.round);
         at.setSentUs(part[i].body.sent_us);
         at.setWithinUs(part[i].body.within_us);
+        at.setNotice(part[i].body.is_notice);
       }
     });
   }

@@ -46,15 +46,16 @@ std::uint32_t core::state::quiet_ticks() const {
   const auto before = [this](std::uint64_t tick) { // ticks until just before `tick`, which has an effect
     return tick <= now ? 0 : static_cast<std::uint32_t>(std::min<std::uint64_t>(tick - now - 1, patience));
   };
-  if (hard_state_in_flight() || writes.waiting_since()) return 0;
+  if (hard_state_in_flight()) return 0;
   const leader_role* l = leading();
   if (l == nullptr) {
-    if (!forwarded.empty()) return 0;
-    return promotable() ? before(std::max(election_due, promised_until)) : patience;
+    const std::uint32_t quiet = promotable() ? before(std::max(election_due, promised_until)) : patience;
+    return forwarded.empty() ? quiet : std::min(quiet, before(forwarded.front().since + opt.election_ticks));
   }
   if (l->transferee || !l->departing.empty()) return 0;
   if (!witnesses.empty() && commit != log.last_index()) return 0; // a lagging follower may delay a commit
   std::uint32_t quiet = before(now + std::min(heartbeat_interval, l->heartbeat_within) - l->heartbeat_elapsed);
+  if (const auto since = writes.waiting_since()) quiet = std::min(quiet, before(*since + opt.disk_stall_ticks + 1));
   for (const follower_progress& p : peers)
     if (const std::uint64_t heard = std::max(l->since, p.heard_at); now - heard <= patience)
       quiet = std::min(quiet, before(heard + patience + 1));

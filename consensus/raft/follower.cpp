@@ -134,6 +134,7 @@ void core::state::receive(node_id from, const heartbeat& m) {
   }
   // A leader's heartbeat names only entries that this log has matched. Ignore any other index.
   if (m.commit <= log.last_index()) commit_to(m.commit);
+  if (m.is_notice) return;
   heartbeat_response answer{.term = current_term, .round = m.round, .sent_us = m.sent_us, .promise_us = 0};
   if (m.sent_us != 0 && opt.lease_ticks != 0) {
     promised_until = std::max(promised_until, now + ticks_owed + opt.lease_ticks);

@@ -14,7 +14,6 @@ void follower_progress::reset(log_index last) {
   heard_at = 0;
   round = 0;
   commit_told = log_index();
-  notice_sent = false;
   heartbeat_due = false;
   probe_allowed_ = false;
   match_at_heartbeat_ = log_index();
@@ -82,7 +81,6 @@ void follower_progress::snapshot_ended(bool success, log_index has) {
 }
 
 void follower_progress::unreachable() {
-  notice_sent = false;
   if (state_ == state_type::replicate) become_probe(match_.next());
 }
 
@@ -94,7 +92,6 @@ bool follower_progress::needs_heartbeat(std::uint64_t now) {
 }
 
 void follower_progress::heartbeat_answered() {
-  notice_sent = false;
   if (!probe_allowed_) return;
   probe_allowed_ = false;
   if (state_ == state_type::probe && probe_sent_) {

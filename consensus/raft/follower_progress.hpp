@@ -107,8 +107,7 @@ class follower_progress {
   /// The ticks that the follower needed for the newest write that it acknowledged before the leader's own disk finished
   /// it.
   std::uint64_t write_ticks = 0;
-  log_index commit_told;    ///< the highest commit index that was sent to it
-  bool notice_sent = false; ///< a heartbeat that only carries the commit index is unanswered
+  log_index commit_told; ///< the highest commit index that was sent to it
   bool heartbeat_due = false;
 
  private:

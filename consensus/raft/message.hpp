@@ -61,6 +61,7 @@ struct heartbeat {
   std::uint64_t round = 0;
   std::uint64_t sent_us = 0;   ///< by the leader's clock, which only the leader can interpret
   std::uint32_t within_us = 0; ///< the next heartbeat leaves within this time; 0: no promise
+  bool is_notice = false;      ///< it only tells of a commit, and needs no answer
 };
 
 /// Also answers messages from leaders and candidates of an older term. Then `round` is 0, and only the term has a

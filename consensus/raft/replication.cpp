@@ -188,29 +188,26 @@ void core::state::lead(ready& out) {
   leader_role* l = leading();
   begin_rounds(*l);
   for (follower_progress& p : peers) {
-    if (std::exchange(p.heartbeat_due, false)) send_heartbeat(p, out);
+    if (std::exchange(p.heartbeat_due, false)) send_heartbeat(p, out, false);
     replicate(p, out);
-    if (notice_due(p)) {
-      send_heartbeat(p, out);
-      p.notice_sent = true;
-    }
+    if (notice_due(p)) send_heartbeat(p, out, true);
   }
 }
 
-void core::state::send_heartbeat(follower_progress& p, ready& out) {
+void core::state::send_heartbeat(follower_progress& p, ready& out, bool is_notice) {
   const log_index known = planted(bug::commit_beyond_match) ? commit : std::min(commit, p.match());
   out.messages.push_back({p.id(), heartbeat{.term = current_term,
                                             .commit = known,
                                             .round = leading()->round,
                                             .sent_us = opt.lease_ticks == 0 ? 0 : clock_us,
-                                            .within_us = punctual ? leading()->heartbeat_within * opt.tick_us : 0}});
+                                            .within_us = punctual ? leading()->heartbeat_within * opt.tick_us : 0,
+                                            .is_notice = is_notice}});
   p.commit_told = std::max(p.commit_told, known);
 }
 
-// Appends carry the commit index. An idle follower gets it at once in a heartbeat, with at most one such heartbeat in
-// flight.
+// Appends carry the commit index. An idle follower gets it at once in a heartbeat that it does not answer.
 bool core::state::notice_due(const follower_progress& p) const {
-  return !notices_held && p.state() == follower_progress::state_type::replicate && !p.notice_sent &&
+  return !notices_held && p.state() == follower_progress::state_type::replicate &&
          std::min(commit, p.match()) > p.commit_told;
 }
 

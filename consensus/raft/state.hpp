@@ -104,7 +104,7 @@ struct core::state {
   void lead(ready& out);
   void replicate(follower_progress& p, ready& out);
   bool send_append(follower_progress& p, ready& out);
-  void send_heartbeat(follower_progress& p, ready& out);
+  void send_heartbeat(follower_progress& p, ready& out, bool is_notice);
   [[nodiscard]] log_index sendable(const follower_progress& to) const;
   [[nodiscard]] bool notice_due(const follower_progress& p) const;
   [[nodiscard]] bool work_due(const follower_progress& p) const;

@@ -40,6 +40,7 @@ struct body {
     k.add(m.term);
     k.add(m.commit);
     k.add(m.round);
+    k.add(std::uint64_t{m.is_notice});
   }
   void operator()(const raft::heartbeat_response& m) {
     k.add(m.term);

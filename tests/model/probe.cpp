@@ -35,7 +35,7 @@ void describe_progress(const follower_progress& p, model::key& k) {
   k.add(p.next());
   k.add(static_cast<std::uint64_t>(p.state()));
   k.add(std::uint64_t{p.paused()} + 2 * std::uint64_t{p.wants_probe()} + 4 * std::uint64_t{p.writable} +
-        8 * std::uint64_t{p.heard} + 16 * std::uint64_t{p.notice_sent} + 32 * std::uint64_t{p.heartbeat_due});
+        8 * std::uint64_t{p.heard} + 16 * std::uint64_t{p.heartbeat_due});
   k.add(p.round);
   k.add(p.commit_told);
   describe_hidden(p, k);

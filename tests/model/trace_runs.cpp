@@ -82,7 +82,8 @@ traced traced_run(std::uint64_t seed, std::uint64_t nodes, raft::test::run_count
 catches catch_mutant(bug m, std::uint64_t seeds, bool changes) {
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     findings f = parse(apart([&](int out) { run_and_report(seed, m, changes, out); }));
-    if (f.trace) return {.seed = seed, .step = *f.trace, .why = std::move(f.why), .harm = f.end};
+    // If the wrong step itself does harm, the run cannot show which check is earlier.
+    if (f.trace && f.trace != f.end) return {.seed = seed, .step = *f.trace, .why = std::move(f.why), .harm = f.end};
   }
   return {};
 }

@@ -77,7 +77,7 @@ class out {
                  << m.conflict_index << m.round << m.held_us;
   }
   out& operator<<(const raft::heartbeat& m) {
-    return *this << "heartbeat" << m.term << m.commit << m.round << m.within_us;
+    return *this << "heartbeat" << m.term << m.commit << m.round << m.within_us << m.is_notice;
   }
   out& operator<<(const raft::heartbeat_response& m) {
     return *this << "heartbeat_response" << m.term << m.round << m.patience_us;

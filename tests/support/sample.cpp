@@ -78,11 +78,8 @@ raft::message sampler::raft_message_of(group_id group) {
                                  .round = random_(),
                                  .held_us = static_cast<std::uint32_t>(random_())};
   case 4:
-    return raft::heartbeat{.term = t,
-                           .commit = log_index(number()),
-                           .round = random_(),
-                           .sent_us = random_(),
-                           .within_us = static_cast<std::uint32_t>(random_())};
+    return raft::heartbeat{
+        t, log_index(number()), random_(), random_(), static_cast<std::uint32_t>(random_()), random_() % 2 == 0};
   case 5:
     return raft::heartbeat_response{.term = t,
                                     .round = random_(),

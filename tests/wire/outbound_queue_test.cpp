@@ -240,6 +240,25 @@ TEST_CASE("heartbeats merge") {
   CHECK(std::get<raft::heartbeat_response>(std::get<raft_message>(out[3]).body).round == 6);
 }
 
+TEST_CASE("a notice that replaces a heartbeat asks for the answer") {
+  for (const auto& [first, second] : {std::pair(false, true), std::pair(true, false), std::pair(true, true)}) {
+    outbound_queue q;
+    q.push(group_id(1), raft::heartbeat{.term = term(2), .commit = log_index(1), .is_notice = first});
+    q.push(group_id(1), raft::heartbeat{.term = term(2), .commit = log_index(2), .is_notice = second});
+    const auto bytes = q.next();
+    frame_reader reader(peer_frame_max);
+    chunk_arena arena;
+    std::vector<peer_message> out;
+    feed(reader, bytes, bytes.size(), [&](const decoded<std::span<const std::byte>>& f) {
+      REQUIRE(decode_peer(*f, reader, arena, out).has_value());
+    });
+    REQUIRE(out.size() == 1);
+    const auto& beat = std::get<raft::heartbeat>(std::get<raft_message>(out[0]).body);
+    CHECK(beat.commit == log_index(2));
+    CHECK(beat.is_notice == (first && second));
+  }
+}
+
 // The queue is full at its limit and has room again at half of it. No frame is lost.
 TEST_CASE("a full queue requests a pause and drops nothing") {
   outbound_queue q({.pause_bytes = 8 * small, .bytes_max = 16 * small, .block_bytes = small});

@@ -50,6 +50,7 @@ struct Heartbeat {
   round @3 :UInt64;
   sentUs @4 :UInt64;
   withinUs @5 :UInt32;  # the next heartbeat leaves within this time; 0: no promise
+  notice @6 :Bool;      # it only tells of a commit, and needs no answer
 }
 
 struct HeartbeatResponse {

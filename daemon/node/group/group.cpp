@@ -46,7 +46,7 @@ group::group(const options& o, const seams& s, const keyspace_options& keys, key
 coro::task<void> group::run() {
   tasks_.spawn(run_turns());
   clock_.start();
-  sleep_until_due();
+  sleep_until(coro::time_point::max());
   ordering_->start();
   // Cancelled, this coroutine still waits until nothing of the group runs on.
   co_await boost::asio::this_coro::throw_if_cancelled(false);
@@ -89,12 +89,10 @@ void group::turn() {
   work_until(now() + options_.turn_budget);
   ordering_->end_output();
   keyspace_.serve(options_.turn_budget);
-  if (const coro::time_point due = ordering_->writes_due(); due == coro::time_point())
-    wake_.set();
-  else
-    clock_.wake_by(due);
+  const coro::time_point due = ordering_->writes_due();
+  if (due == coro::time_point()) wake_.set();
   sinks_.flush();
-  sleep_until_due();
+  sleep_until(due == coro::time_point() ? coro::time_point::max() : due);
   stages_.turn_ends();
 }
 
@@ -133,13 +131,18 @@ void group::work_until(coro::time_point until) {
   }
 }
 
-/// Sees to a turn at the next tick that does something. The clock counts the others, so that an idle node sleeps.
-void group::sleep_until_due() {
+/// Sees to a turn at that time, or at the next tick that does something. The clock counts the others, so that an idle
+/// node sleeps.
+void group::sleep_until(coro::time_point due) {
   std::uint32_t ticks = std::min(ordering_->idle_ticks(), sleep_ticks_max);
-  // An idle member does its periodic work when its leader's heartbeats come, or its own leave.
-  if (queues_.any_waits())
+  // An idle member does its periodic work when its leader's heartbeats come, or its own leave. Most requests end
+  // before they need any.
+  const coro::time_point at = now();
+  if (const auto from = queues_.needs_ticks_from(at + options_.tick * sleep_ticks_max); from <= at)
     ticks = std::min({ticks, clock_.until_next(expiry_ticks), clock_.until_next(turn_clock::maintenance_ticks)});
-  clock_.sleep(ticks, keyspace_.due());
+  else
+    due = std::min(due, from);
+  clock_.sleep(ticks, std::min(due, keyspace_.due()));
 }
 
 // --- the beginning and the end ---

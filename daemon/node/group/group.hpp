@@ -77,7 +77,7 @@ class group {
   [[nodiscard]] std::uint32_t take_inboxes();
   void keep_time(std::uint32_t ticks);
   void work_until(coro::time_point until);
-  void sleep_until_due();
+  void sleep_until(coro::time_point due);
   void stop_passing_on();
   [[nodiscard]] coro::time_point now() const { return loop_.now(); }
 

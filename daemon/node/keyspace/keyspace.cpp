@@ -2,6 +2,7 @@
 
 #include "consensus/types/planted.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorumd::node {
@@ -95,12 +96,14 @@ void keyspace::connect(command_log& log, cluster_view& cluster) {
 
 void keyspace::admit(write_request r) {
   if (const auto no = context_.admitted.objection_to(r)) return context_.failures.fail(r.to, no.why, no.detail);
+  context_.queues.expect(std::min(r.deadline, r.leader_by));
   if (accounts_.gate().passes(r)) log_->submit(std::move(r));
 }
 
 void keyspace::admit(read_request r) {
   context_.stages.read_taken(r);
   if (const auto no = context_.admitted.objection_to(r)) return context_.sinks.failed(r.to, no.why, no.detail);
+  context_.queues.expect(std::min(r.deadline, r.leader_by));
   reads_.add(std::move(r), real_time());
 }
 

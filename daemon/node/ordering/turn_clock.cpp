@@ -7,6 +7,11 @@ namespace {
 constexpr std::uint32_t made_up_max = 8; // ticks that one turn makes up for after a pause
 } // namespace
 
+void turn_clock::start() {
+  counted_to_ = loop_.now();
+  tasks_.spawn(run_waking());
+}
+
 coro::duration turn_clock::overdue() const {
   return std::max(loop_.now() - (counted_to_ + tick_ * slept_), coro::duration::zero());
 }
@@ -24,19 +29,15 @@ std::uint32_t turn_clock::count(std::uint32_t patience_ticks) {
 
 void turn_clock::sleep(std::uint32_t ticks, coro::time_point due) {
   slept_ = ticks;
-  wake_by(std::min(counted_to_ + tick_ * ticks, due));
+  alarm_.set(std::min(counted_to_ + tick_ * ticks, due));
 }
 
-void turn_clock::wake_by(coro::time_point due) {
-  if (due >= wakes_) return;
-  wakes_ = due;
-  tasks_.spawn(wake_at(due));
-}
-
-coro::task<void> turn_clock::wake_at(coro::time_point at) {
-  co_await loop_.timers().sleep_until(at);
-  if (wakes_ == at) wakes_ = coro::time_point::max(); // otherwise an earlier wake-up is due, too
-  wake_.set();
+coro::task<void> turn_clock::run_waking() {
+  for (;;) {
+    co_await alarm_.wait();
+    alarm_.set(coro::time_point::max()); // the turn sets the next time
+    wake_.set();
+  }
 }
 
 } // namespace quorumd::node

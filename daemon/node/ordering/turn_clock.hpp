@@ -5,6 +5,7 @@
 #include "coro/loop.hpp"
 #include "coro/task.hpp"
 #include "coro/task_group.hpp"
+#include "coro/timers.hpp"
 
 #include <cstdint>
 
@@ -19,14 +20,15 @@ class turn_clock {
       : loop_(l)
       , wake_(wake)
       , tasks_(tasks)
-      , tick_(tick) {}
+      , tick_(tick)
+      , alarm_(l.timers()) {}
 
   /// Ticks between two rounds of periodic work.
   static constexpr std::uint32_t maintenance_ticks = 5;
 
   [[nodiscard]] coro::duration tick() const { return tick_; }
   /// The first tick begins now.
-  void start() { counted_to_ = loop_.now(); }
+  void start();
 
   /// The time since the turn was due at the latest; 0 if it is not due yet. Call it before count().
   [[nodiscard]] coro::duration overdue() const;
@@ -46,13 +48,11 @@ class turn_clock {
     return static_cast<std::uint32_t>(every - ticks_ % every);
   }
 
-  /// The next turn is due after so many ticks, or at `due` if that is earlier.
+  /// The next turn is due after so many ticks, or at `due` if that is earlier. This replaces the earlier plan.
   void sleep(std::uint32_t ticks, coro::time_point due);
-  /// A turn is due at that time, or earlier.
-  void wake_by(coro::time_point due);
 
  private:
-  coro::task<void> wake_at(coro::time_point at);
+  coro::task<void> run_waking();
 
   coro::loop& loop_;
   coro::event& wake_;
@@ -60,7 +60,7 @@ class turn_clock {
   const coro::duration tick_;
   coro::time_point counted_to_;
   std::uint32_t slept_ = 0; ///< ticks after counted_to_ that the group may sleep through
-  coro::time_point wakes_ = coro::time_point::max();
+  coro::timers::alarm alarm_;
   std::uint64_t ticks_ = 0;
 };
 

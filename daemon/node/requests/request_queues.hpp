@@ -28,8 +28,14 @@ class request_queues {
   void set(waits_for place, request_queue& q) { all_[static_cast<std::size_t>(place)] = &q; }
   [[nodiscard]] request_queue& operator[](waits_for place) const { return *all_[static_cast<std::size_t>(place)]; }
 
-  [[nodiscard]] bool any_waits() const {
-    return std::any_of(all_.begin(), all_.end(), [](const request_queue* q) { return q->size() != 0; });
+  /// A request with that deadline may begin to wait.
+  void expect(coro::time_point deadline) { ticks_from_ = std::min(ticks_from_, deadline); }
+  /// From when on the queues need periodic work: from the first deadline, or the first `at_latest`, since they were
+  /// empty. Never, while they are empty.
+  [[nodiscard]] coro::time_point needs_ticks_from(coro::time_point at_latest) {
+    const bool any_waits = std::ranges::any_of(all_, [](const request_queue* q) { return q->size() != 0; });
+    ticks_from_ = any_waits ? std::min(ticks_from_, at_latest) : coro::time_point::max();
+    return ticks_from_;
   }
   /// Whether a node that stops has no request left to finish.
   [[nodiscard]] bool finished() const {
@@ -47,6 +53,7 @@ class request_queues {
 
  private:
   std::array<request_queue*, static_cast<std::size_t>(waits_for::proposal) + 1> all_{};
+  coro::time_point ticks_from_ = coro::time_point::max();
 };
 
 } // namespace quorumd::node

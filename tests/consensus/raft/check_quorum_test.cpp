@@ -146,9 +146,8 @@ TEST_CASE("case 29: a leader whose disk stalls steps down") {
   CHECK(c.at(1).commands == std::vector<std::string>{"a"});
 }
 
-// An idle follower can sleep for almost its election timeout, and an idle leader until its next heartbeat. During a
-// write there are no quiet ticks, because the node watches its disk. In every test, cluster::tick checks that quiet
-// ticks have no effect.
+// An idle follower can sleep for almost its election timeout, and an idle leader until its next heartbeat. In every
+// test, cluster::tick checks that quiet ticks have no effect.
 TEST_CASE("an idle member's ticks are quiet") {
   cluster c(3);
   c.elect(1);
@@ -161,5 +160,5 @@ TEST_CASE("an idle member's ticks are quiet") {
   c.at(1).slow_disk = true;
   CHECK(c.propose(1, "a"));
   c.settle();
-  CHECK(c[1].quiet_ticks() == 0);
+  CHECK(c[1].quiet_ticks() == options().heartbeat_ticks - 1); // a write needs no tick until its disk counts as stalled
 }

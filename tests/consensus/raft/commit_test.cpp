@@ -116,13 +116,14 @@ TEST_CASE("an acknowledgement beyond the leader's log is dropped") {
   CHECK(s.c.commit() == log_index(0));
 }
 
-// The follower does not wait for the next heartbeat: the leader sends one extra message.
+// The follower does not wait for the next heartbeat: the leader sends one extra message, which gets no answer.
 TEST_CASE("a commit is told at once to a follower that gets nothing else") {
   cluster c(3);
   c.elect(1);
   int beats = 0;
   c.drop = [&](const envelope& e) {
     beats += std::holds_alternative<heartbeat>(e.message);
+    CHECK_FALSE(std::holds_alternative<heartbeat_response>(e.message));
     return false;
   };
   CHECK(c.propose(1, "a"));

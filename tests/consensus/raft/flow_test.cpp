@@ -58,7 +58,6 @@ TEST_CASE("case 82: a limit on messages pauses and resumes") {
 
 TEST_CASE("a leader that holds its notices tells the commit with the next append, or when it lets go") {
   flowing s(options_of(1));
-  s.c.step(id(2), heartbeat_response{.term = term(1)}); // answers the notice of the first commit
   s.c.hold_notices(true);
   for (const std::uint64_t index : {2U, 3U}) {
     REQUIRE(s.propose("12345678"));
@@ -205,7 +204,7 @@ TEST_CASE("case 82: heartbeats are left out while appends flow, and come back wh
     const std::vector<outgoing> out = s.settle();
     s.c.step(id(2), accepted(1, ++last));
     s.c.tick();
-    for (const auto& [to, m] : all_of<heartbeat>(s.settle())) (to == id(2) ? sent : unheard) += 1;
+    for (const auto& [to, m] : all_of<heartbeat>(s.settle())) (to == id(2) ? sent : unheard) += m.is_notice ? 0 : 1;
   }
   CHECK(sent == 0);
   CHECK(unheard == 20);
@@ -214,7 +213,7 @@ TEST_CASE("case 82: heartbeats are left out while appends flow, and come back wh
   s.settle();
   for (std::uint32_t t = 0; t < 2 * o.heartbeat_ticks; ++t) {
     s.c.tick();
-    for (const auto& [to, m] : all_of<heartbeat>(s.settle())) sent += to == id(2) ? 1 : 0;
+    for (const auto& [to, m] : all_of<heartbeat>(s.settle())) sent += to == id(2) && !m.is_notice ? 1 : 0;
   }
   CHECK(sent >= 1);
   s.c.step(id(2), heartbeat_response{.term = term(1), .round = 0, .sent_us = 0, .promise_us = 0});
@@ -232,7 +231,7 @@ TEST_CASE("heartbeats are always sent if reads have leases") {
     s.settle();
     s.c.step(id(2), accepted(1, t + 2));
     s.c.tick();
-    for (const auto& [to, m] : all_of<heartbeat>(s.settle())) sent += to == id(2) ? 1 : 0;
+    for (const auto& [to, m] : all_of<heartbeat>(s.settle())) sent += to == id(2) && !m.is_notice ? 1 : 0;
   }
   CHECK(sent == 5);
 }

@@ -18,7 +18,7 @@ struct clock_rig : coro::test::manual {
 
   clock_rig() {
     time.advance(1h);
-    clock.start();
+    on_loop([this] { clock.start(); });
   }
   ~clock_rig() {
     on_loop([this] { tasks.cancel(); });
@@ -83,11 +83,15 @@ TEST_CASE("turn clock: wakes the group after its sleep, or earlier if something 
   r.on_loop([&] { r.clock.sleep(3, r.loop.now() + 12ms); });
   CHECK_FALSE(r.wakes_in(11ms));
   CHECK(r.wakes_in(1ms));
-  r.on_loop([&] {
-    r.clock.wake_by(r.loop.now() + 20ms);
-    r.clock.wake_by(r.loop.now() + 5ms);
-  });
-  CHECK(r.wakes_in(5ms));
+}
+
+TEST_CASE("turn clock: a turn that comes earlier saves the wake-up that was planned") {
+  clock_rig r;
+  r.on_loop([&] { r.clock.sleep(3, r.loop.now() + 5ms); });
+  r.on_loop([&] { r.clock.sleep(3, coro::time_point::max()); });
+  CHECK_FALSE(r.wakes_in(29ms));
+  CHECK(r.wakes_in(1ms));
+  CHECK_FALSE(r.wakes_in(1h));
 }
 
 } // namespace quorumd::node
