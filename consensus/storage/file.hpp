@@ -31,6 +31,11 @@ class file {
   /// Makes all earlier writes durable (fdatasync: including the size, not the name). After a failure, the content of
   /// the disk is unknown, and a later success proves nothing.
   [[nodiscard]] virtual result<void> sync() = 0;
+  /// Has the effect of write() and sync(), in one system call and past the page cache. Returns false without any effect
+  /// if that is not possible. Offset, size and address must be multiples of 4 KiB.
+  [[nodiscard]] virtual result<bool> write_through(std::uint64_t /*offset*/, std::span<const std::byte> /*blocks*/) {
+    return false;
+  }
   [[nodiscard]] virtual result<void> truncate(std::uint64_t bytes) = 0;
   /// Sets the file's size and allocates its blocks without writing them. Returns no_space if there are not enough.
   [[nodiscard]] virtual result<void> allocate(std::uint64_t bytes) = 0;

@@ -196,11 +196,14 @@ result<log_engine::outcome> log_engine::commit(std::optional<roll>& opening) {
 
 result<void> log_engine::put(std::span<const std::byte> bytes, std::uint64_t offset) {
   const coro::time_point begun = clock_ != nullptr ? clock_->now() : coro::time_point();
-  const result<void> written = current_->write(offset, bytes);
-  if (!written) return written;
-  const coro::time_point between = clock_ != nullptr ? clock_->now() : coro::time_point();
-  const result<void> synced = current_->sync();
-  if (!synced) return synced;
+  const result<bool> is_through = current_->write_through(offset, bytes);
+  if (!is_through) return is_through.error();
+  coro::time_point between = begun; // a write past the page cache counts as the sync
+  if (!*is_through) {
+    if (const result<void> written = current_->write(offset, bytes); !written) return written;
+    between = clock_ != nullptr ? clock_->now() : coro::time_point();
+    if (const result<void> synced = current_->sync(); !synced) return synced;
+  }
   const coro::time_point ended = clock_ != nullptr ? clock_->now() : coro::time_point();
 
   const auto nanoseconds = [](coro::duration d) {

@@ -2,16 +2,20 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <pwd.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -85,6 +89,20 @@ bool give_to_owner_of(const std::string& directory, int fd) {
   return ::stat(directory.c_str(), &s) == 0 && ::fchown(fd, s.st_uid, s.st_gid) == 0;
 }
 
+/// Opens the file a second time, for writes that are durable at once. Reads still use the page cache. Only file systems
+/// that are known to keep it consistent with such writes get them.
+descriptor open_through(const std::string& path, int fd) {
+  struct statfs volume {};
+  if (::fstatfs(fd, &volume) != 0 || (volume.f_type != EXT4_SUPER_MAGIC && volume.f_type != XFS_SUPER_MAGIC))
+    return descriptor(-1);
+  descriptor through(uninterrupted([&] { return ::open(path.c_str(), O_WRONLY | O_DIRECT | O_DSYNC | O_CLOEXEC); }));
+  struct stat a {};
+  struct stat b {};
+  const bool is_same =
+      ::fstat(fd, &a) == 0 && ::fstat(through.get(), &b) == 0 && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
+  return is_same ? std::move(through) : descriptor(-1);
+}
+
 class posix_file final : public file {
  public:
   posix_file(std::string path, descriptor fd)
@@ -107,6 +125,7 @@ class posix_file final : public file {
   }
 
   [[nodiscard]] result<void> write(std::uint64_t offset, std::span<const std::byte> bytes) override {
+    is_synced_ = false;
     std::size_t done = 0;
     while (done < bytes.size()) {
       const ssize_t put = uninterrupted([&] {
@@ -120,16 +139,37 @@ class posix_file final : public file {
 
   [[nodiscard]] result<void> sync() override {
     if (uninterrupted([&] { return ::fdatasync(fd_.get()); }) != 0) return failed("fdatasync", path_, errno);
+    is_synced_ = true;
     return {};
   }
 
+  [[nodiscard]] result<bool> write_through(std::uint64_t offset, std::span<const std::byte> blocks) override {
+    if (!is_synced_) return false; // O_DSYNC would not cover the earlier changes
+    if (!through_) through_.emplace(open_through(path_, fd_.get()));
+    if (through_->get() < 0) return false;
+    const ssize_t put = uninterrupted(
+        [&] { return ::pwrite(through_->get(), blocks.data(), blocks.size(), static_cast<off_t>(offset)); });
+    if (put < 0 && errno == EINVAL) { // the device has larger blocks
+      through_.emplace(-1);
+      return false;
+    }
+    if (put < 0) return failed("write", path_, errno).at(offset);
+    const auto done = static_cast<std::size_t>(put);
+    if (done == blocks.size()) return true;
+    if (const result<void> rest = write(offset + done, blocks.subspan(done)); !rest) return rest.error();
+    if (const result<void> synced = sync(); !synced) return synced.error();
+    return true;
+  }
+
   [[nodiscard]] result<void> truncate(std::uint64_t bytes) override {
+    is_synced_ = false;
     if (uninterrupted([&] { return ::ftruncate(fd_.get(), static_cast<off_t>(bytes)); }) != 0)
       return failed("truncate", path_, errno);
     return {};
   }
 
   [[nodiscard]] result<void> allocate(std::uint64_t bytes) override {
+    is_synced_ = false;
     // posix_fallocate() writes blocks if the file system cannot allocate them. It returns the error instead of setting
     // errno.
     int number = ::posix_fallocate(fd_.get(), 0, static_cast<off_t>(bytes));
@@ -147,6 +187,8 @@ class posix_file final : public file {
  private:
   std::string path_;
   descriptor fd_;
+  std::optional<descriptor> through_; ///< empty until it is needed
+  std::atomic<bool> is_synced_ = false;
 };
 
 class posix_lock final : public file_lock {

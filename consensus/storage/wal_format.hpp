@@ -4,6 +4,8 @@
 #include "consensus/types/entry.hpp"
 #include "consensus/types/ids.hpp"
 
+#include <boost/align/aligned_allocator.hpp>
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -176,7 +178,7 @@ class batch_builder {
   [[nodiscard]] std::byte* add_entries_head(record_kind kind, group_id g, log_index first, std::uint32_t count,
                                             std::size_t bytes);
 
-  std::vector<std::byte> buffer_;
+  std::vector<std::byte, boost::alignment::aligned_allocator<std::byte, block_bytes>> buffer_; ///< for write_through()
   std::size_t used_ = records_at;
   std::uint32_t records_ = 0;
 };

@@ -68,6 +68,11 @@ int fdatasync(int fd) {
   one_more(count().syncs);
   return real(fd);
 }
+ssize_t pwrite(int fd, const void* p, std::size_t n, off_t at) {
+  static auto* const real = next<ssize_t(int, const void*, std::size_t, off_t)>("pwrite");
+  if ((::fcntl(fd, F_GETFL) & O_DSYNC) != 0) one_more(count().syncs);
+  return real(fd, p, n, at);
+}
 ssize_t sendmsg(int fd, const msghdr* m, int flags) {
   static auto* const real = next<ssize_t(int, const msghdr*, int)>("sendmsg");
   one_more(count().sends);

@@ -126,6 +126,9 @@ class journal {
     const auto it = open_.find(fd);
     return it == open_.end() ? 0 : it->second.file;
   }
+  [[nodiscard]] bool has_unsynced(std::uint64_t file) const {
+    return std::any_of(notes_.begin(), notes_.end(), [&](const open_note& n) { return n.file == file; });
+  }
   [[nodiscard]] std::string directory(int fd) const {
     const auto it = open_.find(fd);
     return it == open_.end() ? std::string() : it->second.directory;
@@ -265,29 +268,6 @@ int open_noted(const char* path, int flags, mode_t mode) {
   return fd;
 }
 
-ssize_t pwrite_noted(int fd, const void* bytes, std::size_t n, off_t at) {
-  journal& j = notes();
-  const std::lock_guard lock(j.mutex);
-  if (j.file(fd) != 0) j.note_contents(fd, static_cast<std::uint64_t>(at), n);
-  const ssize_t written = REAL(pwrite)(fd, bytes, n, at);
-  j.pass("written", fd);
-  return written;
-}
-
-int ftruncate_noted(int fd, off_t size) {
-  journal& j = notes();
-  const std::lock_guard lock(j.mutex);
-  if (j.file(fd) != 0) j.note_contents(fd, static_cast<std::uint64_t>(size), ~std::uint64_t{0});
-  return REAL(ftruncate)(fd, size);
-}
-
-int allocate_noted(int fd, off_t offset, off_t length) {
-  journal& j = notes();
-  const std::lock_guard lock(j.mutex);
-  if (j.file(fd) != 0) j.note_contents(fd, 0, 0);
-  return REAL(posix_fallocate)(fd, offset, length);
-}
-
 /// When the call returns, all earlier changes are durable, and none of those made meanwhile.
 template <class F>
 int sync_noted(int fd, F sync) {
@@ -306,6 +286,34 @@ int sync_noted(int fd, F sync) {
   if (!directory.empty()) j.synced_names(directory, up_to);
   j.pass("synced", fd);
   return result;
+}
+
+ssize_t pwrite_noted(int fd, const void* bytes, std::size_t n, off_t at) {
+  journal& j = notes();
+  std::unique_lock lock(j.mutex);
+  const bool syncs = j.file(fd) != 0 && (::fcntl(fd, F_GETFL) & O_DSYNC) != 0;
+  // Such a write covers only itself, and the journal knows only syncs of whole files.
+  must(!syncs || j.lies() || !j.has_unsynced(j.file(fd)), "model a write with O_DSYNC after unsynced changes");
+  if (j.file(fd) != 0) j.note_contents(fd, static_cast<std::uint64_t>(at), n);
+  const ssize_t written = REAL(pwrite)(fd, bytes, n, at);
+  j.pass("written", fd);
+  lock.unlock();
+  if (syncs && written >= 0) sync_noted(fd, [](int) { return 0; });
+  return written;
+}
+
+int ftruncate_noted(int fd, off_t size) {
+  journal& j = notes();
+  const std::lock_guard lock(j.mutex);
+  if (j.file(fd) != 0) j.note_contents(fd, static_cast<std::uint64_t>(size), ~std::uint64_t{0});
+  return REAL(ftruncate)(fd, size);
+}
+
+int allocate_noted(int fd, off_t offset, off_t length) {
+  journal& j = notes();
+  const std::lock_guard lock(j.mutex);
+  if (j.file(fd) != 0) j.note_contents(fd, 0, 0);
+  return REAL(posix_fallocate)(fd, offset, length);
 }
 
 } // namespace

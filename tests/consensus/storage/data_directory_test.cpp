@@ -7,6 +7,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <set>
 
 namespace {
@@ -180,6 +182,24 @@ TEST_CASE("a second daemon on the directory is refused, with the first one's pid
     CHECK(second.error().message().find("pid " + std::to_string(::getpid())) != std::string::npos);
   }
   CHECK(data_directory::open(fs, path, node_one(), random).has_value());
+}
+
+TEST_CASE("a write past the page cache is read back, and never passes over unsynced changes") {
+  temporary_directory dir;
+  posix_files fs;
+  alignas(4096) std::array<std::byte, 8192> blocks{};
+  const auto f = fs.open(dir.path() + "/log", file_system::mode::create).value();
+  REQUIRE(f->write(0, blocks).has_value());
+  CHECK_FALSE(f->write_through(0, blocks).value());
+  REQUIRE(f->sync().has_value());
+  const auto block = std::span(blocks).first(4096);
+  std::ranges::fill(block, std::byte{7});
+  const bool is_written = f->write_through(4096, block).value(); // the file system decides
+  REQUIRE(read_exactly(*f, 0, blocks).has_value());
+  CHECK(blocks[4095] == std::byte{0});
+  CHECK(blocks[4096] == std::byte{is_written ? std::uint8_t{7} : std::uint8_t{0}});
+  CHECK_FALSE(f->write_through(1, block).value()); // as on a device with larger blocks
+  CHECK_FALSE(f->write_through(0, block).value());
 }
 
 // The real file system has the same guarantees as the one in memory.
