@@ -5,7 +5,11 @@ target_link_libraries(bench_floor PRIVATE quorumd_flags quorumd_metrics)
 add_executable(bench_peers_load load.cpp grpc_protocol.cpp plain_protocol.cpp zookeeper_protocol.cpp)
 target_link_libraries(bench_peers_load PRIVATE quorumd_flags quorumd_metrics PkgConfig::NGHTTP2)
 
-add_dependencies(long_tests bench_floor bench_peers_load)
+# The load of everyday.py.
+add_executable(bench_everyday everyday.cpp)
+target_link_libraries(bench_everyday PRIVATE quorumd_flags quorumd_metrics quorumd_etcd_messages PkgConfig::NGHTTP2)
+
+add_dependencies(long_tests bench_floor bench_peers_load bench_everyday)
 
 # These two need the packages of their libraries, so no other target depends on them. compare.py builds them after it
 # has checked the packages.

@@ -131,13 +131,17 @@ class Quorumd(Cluster):
 
     NAME = "quorumd"
 
+    def __init__(self, build, folder, program=None):
+        super().__init__(build, folder)
+        self.program = program or build / "quorumd"
+
     def command(self, i, data):
         config = self.folder / f"n{i + 1}.yaml"
         config.write_text(json.dumps({
             "node": {"name": f"n{i + 1}", "data_dir": str(data)},
             "cluster": {"name": "bench", "members": {f"n{j + 1}": self.peers[j] for j in MEMBERS}},
             "listen": {"peer": self.peers[i], "client": self.addresses[i], "admin": f"{data}.sock"}}))
-        return [self.build / "quorumd", "serve", "--config", config]
+        return [self.program, "serve", "--config", config]
 
     def leads(self, i):
         return leads_by_etcd_status(self.addresses[i])

@@ -8,6 +8,7 @@ import subprocess
 import sys
 import unittest
 
+import real_etcd
 from clusters import Etcd
 from tables import figure, parse_tables
 
@@ -30,6 +31,16 @@ class Compare(unittest.TestCase):
             for row in rows:
                 for cell in row[2:]:
                     self.assertGreater(float(cell.replace(",", "")), 0, row)
+
+    def test_the_everyday_load_has_its_rows(self):
+        words = [sys.executable, pathlib.Path(__file__).with_name("everyday.py"), sys.argv[1], "--quick",
+                 f"other={sys.argv[1]}/quorumd"]
+        tables = parse_tables(subprocess.run(words, stdout=subprocess.PIPE, text=True, check=True).stdout)
+        for way in ("quorumd", "other", f"etcd {real_etcd.version()}"):
+            self.assertGreater(tables["idle"].number("CPU, ms/s", way), 0)
+            for load in ("100 updates", "300 updates", "3,000 updates", "300 reads"):
+                for column in ("CPU, us", "p50, ms", "wake-ups"):
+                    self.assertGreater(tables["everyday"].number(column, load, way), 0)
 
     def test_figures_have_three_significant_digits(self):
         self.assertEqual([figure(number) for number in (0.04567, 9.996, 12.34, 999.6, 123456.0)],

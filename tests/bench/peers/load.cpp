@@ -27,15 +27,7 @@ class connection {
   void put(std::uint32_t client, std::string_view key, std::string_view value) { protocol_->put(client, key, value); }
 
   /// Sends as much as the socket takes, and returns the events to wait for.
-  pollfd flush() {
-    std::string& output = protocol_->output();
-    if (!output.empty()) {
-      const ssize_t sent = ::send(socket_, output.data(), output.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
-      if (sent < 0 && errno != EAGAIN) fail_with_errno("cannot send");
-      if (sent > 0) output.erase(0, static_cast<std::size_t>(sent));
-    }
-    return {.fd = socket_, .events = static_cast<short>(output.empty() ? POLLIN : POLLIN | POLLOUT), .revents = 0};
-  }
+  pollfd flush() { return send_some(socket_, protocol_->output()); }
 
   /// Adds the clients whose puts succeeded to `done`.
   void receive(std::vector<std::uint32_t>& done) {

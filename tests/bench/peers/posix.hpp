@@ -66,6 +66,16 @@ inline void send_all(int socket, std::string_view bytes) {
   }
 }
 
+/// Sends and erases as much as the socket takes, and returns the events to wait for.
+inline pollfd send_some(int socket, std::string& output) {
+  if (!output.empty()) {
+    const ssize_t sent = ::send(socket, output.data(), output.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+    if (sent < 0 && errno != EAGAIN) fail_with_errno("cannot send");
+    if (sent > 0) output.erase(0, static_cast<std::size_t>(sent));
+  }
+  return {.fd = socket, .events = static_cast<short>(output.empty() ? POLLIN : POLLIN | POLLOUT), .revents = 0};
+}
+
 /// Blocks until at least one byte arrives.
 inline std::string_view receive_some(int socket, std::span<char> buffer) {
   const ssize_t received = ::recv(socket, buffer.data(), buffer.size(), 0);

@@ -1,7 +1,10 @@
 """Child processes and their CPU time."""
 
+import contextlib
 import ctypes
 import os
+import pathlib
+import re
 import subprocess
 import time
 
@@ -21,6 +24,22 @@ def cpu_seconds(pids):
             raise Failure(f"cannot read the CPU time of process {pid}: {os.strerror(error)}")
         total += time.clock_gettime(clock.value)
     return total
+
+
+def kernel_seconds():
+    """The CPU time of each kernel thread that works for disks and sockets. A container sees none."""
+    seconds = {}
+    for stat in pathlib.Path("/proc").glob("[0-9]*/stat"):
+        with contextlib.suppress(OSError, Failure):  # the thread has ended
+            if re.match(r"\d+ \((kworker|ksoftirqd|jbd2|xfs|irq/).*\) . 2 ", stat.read_text(errors="replace")):
+                seconds[stat.parent.name] = cpu_seconds([int(stat.parent.name)])
+    return seconds
+
+
+def wake_ups(pids):
+    """How often the threads of these processes have slept."""
+    return sum(int(re.search(r"^voluntary_ctxt_switches:\s*(\d+)", status.read_text(), re.MULTILINE)[1])
+               for pid in pids for status in pathlib.Path(f"/proc/{pid}/task").glob("*/status"))
 
 
 def wait_until_idle(pids, patience=1.0):
