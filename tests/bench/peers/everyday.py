@@ -20,7 +20,8 @@ from compare import handle_signals, ignore_signals, interrupt, progress
 from processes import Failure, cpu_seconds, kernel_seconds, wait_until_idle, wake_ups
 from tables import figure, print_table
 
-LOADS = [("updates", 100), ("updates", 300), ("updates", 3000), ("reads", 300)]
+# In ascending order, because a compaction clears up after the round before it.
+LOADS = [("reads", 300), ("updates", 100), ("updates", 300), ("updates", 3000)]
 COUNTER = ["perf", "stat", "--field-separator=,", "--event=raw_syscalls:sys_enter"]
 
 
@@ -113,18 +114,17 @@ def measure_idle(subjects: list, plan: Plan) -> list:
 
 
 def compare(subjects: list, plan: Plan) -> None:
-    for number in range(plan.rounds):
-        for load in LOADS:
+    counts = can_count()
+    if not counts:
+        progress("system calls are not counted: that needs perf (package linux-perf), and usually root")
+    for load in LOADS:
+        for number in range(plan.rounds):
             for s in reversed(subjects) if number % 2 else subjects:
                 sample = s.measure(load, plan.seconds)
                 progress(f"round {number + 1}, {load[1]:,} {load[0]}/s, {s.name}: {figure(sample.cpu_us)} us CPU, "
                          f"p50 {figure(sample.p50_ms)} ms")
-    if can_count():
-        for load in LOADS:
-            for s in subjects:
-                s.count_system_calls(load, plan.seconds / 2)
-    else:
-        progress("system calls are not counted: that needs perf (package linux-perf), and usually root")
+        for s in subjects if counts else ():
+            s.count_system_calls(load, plan.seconds)
     print_table("everyday", "The everyday load", ["a second", "way", "CPU, us", "p50, ms", "p99, ms", "wake-ups", "system calls"],
                 [s.row(load) for load in LOADS for s in subjects],
                 f"Three members hold {plan.keys:,} keys of 2 KiB. Each has one client, which sends a third of the calls and "
