@@ -179,7 +179,8 @@ bool began_plain(const config::settings& s, storage::file_system& files) {
   const auto first = mine ? node::decode_roster(mine->beginning) : std::nullopt;
   if (!first || !first->records.contains(mine->node)) return false;
   const auto own = coro::parse_endpoint(first->records.at(mine->node).address);
-  const bool is_listed_plain = urls_after(s.node.name + "=", s.cluster.peer_urls).starts_with("http://");
+  // For a member, etcd's --initial-cluster becomes this list.
+  const bool is_listed_plain = std::ranges::count(s.cluster.join_peers, "http://" + s.advertise.peer.text()) != 0;
   return own && std::ranges::any_of(s.listen.more_peers, [&](const std::string& more) {
            const coro::endpoint at = endpoint_of(more);
            // If the listener with TLS has the same port, only the host tells them apart.
