@@ -363,6 +363,11 @@ class Runbooks(TakeoverTest):
         eventually(lambda: "cannot join yet" in c.log())
         self.refused(c.halt(), "Bring that folder here too")
 
+    def test_an_outdated_copy_of_quorumd_is_not_advised(self):
+        c = self.site(AS_ETCD).start().halt().sh("cp -a quorumd quorumd.old").start().halt()
+        self.refused(c.sh("mv quorumd .."), "Bring that folder here too")
+        self.refused(c.sh("mv ../quorumd quorumd.old-2"), "quorumd.old-2. To continue with it")
+
     def test_a_failed_import_is_undone(self):
         c = self.site(AS_ETCD).start().write(A)
         saved = c.save()
@@ -388,9 +393,11 @@ class Runbooks(TakeoverTest):
         saved = self.backup()
         c = self.site(AS_ETCD).restore(saved).start().write({b"b": b"2"}).halt()
         self.assertEqual(c.sh(unmark).start().halt_with_pairs(), AB)
-        slow_copy = "mkdir ../x; cp -r quorumd* ../x; sleep 1.2; cp -r member ../x; rm -r ./*; mv ../x/* ."
+        slow_copy = "mkdir ../x; cp -r quorumd* ../x; sleep 1.2; cp -r member ../x; rm -r ./*; mv ../x/* .; rmdir ../x"
         self.assertEqual(c.sh(f"{unmark}; {slow_copy}").start().halt_with_pairs(), AB)
         self.assertIn("This looks like a copy", c.log())
+        c.sh(f"{unmark}; {slow_copy}; sleep 1.2; touch quorumd/wal/*.log")  # the earlier version has run on the copy
+        self.assertEqual(c.start().halt_with_pairs(), AB)
         self.refused(c.sh(f"{unmark}; sleep 1.2").put_restored_member(saved), "Move away the one")
         self.refused(c.sh("rm -r quorumd"), "has taken over its folder 'member' before")
         c.sh("mkdir -p quorumd/snapshots; touch quorumd/LOCK quorumd/snapshots/half.tmp")  # their interrupted import

@@ -65,6 +65,16 @@ bool looks_copied(const std::string& folder) {
   return lives.size() > 1;
 }
 
+/// Whether a file of the log was written after `other` came to its place.
+bool was_written_after(const std::string& log, const std::string& other) {
+  struct stat came {};
+  if (::stat(other.c_str(), &came) != 0) return false;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(log, error), end; !error && at != end; at.increment(error))
+    if (struct stat s{}; ::stat(at->path().c_str(), &s) == 0 && s.st_mtim.tv_sec > came.st_ctim.tv_sec) return true;
+  return false;
+}
+
 std::size_t count_members(const std::string& initial_cluster) {
   std::set<std::string_view> names;
   for (const std::string_view part : config::parts_of(initial_cluster, ','))
@@ -177,7 +187,9 @@ bool etcd_data_dir::was_restored_again() {
   const auto paths = etcd_files::log_files_in(files_, member_.log_folder());
   const auto log = paths ? etcd_files::read_etcd_log(files_, *paths, UINT64_MAX) : paths.error();
   if (log && log->was_led) return false;
-  if (!looks_copied(storage::join(node_, "wal"))) return true;
+  const std::string own_log = storage::join(node_, "wal");
+  const bool ran_beside = was_written_after(own_log, file("member")) && was_written_after(own_log, member_.database());
+  if (!ran_beside && !looks_copied(own_log)) return true;
   remark("warning: the folder 'member' is newer than the node that began with it. This looks like a copy of the whole "
          "directory, so the node continues with its data. If you have restored a backup, stop the node and run the "
          "restore again");
@@ -195,15 +207,17 @@ storage::result<void> etcd_data_dir::plan_paired_node(const etcd_pairing& own) {
                  "remove 'quorumd/etcd-pairing'");
 }
 
-/// Finds the node that was set aside when this `member` was moved away.
+/// Finds the node that was set aside when this `member` was moved away. Of several copies, it finds the newest.
 std::optional<etcd_data_dir::former_node> etcd_data_dir::find_set_aside() {
+  std::optional<former_node> newest;
   const auto names = member_.mark() ? files_.list(path_) : std::vector<std::string>();
   for (const std::string& name : names ? *names : std::vector<std::string>()) {
     if (!name.starts_with(set_aside_name) || !has_node(file(name))) continue;
     const auto its = read_pairing(files_, storage::join(file(name), pairing_name));
-    if (its && *its && !(*its)->is_importing && (*its)->id == member_.mark()->id) return former_node{file(name), **its};
+    if (!its || !*its || (*its)->is_importing || (*its)->id != member_.mark()->id) continue;
+    if (!newest || (*its)->starts > newest->pairing.starts) newest = {file(name), **its};
   }
-  return std::nullopt;
+  return newest;
 }
 
 storage::result<void> etcd_data_dir::plan_import(config::etcd_flags& flags) {
@@ -235,7 +249,7 @@ storage::result<void> etcd_data_dir::plan_beside_used_member(bool joins) {
     return refusal("its folder 'member' was restored from a copy of member/snap/db. Under quorumd that file has no "
                    "data. Restore a file of 'etcdctl snapshot save'");
   if (joins) return {};
-  if (const auto aside = find_set_aside())
+  if (const auto aside = find_set_aside(); aside && aside->pairing.starts >= member_.mark()->starts)
     return refusal("the data of its folder 'member' is in " + aside->folder +
                    ". To continue with it, put that folder in the place of 'quorumd'. To start without data, remove "
                    "'member'");
