@@ -46,7 +46,8 @@ std::uint32_t core::state::quiet_ticks() const {
   const auto before = [this](std::uint64_t tick) { // ticks until just before `tick`, which has an effect
     return tick <= now ? 0 : static_cast<std::uint32_t>(std::min<std::uint64_t>(tick - now - 1, patience));
   };
-  if (hard_state_in_flight()) return 0;
+  // A second write's time counts from the tick at which the first ends, so the ticks must be current then.
+  if (hard_state_in_flight() || writes.begun().value() > writes.finished().value() + 1) return 0;
   const leader_role* l = leading();
   if (l == nullptr) {
     const std::uint32_t quiet = promotable() ? before(std::max(election_due, promised_until)) : patience;

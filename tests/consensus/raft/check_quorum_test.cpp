@@ -161,4 +161,7 @@ TEST_CASE("an idle member's ticks are quiet") {
   CHECK(c.propose(1, "a"));
   c.settle();
   CHECK(c[1].quiet_ticks() == options().heartbeat_ticks - 1); // a write needs no tick until its disk counts as stalled
+  CHECK(c.propose(1, "b"));
+  c.settle();
+  CHECK(c[1].quiet_ticks() == 0); // with stale ticks, the second write would be charged with the time of the first
 }
