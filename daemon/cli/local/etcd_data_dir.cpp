@@ -207,7 +207,7 @@ storage::result<void> etcd_data_dir::plan_paired_node(const etcd_pairing& own) {
                  "remove 'quorumd/etcd-pairing'");
 }
 
-/// Finds the node that was set aside when this `member` was moved away. Of several copies, it finds the newest.
+/// Finds the node that was set aside when this `member` was moved away. It takes the newest of several copies.
 std::optional<etcd_data_dir::former_node> etcd_data_dir::find_set_aside() {
   std::optional<former_node> newest;
   const auto names = member_.mark() ? files_.list(path_) : std::vector<std::string>();
