@@ -84,7 +84,7 @@ class Equal(MirrorTest):
                     first.send_signal(signal.SIGCONT)
                     self.assertIn("restored from a backup", self.said(first, 2))
                 for options in ([], ["--until-equal"]):
-                    self.refuses(mirror(source, target, *options), 2, "differ")
+                    self.refuses(mirror(source, target, *options), 2, "the two sides differ now" if when == "ended" else "differs from")
                 self.assertEqual(target.client().pairs(), {b"k": b"lost"})
                 switch(source, target, "--overwrite")
                 self.assert_equal_sides(source, target)

@@ -176,11 +176,11 @@ class Listeners(Situation):
         start_with(c, flags)
         return members(c)["m1"], replicates(c), etcdctl("--endpoints=unix://c1:0", "put", "a", "1").stdout
 
-    def test_one_port_with_both_schemes(self):  # a busy etcd 3.4 sometimes never answers the plain client
-        c = self.cluster(AS_ETCD).secure()
+    @alike(["OK\n", "OK\n"])
+    def test_one_port_with_both_schemes(self, program):
+        c = self.cluster(program).secure()
         start_with(c, [[f"--listen-client-urls={c.url()},http://{c.address()}"]])
-        self.assertEqual([c.ctl("put", "a", "1").stdout, etcdctl("--endpoints", f"http://{c.address()}", "put", "a", "2").stdout],
-                         ["OK\n", "OK\n"])
+        return [c.ctl("put", "a", "1").stdout, etcdctl("--endpoints", f"http://{c.address()}", "put", "a", "2").stdout]
 
     def test_a_socket_never_replaces_a_file_or_a_running_server(self):
         c = self.cluster(AS_ETCD, 1)
@@ -332,7 +332,8 @@ class Values(Situation):
     @alike(True)
     def test_a_flag_that_etcd_ignores_takes_no_value(self, program):
         c = self.cluster(program)
-        return run([*c.words(), "--config", "etcd.yml"], check=False).returncode != 0
+        ended = run([*c.words(), "--config", "etcd.yml"], check=False)
+        return ended.returncode != 0 and "etcd.yml" in ended.stderr
 
     @alike(True)
     def test_values_that_only_go_reads(self, program):
