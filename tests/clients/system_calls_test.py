@@ -35,6 +35,9 @@ class SystemCalls(EtcdLikeTest):
                 time.sleep(0.01)  # so that no two share a batch
             text = b"".join(trace.read_bytes()[end:] for trace, end in zip(traces, ends))
             counts = collections.Counter(name.decode() for name in re.findall(rb"^\d+ +(\w+)\(", text, re.MULTILINE))
+            # strace stops threads while they hold a lock, and so causes waits for locks. Only a worker's sleeps count
+            # (FUTEX_WAIT_BITSET), each with the call that ends it.
+            counts["futex"] = 2 * len(re.findall(rb"futex\(\w+, 0x1?89,", text))
             counts["epoll_wait"] += counts.pop("epoll_pwait", 0)
             return {name: round(count / PUTS, 1) for name, count in {"all": counts.total(), **counts}.items()}
 
