@@ -1,6 +1,7 @@
 #include "coro/asio_network.hpp"
 
 #include "coro/event.hpp"
+#include "coro/read_watch.hpp"
 
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/basic_socket_acceptor.hpp>
@@ -20,6 +21,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstring>
 #include <utility>
 
 namespace quorumd::coro {
@@ -59,7 +61,8 @@ void tune(boost::asio::basic_stream_socket<tcp, executor>& s) {
   const std::pair<int, int> options[] = {{TCP_KEEPIDLE, idle_seconds},
                                          {TCP_KEEPINTVL, probe_seconds},
                                          {TCP_KEEPCNT, probes},
-                                         {TCP_USER_TIMEOUT, untaken_ms}};
+                                         {TCP_USER_TIMEOUT, untaken_ms},
+                                         {TCP_INQ, 1}}; // see receive()
   for (const auto& [name, value] : options)
     ::setsockopt(s.native_handle(), IPPROTO_TCP, name, &value, sizeof value); // as above, errors are ignored
 }
@@ -78,6 +81,29 @@ std::string name_of(const boost::asio::basic_stream_socket<local, executor>&) {
   return "a local socket";
 }
 
+struct received {
+  std::size_t bytes;
+  bool is_all; ///< the kernel says that neither data nor an end is left
+};
+
+/// Only TCP gets room for notes. On a local socket, the other end could pass file descriptors in it.
+result<received> receive(int descriptor, std::span<std::byte> into, bool with_notes) {
+  iovec room{.iov_base = into.data(), .iov_len = into.size()};
+  alignas(cmsghdr) std::byte notes[CMSG_SPACE(sizeof(int))];
+  msghdr m{};
+  m.msg_iov = &room;
+  m.msg_iovlen = 1;
+  m.msg_control = notes;
+  m.msg_controllen = with_notes ? sizeof notes : 0;
+  const ssize_t n = ::recvmsg(descriptor, &m, MSG_DONTWAIT);
+  if (n < 0) return error_code(errno, boost::system::system_category());
+  if (n == 0) return boost::asio::error::make_error_code(boost::asio::error::eof);
+  int left = 1;
+  if (const cmsghdr* c = CMSG_FIRSTHDR(&m); c != nullptr && c->cmsg_level == IPPROTO_TCP && c->cmsg_type == TCP_CM_INQ)
+    std::memcpy(&left, CMSG_DATA(c), sizeof left);
+  return received{.bytes = static_cast<std::size_t>(n), .is_all = left == 0};
+}
+
 template <class Protocol>
 class asio_stream final : public stream {
  public:
@@ -86,6 +112,7 @@ class asio_stream final : public stream {
   asio_stream(loop& owner, socket s)
       : ready_(owner.ready())
       , socket_(std::move(s))
+      , watch_(owner, socket_.native_handle(), socket_.registered())
       , remote_(name_of(socket_)) {
     error_code error;
     socket_.non_blocking(true, error);
@@ -93,11 +120,12 @@ class asio_stream final : public stream {
   }
 
   result<std::size_t> read_some(std::span<std::byte> into) override {
-    if (*reset_) return error_code(boost::asio::error::connection_reset);
-    error_code error;
-    const std::size_t n = socket_.read_some(boost::asio::buffer(into.data(), into.size()), error);
-    if (error) return error;
-    return n;
+    if (is_reset()) return error_code(boost::asio::error::connection_reset);
+    if (into.empty()) return 0;
+    const result<received> got = receive(socket_.native_handle(), into, is_tcp);
+    if (got ? got->is_all : would_block(got.error())) watch_.emptied();
+    if (!got) return got.error();
+    return got->bytes;
   }
 
   result<std::size_t> write_some(std::span<const std::byte> from) override {
@@ -107,17 +135,36 @@ class asio_stream final : public stream {
     return n;
   }
 
-  task<void> readable() override { return wait(socket::wait_read); }
-  task<void> writable() override { return wait(socket::wait_write); }
+  task<void> readable() override {
+    return boost::asio::async_initiate<const use_task_t, void(error_code)>(
+        [this](waiting_task t) { watch_.wait(std::move(t)); }, use_task);
+  }
+
+  /// Asio answers a wait on a closed socket with "bad descriptor". This returns operation_aborted instead, as for a
+  /// socket that is closed during the wait.
+  task<void> writable() override {
+    return boost::asio::async_initiate<const use_task_t, void(error_code)>(
+        [this](waiting_task t) {
+          if (!socket_.is_open()) return ready_.resume(std::move(t), boost::asio::error::operation_aborted);
+          const auto slot = boost::asio::get_associated_cancellation_slot(t);
+          auto resume = [&ready = ready_, w = std::move(t)](error_code why) mutable {
+            ready.resume_from_socket(std::move(w), why);
+          };
+          socket_.async_wait(socket::wait_write, boost::asio::bind_cancellation_slot(slot, std::move(resume)));
+        },
+        use_task);
+  }
 
   void close() override {
+    watch_.stop();
     error_code ignored; // a socket that does not close needs no further handling
     socket_.shutdown(socket::shutdown_both, ignored);
     socket_.close(ignored);
   }
 
   void abort() override {
-    if constexpr (!std::is_same_v<Protocol, tcp>) return close();
+    if constexpr (!is_tcp) return close();
+    watch_.stop();
     error_code ignored;
     socket_.set_option(boost::asio::socket_base::linger(true, 0), ignored); // send a reset instead of a normal end
     socket_.close(ignored);
@@ -126,17 +173,12 @@ class asio_stream final : public stream {
   /// After a reset, the kernel still returns the data that it received before. The reactor reports the error before
   /// that data, so a coroutine that awaits readable() reads none of it. This needs no extra system call for each read.
   void heed_abort() override {
-    if constexpr (std::is_same_v<Protocol,
-                                 tcp>) { // a local socket also reports an error after a normal close by the other end
-      if (!socket_.is_open()) return;
-      socket_.async_wait(socket::wait_error, [reset = reset_](error_code none) {
-        if (!none) *reset = true; // otherwise urgent data, which quorumd's peers never send
-      });
-    }
+    heeds_abort_ = is_tcp; // a local socket also reports an error after a normal close by the other end
+    watch_.start();
   }
 
   void limit_unsent(std::size_t bytes) override {
-    if constexpr (std::is_same_v<Protocol, tcp>) {
+    if constexpr (is_tcp) {
       const int value = static_cast<int>(bytes);
       ::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &value, sizeof value);
     }
@@ -144,17 +186,17 @@ class asio_stream final : public stream {
 
   std::size_t undelivered_bytes() override {
     int bytes = 0;
-    if (!std::is_same_v<Protocol, tcp> || *reset_ || ::ioctl(socket_.native_handle(), TIOCOUTQ, &bytes) != 0) return 0;
+    if (!is_tcp || is_reset() || ::ioctl(socket_.native_handle(), TIOCOUTQ, &bytes) != 0) return 0;
     return static_cast<std::size_t>(bytes);
   }
 
   const std::string& remote() const override { return remote_; }
 
   std::optional<credentials> peer_credentials() const override {
-    if constexpr (std::is_same_v<Protocol, tcp>) {
+    if constexpr (is_tcp) {
       return std::nullopt;
     } else {
-      const int fd = const_cast<socket&>(socket_).native_handle();
+      const int fd = const_cast<read_watch::socket<Protocol>&>(socket_).native_handle();
       ucred who{};
       socklen_t length = sizeof who;
       if (::getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &length) != 0) return std::nullopt;
@@ -168,25 +210,15 @@ class asio_stream final : public stream {
   }
 
  private:
-  /// Asio answers a wait on a closed socket with "bad descriptor". This returns operation_aborted instead, as for a
-  /// socket that is closed during the wait.
-  task<void> wait(typename socket::wait_type what) {
-    return boost::asio::async_initiate<const use_task_t, void(error_code)>(
-        [this, what](waiting_task t) {
-          if (!socket_.is_open()) return ready_.resume(std::move(t), boost::asio::error::operation_aborted);
-          const auto slot = boost::asio::get_associated_cancellation_slot(t);
-          auto resume = [&ready = ready_, w = std::move(t)](error_code why) mutable {
-            ready.resume_from_socket(std::move(w), why);
-          };
-          socket_.async_wait(what, boost::asio::bind_cancellation_slot(slot, std::move(resume)));
-        },
-        use_task);
-  }
+  static constexpr bool is_tcp = std::is_same_v<Protocol, tcp>;
+
+  [[nodiscard]] bool is_reset() const { return heeds_abort_ && watch_.has_failed(); }
 
   run_queue& ready_;
-  socket socket_;
+  read_watch::socket<Protocol> socket_;
+  read_watch watch_;
   std::string remote_;
-  std::shared_ptr<bool> reset_ = std::make_shared<bool>(false); ///< the pending wait may outlive the stream
+  bool heeds_abort_ = false;
 };
 
 endpoint endpoint_of(const tcp::endpoint& e) {

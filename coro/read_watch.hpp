@@ -1,0 +1,53 @@
+#pragma once
+
+#include "coro/loop.hpp"
+#include "coro/run_queue.hpp"
+
+#include <boost/asio/basic_stream_socket.hpp>
+#include <boost/asio/detail/reactor.hpp>
+
+#include <memory>
+
+namespace quorumd::coro {
+
+/// Remembers whether a socket has something to read, and wakes the coroutine that waits for it. Asio's own wait arms
+/// the socket again each time, which costs one or two system calls. This class uses Asio's private interface instead.
+/// Belongs to the socket's loop.
+class read_watch {
+ public:
+  using registration = boost::asio::detail::reactor::per_descriptor_data;
+
+  /// A socket that shows its registration in the loop.
+  template <class Protocol>
+  class socket : public boost::asio::basic_stream_socket<Protocol, executor> {
+   public:
+    using base = boost::asio::basic_stream_socket<Protocol, executor>;
+    explicit socket(base s)
+        : base(std::move(s)) {}
+    [[nodiscard]] registration& registered() { return this->impl_.get_implementation().reactor_data_; }
+  };
+
+  /// Call stop() before the socket closes.
+  read_watch(loop& owner, int descriptor, registration& r);
+  read_watch(const read_watch&) = delete;
+  read_watch& operator=(const read_watch&) = delete;
+  ~read_watch() { stop(); }
+
+  /// Begins to watch. The first wait does that too.
+  void start();
+  /// Aborts the waiting coroutine, and all later ones.
+  void stop();
+  /// Continues the coroutine when a read will not block.
+  void wait(waiting_task t);
+  /// A read has left neither data nor an end in the socket.
+  void emptied();
+  /// Whether the socket has reported an error, the end of both directions, or urgent data. A waiting coroutine
+  /// continues only after this is known.
+  [[nodiscard]] bool has_failed() const;
+
+ private:
+  class state;
+  std::shared_ptr<state> state_; ///< Asio returns its operations after the socket has closed
+};
+
+} // namespace quorumd::coro
