@@ -82,11 +82,7 @@ void timers::complete(sleepers::iterator sleeper, boost::system::error_code why)
 
 /// Resumes a sleeping coroutine, and measures how late it is.
 void timers::wake(waiting_task& w, time_point deadline, boost::system::error_code why) {
-  if (!why) {
-    const duration late = now() - deadline;
-    lag_.record(late);
-    recent_lag_ += (late - recent_lag_) / 16;
-  }
+  if (!why) lag_.record(now() - deadline);
   w(why);
 }
 

@@ -63,8 +63,6 @@ class timers {
 
   /// How late sleeping coroutines continued, in nanoseconds. They are late if the loop had other work or stood still.
   [[nodiscard]] const metrics::histogram& lag() const { return lag_; }
-  /// Moving average of the most recent delays.
-  [[nodiscard]] duration recent_lag() const { return recent_lag_; }
 
   // --- for the driver of the loop ---
   void set_driver(driver* d) { driver_ = d; }
@@ -84,7 +82,6 @@ class timers {
   run_queue& ready_;
   driver* driver_ = nullptr;
   metrics::histogram lag_;
-  duration recent_lag_{};
   std::uint64_t next_number_ = 0;
   sleepers sleepers_;
   std::vector<sleepers::node_type> spare_; // kept for reuse, so that a sleep allocates nothing after warm-up

@@ -162,7 +162,6 @@ TEST_CASE("a loop measures its lag") {
   m.drain();
   CHECK(m.loop.timers().lag().count() == 2);
   CHECK(m.loop.timers().lag().max() == std::uint64_t(std::chrono::nanoseconds(7ms).count()));
-  CHECK(m.loop.timers().recent_lag() == coro::duration(7ms) / 16);
   m.on_loop([&] { g.cancel(); });
   CHECK(m.loop.timers().lag().count() == 2);
 }

@@ -45,7 +45,7 @@ quorumd_test(sim_members
 quorumd_test(sim_rights SOURCES rights_by_state_test.cpp USES quorumd_sim_cluster UNSANITIZED)
 
 quorumd_test(sim_steady
-  SOURCES steady_test.cpp group_commit_test.cpp sleep_test.cpp held_up_test.cpp slow_disks_test.cpp
+  SOURCES steady_test.cpp sleep_test.cpp held_up_test.cpp slow_disks_test.cpp
   USES quorumd_sim_cluster
   TIMEOUT 300)
 # Four times an hour of five nodes is too slow under a sanitizer, and so is shrinking, which needs many processes.

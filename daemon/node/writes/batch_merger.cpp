@@ -5,7 +5,7 @@
 namespace quorumd::node {
 
 bool batch_merger::waits() const {
-  return rest_ == 0 && crowd_ >= crowd_least && crowd_ <= crowd_most;
+  return rest_ == 0 && crowd_ >= crowd_least;
 }
 
 void batch_merger::look(coro::time_point now, std::size_t waiting, std::uint64_t under_way) {

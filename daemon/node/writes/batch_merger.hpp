@@ -9,7 +9,7 @@
 
 namespace quorumd::node {
 
-/// Merges the batches of a few dozen clients that each write again as soon as they have their answer. Left alone, they
+/// Merges the batches of clients that each write again as soon as they have their answer. Left alone, they
 /// split into several small batches. Each costs every member a sync, and waits for the sync before it. So the first
 /// writes wait briefly until as many have come as were under way lately.
 ///
@@ -17,8 +17,8 @@ namespace quorumd::node {
 /// Belongs to the group's loop.
 class batch_merger {
  public:
-  static constexpr std::uint64_t crowd_least = 4;  ///< writes under way at a time; fewer never wait
-  static constexpr std::uint64_t crowd_most = 128; ///< above it, merging gained little
+  /// Writes under way at a time. Fewer often meet by chance, so a wait would delay steady loads.
+  static constexpr std::uint64_t crowd_least = 4;
   static constexpr coro::duration wait_max = std::chrono::microseconds(1500);
   static constexpr std::uint32_t rest_max = 256; ///< batches between two waits in vain
 

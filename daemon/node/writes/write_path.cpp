@@ -46,11 +46,9 @@ std::uint64_t write_path::uncommitted_entries() const {
   return seams_.core.last_index().value() - seams_.core.commit().value();
 }
 
-/// Until when a leader's requests wait for the entries that are on their way.
+/// Until when a leader's requests wait for further ones.
 coro::time_point write_path::gathers_until() const {
-  if (!leads()) return {};
-  return std::max(commits_.until(waiting_.size(), uncommitted_entries(), seams_.loop.timers().recent_lag()),
-                  merger_.until(waiting_.size()));
+  return leads() ? merger_.until(waiting_.size()) : coro::time_point();
 }
 
 /// Whether there were any.
@@ -159,7 +157,6 @@ void write_path::propose() {
   }
   const auto placed = seams_.core.propose(commands_);
   if (placed) {
-    commits_.proposed(seams_.loop.now(), uncommitted_entries());
     merger_.proposed(batch_.size(), uncommitted_entries());
     rhythm_.proposed(seams_.loop.now());
     seams_.stages.proposed(placed->first, batch_);

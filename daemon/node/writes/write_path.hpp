@@ -15,7 +15,6 @@
 #include "daemon/node/writes/batch_merger.hpp"
 #include "daemon/node/writes/batch_rhythm.hpp"
 #include "daemon/node/writes/forwarder.hpp"
-#include "daemon/node/writes/group_commit.hpp"
 #include "wire/peer_sender.hpp"
 
 #include <cstddef>
@@ -128,14 +127,13 @@ class write_path final : public request_queue {
   std::vector<write_request> batch_;  ///< proposed at the end of this turn
   command_bytes batch_bytes_;
   std::vector<proposal> commands_; ///< the batch's
-  group_commit commits_;
   batch_merger merger_;
   batch_rhythm rhythm_;
   std::deque<proposed_batch> proposed_; ///< as leader, and not applied yet
   command_bytes proposed_bytes_;
   coro::time_point notices_due_ = coro::time_point::max(); ///< the core holds them back until then; max: it does not
   bool refused_ = false;                                   ///< the core takes none now
-  bool gathering_ = false; ///< in this turn nothing is taken: see group_commit and batch_merger
+  bool gathering_ = false; ///< in this turn nothing is taken: see batch_merger
 };
 
 } // namespace quorumd::node

@@ -16,7 +16,7 @@ quorumd_test(node
           timing/lateness_history_test.cpp timing/patience_controller_test.cpp timing/timing_estimator_test.cpp
           timing/timing_service_test.cpp administration/member_traits_test.cpp
           administration/feature_levels_test.cpp upkeep/upkeep_test.cpp
-          writes/batch_merger_test.cpp writes/forward_table_test.cpp writes/forwarder_test.cpp writes/group_commit_test.cpp
+          writes/batch_merger_test.cpp writes/forward_table_test.cpp writes/forwarder_test.cpp
           writes/reply_estimate_test.cpp writes/write_path_test.cpp writes/forward_replies_test.cpp
   USES quorumd_node quorumd_memory_files
   TIMEOUT 300)

@@ -40,9 +40,9 @@ TEST_CASE("batch merger: a slow disk or line does not make the wait longer than 
   CHECK(merging_leader(16, 80ms).wait_of(1) == batch_merger::wait_max);
 }
 
-TEST_CASE("batch merger: few clients and large crowds never wait") {
+TEST_CASE("batch merger: few clients never wait") {
   CHECK(merging_leader(batch_merger::crowd_least - 1, 200us).wait_of(1) == 0us);
-  CHECK(merging_leader(batch_merger::crowd_most + 1, 200us).wait_of(1) == 0us);
+  CHECK(merging_leader(batch_merger::crowd_least, 200us).wait_of(1) != 0us);
 }
 
 // Otherwise twelve of sixteen clients would fill each batch, and four would always wait for the next one.
