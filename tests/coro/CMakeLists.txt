@@ -4,7 +4,7 @@ quorumd_test(coro
   USES quorumd_metrics quorumd_coro TIMEOUT 60)
 # These tests use real threads and sockets, for ThreadSanitizer.
 quorumd_test(coro/pool
-  SOURCES loop_test.cpp mailbox_test.cpp worker_test.cpp stream_test.cpp dial_test.cpp lookups_test.cpp
+  SOURCES loop_test.cpp mailbox_test.cpp worker_test.cpp stream_test.cpp read_watch_test.cpp dial_test.cpp lookups_test.cpp
   USES quorumd_metrics quorumd_coro LABELS pool TIMEOUT 60)
 # Counts calls of malloc, which sanitizers replace.
 quorumd_test(coro/allocation SOURCES allocation_test.cpp USES quorumd_metrics quorumd_coro LABELS pool TIMEOUT 60 UNSANITIZED)
