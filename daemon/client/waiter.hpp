@@ -27,7 +27,7 @@ class client_waiter {
       fired_ = true;
       return;
     }
-    handler h = std::move(*waiting_);
+    coro::waiting_task h = std::move(*waiting_);
     waiting_.reset();
     h(boost::system::error_code{});
   }
@@ -39,13 +39,11 @@ class client_waiter {
   /// Returns after fire(). One waiter at a time. Throws operation_aborted if cancelled.
   [[nodiscard]] coro::task<void> wait(coro::loop& l) {
     return boost::asio::async_initiate<const coro::use_task_t, void(boost::system::error_code)>(
-        [this, &l](handler h) { begin(std::move(h), l); }, coro::use_task);
+        [this, &l](coro::waiting_task h) { begin(std::move(h), l); }, coro::use_task);
   }
 
  private:
-  using handler = boost::asio::async_result<coro::use_task_t, void(boost::system::error_code)>::handler_type;
-
-  void begin(handler h, coro::loop& l) {
+  void begin(coro::waiting_task h, coro::loop& l) {
     auto slot = boost::asio::get_associated_cancellation_slot(h);
     if (slot.is_connected())
       slot.assign([this, &l](boost::asio::cancellation_type) { complete(l, boost::asio::error::operation_aborted); });
@@ -55,12 +53,12 @@ class client_waiter {
 
   void complete(coro::loop& l, boost::system::error_code why) {
     if (!waiting_) return;
-    handler h = std::move(*waiting_);
+    coro::waiting_task h = std::move(*waiting_);
     waiting_.reset();
     boost::asio::post(l.get_executor(), [w = std::move(h), why]() mutable { w(why); });
   }
 
-  std::optional<handler> waiting_;
+  std::optional<coro::waiting_task> waiting_;
   bool fired_ = false;
 };
 
