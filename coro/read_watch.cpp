@@ -56,7 +56,8 @@ class read_watch::state : public std::enable_shared_from_this<state> {
   /// An operation that only reports a change.
   struct notice : boost::asio::detail::reactor_op {
     explicit notice(int queue)
-        : reactor_op({}, [](reactor_op*) { return done_and_exhausted; }, &complete)
+        : reactor_op(
+              {}, [](reactor_op*) { return done_and_exhausted; }, &complete)
         , kind(queue) {}
 
     /// Without a scheduler, the loop is being destroyed.

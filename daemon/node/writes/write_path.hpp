@@ -133,7 +133,7 @@ class write_path final : public request_queue {
   command_bytes proposed_bytes_;
   coro::time_point notices_due_ = coro::time_point::max(); ///< the core holds them back until then; max: it does not
   bool refused_ = false;                                   ///< the core takes none now
-  bool gathering_ = false; ///< in this turn nothing is taken: see batch_merger
+  bool gathering_ = false;                                 ///< in this turn nothing is taken: see batch_merger
 };
 
 } // namespace quorumd::node
