@@ -2,6 +2,7 @@
 
 #include "coro/event.hpp"
 #include "coro/read_watch.hpp"
+#include "coro/receive.hpp"
 
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/basic_socket_acceptor.hpp>
@@ -21,7 +22,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstring>
 #include <utility>
 
 namespace quorumd::coro {
@@ -61,10 +61,10 @@ void tune(boost::asio::basic_stream_socket<tcp, executor>& s) {
   const std::pair<int, int> options[] = {{TCP_KEEPIDLE, idle_seconds},
                                          {TCP_KEEPINTVL, probe_seconds},
                                          {TCP_KEEPCNT, probes},
-                                         {TCP_USER_TIMEOUT, untaken_ms},
-                                         {TCP_INQ, 1}}; // see receive()
+                                         {TCP_USER_TIMEOUT, untaken_ms}};
   for (const auto& [name, value] : options)
     ::setsockopt(s.native_handle(), IPPROTO_TCP, name, &value, sizeof value); // as above, errors are ignored
+  count_rest(s.native_handle());
 }
 void tune(boost::asio::basic_stream_socket<local, executor>&) {}
 
@@ -79,29 +79,6 @@ std::string name_of(const boost::asio::basic_stream_socket<tcp, executor>& s) {
 }
 std::string name_of(const boost::asio::basic_stream_socket<local, executor>&) {
   return "a local socket";
-}
-
-struct received {
-  std::size_t bytes;
-  bool is_all; ///< the kernel says that neither data nor an end is left
-};
-
-/// Only TCP gets room for notes. On a local socket, the other end could pass file descriptors in it.
-result<received> receive(int descriptor, std::span<std::byte> into, bool with_notes) {
-  iovec room{.iov_base = into.data(), .iov_len = into.size()};
-  alignas(cmsghdr) std::byte notes[CMSG_SPACE(sizeof(int))];
-  msghdr m{};
-  m.msg_iov = &room;
-  m.msg_iovlen = 1;
-  m.msg_control = notes;
-  m.msg_controllen = with_notes ? sizeof notes : 0;
-  const ssize_t n = ::recvmsg(descriptor, &m, MSG_DONTWAIT);
-  if (n < 0) return error_code(errno, boost::system::system_category());
-  if (n == 0) return boost::asio::error::make_error_code(boost::asio::error::eof);
-  int left = 1;
-  if (const cmsghdr* c = CMSG_FIRSTHDR(&m); c != nullptr && c->cmsg_level == IPPROTO_TCP && c->cmsg_type == TCP_CM_INQ)
-    std::memcpy(&left, CMSG_DATA(c), sizeof left);
-  return received{.bytes = static_cast<std::size_t>(n), .is_all = left == 0};
 }
 
 template <class Protocol>
@@ -172,9 +149,10 @@ class asio_stream final : public stream {
 
   /// After a reset, the kernel still returns the data that it received before. The reactor reports the error before
   /// that data, so a coroutine that awaits readable() reads none of it. This needs no extra system call for each read.
+  /// A reset may also have come while the connection waited to be accepted.
   void heed_abort() override {
     heeds_abort_ = is_tcp; // a local socket also reports an error after a normal close by the other end
-    watch_.start();
+    watch_.look();
   }
 
   void limit_unsent(std::size_t bytes) override {
@@ -402,6 +380,7 @@ result<std::unique_ptr<acceptor>> asio_network::listen(loop& owner, endpoint at)
     remove_stale_socket(owner, path);
     return listen_local(owner, path);
   }
+  try_counts_of_rest();
   if (at.host == "*") {
     auto both = listen_at<tcp>(owner, {tcp::v6(), at.port}, true);
     const bool lacks_v6 = !both && (both.error() == boost::asio::error::address_family_not_supported ||

@@ -24,9 +24,10 @@ class read_watch::state : public std::enable_shared_from_this<state> {
       , descriptor_(descriptor)
       , registration_(r) {}
 
-  void start() {
-    if (is_stopped_ || std::exchange(is_started_, true)) return;
-    for (notice* n : {&failure_, &first_, &second_}) queue(*n);
+  void look() {
+    if (is_stopped_) return;
+    start();
+    (void)is_readable();
   }
 
   void stop() {
@@ -71,6 +72,11 @@ class read_watch::state : public std::enable_shared_from_this<state> {
     const int kind;
     std::shared_ptr<state> queued_by;
   };
+
+  void start() {
+    if (std::exchange(is_started_, true)) return;
+    for (notice* n : {&failure_, &first_, &second_}) queue(*n);
+  }
 
   /// A queued notice does not count as work, so an open socket does not keep its loop from ending.
   void queue(notice& n) {
@@ -126,8 +132,8 @@ class read_watch::state : public std::enable_shared_from_this<state> {
 read_watch::read_watch(loop& owner, int descriptor, registration& r)
     : state_(std::make_shared<state>(owner, descriptor, r)) {}
 
-void read_watch::start() {
-  state_->start();
+void read_watch::look() {
+  state_->look();
 }
 
 void read_watch::stop() {

@@ -33,8 +33,8 @@ class read_watch {
   read_watch& operator=(const read_watch&) = delete;
   ~read_watch() { stop(); }
 
-  /// Begins to watch. The first wait does that too.
-  void start();
+  /// Begins to watch, as the first wait does, and asks the kernel at once whether the socket has failed.
+  void look();
   /// Aborts the waiting coroutine, and all later ones.
   void stop();
   /// Continues the coroutine when a read will not block.

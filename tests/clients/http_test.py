@@ -4,6 +4,9 @@ import base64
 import json
 import os
 import shutil
+import signal
+import socket
+import struct
 import subprocess
 import time
 import unittest
@@ -39,6 +42,24 @@ class Http(ClusterTest):
                       check=False)
         self.assertEqual(watched.returncode, 28)  # the watch would continue
         self.assertEqual(len(watched.stdout.splitlines()), 2)
+
+    def test_a_frozen_node_drops_a_put_whose_connection_was_reset(self):
+        body = json.dumps({"key": b64("given up"), "value": b64("1")})
+        request = f"POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode()
+        node, address = self.cluster.processes[0], (self.cluster.ip, self.cluster.port(0))
+        accepted = socket.create_connection(address)
+        self.post("/v3/kv/range", {"key": b64("given up")})  # the node accepts in order
+        node.send_signal(signal.SIGSTOP)
+        try:
+            os.waitid(os.P_PID, node.pid, os.WSTOPPED)
+            for connection in (accepted, socket.create_connection(address)):
+                connection.sendall(request)
+                connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+                connection.close()
+        finally:
+            node.send_signal(signal.SIGCONT)
+        self.assertIn("header", self.post("/v3/kv/put", {"key": b64("later"), "value": b64("1")}))
+        self.assertNotIn("kvs", self.post("/v3/kv/range", {"key": b64("given up")}))
 
     def test_profiles_are_off(self):
         said = run(["curl", "-s", "-w", "%{http_code}", self.url("/debug/pprof/profile?seconds=1")]).stdout

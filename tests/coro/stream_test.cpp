@@ -192,6 +192,17 @@ task<void> abort_before_a_read(loop* l, std::string path) {
   }
 }
 
+task<void> abort_before_heeding(loop* l) {
+  stream_ptr a;
+  stream_ptr b;
+  co_await connect_pair(l, "", &a, &b);
+  CHECK(a->write_some(bytes("late")).value() == 4);
+  a->abort();
+  b->heed_abort();
+  std::byte room[16];
+  CHECK(b->read_some(room).error() == errors::connection_reset);
+}
+
 task<void> describe(loop* l, std::string path) {
   stream_ptr a;
   stream_ptr b;
@@ -274,6 +285,7 @@ TEST_CASE("aborting a stream") {
   running_loop l("loop");
   l.run(abort_before_a_read(&l.get(), ""));
   l.run(abort_before_a_read(&l.get(), d.file("s")));
+  l.run(abort_before_heeding(&l.get()));
 }
 
 // A stream knows the address of its other end, and for a local socket also the user and groups.
