@@ -194,7 +194,8 @@ coro::time_point write_path::due() {
   const bool less_ahead = forget_applied();
   const coro::time_point until = gathers_until();
   if (!waiting_.empty() && seams_.loop.now() < until) return std::min(until, notices_due_);
-  const bool more = may_take() && (waiting_.next() != nullptr || (less_ahead && waiting_.has_blocked()));
+  const bool may_unblock = (less_ahead || gathering_) && waiting_.has_blocked(); // a turn that gathers unblocks none
+  const bool more = may_take() && (waiting_.next() != nullptr || may_unblock);
   return more ? coro::time_point() : notices_due_;
 }
 

@@ -125,6 +125,25 @@ TEST_CASE("write path: writes wait for the clients of the last batch, and leave 
   CHECK(r.turn() == 2);
 }
 
+TEST_CASE("write path: a turn is due for a blocked lane if the wait for other clients ends within a turn") {
+  write_rig r({.bulk_ahead_bytes_max = 3000});
+  r.lead();
+  const std::string value(600, 'v');
+  for (std::uint64_t id = 1; id <= 7; ++id) {
+    r.writes.add({.to = {.sink = &r.client, .id = id},
+                  .deadline = r.time.now() + 1s,
+                  .command = kv::encode_command(r.arena, kv::put{.key = "key", .value = value}),
+                  .bulk = true});
+  }
+  REQUIRE(r.turn() == 5);
+  r.time.advance(10ms);
+  r.settle();
+  REQUIRE(r.turn() == 0);
+  r.time.advance(batch_merger::wait_max);
+  CHECK(r.writes.due() == coro::time_point());
+  CHECK(r.turn() == 2);
+}
+
 // Without that turn, followers would learn of the last commit only with the next heartbeat.
 TEST_CASE("write path: a turn is due when an expected batch has not come") {
   write_rig r;
