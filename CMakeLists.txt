@@ -12,6 +12,7 @@ option(QUORUMD_COUNT "Count the branches that a run of the simulator takes (clan
 option(QUORUMD_TESTS "Build the tests and the simulator. The program then has deliberate bugs: never ship it" OFF)
 option(QUORUMD_QUICK "Optimize less, which nearly halves the time of a build" OFF)
 option(QUORUMD_BENCH "Declare the benchmarks, also without the tests" OFF)
+set(QUORUMD_PROFILE "" CACHE STRING "record, or the file of a profile to optimize for, or empty (clang only)")
 set(QUORUMD_SANITIZE "" CACHE STRING "asan (AddressSanitizer with UndefinedBehaviorSanitizer), tsan, or empty")
 
 if(NOT CMAKE_BUILD_TYPE)

@@ -32,9 +32,20 @@ add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
 if(QUORUMD_FUZZ)
   target_compile_options(quorumd_flags INTERFACE -fsanitize=fuzzer-no-link)
 endif()
+set(linker lld)
+if(QUORUMD_PROFILE STREQUAL "record")
+  add_compile_options(-fprofile-generate)
+  add_link_options(-fprofile-generate)
+elseif(QUORUMD_PROFILE)
+  # The linker keeps one copy of each inline function, so other copies may not match their profile.
+  add_compile_options(-fprofile-use=${QUORUMD_PROFILE} -flto=thin -Wno-backend-plugin)
+  add_link_options(-flto=thin -Wl,-z,keep-text-section-prefix) # busy code stays together
+  string(REGEX MATCH "^[0-9]+" major ${CMAKE_CXX_COMPILER_VERSION})
+  set(linker lld-${major}) # an older one cannot read the compiler's objects
+endif()
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   # Keeps file offsets equal to memory addresses, because go's pprof treats an address as an offset in the file.
-  target_link_options(quorumd_flags INTERFACE -fuse-ld=lld -Wl,-z,separate-loadable-segments)
+  target_link_options(quorumd_flags INTERFACE -fuse-ld=${linker} -Wl,-z,separate-loadable-segments)
 endif()
 if(QUORUMD_SANITIZE STREQUAL "asan")
   target_compile_options(quorumd_flags INTERFACE -fsanitize=address,undefined -fno-sanitize-recover=all -O1 -g1)

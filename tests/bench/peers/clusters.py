@@ -81,7 +81,7 @@ class Cluster:
         return package_version(next(iter(self.PACKAGES)))
 
     def command(self, i, data):
-        """The command line of member `i`, whose data directory exists and is empty."""
+        """The command line of member `i`, whose data directory exists."""
         raise NotImplementedError
 
     def leads(self, i):
@@ -90,8 +90,14 @@ class Cluster:
     def start(self):
         self.folder.mkdir()
         for i in MEMBERS:
+            (self.folder / f"n{i + 1}").mkdir(mode=0o700)
+        self.restart()
+
+    def restart(self):
+        """Starts servers that have ended, with their data."""
+        self.processes = []
+        for i in MEMBERS:
             data = self.folder / f"n{i + 1}"
-            data.mkdir(mode=0o700)
             with open(self.folder / f"n{i + 1}.log", "wb") as log:
                 self.processes.append(subprocess.Popen(list(map(str, self.command(i, data))), cwd=self.folder,
                                                        stdin=subprocess.DEVNULL, stdout=log, stderr=log))
@@ -133,7 +139,7 @@ class Quorumd(Cluster):
 
     def __init__(self, build, folder, program=None):
         super().__init__(build, folder)
-        self.program = program or build / "quorumd"
+        self.program = program or os.path.abspath(os.environ.get("QUORUMD_BIN") or build / "quorumd")
 
     def command(self, i, data):
         config = self.folder / f"n{i + 1}.yaml"

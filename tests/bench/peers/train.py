@@ -1,0 +1,75 @@
+"""Loads three members of a program that records its branches. The compiler optimizes the package for that record.
+
+train.py BUILD_FOLDER
+
+Code that no load reaches is compiled for size. So this also lists, imports and restarts.
+"""
+
+import contextlib
+import json
+import pathlib
+import sys
+import tempfile
+import urllib.request
+
+import clusters
+import everyday
+from processes import Failure, output_of
+from ways import Load, LoadClient, NativeClient
+
+DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+def call_in_json(address: str, path: str, request: dict) -> dict:
+    with DIRECT.open(f"http://{address}/v3/{path}", json.dumps(request).encode(), timeout=60) as reply:
+        return json.load(reply)
+
+
+def move_keys(cluster: clusters.Cluster) -> None:
+    words = [cluster.build / "quorumd", "--endpoint", cluster.leader()]
+    keys = cluster.folder / "keys.tsv"
+    keys.write_text("".join(f"word{n:07}\tvalue {n}\n" for n in range(200_000)))
+    output_of([*words, "import", keys])
+    output_of([*words, "export", "--prefix", "word"])
+    for path in ("kv/range", "kv/deleterange"):
+        call_in_json(cluster.leader(), path, {"key": "d29yZA==", "range_end": "d29yZQ=="})  # from "word" to "wore"
+    for _ in range(100):
+        lease = call_in_json(cluster.leader(), "lease/grant", {"TTL": 60})
+        call_in_json(cluster.leader(), "kv/put", {"key": "d29yZA==", "lease": lease["ID"]})
+        for path in ("lease/keepalive", "lease/revoke"):
+            call_in_json(cluster.leader(), path, {"ID": lease["ID"]})
+
+
+def shut_down(cluster: clusters.Cluster) -> None:
+    """A process writes its record when it exits."""
+    for process in cluster.processes:
+        process.terminate()
+        if process.wait() != 0:
+            raise Failure(f"a member ended with code {process.returncode}")
+
+
+def train(build: pathlib.Path) -> None:
+    with contextlib.ExitStack() as cleanup:
+        folder = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="train.", dir=build)))
+        cluster = clusters.Quorumd(build, folder / "members", build / "quorumd")
+        subject = everyday.Subject("quorumd", cluster, everyday.Plan(keys=20_000), cleanup)
+        for load in (("reads", 3000), ("updates", 300), ("updates", 1500)):
+            subject.send(load, 5)
+        subject.clients.kill()
+        for way in (NativeClient(cluster), LoadClient(cluster, "grpc")):
+            for clients in (1, 16, 256, 1000):
+                way.measure(Load(clients), 2)
+        output_of([build / "quorumd", "--endpoint", cluster.leader(), "bench", "get", "--total", 50_000])
+        output_of([build / "tests/bench/bench_watch_fan", *cluster.leader().split(":"), 4, 25, 10, 2, 100])
+        move_keys(cluster)
+        shut_down(cluster)
+        cluster.restart()
+        cluster.leader()
+        shut_down(cluster)
+
+
+if __name__ == "__main__":
+    try:
+        train(pathlib.Path(sys.argv[1]).resolve())
+    except (Failure, OSError) as why:
+        sys.exit(f"train.py: {why}")
