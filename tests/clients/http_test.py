@@ -125,7 +125,7 @@ class Profiles(unittest.TestCase):
         if shutil.which("go"):
             said = run(["go", "tool", "pprof", "-top", f"http://{client}/debug/pprof/heap?seconds=1"],
                        env={"PPROF_TMPDIR": self.cluster.folder}).stdout
-            self.assertIn("File: quorumd", said)
+            self.assertIn(f"File: {os.path.basename(QUORUMD)}", said)
 
     def one_at_a_time(self, client):
         def begin():

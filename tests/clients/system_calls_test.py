@@ -12,7 +12,7 @@ need("strace", "setpriv")
 
 PUTS = 60
 # For one put, over all three members. A third of the puts goes to each.
-MOST = {"all": 60, "epoll_wait": 20, "sendto": 10, "timerfd_settime": 2}
+MOST = {"all": 53, "epoll_wait": 18, "epoll_ctl": 4, "sendto": 10, "timerfd_settime": 2}
 
 
 class SystemCalls(EtcdLikeTest):

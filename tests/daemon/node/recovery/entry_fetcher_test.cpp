@@ -24,6 +24,7 @@ namespace {
 const group_id in_group(1);
 constexpr const char* segment = "/wal/1.log";
 constexpr auto nobody = 1s;
+constexpr node::entry_patience brief{.nobody = nobody, .connect = 100ms, .answer = 1s};
 
 entry entry_of(std::uint64_t in_term, const std::string& payload) {
   return entry::make(in_group, term(in_term), log_index(5), entry_kind::command, std::as_bytes(std::span(payload)));
@@ -32,6 +33,7 @@ entry entry_of(std::uint64_t in_term, const std::string& payload) {
 wire::transport_options options_of(std::uint64_t id, std::uint64_t features, const std::string& other) {
   wire::transport_options o;
   o.listen = {"127.0.0.1", 0};
+  o.election_timeout = 60s; // under a sanitizer, a large entry keeps a loop silent for long
   o.self = {.cluster = cluster_id(1),
             .cluster_name = "c",
             .id = node_id(id),
@@ -100,7 +102,8 @@ struct borrower {
     REQUIRE(files.make_directory("/wal").has_value());
     files.set_contents(segment, std::move(bytes));
   }
-  storage::result<void> fetch(const std::string& other, bool third_is_away = false) {
+  storage::result<void> fetch(const std::string& other, node::entry_patience patience = brief,
+                              bool third_is_away = false) {
     coro::steady_clock clock;
     coro::asio_network network;
     coro::system_entropy entropy;
@@ -108,9 +111,9 @@ struct borrower {
     node::wanted_entries wanted{.lost = {{segment, 0, *read_entry_header(whole.encoded())}},
                                 .transport = options_of(1, wire::feature_lent_entries, other)};
     if (third_is_away) wanted.transport.self.members.push_back({node_id(3), "n3", "127.0.0.1:1"});
-    return node::fetch_entries(wanted, files, clock, network, entropy, observer,
-                               [this](const storage::lost_entry&, const std::string& name) { from = name; },
-                               {.nobody = nobody, .connect = 100ms, .answer = 1s});
+    return node::fetch_entries(
+        wanted, files, clock, network, entropy, observer,
+        [this](const storage::lost_entry&, const std::string& name) { from = name; }, patience);
   }
   [[nodiscard]] bool repaired() const { return std::ranges::equal(files.contents(segment), whole.encoded()); }
 
@@ -126,7 +129,7 @@ TEST_CASE("a lost entry is restored from a member that has it") {
   for (const std::string& payload : {std::string("the original"), std::string(entry_payload_max, 'x')}) {
     lender other(entry_of(3, payload), wire::feature_lent_entries);
     borrower b(payload);
-    const auto fetched = b.fetch(other.address());
+    const auto fetched = b.fetch(other.address(), node::entry_patience{});
     REQUIRE_MESSAGE(fetched.has_value(), fetched.error().message());
     CHECK(b.repaired());
     CHECK(b.from == "n2");
@@ -159,7 +162,7 @@ TEST_CASE("the search waits for the other members while there are too few for a 
   lender other(entry_of(4, "the original"), wire::feature_lent_entries);
   borrower b;
   const auto began = std::chrono::steady_clock::now();
-  const auto fetched = b.fetch(other.address(), true);
+  const auto fetched = b.fetch(other.address(), brief, true);
   CHECK(std::chrono::steady_clock::now() - began >= nobody);
   REQUIRE(fetched.has_error());
   CHECK(fetched.error().message().find("n2: it left") != std::string::npos);
