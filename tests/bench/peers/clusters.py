@@ -146,7 +146,7 @@ class Quorumd(Cluster):
         config.write_text(json.dumps({
             "node": {"name": f"n{i + 1}", "data_dir": str(data)},
             "cluster": {"name": "bench", "members": {f"n{j + 1}": self.peers[j] for j in MEMBERS}},
-            "listen": {"peer": self.peers[i], "client": self.addresses[i], "admin": f"{data}.sock"}}))
+            "listen": {"peer": self.peers[i], "client": self.addresses[i], "admin": f"n{i + 1}.sock"}}))  # a whole path may be too long
         return [self.program, "serve", "--config", config]
 
     def leads(self, i):

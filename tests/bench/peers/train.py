@@ -7,6 +7,7 @@ Code that no load reaches is compiled for size. So this also lists, imports and 
 
 import contextlib
 import json
+import os
 import pathlib
 import sys
 import tempfile
@@ -49,8 +50,11 @@ def shut_down(cluster: clusters.Cluster) -> None:
 
 
 def train(build: pathlib.Path) -> None:
+    for name in [name for name in os.environ if name.startswith("QUORUMD_")]:
+        del os.environ[name]  # it is meant for the user's own cluster
     with contextlib.ExitStack() as cleanup:
         folder = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="train.", dir=build)))
+        os.environ["XDG_CONFIG_HOME"] = str(folder)  # likewise client.yaml
         cluster = clusters.Quorumd(build, folder / "members", build / "quorumd")
         subject = everyday.Subject("quorumd", cluster, everyday.Plan(keys=20_000), cleanup)
         for load in (("reads", 3000), ("updates", 300), ("updates", 1500)):
