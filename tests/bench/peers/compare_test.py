@@ -36,7 +36,8 @@ class Compare(unittest.TestCase):
         words = [sys.executable, pathlib.Path(__file__).with_name("everyday.py"), sys.argv[1], "--quick",
                  f"other={sys.argv[1]}/quorumd"]
         tables = parse_tables(subprocess.run(words, stdout=subprocess.PIPE, text=True, check=True).stdout)
-        for way in ("quorumd", "other", f"etcd {real_etcd.version()}"):
+        self.assertIn(f"etcd {real_etcd.version()}", tables["everyday"].text)
+        for way in ("quorumd", "other", "etcd"):
             self.assertGreater(tables["idle"].number("CPU, ms/s", way), 0)
             for load in ("100 updates", "300 updates", "3,000 updates", "300 reads"):
                 for column in ("CPU, us", "p50, ms", "wake-ups"):

@@ -131,7 +131,8 @@ def compare(subjects: list, plan: Plan) -> None:
                 "watches all keys with their previous values. An update is a transaction that compares and puts. A "
                 "compaction follows every five seconds. Reads are linearizable. CPU, wake-ups and system calls are sums "
                 "over the members for one call, and CPU includes the kernel's threads. Each figure is the median of "
-                f"{plan.rounds} alternating rounds of {plan.seconds} s; system calls are counted in one further round.")
+                f"{plan.rounds} alternating rounds of {plan.seconds} s; system calls are counted in one further round."
+                + "".join(f" Version: etcd {s.cluster.version()}." for s in subjects if isinstance(s.cluster, clusters.Etcd)))
     print_table("idle", "An idle member", ["way", "CPU, ms/s", "wake-ups/s"], measure_idle(subjects, plan),
                 "The mean of the three members, with these keys and watches.")
 
@@ -152,8 +153,7 @@ def main() -> None:
             name, _, program = other.rpartition("=")
             named[name or program] = clusters.Quorumd(arguments.build, folder / str(number), pathlib.Path(program).resolve())
         if not arguments.without_etcd:
-            etcd = clusters.Etcd(arguments.build, folder / "etcd")
-            named[f"etcd {etcd.version()}"] = etcd
+            named["etcd"] = clusters.Etcd(arguments.build, folder / "etcd")
         subjects = [Subject(name, cluster, plan, cleanup) for name, cluster in named.items()]
         cleanup.callback(ignore_signals)
         compare(subjects, plan)

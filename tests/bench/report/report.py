@@ -17,6 +17,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 MEASURED = HERE / "measured.txt"  # the output of the last run
 PLOTS = {
+    "everyday": Plot("everyday", "CPU, us", "CPU of three members for a call, us (less is better)", "{} a second"),
     "peers-rate": Plot("peers-rate", "writes/s", "Durable writes a second (more is better)", "{} at a time", ("floor",)),
     "peers-cpu": Plot("peers-rate", "CPU us/write", "CPU of three servers for a write, us (less is better)", "{} at a time"),
     "peers-latency": Plot("peers-latency", "p99 ms", "Latency, p99, ms (less is better)", "{} writes a second"),
@@ -46,10 +47,11 @@ def machine(build):
 
 def measure(build):
     began = time.monotonic()
+    peers = output_of(sys.executable, "-B", HERE.parent / "peers/compare.py", build)  # first, because it may lack a rival
     tables = [output_of(build / "tests/bench/rpc/bench_rpc"),
               output_of(sys.executable, "-B", HERE.parent / "growth.py"),
-              output_of(sys.executable, "-B", HERE.parent / "peers/goals.py", build),
-              output_of(sys.executable, "-B", HERE.parent / "peers/compare.py", build)]
+              output_of(sys.executable, "-B", HERE.parent / "peers/limits.py", build),
+              output_of(sys.executable, "-B", HERE.parent / "peers/everyday.py", build), peers]
     return "\n".join([f"{machine(build)} The run took {(time.monotonic() - began) / 60:.0f} minutes.\n", *tables])
 
 
@@ -62,6 +64,7 @@ def fill(template, measured):
         return f"{times:.{0 if times >= 10 else 1}f}"
 
     kinds = {"machine": lambda: measured.splitlines()[0],
+             "etcd": lambda: re.search(r"etcd \d+(\.\d+)+", measured)[0],
              "table": lambda name: tables[name].text,
              "plot": lambda name: f"![{PLOTS[name].title}](images/performance/{name}.svg)",
              "cell": lambda table, column, *row: figure(tables[table].number(column, *row)),

@@ -51,8 +51,8 @@ class Report(unittest.TestCase):
         self.assert_same_rows(output_of(sys.executable, "-B", HERE.parent / "growth.py", 20_000), text_columns=1)
 
     @unittest.skipUnless(shutil.which("h2load"), "needs nghttp2-client")
-    def test_goals_prints_every_figure(self):
-        printed = output_of(sys.executable, "-B", HERE.parent / "peers/goals.py", sys.argv[1], "--quick")
+    def test_limits_prints_every_figure(self):
+        printed = output_of(sys.executable, "-B", HERE.parent / "peers/limits.py", sys.argv[1], "--quick")
         self.assert_same_rows(printed, text_columns=2)
 
 

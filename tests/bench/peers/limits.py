@@ -1,4 +1,4 @@
-"""Measures quorumd against its goals for speed, and shows where the processor time goes."""
+"""Shows what limits quorumd at full load, and where the processor time goes."""
 
 import argparse
 import collections
@@ -18,15 +18,10 @@ from ways import Floor, Load, NativeClient
 
 HISTORIES = {"256 MiB of history": None, "100,000 revisions of history": "history.keep_revisions=100000"}
 WATCHED = "10,000 watchers of one key"
-GOALS = {
-    "writes at 16 clients, % of the floor": "at least 65",
-    "writes at 64 clients, % of the floor": "at least 55",
-    "CPU for a native write at 256 clients, us": "at most 5",
-    "CPU for a gRPC put, us": "at most 7",
-    f"{WATCHED}, 2,000 puts/s: events late, p99, ms": "at most 250",
-    f"{WATCHED}, 100 puts/s: events late, p99, ms": "",
-}
-AT_16, AT_64, NATIVE_CPU, GRPC_CPU, FLOODED, WATCHED_CALMLY = GOALS
+FIGURES = ("writes at 16 clients, % of the floor", "writes at 64 clients, % of the floor",
+           "CPU for a native write at 256 clients, us", "CPU for a gRPC put, us",
+           f"{WATCHED}, 100 puts/s: events late, p99, ms")
+AT_16, AT_64, NATIVE_CPU, GRPC_CPU, EVENTS_LATE = FIGURES
 PUT = b"\0\0\0\1\6\12\1k\22\200\2" + b"v" * 256  # gRPC's prefix and a PutRequest
 THREADS = {"loop": "loops", "log": "log", "prepare": "log", "snapshot": "snapshots", "reaper": "snapshots"}
 
@@ -63,8 +58,8 @@ class Subject:
         self.native.put(cluster.leader(), Load(1000), int(900_000 * scale))  # fills the history
         wait_until_idle(cluster.pids(), patience=5)
 
-    def share(self, goal, load, floor_rate):
-        self.samples[goal].append(100 * self.native.measure(load, self.scale).rate / floor_rate)
+    def share(self, name, load, floor_rate):
+        self.samples[name].append(100 * self.native.measure(load, self.scale).rate / floor_rate)
 
     def native_cpu(self):
         """A snapshot is due every 800,000 writes or so. The mean over all rounds includes its share of them."""
@@ -89,36 +84,36 @@ class Subject:
         wait_until_idle(pids, patience=5)
         self.samples[GRPC_CPU].append((cpu_seconds(pids) - before) * 1e6 / puts)
 
-    def watchers(self, goal, rate):
+    def watchers(self, rate):
+        """Returns the p99 of the events' delay in ms, and the events a second with their costs."""
         pids, seconds = self.cluster.pids(), max(1, int(5 * self.scale))
         host, port = self.cluster.leader().split(":")
         before = cpu_seconds(pids), children_seconds()
         said = output_of([self.cluster.build / "tests/bench/bench_watch_fan", host, port, 4, 250, 10, seconds, rate])
         events, late = map(float, re.match(r"(\d+) events/s.*?p99 ([\d.]+) ms", said).groups())
-        self.samples[goal].append(late)
         used = cpu_seconds(pids) - before[0], children_seconds() - before[1]
-        self.fan = events, *(1e9 * cpu / (events * seconds) for cpu in used)
         wait_until_idle(pids)
+        return late, (events, *(1e9 * cpu / (events * seconds) for cpu in used))
 
 
 def measure(subjects, floor, rounds, scale):
     for number in range(rounds):
-        print(f"goals: round {number + 1} of {rounds}", file=sys.stderr)
-        for goal, load in ((AT_16, Load(16)), (AT_64, Load(64))):
+        print(f"limits: round {number + 1} of {rounds}", file=sys.stderr)
+        for name, load in ((AT_16, Load(16)), (AT_64, Load(64))):
             floor_rate = floor.measure(load, scale).rate
             for s in subjects:
-                s.share(goal, load, floor_rate)
+                s.share(name, load, floor_rate)
         for s in subjects:
             s.native_cpu()
     for s in subjects:
         s.grpc_cpu()
-        s.watchers(WATCHED_CALMLY, 100)
-        s.watchers(FLOODED, 2000)
+        s.samples[EVENTS_LATE].append(s.watchers(100)[0])
+        s.fan = s.watchers(2000)[1]
 
 
 def print_tables(subjects, rounds):
-    print_table("goals", "The goals", ["figure", "goal", *HISTORIES],
-                [[name, goal, *(statistics.median(s.samples[name]) for s in subjects)] for name, goal in GOALS.items()],
+    print_table("limits", "At full load", ["figure", *HISTORIES],
+                [[name, *(statistics.median(s.samples[name]) for s in subjects)] for name in FIGURES],
                 "Two clusters of three take turns with the floor, after their history has filled. The first has the "
                 f"default settings. The shares of the floor are medians of {rounds} rounds; quorumd's clients use four "
                 "connections, and the floor's use one. CPU is the sum of the three members. It is a mean over all "
@@ -139,7 +134,7 @@ def main():
     arguments = parser.parse_args()
     rounds, scale = (1, 0.02) if arguments.quick else (5, 1)
     with contextlib.ExitStack() as cleanup:
-        folder = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="goals.", dir=arguments.build)))
+        folder = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="limits.", dir=arguments.build)))
         subjects = []
         for number, setting in enumerate(HISTORIES.values()):
             cluster = clusters.Quorumd(arguments.build, folder / str(number))
@@ -154,4 +149,4 @@ if __name__ == "__main__":
     try:
         main()
     except Failure as why:
-        sys.exit(f"goals.py: {why}")
+        sys.exit(f"limits.py: {why}")
