@@ -2,6 +2,8 @@
 #include "config/values.hpp"
 #include "consensus/types/overloaded.hpp"
 
+#include <absl/strings/ascii.h>
+
 #include <algorithm>
 #include <span>
 
@@ -107,7 +109,11 @@ complaint take_name(const name_value& spec, settings& to, std::string_view text)
 template <class E>
 complaint take_choice(const choice_value<E>& spec, settings& to, std::string_view text) {
   const words all = words_of(spec);
-  const auto found = std::find(all.begin(), all.end(), text);
+  auto found = std::ranges::find(all, absl::AsciiStrToLower(std::string(text)));
+  // YAML's libraries, as in Ansible, read `off` as a boolean and write `false` or `no` back.
+  if (const auto on = parse_switch(text); on && found == all.end())
+    found = std::ranges::find(all, *on ? "true" : "false");
+  if (parse_switch(text) == false && found == all.end()) found = std::ranges::find(all, "off");
   if (found == all.end()) return unlike(spec, text);
   spec.at(to) = static_cast<E>(found - all.begin());
   return std::nullopt;

@@ -66,9 +66,9 @@ class contexts_reader {
       o[name] = n.text.starts_with("~/") ? home_ / n.text.substr(2) : folder_ / n.text;
     } else if (name != "insecure-skip-verify") {
       wrong(n, "expected the key endpoint, socket, cacert, cert, key, insecure_skip_verify, user or password");
-    } else if (n.text == "true") {
+    } else if (parse_switch(n.text) == true) {
       o[name] = "";
-    } else if (n.text != "false") {
+    } else if (!parse_switch(n.text)) {
       wrong(n, "expected true or false, got " + n.described());
     }
   }

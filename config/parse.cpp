@@ -72,6 +72,27 @@ class reader {
     out_.cluster.members.push_back({out_.node.name, own});
   }
 
+  /// A node that is told to join at its start may still have the list that began the cluster, or the image's file.
+  void let_join_win() {
+    const auto join = from_.given.find("cluster.join");
+    const auto list = from_.given.find(members_key);
+    if (join == from_.given.end() || join->second.line != 0 || !out_.cluster.joins()) return;
+    if (list == from_.given.end() || list->second.source.starts_with("--set ")) return;
+    if (out_.cluster.members.size() == 1 && out_.cluster.members.front().peer.loopback()) { // as in the example
+      const auto name = from_.given.find("cluster.name");
+      if (name != from_.given.end() && name->second.line != 0) {
+        out_.cluster.name.clear();
+        from_.given.erase(name);
+      }
+    } else if (const member* own = out_.cluster.find(out_.node.name);
+               own != nullptr && out_.listen.peer.wildcard() &&
+               from_.given.emplace("advertise.peer", list->second).second) {
+      out_.advertise.peer = own->peer;
+    }
+    out_.cluster.members.clear();
+    std::erase_if(from_.given, [](const auto& entry) { return entry.first.starts_with(members_key); });
+  }
+
   void require_all() {
     if (!readable_) return;
     for (const key_spec& key : table()) {
@@ -332,6 +353,7 @@ result<settings> parse(std::string_view text, const std::string& name, overrides
   r.read_text(text);
   r.read_variables(env);
   r.read_overrides(set);
+  r.let_join_win();
   r.require_all();
   return r.finish();
 }
@@ -342,6 +364,7 @@ result<std::vector<value_origin>> explain_text(std::string_view text, const std:
   r.read_text(text);
   r.read_variables(env);
   r.read_overrides(set);
+  r.let_join_win();
   r.require_all();
   const auto read = r.finish();
   if (read.has_error()) return read.error();
@@ -354,6 +377,7 @@ result<settings> single_node(const std::filesystem::path& data_dir, overrides se
   r.read_variables(env);
   r.take_data_dir(data_dir);
   r.read_overrides(set);
+  r.let_join_win();
   r.single_node_rest();
   return r.finish();
 }

@@ -131,6 +131,13 @@ std::optional<std::uint64_t> parse_size(std::string_view text) {
   return u == nullptr ? std::nullopt : in_smallest(*q, u->factor);
 }
 
+std::optional<bool> parse_switch(std::string_view text) {
+  const std::string word = absl::AsciiStrToLower(std::string(text));
+  if (word == "true" || word == "yes" || word == "on") return true;
+  if (word == "false" || word == "no" || word == "off") return false;
+  return std::nullopt;
+}
+
 std::string why_no_duration(std::string_view text) {
   while (const auto q = take_quantity(text)) {
     if (text.starts_with(',')) return std::string(comma_reason);

@@ -17,6 +17,8 @@ namespace quorumd::config {
 [[nodiscard]] std::optional<std::uint64_t> parse_size(std::string_view text);
 /// Reads decimal digits only.
 [[nodiscard]] std::optional<std::uint64_t> parse_count(std::string_view text);
+/// Reads `true`, `yes`, `on`, `false`, `no` or `off`, also with capitals.
+[[nodiscard]] std::optional<bool> parse_switch(std::string_view text);
 
 /// The reason why the parser above refuses the text, and the right spelling, for the end of a message. Empty if the
 /// text gives no clue.

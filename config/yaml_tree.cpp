@@ -224,7 +224,9 @@ std::optional<mistake> no_break_indent(std::string_view text, const std::string&
 } // namespace
 
 std::optional<yaml_node> read_yaml(std::string_view file, const std::string& source, std::vector<mistake>& found) {
-  const std::string text = to_utf8(file);
+  std::string text = to_utf8(file);
+  for (std::size_t i = 0; i < text.size(); ++i) // a CR alone ends a line in YAML, but not in yaml-cpp
+    if (text[i] == '\r' && text[i + 1] != '\n') text[i] = '\n';
   if (auto wrong = no_break_indent(text, source)) {
     found.push_back(std::move(*wrong));
     return std::nullopt;
@@ -242,6 +244,10 @@ std::optional<yaml_node> read_yaml(std::string_view file, const std::string& sou
   } catch (const YAML::Exception& e) {
     const bool known = !e.mark.is_null();
     const std::size_t line = known ? static_cast<std::size_t>(std::max(e.mark.line, 0)) + 1 : 1;
+    if (e.msg == YAML::ErrorMsg::BAD_FILE) { // its words for too deep a recursion
+      found.push_back({source, line, 1, "expected YAML, got lists or mappings that are nested too deeply"});
+      return std::nullopt;
+    }
     // The parser may notice a mistake only in the next line.
     for (const std::size_t number : {line, line - 1})
       if (number != 0)

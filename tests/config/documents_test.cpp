@@ -92,6 +92,36 @@ TEST_CASE("the manual contains the tables of keys and of etcd's flags") {
 
 // The configurations in docker-compose.yml, whose variables override the image's file, are valid and have the same
 // members.
+TEST_CASE("the package's file lets a node join by variables or by the command line") {
+  const std::vector<std::string> variables{"QUORUMD_NODE_NAME=n4", "QUORUMD_CLUSTER_JOIN=10.0.0.1:2379"};
+  const std::vector<std::string> words{"node.name=n4", "cluster.join=10.0.0.1:2379"};
+  for (const auto& read : {parse(example_yaml(), "q.yaml", {}, variables), parse(example_yaml(), "q.yaml", words)}) {
+    if (read.has_error()) FAIL(read.error().text());
+    CHECK(read->cluster.members.empty());
+    CHECK(read->cluster.name.empty());
+  }
+}
+
+TEST_CASE("the example is read alike as Ansible writes it, and with other line ends") {
+  const auto changed = [](std::string_view from, std::string_view to) {
+    std::string text = example_yaml();
+    REQUIRE(text.find(from) != std::string::npos);
+    for (std::size_t at = 0; (at = text.find(from, at)) != std::string::npos; at += to.size())
+      text.replace(at, from.size(), to);
+    const auto read = parse(text, "q.yaml");
+    if (read.has_error()) FAIL(read.error().text());
+    return *read;
+  };
+  const settings usual = changed("\n", "\n");
+  for (const char* end : {"\r", "\r\n"}) CHECK(changed("\n", end) == usual);
+  for (const char* no : {": False\n", ": FALSE\n", ": no\n", ": Off\n"}) {
+    CHECK(changed(": false\n", no) == usual);
+    CHECK(changed(": off\n", no) == usual);
+  }
+  for (const char* yes : {"pprof: True", "pprof: yes"}) CHECK(changed("pprof: false", yes).http.pprof);
+  CHECK(parse(std::string(100'000, '['), "q.yaml").error().text().find("nested too deeply") != std::string::npos);
+}
+
 TEST_CASE("the compose file's members are valid and consistent") {
   std::string image_file = example_yaml();
   const std::string loopback = "client: 127.0.0.1:2379";
@@ -113,7 +143,13 @@ TEST_CASE("the compose file's members are valid and consistent") {
     const auto read = parse(image_file, "quorumd.yaml", {}, env);
     if (read.has_error()) FAIL(read.error().text());
     CHECK(read->node.name == name);
-    CHECK(read->advertise.client == address{name, 2379});
+    CHECK(service["ports"][0].as<std::string>() == read->advertise.client.text() + ":2379");
+    env.emplace_back("QUORUMD_CLUSTER_JOIN=n9:2379"); // after the loss of its volume
+    const auto joining = parse(image_file, "quorumd.yaml", {}, env);
+    if (joining.has_error()) FAIL(joining.error().text());
+    CHECK(joining->cluster.members.empty());
+    CHECK(joining->cluster.name == "compose");
+    CHECK(joining->advertise.peer == address{name, 2380});
     CHECK(read->listen.peer.wildcard());
     members.push_back(*read);
     CHECK(read->cluster == members.front().cluster);
