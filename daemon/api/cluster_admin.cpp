@@ -28,8 +28,8 @@ void cluster_admin::change_members(const client::member_change& c, at_follower h
     keyspace_.cluster().change_here(c, by_, deadline, std::move(done));
 }
 
-node::member_answer cluster_admin::join(const client::join_request& r) const {
-  return keyspace_.cluster().join(r);
+void cluster_admin::join(const client::join_request& r, coro::time_point deadline, node::member_receiver done) const {
+  keyspace_.cluster().join_at_leader(r, deadline, std::move(done));
 }
 
 cluster_admin::invited cluster_admin::invite(invitations& all, const client::invitation_request& r) const {
@@ -47,9 +47,14 @@ std::string_view cluster_admin::leader_address() const {
   return keyspace_.cluster().leader_address();
 }
 
-void cluster_admin::transfer_leadership(const client::leader_transfer& t, coro::time_point deadline,
+void cluster_admin::transfer_leadership(const client::leader_transfer& t, at_follower how, coro::time_point deadline,
                                         node::member_receiver done) const {
-  keyspace_.cluster().transfer_leadership(t, by_, deadline, std::move(done));
+  keyspace_.cluster().transfer_leadership(t, how, by_, deadline, std::move(done));
+}
+
+void cluster_admin::ask_member(const client::member_question& q, coro::time_point deadline,
+                               node::relayed_receiver done) const {
+  keyspace_.cluster().ask_member(q, deadline, std::move(done));
 }
 
 client::status_row cluster_admin::own_status() const {
@@ -94,7 +99,7 @@ std::optional<cluster_admin::state_hashes> cluster_admin::hashes() const {
 }
 
 client::watchers_reply cluster_admin::watchers(std::string_view key) const {
-  return {.ranges = keyspace_.watching().hub().watching(key, client::watchers_named_max)};
+  return {.ranges = keyspace_.watchers_of(key, client::watchers_named_max)};
 }
 
 void cluster_admin::read_snapshot(const client::snapshot_request& r, node::snapshot_format f,

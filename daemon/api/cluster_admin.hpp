@@ -31,8 +31,7 @@ class cluster_admin {
     revision current;
     revision compacted;
   };
-  /// A follower passes a change of the members to the leader, or refuses it.
-  enum class at_follower : std::uint8_t { forward, refuse };
+  using at_follower = node::at_follower;
   enum class invited : std::uint8_t { kept, at_witness, too_many };
 
   cluster_admin(node::keyspace& space, node::credentials_ref by)
@@ -46,14 +45,15 @@ class cluster_admin {
   [[nodiscard]] std::optional<client::member_row> member(node_id id) const;
   void change_members(const client::member_change& c, at_follower how, coro::time_point deadline,
                       node::member_receiver done) const;
-  [[nodiscard]] node::member_answer join(const client::join_request& r) const;
+  void join(const client::join_request& r, coro::time_point deadline, node::member_receiver done) const;
   [[nodiscard]] invited invite(invitations& all, const client::invitation_request& r) const;
 
   [[nodiscard]] bool is_leader() const;
   /// The leader's client address. Empty if this member leads, or the address is unknown.
   [[nodiscard]] std::string_view leader_address() const;
-  void transfer_leadership(const client::leader_transfer& t, coro::time_point deadline,
+  void transfer_leadership(const client::leader_transfer& t, at_follower how, coro::time_point deadline,
                            node::member_receiver done) const;
+  void ask_member(const client::member_question& q, coro::time_point deadline, node::relayed_receiver done) const;
 
   /// A status has hashes only if the caller may see them.
   [[nodiscard]] client::status_row own_status() const;

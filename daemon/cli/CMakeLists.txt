@@ -3,7 +3,8 @@ find_package(absl REQUIRED)
 # The page of `quorumd console` is embedded into the program.
 set(page_source ${CMAKE_CURRENT_BINARY_DIR}/console/page_files.cpp)
 set(page ${CMAKE_CURRENT_SOURCE_DIR}/console/page)
-set(page_files index.html icon.svg console.css main.js dom.js cluster.js charts.js keys.js tree.js details.js values.js editor.js)
+set(page_files index.html icon.svg console.css main.js dom.js cluster.js charts.js keys.js tree.js details.js values.js editor.js
+  route.js difference.js lists.js)
 list(TRANSFORM page_files PREPEND ${page}/ OUTPUT_VARIABLE page_paths)
 add_custom_command(OUTPUT ${page_source} VERBATIM
   COMMAND ${CMAKE_COMMAND} -D "files=${page_files}" -D folder=${page} -D to=${page_source} -P ${CMAKE_CURRENT_SOURCE_DIR}/console/embed.cmake
@@ -13,13 +14,13 @@ set_source_files_properties(${page_source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION
 
 quorumd_library(cli
   SOURCES accounts/account_calls.cpp accounts/auth.cpp accounts/role.cpp accounts/user.cpp
-          framework/args.cpp framework/command_context.cpp framework/command_error.cpp framework/commands.cpp framework/completion.cpp framework/escapes.cpp framework/help.cpp framework/json_output.cpp framework/manual.cpp framework/new_file.cpp framework/other_words.cpp framework/password_input.cpp framework/progress_bar.cpp framework/run_other.cpp framework/screen.cpp framework/target.cpp framework/terminal.cpp framework/version.cpp
+          framework/args.cpp framework/command_context.cpp framework/command_error.cpp framework/commands.cpp framework/completion.cpp framework/escapes.cpp framework/help.cpp framework/json_output.cpp framework/manual.cpp framework/new_file.cpp framework/other_words.cpp framework/password_input.cpp framework/permission_text.cpp framework/progress_bar.cpp framework/run_other.cpp framework/screen.cpp framework/target.cpp framework/terminal.cpp framework/version.cpp
           framework/actions.cpp framework/answers.cpp framework/ca_folder.cpp framework/node_metrics.cpp framework/node_settings.cpp framework/snapshot_text.cpp framework/status_notes.cpp
           keys/claim.cpp keys/compact.cpp keys/csv_records.cpp keys/del.cpp keys/export.cpp keys/get.cpp keys/import.cpp keys/key_range.cpp keys/kv_output.cpp keys/lease.cpp keys/lease_name.cpp keys/lock.cpp keys/pair_doubts.cpp keys/pair_lines.cpp keys/put.cpp keys/range_pages.cpp keys/sorted_keys.cpp keys/txn.cpp keys/txn_text.cpp keys/watch.cpp
-          cluster/alarm.cpp cluster/dated_backups.cpp cluster/hash.cpp cluster/health.cpp cluster/leader.cpp cluster/member.cpp cluster/member_order.cpp cluster/member_table.cpp cluster/settings.cpp cluster/snapshot_commands.cpp cluster/snapshot_save.cpp cluster/status_command.cpp cluster/verify.cpp cluster/voters_after.cpp
+          cluster/alarm.cpp cluster/dated_backups.cpp cluster/hash.cpp cluster/health.cpp cluster/joiner.cpp cluster/leader.cpp cluster/member.cpp cluster/member_order.cpp cluster/member_table.cpp cluster/settings.cpp cluster/snapshot_commands.cpp cluster/snapshot_save.cpp cluster/status_command.cpp cluster/verify.cpp cluster/voters_after.cpp
           measuring/bench.cpp measuring/bench_report.cpp measuring/latency.cpp measuring/latency_table.cpp measuring/profile.cpp measuring/timing.cpp measuring/timing_table.cpp measuring/top.cpp measuring/top_frame.cpp
           local/check_config.cpp local/init.cpp local/inspect_command.cpp local/member_files.cpp local/recover.cpp local/self_signed.cpp local/serve.cpp local/srv_discovery.cpp
-          console/cluster_view.cpp console/console.cpp console/console_service.cpp console/gate.cpp console/http_server.cpp console/key_details.cpp console/key_tree_view.cpp console/troubles.cpp console/url_text.cpp ${page_source}
+          console/cluster_view.cpp console/console.cpp console/console_service.cpp console/gate.cpp console/http_server.cpp console/key_details.cpp console/key_tree_view.cpp console/list_views.cpp framework/troubles.cpp console/url_text.cpp ${page_source}
           framework/named_context.cpp framework/tls_target.cpp local/cert.cpp cluster/invite.cpp local/reload.cpp
           keys/mirror_command.cpp local/etcd.cpp local/etcd_data_dir.cpp local/etcd_heritage.cpp local/etcd_member_folder.cpp local/etcd_pairing.cpp
   USES quorumd_types quorumd_metrics quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire quorumd_tls quorumd_config quorumd_etcd_files quorumd_node_recovery quorumd_mirror quorumd_telemetry quorumd_server quorumd_version

@@ -51,6 +51,11 @@ bool may_change(const client_body& body) {
   return t == nullptr || !kv::only_reads(*t);
 }
 
+/// The token has ended, or authentication was off at the last log-in.
+bool needs_log_in(kv::errc code) {
+  return code == kv::errc::token_unknown || code == kv::errc::user_needed;
+}
+
 std::string describe(const client_error& e) {
   std::string out = e.code == request_errc::store ? "" : std::string(name_of(e.code));
   const std::string detail = !e.text.empty()                 ? std::string(e.text)
@@ -143,6 +148,10 @@ coro::task<call_result> client::call(client_body body, coro::time_point deadline
       redirects_ = 0;
       co_return client_answer{std::move(*c->reply), std::move(c->bytes)};
     }
+    const kv::errc said = v.error.store().code();
+    if (said == kv::errc::answer_not_kept) co_return std::move(v.error); // the outcome is known after all
+    if (std::holds_alternative<watch_request>(body) && v.error.code() == request_errc::refused)
+      v.again = options_.endpoints.size() > 1; // a witness
     // A later attempt without an answer must not hide an earlier reason. An unknown outcome of an earlier attempt stays
     // unknown.
     const bool unknown = v.error.code() == request_errc::unknown;
@@ -155,7 +164,7 @@ coro::task<call_result> client::call(client_body body, coro::time_point deadline
       else if (v.again && e.code != request_errc::overloaded)
         move_on();
     }
-    if (v.error.store().code() == kv::errc::token_unknown && v.again) log_in_again();
+    if (needs_log_in(said) && v.again) log_in_again();
     if (!v.again) co_return std::move(v.error);
     co_await back_off(attempt, deadline);
     if (loop_.now() >= deadline || until(deadline, loop_.now()) < least) co_return std::move(v.error);
@@ -186,7 +195,7 @@ client::verdict client::judge(client_call& c) const {
   case call_end::replied: {
     const auto* e = std::get_if<client_error>(&c.reply->body);
     if (e == nullptr) return {.succeeded = true};
-    const bool logged_out = e->code == request_errc::store && e->store.code() == kv::errc::token_unknown;
+    const bool logged_out = e->code == request_errc::store && needs_log_in(e->store.code());
     const bool again = worth_retrying(e->code) || (e->code == request_errc::unknown && !c.once) ||
                        (logged_out && !options_.user.empty());
     return {.again = again, .error = call_error(e->code, endpoint_name_, describe(*e), e->store)};
@@ -212,7 +221,7 @@ client::verdict client::judge(client_call& c) const {
   case call_end::stopped:
     return {.error = call_error(request_errc::none, endpoint_name_, "the client was stopped")};
   default:
-    return {.error = call_error(request_errc::none, "", last_failure_)};
+    return {.error = call_error(request_errc::none, "", last_failure_, log_in_error_)};
   }
 }
 

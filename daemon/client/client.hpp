@@ -70,6 +70,11 @@ class call_error {
   [[nodiscard]] const std::string& message() const { return message_; }
   /// The store's error, if the code is `store`.
   [[nodiscard]] const kv::error& store() const { return store_; }
+  /// Whether the cluster has refused the user's password. The code is then `none`.
+  [[nodiscard]] bool refuses_log_in() const { return is_refused_log_in(store_); }
+  [[nodiscard]] static bool is_refused_log_in(const kv::error& e) {
+    return e.code() == kv::errc::log_in_failed || e.code() == kv::errc::password_not_set;
+  }
 
  private:
   request_errc code_ = request_errc::none;
@@ -140,6 +145,8 @@ class client {
 
   /// The endpoint of the current or last connection; empty before the first.
   [[nodiscard]] const std::string& endpoint() const { return endpoint_name_; }
+  /// Whether that endpoint is a Unix socket.
+  [[nodiscard]] bool uses_socket() const { return !current_.socket_path.empty(); }
   /// The server's name from its hello; empty before the first.
   [[nodiscard]] const std::string& node_name() const { return node_name_; }
   [[nodiscard]] const client_counters& counters() const { return counters_; }
@@ -213,7 +220,8 @@ class client {
   std::uint64_t written_bytes_ = 0;
   std::size_t in_flight_ = 0;
   bool given_up_ = false;     ///< a request was sent whose reply nobody waits for any more
-  coro::time_point heard_at_; ///< when bytes last arrived or were written
+  coro::time_point heard_at_; ///< when bytes last arrived, or were written while the server owed no answer
+  bool owes_answer_ = false;  ///< a whole request was written since bytes last arrived
   std::size_t silences_ = 0;  ///< servers that were left because they did not answer; see patience()
   bool up_ = false;           ///< connected, and the hello is complete
   bool moving_ = false;       ///< to another endpoint, after everything in flight has ended
@@ -230,7 +238,8 @@ class client {
   unsigned redirects_ = 0;               ///< redirects followed since the last success
   unsigned rounds_ = 0;                  ///< rounds of dialing without success
   std::size_t failed_in_round_ = 0;
-  std::string failures_; ///< the errors of this round
+  kv::error log_in_error_; ///< from the endpoint that was dialed last
+  std::string failures_;   ///< the errors of this round
   std::string last_failure_;
   std::string why_lost_;
   client_counters counters_;

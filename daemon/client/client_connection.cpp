@@ -16,6 +16,7 @@ constexpr std::uint64_t hello_id = 1;
 constexpr std::uint64_t log_in_id = 2;
 /// A log-in takes a tenth of a second of a processor, and others may be before it.
 constexpr std::chrono::seconds log_in_limit{10};
+constexpr std::chrono::milliseconds log_in_margin{500};
 /// Maximum redirects in a row, in case servers redirect in circles.
 constexpr unsigned redirects_max = 3;
 
@@ -36,6 +37,7 @@ coro::task<void> client::run_connection() {
     while (!wanted()) co_await demand_.wait();
     const client_endpoint to = redirect_ ? *redirect_ : options_.endpoints[next_];
     why_lost_.clear();
+    log_in_error_ = {};
     std::string failure = co_await establish(to);
     if (!failure.empty()) {
       lose_connection(failure);
@@ -79,6 +81,7 @@ coro::task<std::string> client::establish(client_endpoint to) {
   enqueued_bytes_ = 0;
   written_bytes_ = 0;
   given_up_ = false;
+  owes_answer_ = false;
   current_ = to;
   endpoint_name_ = to.name();
   hello_deadline_ = loop_.now() + limit;
@@ -106,14 +109,20 @@ coro::task<std::string> client::establish(client_endpoint to) {
 }
 
 coro::task<std::string> client::log_in(std::chrono::milliseconds limit) {
-  hello_deadline_ = loop_.now() + log_in_limit;
+  // A member that is cut off or frozen must leave time for the others. Each further round waits longer for a busy one.
+  const bool has_others = options_.patient && options_.endpoints.size() > 1;
+  const std::chrono::milliseconds patience =
+      has_others
+          ? std::min<std::chrono::milliseconds>((limit + log_in_margin) * (1 << std::min(rounds_, 5U)), log_in_limit)
+          : log_in_limit;
+  hello_deadline_ = loop_.now() + patience;
   const auto send = [this](std::uint64_t id, std::chrono::milliseconds most, const auto& body) {
     const std::size_t before = out_.size();
     encode_request(out_, id, most, body);
     enqueued_bytes_ += out_.size() - before;
     if (!flush(*stream_)) output_.set();
   };
-  send(log_in_id, log_in_limit,
+  send(log_in_id, patience,
        password_request{.what = password_use::log_in, .name = options_.user, .password = options_.password});
   std::string failure = co_await await_hello();
   if (!failure.empty() || token_.empty()) co_return failure;
@@ -147,6 +156,7 @@ coro::task<std::string> client::await_hello() {
       if (e != nullptr && e->code == request_errc::store) {
         token_.clear();
         if (e->store.code() == kv::errc::auth_is_off) co_return std::string();
+        log_in_error_ = e->store;
         co_return "the log-in as '" + options_.user + "' failed: " + e->store.message();
       }
       if (e != nullptr) co_return std::string(name_of(e->code)) + (e->text.empty() ? "" : ": ") + std::string(e->text);
@@ -195,6 +205,7 @@ std::string client::take_bytes() {
   const auto n = stream_->read_some(reader_.prepare());
   if (n.has_value()) {
     reader_.commit(*n);
+    owes_answer_ = false;
     heard_at_ = loop_.now();
     return {};
   }
@@ -250,7 +261,8 @@ bool client::flush(coro::stream& s) {
     }
     out_.consume(*n);
     written_bytes_ += *n;
-    heard_at_ = loop_.now();
+    if (!owes_answer_) heard_at_ = loop_.now(); // the kernel of a frozen server takes bytes too
+    owes_answer_ = owes_answer_ || out_.empty();
   }
   return true;
 }
@@ -272,18 +284,18 @@ coro::task<void> client::run_writer() {
 
 void client::dial_failed(const client_endpoint& at, const std::string& why) {
   const std::string failure = at.name() + ": " + why;
-  if (redirect_) {
-    redirect_.reset();
+  const bool is_final = call_error::is_refused_log_in(log_in_error_); // every other member would refuse it too
+  if (std::exchange(redirect_, std::nullopt) && !is_final) {
     last_failure_ = failure;
     return;
   }
-  failures_ += (failures_.empty() ? "" : "; ") + failure;
+  failures_ = is_final || failures_.empty() ? failure : failures_ + "; " + failure;
   next_ = (next_ + 1) % options_.endpoints.size();
-  if (++failed_in_round_ < options_.endpoints.size()) return;
+  if (++failed_in_round_ < options_.endpoints.size() && !is_final) return;
   last_failure_ = std::exchange(failures_, {});
   failed_in_round_ = 0;
   ++rounds_;
-  if (options_.patient) return;
+  if (options_.patient && !is_final) return;
   calls_.for_each_open([this](client_call& c) { complete(c, call_end::unreachable); });
   wake_ready();
 }

@@ -60,6 +60,7 @@ struct status_row {
   quorumd::revision compacted;           ///< the lowest readable revision
   bool learner = false;                  ///< whether it has no vote, according to the node that collects the rows
   bool open = false;                     ///< whether it knows that authentication is off
+  std::int32_t certificate_days = -1;    ///< whole days until its certificate expires; -1: it has none, or does not say
   std::optional<timing_report> timing{}; ///< empty: its version does not say
   std::string corrupt;                   ///< why the node is corrupt; empty if it is not known to be
   std::string error;                     ///< why the node did not answer; then only id, name and address are known

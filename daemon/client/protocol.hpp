@@ -123,6 +123,13 @@ struct watchers_request {
   std::string_view key;
 };
 
+/// A question that the answering node passes on to a member, over their stream. Only on the admin socket, whose users
+/// may be unable to use the other members' client ports.
+struct member_question {
+  node_id member;
+  std::variant<metrics_request, watchers_request> what;
+};
+
 /// The time limits of a request.
 struct request_limits {
   request_limits() = default;
@@ -145,7 +152,7 @@ struct client_request {
   kv::session_call call; ///< set if the body is a session's command
   std::variant<client_hello, kv::command, range_read, status_request, health_request, metrics_request, profile_request,
                members_request, member_change, leader_transfer, join_request, snapshot_request, watch_request,
-               password_request, watchers_request, invitation_request>
+               password_request, watchers_request, invitation_request, member_question>
       body;
 };
 
@@ -227,6 +234,7 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const password_request& p);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const watchers_request& w);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const invitation_request& i);
+void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const member_question& q);
 void encode_request(byte_buffer& out, const client_request& r);
 
 /// Decodes the content of a request frame (frame.hpp). The views are valid as long as the frame's bytes. Does not

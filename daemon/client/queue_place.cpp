@@ -79,4 +79,12 @@ queue_place::standing queue_place::looked(revision at, const std::optional<named
   return standing::waits;
 }
 
+std::optional<queue_place::named_key> first_key(const kv::txn_reply& r, std::size_t response) {
+  const auto* range =
+      response < r.responses.size() ? std::get_if<kv::range_reply>(&r.responses[response].what) : nullptr;
+  if (range == nullptr || range->kvs.empty()) return std::nullopt;
+  const kv::key_value_view& v = range->kvs.front();
+  return queue_place::named_key{.key = v.key, .created = v.create_revision, .value = v.value};
+}
+
 } // namespace quorumd::client

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "daemon/kv/command.hpp"
+#include "daemon/kv/result.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -77,5 +78,8 @@ class queue_place {
   std::string before_;
   revision watch_from_;
 };
+
+/// The first key that this operation of a transaction has read.
+[[nodiscard]] std::optional<queue_place::named_key> first_key(const kv::txn_reply& r, std::size_t response);
 
 } // namespace quorumd::client

@@ -55,6 +55,13 @@ range_read read_range(schema::RangeRead::Reader from) {
           .keep = milliseconds(from.getKeepMs())};
 }
 
+member_question read_question(schema::MemberQuestion::Reader from) {
+  const node_id member(from.getMember());
+  if (from.isWatchers()) return {member, watchers_request{view(from.getWatchers())}};
+  require(from.isMetrics(), codec_errc::unknown_kind, "the question is of a kind that this version does not know");
+  return {member, metrics_request{}};
+}
+
 } // namespace
 
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const client_hello& h) {
@@ -171,6 +178,16 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
   });
 }
 
+void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const member_question& q) {
+  const auto* w = std::get_if<watchers_request>(&q.what);
+  const std::size_t words = struct_words<schema::MemberQuestion> + (w == nullptr ? 0 : data_words(w->key.size()));
+  append_request(out, id, limits, words, [&](schema::Request::Builder to) {
+    schema::MemberQuestion::Builder question = to.initAskMember();
+    question.setMember(q.member.value());
+    if (w != nullptr) question.setWatchers(data(w->key));
+  });
+}
+
 void encode_request(byte_buffer& out, const client_request& r) {
   if (const auto* c = std::get_if<kv::command>(&r.body))
     encode_request(out, r.id, r.limits, *c, r.call);
@@ -237,6 +254,9 @@ decoded<client_request> decode_request(std::span<const std::byte> frame) {
                                   std::string(view(i.getSealed())), std::chrono::seconds(i.getValidS())};
       return r;
     }
+    case schema::Request::ASK_MEMBER:
+      r.body = read_question(from.getAskMember());
+      return r;
     case schema::Request::WATCHERS:
       r.body = watchers_request{view(from.getWatchers())};
       return r;

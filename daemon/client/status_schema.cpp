@@ -89,6 +89,7 @@ void fill(schema::StatusRow::Builder to, const status_row& r) {
   to.setCompacted(r.compacted.value());
   to.setLearner(r.learner);
   to.setOpen(r.open);
+  to.setCertificateDays(r.certificate_days);
   if (r.settings) fill(to.initSettings(), *r.settings);
   if (r.timing) fill_timing(to.initTiming(), *r.timing);
   if (r.marks.empty()) return;
@@ -139,6 +140,7 @@ status_row read(schema::StatusRow::Reader from) {
           .compacted = number<revision>(from.getCompacted()),
           .learner = from.getLearner(),
           .open = from.getOpen(),
+          .certificate_days = from.getCertificateDays(),
           .timing = from.hasTiming() ? read_timing(from.getTiming()) : std::nullopt,
           .corrupt = std::string(text(from.getCorrupt())),
           .error = std::string(text(from.getError()))};

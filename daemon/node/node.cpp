@@ -99,6 +99,7 @@ storage::result<void> node::recover(const recovery_progress& progress, const rec
   members_differ_ = std::move(recovered->members_differ);
   options_.self = std::move(recovered->self);
   options_.transport.self = options_.self;
+  seams_.observer.members_known(options_.self.members);
   wire::peer_handler& handler = *this;
   transport_ = std::make_unique<wire::transport>(seams_.network_loop, seams_.network, seams_.entropy,
                                                  options_.transport, handler, seams_.peer_observer);
@@ -138,6 +139,7 @@ raft_seams node::seams_of_raft() {
           },
       .members_changed =
           [this](const membership& m, const std::vector<wire::member>& reachable) {
+            seams_.observer.members_known(reachable);
             {
               const std::lock_guard lock(members_mutex_);
               members_ = m;

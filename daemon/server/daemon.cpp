@@ -161,6 +161,8 @@ class server {
     options.group.id_of = [cluster = options.self.cluster_name](std::string_view name, log_index changed_at) {
       return member_id(cluster, name, changed_at);
     };
+    options.group.certificate_days = [this] { return static_cast<std::int32_t>(security_.days_left()); };
+    options.group.measure = [this](coro::loop& l, const auto& done) { return collector_->report(l, done); };
     auto opened = node::node::open(std::move(options), seams, progress, repair_by_others());
     if (!opened) return opened.error();
     node_ = std::move(*opened);
@@ -371,7 +373,8 @@ class server {
     const config::tls_settings& t = settings_.tls;
     const bool needs_certificates =
         t.clients == config::tls_use::required && t.client_certs == config::tls_use::required;
-    if (!needs_certificates && !node_->auth().needs_users() && !settings_.listen.client.loopback())
+    if (!needs_certificates && node_->auth().known() && !node_->auth().needs_users() &&
+        !settings_.listen.client.loopback())
       spdlog::warn("every client that reaches {} can read and change everything. Run 'quorumd auth enable', or set "
                    "tls.client_certs=required",
                    settings_.listen.client.text());

@@ -60,14 +60,15 @@ log_observer::log_observer(const std::vector<wire::member>& members, const kv::s
     : configured_(configured)
     , audit_(audit)
     , as_etcd_(as_etcd) {
-  for (const wire::member& m : members) names_[m.id] = m.name;
+  members_known(members);
+}
+
+void log_observer::members_known(const std::vector<wire::member>& all) {
+  const std::lock_guard lock(mutex_);
+  for (const wire::member& m : all) names_[m.id] = m.name.empty() ? m.address : m.name;
 }
 
 void log_observer::members_changed(const node::roster& now) {
-  {
-    const std::lock_guard lock(mutex_);
-    for (const auto& [id, record] : now.records) names_[id] = record.name;
-  }
   const auto names = [&](const std::vector<node_id>& ids) {
     std::vector<std::string> sorted;
     for (const node_id id : ids) sorted.push_back(now.name_of(id));

@@ -37,6 +37,7 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
   void snapshot_order_ended(node_id by, node_id to, const std::string& why) override;
   void snapshot_installed(log_index index) override;
   void incarnation_recorded(node_id member, incarnation i) override;
+  void members_known(const std::vector<wire::member>& all) override;
   void members_changed(const node::roster& now) override;
   void member_refused(node_id member, const std::string& why) override;
   void handing_over(node_id to, const std::string& why) override;

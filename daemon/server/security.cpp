@@ -229,8 +229,9 @@ void security::count_days() {
     spdlog::error("TLS: {} has expired: nobody who verifies it connects to this node. Put a new certificate there",
                   soonest->options().certificate);
   else
-    spdlog::warn("TLS: {} expires in {} days. Put a new certificate there: it is taken without a restart",
-                 soonest->options().certificate, days);
+    spdlog::warn(
+        "TLS: {} expires in {} days. Put a new certificate there ('quorumd cert renew'): it is taken without a restart",
+        soonest->options().certificate, days);
 }
 
 void security::watch_files() {

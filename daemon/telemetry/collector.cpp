@@ -68,7 +68,7 @@ void collector::look_at_loop(gathering& g, coro::loop& l) {
     r.depths = group.depths();
     node::keyspace& keys = group.the_keyspace();
     r.row = keys.cluster().own_status();
-    r.watches = keys.watching().hub().size();
+    r.watches = keys.watching().count(clock_.now());
     r.leases = keys.store().leases().size();
     r.operations = keys.store().operations();
     r.auth_revision = keys.store().accounts().revision();

@@ -57,6 +57,9 @@ class Cluster:
             self.start(i)
         eventually(lambda: all(self.healthy(i) for i in range(nodes)))
 
+    def file(self, name):
+        return os.path.join(self.folder, name)
+
     def prepare(self):
         """What the nodes need that is not in their settings."""
 
@@ -138,9 +141,6 @@ class Cluster:
 
 class SecureCluster(Cluster):
     """Each node has a certificate of the cluster's own CA. `ann` is a client's."""
-
-    def file(self, name):
-        return os.path.join(self.folder, name)
 
     def cert(self, *words):
         return run([QUORUMD, "cert", *words, "--dir", self.folder])

@@ -47,6 +47,11 @@ class ConsoleTest(unittest.TestCase):
         cls.failed = False
         cls.put("greeting", "hello")
         cls.put("markup/<img src=x onerror=alert(1)>", MARKUP)
+        lease = cls.cluster.cli(0, "lease", "grant", "3600").stdout.strip()
+        for b in (2, 3):
+            cls.cluster.cli(0, "put", "deep/er/a&b=c #ä", f'{{"a":1,"b":{b},"c":4}}', "--lease", lease)
+        for line in ("role add reader", "role grant reader read deep/ --prefix", "user add <b>zoe:x", "user grant <b>zoe reader"):
+            cls.cluster.cli(0, *line.split())
         lines = "".join(f"bulk/key{i:06}\tvalue {i}\n" for i in range(100_000))
         run([QUORUMD, "--endpoint", cls.cluster.endpoints(), "import", "-"], stdin=lines, timeout=120)
 
@@ -91,7 +96,7 @@ class ConsoleTest(unittest.TestCase):
         watch = subprocess.Popen([QUORUMD, "--endpoint", self.cluster.client(1), "watch", "greet", "--prefix"])
         self.addCleanup(watch.wait)
         self.addCleanup(watch.kill)
-        self.in_a_console(["markup", "many", "reading", "keyboard", "watchers"])
+        self.in_a_console(["markup", "many", "reading", "keyboard", "watchers", "addresses", "differences"])
         got = run([QUORUMD, "--endpoint", self.cluster.endpoints(), "get", "greeting"])
         self.assertEqual(got.stdout, "hello\n")
 

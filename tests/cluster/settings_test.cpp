@@ -142,7 +142,7 @@ TEST_CASE("a quota that is nearly used causes warnings first") {
   };
   for (int i = 0; i < 17; ++i) // 8.1 MiB
     REQUIRE(c.anywhere({"put", std::to_string(i), "-"}, std::string(500'000, 'v')).code == 0);
-  CHECK(c.anywhere({"status"}).errors.empty());
+  CHECK(c.anywhere({"status"}).errors.starts_with("healthy:"));
   CHECK(metric() == '0');
   set_quota("10MiB");
   CHECK(times(warned + "10MiB. Above the quota, puts are refused") == 1);

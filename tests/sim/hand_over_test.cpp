@@ -33,7 +33,8 @@ TEST_CASE("hand-overs of the leadership fail no write and no read") {
       w.submit_to(node_id(n % 3 + 1));
       if (n == 30)
         w.cluster().the_node(w.cluster().leader()).call([next](node::keyspace& space) {
-          space.cluster().transfer_leadership({name_of(next)}, {}, space.now() + 1s, [](const node::member_answer&) {});
+          space.cluster().transfer_leadership({name_of(next)}, node::at_follower::refuse, {}, space.now() + 1s,
+                                              [](const node::member_answer&) {});
         });
       w.go_on(400us);
     }

@@ -159,7 +159,7 @@ TEST_CASE("a node that joins accepts the log of a leader that was replaced since
   REQUIRE(w.until([&] { return w.cluster().leader() && votes(); }, 10s));
   w.go_on(2s); // its new directory is recorded
   w.cluster().the_node(w.cluster().leader()).call([&](node::keyspace& space) {
-    space.cluster().transfer_leadership({.to = name_of(replaced)}, {}, space.now() + 5s,
+    space.cluster().transfer_leadership({.to = name_of(replaced)}, node::at_follower::refuse, {}, space.now() + 5s,
                                         [](const node::member_answer&) {});
   });
   REQUIRE(w.until([&] { return w.cluster().leader() == replaced; }, 10s));

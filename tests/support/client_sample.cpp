@@ -37,7 +37,7 @@ client_request sampler::request() {
   client_request r;
   r.id = random_();
   r.limits = {std::chrono::milliseconds(below(UINT32_MAX)), std::chrono::milliseconds(below(UINT32_MAX))};
-  switch (below(15)) {
+  switch (below(17)) {
   case 0:
     r.body = client_hello{.version_min = static_cast<std::uint16_t>(below(65536)),
                           .version_max = static_cast<std::uint16_t>(below(65536)),
@@ -91,6 +91,12 @@ client_request sampler::request() {
     break;
   case 13:
     r.body = invitation_request{text(20), text(32), text(200), std::chrono::seconds(below(UINT32_MAX))};
+    break;
+  case 14:
+    r.body = member_question{node_id(random_()), metrics_request{}};
+    break;
+  case 15:
+    r.body = member_question{node_id(random_()), watchers_request{kept_.emplace_back(text(20))}};
     break;
   case 12:
     r.body = watchers_request{.key = kept_.emplace_back(text(20))};

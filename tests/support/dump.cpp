@@ -257,6 +257,9 @@ class out {
   }
   out& operator<<(const invitation_reply& i) { return *this << "invitation_reply" << i.address << i.terms; }
   out& operator<<(const watchers_request& w) { return *this << "watchers" << w.key; }
+  out& operator<<(const member_question& q) {
+    return std::visit([&](const auto& what) -> out& { return *this << "ask" << q.member << what; }, q.what);
+  }
   out& operator<<(const kv::watched_range& r) { return *this << r.key << r.range_end << r.watches << r.clients; }
   out& operator<<(const watchers_reply& w) { return *this << "watchers_reply" << w.ranges << w.more; }
   out& operator<<(const health_request&) { return *this << "health"; }

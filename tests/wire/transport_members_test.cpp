@@ -41,8 +41,8 @@ raft_message heartbeat_of(std::uint64_t t) {
 TEST_CASE("an added member is dialed, and a removed one loses its stream") {
   world w;
   rig_node a(w.loop, w.net, knowing(1, 5, 2));
-  rig_node d(w.loop, w.net, knowing(4, 9, 4));
   w.net.set("n1", 0); // node 4 cannot dial node 1
+  rig_node d(w.loop, w.net, knowing(4, 9, 4));
   change_members(a, 9, 4);
   REQUIRE(a.seen.saw("up n4"));
   REQUIRE(d.seen.saw("up n1"));

@@ -43,6 +43,11 @@ key_ptr parse_key(const std::string& pem) {
   return key_ptr(PEM_read_bio_PrivateKey(from.get(), nullptr, nullptr, nullptr));
 }
 
+crl_ptr parse_list(const std::string& pem) {
+  const bio_ptr from(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  return crl_ptr(PEM_read_bio_X509_CRL(from.get(), nullptr, nullptr, nullptr));
+}
+
 identity as_pem(X509* certificate, EVP_PKEY* key) {
   return {pem_of([&](BIO* out) { return PEM_write_bio_X509(out, certificate); }),
           pem_of([&](BIO* out) { return PEM_write_bio_PrivateKey(out, key, nullptr, nullptr, 0, nullptr, nullptr); })};
@@ -91,6 +96,7 @@ certificate_ptr blank(const std::string& common_name, EVP_PKEY* key, std::time_t
   ASN1_TIME_set(X509_getm_notBefore(c.get()), begins);
   ASN1_TIME_set(X509_getm_notAfter(c.get()), expires);
   X509_set_pubkey(c.get(), key);
+  if (common_name.empty()) return c;
   X509_NAME_add_entry_by_txt(X509_get_subject_name(c.get()), "CN", MBSTRING_UTF8,
                              reinterpret_cast<const unsigned char*>(common_name.data()),
                              static_cast<int>(common_name.size()), -1, 0);
@@ -128,6 +134,8 @@ certificate_facts facts_of(X509* c) {
   unsigned int n = 0;
   X509_digest(c, EVP_sha256(), digest.data(), &n);
   f.fingerprint = hex_text(digest.data(), n);
+  X509_pubkey_digest(c, EVP_sha256(), digest.data(), &n);
+  f.key_fingerprint = hex_text(digest.data(), n);
   if (EVP_PKEY* const key = X509_get0_pubkey(c)) {
     const char* const kind = OBJ_nid2sn(EVP_PKEY_get_base_id(key));
     f.key = std::string(EVP_PKEY_get_base_id(key) == EVP_PKEY_EC ? "EC"
@@ -208,6 +216,38 @@ loaded<identity> issue(const identity& authority, const subject& s) {
   return as_pem(c.get(), key.get());
 }
 
+loaded<std::string> renew(const identity& authority, const std::string& certificate, const std::string& revoked,
+                          std::chrono::seconds valid) {
+  const certificate_ptr ca = parse_certificate(authority.certificate);
+  const key_ptr ca_key = parse_key(authority.key);
+  if (!ca || !ca_key || X509_check_private_key(ca.get(), ca_key.get()) != 1)
+    return openssl_refusal("the CA's certificate and key do not belong together");
+  const certificate_ptr old = parse_certificate(certificate);
+  if (!old) return openssl_refusal("the certificate cannot be read");
+  if (X509_check_ca(old.get()) != 0) return refusal("this is a CA. docs/security.md says how to rotate one");
+  if (X509_verify(old.get(), ca_key.get()) != 1) {
+    ERR_clear_error();
+    return refusal("another CA issued the certificate");
+  }
+  const crl_ptr list = revoked.empty() ? nullptr : parse_list(revoked);
+  if (!revoked.empty() && !list) return openssl_refusal("the revocation list cannot be read");
+  if (X509_REVOKED* entry = nullptr; list && X509_CRL_get0_by_cert(list.get(), &entry, old.get()) == 1)
+    return refusal("the certificate is revoked. Issue one with a new key");
+  const std::time_t now = std::time(nullptr);
+  const std::time_t ca_expires = std::chrono::system_clock::to_time_t(time_of(X509_get0_notAfter(ca.get())));
+  if (ca_expires <= now) return refusal("the CA has expired. docs/security.md says how to rotate it");
+  const certificate_ptr c = blank({}, X509_get0_pubkey(old.get()), now + subject().begins_in.count(),
+                                  std::min<std::time_t>(now + valid.count(), ca_expires));
+  bool good = X509_set_subject_name(c.get(), X509_get_subject_name(old.get())) == 1 &&
+              X509_set_issuer_name(c.get(), X509_get_subject_name(ca.get())) == 1;
+  for (int i = 0; good && i < X509_get_ext_count(old.get()); ++i)
+    good = X509_add_ext(c.get(), X509_get_ext(old.get(), i), -1) == 1;
+  if (!good || X509_sign(c.get(), ca_key.get(), EVP_sha256()) == 0)
+    return openssl_refusal("the certificate could not be signed");
+  return loaded<std::string>(boost::system::in_place_value,
+                             pem_of([&](BIO* out) { return PEM_write_bio_X509(out, c.get()); }));
+}
+
 loaded<std::string> revoke(const identity& authority, const std::string& certificate, const std::string& before,
                            std::chrono::seconds valid) {
   const certificate_ptr ca = parse_certificate(authority.certificate);
@@ -221,8 +261,7 @@ loaded<std::string> revoke(const identity& authority, const std::string& certifi
     return refusal("the certificate was issued by another CA");
   crl_ptr list;
   if (!before.empty()) {
-    const bio_ptr from(BIO_new_mem_buf(before.data(), static_cast<int>(before.size())));
-    list.reset(PEM_read_bio_X509_CRL(from.get(), nullptr, nullptr, nullptr));
+    list = parse_list(before);
     if (!list) return openssl_refusal("the earlier revocation list cannot be read");
     if (X509_NAME_cmp(X509_CRL_get_issuer(list.get()), X509_get_subject_name(ca.get())) != 0)
       return refusal("the earlier revocation list is another CA's, so it cannot revoke this certificate: move it away");

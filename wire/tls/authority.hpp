@@ -31,6 +31,10 @@ struct subject {
 [[nodiscard]] loaded<identity> make_self_signed(const std::vector<std::string>& hosts, std::chrono::seconds valid);
 /// A certificate for servers and clients, or for a user. It never outlives the CA's own.
 [[nodiscard]] loaded<identity> issue(const identity& authority, const subject& s);
+/// The certificate with a new serial number and new dates, in PEM. Its key, names and usages stay. Refuses one that the
+/// CA did not sign, or that `revoked`, a list in PEM or empty, names. It never outlives the CA's own.
+[[nodiscard]] loaded<std::string> renew(const identity& authority, const std::string& certificate,
+                                        const std::string& revoked, std::chrono::seconds valid);
 /// A revocation list in PEM: the certificates of `before`, an earlier list or empty, and this one, in PEM.
 [[nodiscard]] loaded<std::string> revoke(const identity& authority, const std::string& certificate,
                                          const std::string& before, std::chrono::seconds valid);
@@ -40,8 +44,9 @@ struct certificate_facts {
   std::string subject;
   std::string issuer;
   std::string serial;
-  std::string fingerprint; ///< SHA-256
-  std::string key;         ///< such as `EC, 256 bits`
+  std::string fingerprint;     ///< SHA-256
+  std::string key;             ///< such as `EC, 256 bits`
+  std::string key_fingerprint; ///< SHA-256 of the public key
   std::vector<std::string> names;
   std::chrono::system_clock::time_point begins;
   std::chrono::system_clock::time_point expires;

@@ -89,7 +89,7 @@ void move_leader(const cluster_admin& admin, const group_reply& reply, node_id t
   const auto row = admin.member(target);
   if (!row || row->role != client::member_role::voter)
     return send_status(reply, {grpc_code::failed_precondition, "etcdserver: bad leader transferee"});
-  admin.transfer_leadership({row->name}, deadline, [reply](const node::member_answer& a) {
+  admin.transfer_leadership({row->name}, node::at_follower::refuse, deadline, [reply](const node::member_answer& a) {
     if (a.error != wire::request_errc::none) return send_status(reply, status_of(a.error, a.text));
     send_response(reply, pb::MoveLeaderResponse()); // without a header, as in etcd
   });

@@ -32,7 +32,7 @@ start</li>
 <li><a href="/debug/pprof/cmdline">cmdline</a>: how it was started</li>
 </ul>
 <p>One profile is taken at a time, and ends when who asked for it goes away. Read one with the program beside it:
-<code>go tool pprof /usr/bin/quorumd URL</code>, or <code>google-pprof --text /usr/bin/quorumd FILE</code>.</p>
+<code>google-pprof --text /usr/bin/quorumd FILE</code>.</p>
 </body></html>
 )";
 

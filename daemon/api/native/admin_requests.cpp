@@ -2,11 +2,13 @@
 
 #include "daemon/api/cluster_admin.hpp"
 #include "daemon/api/native/required_right.hpp"
+#include "wire/peer_message.hpp"
 #include "wire/tls/invitation.hpp"
 
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
 namespace quorumd::api {
@@ -87,23 +89,23 @@ void admin_requests::take(const request_head& h, const client::members_request& 
 }
 
 void admin_requests::take(const request_head& h, const client::member_change& r) {
-  // A user of the admin socket cannot ask the leader instead: its port may want a certificate or a user.
-  const auto how = service_.options().admin ? cluster_admin::at_follower::forward : cluster_admin::at_follower::refuse;
   ask_for_rows(h, required_right(r), member_row_bytes,
-               [r, how, until = h.deadline](const auto& admin, const auto& reply) {
+               [r, how = as_follower(), until = h.deadline](const auto& admin, const auto& reply) {
                  admin.change_members(r, how, until, members_sender(admin, reply));
                });
 }
 
 void admin_requests::take(const request_head& h, const client::leader_transfer& r) {
-  ask_for_rows(h, required_right(r), member_row_bytes, [r, until = h.deadline](const auto& admin, const auto& reply) {
-    admin.transfer_leadership(r, until, members_sender(admin, reply));
-  });
+  ask_for_rows(h, required_right(r), member_row_bytes,
+               [r, how = as_follower(), until = h.deadline](const auto& admin, const auto& reply) {
+                 admin.transfer_leadership(r, how, until, members_sender(admin, reply));
+               });
 }
 
 void admin_requests::take(const request_head& h, const client::join_request& r) {
-  ask_for_rows(h, required_right(r), member_row_bytes,
-               [r](const auto& admin, const auto& reply) { members_sender(admin, reply)(admin.join(r)); });
+  ask_for_rows(h, required_right(r), member_row_bytes, [r, until = h.deadline](const auto& admin, const auto& reply) {
+    admin.join(r, until, members_sender(admin, reply));
+  });
 }
 
 void admin_requests::take(const request_head& h, const client::invitation_request& r) {
@@ -124,6 +126,21 @@ void admin_requests::take(const request_head& h, const client::watchers_request&
   ask_admin(
       service_, h.id, r.key.size() + watchers_bytes, false, {h.by, required_right(r)},
       [key = std::string(r.key)](const auto& admin, const auto& reply) { send_body(reply, admin.watchers(key)); });
+}
+
+void admin_requests::take(const request_head& h, const client::member_question& r) {
+  if (!service_.options().admin)
+    return replies_.refuse(h.id, wire::request_errc::invalid, "only the admin socket passes questions on to members");
+  const auto* watchers = std::get_if<client::watchers_request>(&r.what);
+  const std::string_view key = watchers == nullptr ? "" : watchers->key;
+  ask_admin(service_, h.id, key.size() + wire::relayed_bytes_max, false, {h.by, required_right(r)},
+            [r, key = std::string(key), until = h.deadline](const auto& admin, const auto& reply) {
+              client::member_question kept = r;
+              if (auto* w = std::get_if<client::watchers_request>(&kept.what)) w->key = key; // the frame is gone
+              admin.ask_member(kept, until, [reply](const node::relayed_reply& answer) {
+                std::visit([&](const auto& body) { send_body(reply, body); }, answer);
+              });
+            });
 }
 
 } // namespace quorumd::api

@@ -4,6 +4,7 @@
 #include "daemon/api/native/direct_replies.hpp"
 #include "daemon/api/service.hpp"
 #include "daemon/client/protocol.hpp"
+#include "daemon/node/members/cluster_view.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -33,11 +34,17 @@ class admin_requests {
   void take(const request_head& h, const client::invitation_request& r);
   void take(const request_head& h, const client::snapshot_request& r);
   void take(const request_head& h, const client::watchers_request& r);
+  void take(const request_head& h, const client::member_question& r);
 
  private:
   /// The answer has a row of `row_bytes` for each member.
   template <class Ask>
   void ask_for_rows(const request_head& h, kv::action right, std::size_t row_bytes, Ask ask);
+
+  /// A user of the admin socket cannot ask the leader instead: its port may want a certificate or a user.
+  [[nodiscard]] node::at_follower as_follower() const {
+    return service_.options().admin ? node::at_follower::forward : node::at_follower::refuse;
+  }
 
   service& service_;
   direct_replies& replies_;

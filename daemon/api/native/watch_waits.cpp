@@ -45,6 +45,7 @@ class watch_waits::wait final : public node::watch_client {
     }
     keyspace_.watching().forget(*this);
     if (id) keyspace_.watching().hub().cancel(id);
+    if (id) keyspace_.watching().note_departure(keyspace_.now());
     const std::shared_ptr<watch_waits> all = std::move(all_);
     all->waits_.erase(self);
   }
@@ -140,6 +141,7 @@ void watch_waits::begin(node::keyspace& space, const node::reply_to& to, const n
     one.id = *added;
   else
     one.fail(added.error());
+  if (added) space.watching().note_arrival();
   if (added && asks_where) one.answer(w.start, {});
   if (!added || asks_where) return one.leave();
   space.watching().wake_at(one, space.now() + std::clamp(w.wait, std::chrono::milliseconds(0), wait_max));

@@ -2,6 +2,7 @@
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/permission_text.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/kv/key_ranges.hpp"
 
@@ -24,26 +25,10 @@ const std::vector<account_action>& role_actions() {
   return all;
 }
 
-const char* name_of(kv::permission_type t) {
-  return t == kv::permission_type::read ? "read" : t == kv::permission_type::write ? "write" : "readwrite";
-}
-
 std::optional<kv::permission_type> type_named(std::string_view word) {
   for (const auto t : {kv::permission_type::read, kv::permission_type::write, kv::permission_type::read_write})
     if (word == name_of(t)) return t;
   return std::nullopt;
-}
-
-/// `app/ and all keys below`, and the like.
-std::string range_text(const kv::permission& p) {
-  std::string key;
-  append_escaped(key, p.key);
-  if (p.range_end.empty()) return key;
-  if (p.range_end == kv::no_end) return p.key == kv::no_end ? "every key" : "every key from " + key + " on";
-  if (p.range_end == kv::prefix_end(p.key)) return "every key that begins with " + key;
-  std::string end;
-  append_escaped(end, p.range_end);
-  return "every key from " + key + " up to, and without, " + end;
 }
 
 std::string permissions_text(const kv::auth_answer& a, bool json) {

@@ -36,7 +36,7 @@ coro::task<int> send_password(command_context* s, const named_user* u, client::p
 int run_with_password(const invocation& in, client::password_use what) {
   named_user u = parse_user(in.argument(1));
   if (!u.has_password) {
-    auto password = read_password(u.name);
+    auto password = read_new_password(u.name);
     if (password.has_error()) return complain(password.error());
     u.password = std::move(*password);
   }
@@ -83,7 +83,7 @@ command_spec user_command() {
                         {.name = "NAME", .optional = true},
                         {.name = "ROLE", .optional = true}},
           .options = {{"no-password", "", option_kind::flag, "add: only a client certificate identifies the user"}},
-          .details = "add and password read the password from the terminal, or a line from standard input;\n"
+          .details = "add and password read the password twice from the terminal, or a line from standard input;\n"
                      "NAME:PASSWORD gives it at once, and shows it to everybody who lists the processes. show prints\n"
                      "the user's roles. Permissions belong to roles: see 'quorumd help role'. They count once\n"
                      "authentication is on: see 'quorumd help auth'.",

@@ -1,4 +1,5 @@
 #include "config/exit_codes.hpp"
+#include "daemon/cli/cluster/joiner.hpp"
 #include "daemon/cli/cluster/member_order.hpp"
 #include "daemon/cli/cluster/member_table.hpp"
 #include "daemon/cli/cluster/voters_after.hpp"
@@ -103,12 +104,22 @@ class promotion_wait {
   coro::time_point heard_at_;
 };
 
-/// Prints the commands that start the new members.
-void tell_how_to_join(const command_context& s, const client::member_change& c, const client::members_reply& m) {
-  const bool by_name = s.options.endpoints.front().socket_path.empty();
-  const std::vector<std::string> names = new_names(c);
-  const std::vector<std::string> commands = join_commands(c, m, by_name ? s.client.endpoint() : "HOST:PORT");
-  for (std::size_t i = 0; i < names.size(); ++i) remark("start " + names[i] + " on its machine: " + commands[i]);
+/// The status of the answering node; nothing if it does not say.
+coro::task<std::optional<client::status_row>> own_status(command_context* s) {
+  client::client_body body = client::status_request{};
+  const coro::time_point deadline = s->deadline();
+  const client::call_result answer = co_await s->client.call(std::move(body), deadline);
+  const auto* status = answer.has_value() ? body_of<client::status_reply>(answer) : nullptr;
+  co_return status == nullptr || status->rows.empty() ? std::nullopt : std::optional(status->rows.front());
+}
+
+void tell_how_to_join(const command_context& s, const client::member_change& c, const client::members_reply& m,
+                      const std::optional<client::status_row>& asked) {
+  const bool with_tls = asked && asked->certificate_days >= 0;
+  std::string endpoint = !s.client.uses_socket() ? s.client.endpoint() : with_tls ? asked->address : "HOST:PORT";
+  if (with_tls && asked->witness) endpoint = "HOST:PORT"; // it keeps no invitation
+  for (const joiner& j : joiners_of(c, m, endpoint, with_tls))
+    for (const std::string& step : j.steps()) remark(step);
 }
 
 /// Returns the exit code if the change must not happen: after a dry run, or if the user answered no.
@@ -135,6 +146,9 @@ coro::task<int> change(command_context* s, member_order o, std::optional<std::ch
   std::optional<coro::time_point> until;
   if (limit) until = s->loop.now() + *limit;
   const client::member_change c = *o.change;
+  const bool brings = c.action == client::member_action::add || c.action == client::member_action::replace;
+  std::optional<client::status_row> asked; // before the change, which may move the client to the leader
+  if (brings) asked = co_await own_status(s);
   client::client_body body = c;
   const coro::time_point deadline = o.wait ? s->loop.now() + std::min(s->timeout, default_timeout) : s->deadline();
   const client::call_result answer = co_await s->client.call(std::move(body), deadline);
@@ -143,8 +157,7 @@ coro::task<int> change(command_context* s, member_order o, std::optional<std::ch
   if (m == nullptr) co_return complain(unexpected_answer(*s));
   if (ignores_timetables(c, *m))
     remark("the leader runs a version that knows no timetables, and ignored --priority-at");
-  const bool brings = c.action == client::member_action::add || c.action == client::member_action::replace;
-  if (brings) tell_how_to_join(*s, c, *m);
+  if (brings) tell_how_to_join(*s, c, *m, asked);
   if (!o.wait) co_return print(s->json ? members_json(*m) : members_table(*m));
   const std::vector<std::string> names = new_names(c);
   remark("waiting until " + they_are(names) + (names.size() == 1 ? " a voter" : " voters") +
@@ -197,7 +210,7 @@ command_spec member_command() {
               "A --witness votes but holds no data. Two machines and a small third one with a witness form a\n"
               "cluster that survives the loss of one machine.\n"
               "\n"
-              "add and replace print the command that starts the new member, and wait until it is a voter. Without\n"
+              "add and replace print the steps that start the new member, and wait until it is a voter. Without\n"
               "--timeout, they wait without a limit. Ctrl-C ends the wait, but not the change.\n"
               "\n"
               "remove and demote print how many voters would be left, and ask for confirmation on a terminal,\n"

@@ -1,6 +1,5 @@
 #include "daemon/cli/cluster/member_table.hpp"
 
-#include "config/address.hpp"
 #include "consensus/types/hex.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
@@ -77,34 +76,6 @@ const client::member_row* find_row(const client::members_reply& m, std::string_v
   return found == m.rows.end() ? nullptr : &*found;
 }
 
-/// The client address through which new members join: the leader's if it stays, otherwise that of another voter that
-/// stays.
-std::string_view whom_to_ask(const client::member_change& c, const client::members_reply& m,
-                             std::string_view endpoint) {
-  const std::vector<std::string> names = new_names(c);
-  std::string_view found;
-  for (const client::member_row& r : m.rows) {
-    const bool changes =
-        std::any_of(c.members.begin(), c.members.end(), [&](const auto& s) { return s.name == r.name; });
-    const bool is_new = std::find(names.begin(), names.end(), r.name) != names.end();
-    if (changes || is_new || r.role != client::member_role::voter || r.client_address.empty()) continue;
-    if (found.empty() || r.leader) found = r.client_address;
-  }
-  return found.empty() ? endpoint : found;
-}
-
-bool is_loopback(std::string_view text) {
-  const auto at = config::parse_address(text);
-  return at.has_value() && at->loopback();
-}
-
-/// The client address that belongs to a peer address: the port below it.
-std::string client_listen_of(std::string_view peer) {
-  const auto at = config::parse_address(peer);
-  if (at.has_error() || at->port == 1) return "HOST:PORT";
-  return config::address{at->host, static_cast<std::uint16_t>(at->port - 1)}.text();
-}
-
 } // namespace
 
 const client::member_row* leader_of(const client::members_reply& m) {
@@ -133,24 +104,6 @@ std::vector<std::string> new_names(const client::member_change& c) {
   std::vector<std::string> out;
   out.reserve(c.members.size());
   for (const client::member_spec& s : c.members) out.push_back(s.new_name.empty() ? s.name : s.new_name);
-  return out;
-}
-
-std::vector<std::string> join_commands(const client::member_change& c, const client::members_reply& m,
-                                       std::string_view endpoint) {
-  const std::string whom(whom_to_ask(c, m, endpoint));
-  const std::vector<std::string> names = new_names(c);
-  std::vector<std::string> out;
-  for (std::size_t i = 0; i < names.size(); ++i) {
-    const client::member_row* row = find_row(m, names[i]);
-    const std::string& given = c.members[i].address;
-    const std::string address = !given.empty() || row == nullptr ? given : row->address;
-    // Another machine cannot reach a loopback address.
-    const bool reachable = !is_loopback(whom) || is_loopback(address);
-    out.push_back("quorumd serve --join " + shell_word(reachable ? whom : "HOST:PORT") + " --set node.name=" +
-                  shell_word(names[i]) + " --set listen.peer=" + shell_word(address.empty() ? "HOST:PORT" : address) +
-                  " --set listen.client=" + shell_word(client_listen_of(address)) + " --data-dir /var/lib/quorumd");
-  }
   return out;
 }
 

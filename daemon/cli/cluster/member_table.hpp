@@ -22,11 +22,6 @@ namespace quorumd::cli {
 /// The names of the new members of a change.
 [[nodiscard]] std::vector<std::string> new_names(const client::member_change& c);
 
-/// The commands that start the new members on their machines, one for each. They join through a member that stays, or
-/// through `endpoint`.
-[[nodiscard]] std::vector<std::string> join_commands(const client::member_change& c, const client::members_reply& m,
-                                                     std::string_view endpoint);
-
 /// Tracks new members until each is a voter.
 class promotion {
  public:

@@ -10,6 +10,8 @@
 #include "daemon/cli/framework/node_metrics.hpp"
 #include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/troubles.hpp"
+#include "daemon/telemetry/plain_line.hpp"
 
 #include <algorithm>
 #include <array>
@@ -86,6 +88,7 @@ void append_rows(json_writer& w, std::span<const client::status_row> rows) {
     w.key("version").text(r.version).key("lag").number(r.lag);
     w.key("quota_bytes").number(quota_of(r)).key("nearly_full").boolean(is_nearly_full(r));
     w.key("speaks").number(std::uint64_t{r.speaks});
+    if (r.certificate_days >= 0) w.key("certificate_days_left").number(static_cast<std::uint64_t>(r.certificate_days));
     if (r.timing) append_patience(w, *r.timing);
     if (!r.corrupt.empty()) w.key("corrupt").text(r.corrupt);
     w.end_object();
@@ -129,10 +132,13 @@ coro::task<int> status(command_context* s, bool verified) {
     if (rows.has_error()) co_return complain(rows.error());
     if (!verified) {
       const int code = print(s->json ? status_json(*rows) : status_table(*rows, output_columns().value_or(SIZE_MAX)));
-      for (const std::string& note : {mixed_versions(*rows), nearly_full(*rows), changed_patience(*rows)})
+      for (const std::string& note :
+           {mixed_versions(*rows), nearly_full(*rows), expiring_certificates(*rows), changed_patience(*rows)})
         if (!note.empty()) remark(note);
       const std::string open = co_await exposure(s);
       if (!open.empty()) remark(open);
+      // Programs read each line of standard output as a member.
+      if (!s->json) write_message(telemetry::plain_line(verdict_of(*rows, s->client.node_name())));
       co_return code;
     }
     if (const auto hidden = hidden_hashes(*rows)) co_return complain(*hidden);
@@ -223,8 +229,12 @@ command_spec status_command() {
               "entries that the node has not applied).\n"
               "\n"
               "Narrow terminals show fewer columns. Notes after the table name members that run an older version,\n"
-              "stores that use four fifths of their quota, members whose patience with a silent leader differs from\n"
-              "raft.election_timeout, and a node that answers beyond its machine without TLS.",
+              "stores that use four fifths of their quota, certificates that expire within 30 days, members whose\n"
+              "patience a bad line has raised, and a node that answers beyond its machine without TLS.\n"
+              "\n"
+              "The last line, on standard error, begins with healthy, degraded or unavailable. It says what to do,\n"
+              "and how many failures the cluster survives. The exit code does not depend on it: scripts use\n"
+              "'quorumd health'.",
           .examples = {"quorumd status", "quorumd status --verify",
                        "quorumd status --endpoint 10.0.0.1:2379,10.0.0.2:2379 --output json"},
           .run = run_status};

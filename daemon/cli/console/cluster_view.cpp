@@ -1,7 +1,7 @@
 #include "daemon/cli/console/cluster_view.hpp"
 
 #include "consensus/types/hex.hpp"
-#include "daemon/cli/console/troubles.hpp"
+#include "daemon/cli/framework/troubles.hpp"
 
 #include <algorithm>
 #include <array>
@@ -87,7 +87,7 @@ void append_member(json_writer& w, const node_sight& n, const client::metrics_re
 
 void append_trouble(json_writer& w, const trouble& t) {
   w.begin_object().key("severity").text(name_of(t.how)).key("member").text(t.member).key("title").text(t.title);
-  w.key("text").text(t.text).key("commands").begin_array();
+  w.key("text").text(t.advice.empty() ? t.text : t.text + " " + t.advice).key("commands").begin_array();
   for (const std::string& c : t.commands) w.text(c);
   w.end_array().end_object();
 }

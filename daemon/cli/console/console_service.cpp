@@ -2,10 +2,13 @@
 
 #include "daemon/cli/console/key_details.hpp"
 #include "daemon/cli/console/key_tree_view.hpp"
+#include "daemon/cli/console/list_views.hpp"
 #include "daemon/cli/console/page_files.hpp"
 #include "daemon/cli/framework/answers.hpp"
 
 #include <algorithm>
+#include <charconv>
+#include <optional>
 #include <utility>
 #include <variant>
 
@@ -42,6 +45,20 @@ http_response from(json_result r) {
 
 std::string_view last_part(std::string_view key, std::string_view prefix) {
   return key.substr(std::min(prefix.size(), key.size()));
+}
+
+/// The answer about leases or users; nothing for another path.
+std::optional<coro::task<json_result>> ask_about_lists(command_context* s, const std::string& path,
+                                                       const url_query& q) {
+  using kind = kv::auth_question::kind;
+  const std::string digits = q.text(path == "lease" ? "id" : "after").value_or("");
+  std::uint64_t id = 0; // stays 0, which no lease has, if the text is no number
+  std::from_chars(digits.data(), digits.data() + digits.size(), id, 16);
+  if (path == "leases") return describe_leases(s, lease_id(id));
+  if (path == "lease") return describe_lease(s, lease_id(id));
+  if (path == "accounts") return describe_accounts(s);
+  if (path != "user" && path != "role") return std::nullopt;
+  return describe_account(s, path == "user" ? kind::user : kind::role, q.text("name").value_or(""));
 }
 
 /// Holds if the key is unchanged since the page read it. Revision 0 stands for an absent key.
@@ -119,6 +136,10 @@ coro::task<http_response> console_service::read(std::string path, url_query q) {
     if (text.empty()) co_return refusal(400, "a search needs a text");
     http_response page = co_await search(text, q.text("from").value_or(""));
     co_return page;
+  }
+  if (auto asking = ask_about_lists(&session_, path, q)) {
+    json_result r = co_await std::move(*asking);
+    co_return from(std::move(r));
   }
   const bool of_a_key = path == "key" || path == "history" || path == "watchers";
   if (!of_a_key) co_return refusal(404, "there is no such request");

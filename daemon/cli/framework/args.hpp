@@ -60,6 +60,7 @@ struct command_spec {
   bool bulk = false; ///< let the requests of other clients go first
   /// If set, all words are arguments, even if they look like options. The function describes them for --help.
   std::string (*own_grammar)() = nullptr;
+  std::string_view group{}; ///< its heading in the list of commands
 };
 
 /// The options that can stand before or after a subcommand: all of them, or those that have an effect on `c`.

@@ -1,6 +1,7 @@
 #include "daemon/cli/framework/ca_folder.hpp"
 
 #include "config/exit_codes.hpp"
+#include "consensus/types/hex.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "wire/tls/pem.hpp"
 
@@ -20,6 +21,18 @@ result<void> file_outcome(const std::string& wrong) {
 
 std::chrono::seconds validity_of(std::uint64_t days) {
   return std::chrono::hours(24) * std::min<std::uint64_t>(days, 36'500);
+}
+
+result<std::string> text_of_file(const std::string& path) {
+  std::string text;
+  if (const auto read = file_outcome(tls::read_file(path, text)); read.has_error()) return read.error();
+  return text;
+}
+
+result<tls::certificate_facts> first_in(const std::string& path) {
+  const auto all = tls::describe_file(path);
+  if (!all) return file_outcome(all.error().what()).error();
+  return all->front();
 }
 
 } // namespace
@@ -73,16 +86,75 @@ result<void> ca_folder::write(const std::string& name, const tls::identity& made
   return file_outcome(wrong);
 }
 
+result<std::string> ca_folder::find(const std::string& name) const {
+  if (name.find('/') != std::string::npos || name.ends_with(".crt") || name.ends_with(".pem")) {
+    const std::string path =
+        ::access(name.c_str(), F_OK) != 0 && ::access(file(name).c_str(), F_OK) == 0 ? file(name) : name;
+    std::error_code unread; // shows when the file is read
+    return std::filesystem::is_symlink(path, unread) ? std::filesystem::weakly_canonical(path, unread).string() : path;
+  }
+  const std::string path = file(name + ".crt");
+  const auto first = first_in(path);
+  if (first.has_error()) return first.error();
+  // Each invitation leaves a certificate with another key, and only the member knows which one it has.
+  const auto second = first_in(file(name + "-2.crt"));
+  if (second.has_error() || second->subject != first->subject) return path;
+  return usage(shown(name) + " has several certificates here, such as " + name + ".crt and " + name +
+               "-2.crt. Name the file that it uses. An invited member has it in its data directory, as tls-member.crt");
+}
+
+result<std::string> ca_folder::revocation_list() const {
+  return ::access(file("ca.crl").c_str(), F_OK) == 0 ? text_of_file(file("ca.crl")) : std::string();
+}
+
+result<void> ca_folder::keep_copy(const std::string& certificate) const {
+  const std::string name = hex64(std::hash<std::string>()(certificate));
+  std::error_code ignored; // an error shows when the file is written
+  std::filesystem::create_directories(file("renewed"), ignored);
+  return file_outcome(tls::write_file(file("renewed/" + name + ".crt"), certificate, false));
+}
+
+result<void> ca_folder::renew(const std::string& path, std::uint64_t days) const {
+  const auto ca = authority();
+  if (ca.has_error()) return ca.error();
+  const auto old = text_of_file(path);
+  const auto revoked = revocation_list();
+  if (old.has_error() || revoked.has_error()) return (old.has_error() ? old : revoked).error();
+  if (old->find("-----BEGIN") != old->rfind("-----BEGIN"))
+    return file_outcome(path +
+                        " has more than one certificate, or a key too. Put the certificate into a file of its own");
+  const auto made = tls::renew(*ca, *old, *revoked, validity_of(days));
+  if (!made) return file_outcome(path + ": " + made.error().what());
+  for (const std::string& one : {*old, *made})
+    if (auto kept = keep_copy(one); kept.has_error()) return kept;
+  return file_outcome(tls::write_file(path, *made, false));
+}
+
 result<void> ca_folder::revoke(const std::string& path, std::uint64_t days) const {
   const auto ca = authority();
   if (ca.has_error()) return ca.error();
-  std::string certificate;
-  std::string before;
-  std::string wrong = tls::read_file(path, certificate);
-  if (wrong.empty() && ::access(file("ca.crl").c_str(), F_OK) == 0) wrong = tls::read_file(file("ca.crl"), before);
-  if (!wrong.empty()) return file_outcome(wrong);
-  const auto list = tls::revoke(*ca, certificate, before, validity_of(days));
-  return file_outcome(list ? tls::write_file(file("ca.crl"), *list, false) : path + ": " + list.error().what());
+  auto list = revocation_list();
+  if (list.has_error()) return list.error();
+  const auto named = first_in(path);
+  if (named.has_error()) return named.error();
+  std::vector<std::string> paths{path};
+  std::error_code unread;
+  for (const auto& entry : std::filesystem::directory_iterator(file("renewed"), unread)) {
+    if (entry.path().extension() != ".crt") continue;
+    const auto facts = first_in(entry.path());
+    if (facts.has_error()) return facts.error();
+    if (facts->key_fingerprint == named->key_fingerprint) paths.push_back(entry.path());
+  }
+  if (unread && unread != std::errc::no_such_file_or_directory)
+    return file_outcome(file("renewed") + ": " + unread.message());
+  for (const std::string& one : paths) {
+    const auto certificate = text_of_file(one);
+    if (certificate.has_error()) return certificate.error();
+    auto longer = tls::revoke(*ca, *certificate, *list, validity_of(days));
+    if (!longer) return file_outcome(one + ": " + longer.error().what());
+    *list = std::move(*longer);
+  }
+  return file_outcome(tls::write_file(file("ca.crl"), *list, false));
 }
 
 } // namespace quorumd::cli

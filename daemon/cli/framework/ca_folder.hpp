@@ -33,11 +33,18 @@ class ca_folder {
   [[nodiscard]] result<tls::identity> issue_for_user(const std::string& name, std::uint64_t days) const;
   /// Writes NAME.crt, and NAME.key unless the key is empty.
   [[nodiscard]] result<void> write(const std::string& name, const tls::identity& made) const;
-  /// Adds the certificate in that file to ca.crl.
+  /// The file of the certificate with this name, or the name itself if it is a path. Fails if several have the name.
+  [[nodiscard]] result<std::string> find(const std::string& name) const;
+  /// Replaces the certificate in that file by one with new dates. The folder `renewed` keeps both, for revoke().
+  [[nodiscard]] result<void> renew(const std::string& path, std::uint64_t days) const;
+  /// Adds the certificate in that file to ca.crl, and those that renew() made for the same key.
   [[nodiscard]] result<void> revoke(const std::string& path, std::uint64_t days) const;
 
  private:
   [[nodiscard]] result<tls::identity> sign(const tls::subject& s) const;
+  /// Empty if nothing was revoked yet.
+  [[nodiscard]] result<std::string> revocation_list() const;
+  [[nodiscard]] result<void> keep_copy(const std::string& certificate) const;
 
   std::string path_;
   bool force_;

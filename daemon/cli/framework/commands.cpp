@@ -9,17 +9,24 @@
 namespace quorumd::cli {
 
 std::span<const command_spec> all_commands() {
-  static const std::vector<command_spec> commands = {
-      serve_command(),   etcd_command(),     init_command(),    check_config_command(), put_command(),
-      get_command(),     del_command(),      watch_command(),   lease_command(),        lock_command(),
-      elect_command(),   txn_command(),      compact_command(), import_command(),       export_command(),
-      mirror_command(),  settings_command(), status_command(),  alarm_command(),        hash_command(),
-      member_command(),  invite_command(),   leader_command(),  user_command(),         role_command(),
-      auth_command(),    health_command(),   latency_command(), timing_command(),       top_command(),
-      console_command(), profile_command(),  bench_command(),   inspect_command(),      snapshot_command(),
-      recover_command(), reload_command(),   cert_command(),    completion_command(),   help_command(),
-      version_command(),
-  };
+  static const std::vector<command_spec> commands = [] {
+    std::vector<command_spec> all;
+    const auto add = [&](std::string_view group, std::initializer_list<command_spec> members) {
+      for (const command_spec& c : members) all.emplace_back(c).group = group;
+    };
+    add("Run a member", {serve_command(), etcd_command(), init_command(), check_config_command(), reload_command()});
+    add("Keys", {put_command(), get_command(), del_command(), watch_command(), txn_command(), compact_command()});
+    add("Coordination", {lease_command(), lock_command(), elect_command()});
+    add("Copy and recover", {import_command(), export_command(), mirror_command(), snapshot_command(),
+                             inspect_command(), recover_command()});
+    add("The cluster", {status_command(), health_command(), member_command(), leader_command(), settings_command(),
+                        alarm_command(), hash_command()});
+    add("Security", {cert_command(), invite_command(), user_command(), role_command(), auth_command()});
+    add("Measure",
+        {top_command(), console_command(), latency_command(), timing_command(), profile_command(), bench_command()});
+    add("This program", {help_command(), completion_command(), version_command()});
+    return all;
+  }();
   return commands;
 }
 

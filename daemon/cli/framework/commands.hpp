@@ -54,7 +54,7 @@ namespace quorumd::cli {
 /// All subcommands, in the order of the help.
 [[nodiscard]] std::span<const command_spec> all_commands();
 
-/// `quorumd 0.1.0 (commit 0123456789ab)`
+/// `quorumd 0.2.0 (commit 0123456789ab)`
 [[nodiscard]] std::string version_text();
 
 /// Runs the program. `words` is the command line without the program's name. Returns the exit code.

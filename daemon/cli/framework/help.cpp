@@ -4,6 +4,7 @@
 #include "daemon/cli/framework/terminal.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorumd::cli {
 namespace {
@@ -71,7 +72,12 @@ std::string usage_line(const command_spec& c) {
 std::string overview(std::span<const command_spec> commands) {
   std::string out = "quorumd: a replicated, linearizable key-value store\n\n"
                     "usage: quorumd [OPTION…] COMMAND [OPTION…] [ARGUMENT…]\n\ncommands:\n";
-  for (const auto& c : commands) append_row(out, c.name, c.summary, 14);
+  // Scripts find the commands by their indent, from `commands:` to the next empty line.
+  std::string_view group;
+  for (const auto& c : commands) {
+    if (std::exchange(group, c.group) != c.group) out.append(" ").append(group).append("\n");
+    append_row(out, c.name, c.summary, 14);
+  }
   out += "\ncommon options, before or after the command:\n";
   append_options(out, global_options());
   out += "\nWithout --endpoint and --socket, a command asks QUORUMD_ENDPOINT, then the socket /run/quorumd/admin.sock\n"

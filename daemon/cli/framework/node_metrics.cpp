@@ -57,14 +57,9 @@ coro::task<sights> fleet::look() {
 }
 
 coro::task<void> fleet::ask(node_sight* n) {
-  client::client* const client = client_of(n->row);
-  if (client == nullptr) {
-    n->error = "its client address is unknown";
-    co_return;
-  }
-  client::client_body body = client::metrics_request{};
-  const coro::time_point deadline = session_.deadline();
-  client::call_result answer = co_await client->call(std::move(body), deadline);
+  member_answer got{.name = {}, .answer = client::call_error()};
+  co_await ask_one(&n->row, client::metrics_request{}, &got);
+  const client::call_result& answer = got.answer;
   if (answer.has_error()) {
     n->error = answer.error().message();
     co_return;
@@ -76,8 +71,7 @@ coro::task<void> fleet::ask(node_sight* n) {
     n->error = "another node answered at " + n->row.address;
 }
 
-coro::task<boost::system::result<std::vector<member_answer>, client::call_error>>
-fleet::ask_each(client::client_body body) {
+coro::task<boost::system::result<std::vector<member_answer>, client::call_error>> fleet::ask_each(question q) {
   const auto rows = co_await ask_members(&session_);
   if (rows.has_error()) co_return rows.error();
   std::vector<member_answer> all;
@@ -85,18 +79,26 @@ fleet::ask_each(client::client_body body) {
     all.push_back({row.name, client::call_error(wire::request_errc::none, "", row.error)});
   coro::task_group asking(session_.loop);
   for (std::size_t i = 0; i < all.size(); ++i)
-    if ((*rows)[i].error.empty()) asking.spawn(ask_one(&(*rows)[i], body, &all[i]));
+    if ((*rows)[i].error.empty()) asking.spawn(ask_one(&(*rows)[i], q, &all[i]));
   co_await asking.join();
   co_return std::move(all);
 }
 
-coro::task<void> fleet::ask_one(const client::status_row* row, client::client_body body, member_answer* into) {
+coro::task<void> fleet::ask_one(const client::status_row* row, question q, member_answer* into) {
+  const coro::time_point deadline = session_.deadline();
+  if (session_.client.uses_socket() && session_.client.node_name() != row->name) {
+    client::client_body passed_on = client::member_question{row->id, q};
+    into->answer = co_await session_.client.call(std::move(passed_on), deadline);
+    const auto code = into->answer.has_error() ? into->answer.error().code() : wire::request_errc::none;
+    // The member's port may still answer, for example if one of the two has an earlier version.
+    if (code != wire::request_errc::invalid && code != wire::request_errc::too_large) co_return;
+  }
   client::client* const client = client_of(*row);
   if (client == nullptr) {
     into->answer = client::call_error(wire::request_errc::none, "", "its address for clients is not known");
     co_return;
   }
-  const coro::time_point deadline = session_.deadline();
+  client::client_body body = std::visit([](const auto& what) { return client::client_body(what); }, q);
   into->answer = co_await client->call(std::move(body), deadline);
 }
 

@@ -25,24 +25,26 @@ struct member_answer {
   client::call_result answer;
 };
 
-/// Asks every member for its metrics. Uses the session's connection for the member at its other end, and a connection
-/// of its own for each other member, which it keeps. Belongs to the session's loop. Call stop() before destroying it.
+/// Asks every member. Uses the session's connection for the member at its other end. An admin socket also passes the
+/// questions on to the others. Otherwise each of those gets a connection, which stays. Belongs to the session's loop.
+/// Call stop() before destroying it.
 class fleet {
  public:
+  using question = decltype(client::member_question::what);
+
   /// `only` names the member to ask; empty: all.
   fleet(command_context& s, std::string only);
   ~fleet();
 
   /// Fails only if no node knows the members, or none has the name `only`.
   [[nodiscard]] coro::task<boost::system::result<std::vector<node_sight>, client::call_error>> look();
-  /// Sends the same request to every member. The data behind the views of `body` must live until the end.
-  [[nodiscard]] coro::task<boost::system::result<std::vector<member_answer>, client::call_error>>
-  ask_each(client::client_body body);
+  /// Sends the same request to every member. The data behind the views of `q` must live until the end.
+  [[nodiscard]] coro::task<boost::system::result<std::vector<member_answer>, client::call_error>> ask_each(question q);
   [[nodiscard]] coro::task<void> stop();
 
  private:
   coro::task<void> ask(node_sight* n);
-  coro::task<void> ask_one(const client::status_row* row, client::client_body body, member_answer* into);
+  coro::task<void> ask_one(const client::status_row* row, question q, member_answer* into);
   [[nodiscard]] client::client* client_of(const client::status_row& row);
 
   command_context& session_;

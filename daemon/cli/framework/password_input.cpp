@@ -36,6 +36,15 @@ class silent_terminal {
   bool changed_ = false;
 };
 
+/// The prompt appears only on a terminal, and only once nothing that is typed can be shown or lost.
+std::string read_silently(const std::string& prompt) {
+  const silent_terminal silent;
+  if (can_ask()) std::fputs(prompt.c_str(), stderr);
+  std::string line;
+  for (char c = 0; ::read(STDIN_FILENO, &c, 1) == 1 && c != '\n' && line.size() <= password_bytes_max;) line += c;
+  return line;
+}
+
 } // namespace
 
 named_user parse_user(std::string_view text) {
@@ -47,22 +56,19 @@ named_user parse_user(std::string_view text) {
 }
 
 result<std::string> read_password(std::string_view of) {
-  const bool asks = can_ask();
-  if (asks) {
-    std::fprintf(stderr, "Password of %s: ", shown(of).c_str());
-    std::fflush(stderr);
-  }
-  std::string password;
-  {
-    const silent_terminal silent;
-    for (char c = 0; ::read(STDIN_FILENO, &c, 1) == 1 && c != '\n' && password.size() <= password_bytes_max;)
-      password += c;
-  }
+  std::string password = read_silently("Password of " + shown(of) + ": ");
   if (password.size() > password_bytes_max)
     return usage("the password of " + shown(of) + " is longer than " + grouped(password_bytes_max) + " bytes");
   if (password.empty())
     return usage("the password of " + shown(of) +
                  " is missing: write NAME:PASSWORD, set QUORUMD_PASSWORD, or give it on standard input");
+  return password;
+}
+
+result<std::string> read_new_password(std::string_view of) {
+  auto password = read_password(of);
+  if (password.has_value() && can_ask() && read_silently("The same password again: ") != *password)
+    return usage("the two passwords differ, so nothing was changed");
   return password;
 }
 

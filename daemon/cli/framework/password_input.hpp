@@ -18,5 +18,7 @@ struct named_user {
 
 /// Reads a password from the terminal without showing it, or else a line of standard input.
 [[nodiscard]] result<std::string> read_password(std::string_view of);
+/// The same, but a terminal asks twice.
+[[nodiscard]] result<std::string> read_new_password(std::string_view of);
 
 } // namespace quorumd::cli

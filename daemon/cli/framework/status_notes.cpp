@@ -69,6 +69,20 @@ std::string mixed_versions(std::span<const client::status_row> rows) {
          " an older version. Upgrade to use newer features";
 }
 
+std::string expiring_certificates(std::span<const client::status_row> rows) {
+  constexpr std::int32_t warn_days = 30;
+  std::string members;
+  for (const client::status_row& r : rows) {
+    if (r.certificate_days < 0 || r.certificate_days >= warn_days) continue;
+    members += members.empty() ? "" : ", ";
+    append_escaped(members, r.name);
+    members += " has " + counted(static_cast<std::uint64_t>(r.certificate_days), "day") + " left";
+  }
+  if (members.empty()) return {};
+  return "certificates expire: " + members +
+         ". Run 'quorumd cert renew NAME' where ca.key is, and copy the file to the member";
+}
+
 std::string patience_text(const client::timing_report& t) {
   return "patience " + client::timeout_text(t.patience) + ": " + client::reason_text(t);
 }
@@ -76,7 +90,9 @@ std::string patience_text(const client::timing_report& t) {
 std::string changed_patience(std::span<const client::status_row> rows) {
   std::string out;
   for (const client::status_row& r : rows) {
-    if (!r.timing || r.timing->patience == r.timing->configured) continue;
+    if (!r.timing || r.timing->patience <= r.timing->configured) continue;
+    if (r.timing->reason == client::patience_reason::calm || r.timing->reason == client::patience_reason::idle)
+      continue;
     append_escaped(out, r.name);
     out += " has " + patience_text(*r.timing) + ". ";
   }

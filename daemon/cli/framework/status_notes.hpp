@@ -25,10 +25,12 @@ namespace quorumd::cli {
 /// A warning that some members run an older version, so that the others cannot use newer features; empty if there are
 /// none.
 [[nodiscard]] std::string mixed_versions(std::span<const client::status_row> rows);
+/// A warning that certificates of members expire within 30 days; empty if none does.
+[[nodiscard]] std::string expiring_certificates(std::span<const client::status_row> rows);
 
 /// `patience 740ms: the leader was heard 350ms late`
 [[nodiscard]] std::string patience_text(const client::timing_report& t);
-/// Names the members whose patience differs from their raft.election_timeout; empty if there are none.
+/// Names the members whose patience a bad line has raised above raft.election_timeout; empty if there are none.
 [[nodiscard]] std::string changed_patience(std::span<const client::status_row> rows);
 /// Writes the members `patience_ms` and `patience_reason` into an open object.
 void append_patience(json_writer& w, const client::timing_report& t);

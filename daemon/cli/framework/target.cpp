@@ -3,63 +3,28 @@
 #include "config/config.hpp"
 #include "config/variables.hpp"
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/client/endpoint_list.hpp"
 
-#include <algorithm>
+#include <utility>
 
 namespace quorumd::cli {
 namespace {
 
-constexpr std::string_view blanks = " \t\r\n";
-
-std::string_view trimmed(std::string_view text) {
-  const std::size_t first = text.find_first_not_of(blanks);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(blanks) - first + 1);
-}
-
-/// Whether the text is a host without a port: a name, an IPv4 address, or an IPv6 address with or without brackets.
-bool is_bare_host(std::string_view text) {
-  const auto colons = std::count(text.begin(), text.end(), ':');
-  return colons == 0 || text.ends_with(']') || (colons > 1 && !text.starts_with('['));
-}
-
-result<client::client_endpoint> parse_one(std::string_view text, const std::string& source) {
-  const std::string_view whole = trimmed(text);
-  std::string_view rest = whole;
-  const auto wrong = [&](const std::string& what) { return usage(source + ": " + what); };
-  if (rest.empty()) return wrong("an endpoint is empty. Expected HOST:PORT, or several with commas between");
-  for (const std::string_view scheme : {"http://", "https://"}) { // whether TLS is used, find_tls() decides
-    if (!rest.starts_with(scheme)) continue;
-    rest.remove_prefix(scheme.size());
-    if (rest.ends_with('/')) rest.remove_suffix(1);
-    break;
-  }
-  if (rest.starts_with("unix:") || rest.starts_with('/'))
-    return wrong("for an admin socket, use --socket PATH instead of " + shown(whole));
-  if (const auto scheme = rest.find("://"); scheme != std::string_view::npos)
-    return wrong(shown(rest.substr(0, scheme + 3)) + " is not supported. Expected HOST:PORT");
-  std::string spelled(rest);
-  if (is_bare_host(rest)) {
-    if (rest.find(':') != std::string_view::npos && !rest.ends_with(']')) spelled = "[" + spelled + "]";
-    spelled += ":" + std::to_string(default_port);
-  }
-  auto at = coro::parse_endpoint(spelled);
-  if (!at || at->port == 0) return wrong("expected HOST:PORT, or several with commas between, and got " + shown(whole));
-  return client::client_endpoint{std::move(*at), {}};
+std::string mistake_in(std::string_view endpoint) {
+  if (endpoint.empty()) return "an endpoint is empty. Expected HOST:PORT, or several with commas between";
+  if (endpoint.starts_with("unix:") || endpoint.starts_with('/'))
+    return "for an admin socket, use --socket PATH instead of " + shown(endpoint);
+  if (const auto scheme = endpoint.find("://"); scheme != std::string_view::npos && !endpoint.starts_with("http"))
+    return shown(endpoint.substr(0, scheme + 3)) + " is not supported. Expected HOST:PORT";
+  return "expected HOST:PORT, or several with commas between, and got " + shown(endpoint);
 }
 
 } // namespace
 
 result<std::vector<client::client_endpoint>> parse_endpoints(std::string_view list, std::string_view source) {
-  std::vector<client::client_endpoint> out;
-  for (;;) {
-    const std::size_t comma = list.find(',');
-    auto one = parse_one(list.substr(0, comma), std::string(source));
-    if (one.has_error()) return one.error();
-    out.push_back(std::move(*one));
-    if (comma == std::string_view::npos) return out;
-    list.remove_prefix(comma + 1);
-  }
+  client::endpoint_list read = client::parse_endpoint_list(list);
+  if (read.wrong) return usage(std::string(source) + ": " + mistake_in(*read.wrong));
+  return std::move(read.endpoints);
 }
 
 result<std::vector<client::client_endpoint>> find_endpoints(const invocation& in, const endpoint_variables& variables,

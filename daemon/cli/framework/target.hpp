@@ -4,7 +4,6 @@
 #include "daemon/cli/framework/command_error.hpp"
 #include "daemon/client/client.hpp"
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,7 +12,6 @@ namespace quorumd::cli {
 
 inline constexpr const char* default_socket = "/run/quorumd/admin.sock";
 inline constexpr const char* default_endpoint = "127.0.0.1:2379";
-inline constexpr std::uint16_t default_port = 2379;
 inline constexpr const char* endpoint_variable = "QUORUMD_ENDPOINT";
 inline constexpr const char* endpoints_variable = "QUORUMD_ENDPOINTS"; ///< the same, for people who write the plural
 

@@ -25,15 +25,6 @@ void note_signal(int number) {
   signal_came = number;
 }
 
-/// The first key of a transaction's range.
-std::optional<client::queue_place::named_key> key_in(const kv::txn_reply& r, std::size_t response) {
-  const auto* range =
-      response < r.responses.size() ? std::get_if<kv::range_reply>(&r.responses[response].what) : nullptr;
-  if (range == nullptr || range->kvs.empty()) return std::nullopt;
-  const kv::key_value_view& v = range->kvs.front();
-  return client::queue_place::named_key{.key = v.key, .created = v.create_revision, .value = v.value};
-}
-
 } // namespace
 
 void heed_signals() {
@@ -79,7 +70,7 @@ coro::task<std::optional<int>> claim::stand() {
   const auto* reply = body_of<kv::reply>(stood);
   const auto* ran = reply == nullptr ? nullptr : std::get_if<kv::txn_reply>(&reply->body);
   if (ran == nullptr || ran->responses.empty()) co_return complain(unexpected_answer(session_));
-  place_->entered(reply->revision, key_in(*ran, 0));
+  place_->entered(reply->revision, client::first_key(*ran, 0));
   co_return std::nullopt;
 }
 
@@ -102,13 +93,16 @@ coro::task<std::optional<int>> claim::wait(bool (*over)()) {
     client::client_body body = place_->look();
     const client::call_result answer = co_await ask(std::move(body));
     if (answer.has_error()) {
+      // A witness takes the claim's writes, but cannot tell whether it holds the name. After a first answer, an outage
+      // is more likely.
+      if (!told && answer.error().code() == wire::request_errc::not_leader) co_return complain(answer.error());
       co_await session_.loop.timers().sleep_for(try_every);
       continue;
     }
     const auto* reply = body_of<kv::reply>(answer);
     const auto* found = reply == nullptr ? nullptr : std::get_if<kv::txn_reply>(&reply->body);
     if (found == nullptr) co_return complain(unexpected_answer(session_));
-    const auto standing = place_->looked(reply->revision, key_in(*found, 0), key_in(*found, 1));
+    const auto standing = place_->looked(reply->revision, client::first_key(*found, 0), client::first_key(*found, 1));
     if (standing == client::queue_place::standing::has_name) co_return std::nullopt;
     if (standing == client::queue_place::standing::lost) {
       why_ = ended_text;

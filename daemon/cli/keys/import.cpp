@@ -70,11 +70,11 @@ class input_file {
 /// One import. A feeder cuts the input into pairs and starts a put for each, within a window and in one session.
 class importer {
  public:
-  importer(command_context& s, const input_file& in, pair_format format)
+  importer(command_context& s, const input_file& in, pair_options options)
       : session_(s)
       , cluster_session_(s.client, s.entropy)
       , input_(in)
-      , lines_(format)
+      , lines_(options)
       , reader_("import")
       , puts_(s.loop)
       , room_(s.loop)
@@ -245,8 +245,8 @@ class importer {
   std::string failure_;            ///< why all puts stopped
 };
 
-coro::task<int> import(command_context* s, const input_file* in, pair_format format) {
-  importer i(*s, *in, format);
+coro::task<int> import(command_context* s, const input_file* in, pair_options options) {
+  importer i(*s, *in, options);
   const int code = co_await i.run();
   co_return code;
 }
@@ -256,9 +256,12 @@ int run_import(const invocation& in) {
   if (!file.open()) return complain(usage(in.argument(0) + ": " + std::strerror(errno)));
   const std::string name = in.text("format");
   const auto format = name == "jsonl" ? pair_format::jsonl : name == "csv" ? pair_format::csv : pair_format::lines;
+  const pair_options options{.format = format,
+                             .without_tab = in.has("format") ? format : format_of_name(in.argument(0)),
+                             .has_title = in.has("title")};
   constexpr bool patient = true;
   return run_client(
-      in, [&](command_context& s) { return import(&s, &file, format); }, patient);
+      in, [&](command_context& s) { return import(&s, &file, options); }, patient);
 }
 
 } // namespace
@@ -268,12 +271,15 @@ command_spec import_command() {
           .summary = "put every line of a file",
           .arguments = {{"FILE"}},
           .options = {{"format", "lines|jsonl|csv", option_kind::choice,
-                       "key<TAB>value, a JSON object in each line, or a spreadsheet"}},
+                       "key<TAB>value, a JSON object in each line, or a spreadsheet"},
+                      {"title", "", option_kind::flag, "leave out the first line, which names the columns"}},
           .details =
               "FILE '-' is standard input. 'export' writes the first two formats.\n"
               "  lines  key<TAB>value, with the escapes \\t \\n \\\\ \\xHH\n"
               "  jsonl  {\"key\": …, \"value\": …} in each line, or key_base64 and value_base64\n"
-              "  csv    two columns of a spreadsheet, separated by comma, semicolon or tab, with or without a title\n"
+              "  csv    two columns of a spreadsheet, separated by comma, semicolon or tab\n"
+              "Without --format, a file named *.csv, *.jsonl or *.ndjson has that format, unless its first line has\n"
+              "a tab. In csv, the titles 'key' and 'value' need no --title.\n"
               "\n"
               "Files may have CR LF line ends, blank lines, a byte order mark, or the encoding UTF-16.\n"
               "\n"
@@ -284,7 +290,7 @@ command_spec import_command() {
               "before it are stored, and none after it. It fails with exit code 2 if a put fails, or if nothing is\n"
               "acknowledged for --timeout. The last line printed is the number of acknowledged puts.",
           .examples = {"quorumd import words.tsv", "quorumd export | quorumd import - --endpoint 10.0.0.9:2379",
-                       "quorumd import backup.jsonl --format jsonl --output json"},
+                       "quorumd import settings.csv --title"},
           .run = run_import,
           .bulk = true};
 }

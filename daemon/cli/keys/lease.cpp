@@ -131,7 +131,7 @@ coro::task<int> keep_alive(command_context* s, lease_id id, bool once) {
   for (bool lost = false;;) {
     const client::call_result answer = co_await ask(s, {.what = kv::lease_question::kind::renew, .id = id});
     if (answer.has_error()) {
-      if (once) co_return complain(answer.error());
+      if (once || answer.error().refuses_log_in()) co_return complain(answer.error());
       if (!std::exchange(lost, true)) remark(answer.error().message() + ". Trying again");
       co_await s->loop.timers().sleep_for(renews_least);
       continue;

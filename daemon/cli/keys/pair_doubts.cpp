@@ -2,7 +2,11 @@
 
 #include "daemon/cli/framework/escapes.hpp"
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
+
+#include <algorithm>
+#include <array>
 
 namespace quorumd::cli {
 namespace {
@@ -19,6 +23,21 @@ bool is_quoted(std::string_view field) {
   return any;
 }
 
+bool is_words(std::string_view field) {
+  constexpr std::size_t title_bytes_max = 40;
+  const auto fits = [](unsigned char c) { return absl::ascii_isalpha(c) || c == ' ' || c == '_' || c >= 0x80; };
+  return !field.empty() && field.size() <= title_bytes_max && std::ranges::all_of(field, fits);
+}
+
+bool has_usual_title(std::string_view field) {
+  static constexpr std::array words{"key",    "name",     "id",       "path",  "setting", "parameter",
+                                    "option", "property", "variable", "value", "data",    "content"};
+  const std::string text = absl::AsciiStrToLower(std::string(field));
+  return std::ranges::any_of(words, [&](const std::string& w) {
+    return text == w || text == w + "s" || text.ends_with(" " + w) || text.ends_with("_" + w);
+  });
+}
+
 std::string lines_text(std::uint64_t first, std::uint64_t count) {
   return count == 1 ? "line " + std::to_string(first)
                     : counted(count, "line") + ", the first is " + std::to_string(first);
@@ -30,18 +49,35 @@ void pair_doubts::look(std::uint64_t number, std::string_view line) {
   const std::size_t tab = line.find('\t');
   if (tab == std::string_view::npos) return;
   const std::string_view value = line.substr(tab + 1);
-  last_ = number;
-  if (number == 1)
-    title_ = absl::EqualsIgnoreCase({line.data(), tab}, "key") &&
-             absl::EqualsIgnoreCase({value.data(), value.size()}, "value");
+  look_at_pair(number, line.substr(0, tab), value);
   if (is_quoted(line.substr(0, tab)) || is_quoted(value)) quoted_.add(number);
   if (!is_utf8(line)) other_encoding_.add(number);
 }
 
+void pair_doubts::look_at_pair(std::uint64_t number, std::string_view key, std::string_view value) {
+  pairs_.add(number);
+  if (pairs_.count == 1 && is_words(key) && is_words(value)) {
+    first_key_ = key;
+    has_usual_titles_ = has_usual_title(key) && has_usual_title(value);
+  } else if (pairs_.count > 1 && !first_key_.empty()) {
+    others_are_paths_ &= key.find_first_of("/.:") != std::string_view::npos;
+    others_are_numbers_ &= !value.empty() && value.find_first_not_of("0123456789.,-") == std::string_view::npos;
+  }
+}
+
+/// A title has the usual words, or is unlike the lines below it.
+bool pair_doubts::has_title() const {
+  return !first_key_.empty() && pairs_.count > 1 && (has_usual_titles_ || others_are_paths_ || others_are_numbers_);
+}
+
 std::vector<std::string> pair_doubts::notes() const {
   std::vector<std::string> out;
-  if (title_ && last_ > 1)
-    out.emplace_back("line 1 looks like a title, and was stored as a key. --format csv leaves titles out");
+  if (has_other_name_)
+    out.emplace_back(
+        "the first line has a tab, so the file was read as key<TAB>value. --format chooses another format");
+  if (has_title())
+    out.push_back("line " + std::to_string(pairs_.first) + " looks like a title, and was stored as the key " +
+                  shown(first_key_) + ". If it is one, delete that key. --title leaves the first line out");
   if (quoted_.count != 0)
     out.push_back("a spreadsheet seems to have added quotes (" + lines_text(quoted_.first, quoted_.count) +
                   "). They were stored too. --format csv removes them");

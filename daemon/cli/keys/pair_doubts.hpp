@@ -12,6 +12,10 @@ class pair_doubts {
  public:
   /// Looks at a line of key<TAB>value.
   void look(std::uint64_t number, std::string_view line);
+  /// Looks at a pair of a spreadsheet. look() does that too.
+  void look_at_pair(std::uint64_t number, std::string_view key, std::string_view value);
+  /// The file is read as lines, although its name suggests another format.
+  void note_other_name() { has_other_name_ = true; }
   /// One note for each kind of doubt, for the user.
   [[nodiscard]] std::vector<std::string> notes() const;
 
@@ -24,8 +28,14 @@ class pair_doubts {
     }
   };
 
-  bool title_ = false;
-  std::uint64_t last_ = 0; ///< line number
+  [[nodiscard]] bool has_title() const;
+
+  bool has_other_name_ = false;
+  seen pairs_;
+  std::string first_key_; ///< empty unless the first pair is plain words
+  bool has_usual_titles_ = false;
+  bool others_are_paths_ = true;   ///< their keys
+  bool others_are_numbers_ = true; ///< their values
   seen quoted_;
   seen other_encoding_;
 };

@@ -39,7 +39,32 @@ std::optional<std::size_t> key_column(const std::vector<std::string>& row) {
   return std::nullopt;
 }
 
+/// The format of a file with this first line, whose name suggests `named`. A file from export may have any name.
+pair_format format_with(std::string_view line, pair_format named) {
+  if (named != pair_format::lines && line.starts_with("{\"key")) return pair_format::jsonl;
+  return line.find('\t') == std::string_view::npos ? named : pair_format::lines;
+}
+
+bool has_lone_cr(std::string_view text) {
+  for (std::size_t at = text.find('\r'); at != std::string_view::npos; at = text.find('\r', at + 1))
+    if (text.substr(at + 1, 1) != "\n") return true;
+  return false;
+}
+constexpr const char* cr_advice = "the lines seem to end with CR alone. Save the file with LF or CR LF";
+
+std::string format_advice(std::string_view line) {
+  if (line.starts_with('{')) return ". For JSON objects, add --format jsonl";
+  return line.find_first_of(",;") == std::string_view::npos ? "" : ". For a spreadsheet, add --format csv";
+}
+
 } // namespace
+
+pair_format format_of_name(std::string_view path) {
+  const auto ends = [&](const char* extension) {
+    return absl::EndsWithIgnoreCase({path.data(), path.size()}, extension);
+  };
+  return ends(".csv") ? pair_format::csv : ends(".jsonl") || ends(".ndjson") ? pair_format::jsonl : pair_format::lines;
+}
 
 void append_pair(std::string& out, pair_format format, std::string_view key, std::string_view value) {
   if (format == pair_format::jsonl) {
@@ -121,13 +146,15 @@ result<std::optional<std::vector<std::string>>> pair_lines::next_record() {
   return std::optional(records_.take_fields());
 }
 
-result<std::optional<key_value>> pair_lines::pair_of(std::uint64_t line, std::vector<std::string> row) const {
+result<std::optional<key_value>> pair_lines::pair_of(std::uint64_t line, std::vector<std::string> row) {
   const auto wrong = [&](const std::string& what) { return usage("line " + std::to_string(line) + ": " + what); };
+  if (row.size() != 2 && std::ranges::any_of(row, has_lone_cr)) return wrong(cr_advice);
   if (row.size() != 2) return wrong("expected two columns, a key and a value, and got " + std::to_string(row.size()));
   if (!is_utf8(row[0]) || !is_utf8(row[1])) return wrong("this is not UTF-8: save the table as 'CSV UTF-8'");
   if (value_first_) std::swap(row[0], row[1]);
   auto pair = checked({std::move(row[0]), std::move(row[1])});
   if (pair.has_error()) return wrong(pair.error().message());
+  doubts_.look_at_pair(line, pair->key, pair->value);
   return std::optional(std::move(*pair));
 }
 
@@ -153,6 +180,8 @@ result<std::optional<key_value>> pair_lines::next_row() {
         rows_.clear();
         continue;
       }
+      if (title_comes_ && std::ranges::any_of(row, has_lone_cr)) return usage(cr_advice);
+      if (std::exchange(title_comes_, false)) continue;
       // A single cell may be the name of the table, above the titles of its columns.
       table_begun_ = (row.size() > 1 && !row[1].empty()) || rows_.size() == above_titles_max;
     }
@@ -167,13 +196,29 @@ result<std::optional<key_value>> pair_lines::next_row() {
 result<std::optional<key_value>> pair_lines::next() {
   if (format_ == pair_format::csv) return next_row();
   for (;;) {
+    const std::size_t line_begin = begin_;
     const auto line = next_line();
     if (line.has_error()) return line.error();
     if (!*line) return std::optional<key_value>();
     if ((*line)->find_first_not_of(' ') == std::string_view::npos) continue;
-    if (format_ == pair_format::lines) doubts_.look(line_number_, **line);
+    const bool decides = !table_begun_ && format_ == pair_format::lines;
+    if (decides) format_ = format_with(**line, without_tab_);
+    if (decides && format_ == pair_format::lines && without_tab_ != format_) doubts_.note_other_name();
+    const bool lacks_first_tab = decides && (*line)->find('\t') == std::string_view::npos;
+    if (format_ == pair_format::csv) { // the line is read again, as a record
+      taken_bytes_ -= std::exchange(begin_, line_begin) - line_begin;
+      line_ends_ = line_number_ - 1;
+      return next_row();
+    }
+    table_begun_ = true;
+    if (title_comes_ && (*line)->starts_with('{')) return usage("--title is for tables, and JSON objects have none");
+    if (title_comes_ && has_lone_cr(**line)) return usage(cr_advice);
+    if (std::exchange(title_comes_, false)) continue;
     auto pair = parse_pair(format_, **line);
-    if (pair.has_error()) return usage("line " + std::to_string(line_number_) + ": " + pair.error().message());
+    if (pair.has_error())
+      return usage("line " + std::to_string(line_number_) + ": " + pair.error().message() +
+                   (lacks_first_tab && format_ == pair_format::lines ? format_advice(**line) : ""));
+    if (format_ == pair_format::lines) doubts_.look(line_number_, **line);
     return std::optional<key_value>(std::move(*pair));
   }
 }

@@ -31,6 +31,15 @@ void append_pair(std::string& out, pair_format format, std::string_view key, std
 /// Reads such a line, without its line end. The error says what is wrong with it.
 [[nodiscard]] result<key_value> parse_pair(pair_format format, std::string_view line);
 
+struct pair_options {
+  pair_format format = pair_format::lines;
+  /// Replaces `lines` if the first line has no tab. So a file from export is read as before, whatever its name.
+  pair_format without_tab = pair_format::lines;
+  bool has_title = false; ///< the first line or row is no pair
+};
+/// The format that a file's extension names; `lines` if it names none.
+[[nodiscard]] pair_format format_of_name(std::string_view path);
+
 /// Cuts import's input into pairs. The input comes in pieces of any size. Takes files as people save them: in UTF-8 or
 /// UTF-16, with a byte order mark, with lines that end in CR LF, and with blank lines.
 class pair_lines {
@@ -38,8 +47,12 @@ class pair_lines {
   /// Maximum size of a line. Every key and value that a request can carry fits into it.
   static constexpr std::size_t line_bytes_max = std::size_t{16} * 1024 * 1024;
 
+  explicit pair_lines(pair_options o)
+      : format_(o.format)
+      , without_tab_(o.without_tab)
+      , title_comes_(o.has_title) {}
   explicit pair_lines(pair_format f)
-      : format_(f) {}
+      : pair_lines(pair_options{.format = f}) {}
 
   void feed(std::string_view piece);
   /// Ends the input. The last line needs no line end.
@@ -58,9 +71,11 @@ class pair_lines {
   /// The same for the record of a spreadsheet.
   [[nodiscard]] result<std::optional<std::vector<std::string>>> next_record();
   [[nodiscard]] result<std::optional<key_value>> next_row();
-  [[nodiscard]] result<std::optional<key_value>> pair_of(std::uint64_t line, std::vector<std::string> row) const;
+  [[nodiscard]] result<std::optional<key_value>> pair_of(std::uint64_t line, std::vector<std::string> row);
 
   pair_format format_;
+  const pair_format without_tab_;
+  bool title_comes_;
   config::utf8_converter text_;
   csv_records records_;
   pair_doubts doubts_;
@@ -71,7 +86,7 @@ class pair_lines {
   std::uint64_t line_ends_ = 0;   ///< in the records of a spreadsheet so far
   /// Rows of a table that were read and not returned: the first ones may turn out to stand above its titles.
   std::deque<std::pair<std::uint64_t, std::vector<std::string>>> rows_;
-  bool table_begun_ = false;
+  bool table_begun_ = false; ///< or, without a table: the first line was read
   bool value_first_ = false;
   std::uint64_t taken_bytes_ = 0;
   bool finished_ = false;

@@ -23,11 +23,30 @@ using std::chrono::system_clock;
 /// A list stays in force after its end; the daemon only reminds of it.
 constexpr std::uint64_t list_days = 365;
 
+std::string validity(const tls::certificate_facts& f) {
+  const auto now = system_clock::now();
+  if (f.expires <= now) return "expired";
+  if (f.begins > now) return "not valid yet";
+  return std::to_string(std::chrono::duration_cast<std::chrono::hours>(f.expires - now).count() / 24) + " days left";
+}
+
+std::string joined(const std::vector<std::string>& names) {
+  std::string out;
+  for (const std::string& n : names) out.append(out.empty() ? "" : ", ").append(n);
+  return out.empty() ? "none" : out;
+}
+
 int run_ca(const invocation& in, const ca_folder& ca) {
   const auto made = ca.create(in.text("name", "quorumd CA"), in.count("days", ca_folder::authority_days));
   if (made.has_error()) return complain(made.error());
   remark("ca.key signs certificates for your cluster, so its holder can join. Keep it away from the nodes");
   return print(ca.file("ca.crt") + "\n" + ca.file("ca.key") + "\n");
+}
+
+/// The names of the certificate in that file; none if it cannot be read.
+std::vector<std::string> names_in(const std::string& path) {
+  const auto all = tls::describe_file(path);
+  return all ? all->front().names : std::vector<std::string>();
 }
 
 int run_issue(const invocation& in, const ca_folder& ca) {
@@ -43,11 +62,37 @@ int run_issue(const invocation& in, const ca_folder& ca) {
   const std::uint64_t days = in.count("days", ca_folder::certificate_days);
   const auto made = for_user ? ca.issue_for_user(name, days) : ca.issue(name, in.all("host"), days);
   if (made.has_error()) return complain(made.error());
+  std::vector<std::string> dropped = names_in(ca.file(name + ".crt"));
   if (const auto written = ca.write(name, *made); written.has_error()) return complain(written.error());
+  for (const std::string& kept : names_in(ca.file(name + ".crt"))) std::erase(dropped, kept);
+  if (!dropped.empty())
+    remark("the new certificate lacks " + joined(dropped) + ", which the old one had. Clients that dial those will " +
+           "fail. Issue it again with --host for each. 'quorumd cert renew' keeps the names");
   if (!for_user && !in.has("host"))
     remark("this certificate can act as a member called " + name + ". For a user, run 'quorumd cert issue --user " +
            name + "' instead");
   return print(ca.file(name + ".crt") + "\n" + ca.file(name + ".key") + "\n");
+}
+
+int run_renew(const invocation& in, const ca_folder& ca) {
+  if (in.argument_count() < 2) return complain(usage("cert renew: NAME or FILE is missing"));
+  if (in.has("host"))
+    return complain(usage("cert renew keeps the hosts. For others, run 'quorumd cert issue NAME --force --host …'"));
+  const auto path = ca.find(in.argument(1));
+  if (path.has_error()) return complain(path.error());
+  if (const auto done = ca.renew(*path, in.count("days", ca_folder::certificate_days)); done.has_error())
+    return complain(done.error());
+  const auto now = tls::describe_file(*path);
+  const auto authority = tls::describe_file(ca.file("ca.crt"));
+  if (!now || !authority)
+    return complain(error(config::exit_code::configuration, (now ? authority : now).error().what()));
+  const tls::certificate_facts& f = now->front();
+  remark("valid until " + tls::time_text(f.expires) + (f.is_user ? "" : " for " + joined(f.names)) + ". The key stays");
+  if (f.expires == authority->front().expires) remark("the CA ends then too. docs/security.md says how to rotate it");
+  if (!f.is_user)
+    remark("copy it over the member's tls.cert, or over tls-member.crt in the data directory of an invited member. "
+           "No restart is needed");
+  return print(*path + "\n");
 }
 
 int run_revoke(const invocation& in, const ca_folder& ca) {
@@ -56,19 +101,6 @@ int run_revoke(const invocation& in, const ca_folder& ca) {
     return complain(done.error());
   remark("copy it to every node, as one of its tls.crl");
   return print(ca.file("ca.crl") + "\n");
-}
-
-std::string validity(const tls::certificate_facts& f) {
-  const auto now = system_clock::now();
-  if (f.expires <= now) return "expired";
-  if (f.begins > now) return "not valid yet";
-  return std::to_string(std::chrono::duration_cast<std::chrono::hours>(f.expires - now).count() / 24) + " days left";
-}
-
-std::string joined(const std::vector<std::string>& names) {
-  std::string out;
-  for (const std::string& n : names) out.append(out.empty() ? "" : ", ").append(n);
-  return out.empty() ? "none" : out;
 }
 
 std::string text_of(const tls::certificate_facts& f) {
@@ -112,6 +144,7 @@ int run_cert(const invocation& in) {
   const ca_folder ca(in.text("dir", "."), in.has("force"));
   if (action == "ca") return run_ca(in, ca);
   if (action == "issue") return run_issue(in, ca);
+  if (action == "renew") return run_renew(in, ca);
   if (action == "revoke") return run_revoke(in, ca);
   if (action == "show") return run_show(in);
   return complain(no_such_action(in.command(), action));
@@ -122,7 +155,7 @@ int run_cert(const invocation& in) {
 command_spec cert_command() {
   return {.name = "cert",
           .summary = "make certificates for a cluster and its clients, and look at them",
-          .arguments = {{"ca|issue|revoke|show"}, {.name = "NAME|FILE", .optional = true}},
+          .arguments = {{"ca|issue|renew|revoke|show"}, {.name = "NAME|FILE", .optional = true}},
           .options = {{"dir", "DIR", option_kind::text, "where the CA and its certificates are; default: here"},
                       {.name = "host",
                        .value = "HOST",
@@ -138,12 +171,15 @@ command_spec cert_command() {
                      "               and each --host by which clients and members dial it\n"
                      "  issue --user NAME\n"
                      "               makes them for a user. Such a certificate never passes as a member's\n"
-                     "  revoke FILE  adds the certificate in FILE to ca.crl, the revocation list\n"
+                     "  renew NAME|FILE\n"
+                     "               gives NAME.crt, or the certificate in FILE, new dates. Its key and names stay\n"
+                     "  revoke FILE  adds the certificate in FILE, with its renewals, to ca.crl, the revocation list\n"
                      "  show FILE    prints what the certificates in FILE say\n"
                      "A running node reads changed files within seconds. Certificates of other CAs do as well.",
           .examples = {"quorumd cert ca --dir tls",
                        "quorumd cert issue n1 --host db1.example --host 10.0.0.1 --dir tls",
-                       "quorumd cert issue --user ann --days 90 --dir tls", "quorumd cert show tls/n1.crt"},
+                       "quorumd cert issue --user ann --days 90 --dir tls", "quorumd cert renew n1 --dir tls",
+                       "quorumd cert show tls/n1.crt"},
           .run = run_cert,
           .common = {.endpoints = false, .timeout = false}};
 }

@@ -67,8 +67,9 @@ std::string paragraph_of(std::span<const client::status_row> rows, const client:
   if (t.line.alarms.empty() && t.heartbeat.count() == 0 && r.leader)
     return out + "  nothing is measured: the leader has fixed timing, or runs an older version\n";
   if (t.line.alarms.empty()) return out + "  nothing is measured yet\n";
-  return out + "  the leader was late by " + timeout_text(t.line.largest) + " at most in ten minutes, and by " +
-         timeout_text(t.line.percentile) + " at p99.9 of a day\n" + other_timeouts(t);
+  return out + "  the leader was late by " + timeout_text(t.line.largest) + " at most in " +
+         observed_text(std::min<std::chrono::microseconds>(t.line.observed, std::chrono::minutes(10))) + ", and by " +
+         timeout_text(t.line.percentile) + " at p99.9 of " + observed_text(t.line.observed) + "\n" + other_timeouts(t);
 }
 
 void append_line(json_writer& w, const client::line_report& line) {

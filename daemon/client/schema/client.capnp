@@ -70,6 +70,14 @@ struct PasswordRequest {
   password @2 :Text;
 }
 
+struct MemberQuestion {
+  member @0 :UInt64;  # its id
+  union {
+    metrics @1 :Void;
+    watchers @2 :Data;  # the key
+  }
+}
+
 struct Request {
   id @0 :UInt64;
   remainingMs @1 :UInt32;
@@ -90,6 +98,7 @@ struct Request {
     password @16 :PasswordRequest;
     watchers @17 :Data;  # the key
     invitation @18 :Invitation;
+    askMember @19 :MemberQuestion;  # on the admin socket
   }
   leaderWaitMs @9 :UInt32;
 }
@@ -150,6 +159,7 @@ struct StatusRow {
   learner @25 :Bool;  # whether it has no vote, according to the node that collects the rows
   timing @26 :Timing;  # null: its version does not say
   open @27 :Bool;  # whether it knows that authentication is off
+  certificateDays @28 :Int32 = -1;  # whole days until its certificate expires; -1: it has none
 }
 
 struct HelloReply {

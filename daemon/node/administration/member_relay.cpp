@@ -1,12 +1,12 @@
 #include "daemon/node/administration/member_relay.hpp"
 
-#include "daemon/client/protocol.hpp"
 #include "wire/frame.hpp"
 
-#include <algorithm>
 #include <chrono>
+#include <optional>
+#include <string>
+#include <type_traits>
 #include <utility>
-#include <variant>
 #include <vector>
 
 namespace quorumd::node {
@@ -20,57 +20,74 @@ std::vector<std::byte> content(const wire::byte_buffer& frame) {
   return {bytes.begin(), bytes.end()};
 }
 
-member_answer unknown(const std::string& why) {
-  return {.error = request_errc::unknown, .text = why, .reply = {}};
+bool fits_relay(const wire::byte_buffer& frame) {
+  return frame.size() - wire::frame_header_bytes <= wire::relayed_bytes_max;
 }
 
-member_answer read_answer(const wire::relay_reply& m) {
-  const auto reply = client::decode_reply(m.reply);
-  if (!reply) return unknown("the leader's answer cannot be read: " + reply.error().what());
-  if (const auto* r = std::get_if<client::members_reply>(&reply->body))
-    return {.error = request_errc::none, .text = {}, .reply = *r};
-  if (const auto* e = std::get_if<client::client_error>(&reply->body))
-    return {.error = e->code, .text = std::string(e->text), .reply = {}};
-  return unknown("the leader answered another question");
+client::client_error relay_error(request_errc code, std::string_view text) {
+  return {.code = code, .text = text};
+}
+
+/// Nothing if the smaller variant lacks the alternative.
+template <class Smaller, class Larger>
+std::optional<Smaller> narrowed(Larger from) {
+  const auto take = []<class Body>(Body& body) -> std::optional<Smaller> {
+    if constexpr (requires { Smaller(std::in_place_type<Body>); })
+      return Smaller(std::move(body));
+    else
+      return std::nullopt;
+  };
+  return std::visit(take, from);
+}
+
+wire::relay_reply relayed_answer(std::uint64_t id, const relayed_reply& r) {
+  wire::byte_buffer frame;
+  std::visit([&](const auto& body) { client::encode_reply(frame, id, body); }, r);
+  if (fits_relay(frame)) return {.id = id, .reply = content(frame)};
+  return relayed_answer(id, relay_error(request_errc::too_large, "the answer is too large for the members' stream"));
 }
 
 } // namespace
 
-void member_relay::ask(node_id leader, const client::member_change& c, coro::time_point now, coro::time_point deadline,
-                       member_admin::receiver done) {
+void member_relay::ask(node_id member, const relayed_request& r, coro::time_point now, coro::time_point deadline,
+                       relayed_receiver done) {
   const auto remaining = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - now);
-  if (std::string wrong = client::beyond_bounds(c); !wrong.empty()) // the leader could not read it
-    return done({.error = request_errc::invalid, .text = std::move(wrong), .reply = {}});
+  const auto* change = std::get_if<client::member_change>(&r);
+  if (const std::string wrong = change == nullptr ? "" : client::beyond_bounds(*change); !wrong.empty())
+    return done(relay_error(request_errc::invalid, wrong)); // the leader could not read it
   if (remaining.count() <= 0)
-    return done({.error = request_errc::timeout, .text = "the time was up before the leader was asked", .reply = {}});
+    return done(relay_error(request_errc::timeout, "the time was up before the other member was asked"));
   if (waiting_.size() >= waiting_max)
-    return done({.error = request_errc::overloaded,
-                 .text = "too many changes of the members are asked for at a time",
-                 .reply = {}});
+    return done(relay_error(request_errc::overloaded, "too many requests wait for other members"));
   const std::uint64_t id = next_id_++;
   const std::chrono::milliseconds its = wire::remaining_behind(remaining);
   wire::byte_buffer frame;
-  client::encode_request(frame, id, its, c);
-  waiting_.emplace(id, question{.leader = leader, .deadline = deadline, .done = std::move(done)});
-  transport_.send(leader, wire::relay_request{.id = id, .group = group_, .remaining = its, .request = content(frame)});
+  std::visit([&](const auto& body) { client::encode_request(frame, id, its, body); }, r);
+  if (!fits_relay(frame))
+    return done(relay_error(request_errc::too_large, "the request is too large for the members' stream"));
+  const bool changes = change != nullptr || std::holds_alternative<client::leader_transfer>(r);
+  waiting_.emplace(id, question{.member = member, .deadline = deadline, .changes = changes, .done = std::move(done)});
+  transport_.send(member, wire::relay_request{.id = id, .group = group_, .remaining = its, .request = content(frame)});
 }
 
 void member_relay::answered(node_id from, const wire::relay_reply& m) {
   const auto found = waiting_.find(m.id);
-  if (found == waiting_.end() || found->second.leader != from) return;
-  const member_admin::receiver done = std::move(found->second.done);
+  if (found == waiting_.end() || found->second.member != from) return;
+  const relayed_receiver done = std::move(found->second.done);
   waiting_.erase(found);
-  done(read_answer(m));
+  auto reply = client::decode_reply(m.reply);
+  const auto body = reply ? narrowed<relayed_reply>(std::move(reply->body)) : std::nullopt;
+  done(body.value_or(relay_error(request_errc::unknown, "the other member's answer cannot be read")));
 }
 
-void member_relay::carry_out(node_id from, const wire::relay_request& m, coro::time_point now, const changer& change) {
-  const auto answer = [&transport = transport_, from, id = m.id](const member_answer& a) {
-    transport.send(from, relayed_answer(id, a));
+void member_relay::carry_out(node_id from, const wire::relay_request& m, coro::time_point now, const server& serve) {
+  const auto answer = [&transport = transport_, from, id = m.id](const relayed_reply& r) {
+    transport.send(from, relayed_answer(id, r));
   };
-  const auto c = m.group == group_ ? relayed_change(m) : std::nullopt;
-  if (!c)
-    return answer({.error = request_errc::invalid, .text = "it is no change of this group's members", .reply = {}});
-  change(*c, now + m.remaining, answer);
+  auto request = client::decode_request(m.request);
+  const auto body = request && m.group == group_ ? narrowed<relayed_request>(std::move(request->body)) : std::nullopt;
+  if (!body) return answer(relay_error(request_errc::invalid, "members do not pass this request on"));
+  serve(*body, now + m.remaining, answer);
 }
 
 template <class Over>
@@ -80,40 +97,42 @@ void member_relay::fail_if(Over over, const char* why) {
       ++it;
       continue;
     }
-    const member_admin::receiver done = std::move(it->second.done);
+    const question q = std::move(it->second);
     it = waiting_.erase(it);
-    done(unknown(why));
+    if (q.changes)
+      q.done(relay_error(request_errc::unknown,
+                         std::string("the leader ") + why + ": the list of members shows whether the change was made"));
+    else
+      q.done(relay_error(request_errc::timeout, std::string("the member ") + why));
   }
 }
 
-void member_relay::broken(node_id leader) {
-  fail_if([leader](const question& q) { return q.leader == leader; },
-          "the leader was lost: the list of members shows whether the change was made");
+void member_relay::broken(node_id member) {
+  fail_if([member](const question& q) { return q.member == member; }, "was lost");
 }
 
 void member_relay::expire(coro::time_point now) {
-  fail_if([now](const question& q) { return q.deadline <= now; },
-          "the leader did not answer in time: the list of members shows whether the change was made");
+  fail_if([now](const question& q) { return q.deadline <= now; }, "did not answer in time");
 }
 
 void member_relay::end() {
-  fail_if([](const question&) { return true; }, "this node is stopping");
+  fail_if([](const question&) { return true; }, "did not answer before this node stopped");
 }
 
-std::optional<client::member_change> relayed_change(const wire::relay_request& m) {
-  const auto request = client::decode_request(m.request);
-  if (!request) return std::nullopt;
-  const auto* c = std::get_if<client::member_change>(&request->body);
-  return c == nullptr ? std::nullopt : std::optional(*c);
+relayed_receiver from_relay(member_receiver done) {
+  return [done = std::move(done)](const relayed_reply& r) {
+    if (const auto* members = std::get_if<client::members_reply>(&r))
+      return done({.error = request_errc::none, .text = {}, .reply = *members});
+    if (const auto* e = std::get_if<client::client_error>(&r))
+      return done({.error = e->code, .text = std::string(e->text), .reply = {}});
+    done({.error = request_errc::unknown, .text = "the leader answered another question", .reply = {}});
+  };
 }
 
-wire::relay_reply relayed_answer(std::uint64_t id, const member_answer& a) {
-  wire::byte_buffer frame;
-  if (a.error == request_errc::none)
-    client::encode_reply(frame, id, a.reply);
-  else
-    client::encode_reply(frame, id, client::client_error{.code = a.error, .text = a.text});
-  return {.id = id, .reply = content(frame)};
+member_receiver to_relay(relayed_receiver done) {
+  return [done = std::move(done)](const member_answer& a) {
+    done(a.error == request_errc::none ? relayed_reply(a.reply) : relay_error(a.error, a.text));
+  };
 }
 
 } // namespace quorumd::node

@@ -1,16 +1,21 @@
 #pragma once
 
 #include "coro/clock.hpp"
-#include "daemon/client/members.hpp"
-#include "daemon/node/administration/member_admin.hpp"
+#include "daemon/client/protocol.hpp"
+#include "daemon/node/members/member_answer.hpp"
 #include "wire/peer_sender.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <variant>
 
 namespace quorumd::node {
 
-/// Passes changes of the members on to the leader, over the peer stream, and returns its answers. Each change is sent
+using relayed_request = std::variant<client::member_change, client::leader_transfer, client::join_request,
+                                     client::metrics_request, client::watchers_request>;
+
+/// Passes a client's request on to another member, over the peer stream, and returns its answer. Each request is sent
 /// once. Belongs to the group's loop.
 class member_relay {
  public:
@@ -19,18 +24,21 @@ class member_relay {
       , transport_(transport)
       , next_id_(first_id) {}
 
-  /// Asks the leader, which has feature_relayed_changes. The answer comes from the leader, when its stream breaks, or
-  /// at the deadline.
-  void ask(node_id leader, const client::member_change& c, coro::time_point now, coro::time_point deadline,
-           member_admin::receiver done);
+  /// Asks a connected member that has feature_relayed_changes. The answer comes from that member, when its stream
+  /// breaks, or at the deadline. Earlier versions refuse all but changes of the members as `invalid`.
+  void ask(node_id member, const relayed_request& r, coro::time_point now, coro::time_point deadline,
+           relayed_receiver done);
   void answered(node_id from, const wire::relay_reply& m);
-  using changer = std::function<void(const client::member_change&, coro::time_point deadline, member_admin::receiver)>;
-  /// Another member passes a change on to this one.
-  void carry_out(node_id from, const wire::relay_request& m, coro::time_point now, const changer& change);
-  void broken(node_id leader);
+  /// The request's views are valid until the server returns.
+  using server = std::function<void(const relayed_request&, coro::time_point deadline, relayed_receiver)>;
+  /// Another member passes a request on to this one.
+  void carry_out(node_id from, const wire::relay_request& m, coro::time_point now, const server& serve);
+  void broken(node_id member);
   void expire(coro::time_point now);
   /// Whether a request waits for its answer.
   [[nodiscard]] bool asked() const { return !waiting_.empty(); }
+  /// Whether requests that need no right must stay out.
+  [[nodiscard]] bool is_crowded() const { return waiting_.size() >= waiting_max / 2; }
   /// Answers every request: the node stops.
   void end();
 
@@ -38,9 +46,10 @@ class member_relay {
 
  private:
   struct question {
-    node_id leader;
+    node_id member;
     coro::time_point deadline;
-    member_admin::receiver done;
+    bool changes = false; ///< so its outcome is unknown without an answer
+    relayed_receiver done;
   };
   template <class Over>
   void fail_if(Over over, const char* why);
@@ -51,8 +60,8 @@ class member_relay {
   std::map<std::uint64_t, question> waiting_;
 };
 
-/// The change in the message; nothing if the message has another content.
-[[nodiscard]] std::optional<client::member_change> relayed_change(const wire::relay_request& m);
-[[nodiscard]] wire::relay_reply relayed_answer(std::uint64_t id, const member_answer& a);
+/// Adapters for requests that are answered with the members.
+[[nodiscard]] relayed_receiver from_relay(member_receiver done);
+[[nodiscard]] member_receiver to_relay(relayed_receiver done);
 
 } // namespace quorumd::node

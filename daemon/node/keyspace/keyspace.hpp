@@ -45,6 +45,9 @@ class keyspace final : public state_machine {
   [[nodiscard]] coro::time_point now() const { return context_.loop.now(); }
   [[nodiscard]] const kv::store& store() const { return state_.store(); }
   [[nodiscard]] watches& watching() { return watches_; }
+  [[nodiscard]] std::vector<kv::watched_range> watchers_of(std::string_view key, std::size_t named_max) override {
+    return watches_.hub().watching(key, named_max);
+  }
   [[nodiscard]] account_service& accounts() override { return accounts_; }
   [[nodiscard]] cluster_view& cluster() const { return *cluster_; }
   /// Flushes the sink when this turn ends: for answers that it makes itself.

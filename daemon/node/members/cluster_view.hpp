@@ -25,6 +25,9 @@ using snapshot_receiver = std::function<void(const snapshot_answer&)>;
 /// empty while the total is 0.
 enum class snapshot_format : std::uint8_t { own, etcd };
 
+/// A follower passes a request on to the leader, or refuses it.
+enum class at_follower : std::uint8_t { forward, refuse };
+
 using status_receiver = std::function<void(const std::vector<client::status_row>&)>;
 
 /// The cluster as clients see it, whatever orders the commands. Belongs to the group's loop.
@@ -51,6 +54,9 @@ class cluster_view {
   [[nodiscard]] virtual client::members_reply applied_members() const = 0;
   /// Answers a node with an empty data directory that wants to join, as a learner.
   [[nodiscard]] virtual member_answer join(const client::join_request& r) const = 0;
+  /// The same, but a follower asks the leader, because the newcomer may not reach the address that the leader
+  /// advertises.
+  virtual void join_at_leader(const client::join_request& r, coro::time_point deadline, member_receiver done) = 0;
   /// Changes the members, if this one leads and the caller may do it. Otherwise the answer names the leader.
   virtual void change_here(const client::member_change& c, const credentials_ref& by, coro::time_point deadline,
                            member_receiver done) = 0;
@@ -58,8 +64,10 @@ class cluster_view {
   virtual void change_members(const client::member_change& c, const credentials_ref& by, coro::time_point deadline,
                               member_receiver done) = 0;
   /// Hands the leadership over for a caller who has the right.
-  virtual void transfer_leadership(const client::leader_transfer& t, const credentials_ref& by,
+  virtual void transfer_leadership(const client::leader_transfer& t, at_follower how, const credentials_ref& by,
                                    coro::time_point deadline, member_receiver done) = 0;
+  /// Asks another member for a caller who has the right.
+  virtual void ask_member(const client::member_question& q, coro::time_point deadline, relayed_receiver done) = 0;
 
   /// Answers soon with a piece of the newest snapshot. If one has to be taken first, the client asks again.
   virtual void copy_snapshot(const client::snapshot_request& r, snapshot_format f, snapshot_receiver done) = 0;

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <string>
+#include <variant>
 
 namespace quorumd::node {
 
@@ -15,5 +16,10 @@ struct member_answer {
   client::members_reply reply;
 };
 using member_receiver = std::function<void(const member_answer&)>;
+
+/// Another member's answer to a request that was passed on. Its views are valid until the receiver returns.
+using relayed_reply =
+    std::variant<client::client_error, client::members_reply, client::metrics_reply, client::watchers_reply>;
+using relayed_receiver = std::function<void(const relayed_reply&)>;
 
 } // namespace quorumd::node

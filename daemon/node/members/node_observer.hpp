@@ -9,6 +9,7 @@
 
 #include <chrono>
 #include <string>
+#include <vector>
 
 namespace quorumd::raft {
 struct soft_state;
@@ -36,6 +37,8 @@ class observer {
   virtual void snapshot_order_ended(node_id /*by*/, node_id /*to*/, const std::string& /*why, or empty*/) {}
   virtual void snapshot_installed(log_index) {}
   virtual void incarnation_recorded(node_id, incarnation) {}
+  /// Later events may name these members.
+  virtual void members_known(const std::vector<wire::member>&) {}
   /// A change of the members was applied.
   virtual void members_changed(const roster&) {}
   virtual void member_refused(node_id, const std::string& /*why*/) {}

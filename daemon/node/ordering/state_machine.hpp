@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/kv/watch.hpp"
 #include "daemon/node/accounts/account_service.hpp"
 #include "daemon/node/requests/pending_table.hpp"
 #include "daemon/node/requests/request.hpp"
@@ -10,6 +11,8 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string_view>
+#include <vector>
 
 namespace quorumd::node {
 
@@ -26,6 +29,8 @@ class state_machine {
   [[nodiscard]] virtual const readiness& ready() const = 0;
   /// Decides who may change the cluster.
   [[nodiscard]] virtual account_service& accounts() = 0;
+  /// See kv::watch_hub::watching().
+  [[nodiscard]] virtual std::vector<kv::watched_range> watchers_of(std::string_view key, std::size_t named_max) = 0;
 
   /// Takes a write that another member forwarded.
   virtual void admit(write_request r) = 0;

@@ -1,5 +1,6 @@
 #include "daemon/node/raft/raft_cluster.hpp"
 
+#include "consensus/types/overloaded.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/node/state/audit_events.hpp"
 
@@ -56,7 +57,7 @@ raft_cluster::raft_cluster(const raft_context& c, seams s, const std::vector<ent
                    .wake = c.wake,
                    .corrupt = c.admitted.corrupt()})
     , status_(c.options.self, c.options.raft.group, c.core, c.state, c.machine.ready(), c.outside.wal,
-              c.outside.transport, admin_, seams_.timing)
+              c.outside.transport, admin_, seams_.timing, c.options.certificate_days)
     , consistency_(
           c.options.consistency,
           {.name = c.options.self.name, .status = status_, .judged = [this](const std::string& why) { judged(why); }}) {
@@ -122,13 +123,38 @@ void raft_cluster::take(node_id from, const wire::status_answer& m) {
 }
 
 void raft_cluster::take(node_id from, const wire::relay_request& m) {
-  relay_.carry_out(from, m, context_.loop.now(), [this](const auto& c, coro::time_point deadline, auto done) {
-    const auto by = kv::caller_in(c.by);
-    const credentials_ref who = !by || !*by ? credentials_ref()
-                                            : std::make_shared<const credentials>(credentials{
-                                                  .how = by->how, .name = std::string(by->name), .token_at = {}});
-    change_here(c, who, deadline, std::move(done));
-  });
+  relay_.carry_out(from, m, context_.loop.now(), std::bind_front(&raft_cluster::serve_relayed, this));
+}
+
+void raft_cluster::serve_relayed(const relayed_request& r, coro::time_point deadline, const relayed_receiver& done) {
+  const overloaded serve{
+      [&](const client::member_change& c) {
+        const auto by = kv::caller_in(c.by);
+        const credentials_ref who = !by || !*by ? credentials_ref()
+                                                : std::make_shared<const credentials>(credentials{
+                                                      .how = by->how, .name = std::string(by->name), .token_at = {}});
+        change_here(c, who, deadline, to_relay(done));
+      },
+      [&](const client::leader_transfer& t) { admin_.transfer(t, deadline, to_relay(done)); },
+      [&](const client::join_request& j) { to_relay(done)(admin_.join(j)); },
+      [&](const client::watchers_request& w) {
+        done(client::watchers_reply{.ranges = context_.machine.watchers_of(w.key, client::watchers_named_max)});
+      },
+      [&](const client::metrics_request&) {
+        if (!context_.options.measure(context_.loop, done))
+          done(client::client_error{.code = request_errc::overloaded, .text = describe(request_errc::overloaded)});
+      }};
+  std::visit(serve, r);
+}
+
+bool raft_cluster::takes_relayed(node_id member) const {
+  const auto its = context_.peers.find(member);
+  return its != context_.peers.end() && (its->second.features & wire::feature_relayed_changes) != 0 &&
+         context_.outside.transport.connected(member);
+}
+
+node_id raft_cluster::relaying_leader() const {
+  return !leads() && takes_relayed(context_.soft.leader) ? context_.soft.leader : node_id();
 }
 
 // --- clients ---
@@ -138,15 +164,23 @@ std::string_view raft_cluster::leader_address() const {
   return found == context_.peers.end() ? std::string_view() : found->second.client_address;
 }
 
+void raft_cluster::join_at_leader(const client::join_request& r, coro::time_point deadline, member_receiver done) {
+  const node_id leader = relaying_leader();
+  if (!leader || relay_.is_crowded()) return done(admin_.join(r));
+  const auto answered = [this, r, done = std::move(done)](const member_answer& a) {
+    done(a.error == request_errc::invalid ? admin_.join(r)
+                                          : a); // a leader of an earlier version must be asked directly
+  };
+  relay_.ask(leader, r, context_.loop.now(), deadline, from_relay(answered));
+}
+
 void raft_cluster::change_members(const client::member_change& c, const credentials_ref& by, coro::time_point deadline,
                                   member_receiver done) {
-  const node_id leader = reachable_leader(context_.soft, context_.outside.transport);
-  const auto its = context_.peers.find(leader);
-  const bool relays = its != context_.peers.end() && (its->second.features & wire::feature_relayed_changes) != 0;
-  if (leads() || !relays) return change_here(c, by, deadline, std::move(done));
+  const node_id leader = relaying_leader();
+  if (!leader) return change_here(c, by, deadline, std::move(done));
   client::member_change passed_on = c;
   passed_on.by = kv::principal_of(caller_of(by));
-  relay_.ask(leader, passed_on, context_.loop.now(), deadline, std::move(done));
+  relay_.ask(leader, passed_on, context_.loop.now(), deadline, from_relay(std::move(done)));
 }
 
 void raft_cluster::change_here(const client::member_change& c, const credentials_ref& by, coro::time_point deadline,
@@ -162,9 +196,23 @@ void raft_cluster::change_here(const client::member_change& c, const credentials
                                            decided);
 }
 
-void raft_cluster::transfer_leadership(const client::leader_transfer& t, const credentials_ref& by,
+void raft_cluster::transfer_leadership(const client::leader_transfer& t, at_follower how, const credentials_ref& by,
                                        coro::time_point deadline, member_receiver done) {
-  admin_.transfer(t, deadline, with_audit(by, {.action = "leader transfer", .object = t.to}, std::move(done)));
+  done = with_audit(by, {.action = "leader transfer", .object = t.to}, std::move(done));
+  const node_id leader = how == at_follower::forward ? relaying_leader() : node_id();
+  if (!leader) return admin_.transfer(t, deadline, std::move(done));
+  const auto answered = [this, t, deadline, done = std::move(done)](const member_answer& a) {
+    if (a.error != request_errc::invalid) return done(a);
+    admin_.transfer(t, deadline, done); // the leader has an earlier version, so this sends the client there
+  };
+  relay_.ask(leader, t, context_.loop.now(), deadline, from_relay(answered));
+}
+
+void raft_cluster::ask_member(const client::member_question& q, coro::time_point deadline, relayed_receiver done) {
+  if (!takes_relayed(q.member))
+    return done(client::client_error{.code = request_errc::invalid, .text = "this node cannot ask that member"});
+  const auto request = std::visit([](const auto& what) { return relayed_request(what); }, q.what);
+  relay_.ask(q.member, request, context_.loop.now(), deadline, std::move(done));
 }
 
 /// Returns a receiver that also reports the outcome to the audit log.

@@ -68,16 +68,22 @@ class raft_cluster final : public cluster_view {
   [[nodiscard]] client::members_reply members() const override { return admin_.now(); }
   [[nodiscard]] client::members_reply applied_members() const override { return admin_.applied(); }
   [[nodiscard]] member_answer join(const client::join_request& r) const override { return admin_.join(r); }
+  void join_at_leader(const client::join_request& r, coro::time_point deadline, member_receiver done) override;
   void change_here(const client::member_change& c, const credentials_ref& by, coro::time_point deadline,
                    member_receiver done) override;
   void change_members(const client::member_change& c, const credentials_ref& by, coro::time_point deadline,
                       member_receiver done) override;
-  void transfer_leadership(const client::leader_transfer& t, const credentials_ref& by, coro::time_point deadline,
-                           member_receiver done) override;
+  void transfer_leadership(const client::leader_transfer& t, at_follower how, const credentials_ref& by,
+                           coro::time_point deadline, member_receiver done) override;
+  void ask_member(const client::member_question& q, coro::time_point deadline, relayed_receiver done) override;
   void copy_snapshot(const client::snapshot_request& r, snapshot_format f, snapshot_receiver done) override {
     seams_.copies().ask(r, std::move(done), f);
   }
 
+  [[nodiscard]] bool takes_relayed(node_id member) const;
+  /// The leader that this member can pass requests on to; 0: there is none, or this member leads.
+  [[nodiscard]] node_id relaying_leader() const;
+  void serve_relayed(const relayed_request& r, coro::time_point deadline, const relayed_receiver& done);
   [[nodiscard]] member_receiver with_audit(const credentials_ref& by, audit_record r, member_receiver done);
   void judged(const std::string& why);
 

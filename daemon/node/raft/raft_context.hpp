@@ -2,6 +2,7 @@
 
 #include "consensus/raft/core.hpp"
 #include "consensus/storage/wal.hpp"
+#include "daemon/node/members/member_answer.hpp"
 #include "daemon/node/members/peer_map.hpp"
 #include "daemon/node/members/roster.hpp"
 #include "daemon/node/ordering/state_machine.hpp"
@@ -32,6 +33,10 @@ struct raft_ordering_options : write_limits {
   snapshot_transfer_options transfers;
   /// See member_admin::seams. By default no member can be added.
   std::function<node_id(std::string_view, log_index)> id_of = [](std::string_view, log_index) { return node_id(); };
+  /// See client::status_row.
+  std::function<std::int32_t()> certificate_days = [] { return -1; };
+  /// Collects this node's measurements, and calls the receiver on that loop. False: it cannot do that now.
+  std::function<bool(coro::loop&, const relayed_receiver&)> measure = [](coro::loop&, const auto&) { return false; };
   roster introduced; ///< the members as the leader named them when this node joined; index 0: it did not join
   node::consistency::options consistency;
   std::string corrupt; ///< why this node's state was corrupt when it last ran; empty if it was not

@@ -157,6 +157,9 @@ void raft_ordering::carry_out(raft::ready& r) {
 
 void raft_ordering::follow(const raft::soft_state& s) {
   const raft::soft_state before = std::exchange(soft_, s);
+  if (const auto its = context_.peers.find(s.leader);
+      before.leader != s.leader && its != context_.peers.end() && !its->second.name.empty())
+    context_.observer.members_known({{s.leader, its->second.name, {}}}); // it may have joined while this node was away
   if (before.role != s.role || before.leader != s.leader || before.term != s.term) context_.observer.role_changed(s);
   if (s.leader && before.leader != s.leader) ++context_.stages.metrics().leader_changes;
   if (before.leader != s.leader || before.term != s.term) snapshots_.leader_changed();

@@ -133,6 +133,7 @@ wire::transport_options node_recovery::reaching_others() const {
   wire::transport_options o = options_.transport;
   o.self = out_.self;
   o.self.members = known.roster().listed();
+  seams_.observer.members_known(o.self.members);
   o.self.members_index = known.roster().index;
   return o;
 }

@@ -6,6 +6,7 @@
 
 #include <absl/container/flat_hash_map.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -49,6 +50,17 @@ class watches {
   /// Removes the client.
   void forget(watch_client& c);
 
+  /// A watch of quorumd's own protocol leaves the hub with each answer, and usually returns after a round trip.
+  void note_departure(coro::time_point now) { departures_.push_back(now); }
+  void note_arrival() {
+    if (!departures_.empty()) departures_.pop_back();
+  }
+  /// The watches in the hub, and those that left it within a second.
+  [[nodiscard]] std::size_t count(coro::time_point now) const {
+    const auto recent = std::ranges::upper_bound(departures_, now - std::chrono::seconds(1));
+    return hub_.size() + static_cast<std::size_t>(departures_.end() - recent);
+  }
+
   /// When the next client has to be woken.
   [[nodiscard]] coro::time_point due() const {
     return due_.empty() ? coro::time_point::max() : due_.begin()->first.first;
@@ -72,6 +84,7 @@ class watches {
   absl::flat_hash_map<watch_client*, place> asked_;
   std::uint64_t times_asked_ = 0;
   std::vector<watch_client*> need_leader_;
+  std::vector<coro::time_point> departures_; ///< ascending; never more than there were watches at a time
 };
 
 } // namespace quorumd::node

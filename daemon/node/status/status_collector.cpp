@@ -13,7 +13,7 @@ constexpr auto patience = std::chrono::milliseconds(500);
 status_collector::status_collector(const wire::local_identity& self, group_id group, const raft::core& core,
                                    const applier& state, const readiness& ready, const storage::wal& wal,
                                    wire::peer_sender& transport, const member_admin& members,
-                                   const timing_service& timing)
+                                   const timing_service& timing, std::function<std::int32_t()> certificate_days)
     : self_(self)
     , group_(group)
     , core_(core)
@@ -22,7 +22,8 @@ status_collector::status_collector(const wire::local_identity& self, group_id gr
     , wal_(wal)
     , transport_(transport)
     , members_(members)
-    , timing_(timing) {}
+    , timing_(timing)
+    , certificate_days_(std::move(certificate_days)) {}
 
 client::status_row status_collector::own_row() const {
   const raft::soft_state soft = core_.soft();
@@ -51,6 +52,7 @@ client::status_row status_collector::own_row() const {
           .keys_hash = state_.is_witness() ? 0 : store.keys_hash(),
           .compacted = store.compacted(),
           .open = ready_.holds() && !state_.is_witness() && !store.accounts().enabled(),
+          .certificate_days = certificate_days_(),
           .timing = timing_.report(),
           .corrupt = corrupt_,
           .error = {}};

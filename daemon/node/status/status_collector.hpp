@@ -29,7 +29,8 @@ class status_collector {
 
   status_collector(const wire::local_identity& self, group_id group, const raft::core& core, const applier& state,
                    const readiness& ready, const storage::wal& wal, wire::peer_sender& transport,
-                   const member_admin& members, const timing_service& timing);
+                   const member_admin& members, const timing_service& timing,
+                   std::function<std::int32_t()> certificate_days);
 
   [[nodiscard]] client::status_row own_row() const;
   /// Why this node's state is corrupt, for own_row(); empty if it is not.
@@ -64,6 +65,7 @@ class status_collector {
   wire::peer_sender& transport_;
   const member_admin& members_;
   const timing_service& timing_;
+  const std::function<std::int32_t()> certificate_days_;
   std::string corrupt_;
   std::uint64_t next_id_ = 1;
   bool is_open_ = false;

@@ -14,6 +14,7 @@ const have = async (what) => {
 };
 
 const row = (page, name) => page.locator('#tree li', { has: page.getByText(name, { exact: true }) }).last();
+const view = (page, name) => page.getByRole('link', { name, exact: true }).click();
 const shown = (page, text) => page.locator('#details pre', { hasText: text }).waitFor({ timeout: patience });
 const state = (page, text) => page.locator('#state', { hasText: text }).waitFor({ timeout: patience });
 
@@ -26,7 +27,7 @@ async function markup(page) {
   await page.locator('.history td', { hasText: '<script>' }).waitFor();
   await page.getByText('Hex', { exact: true }).click();
   await shown(page, '3c 73 63 72 69 70 74 3e');
-  assert.strictEqual(await page.locator('#keys :is(img, script, b, iframe, a)').count(), 0);
+  assert.strictEqual(await page.locator('#view-keys :is(img, script, b, iframe, a)').count(), 0);
   const refused = await page.evaluate(() => {
     try {
       document.body.insertAdjacentHTML('beforeend', '<i id="made"></i>');
@@ -97,6 +98,7 @@ async function writing(page) {
   await button('Delete it').click();
   await page.getByText('The key does not exist').waitFor({ timeout: patience });
 
+  await view(page, 'Cluster');
   const leads = () => page.locator('.leads th').textContent();
   const before = await leads();
   await page.getByRole('button', { name: /^Make n. the leader$/ }).first().click();
@@ -113,8 +115,10 @@ async function keyboard(page) {
   };
   const at = () => page.evaluate(() => document.activeElement.innerText || document.activeElement.id);
   await press('Tab');
-  assert.strictEqual(await at(), 'Skip to the keys');
-  await press('Enter', 'Tab');
+  assert.strictEqual(await at(), 'Cluster');
+  await press('Enter');
+  await page.locator('#members').waitFor();
+  await press('/');
   assert.strictEqual(await at(), 'search');
   await press('ArrowDown');
   await press('End', 'Home');
@@ -133,6 +137,7 @@ async function keyboard(page) {
   await page.locator('#found button', { hasText: 'greeting' }).waitFor({ timeout: patience });
   await press('ArrowDown', 'Enter');
   await shown(page, 'hello');
+  await view(page, 'Cluster');
   await page.getByRole('slider', { name: /^Writes/ }).focus();
   await press('ArrowLeft');
   await page.locator('#writes .when', { hasText: 'at ' }).waitFor();
@@ -171,7 +176,49 @@ async function watchers(page) {
   await page.locator('.watchers li', { hasText: /127\..*keys that begin with greet, on n2/ }).waitFor();
 }
 
-const parts = { watchers, markup, many, reading, writing, keyboard, leader };
+/** Every view and every choice in it has an address, which a reload and the browser's history keep. */
+async function addresses(page) {
+  await row(page, 'deep/').click();
+  await row(page, 'a&b=c #ä').click();
+  await page.getByRole('button', { name: /^Compare with/ }).click();
+  for (const reloads of [false, true]) {
+    if (reloads) await page.reload();
+    await page.locator('.difference ins').waitFor();
+    assert.deepStrictEqual(await page.locator('.difference :is(ins, del)').allTextContents(), ['-   "b": 2,\n', '+   "b": 3,\n']);
+    await page.locator('#tree [aria-selected=true]', { hasText: 'a&b=c' }).waitFor();
+  }
+  await page.getByRole('link', { name: /left$/ }).click();
+  await page.reload();
+  await page.locator('#leases-list a', { hasText: /of 1.h left/ }).waitFor();
+  await page.locator('#leases-details a', { hasText: 'deep/er/a&b=c' }).click();
+  await shown(page, '"b":3');
+  await page.goBack();
+  await page.locator('#leases-details h3').waitFor();
+  await view(page, 'Users');
+  await view(page, '<b>zoe');
+  await page.locator('#users-details a', { hasText: 'reader' }).click();
+  await page.getByText('read: every key that begins with deep/').waitFor();
+  await view(page, 'Cluster');
+  await page.waitForFunction(() => {
+    const rows = [...document.querySelectorAll('#members tr')].map((r) => [...r.cells].map((cell) => cell.textContent));
+    const watches = [...document.querySelectorAll('#members-head th')].findIndex((th) => th.textContent === 'Watches');
+    return rows.every((r) => /^127\..*:\d+$/.test(r[2])) && rows.map((r) => r[watches]).join() === '0,1,0';
+  });
+}
+
+/** Both texts can be read back from their difference, whatever they are. */
+async function differences(page) {
+  const wrong = await page.evaluate(async () => {
+    const { compare } = await import('./difference.js');
+    const text = (most) => Array.from({ length: Math.random() * most }, () => 'abc'[Math.floor(Math.random() * 3)]);
+    const without = (lines, sign) => lines.filter((l) => l.sign !== sign).map((l) => l.text).join();
+    const pairs = Array.from({ length: 2000 }, (_, i) => [text(i < 5 ? 9000 : 8), text(i < 5 ? 9000 : 8)]);
+    return pairs.find(([a, b]) => without(compare(a, b), '+') !== a.join() || without(compare(a, b), '-') !== b.join());
+  });
+  assert.strictEqual(wrong, undefined);
+}
+
+const parts = { addresses, differences, watchers, markup, many, reading, writing, keyboard, leader };
 
 (async () => {
   // Chromium's own sandbox does not run as root, nor in most containers. It shows only what this test wrote.
@@ -183,7 +230,7 @@ const parts = { watchers, markup, many, reading, writing, keyboard, leader };
     page.on('dialog', (d) => wrong.push(`a dialog: ${d.message()}`) && d.dismiss());
     page.on('request', (r) => r.url().startsWith(url) || wrong.push(`it asks ${r.url()}`));
     page.setDefaultTimeout(patience);
-    await page.goto(url);
+    await page.goto(`${url}#/keys`);
     await row(page, 'greeting').waitFor();
     await parts[part](page);
     assert.deepStrictEqual(wrong, []);

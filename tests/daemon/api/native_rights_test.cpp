@@ -30,7 +30,8 @@ std::vector<native_row> native_rows() {
       {client::client_hello{}, anybody, read},
       {client::health_request{}, anybody, read},
       {client::metrics_request{}, anybody, read},
-      {client::profile_request{}, anybody, read}, // this port serves none
+      {client::profile_request{}, anybody, read},                                      // this port serves none
+      {client::member_question{node_id(2), client::metrics_request{}}, anybody, read}, // nor these
       {client::join_request{"n9", "a:1"}, anybody, read},
       {client::password_request{client::password_use::log_in, "u", "password of u"}, anybody, read},
       {client::status_request{}, user, read},

@@ -133,6 +133,19 @@ TEST_CASE("waiting clients that leave or fall silent free all memory") {
   rig.stop_clients(5s);
 }
 
+TEST_CASE("a watch counts between two of its requests, but not for long after its last one") {
+  kv::store store({});
+  kv::watch_hub hub(store, {});
+  node::watches all(hub);
+  const coro::time_point begin{1h};
+  for (int i = 0; i < 3; ++i) all.note_departure(begin);
+  for (auto now = begin; now < begin + 2s; now += 100ms) { // one of them keeps returning
+    CHECK(all.count(now) == (now < begin + 1s ? 3 : 1));
+    all.note_arrival();
+    all.note_departure(now);
+  }
+}
+
 // The ranges that hold the key, and where their clients are. Another key's watches do not count.
 TEST_CASE("the watches of a key") {
   node_rig rig(with(2));

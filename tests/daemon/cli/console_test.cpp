@@ -2,8 +2,8 @@
 #include "daemon/cli/console/gate.hpp"
 #include "daemon/cli/console/key_tree_view.hpp"
 #include "daemon/cli/console/page_files.hpp"
-#include "daemon/cli/console/troubles.hpp"
 #include "daemon/cli/console/url_text.hpp"
+#include "daemon/cli/framework/troubles.hpp"
 
 #include <doctest/doctest.h>
 
@@ -199,10 +199,43 @@ TEST_CASE("alarms say what to do, the worst first") {
   const auto lost = troubles_of(rows);
   CHECK(lost[0].title == "No leader");
   CHECK(lost[0].how == trouble::severity::stops);
-  CHECK(lost[0].text.find("1 of 3 voters answer, and a leader needs 2") != std::string::npos);
+  CHECK(lost[0].text.find("1 of 3 voters answers, and a leader needs 2") != std::string::npos);
   rows[0].error.clear();
   rows[1].corrupt = "its hash differs at index 7";
   CHECK(troubles_in(rows) == std::vector<std::string>{"n2 is corrupt", "n3 does not answer"});
+}
+
+TEST_CASE("the verdict names the worst problem, and the failures that the cluster survives") {
+  std::vector<client::status_row> rows;
+  for (std::uint64_t n = 1; n <= 5; ++n)
+    rows.push_back(seen_member(n, n == 1 ? raft::role::leader : raft::role::follower, 1s, 0, 0).row);
+  rows[4].certificate_days = 29;
+  CHECK(verdict_of(rows) == "healthy: the cluster survives the loss of 2 voters");
+  CHECK(troubles_in(rows) == std::vector<std::string>{"Certificates expire soon"});
+  rows[4].certificate_days = 0;
+  CHECK(verdict_of(rows).starts_with("degraded: The certificate of n5 expires within a day"));
+  rows[4].certificate_days = 30;
+  CHECK(troubles_in(rows).empty());
+  for (const std::size_t i : {2U, 3U, 4U}) rows[i].witness = true;
+  CHECK(verdict_of(rows).ends_with("the loss of 1 voter")); // two members hold data
+  rows[4].error = "unreachable";
+  CHECK(verdict_of(rows) == "degraded: n5 does not answer. Start the member. If its machine or data is lost, replace "
+                            "it. The cluster now survives the loss of 1 voter");
+  rows[1].corrupt = "its hash differs";
+  CHECK(verdict_of(rows).starts_with("degraded: n2 is corrupt, and 1 further problem."));
+  CHECK(verdict_of(rows).ends_with("the loss of no voter"));
+  rows[2].error = rows[3].error = "unreachable"; // the leader has not stepped down yet
+  CHECK(verdict_of(rows, "n2").starts_with("degraded"));
+  CHECK(
+      verdict_of(rows, "n1").starts_with("unavailable: No leader. Writes and linearizable reads wait. 2 of 5 voters"));
+  rows[1].certificate_days = 0;
+  CHECK(verdict_of(rows, "n1").find("'quorumd cert renew'. Otherwise: This is one") != std::string::npos);
+  rows.resize(3);
+  rows[0].error = "unreachable";
+  rows[1].certificate_days = -1;
+  rows[2].error.clear();
+  rows[2].commit = std::max(rows[0].commit, rows[1].commit).next();
+  CHECK(verdict_of(rows).find("The witness knows of writes") != std::string::npos);
 }
 
 // The page asks nobody else and holds no markup for values to land in.

@@ -83,11 +83,21 @@ std::string kind_of(const request& r) {
   return std::holds_alternative<client::members_request>(r.what.body) ? "list" : "something else";
 }
 
+/// The command first asks whether the node uses TLS.
+coro::task<request> read_beyond_status(script_connection* c) {
+  for (;;) {
+    request r = co_await c->read();
+    if (!std::holds_alternative<client::status_request>(r.what.body)) co_return r;
+    client::encode_reply(c->out, r.what.id, client::status_reply{});
+    co_await c->send();
+  }
+}
+
 /// The new member is a learner in the first answer, and a voter in the second.
 coro::task<void> catches_up(script_connection* c, script_server* s) {
   co_await c->greet();
   for (;;) {
-    const request r = co_await c->read();
+    const request r = co_await read_beyond_status(c);
     if (r.what.id == 0) co_return;
     s->seen.push_back(kind_of(r));
     client::encode_reply(c->out, r.what.id, members(s->seen.size() < 3 ? member_role::learner : member_role::voter));
@@ -98,7 +108,7 @@ coro::task<void> catches_up(script_connection* c, script_server* s) {
 coro::task<void> never_catches_up(script_connection* c, script_server* s) {
   co_await c->greet();
   for (;;) {
-    const request r = co_await c->read();
+    const request r = co_await read_beyond_status(c);
     if (r.what.id == 0) co_return;
     s->seen.push_back(kind_of(r));
     client::encode_reply(c->out, r.what.id, members(member_role::learner));
@@ -109,7 +119,7 @@ coro::task<void> never_catches_up(script_connection* c, script_server* s) {
 /// Answers once that n4 is a learner, then closes the connection.
 coro::task<void> answers_once(script_connection* c, script_server* s) {
   co_await c->greet();
-  const request r = co_await c->read();
+  const request r = co_await read_beyond_status(c);
   if (r.what.id == 0) co_return;
   s->seen.push_back(kind_of(r));
   client::encode_reply(c->out, r.what.id, members(member_role::learner));
@@ -121,7 +131,7 @@ coro::task<void> answers_once(script_connection* c, script_server* s) {
 coro::task<void> elects(script_connection* c, script_server* s) {
   co_await c->greet();
   for (;;) {
-    const request r = co_await c->read();
+    const request r = co_await read_beyond_status(c);
     if (r.what.id == 0) co_return;
     s->seen.push_back(kind_of(r));
     client::encode_reply(c->out, r.what.id, members(member_role::voter, s->seen.size() > 1));

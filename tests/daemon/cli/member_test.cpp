@@ -1,3 +1,4 @@
+#include "daemon/cli/cluster/joiner.hpp"
 #include "daemon/cli/cluster/member_order.hpp"
 #include "daemon/cli/cluster/member_table.hpp"
 #include "daemon/cli/cluster/voters_after.hpp"
@@ -254,6 +255,12 @@ TEST_CASE("members as json") {
   m.from_leader = false;
   m.rows = {four().rows[1]};
   CHECK(members_json(m).find(R"("connected":null,"match":90,"behind":null)") != std::string::npos);
+}
+
+static words join_commands(const client::member_change& c, const client::members_reply& m, std::string_view endpoint) {
+  words all;
+  for (const joiner& j : joiners_of(c, m, endpoint)) all.push_back(j.command());
+  return all;
 }
 
 // A new member joins through the leader, or through another member that stays. Without a new address, it keeps the old

@@ -10,7 +10,7 @@ namespace quorumd::cli {
 namespace {
 
 /// All pairs of a text that is fed in pieces of this size. The last string is the error, if there is one.
-std::vector<std::string> read_all(pair_format f, std::string_view text, std::size_t piece) {
+std::vector<std::string> read_all(pair_options f, std::string_view text, std::size_t piece) {
   std::vector<std::string> out;
   pair_lines lines(f);
   for (;;) {
@@ -32,7 +32,54 @@ std::vector<std::string> read_all(pair_format f, std::string_view text, std::siz
   }
 }
 
+std::vector<std::string> read_all(pair_format f, std::string_view text, std::size_t piece) {
+  return read_all(pair_options{.format = f}, text, piece);
+}
+
 } // namespace
+
+TEST_CASE("a file's name chooses its format, unless its first line has a tab") {
+  using pairs = std::vector<std::string>;
+  const pair_options csv{.without_tab = format_of_name("A.CSV")};
+  for (const std::size_t piece : {1U, 3U, 1000U}) {
+    CHECK(read_all(csv, "\r\na,\"1\n2\"\r\nb,x\ty\nc", piece) ==
+          pairs{"a=1\n2", "b=x\ty", "line 5: expected two columns, a key and a value, and got 1"});
+    CHECK(read_all(csv, "a,b\t1\\n2\n", piece) == pairs{"a,b=1\n2"});
+    CHECK(read_all({.without_tab = format_of_name("a.jsonl")}, R"({"key":"a","value":"1"})", piece) == pairs{"a=1"});
+  }
+  for (const pair_format written : {pair_format::lines, pair_format::jsonl}) // both formats of export
+    for (const pair_format named : {pair_format::lines, pair_format::jsonl, pair_format::csv})
+      for (const std::string key : {"a", "\"a", "27\",eu", "{", "a;b"}) {
+        std::string file;
+        append_pair(file, written, key, "b\",c");
+        if (written == pair_format::jsonl && named == pair_format::lines) continue;
+        CHECK(read_all({.without_tab = named}, file, 9) == pairs{key + "=b\",c"});
+      }
+  CHECK(read_all({.without_tab = pair_format::jsonl}, "{\"key\":\"a\",\t\"value\":\"1\"}", 9) == pairs{"a=1"});
+  for (const pair_format f : {pair_format::lines, pair_format::csv})
+    CHECK(read_all({.format = f, .has_title = true}, "A\tB\ra\t1\r", 9).at(0).find("CR alone") != std::string::npos);
+  CHECK(read_all({.without_tab = format_of_name("a.txt")}, "a,1\n", 9)[0].ends_with("add --format csv"));
+  CHECK(read_all(pair_format::lines, "{\"key\": 1}\n", 9)[0].ends_with("add --format jsonl"));
+}
+
+TEST_CASE("a title is left out on request, and noted otherwise") {
+  using pairs = std::vector<std::string>;
+  for (const char* text :
+       {"Host,Port\na,1\n", "key,value\na,1\n", "Our hosts\n\na,1\n", "Our hosts,\nkey,value\na,1\n"})
+    CHECK(read_all({.format = pair_format::csv, .has_title = true}, text, 4) == pairs{"a=1"});
+  CHECK(read_all({.has_title = true}, "\nHost\tPort\na\t1\n", 4) == pairs{"a=1"});
+  const auto is_noted = [](std::string_view text) {
+    pair_lines lines(pair_format::csv);
+    lines.feed(text);
+    lines.finish();
+    while (lines.next().value().has_value()) continue;
+    return !lines.doubts().notes().empty();
+  };
+  for (const char* text : {"Name,Setting\na,b\n", "Host,Port\na,1\nb,2\n", "Pfad;Größe\n/a;x\n/b;y\n"})
+    CHECK(is_noted(text));
+  for (const char* text : {"key,value\n/a,1\n", "colour,red\nsize,2\nshape,round\n", "name,value2\na,1\n"})
+    CHECK(!is_noted(text));
+}
 
 // The pairs do not depend on the pieces. The last line needs no line end.
 TEST_CASE("lines in pieces") {

@@ -46,7 +46,7 @@ TEST_CASE("timing shows for each follower what was measured, and what other time
 n2 follows n1 (raft.timing: measured)
   patience 1.42s: the leader was heard 681ms late
   1 false election since its start
-  the leader was late by 681ms at most in ten minutes, and by 0.3ms at p99.9 of a day
+  the leader was late by 681ms at most in 10 minutes, and by 0.3ms at p99.9 of the last day
   election_timeout 300ms: 14 false alarms in the last day; 200ms: 1,400; 740ms: none
   measured patience, now 1.42s: 2
 
@@ -56,6 +56,13 @@ n4: unreachable at n4:2380
 )");
   CHECK(changed_patience(timed_rows()) ==
         "n2 has patience 1.42s: the leader was heard 681ms late. See 'quorumd timing'");
+  std::vector<client::status_row> calm = timed_rows();
+  for (const auto reason : {client::patience_reason::calm, client::patience_reason::idle}) {
+    calm[1].timing->reason = reason;
+    CHECK(changed_patience(calm).empty());
+  }
+  calm[1].timing->line.observed = 9s;
+  CHECK(timing_text(calm).find("at most in 9 seconds, and by 0.3ms at p99.9 of 9 seconds") != std::string::npos);
   CHECK(timing_json(timed_rows()).find(R"({"timeout_ms":300,"alarms":14})") != std::string::npos);
 }
 

@@ -96,7 +96,8 @@ void timing_drills::hear_leader_late() {
   if (!good()) return;
   const std::vector<node_id> others = followers();
   cluster_.the_node(before.leader).call([to = name_of(others[0])](node::keyspace& space) {
-    space.cluster().transfer_leadership({to}, {}, space.now() + 1s, [](const node::member_answer&) {});
+    space.cluster().transfer_leadership({to}, node::at_follower::refuse, {}, space.now() + 1s,
+                                        [](const node::member_answer&) {});
   });
   rest(100ms);
   expect(cluster_.leader() == others[0] && timing(others[1]).patience <= configured_,

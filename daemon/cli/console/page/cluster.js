@@ -51,6 +51,7 @@ export function showTroubles(c) {
 const columns = [
   ["Name", "name", (m) => m.name],
   ["Role", "role", (m) => (m.corrupt ? "corrupt" : m.learner ? "learner" : m.role)],
+  ["Address", "roomy", (m) => m.address, "Where clients reach it"],
   ["Lag", "number", (m) => grouped(m.lag), "Entries that are committed and not yet applied there"],
   ["Store", "number roomy", (m) => bytesText(m.store_bytes), "What keys and history take in memory"],
   ["Memory", "number", (m) => (m.resident_bytes ? bytesText(m.resident_bytes) : "–"), "Of the process"],

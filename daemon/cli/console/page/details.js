@@ -1,13 +1,15 @@
 // One key: its value, lease, history and watchers.
 import { ask, bytesText, counted, grouped, h, say, spanText } from "./dom.js";
+import { differenceOf } from "./difference.js";
 import { askDelete, createKey, editKey } from "./editor.js";
+import { addressOf } from "./route.js";
 import { formsOf, hex_max, inForm, text_max } from "./values.js";
 
 const formNames = { text: "Text", json: "JSON", hex: "Hex" };
 const lease_asked_every = 10000; // ms: renewals change no key
 
 export class Details {
-  /** `onchange` is called after a change of a key, `onopen` with its id. */
+  /** `onchange` is called after a change of a key, `onopen` with the arguments of open(). */
   constructor(root, onchange, onopen) {
     this.root = root;
     this.onchange = onchange;
@@ -27,6 +29,7 @@ export class Details {
     this.id = id;
     this.at = at; // a revision, or null: as it is now
     this.key = null;
+    this.other = null; // the version that it is compared with
     this.history = null;
     this.watchers = null;
     this.editing = false;
@@ -38,19 +41,22 @@ export class Details {
     if (this.key && !this.editing) this.show();
   }
 
-  async open(id, at = null) {
+  /** With the revision `from`, it also shows the difference from that version. */
+  async open(id, at = null, from = null) {
     this.forget(id, at);
-    this.onopen(id);
+    this.onopen(id, at, from);
     this.root.setAttribute("aria-busy", "true");
     try {
       const key = await ask("key", { key: id, revision: at });
+      const other = from && (await ask("key", { key: id, revision: from }));
       if (this.id !== id || this.at !== at) return;
+      this.other = other;
       this.take(key);
       this.show();
       this.readMore();
     } catch (why) {
       if (this.id !== id) return;
-      const again = this.button("Try again", () => this.open(id, at));
+      const again = this.button("Try again", () => this.open(id, at, from));
       this.root.replaceChildren(h("p", { class: "failure", role: "alert" }, why.message), again);
     } finally {
       this.root.removeAttribute("aria-busy");
@@ -114,7 +120,8 @@ export class Details {
     const value = k.found
       ? this.value()
       : h("p", { class: "empty" }, "The key does not exist: it was deleted, or its lease ended.");
-    const parts = [...head, message, value, this.historyPart, this.watchersPart];
+    const compared = k.found && this.other?.found && h("section", { class: "difference" }, differenceOf(this.other, k));
+    const parts = [...head, message, compared, value, this.historyPart, this.watchersPart];
     this.root.replaceChildren(...parts.filter(Boolean));
     this.tick();
     this.showHistory();
@@ -134,8 +141,9 @@ export class Details {
     ];
     const list = all.map(([name, text]) => h("div", {}, h("dt", {}, name), h("dd", {}, text)));
     if (k.lease) {
-      this.lease = h("dd", { title: `Lease ${k.lease.id}: the key is deleted when it ends` });
-      list.push(h("div", {}, h("dt", {}, "Lease"), this.lease));
+      const href = addressOf("leases", { lease: k.lease.id });
+      this.lease = h("a", { href, title: `Lease ${k.lease.id}: the key is deleted when it ends` });
+      list.push(h("div", {}, h("dt", {}, "Lease"), h("dd", {}, this.lease)));
     }
     return h("dl", { class: "facts" }, list);
   }
@@ -213,15 +221,18 @@ export class Details {
       const current = v.modified === this.key.modified;
       const choose = () => this.open(this.id, i === 0 ? null : v.modified);
       const names = { class: "link", "aria-label": `Show revision ${v.modified}`, "aria-current": current && "true" };
+      const compare = () => this.open(this.id, this.at, v.modified);
+      const comparing = { class: "link", "aria-label": `Compare with revision ${v.modified}` };
       return h(
         "tr",
         { class: current && "current" },
         h("td", { class: "number" }, this.button(grouped(v.modified), choose, names)),
         h("td", { class: "preview" }, h("bdi", {}, v.preview + (v.cut ? "…" : ""))),
         h("td", { class: "number" }, bytesText(v.bytes)),
+        h("td", {}, !current && this.key.found && this.button("Compare", compare, comparing)),
       );
     });
-    const headings = ["Revision", "Value", "Size"].map((name) => h("th", { scope: "col" }, name));
+    const headings = ["Revision", "Value", "Size", "Difference"].map((name) => h("th", { scope: "col" }, name));
     const parts = [
       h("h4", {}, "History"),
       error && h("p", { class: "quiet" }, error),

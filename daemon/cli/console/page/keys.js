@@ -1,6 +1,7 @@
 // The part of the page about keys: the tree, the search, and what follows the cluster's changes.
 import { $, ask, counted, grouped, h, say } from "./dom.js";
 import { Details } from "./details.js";
+import { remember } from "./route.js";
 import { Tree } from "./tree.js";
 
 const found_max = 200;
@@ -13,7 +14,11 @@ export class Keys {
     this.details = new Details(
       $("details"),
       () => this.refresh(),
-      (id) => this.tree?.select(id),
+      (key, revision, from) => {
+        if (!this.tree) return; // the page is being built
+        this.tree.select(key);
+        remember("keys", { key, revision, from });
+      },
     );
     this.tree = new Tree(
       $("tree"),
@@ -42,12 +47,19 @@ export class Keys {
       const all = [...$("found").querySelectorAll("button")];
       (all[all.indexOf(document.activeElement) + step] ?? $("search")).focus();
     });
-    document.addEventListener("keydown", (e) => {
-      if (e.key !== "/" || e.target.matches("input, textarea") || e.ctrlKey || e.metaKey) return;
-      e.preventDefault();
-      $("search").focus();
-    });
     $("new-key").addEventListener("click", () => this.details.create());
+  }
+
+  /**
+   * Shows what the address names.
+   * @param {import("./route.js").Route["chosen"]} chosen
+   */
+  async choose({ key, revision, from }) {
+    const number = (text) => (/^[1-9]\d*$/.test(text) ? Number(text) : null);
+    if (key) this.details.open(key, number(revision), number(from));
+    else this.details.close();
+    await this.refresh();
+    if (key) await this.tree.reveal(key);
   }
 
   clusterSeen(c) {
@@ -63,7 +75,7 @@ export class Keys {
 
   /** At most one at a time: a busy cluster changes all the time. */
   async refresh() {
-    if (this.busy || document.hidden) return;
+    if (this.busy || document.hidden || $("view-keys").hidden) return;
     this.busy = true;
     try {
       const total = await this.tree.refresh();

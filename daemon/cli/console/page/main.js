@@ -3,6 +3,8 @@ import { $, ask, grouped, h, say, spanText } from "./dom.js";
 import { showMembers, showPut, showTroubles } from "./cluster.js";
 import { Charts } from "./charts.js";
 import { Keys } from "./keys.js";
+import { showList } from "./lists.js";
+import { route, views } from "./route.js";
 
 const charts = new Charts($("writes"), $("reads"));
 const keys = new Keys();
@@ -55,6 +57,16 @@ function show(c) {
   keys.clusterSeen(c);
 }
 
+function showView() {
+  const where = route();
+  for (const view of views) {
+    $(`view-${view}`).hidden = view !== where.view;
+    $(`to-${view}`).setAttribute("aria-current", view === where.view ? "page" : "false");
+  }
+  if (where.view === "keys") keys.choose(where.chosen);
+  showList(where);
+}
+
 function showLost() {
   document.body.classList.add("lost");
   $("state").dataset.level = "bad";
@@ -68,6 +80,7 @@ async function look() {
     const c = await ask("cluster", { after: last });
     pause = c.interval_ms;
     show(c);
+    if (!document.hidden) await showList(route());
   } catch (why) {
     if (why.gone || why.status === 403) showLost();
     else if (!why.status) throw why;
@@ -76,4 +89,15 @@ async function look() {
   }
 }
 
+addEventListener("hashchange", showView);
+document.addEventListener("keydown", (e) => {
+  if (e.key !== "/" || e.target.matches("input, textarea") || e.ctrlKey || e.metaKey) return;
+  e.preventDefault();
+  if (route().view !== "keys") {
+    history.pushState(null, "", "#/keys");
+    showView();
+  }
+  $("search").focus();
+});
+showView();
 look();

@@ -169,6 +169,18 @@ export class Tree {
     return this.top.total;
   }
 
+  /**
+   * Opens the folders above a key, as far as their first pages have them.
+   * @param {string} id
+   */
+  async reveal(id) {
+    for (let level = this.top; level; ) {
+      const item = [...level.items.values()].find((i) => i.entry.folder && id.startsWith(i.entry.id));
+      if (item) await this.toggle(item, level.depth, true);
+      level = item?.level;
+    }
+  }
+
   select(id) {
     this.selected = id;
     this.mark();

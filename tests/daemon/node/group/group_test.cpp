@@ -32,7 +32,9 @@ struct lone_cluster final : cluster_view {
   void change_here(const client::member_change&, const credentials_ref&, coro::time_point, member_receiver) override {}
   void change_members(const client::member_change&, const credentials_ref&, coro::time_point,
                       member_receiver) override {}
-  void transfer_leadership(const client::leader_transfer&, const credentials_ref&, coro::time_point,
+  void join_at_leader(const client::join_request&, coro::time_point, member_receiver) override {}
+  void ask_member(const client::member_question&, coro::time_point, relayed_receiver) override {}
+  void transfer_leadership(const client::leader_transfer&, at_follower, const credentials_ref&, coro::time_point,
                            member_receiver) override {}
   void copy_snapshot(const client::snapshot_request&, snapshot_format, snapshot_receiver) override {}
 };

@@ -1,0 +1,86 @@
+#include "daemon/cli/cluster/joiner.hpp"
+
+#include "config/address.hpp"
+#include "daemon/cli/cluster/member_table.hpp"
+#include "daemon/cli/framework/escapes.hpp"
+
+#include <algorithm>
+
+namespace quorumd::cli {
+namespace {
+
+/// The client address through which new members join: the leader's if it stays, otherwise that of another voter that
+/// stays.
+std::string_view whom_to_ask(const client::member_change& c, const client::members_reply& m,
+                             std::string_view endpoint) {
+  const std::vector<std::string> names = new_names(c);
+  std::string_view found;
+  for (const client::member_row& r : m.rows) {
+    const bool changes =
+        std::any_of(c.members.begin(), c.members.end(), [&](const auto& s) { return s.name == r.name; });
+    const bool is_new = std::find(names.begin(), names.end(), r.name) != names.end();
+    if (changes || is_new || r.role != client::member_role::voter || r.client_address.empty()) continue;
+    if (found.empty() || r.leader) found = r.client_address;
+  }
+  return found.empty() ? endpoint : found;
+}
+
+bool is_loopback(std::string_view text) {
+  const auto at = config::parse_address(text);
+  return at.has_value() && at->loopback();
+}
+
+/// The client address that belongs to a peer address: the port below it.
+std::string client_listen_of(std::string_view peer) {
+  const auto at = config::parse_address(peer);
+  if (at.has_error() || at->port == 1) return "HOST:PORT";
+  return config::address{at->host, static_cast<std::uint16_t>(at->port - 1)}.text();
+}
+
+} // namespace
+
+std::string joiner::command() const {
+  return "quorumd serve --join " + shell_word(contact) + (is_invited ? " --token TOKEN" : "") +
+         " --set node.name=" + shell_word(name) + " --set listen.peer=" + shell_word(peer) +
+         " --set listen.client=" + shell_word(client) + " --data-dir /var/lib/quorumd";
+}
+
+std::vector<std::string> joiner::steps() const {
+  std::vector<std::string> all;
+  const auto at = config::parse_address(peer);
+  if (is_invited)
+    all.push_back("get a TOKEN from the member at " + contact + ", which must hold data, unless " + name +
+                  " has one, or a section tls with a certificate: " + "quorumd invite " + shell_word(name) +
+                  " --host " + shell_word(at.has_value() ? at->host : "HOST") + " --dir CA_FOLDER");
+  all.push_back("start " + name + " on its machine: " + command());
+  all.push_back(
+      "or put these into its /etc/default/quorumd, one in each line, and run 'systemctl enable --now quorumd': "
+      "QUORUMD_NODE_NAME=" +
+      shell_word(name) + " QUORUMD_CLUSTER_JOIN=" + shell_word(contact) + " QUORUMD_LISTEN_PEER=" + shell_word(peer) +
+      " QUORUMD_LISTEN_CLIENT=" + shell_word(client) + (is_invited ? " QUORUMD_TOKEN=TOKEN" : ""));
+  return all;
+}
+
+std::vector<joiner> joiners_of(const client::member_change& c, const client::members_reply& m,
+                               std::string_view endpoint, bool with_tls) {
+  std::string whom(with_tls ? endpoint : whom_to_ask(c, m, endpoint));
+  for (const std::string_view instead : {endpoint, std::string_view("HOST:PORT")})
+    if (const auto at = config::parse_address(whom); at.has_value() && at->wildcard()) whom = instead;
+  const std::vector<std::string> names = new_names(c);
+  std::vector<joiner> all;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    const auto row = std::ranges::find(m.rows, names[i], &client::member_row::name);
+    const std::string& given = c.members[i].address;
+    const std::string address = !given.empty() || row == m.rows.end() ? given : row->address;
+    // Another machine cannot reach a loopback address.
+    const bool reachable = !is_loopback(whom) || is_loopback(address);
+    all.push_back({.name = names[i],
+                   .contact = reachable ? whom : "HOST:PORT",
+                   .peer = address.empty() ? "HOST:PORT" : address,
+                   .client = client_listen_of(address),
+                   .is_invited = with_tls});
+  }
+  return all;
+}
+
+} // namespace quorumd::cli

@@ -1,0 +1,136 @@
+#include "daemon/cli/console/list_views.hpp"
+
+#include "consensus/types/hex.hpp"
+#include "daemon/cli/framework/answers.hpp"
+#include "daemon/cli/framework/permission_text.hpp"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+#include <vector>
+
+namespace quorumd::cli {
+namespace {
+
+/// Each takes a question of its own.
+constexpr std::size_t leases_shown = 25;
+constexpr std::size_t names_shown = 500;
+
+/// Fails unless the answer has this kind. answer_in() then finds it.
+template <class Answer>
+coro::task<client::call_result> ask_for(command_context* s, kv::command question) {
+  const coro::time_point deadline = s->deadline();
+  client::call_result answer =
+      co_await s->client.call(std::move(question), deadline, client::client::repeat::idempotent);
+  if (answer.has_error()) co_return answer;
+  const auto* reply = body_of<kv::reply>(answer);
+  if (reply == nullptr || !std::holds_alternative<Answer>(reply->body)) co_return unexpected_answer(*s);
+  co_return answer;
+}
+
+template <class Answer>
+const Answer& answer_in(const client::call_result& r) {
+  return std::get<Answer>(body_of<kv::reply>(r)->body);
+}
+
+void append_time_left(json_writer& w, lease_id id, const kv::lease_answer& a) {
+  w.key("id").text(hex64(id.value()));
+  if (a.ttl_s < 0) return;
+  w.key("left_s")
+      .number(static_cast<std::uint64_t>(a.ttl_s))
+      .key("granted_s")
+      .number(static_cast<std::uint64_t>(a.granted_ttl_s));
+}
+
+void append_names(json_writer& w, std::span<const std::string_view> names) {
+  w.begin_array();
+  for (const std::string_view name : names.first(std::min(names.size(), names_shown))) {
+    append_key(w.begin_object(), name, name);
+    w.end_object();
+  }
+  w.end_array();
+}
+
+std::string_view built_in_right(std::string_view role) {
+  return role == kv::root_name      ? "everything"
+         : role == kv::backup_role  ? "copy snapshots"
+         : role == kv::monitor_role ? "see hashes and watchers"
+                                    : "";
+}
+
+} // namespace
+
+coro::task<json_result> describe_leases(command_context* s, lease_id after) {
+  kv::command question = kv::lease_question{.what = kv::lease_question::kind::list, .id = after};
+  const client::call_result listed = co_await ask_for<kv::lease_answer>(s, question);
+  if (listed.has_error()) co_return listed.error();
+  std::vector<lease_id> ids = answer_in<kv::lease_answer>(listed).leases;
+  const bool more = ids.size() > leases_shown;
+  if (more) ids.resize(leases_shown);
+  std::string out;
+  json_writer w(out);
+  w.begin_object().key("leases").begin_array();
+  for (const lease_id id : ids) {
+    question = kv::lease_question{.what = kv::lease_question::kind::time, .id = id};
+    const client::call_result one = co_await ask_for<kv::lease_answer>(s, question);
+    if (one.has_error()) co_return one.error();
+    append_time_left(w.begin_object(), id, answer_in<kv::lease_answer>(one));
+    w.end_object();
+  }
+  w.end_array().key("next");
+  (more ? w.text(hex64(ids.back().value())) : w.null()).end_object();
+  co_return std::move(out);
+}
+
+coro::task<json_result> describe_lease(command_context* s, lease_id id) {
+  kv::command question = kv::lease_question{.what = kv::lease_question::kind::time, .id = id, .keys = true};
+  const client::call_result answer = co_await ask_for<kv::lease_answer>(s, std::move(question));
+  if (answer.has_error()) co_return answer.error();
+  const auto& lease = answer_in<kv::lease_answer>(answer);
+  std::string out;
+  json_writer w(out);
+  append_time_left(w.begin_object(), id, lease);
+  append_names(w.key("keys"), lease.keys);
+  w.key("more").boolean(lease.more || lease.keys.size() > names_shown).end_object();
+  co_return std::move(out);
+}
+
+coro::task<json_result> describe_accounts(command_context* s) {
+  using kind = kv::auth_question::kind;
+  std::string out;
+  json_writer w(out);
+  w.begin_object();
+  for (const kind what : {kind::status, kind::users, kind::roles}) {
+    kv::command question = kv::auth_question{.what = what};
+    const client::call_result answer = co_await ask_for<kv::auth_answer>(s, std::move(question));
+    if (answer.has_error()) co_return answer.error();
+    const auto& a = answer_in<kv::auth_answer>(answer);
+    if (what == kind::status) {
+      w.key("enabled").boolean(a.enabled);
+      continue;
+    }
+    append_names(w.key(what == kind::users ? "users" : "roles").begin_object().key("names"), a.names);
+    w.key("total").number(a.names.size()).end_object();
+  }
+  w.end_object();
+  co_return std::move(out);
+}
+
+coro::task<json_result> describe_account(command_context* s, kv::auth_question::kind what, std::string name) {
+  kv::command question = kv::auth_question{.what = what, .name = name};
+  const client::call_result answer = co_await ask_for<kv::auth_answer>(s, std::move(question));
+  const bool is_built_in =
+      answer.has_error() && answer.error().store().code() == kv::errc::role_unknown && kv::is_ready_made(name);
+  if (answer.has_error() && !is_built_in) co_return answer.error();
+  const kv::auth_answer a = is_built_in ? kv::auth_answer() : answer_in<kv::auth_answer>(answer);
+  std::string out;
+  json_writer w(out);
+  append_key(w.begin_object(), name, name);
+  append_names(w.key("roles"), a.names);
+  w.key("built_in").text(built_in_right(name)).key("permissions").begin_array();
+  for (const kv::permission& p : a.permissions) w.text(std::string(name_of(p.type)) + ": " + range_text(p));
+  w.end_array().end_object();
+  co_return std::move(out);
+}
+
+} // namespace quorumd::cli

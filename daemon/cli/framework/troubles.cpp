@@ -1,0 +1,169 @@
+#include "daemon/cli/framework/troubles.hpp"
+
+#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/status_notes.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <cstddef>
+
+namespace quorumd::cli {
+namespace {
+
+struct quorum {
+  std::size_t voters = 0;
+  std::size_t answer = 0;
+  std::size_t sound = 0;     ///< those that answer and are not corrupt
+  std::size_t with_data = 0; ///< the sound ones that are no witnesses
+  [[nodiscard]] std::size_t needed() const { return voters / 2 + 1; }
+  [[nodiscard]] bool lost() const { return answer < needed(); }
+  [[nodiscard]] std::size_t failures_survived() const {
+    return sound <= needed() || with_data == 0 ? 0 : std::min(sound - needed(), with_data - 1);
+  }
+  [[nodiscard]] std::string text() const {
+    return std::to_string(answer) + " of " + counted(voters, "voter") + (answer == 1 ? " answers" : " answer");
+  }
+};
+
+std::string plain_name(const client::status_row& r) {
+  std::string out;
+  append_escaped(out, r.name);
+  return out;
+}
+
+quorum quorum_of(std::span<const client::status_row> rows) {
+  quorum q;
+  for (const client::status_row& r : rows) {
+    if (r.learner) continue;
+    ++q.voters;
+    if (!r.error.empty()) continue;
+    ++q.answer;
+    if (!r.corrupt.empty()) continue;
+    ++q.sound;
+    if (!r.witness) ++q.with_data;
+  }
+  return q;
+}
+
+/// A witness votes only for a member that has all entries that it has seen.
+bool waits_for_data(std::span<const client::status_row> rows) {
+  log_index of_witnesses;
+  log_index of_others;
+  bool one_is_away = false;
+  for (const client::status_row& r : rows) {
+    if (r.learner) continue;
+    one_is_away |= !r.witness && !r.error.empty();
+    log_index& highest = r.witness ? of_witnesses : of_others;
+    highest = std::max(highest, r.commit);
+  }
+  return one_is_away && of_witnesses > of_others;
+}
+
+trouble no_leader(std::span<const client::status_row> rows, const quorum& q) {
+  trouble t{.how = trouble::severity::stops, .member = {}, .title = "No leader", .text = {}, .commands = {}};
+  t.text =
+      "Writes and linearizable reads wait. " + q.text() + ", and a leader needs " + std::to_string(q.needed()) + ".";
+  if (!q.lost() && waits_for_data(rows)) {
+    t.advice = "The witness knows of writes that the others lack. Start the member that is down, because it has them.";
+    t.commands = {"systemctl start quorumd"};
+  } else if (q.lost()) {
+    t.advice = "This is one member's view, so ask the others too. Start the members that are down, or repair the "
+               "network. Only if a majority is lost for good, see 'quorumd help recover'.";
+    t.commands = {"systemctl start quorumd", "quorumd recover --data-dir /var/lib/quorumd --force-new-cluster"};
+  } else {
+    t.advice =
+        "An election takes less than a second. If this lasts, the members do not reach each other: look at their "
+        "logs.";
+    t.commands = {"journalctl -u quorumd -n 50"};
+  }
+  if (std::ranges::count(rows, 0, &client::status_row::certificate_days) != 0)
+    t.advice = "If a certificate has expired, renew it with 'quorumd cert renew'. Otherwise: " + t.advice;
+  return t;
+}
+
+trouble silent_member(const client::status_row& r, const quorum& q) {
+  trouble t{.how = trouble::severity::threatens, .member = r.name, .title = {}, .text = {}, .commands = {}};
+  t.title = plain_name(r) + " does not answer";
+  t.text = r.error + ".";
+  if (!r.learner && !q.lost())
+    t.text += q.answer == q.needed() ? " The cluster serves, and survives no further failure." : " The cluster serves.";
+  t.advice = "Start the member. If its machine or data is lost, replace it.";
+  t.commands = {"systemctl start quorumd", "quorumd member replace " + shell_word(r.name + "=HOST:PORT")};
+  return t;
+}
+
+void add_member(std::vector<trouble>& all, const client::status_row& r, const quorum& q) {
+  if (!r.error.empty()) return all.push_back(silent_member(r, q));
+  if (!r.corrupt.empty())
+    all.push_back({.how = trouble::severity::threatens,
+                   .member = r.name,
+                   .title = plain_name(r) + " is corrupt",
+                   .text = r.corrupt + ". It serves nothing.",
+                   .advice = "Keep its data directory to find the cause, and replace it with an empty one.",
+                   .commands = {"quorumd member replace " + shell_word(r.name)}});
+  if (r.certificate_days == 0)
+    all.push_back({.how = trouble::severity::threatens,
+                   .member = r.name,
+                   .title = "The certificate of " + plain_name(r) + " expires within a day, or has expired",
+                   .text = "Then neither clients nor members can connect to it.",
+                   .advice = "Renew it with 'quorumd cert renew'.",
+                   .commands = {"quorumd cert renew " + shell_word(r.name) + " --dir CA_FOLDER"}});
+  const auto why = no_space(r);
+  if (!why) return;
+  const bool quota = has_reached_quota(r);
+  const bool leads = r.role == raft::role::leader;
+  all.push_back({.how = leads ? trouble::severity::stops : trouble::severity::threatens,
+                 .member = r.name,
+                 .title = plain_name(r) + " has no space",
+                 .text = static_cast<char>(std::toupper(why->front())) + why->substr(1) + ".",
+                 .commands = {quota ? "quorumd settings storage.quota_bytes=SIZE" : "df -h /var/lib/quorumd"}});
+}
+
+} // namespace
+
+std::string_view name_of(trouble::severity s) {
+  switch (s) {
+  case trouble::severity::stops:
+    return "stops";
+  case trouble::severity::threatens:
+    return "threatens";
+  case trouble::severity::note:
+    return "note";
+  }
+  return "note";
+}
+
+std::vector<trouble> troubles_of(std::span<const client::status_row> rows, std::string_view asked) {
+  std::vector<trouble> all;
+  const quorum q = quorum_of(rows);
+  // A leader that reaches no majority steps down soon. A follower may only lack its own lines to the others.
+  const auto leads = [&](const client::status_row& r) {
+    return r.error.empty() && r.role == raft::role::leader && !(q.lost() && r.name == asked);
+  };
+  if (std::ranges::none_of(rows, leads)) all.push_back(no_leader(rows, q));
+  for (const client::status_row& r : rows) add_member(all, r, q);
+  for (const auto& [title, text] :
+       {std::pair<const char*, std::string>{"The quota is nearly used", nearly_full(rows)},
+        std::pair<const char*, std::string>{"Certificates expire soon", expiring_certificates(rows)},
+        std::pair<const char*, std::string>{"Members run different versions", mixed_versions(rows)}})
+    if (!text.empty())
+      all.push_back({.how = trouble::severity::note, .member = {}, .title = title, .text = text + ".", .commands = {}});
+  std::stable_sort(all.begin(), all.end(), [](const trouble& a, const trouble& b) { return a.how < b.how; });
+  return all;
+}
+
+std::string verdict_of(std::span<const client::status_row> rows, std::string_view asked) {
+  std::vector<trouble> all = troubles_of(rows, asked);
+  std::erase_if(all, [](const trouble& t) { return t.how == trouble::severity::note; });
+  const std::size_t spare = quorum_of(rows).failures_survived();
+  const std::string survives = "survives the loss of " + (spare == 0 ? "no voter" : counted(spare, "voter"));
+  if (all.empty()) return "healthy: the cluster " + survives;
+  const trouble& worst = all.front();
+  if (worst.how == trouble::severity::stops)
+    return "unavailable: " + worst.title + ". " + worst.text + (worst.advice.empty() ? "" : " " + worst.advice);
+  const std::string others = all.size() == 1 ? "" : ", and " + counted(all.size() - 1, "further problem");
+  return "degraded: " + worst.title + others + ". " + (worst.advice.empty() ? worst.text : worst.advice) +
+         " The cluster now " + survives;
+}
+
+} // namespace quorumd::cli
