@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(quorumd VERSION 0.1.0 LANGUAGES CXX)
+project(quorumd VERSION 0.2.0 LANGUAGES CXX)
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
   message(FATAL_ERROR
@@ -15,7 +15,7 @@ option(QUORUMD_BENCH "Declare the benchmarks, also without the tests" OFF)
 set(QUORUMD_PROFILE "" CACHE STRING "record, or the file of a profile to optimize for, or empty (clang only)")
 set(QUORUMD_SANITIZE "" CACHE STRING "asan (AddressSanitizer with UndefinedBehaviorSanitizer), tsan, or empty")
 
-if(NOT CMAKE_BUILD_TYPE)
+if(NOT CMAKE_BUILD_TYPE AND PROJECT_IS_TOP_LEVEL)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "" FORCE)
 endif()
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -29,6 +29,10 @@ add_subdirectory(metrics)
 add_subdirectory(coro)
 add_subdirectory(consensus)
 add_subdirectory(wire)
+if(NOT PROJECT_IS_TOP_LEVEL) # another project gets only the client library
+  add_subdirectory(daemon)
+  return()
+endif()
 add_subdirectory(config)
 add_subdirectory(daemon)
 add_subdirectory(systemd)

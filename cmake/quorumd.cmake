@@ -8,7 +8,10 @@ find_package(Threads REQUIRED)
 
 add_library(quorumd_flags INTERFACE)
 target_compile_options(quorumd_flags INTERFACE
-  -Wall -Wextra -Wshadow -Wnon-virtual-dtor -Wimplicit-fallthrough -Werror -fno-omit-frame-pointer)
+  -Wall -Wextra -Wshadow -Wnon-virtual-dtor -Wimplicit-fallthrough -fno-omit-frame-pointer)
+if(PROJECT_IS_TOP_LEVEL) # another project may have another compiler
+  target_compile_options(quorumd_flags INTERFACE -Werror)
+endif()
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 19)
   # Designated initializers name the fields that differ from their defaults.
   target_compile_options(quorumd_flags INTERFACE -Wno-missing-designated-field-initializers)
@@ -29,6 +32,8 @@ if(QUORUMD_TESTS)
 endif()
 # Objects name their sources from the root, so that clones in other folders can share them (cmake/compile).
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
+# The client library is a shared one, made of the same objects as the program.
+add_compile_options(-fPIC -fno-semantic-interposition)
 if(QUORUMD_FUZZ)
   target_compile_options(quorumd_flags INTERFACE -fsanitize=fuzzer-no-link)
 endif()
@@ -46,7 +51,7 @@ elseif(QUORUMD_PROFILE)
   string(REGEX MATCH "^[0-9]+" major ${CMAKE_CXX_COMPILER_VERSION})
   set(linker lld-${major}) # an older one cannot read the compiler's objects
 endif()
-if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
+if(CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND PROJECT_IS_TOP_LEVEL)
   # Keeps file offsets equal to memory addresses, because go's pprof treats an address as an offset in the file.
   target_link_options(quorumd_flags INTERFACE -fuse-ld=${linker} -Wl,-z,separate-loadable-segments)
 endif()
@@ -141,10 +146,12 @@ function(quorumd_library name)
   endif()
 endfunction()
 
-# Builds all tests with the label `pool`, which use several threads, for ThreadSanitizer.
-add_custom_target(pool_tests)
-# Builds the programs that only tests with the label `long` need.
-add_custom_target(long_tests)
+if(PROJECT_IS_TOP_LEVEL)
+  # Builds all tests with the label `pool`, which use several threads, for ThreadSanitizer.
+  add_custom_target(pool_tests)
+  # Builds the programs that only tests with the label `long` need.
+  add_custom_target(long_tests)
+endif()
 
 # For cmake/test_targets: each test program, the prefix of its cases, and its sources.
 # For tests/touched_programs: the programs with the labels `unit` and `pool`.

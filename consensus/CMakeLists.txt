@@ -1,3 +1,5 @@
 add_subdirectory(types)
 add_subdirectory(raft)
-add_subdirectory(storage)
+if(PROJECT_IS_TOP_LEVEL)
+  add_subdirectory(storage)
+endif()

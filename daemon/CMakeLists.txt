@@ -1,8 +1,12 @@
 # The targets of this folder.
-add_subdirectory(version)
 add_subdirectory(kv)
 add_subdirectory(kv/codec)
 add_subdirectory(client)
+add_subdirectory(library)
+if(NOT PROJECT_IS_TOP_LEVEL)
+  return()
+endif()
+add_subdirectory(version)
 add_subdirectory(etcd_files)
 add_subdirectory(node)
 add_subdirectory(api)

@@ -9,5 +9,7 @@ quorumd_library(wire
   USES quorumd_types quorumd_metrics quorumd_raft quorumd_coro)
 target_link_libraries(quorumd_wire PRIVATE quorumd_wire_schema PkgConfig::ZSTD absl::strings)
 
-add_subdirectory(http2)
+if(PROJECT_IS_TOP_LEVEL)
+  add_subdirectory(http2)
+endif()
 add_subdirectory(tls)

@@ -2,15 +2,15 @@
 # is skipped (exit code 77). './dev setup clients' installs all clients.
 foreach(client advisories as_etcd certificates console differential etcd3gw etcd_answers etcd_snapshot etcdctl
                go_clientv3 grpcpp guards http invitation jwt mirror mirror_random mirror_switch npm_etcd3 patroni
-               prometheus python_etcd3 range_stream routes situations system_calls takeover tls users)
+               prometheus python_etcd3 range_stream recipes routes second_year situations system_calls takeover tls users)
   add_test(NAME clients/${client} COMMAND /usr/bin/python3 -W ignore -B ${CMAKE_CURRENT_SOURCE_DIR}/${client}_test.py)
   set_tests_properties(clients/${client} PROPERTIES
     LABELS "cluster;long" TIMEOUT 300 SKIP_RETURN_CODE 77
-    ENVIRONMENT "QUORUMD_BIN=$<TARGET_FILE:quorumd>;GRPCPP_CLIENT=${CMAKE_CURRENT_BINARY_DIR}/grpcpp_client")
+    ENVIRONMENT "QUORUMD_BIN=$<TARGET_FILE:quorumd>;GRPCPP_CLIENT=${CMAKE_CURRENT_BINARY_DIR}/grpcpp_client;RECIPES=${CMAKE_CURRENT_BINARY_DIR}/recipes")
 endforeach()
 # These need time on a busy machine.
 set_tests_properties(clients/as_etcd clients/console clients/mirror clients/mirror_random clients/mirror_switch
-  clients/situations clients/takeover PROPERTIES TIMEOUT 900)
+  clients/recipes clients/situations clients/takeover PROPERTIES TIMEOUT 900)
 
 # ./dev test runs single cases of these programs. ./dev test --all omits the label `part`.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ../quick_tests.txt)
@@ -20,7 +20,21 @@ foreach(part ${parts})
   add_test(NAME ${part}
     COMMAND /usr/bin/python3 -W ignore -B ${CMAKE_CURRENT_SOURCE_DIR}/${CMAKE_MATCH_1}_test.py ${CMAKE_MATCH_2})
   set_tests_properties(${part} PROPERTIES
-    LABELS "quick;part" TIMEOUT 300 SKIP_RETURN_CODE 77 ENVIRONMENT "QUORUMD_BIN=$<TARGET_FILE:quorumd>")
+    LABELS "quick;part" TIMEOUT 300 SKIP_RETURN_CODE 77
+    ENVIRONMENT "QUORUMD_BIN=$<TARGET_FILE:quorumd>;RECIPES=${CMAKE_CURRENT_BINARY_DIR}/recipes")
+endforeach()
+
+foreach(name settings lock election discovery unknown)
+  add_executable(recipe_${name} EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/docs/examples/cpp/${name}.cpp)
+  set_target_properties(recipe_${name} PROPERTIES OUTPUT_NAME ${name} RUNTIME_OUTPUT_DIRECTORY recipes)
+  target_compile_options(recipe_${name} PRIVATE -O0 -Wall -Wextra -Werror)
+  target_link_libraries(recipe_${name} PRIVATE quorumd::client)
+  add_dependencies(long_tests recipe_${name})
+endforeach()
+foreach(way package fetched)
+  add_test(NAME clients/library_${way}
+    COMMAND ${PROJECT_SOURCE_DIR}/packaging/library/outside_test ${way} ${PROJECT_BINARY_DIR} ${CMAKE_CXX_COMPILER})
+  set_tests_properties(clients/library_${way} PROPERTIES LABELS "cluster;long" TIMEOUT 1200 SKIP_RETURN_CODE 77)
 endforeach()
 
 find_package(PkgConfig REQUIRED)

@@ -1,0 +1,68 @@
+#include "daemon/library/engine.hpp"
+
+#include <boost/asio/co_spawn.hpp>
+
+#include <csignal>
+#include <future>
+
+namespace quorumd::v1::detail {
+
+void cancel(const std::shared_ptr<call_state>& c) {
+  c->way_in->post([c] { c->cancel(); });
+}
+
+engine::parts::parts(engine& e)
+    : line(e.loop_, e.network_, e.entropy_, e.way_.options, e.way_.timeout)
+    , watching(e.loop_, e.network_, e.entropy_, e.way_.options, e.way_.timeout)
+    , leases(line,
+             [&e, way_in = e.door_](lease_id id) {
+               way_in->post([&e, id] {
+                 if (e.parts_) e.parts_->leases.release(id);
+               });
+             })
+    , calls(e.loop_) {}
+
+engine::engine(const options& o)
+    : way_(library::way_of(o)) {
+  sigset_t all;
+  sigset_t before;
+  ::sigfillset(&all);
+  ::pthread_sigmask(SIG_SETMASK, &all, &before); // the program's signals are for its own threads
+  const auto restore = [](const sigset_t* mask) { ::pthread_sigmask(SIG_SETMASK, mask, nullptr); };
+  const std::unique_ptr<const sigset_t, decltype(restore)> restored(&before, restore);
+  loop_.start();
+  std::promise<void> made;
+  loop_.post([&] {
+    parts_ = std::make_unique<parts>(*this);
+    made.set_value();
+  });
+  made.get_future().wait();
+}
+
+engine::~engine() {
+  std::promise<void> ended;
+  loop_.post([&] { // after the calls that were begun
+    boost::asio::co_spawn(loop_.get_executor(), stop(), [&](const std::exception_ptr&) { ended.set_value(); });
+  });
+  ended.get_future().wait();
+  door_->close();
+  loop_.stop();
+}
+
+coro::task<void> engine::stop() {
+  for (call_state* c : std::set(parts_->under_way))
+    if (parts_->under_way.contains(c)) c->cancel();
+  co_await parts_->calls.join();
+  co_await parts_->leases.stop();
+  co_await parts_->watching.stop();
+  co_await parts_->line.stop();
+  parts_.reset();
+}
+
+std::exception_ptr engine::cancellation(effect e) {
+  return std::make_exception_ptr(e == effect::write
+                                     ? error(errc::outcome_unknown, "the write was cancelled, and may take effect")
+                                     : error(errc::cancelled, "the call was cancelled"));
+}
+
+} // namespace quorumd::v1::detail

@@ -1,0 +1,56 @@
+#pragma once
+
+#include "daemon/client/client.hpp"
+#include "daemon/client/client_session.hpp"
+
+#include <quorumd/v1/types.hpp>
+
+#include <chrono>
+#include <memory>
+#include <variant>
+
+namespace quorumd::library {
+
+/// A connection to the cluster whose failures are v1::error. The bytes that a request refers to must live until its
+/// answer. Belongs to the library's loop. Call stop() before destroying it.
+class line {
+ public:
+  line(coro::loop& l, coro::network& n, coro::entropy& e, const client::client_options& o,
+       std::chrono::milliseconds timeout);
+
+  [[nodiscard]] coro::loop& loop() const { return loop_; }
+  [[nodiscard]] coro::time_point deadline() const { return loop_.now() + timeout_; }
+  /// How long a member may hold a request back, without being left as silent.
+  [[nodiscard]] std::chrono::milliseconds hold_max() const { return hold_max_; }
+
+  /// For a request that does no harm if it takes effect twice, or unnoticed.
+  [[nodiscard]] coro::task<client::client_answer> ask(client::client_body body, coro::time_point until);
+  [[nodiscard]] coro::task<client::client_answer> ask(client::client_body body) {
+    return ask(std::move(body), deadline());
+  }
+  /// The command takes effect once, however often it has to be sent.
+  [[nodiscard]] coro::task<client::client_answer> write(kv::command c);
+  [[nodiscard]] coro::task<void> stop();
+
+ private:
+  /// Returns a session that has room for a command.
+  [[nodiscard]] coro::task<std::shared_ptr<client::client_session>> find_session(coro::time_point until);
+
+  coro::loop& loop_;
+  coro::entropy& entropy_;
+  const std::chrono::milliseconds timeout_;
+  const std::chrono::milliseconds hold_max_;
+  client::client client_;
+  std::shared_ptr<client::client_session> session_;
+  std::weak_ptr<client::client_session> opening_; ///< one call opens it, and the others wait
+};
+
+/// The alternative that the request asks for. Fails if the server sent another.
+template <class Body, class... Bodies>
+[[nodiscard]] const Body& expect(const std::variant<Bodies...>& answer) {
+  const Body* const body = std::get_if<Body>(&answer);
+  if (body == nullptr) throw v1::error(v1::errc::outcome_unknown, "the server sent an answer of the wrong kind");
+  return *body;
+}
+
+} // namespace quorumd::library

@@ -1,0 +1,51 @@
+#include "daemon/library/way.hpp"
+
+#include "daemon/client/endpoint_list.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorumd::library {
+namespace {
+
+void demand(bool holds, const std::string& otherwise) {
+  if (!holds) throw v1::error(v1::errc::invalid, otherwise);
+}
+
+std::shared_ptr<const tls::live_context> tls_of(const v1::options& o) {
+  if (o.endpoints.find("https://") == std::string::npos && (o.ca_file + o.cert_file + o.key_file).empty())
+    return nullptr;
+  demand(o.endpoints.find("http://") == std::string::npos, "an endpoint is http://, but other options ask for TLS");
+  demand(o.cert_file.empty() == o.key_file.empty(), "cert_file and key_file belong together");
+  tls::context_options files;
+  files.authorities = o.ca_file;
+  files.certificate = o.cert_file;
+  files.key = o.key_file;
+  files.peer_certificate = tls::demand::required;
+  files.protocols = {tls::native_protocol};
+  auto read = tls::context::load(files);
+  demand(read.has_value(), read.error().what());
+  return std::make_shared<tls::live_context>(std::move(*read));
+}
+
+} // namespace
+
+way way_of(const v1::options& o) {
+  client::endpoint_list list = client::parse_endpoint_list(o.endpoints);
+  demand(!list.wrong,
+         "expected the endpoints as HOST:PORT, with commas between, and got '" + list.wrong.value_or("") + "'");
+  demand(o.timeout.count() > 0, "the timeout must be positive");
+  demand(o.user.empty() || o.jwt.empty(), "set either a user or a JWT");
+  demand(std::max({o.jwt.size(), o.user.size(), o.password.size()}) <= 4096, "a user, a password or a JWT is too long");
+  demand(o.password.empty() || !o.user.empty(), "a password needs a user");
+  return {.options = {.endpoints = std::move(list.endpoints),
+                      .software = "libquorumd " QUORUMD_VERSION,
+                      .user = o.user,
+                      .password = o.password,
+                      .token = o.jwt,
+                      .patient = true},
+          .tls = tls_of(o),
+          .timeout = std::min<std::chrono::milliseconds>(o.timeout, std::chrono::days(30))};
+}
+
+} // namespace quorumd::library

@@ -1,0 +1,23 @@
+#pragma once
+
+#include "daemon/client/client.hpp"
+#include "wire/tls/context.hpp"
+
+#include <quorumd/v1/types.hpp>
+
+#include <chrono>
+#include <memory>
+
+namespace quorumd::library {
+
+/// A user's options, checked, and with their files read.
+struct way {
+  client::client_options options;
+  std::shared_ptr<const tls::live_context> tls; ///< null: plain
+  std::chrono::milliseconds timeout;
+};
+
+/// Fails with v1::errc::invalid.
+[[nodiscard]] way way_of(const v1::options& o);
+
+} // namespace quorumd::library
