@@ -62,10 +62,12 @@ TEST_CASE("library: keys, pages, transactions and watches") {
   CHECK(seen == 60);
   done(c.anywhere({"compact", std::to_string(first + 5)}));
   CHECK(library_failure([&] { db.watch("t", {first}); }) == v1::errc::compacted);
-  CHECK(library_failure([&] { db.watch(std::string(70'000'000, 'k'), {first}); }) == v1::errc::too_large);
+  std::string huge;
+  huge.resize(70'000'000, 'x'); // a server ends the connection at such a frame
+  CHECK(library_failure([&] { db.watch(huge, {first}); }) == v1::errc::too_large);
   CHECK(library_failure([&] { db.put("", "v"); }) == v1::errc::invalid);
   CHECK(library_failure([&] { db.list("k", {.revision = -1}); }) == v1::errc::invalid);
-  CHECK(library_failure([&] { db.put("k", std::string(20'000'000, 'v')); }) == v1::errc::too_large);
+  CHECK(library_failure([&] { db.put("k", huge); }) == v1::errc::too_large);
   CHECK(library_failure([] { const v1::client wrong({.endpoints = "a:99999"}); }) == v1::errc::invalid);
   c.kill(0);
   v1::client hasty({.endpoints = c.endpoints(), .timeout = milliseconds(300)});
