@@ -33,7 +33,7 @@ class door {
   }
 
  private:
-  std::mutex mutex_;
+  std::mutex mutex_; ///< keeps close() from ending during a post() of another thread
   coro::loop* loop_;
 };
 
@@ -98,7 +98,7 @@ class engine {
       one.spawn(keep_result(std::move(work), &result));
       try {
         co_await one.join();
-      } catch (...) {
+      } catch (...) { // the caller gets it
         failed = std::current_exception();
       }
       c.state->running = nullptr;

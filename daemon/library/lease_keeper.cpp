@@ -114,7 +114,7 @@ coro::task<void> lease_keeper::try_to_revoke(lease_id id) {
     } catch (const v1::error& e) {
       if (e.code() != v1::errc::unavailable || renewing_.cancelled()) co_return; // it expires by itself
     }
-    co_await line_.loop().timers().sleep_for(retry_pause);
+    co_await line_.loop().timers().sleep_for(retry_pause); // the failure may have come at once
   }
 }
 

@@ -96,7 +96,7 @@ coro::task<std::shared_ptr<client::client_session>> line::find_session(coro::tim
     if (loop_.now() >= until)
       throw v1::error(v1::errc::unavailable, "the write waited for earlier ones, and was not sent");
     if (session_ || !opening_.expired()) {
-      co_await loop_.timers().sleep_for(2ms);
+      co_await loop_.timers().sleep_for(2ms); // many calls may wait here, and only in rare moments
       continue;
     }
     const auto fresh = std::make_shared<client::client_session>(client_, entropy_);
