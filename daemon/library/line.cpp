@@ -2,6 +2,8 @@
 
 #include "daemon/kv/validate_command.hpp"
 
+#include <absl/cleanup/cleanup.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -91,21 +93,27 @@ coro::task<client::client_answer> line::ask(client::client_body body, coro::time
   co_return std::move(*answer);
 }
 
+void line::wake_first() {
+  if (!waiting_.empty()) waiting_.front().set();
+}
+
+/// The wait needs no timer: it is for calls that began earlier, and these end at their deadlines.
 coro::task<std::shared_ptr<client::client_session>> line::find_session(coro::time_point until) {
-  while (!session_ || !session_->has_room()) {
+  const auto own = waiting_.emplace(waiting_.end(), loop_);
+  const absl::Cleanup leave = [this, own] {
+    waiting_.erase(own);
+    wake_first();
+  };
+  while (own != waiting_.begin() || (session_ && !session_->has_room())) {
+    co_await own->wait();
     if (loop_.now() >= until)
       throw v1::error(v1::errc::unavailable, "the write waited for earlier ones, and was not sent");
-    if (session_ || !opening_.expired()) {
-      co_await loop_.timers().sleep_for(2ms); // many calls may wait here, and only in rare moments
-      continue;
-    }
-    const auto fresh = std::make_shared<client::client_session>(client_, entropy_);
-    opening_ = fresh;
-    const auto opened = co_await fresh->open(until, 1h);
-    if (!opened) throw v1::error(meaning_of(opened.error()), "the write was not sent: " + opened.error().message());
-    session_ = fresh;
-    opening_.reset();
   }
+  if (session_) co_return session_;
+  const auto fresh = std::make_shared<client::client_session>(client_, entropy_);
+  const auto opened = co_await fresh->open(until, 1h);
+  if (!opened) throw v1::error(meaning_of(opened.error()), "the write was not sent: " + opened.error().message());
+  session_ = fresh;
   co_return session_;
 }
 
@@ -114,7 +122,8 @@ coro::task<client::client_answer> line::write(kv::command c) {
   check(body);
   for (const coro::time_point until = deadline();;) {
     const auto session = co_await find_session(until);
-    if (!session->has_room()) continue; // another call came first
+    if (!session->has_room()) continue;                       // another call came first
+    const absl::Cleanup room_came = [this] { wake_first(); }; // after the turn has ended
     const client::client_session::turn turn = session->begin();
     client::call_result answer = co_await client_.call(body, until, client::client::repeat::idempotent, turn.call());
     if (answer) co_return std::move(*answer);

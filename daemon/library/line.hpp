@@ -1,11 +1,13 @@
 #pragma once
 
+#include "coro/event.hpp"
 #include "daemon/client/client.hpp"
 #include "daemon/client/client_session.hpp"
 
 #include <quorumd/v1/types.hpp>
 
 #include <chrono>
+#include <list>
 #include <memory>
 #include <variant>
 
@@ -33,8 +35,9 @@ class line {
   [[nodiscard]] coro::task<void> stop();
 
  private:
-  /// Returns a session that has room for a command.
+  /// Returns a session that has room for a command. Callers get it in the order of their arrival.
   [[nodiscard]] coro::task<std::shared_ptr<client::client_session>> find_session(coro::time_point until);
+  void wake_first();
 
   coro::loop& loop_;
   coro::entropy& entropy_;
@@ -42,7 +45,7 @@ class line {
   const std::chrono::milliseconds hold_max_;
   client::client client_;
   std::shared_ptr<client::client_session> session_;
-  std::weak_ptr<client::client_session> opening_; ///< one call opens it, and the others wait
+  std::list<coro::event> waiting_; ///< one for each call in find_session()
 };
 
 /// The alternative that the request asks for. Fails if the server sent another.

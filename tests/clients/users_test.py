@@ -164,7 +164,8 @@ class Users(ClusterTest):
         file = pathlib.Path(c.file("quorumd/client.yaml"))
         file.parent.mkdir()
         file.write_text(f"default: app\r\ncontexts:\r\n  local: {{socket: ../n1.sock}}\r\n  app:\r\n    cacert: ../ca.crt\r\n"
-                        f"    endpoints: [{c.client(0)}, {c.client(1)}]\r\n    user: app\r\n    password: secret\r\n",
+                        f"    endpoints: [{c.client(0)}, {c.client(1)}]\r\n    user: app\r\n    password: secret\r\n"
+                        "    insecure_skip_verify: FALSE\r\n",
                         encoding="utf-8-sig")
 
         def ask(*words, **env):

@@ -135,6 +135,23 @@ TEST_CASE("library: a busy client leaves a frozen member, and a watch leaves a w
   c.resume(0);
 }
 
+TEST_CASE("library: a log-in leaves a member without a majority") {
+  cluster c("library_log_in");
+  c.start_all();
+  c.wait_all_healthy();
+  for (std::vector<std::string> words : {std::vector<std::string>{"user", "add", "root:sesame"}, {"auth", "enable"}})
+    done(c.anywhere(words));
+  cluster alone("library_log_in_alone");
+  alone.start(0);
+  REQUIRE(eventually([&] { return alone.run({"--endpoint", alone.endpoint(0), "status"}).code == 0; }, seconds(30)));
+  // The time ends before a log-in's longest wait for one member.
+  v1::client db({.endpoints = alone.endpoint(0) + "," + c.endpoints(),
+                 .user = "root",
+                 .password = "sesame",
+                 .timeout = milliseconds(9500)});
+  CHECK_NOTHROW(db.get("k"));
+}
+
 TEST_CASE("library: a lease lives as long as its handle, and says when it may have ended") {
   cluster c("library_leases", {.nodes = 1});
   c.start_all();

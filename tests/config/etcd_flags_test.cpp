@@ -105,6 +105,8 @@ TEST_CASE("etcd's flags override its variables, and its file replaces both") {
   CHECK(from_etcd("--name b --config-file " + file.string(), {"ETCD_DATA_DIR=/d"}) ==
         from_etcd("--name c --cors a,b --watch-progress-notify-interval 5s --cert-file c --key-file k "
                   "--trusted-ca-file t --client-cert-auth"));
+  std::ofstream(file) << "# saved with CR alone\rname: c\rcors: [a, b]\r";
+  CHECK(from_etcd("--config-file " + file.string()) == from_etcd("--name c --cors a,b"));
   std::filesystem::remove(file);
 }
 
