@@ -103,6 +103,9 @@ class ConsoleTest(unittest.TestCase):
     def test_2_writing(self):
         self.in_a_console(["writing"], "--write",
                           put=lambda said: self.put(said.removeprefix("put "), "by somebody else"))
+        self.put("windows", "a\r\nb\r\n")
+        self.in_a_console(["ends"], "--write")
+        self.assertIn(r'"a\r\nc\r\n"', self.cluster.cli(0, "get", "windows", "-w", "json").stdout)
 
     def test_3_strangers(self):
         """Who does not know the address, or comes from another page, gets nothing."""

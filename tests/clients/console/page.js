@@ -187,6 +187,8 @@ async function addresses(page) {
     assert.deepStrictEqual(await page.locator('.difference :is(ins, del)').allTextContents(), ['-   "b": 2,\n', '+   "b": 3,\n']);
     await page.locator('#tree [aria-selected=true]', { hasText: 'a&b=c' }).waitFor();
   }
+  assert.match(page.url(), /revision=\d+&from=\d+$/); // a later put does not change it
+  await page.getByRole('button', { name: 'Show it now' }).click();
   await page.getByRole('link', { name: /left$/ }).click();
   await page.reload();
   await page.locator('#leases-list a', { hasText: /of 1.h left/ }).waitFor();
@@ -212,13 +214,26 @@ async function differences(page) {
     const { compare } = await import('./difference.js');
     const text = (most) => Array.from({ length: Math.random() * most }, () => 'abc'[Math.floor(Math.random() * 3)]);
     const without = (lines, sign) => lines.filter((l) => l.sign !== sign).map((l) => l.text).join();
-    const pairs = Array.from({ length: 2000 }, (_, i) => [text(i < 5 ? 9000 : 8), text(i < 5 ? 9000 : 8)]);
+    const pairs = Array.from({ length: 2000 }, (_, i) => [text(i < 5 ? 900 : 8), text(i < 5 ? 900 : 8)]);
+    const long = Array.from({ length: 30000 }, (_, i) => `line ${i}`);
+    const far = compare(long, long.with(1, 'x').with(-2, 'y')).filter((l) => l.sign !== ' ');
+    if (far.map((l) => l.sign + l.text).join() !== '-line 1,+x,-line 29998,+y') return far;
+    if (compare(long, []) !== null) return 'no bound';
     return pairs.find(([a, b]) => without(compare(a, b), '+') !== a.join() || without(compare(a, b), '-') !== b.join());
   });
   assert.strictEqual(wrong, undefined);
 }
 
-const parts = { addresses, differences, watchers, markup, many, reading, writing, keyboard, leader };
+/** An edit keeps the line ends of the value. */
+async function ends(page) {
+  await row(page, 'windows').click();
+  await page.getByRole('button', { name: 'Edit', exact: true }).click();
+  await page.getByLabel('New value').fill('a\nc\n');
+  await page.getByRole('button', { name: 'Save', exact: true }).click();
+  await shown(page, 'c');
+}
+
+const parts = { addresses, ends, differences, watchers, markup, many, reading, writing, keyboard, leader };
 
 (async () => {
   // Chromium's own sandbox does not run as root, nor in most containers. It shows only what this test wrote.

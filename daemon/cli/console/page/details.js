@@ -7,6 +7,7 @@ import { formsOf, hex_max, inForm, text_max } from "./values.js";
 
 const formNames = { text: "Text", json: "JSON", hex: "Hex" };
 const lease_asked_every = 10000; // ms: renewals change no key
+const watchers_asked_every = 3500; // ms
 
 export class Details {
   /** `onchange` is called after a change of a key, `onopen` with the arguments of open(). */
@@ -48,11 +49,12 @@ export class Details {
     this.root.setAttribute("aria-busy", "true");
     try {
       const key = await ask("key", { key: id, revision: at });
-      const other = from && (await ask("key", { key: id, revision: from }));
+      const other = from && (await ask("key", { key: id, revision: from }).catch((why) => ({ error: why.message })));
       if (this.id !== id || this.at !== at) return;
       this.other = other;
       this.take(key);
       this.show();
+      if (other?.error) this.tell(`Revision ${grouped(from)} cannot be compared: ${other.error}`);
       this.readMore();
     } catch (why) {
       if (this.id !== id) return;
@@ -72,11 +74,21 @@ export class Details {
 
   async readMore() {
     const { id } = this;
-    const [history, watchers] = await Promise.allSettled([ask("history", { key: id }), ask("watchers", { key: id })]);
+    this.readWatchers();
+    const history = await ask("history", { key: id }).catch((why) => ({ error: why.message }));
     if (this.id !== id || this.editing) return;
-    this.history = history.value ?? { error: history.reason.message };
-    this.watchers = watchers.value ?? { error: watchers.reason.message };
+    this.history = history;
     this.showHistory();
+  }
+
+  /** Watches begin and end without a new revision. */
+  async readWatchers() {
+    const { id } = this;
+    this.watchersRead = Infinity;
+    const watchers = await ask("watchers", { key: id }).catch((why) => ({ error: why.message }));
+    this.watchersRead = Date.now();
+    if (this.id !== id || JSON.stringify(watchers) === JSON.stringify(this.watchers)) return;
+    this.watchers = watchers;
     this.showWatchers();
   }
 
@@ -119,7 +131,7 @@ export class Details {
     this.watchersPart = h("section", { class: "watchers" });
     const value = k.found
       ? this.value()
-      : h("p", { class: "empty" }, "The key does not exist: it was deleted, or its lease ended.");
+      : h("p", { class: "empty" }, "The key does not exist.");
     const compared = k.found && this.other?.found && h("section", { class: "difference" }, differenceOf(this.other, k));
     const parts = [...head, message, compared, value, this.historyPart, this.watchersPart];
     this.root.replaceChildren(...parts.filter(Boolean));
@@ -150,6 +162,8 @@ export class Details {
 
   /** A lease's time runs here between two questions. */
   tick() {
+    const isSeen = this.key && !document.hidden && this.root.offsetParent;
+    if (isSeen && Date.now() - this.watchersRead > watchers_asked_every) this.readWatchers();
     if (!this.lease || !this.key) return;
     const { id, left_s: left, granted_s: granted } = this.key.lease;
     const passed = Date.now() - this.read;
@@ -219,9 +233,9 @@ export class Details {
     const ends = { created: "Here the key was created.", compacted: "Earlier versions are compacted." };
     const rows = versions.map((v, i) => {
       const current = v.modified === this.key.modified;
-      const choose = () => this.open(this.id, i === 0 ? null : v.modified);
+      const choose = () => this.open(this.id, i === 0 && this.at === null ? null : v.modified);
       const names = { class: "link", "aria-label": `Show revision ${v.modified}`, "aria-current": current && "true" };
-      const compare = () => this.open(this.id, this.at, v.modified);
+      const compare = () => this.open(this.id, this.key.modified, v.modified);
       const comparing = { class: "link", "aria-label": `Compare with revision ${v.modified}` };
       return h(
         "tr",
@@ -272,7 +286,7 @@ export class Details {
       h("h4", {}, "Watchers"),
       error && h("p", { class: "quiet" }, error),
       rows.length > 0 && h("ul", {}, rows),
-      rows.length === 0 && !error && h("p", { class: "quiet" }, "Nobody watches this key."),
+      rows.length === 0 && !error && silent.length === 0 && h("p", { class: "quiet" }, "Nobody watches this key."),
       silent.length > 0 && h("p", { class: "quiet" }, `Not known of ${silent.join(", ")}.`),
     ];
     this.watchersPart.replaceChildren(...parts.filter(Boolean));

@@ -6,37 +6,42 @@ import { formsOf, inForm } from "./values.js";
 /** @typedef {{ sign: " " | "-" | "+", text: string }} Line */
 /** @typedef {{ modified: number, value?: string, value_base64?: string }} Version */
 
-const cells_max = 4e6; // beyond it, the changed part is shown as replaced
+const changes_max = 2000; // the search takes memory by the square of this
 const context = 3; // equal lines around a change
 const lines_max = 2000;
 
 /**
- * Finds the longest common subsequence of the part between the equal first and last lines.
+ * Finds the fewest deleted and inserted lines, by Myers' method. Null: there are more than changes_max.
  * @param {string[]} a
  * @param {string[]} b
- * @returns {Line[]}
+ * @returns {Line[] | null}
  */
 export function compare(a, b) {
-  let front = 0;
-  while (front < a.length && a[front] === b[front]) ++front;
-  let [n, m] = [a.length - front, b.length - front];
-  while (n > 0 && m > 0 && a[front + n - 1] === b[front + m - 1]) [n, m] = [n - 1, m - 1];
-  const exact = n * m <= cells_max;
-  const common = new Uint16Array(exact ? (n + 1) * (m + 1) : 0);
-  const at = (/** @type {number} */ i, /** @type {number} */ j) => common[i * (m + 1) + j] ?? 0;
-  const same = (/** @type {number} */ i, /** @type {number} */ j) => i < n && j < m && a[front + i] === b[front + j];
-  for (let i = exact ? n - 1 : -1; i >= 0; --i)
-    for (let j = m - 1; j >= 0; --j)
-      common[i * (m + 1) + j] = same(i, j) ? at(i + 1, j + 1) + 1 : Math.max(at(i + 1, j), at(i, j + 1));
-  /** @type {Line[]} */
-  const lines = a.slice(0, front).map((text) => ({ sign: " ", text }));
-  for (let i = 0, j = 0; i < n || j < m; ) {
-    if (same(i, j)) lines.push({ sign: " ", text: (++j, a[front + i++]) });
-    else if (j === m || (i < n && at(i + 1, j) >= at(i, j + 1))) lines.push({ sign: "-", text: a[front + i++] });
-    else lines.push({ sign: "+", text: b[front + j++] });
+  /** For each number of changes d, and each k = i - j: the highest i that they reach. @type {Int32Array[]} */
+  const rounds = [];
+  const reach = (/** @type {number} */ d, /** @type {number} */ k) => rounds[d]?.[(k + d) / 2] ?? -1;
+  const inserts = (/** @type {number} */ d, /** @type {number} */ k) => reach(d - 1, k - 1) < reach(d - 1, k + 1);
+  const begin = (/** @type {number} */ d, /** @type {number} */ k) => (inserts(d, k) ? reach(d - 1, k + 1) : reach(d - 1, k - 1) + 1);
+  let k = a.length - b.length;
+  while (reach(rounds.length - 1, k) < a.length) {
+    const d = rounds.length;
+    if (d > changes_max) return null;
+    const round = new Int32Array(d + 1).map((_, n) => {
+      let i = begin(d, 2 * n - d);
+      while (i < a.length && a[i] === b[i - (2 * n - d)]) ++i;
+      return i;
+    });
+    rounds.push(round);
   }
-  for (const text of a.slice(front + n)) lines.push({ sign: " ", text });
-  return lines;
+  /** @type {Line[]} */
+  const lines = [];
+  for (let d = rounds.length - 1; d >= 0; --d) {
+    const from = begin(d, k);
+    for (let i = reach(d, k); i > from; --i) lines.push({ sign: " ", text: a[i - 1] });
+    if (d > 0) lines.push(inserts(d, k) ? { sign: "+", text: b[from - k - 1] } : { sign: "-", text: a[from - 1] });
+    k += inserts(d, k) ? 1 : -1;
+  }
+  return lines.reverse();
 }
 
 /** @param {Line[]} lines */
@@ -64,15 +69,19 @@ export function differenceOf(one, other) {
   const form = ["json", "text", "hex"].find((f) => formsOf(one).includes(f) && formsOf(other).includes(f));
   const [a, b] = [inForm(older, form), inForm(newer, form)];
   const lines = compare(a.text.split("\n"), b.text.split("\n"));
+  const title = h("h4", {}, `From revision ${grouped(older.modified)} to ${grouped(newer.modified)}`);
+  if (!lines) return [title, h("p", { class: "quiet" }, `More than ${grouped(changes_max)} lines differ.`)];
+  // Long values are cut at different lines, which is no change.
+  if (a.cut || b.cut) while (lines.length > 0 && lines.at(-1)?.sign !== " ") lines.pop();
   const elements = elementsOf(lines);
   const cut = a.cut || b.cut || elements.length > lines_max;
   const equal = one.value === other.value && one.value_base64 === other.value_base64;
   const shows = lines.some((line) => line.sign !== " ");
   return [
-    h("h4", {}, `From revision ${grouped(older.modified)} to ${grouped(newer.modified)}`),
+    title,
     shows
       ? h("pre", { tabindex: 0, "aria-label": "Difference" }, elements.slice(0, lines_max))
-      : h("p", { class: "quiet" }, equal ? "The values are equal." : cut ? "Their beginnings are equal." : "Only their spaces differ."),
+      : h("p", { class: "quiet" }, equal ? "The values are equal." : cut ? "They are too long to be compared here." : "Only their spaces differ."),
     shows && cut ? h("p", { class: "quiet" }, "This is the beginning of a longer difference.") : "",
   ];
 }

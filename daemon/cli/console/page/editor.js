@@ -33,9 +33,16 @@ async function run(what, parameters, body, by) {
 
 /** In place of the value. `by` has `tell(text)`, `done(id)` and `cancel()`. */
 export function editKey(place, key, by) {
+  // A text box turns every line end into LF.
+  const lineEnd = key.value.includes("\r") ? "\r\n" : "\n";
+  if (key.value.split(lineEnd).some((line) => /[\r\n]/.test(line))) {
+    const why = h("p", { class: "failure" }, "This value has mixed line ends, which an edit here would change. Use ‘quorumd put’.");
+    place.replaceChildren(why, button("Back", by.cancel));
+    return;
+  }
   const save = button(
     "Save",
-    () => run("put", { key: key.id, seen: key.modified }, box.value, { trigger: save, ...by }),
+    () => run("put", { key: key.id, seen: key.modified }, box.value.replaceAll("\n", lineEnd), { trigger: save, ...by }),
     "main",
   );
   const cancel = button("Cancel", by.cancel);

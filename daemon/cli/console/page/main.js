@@ -16,7 +16,7 @@ function showState(c) {
   const silent = c.members.filter((m) => m.role === "unreachable").length;
   let level = "good";
   let text = c.members.length === 1 ? "Serving" : `All ${c.members.length} members serve`;
-  if (c.error) [level, text] = ["bad", `No member has answered for ${spanText(c.seen_ms_ago / 1000)}`];
+  if (c.error) [level, text] = ["bad", `No member has told its status for ${spanText(c.seen_ms_ago / 1000)}`];
   else if (bad) [level, text] = ["bad", bad.title];
   else if (silent) [level, text] = ["warn", `${c.members.length - silent} of ${c.members.length} members serve`];
   else if (c.troubles.length) [level, text] = ["warn", c.troubles[0].title];
@@ -64,7 +64,7 @@ function showView() {
     $(`to-${view}`).setAttribute("aria-current", view === where.view ? "page" : "false");
   }
   if (where.view === "keys") keys.choose(where.chosen);
-  showList(where);
+  return showList(where);
 }
 
 function showLost() {
@@ -89,7 +89,12 @@ async function look() {
   }
 }
 
-addEventListener("hashchange", showView);
+addEventListener("hashchange", async () => {
+  await showView();
+  const { view, chosen } = route();
+  const below = matchMedia("(max-width: 60rem)").matches; // the list fills the screen
+  if (below && (chosen.lease || chosen.user || chosen.role)) $(`${view}-details`)?.scrollIntoView({ block: "start" });
+});
 document.addEventListener("keydown", (e) => {
   if (e.key !== "/" || e.target.matches("input, textarea") || e.ctrlKey || e.metaKey) return;
   e.preventDefault();

@@ -16,9 +16,12 @@ class Level {
   }
 
   async open() {
-    const page = await this.load();
-    this.pages = 1;
-    this.take(page.entries, true);
+    const entries = [];
+    let pages = 0;
+    do entries.push(...(await this.load(pages++ ? this.next : undefined)).entries);
+    while (pages < this.pages && this.next !== null);
+    this.pages = pages;
+    this.take(entries, true);
   }
 
   async extend() {
@@ -27,7 +30,7 @@ class Level {
     this.take(page.entries, false);
   }
 
-  /** What is open stays open, and the focus where it is. A level of several pages keeps its later ones. */
+  /** What is open stays open, and the focus where it is. */
   take(entries, all) {
     if (all) {
       const present = new Set(entries.map((e) => e.id + e.folder));
@@ -159,12 +162,12 @@ export class Tree {
     if (only.length === 1 && only[0].entry.folder && level.next === null) await this.toggle(only[0], depth + 1, true);
   }
 
-  /** Reads again what is open and of one page. */
+  /** Reads the first twelve open folders again, unless they show more than ten pages. */
   async refresh() {
     const open = [this.top];
     for (let i = 0; i < open.length; ++i)
       for (const item of open[i].items.values()) if (item.level) open.push(item.level);
-    for (const level of open.filter((l) => l.pages <= 1).slice(0, 12)) await level.open();
+    for (const level of open.filter((l) => l.pages <= 10).slice(0, 12)) await level.open();
     this.mark();
     return this.top.total;
   }
