@@ -51,9 +51,28 @@ class SecondYear(unittest.TestCase):
 
         eventually(lambda: verdict() == "healthy: the cluster survives the loss of 1 voter")
         c.kill(2)
-        eventually(lambda: re.fullmatch("degraded: n3 does not answer. Start .* the loss of no voter", verdict()))
+        eventually(lambda: re.fullmatch("degraded: n3 does not answer. Start .* cannot lose a voter", verdict()))
         c.kill(1)
         eventually(lambda: re.match("unavailable: No leader.* 1 of 3 voters answers.* Start the members", verdict()))
+
+    def test_a_waiting_lock_outlasts_an_outage(self):
+        c = self.use(Cluster("outage", nodes=1))
+        lock = [QUORUMD, "--endpoint", c.client(0), "lock", "name", "--ttl", "120s", "--"]
+        with subprocess.Popen([*lock, "sh", "-c", "echo held; cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as first:
+            self.assertEqual(first.stdout.readline(), b"held\n")
+            with subprocess.Popen([*lock, "echo", "mine"], stdout=subprocess.PIPE, stderr=subprocess.PIPE) as second:
+                self.addCleanup(second.kill)
+                self.assertIn(b"Waiting for it", second.stderr.readline())
+                with subprocess.Popen([*lock[:-1], "--wait", "2s", "--", "true"], stderr=subprocess.PIPE) as hasty:
+                    self.addCleanup(hasty.kill)
+                    self.assertIn(b"Waiting for it", hasty.stderr.readline())
+                    c.kill(0)
+                    self.assertEqual(hasty.wait(30), 75)
+                self.assertIsNone(second.poll())
+                c.start(0)
+                eventually(lambda: c.healthy(0))
+                first.stdin.close()
+                self.assertEqual((second.stdout.read(), second.wait()), (b"mine\n", 0))
 
     def test_a_renewed_certificate_keeps_its_names(self):
         c = self.use(GuardedCluster("renew", nodes=1))
@@ -100,6 +119,8 @@ class SecondYear(unittest.TestCase):
                 with open(c.file(name + ".log"), "ab") as log:
                     c.processes.append(subprocess.Popen([QUORUMD, *words], env=env, stderr=log))
                 self.assertEqual(adding.wait(), 0, c.log(i))
+        c.admin("leader", "transfer", "n4")
+        eventually(lambda: "leader: n4" in c.log(1))
         c.cert("renew", "n4", "--days", "100")
         shutil.copy(c.file("n4.crt"), c.file("n4/tls-member.crt"))
         eventually(lambda: self.days_left(c)["n4"] == 99)

@@ -49,9 +49,9 @@ std::vector<std::string> joiner::steps() const {
   std::vector<std::string> all;
   const auto at = config::parse_address(peer);
   if (is_invited)
-    all.push_back("get a TOKEN from the member at " + contact + ", which must hold data, unless " + name +
-                  " has one, or a section tls with a certificate: " + "quorumd invite " + shell_word(name) +
-                  " --host " + shell_word(at.has_value() ? at->host : "HOST") + " --dir CA_FOLDER");
+    all.push_back("unless " + name + " has a certificate, get a TOKEN for it. Ask the member at " + contact +
+                  ", which must be no witness: quorumd invite " + shell_word(name) + " --host " +
+                  shell_word(at.has_value() ? at->host : "HOST") + " --dir CA_FOLDER");
   all.push_back("start " + name + " on its machine: " + command());
   all.push_back(
       "or put these into its /etc/default/quorumd, one in each line, and run 'systemctl enable --now quorumd': "

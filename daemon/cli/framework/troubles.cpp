@@ -45,26 +45,17 @@ quorum quorum_of(std::span<const client::status_row> rows) {
   return q;
 }
 
-/// A witness votes only for a member that has all entries that it has seen.
-bool waits_for_data(std::span<const client::status_row> rows) {
-  log_index of_witnesses;
-  log_index of_others;
-  bool one_is_away = false;
-  for (const client::status_row& r : rows) {
-    if (r.learner) continue;
-    one_is_away |= !r.witness && !r.error.empty();
-    log_index& highest = r.witness ? of_witnesses : of_others;
-    highest = std::max(highest, r.commit);
-  }
-  return one_is_away && of_witnesses > of_others;
-}
-
 trouble no_leader(std::span<const client::status_row> rows, const quorum& q) {
   trouble t{.how = trouble::severity::stops, .member = {}, .title = "No leader", .text = {}, .commands = {}};
   t.text =
       "Writes and linearizable reads wait. " + q.text() + ", and a leader needs " + std::to_string(q.needed()) + ".";
-  if (!q.lost() && waits_for_data(rows)) {
-    t.advice = "The witness knows of writes that the others lack. Start the member that is down, because it has them.";
+  // A witness votes only for a member that has all its entries. Its commit index may be lower than its log's end.
+  const auto is_away = [](const client::status_row& r) { return !r.learner && !r.witness && !r.error.empty(); };
+  const auto is_witness = [](const client::status_row& r) { return r.witness && r.error.empty(); };
+  if (!q.lost() && q.with_data < q.needed() && std::ranges::any_of(rows, is_away) &&
+      std::ranges::any_of(rows, is_witness)) {
+    t.advice =
+        "The witness may know of writes that only the member that is down has. If this lasts, start that member.";
     t.commands = {"systemctl start quorumd"};
   } else if (q.lost()) {
     t.advice = "This is one member's view, so ask the others too. Start the members that are down, or repair the "
@@ -99,7 +90,7 @@ void add_member(std::vector<trouble>& all, const client::status_row& r, const qu
                    .member = r.name,
                    .title = plain_name(r) + " is corrupt",
                    .text = r.corrupt + ". It serves nothing.",
-                   .advice = "Keep its data directory to find the cause, and replace it with an empty one.",
+                   .advice = "Stop it. Keep its data directory to find the cause, and replace it with an empty one.",
                    .commands = {"quorumd member replace " + shell_word(r.name)}});
   if (r.certificate_days == 0)
     all.push_back({.how = trouble::severity::threatens,
@@ -156,7 +147,7 @@ std::string verdict_of(std::span<const client::status_row> rows, std::string_vie
   std::vector<trouble> all = troubles_of(rows, asked);
   std::erase_if(all, [](const trouble& t) { return t.how == trouble::severity::note; });
   const std::size_t spare = quorum_of(rows).failures_survived();
-  const std::string survives = "survives the loss of " + (spare == 0 ? "no voter" : counted(spare, "voter"));
+  const std::string survives = spare == 0 ? "cannot lose a voter" : "survives the loss of " + counted(spare, "voter");
   if (all.empty()) return "healthy: the cluster " + survives;
   const trouble& worst = all.front();
   if (worst.how == trouble::severity::stops)

@@ -47,10 +47,15 @@ claim::claim(command_context& s, std::string name, std::string value, std::chron
 claim::~claim() = default;
 
 /// Sends an idempotent request.
-coro::task<client::call_result> claim::ask(client::client_body body) {
-  const coro::time_point deadline = session_.deadline();
+coro::task<client::call_result> claim::ask(client::client_body body, coro::time_point latest) {
+  const coro::time_point deadline = std::min(session_.deadline(), latest);
   client::call_result r = co_await session_.client.call(std::move(body), deadline, client::client::repeat::idempotent);
   co_return r;
+}
+
+coro::time_point claim::last_answer_at() const {
+  return gives_up_at_ == coro::time_point::max() ? gives_up_at_
+                                                 : std::max(gives_up_at_, session_.loop.now()) + change_wait;
 }
 
 coro::task<std::optional<int>> claim::stand() {
@@ -77,7 +82,7 @@ coro::task<std::optional<int>> claim::stand() {
 /// The holder of the name, according to the value of its key. Empty if nobody has it, or if that is unknown.
 coro::task<std::string> claim::holder() {
   client::client_body body = client::range_read{.request = place_->queue().holder(), .serializable = false};
-  const client::call_result answer = co_await ask(std::move(body));
+  const client::call_result answer = co_await ask(std::move(body), last_answer_at());
   const auto* oldest = answer.has_error() ? nullptr : body_of<kv::range_reply>(answer);
   if (oldest == nullptr || oldest->kvs.empty() || oldest->kvs.front().key == place_->key()) co_return std::string();
   const kv::key_value_view& v = oldest->kvs.front();
@@ -91,11 +96,15 @@ coro::task<std::optional<int>> claim::wait(bool (*over)()) {
   while (!over()) {
     if (lost_) co_return complain(error(config::exit_code::unavailable, why_));
     client::client_body body = place_->look();
-    const client::call_result answer = co_await ask(std::move(body));
+    const coro::time_point latest = told ? last_answer_at() : coro::time_point::max();
+    const client::call_result answer = co_await ask(std::move(body), latest);
     if (answer.has_error()) {
       // A witness takes the claim's writes, but cannot tell whether it holds the name. After a first answer, an outage
       // is more likely.
       if (!told && answer.error().code() == wire::request_errc::not_leader) co_return complain(answer.error());
+      if (late())
+        co_return complain(error(config::exit_code::not_yet,
+                                 "the time to wait for " + shown(name_) + " is over: " + answer.error().message()));
       co_await session_.loop.timers().sleep_for(try_every);
       continue;
     }
@@ -134,7 +143,7 @@ coro::task<bool> claim::gone(std::string key, revision from, bool (*over)()) {
         .start = next,
         .no_put = true,
         .wait = std::min({change_wait, session_.timeout / 2, std::chrono::ceil<std::chrono::milliseconds>(left)})};
-    const client::call_result answer = co_await ask(std::move(body));
+    const client::call_result answer = co_await ask(std::move(body), last_answer_at());
     if (answer.has_error()) {
       co_await session_.loop.timers().sleep_for(try_every);
       co_return true;

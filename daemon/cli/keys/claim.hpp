@@ -36,7 +36,9 @@ class claim {
   coro::task<void> renew();
   [[nodiscard]] coro::task<std::string> holder();
   [[nodiscard]] bool late() const { return session_.loop.now() >= gives_up_at_; }
-  coro::task<client::call_result> ask(client::client_body body);
+  coro::task<client::call_result> ask(client::client_body body, coro::time_point latest = coro::time_point::max());
+  /// The deadline of a request while the claim waits.
+  [[nodiscard]] coro::time_point last_answer_at() const;
   [[nodiscard]] coro::task<bool> gone(std::string key, revision from, bool (*over)());
 
   command_context& session_;

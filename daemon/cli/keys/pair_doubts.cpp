@@ -78,6 +78,9 @@ std::vector<std::string> pair_doubts::notes() const {
   if (has_title())
     out.push_back("line " + std::to_string(pairs_.first) + " looks like a title, and was stored as the key " +
                   shown(first_key_) + ". If it is one, delete that key. --title leaves the first line out");
+  if (above_titles_.count != 0)
+    out.push_back("the rows above the titles 'key' and 'value' were left out (" +
+                  lines_text(above_titles_.first, above_titles_.count) + ")");
   if (quoted_.count != 0)
     out.push_back("a spreadsheet seems to have added quotes (" + lines_text(quoted_.first, quoted_.count) +
                   "). They were stored too. --format csv removes them");

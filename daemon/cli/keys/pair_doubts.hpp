@@ -16,6 +16,8 @@ class pair_doubts {
   void look_at_pair(std::uint64_t number, std::string_view key, std::string_view value);
   /// The file is read as lines, although its name suggests another format.
   void note_other_name() { has_other_name_ = true; }
+  /// A row stood above the titles of the columns, and was left out.
+  void note_row_above_titles(std::uint64_t number) { above_titles_.add(number); }
   /// One note for each kind of doubt, for the user.
   [[nodiscard]] std::vector<std::string> notes() const;
 
@@ -36,6 +38,7 @@ class pair_doubts {
   bool has_usual_titles_ = false;
   bool others_are_paths_ = true;   ///< their keys
   bool others_are_numbers_ = true; ///< their values
+  seen above_titles_;
   seen quoted_;
   seen other_encoding_;
 };

@@ -41,8 +41,12 @@ std::optional<std::size_t> key_column(const std::vector<std::string>& row) {
 
 /// The format of a file with this first line, whose name suggests `named`. A file from export may have any name.
 pair_format format_with(std::string_view line, pair_format named) {
-  if (named != pair_format::lines && line.starts_with("{\"key")) return pair_format::jsonl;
+  if (named != pair_format::lines && (line.starts_with("{\"key") || parse_json_pair(line))) return pair_format::jsonl;
   return line.find('\t') == std::string_view::npos ? named : pair_format::lines;
+}
+
+bool has_separator(std::string_view text) {
+  return text.find_first_of(",;\t") != std::string_view::npos;
 }
 
 bool has_lone_cr(std::string_view text) {
@@ -173,17 +177,21 @@ result<std::optional<key_value>> pair_lines::next_row() {
     while (row.size() > 2 && row.back().empty()) row.pop_back(); // columns that are no longer in use
     if (std::ranges::all_of(row, is_empty)) continue;
     if (!table_begun_) {
-      if (row[0] == "sep=") continue; // Excel names the separator in a first line, sep=;
+      separator_named_ |= row[0] == "sep="; // Excel names the separator in a first line, sep=;
+      if (row[0] == "sep=") continue;
       if (const auto keys = key_column(row)) {
         table_begun_ = true;
         value_first_ = *keys == 1;
-        rows_.clear();
+        for (const auto& above : std::exchange(rows_, {})) doubts_.note_row_above_titles(above.first);
         continue;
       }
       if (title_comes_ && std::ranges::any_of(row, has_lone_cr)) return usage(cr_advice);
-      if (std::exchange(title_comes_, false)) continue;
+      if (title_comes_ && !separator_named_ && std::ranges::any_of(row, has_separator))
+        return usage(
+            "the title leaves open what separates the columns. Delete it, or put a line such as sep=; above it");
       // A single cell may be the name of the table, above the titles of its columns.
       table_begun_ = (row.size() > 1 && !row[1].empty()) || rows_.size() == above_titles_max;
+      if (std::exchange(title_comes_, false)) continue;
     }
     rows_.emplace_back(line_number_, std::move(row));
   }
@@ -211,7 +219,7 @@ result<std::optional<key_value>> pair_lines::next() {
       return next_row();
     }
     table_begun_ = true;
-    if (title_comes_ && (*line)->starts_with('{')) return usage("--title is for tables, and JSON objects have none");
+    if (title_comes_ && parse_json_pair(**line)) return usage("--title is for tables, and JSON objects have none");
     if (title_comes_ && has_lone_cr(**line)) return usage(cr_advice);
     if (std::exchange(title_comes_, false)) continue;
     auto pair = parse_pair(format_, **line);

@@ -88,6 +88,7 @@ class pair_lines {
   std::deque<std::pair<std::uint64_t, std::vector<std::string>>> rows_;
   bool table_begun_ = false; ///< or, without a table: the first line was read
   bool value_first_ = false;
+  bool separator_named_ = false;
   std::uint64_t taken_bytes_ = 0;
   bool finished_ = false;
 };

@@ -223,7 +223,7 @@ TEST_CASE("the verdict names the worst problem, and the failures that the cluste
                             "it. The cluster now survives the loss of 1 voter");
   rows[1].corrupt = "its hash differs";
   CHECK(verdict_of(rows).starts_with("degraded: n2 is corrupt, and 1 further problem."));
-  CHECK(verdict_of(rows).ends_with("the loss of no voter"));
+  CHECK(verdict_of(rows).ends_with("cannot lose a voter"));
   rows[2].error = rows[3].error = "unreachable"; // the leader has not stepped down yet
   CHECK(verdict_of(rows, "n2").starts_with("degraded"));
   CHECK(
@@ -234,8 +234,7 @@ TEST_CASE("the verdict names the worst problem, and the failures that the cluste
   rows[0].error = "unreachable";
   rows[1].certificate_days = -1;
   rows[2].error.clear();
-  rows[2].commit = std::max(rows[0].commit, rows[1].commit).next();
-  CHECK(verdict_of(rows).find("The witness knows of writes") != std::string::npos);
+  CHECK(verdict_of(rows).find("The witness may know of writes") != std::string::npos);
 }
 
 // The page asks nobody else and holds no markup for values to land in.

@@ -67,6 +67,12 @@ TEST_CASE("a title is left out on request, and noted otherwise") {
   for (const char* text :
        {"Host,Port\na,1\n", "key,value\na,1\n", "Our hosts\n\na,1\n", "Our hosts,\nkey,value\na,1\n"})
     CHECK(read_all({.format = pair_format::csv, .has_title = true}, text, 4) == pairs{"a=1"});
+  const pair_options titled{.format = pair_format::csv, .has_title = true};
+  CHECK(read_all(titled, "name,wert\nempty,\nvalue,key\nb,2", 4) == pairs{"empty=", "value=key", "b=2"});
+  CHECK(read_all(titled, "Name, full;Wert\na;1,5\n", 4).at(0).starts_with("the title leaves open"));
+  CHECK(read_all(titled, "sep=;\nName, full;Wert\na;1,5\n", 4) == pairs{"a=1,5"});
+  CHECK(read_all({.has_title = true}, "{name}\tv\na\t1\n", 4) == pairs{"a=1"});
+  CHECK(read_all({.without_tab = pair_format::jsonl}, "{\"value\":\"1\",\t\"key\":\"a\"}", 9) == pairs{"a=1"});
   CHECK(read_all({.has_title = true}, "\nHost\tPort\na\t1\n", 4) == pairs{"a=1"});
   const auto is_noted = [](std::string_view text) {
     pair_lines lines(pair_format::csv);
