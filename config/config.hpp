@@ -240,6 +240,18 @@ struct admin_settings {
   friend bool operator==(const admin_settings&, const admin_settings&) = default;
 };
 
+/// A site's link to its centre.
+struct link_settings {
+  std::vector<std::string> endpoints;
+  std::vector<std::string> reads;
+  std::vector<std::string> writes;
+  std::filesystem::path ca; ///< empty: without TLS
+  std::filesystem::path cert;
+  std::filesystem::path key;
+  std::chrono::milliseconds check_every{5'000};
+  friend bool operator==(const link_settings&, const link_settings&) = default;
+};
+
 struct log_settings {
   log_level level = log_level::info;
   friend bool operator==(const log_settings&, const log_settings&) = default;
@@ -268,6 +280,7 @@ struct settings {
   requests_settings requests;
   etcd_settings etcd;
   http_settings http;
+  link_settings link;
   admin_settings admin;
   log_settings log;
   shutdown_settings shutdown;

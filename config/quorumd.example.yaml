@@ -342,6 +342,24 @@ http:
   # listen.metrics and the admin socket always serve them. (false, true)
   pprof: false
 
+# A site's link to its centre. Use the same on every member of the site. It can be reloaded.
+link:
+  # The client ports of the centre. The site dials only these.
+  endpoints: []
+  # Prefixes whose home is the centre. This cluster gets a read-only copy of each.
+  reads: []
+  # Prefixes whose home is this cluster. The centre gets a read-only copy of each.
+  writes: []
+  # The CAs, in PEM, that issue the certificates of the centre's client ports. With it the link uses TLS.
+  # Default: none. (at most 4000 bytes)
+  # ca: /etc/quorumd/link/ca.crt
+  # The certificate, in PEM, of this site's user at the centre. Default: none. (at most 4000 bytes)
+  # cert: /etc/quorumd/link/s17.crt
+  # The private key of link.cert in PEM, without a passphrase. Default: none. (at most 4000 bytes)
+  # key: /etc/quorumd/link/s17.key
+  # The time between two checks of the line. The other times of the link are multiples of it. (100ms to 1h)
+  check_every: 5s
+
 # Access to the admin socket.
 admin:
   # Users, by name or number, that may use the admin socket besides root and the daemon's own user. `ann:read`

@@ -315,6 +315,23 @@ const key_spec key_specs[] = {
      "Serves profiles of this process under /debug/pprof/ on the client port, to every client that reaches it. "
      "listen.metrics and the admin socket always serve them"},
 
+    {"link.endpoints",
+     list_value{AT(link.endpoints), "HOST:PORT", "[centre1.example:2379, centre2.example:2379]", true},
+     "The client ports of the centre. The site dials only these"},
+    {"link.reads", list_value{AT(link.reads), "a prefix of keys, without spaces and commas", "[config/]", true},
+     "Prefixes whose home is the centre. This cluster gets a read-only copy of each"},
+    {"link.writes", list_value{AT(link.writes), "a prefix of keys, without spaces and commas", "[site/s17/]", true},
+     "Prefixes whose home is this cluster. The centre gets a read-only copy of each"},
+    {"link.ca", path_value{AT(link.ca), 4000},
+     "The CAs, in PEM, that issue the certificates of the centre's client ports. With it the link uses TLS", "none", "",
+     "/etc/quorumd/link/ca.crt"},
+    {"link.cert", path_value{AT(link.cert), 4000}, "The certificate, in PEM, of this site's user at the centre", "none",
+     "", "/etc/quorumd/link/s17.crt"},
+    {"link.key", path_value{AT(link.key), 4000}, "The private key of link.cert in PEM, without a passphrase", "none",
+     "", "/etc/quorumd/link/s17.key"},
+    {"link.check_every", duration_value{AT(link.check_every), ms(100), seconds(3600)},
+     "The time between two checks of the line. The other times of the link are multiples of it"},
+
     {"admin.users", list_value{.at = AT(admin.users), .colons = true},
      "Users, by name or number, that may use the admin socket besides root and the daemon's own user. `ann:read` "
      "changes nothing, and `ann:operate` changes no keys and no users"},
@@ -349,6 +366,7 @@ constexpr std::array sections{
     section_spec{"requests", "Deadlines"},
     section_spec{"etcd", "etcd's API"},
     section_spec{"http", "HTTP"},
+    section_spec{"link", "A site's link to its centre. Use the same on every member of the site. It can be reloaded"},
     section_spec{"admin", "Access to the admin socket"},
     section_spec{"log", "Logging"},
     section_spec{"shutdown", "Shutdown"},

@@ -1,6 +1,7 @@
 #include "config/validate.hpp"
 
 #include "config/identity.hpp"
+#include "config/link_prefixes.hpp"
 #include "config/values.hpp"
 
 #include <algorithm>
@@ -36,6 +37,7 @@ class checker {
     peer_address();
     tls();
     address_lists();
+    link();
     etcd_version();
     jwt_method();
     admin_levels("admin.users", s_.admin.users);
@@ -164,6 +166,33 @@ class checker {
     if (!s_.listen.has_client_plain()) return;
     rule(t.clients != tls_use::off, {"listen.client_plain", "tls.clients"},
          "expected tls.clients beside it: without it listen.client is plain");
+  }
+
+  void link() {
+    const link_settings& l = s_.link;
+    std::vector<std::string> all = l.reads;
+    const std::string of_reads = objection_to_prefixes(all);
+    rule(of_reads.empty(), {"link.reads"}, of_reads);
+    all.insert(all.end(), l.writes.begin(), l.writes.end());
+    const std::string of_all = objection_to_prefixes(all);
+    rule(!of_reads.empty() || of_all.empty(), {"link.writes", "link.reads"}, of_all);
+    rule(all.empty() || !l.endpoints.empty(), {l.reads.empty() ? "link.writes" : "link.reads", "link.endpoints"},
+         "expected link.endpoints beside it, got none");
+    rule(!all.empty() || l.endpoints.empty(), {"link.endpoints", "link.reads", "link.writes"},
+         "expected link.reads or link.writes beside it, got neither");
+    for (const std::string& item : l.endpoints) {
+      const auto read = parse_url_or_place(item, !l.ca.empty());
+      rule(read.has_value(), {"link.endpoints"}, read.error().what);
+      if (!read) continue;
+      rule(read->at.port != 0 && !read->at.wildcard(), {"link.endpoints"},
+           "expected the host and port of a member of the centre, got " + in_quotes(item));
+      rule(read->tls == !l.ca.empty(), {"link.endpoints", "link.ca"},
+           "expected https:// with link.ca, and http:// without it, got " + in_quotes(item));
+    }
+    rule(l.cert.empty() == l.key.empty(), {l.cert.empty() ? "link.key" : "link.cert", "link.cert", "link.key"},
+         "expected link.cert and link.key, got one of them");
+    rule(l.cert.empty() || !l.ca.empty(), {"link.cert", "link.ca"},
+         "expected link.ca beside it, got none: it says which certificates the centre may have");
   }
 
   void address_lists() {

@@ -45,6 +45,8 @@ inline constexpr std::uint64_t feature_large_requests = 4096;
 inline constexpr std::uint64_t feature_timing = 8192;
 /// Stores the timetables of members in entries of its own, and follows them as leader.
 inline constexpr std::uint64_t feature_timetables = 16384;
+/// Protects the copies that links make (kv::link_level).
+inline constexpr std::uint64_t feature_links = 32768;
 
 /// A member, from the configuration, which must be equal on all nodes, or from the log.
 struct member {

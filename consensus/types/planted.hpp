@@ -61,12 +61,13 @@ enum class bug : std::uint8_t {
   close_by_heartbeats, ///< a silent stream is closed after six configured heartbeats, whatever the patience is
 
   // daemon/kv
-  skip_on_resume, ///< a watcher that has room again skips a change
-  split_revision, ///< the rest of a revision is lost after its first part was delivered
-  decide_late,    ///< a nested transaction compares with what the enclosing one has changed
-  count_structs,  ///< every second member counts the size of its structs, so that states differ between builds
-  allow_nested,   ///< the operations of nested transactions need no permission
-  keep_tokens,    ///< a token outlives its user
+  skip_on_resume,    ///< a watcher that has room again skips a change
+  split_revision,    ///< the rest of a revision is lost after its first part was delivered
+  decide_late,       ///< a nested transaction compares with what the enclosing one has changed
+  count_structs,     ///< every second member counts the size of its structs, so that states differ between builds
+  allow_nested,      ///< the operations of nested transactions need no permission
+  keep_tokens,       ///< a token outlives its user
+  range_passes_copy, ///< the deletion of a range may change a copy
 
   // daemon/node
   decide_when_proposed,  ///< a write is allowed by the rights at its arrival, not by those at its place in the log
@@ -111,6 +112,20 @@ enum class bug : std::uint8_t {
 
   // daemon/client
   call_written_unsent, ///< a request is reported as not sent though it was written to the connection
+
+  // daemon/link
+  mark_apart,         ///< the mark is written after the changes, not with them
+  jump_unconditional, ///< a jump does not compare the mark
+  resume_late,        ///< a link continues one revision after the one that it needs
+  forget_deletions,   ///< a comparison keeps the keys that the home lacks
+  part_as_whole,      ///< a part of a jump is marked as whole
+  as_of_arrival,      ///< as_of is the time when the jump was written
+  as_of_own_clock,    ///< as_of is the site's time, also at the centre
+  as_of_stale_read,   ///< a check does not read the home's revision linearizably
+  good_too_early,     ///< the mode is good before the copy has caught up
+  marks_echo,         ///< a mark is written whenever the home's revision moves
+  follow_wiped_home,  ///< a link takes a new home for the old one
+  skip_proof,         ///< a link does not compare the copy with a home that has restarted
 };
 
 #ifdef QUORUMD_PLANTED_BUGS

@@ -63,6 +63,7 @@ class cluster_admin {
   /// Nothing: this member is a witness.
   [[nodiscard]] std::optional<state_hashes> hashes() const;
   [[nodiscard]] client::watchers_reply watchers(std::string_view key) const;
+  [[nodiscard]] client::links_reply links() const { return keyspace_.cluster().links(); }
 
   /// Opens a snapshot, which the audit log records, or reads a piece of an open one.
   void read_snapshot(const client::snapshot_request& r, node::snapshot_format f, node::snapshot_receiver done) const;

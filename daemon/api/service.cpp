@@ -4,6 +4,7 @@
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/validate_command.hpp"
 #include "daemon/kv/version.hpp"
+#include "daemon/link/marks/copy_report.hpp"
 #include "daemon/node/state/audit_events.hpp"
 
 #include <algorithm>
@@ -395,6 +396,10 @@ void service::left(std::size_t reply_bytes) {
 template <class Reply>
 void service::encode_or_drop(const node::reply_to& to, const Reply& r) {
   if (gone_) return node_.the_keyspace().answer_ended(to);
+  // As text, because the error names the home, and earlier clients do not know these codes.
+  if (!r && r.error().code() >= kv::errc::is_copy) [[unlikely]]
+    return protocol_.encode(staged_, to, node::request_errc::refused,
+                            link::explain(r.error(), node_.the_keyspace().store()), {});
   protocol_.encode(staged_, to, r);
 }
 

@@ -4,7 +4,7 @@ find_package(absl REQUIRED)
 set(page_source ${CMAKE_CURRENT_BINARY_DIR}/console/page_files.cpp)
 set(page ${CMAKE_CURRENT_SOURCE_DIR}/console/page)
 set(page_files index.html icon.svg console.css main.js dom.js cluster.js charts.js keys.js tree.js details.js values.js editor.js
-  route.js difference.js lists.js)
+  route.js difference.js lists.js links.js)
 list(TRANSFORM page_files PREPEND ${page}/ OUTPUT_VARIABLE page_paths)
 add_custom_command(OUTPUT ${page_source} VERBATIM
   COMMAND ${CMAKE_COMMAND} -D "files=${page_files}" -D folder=${page} -D to=${page_source} -P ${CMAKE_CURRENT_SOURCE_DIR}/console/embed.cmake
@@ -21,8 +21,8 @@ quorumd_library(cli
           measuring/bench.cpp measuring/bench_report.cpp measuring/latency.cpp measuring/latency_table.cpp measuring/profile.cpp measuring/timing.cpp measuring/timing_table.cpp measuring/top.cpp measuring/top_frame.cpp
           local/check_config.cpp local/init.cpp local/inspect_command.cpp local/member_files.cpp local/recover.cpp local/self_signed.cpp local/serve.cpp local/srv_discovery.cpp
           console/cluster_view.cpp console/console.cpp console/console_service.cpp console/gate.cpp console/http_server.cpp console/key_details.cpp console/key_tree_view.cpp console/list_views.cpp framework/troubles.cpp console/url_text.cpp ${page_source}
-          framework/named_context.cpp framework/tls_target.cpp local/cert.cpp cluster/invite.cpp local/reload.cpp
+          framework/link_rows.cpp sites/link.cpp sites/site_accounts.cpp framework/named_context.cpp framework/tls_target.cpp local/cert.cpp cluster/invite.cpp local/reload.cpp
           keys/mirror_command.cpp local/etcd.cpp local/etcd_data_dir.cpp local/etcd_heritage.cpp local/etcd_member_folder.cpp local/etcd_pairing.cpp
-  USES quorumd_types quorumd_metrics quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire quorumd_tls quorumd_config quorumd_etcd_files quorumd_node_recovery quorumd_mirror quorumd_telemetry quorumd_server quorumd_version
+  USES quorumd_types quorumd_metrics quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire quorumd_tls quorumd_config quorumd_etcd_files quorumd_node_recovery quorumd_mirror quorumd_link_marks quorumd_telemetry quorumd_server quorumd_version
        Boost::json Boost::program_options absl::strings)
 target_link_libraries(quorumd_cli PRIVATE resolv)

@@ -40,6 +40,7 @@ struct client_call {
   std::uint64_t frame_end = 0;            ///< the stream's length after the frame
   std::size_t frame_bytes = 0;
   coro::time_point deadline;
+  coro::duration time_limit{};                         ///< from when its frame was encoded
   coro::time_point sent_at;                            ///< when its frame was encoded
   coro::time_point leave_at = coro::time_point::max(); ///< when to leave a server that does not answer
   client_waiter done;

@@ -159,7 +159,7 @@ coro::task<call_result> client::call(client_body body, coro::time_point deadline
     if (learned.code() != request_errc::none) v.error = learned;
     if (c->end == call_end::replied) {
       const auto& e = std::get<client_error>(c->reply->body);
-      if (e.code == request_errc::not_leader && !e.leader.empty())
+      if (e.code == request_errc::not_leader && !e.leader.empty() && !options_.far)
         follow(e.leader);
       else if (v.again && e.code != request_errc::overloaded)
         move_on();
@@ -265,8 +265,9 @@ coro::task<void> client::take_completions(std::vector<completion>& out) {
 void client::encode(client_call& c, const client_body& body, const kv::session_call& as) {
   const std::size_t before = out_.size();
   const coro::time_point now = loop_.now();
+  c.time_limit = c.deadline - now;
   request_limits limits(wire::remaining_behind(until(c.deadline, now)));
-  if (!c.direct && options_.endpoints.size() > 1) {
+  if (!c.direct && !options_.far && options_.endpoints.size() > 1) {
     limits.leader_wait = share_of(until(c.deadline, now));
     c.sent_at = now;
     c.leave_at = now + (limits.leader_wait + silence_margin) * patience();
@@ -317,8 +318,18 @@ void client::wake_ready() {
   if (stream_ != nullptr && !out_.empty() && !flush(*stream_)) output_.set();
 }
 
+/// Bytes have crossed the line if they were read, or if the other machine has acknowledged them.
+void client::follow_progress(coro::time_point now) {
+  const std::uint64_t crossed = counters_.bytes - stream_->undelivered_bytes();
+  if (std::exchange(crossed_bytes_, crossed) == crossed) return;
+  calls_.for_each_open([now](client_call& c) {
+    if (c.encoded) c.deadline = std::max(c.deadline, now + c.time_limit);
+  });
+}
+
 void client::sweep() {
   const coro::time_point now = loop_.now();
+  if (options_.far && up_) follow_progress(now);
   bool half_written = false;
   calls_.for_each_open([&](client_call& c) {
     if (c.end != call_end::none || c.deadline > now) return;
@@ -376,6 +387,10 @@ bool client::is_silent(coro::time_point now) {
   return due && !held;
 }
 
+void client::hang_up() {
+  if (up_) leave("the client gave up the connection");
+}
+
 void client::leave(const std::string& why) {
   why_lost_ = why;
   close_stream();
@@ -397,7 +412,7 @@ milliseconds client::share_of(milliseconds left) const {
 }
 
 coro::task<void> client::run_sweeper() {
-  constexpr milliseconds interval{10};
+  const milliseconds interval(options_.far ? 100 : 10);
   for (;;) {
     while (calls_.open_count() == 0 && !hello_deadline_) co_await sweep_wanted_.wait();
     co_await loop_.timers().sleep_for(interval);

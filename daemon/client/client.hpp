@@ -41,6 +41,10 @@ struct client_options {
   std::string token{}; ///< shown instead of a log-in
   /// Keep dialing until a call's deadline. Otherwise a call fails after every endpoint was tried once.
   bool patient = false;
+  /// For a long or slow line. The client dials only `endpoints`, and never a leader that a server names. It leaves a
+  /// silent server only on hang_up(). While bytes cross the line, the time limit of a request that was sent begins
+  /// anew. It looks at deadlines only ten times a second.
+  bool far = false;
   std::chrono::milliseconds connect_timeout{2000}; ///< maximum for dialing one endpoint, and for its hello
   std::chrono::milliseconds backoff_min{20};       ///< between rounds of dialing, and between attempts of a call
   std::chrono::milliseconds backoff_max{500};
@@ -94,6 +98,15 @@ struct client_counters {
   std::uint64_t repeats = 0;
   std::uint64_t writes = 0; ///< system calls
   std::uint64_t frames_out = 0;
+  std::uint64_t bytes = 0; ///< written and read
+};
+
+/// The server of a connection, as its hello describes it.
+struct server_identity {
+  std::string node_name;
+  std::string cluster_name;
+  cluster_id cluster;
+  boot_id boot;
 };
 
 /// A session with the cluster over one connection at a time. Any number of coroutines may call at once: their requests
@@ -148,9 +161,13 @@ class client {
   /// Whether that endpoint is a Unix socket.
   [[nodiscard]] bool uses_socket() const { return !current_.socket_path.empty(); }
   /// The server's name from its hello; empty before the first.
-  [[nodiscard]] const std::string& node_name() const { return node_name_; }
+  [[nodiscard]] const std::string& node_name() const { return server_.node_name; }
+  /// Just after a call, this is the server that answered it.
+  [[nodiscard]] const server_identity& server() const { return server_; }
   [[nodiscard]] const client_counters& counters() const { return counters_; }
 
+  /// Resets the connection, so that the next call dials the next endpoint. A dial under way continues.
+  void hang_up();
   /// Ends the connection. Waiting calls fail.
   [[nodiscard]] coro::task<void> stop();
 
@@ -179,6 +196,7 @@ class client {
   void complete(client_call& c, call_end how);
   void wake_ready();
   void sweep();
+  void follow_progress(coro::time_point now);
   bool take_back(const client_call& c);
   [[nodiscard]] unsigned patience() const;
   [[nodiscard]] bool is_silent(coro::time_point now);
@@ -218,6 +236,7 @@ class client {
   byte_buffer out_;
   std::uint64_t enqueued_bytes_ = 0; ///< bytes appended to this connection's stream
   std::uint64_t written_bytes_ = 0;
+  std::uint64_t crossed_bytes_ = 0; ///< see follow_progress()
   std::size_t in_flight_ = 0;
   bool given_up_ = false;     ///< a request was sent whose reply nobody waits for any more
   coro::time_point heard_at_; ///< when bytes last arrived, or were written while the server owed no answer
@@ -227,7 +246,7 @@ class client {
   bool moving_ = false;       ///< to another endpoint, after everything in flight has ended
   std::optional<coro::time_point> hello_deadline_;
   std::string endpoint_name_;
-  std::string node_name_;
+  server_identity server_;
   std::string token_; ///< from the last log-in; empty: none is needed
   client_endpoint current_;
 

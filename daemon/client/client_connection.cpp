@@ -55,7 +55,7 @@ coro::task<void> client::run_connection() {
 
 /// Time limit for dialing. If there is another endpoint, the earliest deadline determines it.
 std::chrono::milliseconds client::dial_limit() {
-  if (options_.endpoints.size() < 2) return options_.connect_timeout;
+  if (options_.endpoints.size() < 2 || options_.far) return options_.connect_timeout;
   coro::time_point first = coro::time_point::max();
   calls_.for_each_open([&](const client_call& c) {
     if (c.end == call_end::none) first = std::min(first, c.deadline);
@@ -162,7 +162,7 @@ coro::task<std::string> client::await_hello() {
       if (e != nullptr) co_return std::string(name_of(e->code)) + (e->text.empty() ? "" : ": ") + std::string(e->text);
       const auto* hello = std::get_if<hello_reply>(&reply->body);
       if (hello == nullptr) co_return std::string("the server did not answer the hello");
-      node_name_ = hello->node_name;
+      server_ = {std::string(hello->node_name), std::string(hello->cluster_name), hello->cluster, hello->boot};
       co_return std::string();
     }
     const std::shared_ptr<coro::stream> s = stream_;
@@ -205,6 +205,7 @@ std::string client::take_bytes() {
   const auto n = stream_->read_some(reader_.prepare());
   if (n.has_value()) {
     reader_.commit(*n);
+    counters_.bytes += *n;
     owes_answer_ = false;
     heard_at_ = loop_.now();
     return {};
@@ -261,6 +262,7 @@ bool client::flush(coro::stream& s) {
     }
     out_.consume(*n);
     written_bytes_ += *n;
+    counters_.bytes += *n;
     if (!owes_answer_) heard_at_ = loop_.now(); // the kernel of a frozen server takes bytes too
     owes_answer_ = owes_answer_ || out_.empty();
   }

@@ -2,6 +2,7 @@
 
 #include "consensus/types/ids.hpp"
 #include "daemon/client/cluster_status.hpp"
+#include "daemon/client/links.hpp"
 #include "daemon/client/members.hpp"
 #include "daemon/client/metrics.hpp"
 #include "daemon/kv/command.hpp"
@@ -127,7 +128,7 @@ struct watchers_request {
 /// may be unable to use the other members' client ports.
 struct member_question {
   node_id member;
-  std::variant<metrics_request, watchers_request> what;
+  std::variant<metrics_request, watchers_request, links_request> what;
 };
 
 /// The time limits of a request.
@@ -152,7 +153,7 @@ struct client_request {
   kv::session_call call; ///< set if the body is a session's command
   std::variant<client_hello, kv::command, range_read, status_request, health_request, metrics_request, profile_request,
                members_request, member_change, leader_transfer, join_request, snapshot_request, watch_request,
-               password_request, watchers_request, invitation_request, member_question>
+               password_request, watchers_request, invitation_request, member_question, links_request>
       body;
 };
 
@@ -161,6 +162,8 @@ struct hello_reply {
   std::string_view software;
   std::string_view node_name;
   std::string_view cluster_name;
+  cluster_id cluster{};
+  boot_id boot{}; ///< changes with each start of the server; 0: its version knows no links
 };
 
 struct status_reply {
@@ -169,7 +172,9 @@ struct status_reply {
 
 struct health_reply {
   bool serving = false;
-  std::string_view reason; ///< why it does not serve
+  std::string_view reason;   ///< why it does not serve
+  std::uint64_t unix_ms = 0; ///< coro::clock::calendar_ms() at the server
+  std::uint64_t boot_ms = 0; ///< coro::clock::boot_us() there, in milliseconds
 };
 
 struct profile_reply {
@@ -211,7 +216,7 @@ struct client_error {
 struct client_reply {
   std::uint64_t id = 0;
   std::variant<client_error, hello_reply, kv::reply, kv::range_reply, status_reply, health_reply, metrics_reply,
-               profile_reply, members_reply, snapshot_reply, watch_reply, watchers_reply, invitation_reply>
+               profile_reply, members_reply, snapshot_reply, watch_reply, watchers_reply, invitation_reply, links_reply>
       body;
 };
 
@@ -235,6 +240,7 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const watchers_request& w);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const invitation_request& i);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const member_question& q);
+void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const links_request& l);
 void encode_request(byte_buffer& out, const client_request& r);
 
 /// Decodes the content of a request frame (frame.hpp). The views are valid as long as the frame's bytes. Does not
@@ -266,6 +272,7 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const watch_reply& w);
 /// Leaves out ranges beyond kv::reply_bytes_max, and sets `more`.
 void encode_reply(byte_buffer& out, std::uint64_t id, const watchers_reply& w);
 void encode_reply(byte_buffer& out, std::uint64_t id, const invitation_reply& i);
+void encode_reply(byte_buffer& out, std::uint64_t id, const links_reply& l);
 /// Encodes the output of encode_result() (command_codec.hpp), from here or from another node. Returns an error if it is
 /// invalid.
 [[nodiscard]] decoded<void> encode_reply(byte_buffer& out, std::uint64_t id, std::span<const std::byte> encoded_result);

@@ -1,5 +1,6 @@
 #include "daemon/client/protocol.hpp"
 
+#include "daemon/client/links_schema.hpp"
 #include "daemon/client/members_schema.hpp"
 #include "daemon/client/metrics_schema.hpp"
 #include "daemon/client/schema/client.capnp.h"
@@ -44,7 +45,9 @@ hello_reply read_hello(schema::HelloReply::Reader from) {
   return {.version = from.getVersion(),
           .software = text(from.getSoftware()),
           .node_name = text(from.getNodeName()),
-          .cluster_name = text(from.getClusterName())};
+          .cluster_name = text(from.getClusterName()),
+          .cluster = cluster_id(from.getCluster()),
+          .boot = boot_id(from.getBoot())};
 }
 
 status_reply read_status(capnp::List<schema::StatusRow>::Reader from) {
@@ -82,6 +85,8 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const hello_reply& h) {
   append_reply(out, id, words, [&](schema::Reply::Builder to) {
     schema::HelloReply::Builder hello = to.initHello();
     hello.setVersion(h.version);
+    hello.setCluster(h.cluster.value());
+    hello.setBoot(h.boot.value());
     copy_text(h.software, [&](unsigned n) { return hello.initSoftware(n); });
     copy_text(h.node_name, [&](unsigned n) { return hello.initNodeName(n); });
     copy_text(h.cluster_name, [&](unsigned n) { return hello.initClusterName(n); });
@@ -120,6 +125,8 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const health_reply& h) {
                [&](schema::Reply::Builder to) {
                  schema::HealthReply::Builder health = to.initHealth();
                  health.setServing(h.serving);
+                 health.setUnixMs(h.unix_ms);
+                 health.setBootMs(h.boot_ms);
                  copy_text(h.reason, [&](unsigned n) { return health.initReason(n); });
                });
 }
@@ -177,6 +184,11 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const invitation_reply& i)
   });
 }
 
+void encode_reply(byte_buffer& out, std::uint64_t id, const links_reply& l) {
+  append_reply(out, id, struct_words<schema::LinksReply> + words_behind(l),
+               [&](schema::Reply::Builder to) { fill(to.initLinks(), l); });
+}
+
 void encode_reply(byte_buffer& out, std::uint64_t id, const watchers_reply& w) {
   const std::size_t fitting = count_fitting(w);
   append_reply(out, id, struct_words<schema::WatchersReply> + words_behind(w, fitting),
@@ -227,7 +239,10 @@ decoded<client_reply> decode_reply(std::span<const std::byte> frame) {
       return r;
     case schema::Reply::HEALTH: {
       const schema::HealthReply::Reader health = from.getHealth();
-      r.body = health_reply{.serving = health.getServing(), .reason = text(health.getReason())};
+      r.body = health_reply{.serving = health.getServing(),
+                            .reason = text(health.getReason()),
+                            .unix_ms = health.getUnixMs(),
+                            .boot_ms = health.getBootMs()};
       return r;
     }
     case schema::Reply::METRICS:
@@ -256,6 +271,9 @@ decoded<client_reply> decode_reply(std::span<const std::byte> frame) {
     case schema::Reply::INVITATION:
       r.body = invitation_reply{std::string(text(from.getInvitation().getAddress())),
                                 std::string(text(from.getInvitation().getTerms()))};
+      return r;
+    case schema::Reply::LINKS:
+      r.body = read(from.getLinks());
       return r;
     case schema::Reply::WATCHERS:
       r.body = read(from.getWatchers());

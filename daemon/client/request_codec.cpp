@@ -49,7 +49,9 @@ void take(kv::logged_command c, client_request& r) {
 }
 
 range_read read_range(schema::RangeRead::Reader from) {
-  return {.request = read(from.getRequest()),
+  kv::range_request request = read(from.getRequest());
+  request.kind = enumerator(from.getKind(), kv::range_kind::digest);
+  return {.request = request,
           .serializable = from.getSerializable(),
           .max_age = milliseconds(from.getMaxAgeMs()),
           .keep = milliseconds(from.getKeepMs())};
@@ -58,6 +60,7 @@ range_read read_range(schema::RangeRead::Reader from) {
 member_question read_question(schema::MemberQuestion::Reader from) {
   const node_id member(from.getMember());
   if (from.isWatchers()) return {member, watchers_request{view(from.getWatchers())}};
+  if (from.isLinks()) return {member, links_request{}};
   require(from.isMetrics(), codec_errc::unknown_kind, "the question is of a kind that this version does not know");
   return {member, metrics_request{}};
 }
@@ -88,6 +91,7 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
   append_request(out, id, limits, words, [&](schema::Request::Builder to) {
     schema::RangeRead::Builder range = to.initRange();
     range.setSerializable(r.serializable);
+    range.setKind(static_cast<std::uint8_t>(r.request.kind));
     range.setKeepMs(count_of(r.keep));
     range.setMaxAgeMs(count_of(r.max_age));
     fill(range.initRequest(), r.request);
@@ -185,7 +189,12 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
     schema::MemberQuestion::Builder question = to.initAskMember();
     question.setMember(q.member.value());
     if (w != nullptr) question.setWatchers(data(w->key));
+    if (std::holds_alternative<links_request>(q.what)) question.setLinks();
   });
+}
+
+void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const links_request&) {
+  append_request(out, id, limits, 0, [](schema::Request::Builder to) { to.setLinks(); });
 }
 
 void encode_request(byte_buffer& out, const client_request& r) {
@@ -256,6 +265,9 @@ decoded<client_request> decode_request(std::span<const std::byte> frame) {
     }
     case schema::Request::ASK_MEMBER:
       r.body = read_question(from.getAskMember());
+      return r;
+    case schema::Request::LINKS:
+      r.body = links_request{};
       return r;
     case schema::Request::WATCHERS:
       r.body = watchers_request{view(from.getWatchers())};

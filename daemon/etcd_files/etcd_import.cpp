@@ -186,6 +186,7 @@ class importer {
     if (p.value.empty()) return true; // it only raises the revision
     const std::size_t bytes = version_.key().size() + version_.value().size();
     is_large_ |= bytes > kv::request_bytes_max;
+    has_marks_ |= version_.key().starts_with(kv::mark_keys);
     version_bytes_ += p.value.size();
     versions_.push_back({.key = version_.key(),
                          .main = summary_.revision,
@@ -208,7 +209,7 @@ class importer {
     h.applied = std::max(log_index(index_), accounts_.users.next());
     h.compacted = revision(compacted_);
     h.current = revision(std::max<std::uint64_t>({summary_.revision, compacted_, 1}));
-    h.level = is_large_ ? kv::large_level : kv::auth_level;
+    h.level = has_marks_ ? kv::link_level : is_large_ ? kv::large_level : kv::auth_level;
     const auto section = std::as_bytes(std::span(origin_.settings()));
     const std::vector<std::byte> aligned(section.begin(), section.end());
     if (const auto settings = kv::decode_snapshot_settings(aligned); settings && kv::sound(*settings))
@@ -242,6 +243,7 @@ class importer {
   etcd_summary summary_;
   bool has_keys_ = false;
   bool is_large_ = false;
+  bool has_marks_ = false;
   std::uint64_t compacted_ = 0;
   std::uint64_t index_ = 0;
   std::uint64_t term_ = 0;

@@ -14,6 +14,19 @@ bool only_reads(const std::vector<operation>& list) {
   });
 }
 
+bool sets_mark(const put& p) {
+  return p.key.starts_with(mark_keys);
+}
+
+bool sets_mark(const txn& t) {
+  const auto sets = [](const operation& o) {
+    if (const auto* p = std::get_if<put>(&o.what)) return sets_mark(*p);
+    const auto* nested = std::get_if<txn>(&o.what);
+    return nested != nullptr && sets_mark(*nested);
+  };
+  return std::ranges::any_of(t.success, sets) || std::ranges::any_of(t.failure, sets);
+}
+
 } // namespace
 
 bool only_reads(const txn& t) {
@@ -28,6 +41,8 @@ bool is_members_own(const command& c) {
 }
 
 std::uint16_t needed_level(const command& c, const session_call& call, const caller& by) {
+  if (const auto* p = std::get_if<put>(&c); p != nullptr && sets_mark(*p)) return link_level;
+  if (const auto* t = std::get_if<txn>(&c); t != nullptr && sets_mark(*t)) return link_level;
   if (is_large(c)) return large_level;
   if (by || std::holds_alternative<auth_command>(c)) return auth_level;
   if (std::holds_alternative<grant_lease>(c) || std::holds_alternative<revoke_lease>(c) ||

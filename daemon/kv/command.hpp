@@ -59,6 +59,16 @@ enum class sort_target : std::uint8_t { key = 0, version = 1, create = 2, mod = 
 /// `none` sorts by key, or ascending by the target if that is not the key.
 enum class sort_order : std::uint8_t { none = 0, ascend = 1, descend = 2 };
 
+enum class range_kind : std::uint8_t {
+  keys = 0,
+  /// The net change from the revision before min_mod_revision, which must be readable too, in the order of keys. A
+  /// deleted key has version 0. Besides the range, only `revision` and `page_bytes_max` count. Only a home answers it:
+  /// a range that overlaps a copy fails with is_copy.
+  changes = 1,
+  /// Only the count and range_reply::digest. Besides the range, only `revision` counts.
+  digest = 2,
+};
+
 /// Reads the keys of a range as of one revision.
 struct range_request {
   std::string_view key;
@@ -80,6 +90,8 @@ struct range_request {
   std::uint64_t page_bytes_max = 0;
   /// Stop counting at the end of the page: `count` is then the number of keys in the reply.
   bool skip_count = false;
+  /// For links. The other kinds need a range_end, and cannot be part of a transaction.
+  range_kind kind = range_kind::keys;
 };
 
 enum class compare_target : std::uint8_t { version = 0, create = 1, mod = 2, value = 3, lease = 4 };
@@ -242,6 +254,15 @@ inline constexpr std::uint16_t age_level = 5;
 inline constexpr std::uint16_t auth_level = 6;
 /// The level from which on a command may exceed the usual limits.
 inline constexpr std::uint16_t large_level = 7;
+/// The level from which on marks protect copies (copies.hpp).
+inline constexpr std::uint16_t link_level = 8;
+/// The highest level that this version knows.
+inline constexpr std::uint16_t level_max = link_level;
+/// Links keep their own keys under this prefix. The key of a copy's mark is mark_keys and the copy's prefix.
+inline constexpr std::string_view link_keys = "quorumd-link/";
+inline constexpr std::string_view mark_keys = "quorumd-link/mark/";
+inline constexpr std::size_t copy_prefix_bytes_max = 128;
+inline constexpr std::size_t mark_bytes_max = 4096;
 /// Maximum commands of a session that are under way, or whose answers the client has not acknowledged.
 inline constexpr std::uint64_t session_window = 1024;
 

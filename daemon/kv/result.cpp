@@ -109,6 +109,11 @@ const char* describe(errc code) {
   case errc::too_many_accounts:
     return "100,000 users, roles, grants and permissions exist; nothing was changed. Delete some, or give permissions "
            "for prefixes";
+  case errc::is_copy:
+    return "the keys are a read-only copy of another cluster's";
+  case errc::mark_invalid:
+    return "the prefix of a copy has 1 to 128 bytes, and overlaps neither another copy nor quorumd-link/. 'quorumd "
+           "link status' lists the copies";
   }
   return "unknown";
 }

@@ -67,6 +67,9 @@ enum class errc : std::uint8_t {
   root_missing,           ///< authentication needs the user root
   root_without_role,      ///< authentication needs the role root at the user root
   too_many_accounts,      ///< accounts_max users, roles, grants and permissions exist already
+  // Links.
+  is_copy,      ///< the keys are a copy of another cluster's
+  mark_invalid, ///< a mark's prefix is too long, or overlaps another copy or the keys of links
 };
 
 /// The meaning of the code, in words.
@@ -82,7 +85,7 @@ class error {
 
   [[nodiscard]] errc code() const { return code_; }
   /// The compaction floor for `compacted`; the current revision for `future_revision`; the store's revision after the
-  /// command for `answer_not_kept`; otherwise 0.
+  /// command for `answer_not_kept`; the create revision of the copy's mark for `is_copy`; otherwise 0.
   [[nodiscard]] revision bound() const { return bound_; }
   /// One sentence, including bound() where it is set.
   [[nodiscard]] std::string message() const;
@@ -136,6 +139,8 @@ struct range_reply {
   key_values kvs;
   std::uint64_t count = 0; ///< keys in the range, regardless of limit and filters (but see range_request::skip_count)
   bool more = false;       ///< limit or page left some keys out
+  /// For range_kind::digest: a hash of the keys and values, without their revisions. It is the same in every version.
+  std::uint32_t digest = 0;
   range_rest rest;
   const range_request* asked = nullptr; ///< the request, if there is a rest; a view, like the keys
 };

@@ -185,6 +185,7 @@ result<void> store_builder::close_record() {
     ++store_->now_.attached;
   }
   store_->tree_.became_live(place_);
+  store_->copies_.note(*last_);
   ++store_->now_.keys;
   store_->now_.bytes += last_->key().size() + last_->newest().value().size();
   return {};

@@ -105,7 +105,9 @@ result<reply> store::apply(log_index index, const command& c, const session_call
 }
 
 void store::start(const put& p) {
-  if (const result<void> ok = check(p); !ok) {
+  result<void> ok = copies() ? copies_.check(p) : result<void>();
+  if (ok) ok = check(p);
+  if (!ok) {
     outcome_ = ok.error();
     return;
   }
@@ -116,6 +118,10 @@ void store::start(const put& p) {
 }
 
 void store::start(const delete_range& d) {
+  if (const result<void> ok = copies() ? copies_.check_change(d.key, d.range_end) : result<void>(); !ok) {
+    outcome_ = ok.error();
+    return;
+  }
   ++operations_.deletions;
   if (!d.range_end.empty()) {
     running_.emplace(execute(d));
@@ -261,28 +267,6 @@ void store::complete(const change& c) {
   leases_.settle();
 }
 
-/// Undoes all changes of the command.
-sliced<bool> store::undo(run_state& s) {
-  change& c = *s.making;
-  for (; c.subs != 0; --c.subs) {
-    if (!s.work.spend()) co_await s.work.pause();
-    record& r = changes_.of(changes_.size() - 1);
-    changes_.pop_back();
-    held_bytes_ -= r.newest().value().size();
-    const bool was_live = r.live();
-    const lease_id was_of = r.newest().lease();
-    r.pop_newest();
-    if (was_of != r.newest().lease()) leases_.take_back(r, r.newest().lease(), was_of);
-    if (was_live && !r.live()) tree_.became_dead(tree_.lower_bound(r.key()));
-    if (!was_live && r.live()) tree_.became_live(tree_.lower_bound(r.key()));
-    if (r.size() == 0) remove(r);
-  }
-  changed_ = now_;
-  making_ = {};
-  leases_.settle();
-  co_return true;
-}
-
 // --- operations ---
 
 result<void> store::check(const put& p) const {
@@ -381,6 +365,7 @@ void store::write(record& r, version_parts parts, change& c, std::optional<key_t
     leases_.move(r, from, to, c.main);
   }
   if (was_live == lives) return;
+  copies_.note(r);
   if (lives) {
     tree_.became_live(at ? *at : tree_.lower_bound(r.key()));
   } else {

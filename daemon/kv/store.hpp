@@ -4,6 +4,7 @@
 #include "daemon/kv/accounts.hpp"
 #include "daemon/kv/change_log.hpp"
 #include "daemon/kv/command.hpp"
+#include "daemon/kv/copies.hpp"
 #include "daemon/kv/decision.hpp"
 #include "daemon/kv/key_index.hpp"
 #include "daemon/kv/key_tree.hpp"
@@ -143,6 +144,8 @@ class store {
   [[nodiscard]] const kv::sessions& sessions() const { return sessions_; }
   [[nodiscard]] const kv::leases& leases() const { return leases_; }
   [[nodiscard]] const kv::accounts& accounts() const { return accounts_; }
+  /// The copies that the store protects. Below link_level there are none, because earlier versions protect nothing.
+  [[nodiscard]] const kv::copies* copies() const { return level_ >= link_level ? &copies_ : nullptr; }
   /// Whether the caller may do this now (decision.hpp).
   [[nodiscard]] result<void> allows(const caller& by, const any_request& what) const {
     return kv::decide(accounts_, leases_, by, what);
@@ -152,6 +155,7 @@ class store {
   void listen(lease_listener* l) { leases_.listen(l); }
 
  private:
+  friend class comparison;
   friend class history;
   friend class reading;
   friend class snapshot_cursor;
@@ -249,6 +253,7 @@ class store {
   [[nodiscard]] bool holds_for_one(const compare& c, revision at) const;
   [[nodiscard]] static bool holds_for_none(const compare& c);
   [[nodiscard]] result<void> check(const put& p) const;
+  [[nodiscard]] result<void> check(const range_request& r) const;
   [[nodiscard]] static result<void> check_readable(revision r, revision floor, revision latest);
   [[nodiscard]] result<void> check(const txn& t, path::const_iterator& decided, const run_state& s) const;
 
@@ -323,6 +328,7 @@ class store {
   kv::sessions sessions_;
   kv::leases leases_;
   kv::accounts accounts_;
+  kv::copies copies_;
   totals now_;     ///< at current_
   totals changed_; ///< including the revision that is being made
   std::uint64_t held_bytes_ = 0;

@@ -1,4 +1,5 @@
 #include "consensus/types/invariant.hpp"
+#include "daemon/kv/comparison.hpp"
 #include "daemon/kv/store_walk.hpp"
 #include "daemon/kv/validate_command.hpp"
 
@@ -193,6 +194,12 @@ bool store::read_one(const range_request& r, revision when, range_reply& done, r
 sliced<bool> store::read(const range_request& r, revision when, range_reply& done, run_state& s) const {
   if (r.range_end.empty()) co_return read_one(r, when, done, s);
   if (!below(r.key, r.range_end)) co_return true;
+  if (r.kind != range_kind::keys) {
+    auto special = r.kind == range_kind::changes ? comparison::changes(*this, r, when, done, s.work)
+                                                 : comparison::digest(*this, r, when, done, s.work);
+    const bool well = co_await std::move(special);
+    co_return well;
+  }
   if (r.count_only || (exact(when) && !r.skip_count)) {
     const bool counted = co_await count(r, when, done, s);
     if (!counted || r.count_only) co_return counted;
@@ -315,6 +322,16 @@ result<void> store::check_readable(revision r, revision floor, revision latest) 
   return {};
 }
 
+result<void> store::check(const range_request& r) const {
+  result<void> ok = validate(r);
+  if (ok && r.kind == range_kind::changes) {
+    const revision since = std::min(r.min_mod_revision.prev(), current_);
+    if (copies() != nullptr) ok = copies_.check_change(r.key, r.range_end);
+    if (ok) ok = check_readable(since, floor_for(since), current_);
+  }
+  return ok ? check_readable(r.revision, floor_for(r.revision), current_) : ok;
+}
+
 sliced<result<range_reply>> store::execute_read(const range_request& r, run_state& s) const {
   range_reply done;
   done.revision = s.at;
@@ -325,8 +342,7 @@ sliced<result<range_reply>> store::execute_read(const range_request& r, run_stat
 
 result<range_reply> store::range(const range_request& r) const {
   ++operations_.ranges;
-  if (const result<void> ok = validate(r); !ok) return ok.error();
-  if (const result<void> ok = check_readable(r.revision, floor_for(r.revision), current_); !ok) return ok.error();
+  if (const result<void> ok = check(r); !ok) return ok.error();
   run_state s;
   s.at = current_;
   s.room = reply_room(any_bytes);
@@ -352,9 +368,8 @@ reading::reading(store& s, const range_request& r, const paging& how)
   // Otherwise the request limits its page.
   state_.room = store::reply_room(how.measure != nullptr ? how.room : any_bytes);
   ++s.operations_.ranges;
-  result<void> ok = validate(r);
-  if (ok) ok = store::check_readable(r.revision, s.floor_for(r.revision), s.current_);
-  if (!ok)
+  if (r.kind == range_kind::changes) needs_ = std::min(needs_, revision(r.min_mod_revision.value() - 1));
+  if (const result<void> ok = s.check(r); !ok)
     refused_ = ok.error();
   else
     range_.emplace(s.execute_read(r, state_));

@@ -112,10 +112,35 @@ result<void> store::check(const txn& t, path::const_iterator& decided, const run
   return {};
 }
 
+/// Undoes all changes of the command.
+sliced<bool> store::undo(run_state& s) {
+  change& c = *s.making;
+  for (; c.subs != 0; --c.subs) {
+    if (!s.work.spend()) co_await s.work.pause();
+    record& r = changes_.of(changes_.size() - 1);
+    changes_.pop_back();
+    held_bytes_ -= r.newest().value().size();
+    const bool was_live = r.live();
+    const lease_id was_of = r.newest().lease();
+    r.pop_newest();
+    if (was_of != r.newest().lease()) leases_.take_back(r, r.newest().lease(), was_of);
+    if (was_live && !r.live()) tree_.became_dead(tree_.lower_bound(r.key()));
+    if (!was_live && r.live()) tree_.became_live(tree_.lower_bound(r.key()));
+    copies_.note(r);
+    if (r.size() == 0) remove(r);
+  }
+  changed_ = now_;
+  making_ = {};
+  leases_.settle();
+  co_return true;
+}
+
 sliced<result<reply>> store::execute(const txn& t) {
   path decided;
   const bool few = co_await decide(t, decided, *state_);
   if (!few) co_return error(*state_->failed);
+  if (copies() != nullptr)
+    if (const result<void> ok = copies_.check(t, {decided.data(), decided.size()}); !ok) co_return ok.error();
   path::const_iterator at = decided.begin();
   if (const result<void> ok = check(t, at, *state_); !ok) co_return ok.error();
   at = decided.begin();

@@ -36,6 +36,8 @@ class shape {
   result<void> check(const range_request& r) {
     if (r.key.empty()) return error(errc::key_not_provided);
     if (r.target > sort_target::value || r.order > sort_order::descend) return error(errc::invalid_option);
+    if (r.kind != range_kind::keys && r.range_end.empty()) return error(errc::invalid_option);
+    if (r.kind == range_kind::changes && r.min_mod_revision.value() < 2) return error(errc::invalid_option);
     return count(r.key.size() + r.range_end.size());
   }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/mirror/jump.hpp"
+#include "daemon/client/jump.hpp"
 #include "daemon/mirror/key_span.hpp"
 
 #include <cstdint>
@@ -8,6 +8,9 @@
 #include <memory>
 
 namespace quorumd::mirror {
+
+using client::change;
+using client::jump;
 
 /// Watches the source, and hands out whole revisions in order.
 class change_feed {

@@ -12,10 +12,12 @@ key_span::key_span(const side& s)
     , prefix_(s.prefix) {
   all_.set_key(prefix_.empty() ? std::string(1, '\0') : prefix_);
   all_.set_range_end(kv::prefix_end(prefix_));
-  parts_.assign(marks_prefix.starts_with(prefix_) ? 2 : 1, all_);
-  if (parts_.size() == 1) return;
-  parts_[0].set_range_end(std::string(marks_prefix));
-  parts_[1].set_key(kv::prefix_end(marks_prefix));
+  parts_.assign(1, all_);
+  for (const std::string_view own : left_out) {
+    if (!own.starts_with(prefix_)) continue;
+    parts_.back().set_range_end(std::string(own));
+    parts_.emplace_back(all_).set_key(kv::prefix_end(own));
+  }
 }
 
 std::uint64_t key_span::identity() {

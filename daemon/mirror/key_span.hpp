@@ -2,6 +2,7 @@
 
 #include "daemon/mirror/remote.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -18,7 +19,7 @@ class key_span {
   [[nodiscard]] const std::string& prefix() const { return prefix_; }
   [[nodiscard]] const pb::RangeRequest& all() const { return all_; }
   [[nodiscard]] bool has(std::string_view key) const {
-    return key.starts_with(prefix_) && !key.starts_with(marks_prefix);
+    return key.starts_with(prefix_) && std::ranges::none_of(left_out, [key](auto own) { return key.starts_with(own); });
   }
 
   /// The cluster's revision now. Throws start_over if `readable` is compacted.

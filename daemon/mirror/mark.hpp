@@ -1,5 +1,8 @@
 #pragma once
 
+#include "daemon/kv/command.hpp"
+
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -7,8 +10,10 @@
 
 namespace quorumd::mirror {
 
-/// A mark's key is this and the copy's prefix. Mirrors neither copy nor delete such keys.
+/// A mark's key is this and the copy's prefix.
 inline constexpr std::string_view marks_prefix = "quorumd-mirror/";
+/// Mirrors neither copy nor delete the keys under these prefixes, which describe one cluster. They are sorted.
+inline constexpr std::array left_out{kv::link_keys, marks_prefix};
 
 /// A key beside the copy that says which state of the source the copy shows. Every write to the copy also sets it.
 struct mark {

@@ -66,7 +66,9 @@ bool replica::fits(std::size_t changes, std::size_t bytes) const {
 }
 
 bool replica::may_erase(const std::string& first, const std::string& last) const {
-  return keys_.prefix() + last < marks_prefix || keys_.prefix() + first >= kv::prefix_end(marks_prefix);
+  return std::ranges::all_of(left_out, [&](std::string_view own) {
+    return keys_.prefix() + last < own || keys_.prefix() + first >= kv::prefix_end(own);
+  });
 }
 
 void replica::stage(std::string name, change c, mark::phase between) {

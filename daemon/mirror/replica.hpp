@@ -1,7 +1,7 @@
 #pragma once
 
+#include "daemon/client/jump.hpp"
 #include "daemon/kv/command.hpp"
-#include "daemon/mirror/jump.hpp"
 #include "daemon/mirror/key_span.hpp"
 
 #include <cstdint>
@@ -10,6 +10,9 @@
 #include <string>
 
 namespace quorumd::mirror {
+
+using client::change;
+using client::jump;
 
 /// The copy in the target, and its mark. Each write is a transaction that succeeds only if the mark is as this object
 /// last saw it. Otherwise it throws start_over. So a write takes effect once, even if it is repeated or two mirrors

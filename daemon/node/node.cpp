@@ -89,7 +89,8 @@ storage::result<void> node::recover(const recovery_progress& progress, const rec
                             wire::feature_witnesses | wire::feature_leases | wire::feature_history_age |
                             wire::feature_relayed_changes | wire::feature_delegated_snapshots | wire::feature_pieces |
                             wire::feature_lent_entries | wire::feature_known_blocks | wire::feature_auth |
-                            wire::feature_large_requests | wire::feature_timing | wire::feature_timetables;
+                            wire::feature_large_requests | wire::feature_timing | wire::feature_timetables |
+                            wire::feature_links;
   options_.self.features &= ~options_.hidden_features;
   node_recovery from(recovery(), {.files = seams_.files, .entropy = seams_.entropy, .observer = seams_.observer});
   auto recovered = from.run(progress, repair);

@@ -7,8 +7,8 @@
 #include "daemon/admin/admin_socket.hpp"
 #include "daemon/api/auth/passwords.hpp"
 #include "daemon/api/client_port.hpp"
+#include "daemon/link/marks/copy_report.hpp"
 #include "daemon/node/node.hpp"
-#include "daemon/node/recovery/directory_upgrade.hpp"
 #include "daemon/profile/free_memory.hpp"
 #include "daemon/profile/gperf_profiler.hpp"
 #include "daemon/server/join.hpp"
@@ -19,6 +19,7 @@
 #include "daemon/server/open_files.hpp"
 #include "daemon/server/options.hpp"
 #include "daemon/server/process_lifecycle.hpp"
+#include "daemon/server/recovery_aid.hpp"
 #include "daemon/server/reloader.hpp"
 #include "daemon/server/security.hpp"
 #include "daemon/server/stop_signals.hpp"
@@ -49,9 +50,7 @@ namespace {
 
 using config::exit_code::ok;
 
-constexpr std::chrono::seconds start_extension{30};
-constexpr std::chrono::seconds repair_extension{90}; ///< members may need up to a minute to send something
-constexpr std::chrono::seconds stop_margin{15};      ///< time after shutdown.grace until systemd kills the process
+constexpr std::chrono::seconds stop_margin{15}; ///< time after shutdown.grace until systemd kills the process
 /// How long to wait until names and addresses to listen on exist.
 constexpr std::chrono::seconds listen_patience{30};
 
@@ -69,12 +68,13 @@ class server {
   }
 
   int run() {
-    for (const std::string& wrong :
-         {security_.open(settings_, began_plain(settings_, files_)), jwt_.open(settings_.auth), audit_.check()}) {
+    for (const std::string& wrong : {security_.open(settings_, began_plain(settings_, files_)),
+                                     jwt_.open(settings_.auth), audit_.check(), site_.open(settings_, home())}) {
       if (wrong.empty()) continue;
       spdlog::critical("{}", wrong);
       return config::exit_code::configuration;
     }
+    observer_.on_leading([this](bool leads) { site_.links().set_leading(leads); });
     if (const ended_with code = recover()) return *code;
     if (const ended_with code = listen()) return *code;
     for (auto& l : loops_) l->start();
@@ -150,11 +150,8 @@ class server {
                            .passwords = &passwords_,
                            .observer = observer_,
                            .peer_observer = observer_};
-    node::recovery_progress progress{
-        .snapshot = [this](std::uint64_t done,
-                           std::uint64_t total) { tell_progress("loading the snapshot", done, total); },
-        .log = [this](std::uint64_t done, std::uint64_t total) { tell_progress("replaying the log", done, total); }};
-    if (auto upgraded = upgrade_directory(s.node.data_dir.string()); !upgraded) return upgraded;
+    recovery_aid aid(seams, manager_);
+    if (auto upgraded = aid.upgrade_directory(s.node.data_dir.string()); !upgraded) return upgraded;
     node::node_options options = node_options_of(s);
     options.transport.handshakes_max = open_files_.strangers;
     if (auto met = meet_cluster(s, options); !met) return met;
@@ -163,46 +160,14 @@ class server {
     };
     options.group.certificate_days = [this] { return static_cast<std::int32_t>(security_.days_left()); };
     options.group.measure = [this](coro::loop& l, const auto& done) { return collector_->report(l, done); };
-    auto opened = node::node::open(std::move(options), seams, progress, repair_by_others());
+    options.group.links = [this] {
+      return site_.links().report(node_->the_keyspace().store(), link::moment_of(clock_, node_->self().boot),
+                                  node_->leader().missed(clock_.now()));
+    };
+    auto opened = node::node::open(std::move(options), seams, aid.progress(), aid.repair_by_others());
     if (!opened) return opened.error();
     node_ = std::move(*opened);
     return {};
-  }
-
-  storage::result<void> upgrade_directory(const std::string& place) {
-    const auto kept = node::directory_upgrade(files_, entropy_, place, [this](std::uint64_t done, std::uint64_t total) {
-                        tell_progress("upgrading the data directory", done, total);
-                      }).run();
-    if (!kept) return kept.error();
-    if (*kept)
-      spdlog::warn("upgraded {} from the format of 0.1.0. The old files are in {}, which that version can open. Remove "
-                   "them when you no longer need to go back",
-                   place, **kept);
-    return {};
-  }
-
-  node::recovery_repair repair_by_others() {
-    const auto snapshot = [this](const node::wanted_snapshot& wanted, const std::string& why) {
-      spdlog::error("{}. Getting a snapshot from the other members. Until then, this member does not take part", why);
-      manager_.extend_start(repair_extension);
-      auto fetched = node::fetch_snapshot(
-          wanted, files_, clock_, security_.members(), entropy_, observer_,
-          [this](std::uint64_t done, std::uint64_t total) { tell_progress("receiving a snapshot", done, total); });
-      if (fetched) spdlog::info("received a snapshot in place of the damaged one");
-      return fetched;
-    };
-    const auto entries = [this](const node::wanted_entries& wanted, const std::string& why) {
-      spdlog::error(
-          "{}. Getting the damaged entries from the other members. Until then, this member does not take part", why);
-      manager_.extend_start(repair_extension);
-      return node::fetch_entries(wanted, files_, clock_, security_.members(), entropy_, observer_,
-                                 [this](const storage::lost_entry& lost, const std::string& from) {
-                                   spdlog::info("restored entry {} at offset {} of {} from {}",
-                                                lost.header.index.value(), lost.offset, lost.path, from);
-                                   manager_.extend_start(repair_extension);
-                                 });
-    };
-    return {.snapshot = snapshot, .entries = entries};
   }
 
   storage::result<void> meet_cluster(const config::settings& s, node::node_options& options) {
@@ -213,12 +178,6 @@ class server {
                            .files = files_};
     if (s.cluster.joins()) return find_cluster(s, options, seams, [this] { manager_.extend_start(start_extension); });
     return lifecycle_.is_etcd() ? check_first_start(s, options.self, seams) : storage::result<void>();
-  }
-
-  /// Extends systemd's time limit with each step. A start without progress still reaches the limit.
-  void tell_progress(const char* what, std::uint64_t done, std::uint64_t total) {
-    manager_.extend_start(start_extension);
-    spdlog::debug("{}: {} of {} bytes", what, done, total);
   }
 
   ended_with listen() {
@@ -366,6 +325,7 @@ class server {
 
   coro::task<void> serve_clients() {
     for (auto& a : client_acceptors_) clients_->serve(std::move(a));
+    site_.links().start();
     co_return;
   }
 
@@ -415,6 +375,7 @@ class server {
   void leave_cluster() {
     const auto grace = settings_.shutdown.grace;
     const coro::time_point until = clock_.now() + grace;
+    finish(home(), site_.links().stop(), until);
     finish(home(), clients_->stop_reading(), until);
     finish(network_loop(), node_->stop(grace / 2), until);
     finish(home(), clients_->stop(grace / 4), until);
@@ -454,7 +415,8 @@ class server {
   security security_{network_};
   jwt_files jwt_;
   audit_log audit_{settings_.audit, settings_.node.name};
-  reloader reloader_{settings_, reread_, security_, jwt_, audit_};
+  site site_{network_, entropy_};
+  reloader reloader_{settings_, reread_, security_, jwt_, site_, audit_};
   storage::posix_files files_{storage::posix_files::owner::directory};
   log_observer observer_{node_options_of(settings_).self.members, node_options_of(settings_).group.initial, audit_,
                          lifecycle_.is_etcd()};

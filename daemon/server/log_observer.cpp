@@ -93,6 +93,7 @@ void log_observer::audited(const node::audit_record& r) {
 void log_observer::role_changed(const raft::soft_state& s) {
   spdlog::info("{} in term {}, leader: {}", client::name_of(s.role), s.term.value(),
                s.leader ? name(s.leader) : "none");
+  if (on_leading_) on_leading_(s.role == raft::role::leader);
 }
 void log_observer::snapshot_taken(log_index index, std::uint64_t bytes) {
   spdlog::info("snapshot taken at index {}, {} bytes", index.value(), bytes);

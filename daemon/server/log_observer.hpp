@@ -10,6 +10,7 @@
 #include <spdlog/common.h>
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <mutex>
 #include <string>
@@ -25,6 +26,9 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
   /// `configured` has the settings of this node's configuration, which can differ from the cluster's.
   log_observer(const std::vector<wire::member>& members, const kv::settings& configured, audit_log& audit,
                bool as_etcd = false);
+
+  /// Before the node runs: the function learns, on the group's loop, whether this member leads.
+  void on_leading(std::function<void(bool)> f) { on_leading_ = std::move(f); }
 
   void audited(const node::audit_record& r) override;
   void role_changed(const raft::soft_state& s) override;
@@ -76,6 +80,7 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
   const kv::settings configured_;
   audit_log& audit_;
   const bool as_etcd_;
+  std::function<void(bool)> on_leading_;
   telemetry::repeat_filter repeats_;
   bool idle_patience_ = false; ///< the patience is that for an idle leader; only for the group's loop
 };

@@ -18,6 +18,8 @@ bool take(const std::string& path, config::settings& current, const config::sett
   } else if (path == "admin.users" || path == "admin.groups") {
     current.admin = fresh.admin;
     out.admins = true;
+  } else if (path.starts_with("link.")) {
+    current.link = fresh.link;
   } else if (path.starts_with("auth.jwt_")) {
     current.auth.jwt_method = fresh.auth.jwt_method;
     current.auth.jwt_signing_key = fresh.auth.jwt_signing_key;

@@ -18,9 +18,9 @@ struct reloaded {
   void refuse(const std::string& line);
 };
 
-/// Reads the configuration again and takes log.level, shutdown.grace, the administrators and the files of `tls` and
-/// `auth` into `current`; the rest stays as it is in force. The report says what changed, what waits for a restart, and
-/// each mistake of a configuration that is not taken.
+/// Reads the configuration again and takes log.level, shutdown.grace, the administrators, `link`, and the files of
+/// `tls` and `auth` into `current`; the rest stays as it is in force. The report says what changed, what waits for a
+/// restart, and each mistake of a configuration that is not taken.
 reloaded reload(config::settings& current, const reread& again);
 
 } // namespace quorumd::daemon

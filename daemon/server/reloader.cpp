@@ -14,6 +14,7 @@ reloaded reloader::reload_all() {
   reloaded done = reload(settings_, reread_);
   security_.reload(settings_.tls, done);
   jwt_.reload(settings_.auth, done);
+  site_.reload(settings_.link, done);
   telemetry::set_log_level(settings_.log.level);
   record(done);
   return done;
@@ -25,11 +26,12 @@ void reloader::look() {
   reloaded done;
   security_.look(done);
   jwt_.look(settings_.auth, done);
+  site_.look(done);
   record(done);
 }
 
 std::chrono::milliseconds reloader::idle_for() const {
-  if (!security_.any() && !settings_.auth.has_jwt()) return std::chrono::hours(24);
+  if (!security_.any() && !settings_.auth.has_jwt() && !site_.has_files()) return std::chrono::hours(24);
   return std::max(std::chrono::ceil<std::chrono::milliseconds>(next_look_ - steady_clock::now()), {});
 }
 

@@ -5,6 +5,7 @@
 #include "daemon/server/jwt_files.hpp"
 #include "daemon/server/reload.hpp"
 #include "daemon/server/security.hpp"
+#include "daemon/server/site.hpp"
 
 #include <chrono>
 
@@ -17,11 +18,13 @@ class reloader {
   /// The time between two looks at the files.
   static constexpr std::chrono::seconds look_every{2};
 
-  reloader(config::settings& in_force, const reread& again, security& tls, jwt_files& jwt, audit_log& audit)
+  reloader(config::settings& in_force, const reread& again, security& tls, jwt_files& jwt, site& links,
+           audit_log& audit)
       : settings_(in_force)
       , reread_(again)
       , security_(tls)
       , jwt_(jwt)
+      , site_(links)
       , audit_(audit) {}
 
   /// Reads the configuration and all files again.
@@ -38,6 +41,7 @@ class reloader {
   const reread& reread_;
   security& security_;
   jwt_files& jwt_;
+  site& site_;
   audit_log& audit_;
   std::chrono::steady_clock::time_point next_look_ = std::chrono::steady_clock::now() + look_every;
 };

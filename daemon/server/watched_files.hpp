@@ -17,6 +17,10 @@ class watched_files {
     paths_ = std::move(paths);
     read_ = signature();
   }
+  /// Whether these are other files than those of watch(), or have changed since.
+  [[nodiscard]] bool differ_from(const std::vector<std::string>& paths) const {
+    return paths != paths_ || signature() != read_;
+  }
   /// Whether they have changed since watch(), but not since the last call. So all of them were replaced.
   [[nodiscard]] bool have_changed() {
     const std::vector<std::int64_t> now = signature();

@@ -74,6 +74,7 @@ void collector::look_at_loop(gathering& g, coro::loop& l) {
     r.auth_revision = keys.store().accounts().revision();
     for (const client::member_row& m : keys.cluster().members().rows)
       if (m.id == r.row.id) r.learner = m.role == client::member_role::learner;
+    r.links = keys.cluster().links();
     r.full = keys.is_full();
     r.corrupt = !keys.corrupt().empty();
     r.nearly_full = keys.quota().is_nearly_used();

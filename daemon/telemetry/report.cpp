@@ -128,6 +128,19 @@ void name_timing(namer& n, const client::timing_report& t) {
   n.now("raft.false_elections", t.false_elections);
 }
 
+/// These readings come last, because a reply omits those beyond client::readings_max.
+void name_links(namer& n, const client::links_reply& links) {
+  for (const client::link_row& l : links.rows) {
+    if (!l.is_copy && !links.runs) continue; // only the leader knows them
+    n.now("link.mode", static_cast<std::uint64_t>(l.mode), l.prefix);
+    n.now("link.whole", l.whole ? 1 : 0, l.prefix);
+    n.now("link.bytes", l.bytes, l.prefix);
+    const auto age_max = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::nanoseconds::max());
+    if (l.age)
+      n.now("link.age_ns", static_cast<std::uint64_t>(std::min(*l.age, age_max).count()) * 1'000'000, l.prefix);
+  }
+}
+
 void name_readings(namer& n, const raw_report& r, const wire::local_identity& self) {
   n.now("raft.leads", r.row.leader == self.id ? 1 : 0);
   n.now("raft.has_leader", r.row.leader ? 1 : 0);
@@ -232,6 +245,7 @@ client::metrics_reply named(const raw_report& r, const wire::local_identity& sel
   name_requests(n, r, self);
   name_machinery(n, r, self);
   name_readings(n, r, self);
+  name_links(n, r.links);
   return out;
 }
 

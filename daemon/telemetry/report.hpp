@@ -30,6 +30,7 @@ struct raw_report {
   bool full = false;        ///< puts are refused for lack of space
   bool nearly_full = false; ///< the store uses four fifths of its quota
   bool corrupt = false;     ///< this member's data differs from the majority's
+  client::links_reply links;
   api::session_metrics sessions;
   storage::log_metrics log;
   storage::wal_stats log_stats;

@@ -147,6 +147,18 @@ groups:
           summary: "the last backup was taken {{ $value | humanizeDuration }} ago"
           description: "'systemctl status quorumd-backup' on the member that takes them says why. For backups that are taken less often than daily, raise the bound."
 
+      # A copy without an age was never whole, or a calendar was set back.
+      - alert: QuorumdCopyStale
+        expr: >-
+          quorumd_link_age_seconds{job="quorumd"} > 300
+          or (quorumd_link_mode{job="quorumd"} unless quorumd_link_age_seconds{job="quorumd"})
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }}: the copy of {{ $labels.of }} is stale"
+          description: "'quorumd link status' at the site says why. For a site that is often cut off, raise the bound."
+
       - alert: QuorumdCertificateExpires
         expr: quorumd_tls_certificate_days_left{job="quorumd"} <= 30
         for: 10m

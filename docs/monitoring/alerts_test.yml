@@ -213,3 +213,19 @@ tests:
               description: >-
                 Once it has expired, neither clients nor other members connect to this node. Replace the files tls.cert
                 and tls.key on it: the node reads them within seconds, without a restart.
+
+  - name: a copy is stale
+    interval: 1m
+    input_series:
+      - {series: 'quorumd_link_age_seconds{job="quorumd", instance="n1", of="a/"}', values: "3+60x30"}
+      - {series: 'quorumd_link_age_seconds{job="quorumd", instance="n1", of="b/"}', values: "3x30"}
+      - {series: 'quorumd_link_mode{job="quorumd", instance="n1", of="b/"}', values: "2x30"}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: QuorumdCopyStale, exp_alerts: []}
+      - eval_time: 16m
+        alertname: QuorumdCopyStale
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorumd, instance: n1, of: a/}
+            exp_annotations:
+              summary: "n1: the copy of a/ is stale"
+              description: "'quorumd link status' at the site says why. For a site that is often cut off, raise the bound."

@@ -10,6 +10,7 @@ import urllib.error
 import urllib.request
 
 from cluster import QUORUMD, Cluster, need, run
+from sites_rig import Single
 
 need("node", "npm", "chromium")
 
@@ -123,7 +124,14 @@ class ConsoleTest(unittest.TestCase):
         finally:
             console.end()
 
-    def test_4_lost_members(self):
+    def test_4_links(self):
+        site = Single("shop", link_endpoints=self.cluster.client(0), link_writes="a<b>/", link_check_every="1s")
+        self.addCleanup(site.close)
+        for n in range(100):
+            self.cluster.cli(0, "link", "reset", f"site/s{n}/", "--force")
+        self.in_a_console(["links"])
+
+    def test_5_lost_members(self):
         console = Console(self.cluster)
         lost = []
 

@@ -72,6 +72,9 @@ TEST_CASE("data directories of earlier builds are opened") {
         const auto listed = c.run_other({"/usr/bin/env", "etcdctl", "--endpoints", c.endpoint(0), "member", "list"});
         REQUIRE(listed.output.find("http://127.0.0.1:24380,unix://n1:1") != std::string::npos);
       }
+      if (fixture.string().find("-copies") != std::string::npos)
+        for (const char* key : {"copy/a", "copy2/a"})
+          REQUIRE(c.at(0, {"put", key, "2"}).errors.find("read-only copy") != std::string::npos);
       const command_result now = c.at(0, {"export", "--prefix", "k"});
       REQUIRE(now.code == 0);
       REQUIRE(exported.find(now.output) != std::string::npos);

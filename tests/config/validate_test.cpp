@@ -4,6 +4,19 @@
 
 using namespace quorumd::config;
 
+TEST_CASE("a link has endpoints, and prefixes with one home each") {
+  const auto wrong = [](std::vector<std::string> set) {
+    set.insert(set.begin(), {"link.endpoints=centre:2379", "link.reads=config/"});
+    return complaints(sample, set).size();
+  };
+  CHECK(wrong({"link.writes=site/a/,site/b/"}) == 0);
+  CHECK(wrong({"link.endpoints=https://centre:2379", "link.ca=ca", "link.cert=c", "link.key=k"}) == 0);
+  for (const char* one : {"link.writes=config/a/", "link.writes=c", "link.reads=a,a", "link.reads=quorum", "link.key=k",
+                          "link.endpoints=", "link.reads=", "link.endpoints=centre", "link.endpoints=0.0.0.0:1",
+                          "link.endpoints=https://centre:2379"})
+    CHECK_MESSAGE(wrong({one}) == 1, one);
+}
+
 // Both ends of a range are valid, and their neighbours are not.
 TEST_CASE("limits are inclusive") {
   const std::string other = "raft.election_timeout=30s";

@@ -1,6 +1,7 @@
 # The targets of this folder.
 add_subdirectory(kv)
 add_subdirectory(client)
+add_subdirectory(link)
 add_subdirectory(node)
 add_subdirectory(fixture)
 add_subdirectory(api)

@@ -64,6 +64,7 @@ constexpr std::array names{
     named_bug{bug::count_structs, "count-structs"},
     named_bug{bug::allow_nested, "allow-nested"},
     named_bug{bug::keep_tokens, "keep-tokens"},
+    named_bug{bug::range_passes_copy, "range-passes-copy"},
     named_bug{bug::decide_when_proposed, "decide-when-proposed"},
     named_bug{bug::complete_by_index, "complete-by-index"},
     named_bug{bug::ignore_sessions, "ignore-sessions"},
@@ -100,10 +101,22 @@ constexpr std::array names{
     named_bug{bug::keep_places, "keep-places"},
     named_bug{bug::keep_watches, "keep-watches"},
     named_bug{bug::call_written_unsent, "call-written-unsent"},
+    named_bug{bug::mark_apart, "mark-apart"},
+    named_bug{bug::jump_unconditional, "jump-unconditional"},
+    named_bug{bug::resume_late, "resume-late"},
+    named_bug{bug::forget_deletions, "forget-deletions"},
+    named_bug{bug::part_as_whole, "part-as-whole"},
+    named_bug{bug::as_of_arrival, "as-of-arrival"},
+    named_bug{bug::as_of_own_clock, "as-of-own-clock"},
+    named_bug{bug::as_of_stale_read, "as-of-stale-read"},
+    named_bug{bug::good_too_early, "good-too-early"},
+    named_bug{bug::marks_echo, "marks-echo"},
+    named_bug{bug::follow_wiped_home, "follow-wiped-home"},
+    named_bug{bug::skip_proof, "skip-proof"},
 };
 
 // Contains all enumerators, in order.
-static_assert(names.size() == static_cast<std::size_t>(bug::call_written_unsent) + 1);
+static_assert(names.size() == static_cast<std::size_t>(bug::skip_proof) + 1);
 
 } // namespace
 

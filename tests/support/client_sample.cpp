@@ -37,7 +37,7 @@ client_request sampler::request() {
   client_request r;
   r.id = random_();
   r.limits = {std::chrono::milliseconds(below(UINT32_MAX)), std::chrono::milliseconds(below(UINT32_MAX))};
-  switch (below(17)) {
+  switch (below(19)) {
   case 0:
     r.body = client_hello{.version_min = static_cast<std::uint16_t>(below(65536)),
                           .version_max = static_cast<std::uint16_t>(below(65536)),
@@ -98,6 +98,12 @@ client_request sampler::request() {
   case 15:
     r.body = member_question{node_id(random_()), watchers_request{kept_.emplace_back(text(20))}};
     break;
+  case 16:
+    r.body = links_request{};
+    break;
+  case 17:
+    r.body = member_question{node_id(random_()), links_request{}};
+    break;
   case 12:
     r.body = watchers_request{.key = kept_.emplace_back(text(20))};
     break;
@@ -127,7 +133,7 @@ metrics_reply sampler::report() {
 client_reply sampler::reply() {
   client_reply r;
   r.id = random_();
-  switch (below(13)) {
+  switch (below(14)) {
   case 0: {
     client_error e;
     e.code = static_cast<request_errc>(1 + below(request_errc_last));
@@ -185,6 +191,15 @@ client_reply sampler::reply() {
     r.body = std::move(w);
     break;
   }
+  case 12: {
+    links_reply l{.rows = {}, .more = coin(), .runs = coin()};
+    for (std::size_t n = below(4); n > 0; --n)
+      l.rows.push_back({text(20), coin(), text(20), static_cast<link_mode>(below(3)), coin(), revision(number()),
+                        coin() ? std::optional(std::chrono::milliseconds(below(UINT32_MAX))) : std::nullopt, coin(),
+                        random_(), text(60)});
+    r.body = std::move(l);
+    break;
+  }
   case 11:
     r.body = invitation_reply{text(20), text(4)};
     break;
@@ -201,7 +216,8 @@ client_reply sampler::reply() {
     break;
   }
   default:
-    r.body = health_reply{.serving = coin(), .reason = kept_.emplace_back(text(20))};
+    r.body = health_reply{
+        .serving = coin(), .reason = kept_.emplace_back(text(20)), .unix_ms = random_(), .boot_ms = random_()};
     break;
   }
   return r;

@@ -213,7 +213,7 @@ class out {
   }
   out& operator<<(const kv::delete_range_reply& r) { return *this << "delete_reply" << r.deleted << r.prev; }
   out& operator<<(const kv::range_reply& r) {
-    return *this << "range_reply" << r.revision << r.kvs << r.count << r.more;
+    return *this << "range_reply" << r.revision << r.kvs << r.count << r.more << r.digest;
   }
   out& operator<<(const kv::operation_reply& o) {
     return std::visit([this](const auto& what) -> out& { return *this << what; }, o.what);
@@ -237,7 +237,7 @@ class out {
     return std::visit([this](const auto& what) -> out& { return *this << what; }, c);
   }
   out& operator<<(const range_read& r) {
-    return *this << r.serializable << r.max_age.count() << r.keep.count() << r.request;
+    return *this << r.serializable << r.max_age.count() << r.keep.count() << r.request << r.request.kind;
   }
   out& operator<<(const status_request& s) { return *this << "status" << s.all; }
   out& operator<<(const metrics_request&) { return *this << "metrics"; }
@@ -257,6 +257,12 @@ class out {
   }
   out& operator<<(const invitation_reply& i) { return *this << "invitation_reply" << i.address << i.terms; }
   out& operator<<(const watchers_request& w) { return *this << "watchers" << w.key; }
+  out& operator<<(const links_request&) { return *this << "links"; }
+  out& operator<<(const link_row& r) {
+    return *this << r.prefix << r.is_copy << r.other << r.mode << r.whole << r.revision << (r.age ? r.age->count() : -1)
+                 << r.by_calendar << r.bytes << r.note;
+  }
+  out& operator<<(const links_reply& l) { return *this << "links_reply" << l.rows << l.more << l.runs; }
   out& operator<<(const member_question& q) {
     return std::visit([&](const auto& what) -> out& { return *this << "ask" << q.member << what; }, q.what);
   }
@@ -275,7 +281,7 @@ class out {
     return e.code == request_errc::store ? *this << e.store : *this;
   }
   out& operator<<(const hello_reply& h) {
-    return *this << "hello_reply" << h.version << h.software << h.node_name << h.cluster_name;
+    return *this << "hello_reply" << h.version << h.software << h.node_name << h.cluster_name << h.cluster << h.boot;
   }
   out& operator<<(const status_reply& s) { return *this << "status_reply" << s.rows; }
   out& operator<<(const distribution& d) {
@@ -300,7 +306,9 @@ class out {
     return *this << "members_reply" << m.cluster << m.cluster_name << m.index << m.changing << m.from_leader << m.term
                  << m.rows;
   }
-  out& operator<<(const health_reply& h) { return *this << "health_reply" << h.serving << h.reason; }
+  out& operator<<(const health_reply& h) {
+    return *this << "health_reply" << h.serving << h.reason << h.unix_ms << h.boot_ms;
+  }
 
   [[nodiscard]] std::string text() const { return s_.str(); }
 

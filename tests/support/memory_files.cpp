@@ -305,15 +305,19 @@ std::uint64_t memory_files::used_bytes() const {
 }
 
 std::unique_ptr<memory_files> memory_files::copy() const {
-  const std::lock_guard lock(mutex_);
   auto other = std::make_unique<memory_files>();
-  other->directories_ = directories_;
-  for (const auto& [path, n] : visible_) {
+  other->put_back(*this);
+  return other;
+}
+
+void memory_files::put_back(const memory_files& saved) {
+  const std::scoped_lock lock(mutex_, saved.mutex_);
+  directories_ = saved.directories_;
+  for (const auto& [path, n] : saved.visible_) {
     auto twin = std::make_shared<node>();
     twin->visible = twin->durable = n->visible;
-    other->durable_[path] = other->visible_[path] = std::move(twin);
+    durable_[path] = visible_[path] = std::move(twin);
   }
-  return other;
 }
 
 std::unique_ptr<memory_files> memory_files::crashed_copy(std::uint64_t seed, loss l) const {

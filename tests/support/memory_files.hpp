@@ -99,6 +99,8 @@ class memory_files final : public storage::file_system {
   [[nodiscard]] std::uint64_t used_bytes() const;
   /// A copy with the visible content, which is all durable there. It allows several experiments with one state.
   [[nodiscard]] std::unique_ptr<memory_files> copy() const;
+  /// Gives an empty disk the visible content of another one.
+  void put_back(const memory_files& saved);
   /// A copy of the disk after a crash at this moment, see crash().
   [[nodiscard]] std::unique_ptr<memory_files> crashed_copy(std::uint64_t seed, loss l = loss::random) const;
 

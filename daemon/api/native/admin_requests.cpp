@@ -18,6 +18,7 @@ namespace {
 constexpr std::size_t status_row_bytes = 2048;
 constexpr std::size_t member_row_bytes = 1024;
 constexpr std::size_t watchers_bytes = 512;
+constexpr std::size_t links_bytes = client::link_rows_max * 256;
 
 // --- on the group's loop ---
 template <class Body>
@@ -126,6 +127,11 @@ void admin_requests::take(const request_head& h, const client::watchers_request&
   ask_admin(
       service_, h.id, r.key.size() + watchers_bytes, false, {h.by, required_right(r)},
       [key = std::string(r.key)](const auto& admin, const auto& reply) { send_body(reply, admin.watchers(key)); });
+}
+
+void admin_requests::take(const request_head& h, const client::links_request& r) {
+  ask_admin(service_, h.id, links_bytes, false, {h.by, required_right(r)},
+            [](const auto& admin, const auto& reply) { send_body(reply, admin.links()); });
 }
 
 void admin_requests::take(const request_head& h, const client::member_question& r) {

@@ -44,7 +44,7 @@ class native_session final : public connection, private diagnostic_requests::wri
     encode_native(out, to, r);
   }
   void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r) override {
-    encode_native(out, to, r);
+    encode_native(out, to, r, the_service().loop().timers().the_clock());
   }
   void encode(wire::byte_buffer& out, const node::reply_to& to, node::request_errc why, std::string_view text,
               std::string_view leader) override {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "coro/clock.hpp"
 #include "daemon/client/protocol.hpp"
 #include "daemon/node/requests/request.hpp"
 #include "wire/byte_buffer.hpp"
@@ -18,9 +19,13 @@ inline void encode_native(wire::byte_buffer& out, const node::reply_to& to, cons
   client::encode_reply(out, to.id, r);
 }
 
-inline void encode_native(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r) {
+inline void encode_native(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r,
+                          const coro::clock& time) {
   if (to.slot == native_health_slot)
-    client::encode_reply(out, to.id, client::health_reply{.serving = true, .reason = {}});
+    client::encode_reply(
+        out, to.id,
+        client::health_reply{
+            .serving = true, .reason = {}, .unix_ms = time.calendar_ms(), .boot_ms = time.boot_us() / 1000});
   else
     client::encode_reply(out, to.id, r);
 }

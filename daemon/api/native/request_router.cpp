@@ -57,7 +57,9 @@ void request_router::greet(std::uint64_t id, const client::client_hello& h) {
   parts_.replies.send(id, client::hello_reply{.version = std::min(h.version_max, client::client_version_max),
                                               .software = self.software,
                                               .node_name = self.name,
-                                              .cluster_name = self.cluster_name});
+                                              .cluster_name = self.cluster_name,
+                                              .cluster = self.cluster,
+                                              .boot = self.boot});
 }
 
 } // namespace quorumd::api

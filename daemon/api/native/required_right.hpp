@@ -48,6 +48,10 @@ namespace quorumd::api {
 [[nodiscard]] constexpr kv::action required_right(const client::watchers_request&) {
   return kv::action::inspect;
 }
+/// The answer names all sites, and addresses.
+[[nodiscard]] constexpr kv::action required_right(const client::links_request&) {
+  return kv::action::inspect;
+}
 /// Only the admin socket takes one.
 [[nodiscard]] constexpr kv::action required_right(const client::member_question&) {
   return kv::action::inspect;

@@ -5,6 +5,7 @@
 #include "daemon/cli/console/list_views.hpp"
 #include "daemon/cli/console/page_files.hpp"
 #include "daemon/cli/framework/answers.hpp"
+#include "daemon/cli/framework/link_rows.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -136,6 +137,10 @@ coro::task<http_response> console_service::read(std::string path, url_query q) {
     if (text.empty()) co_return refusal(400, "a search needs a text");
     http_response page = co_await search(text, q.text("from").value_or(""));
     co_return page;
+  }
+  if (path == "links") {
+    const auto links = co_await ask_links(&fleet_);
+    co_return links.has_error() ? failure(links.error()) : as_json(links_json(*links));
   }
   if (auto asking = ask_about_lists(&session_, path, q)) {
     json_result r = co_await std::move(*asking);

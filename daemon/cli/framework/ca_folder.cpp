@@ -114,7 +114,7 @@ result<void> ca_folder::keep_copy(const std::string& certificate) const {
   return file_outcome(tls::write_file(file("renewed/" + name + ".crt"), certificate, false));
 }
 
-result<void> ca_folder::renew(const std::string& path, std::uint64_t days) const {
+result<std::pair<std::string, std::string>> ca_folder::renewed(const std::string& path, std::uint64_t days) const {
   const auto ca = authority();
   if (ca.has_error()) return ca.error();
   const auto old = text_of_file(path);
@@ -122,12 +122,24 @@ result<void> ca_folder::renew(const std::string& path, std::uint64_t days) const
   if (old.has_error() || revoked.has_error()) return (old.has_error() ? old : revoked).error();
   if (old->find("-----BEGIN") != old->rfind("-----BEGIN"))
     return file_outcome(path +
-                        " has more than one certificate, or a key too. Put the certificate into a file of its own");
+                        " has more than one certificate, or a key too. Put the certificate into a file of its own")
+        .error();
   const auto made = tls::renew(*ca, *old, *revoked, validity_of(days));
-  if (!made) return file_outcome(path + ": " + made.error().what());
-  for (const std::string& one : {*old, *made})
+  if (!made) return file_outcome(path + ": " + made.error().what()).error();
+  return std::pair(*old, *made);
+}
+
+result<void> ca_folder::check(const std::string& path) const {
+  const auto both = renewed(path, 1);
+  return both ? result<void>() : both.error();
+}
+
+result<void> ca_folder::renew(const std::string& path, std::uint64_t days) const {
+  const auto both = renewed(path, days);
+  if (both.has_error()) return both.error();
+  for (const std::string& one : {both->first, both->second})
     if (auto kept = keep_copy(one); kept.has_error()) return kept;
-  return file_outcome(tls::write_file(path, *made, false));
+  return file_outcome(tls::write_file(path, both->second, false));
 }
 
 result<void> ca_folder::revoke(const std::string& path, std::uint64_t days) const {

@@ -37,11 +37,15 @@ class ca_folder {
   [[nodiscard]] result<std::string> find(const std::string& name) const;
   /// Replaces the certificate in that file by one with new dates. The folder `renewed` keeps both, for revoke().
   [[nodiscard]] result<void> renew(const std::string& path, std::uint64_t days) const;
+  /// Fails if the certificate in that file is revoked, or from another CA.
+  [[nodiscard]] result<void> check(const std::string& path) const;
   /// Adds the certificate in that file to ca.crl, and those that renew() made for the same key.
   [[nodiscard]] result<void> revoke(const std::string& path, std::uint64_t days) const;
 
  private:
   [[nodiscard]] result<tls::identity> sign(const tls::subject& s) const;
+  /// The certificate in that file, and the same with new dates.
+  [[nodiscard]] result<std::pair<std::string, std::string>> renewed(const std::string& path, std::uint64_t days) const;
   /// Empty if nothing was revoked yet.
   [[nodiscard]] result<std::string> revocation_list() const;
   [[nodiscard]] result<void> keep_copy(const std::string& certificate) const;

@@ -128,6 +128,11 @@ class importer {
         co_return;
       }
       if (!*pair) co_return;
+      if ((*pair)->key.starts_with(kv::link_keys)) { // a mark would lock its keys before they are imported
+        if (!std::exchange(told_of_links_, true))
+          remark("the keys under quorumd-link/ describe one cluster, and are left out");
+        continue;
+      }
       // A later put of the same key must not overtake an earlier one.
       while (!has_room((*pair)->key)) co_await room_.wait();
       while (failure_.empty() && session_.loop.now() < held_until_) co_await wait_for_lost_puts();
@@ -242,7 +247,8 @@ class importer {
   coro::time_point progress_at_;
   coro::time_point held_until_;    ///< no put before this time
   std::optional<error> bad_input_; ///< why reading stopped; pairs from before are still put
-  std::string failure_;            ///< why all puts stopped
+  bool told_of_links_ = false;
+  std::string failure_; ///< why all puts stopped
 };
 
 coro::task<int> import(command_context* s, const input_file* in, pair_options options) {

@@ -47,8 +47,9 @@ result<std::pair<std::string, std::string>> prefixes_of(const invocation& in) {
   const std::string from = in.text("prefix", old);
   if (!from.starts_with(old)) return usage("mirror: --prefix must begin with the prefix that --rename replaces");
   const std::string to = rename.substr(equals + 1) + from.substr(old.size());
-  if (from.starts_with(mirror::marks_prefix) || to.starts_with(mirror::marks_prefix))
-    return usage("mirror: the keys below " + shown(mirror::marks_prefix) + " are the mirrors' own");
+  for (const std::string_view own : mirror::left_out)
+    if (from.starts_with(own) || to.starts_with(own))
+      return usage("mirror: the keys below " + shown(own) + " describe one cluster, and are not copied");
   return std::pair(from, to);
 }
 

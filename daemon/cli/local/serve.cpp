@@ -69,35 +69,36 @@ std::vector<option_spec> serve_options() {
 } // namespace
 
 command_spec serve_command() {
-  return {.name = "serve",
-          .summary = "run a node",
-          .options = serve_options(),
-          .details =
-              "Runs until SIGTERM or SIGINT. Then it transfers the leadership and exits with 0.\n"
-              "\n"
-              "To join a cluster, run 'quorumd member add NAME=HOST:PORT' there, and start the new node with --join\n"
-              "and an empty data directory. The node waits until it is added, and learns the other members from the\n"
-              "cluster.\n"
-              "\n"
-              "Environment variables override the configuration file, and --set overrides both:\n"
-              "QUORUMD_LISTEN_CLIENT is listen.client, and QUORUMD_CLUSTER_MEMBERS is n1=HOST:PORT,n2=HOST:PORT.\n"
-              "\n"
-              "SIGHUP reads the configuration again. log.level, admin.users, admin.groups, shutdown.grace and the\n"
-              "files of tls and auth change at once. The log names other changes, which need a restart. If the file\n"
-              "has a mistake, nothing changes.\n"
-              "\n"
-              "Exit codes:\n"
-              "  70  the data directory belongs to another node or cluster, or is in use\n"
-              "  71  the log or a snapshot is damaged\n"
-              "  74  the disk failed\n"
-              "  75  a name or an address in 'listen' did not appear within 30 s\n"
-              "  76  the log or a snapshot needs another version of quorumd\n"
-              "  78  the configuration has a mistake, or names something that cannot be used",
-          .examples = {"quorumd serve --config /etc/quorumd/quorumd.yaml",
-                       "quorumd serve --config n1.yaml --set raft.heartbeat=100ms --set log.level=debug",
-                       "quorumd serve --data-dir /tmp/quorumd", "quorumd serve --config n4.yaml --join 10.0.0.1:2379"},
-          .run = run_serve,
-          .common = {.endpoints = false, .timeout = false, .output = false}};
+  return {
+      .name = "serve",
+      .summary = "run a node",
+      .options = serve_options(),
+      .details =
+          "Runs until SIGTERM or SIGINT. Then it transfers the leadership and exits with 0.\n"
+          "\n"
+          "To join a cluster, run 'quorumd member add NAME=HOST:PORT' there, and start the new node with --join\n"
+          "and an empty data directory. The node waits until it is added, and learns the other members from the\n"
+          "cluster.\n"
+          "\n"
+          "Environment variables override the configuration file, and --set overrides both:\n"
+          "QUORUMD_LISTEN_CLIENT is listen.client, and QUORUMD_CLUSTER_MEMBERS is n1=HOST:PORT,n2=HOST:PORT.\n"
+          "\n"
+          "SIGHUP reads the configuration again. log.level, admin.users, admin.groups, shutdown.grace, link and the\n"
+          "files of tls and auth change at once. The log names other changes, which need a restart. If the file\n"
+          "has a mistake, nothing changes.\n"
+          "\n"
+          "Exit codes:\n"
+          "  70  the data directory belongs to another node or cluster, or is in use\n"
+          "  71  the log or a snapshot is damaged\n"
+          "  74  the disk failed\n"
+          "  75  a name or an address in 'listen' did not appear within 30 s\n"
+          "  76  the log or a snapshot needs another version of quorumd\n"
+          "  78  the configuration has a mistake, or names something that cannot be used",
+      .examples = {"quorumd serve --config /etc/quorumd/quorumd.yaml",
+                   "quorumd serve --config n1.yaml --set raft.heartbeat=100ms --set log.level=debug",
+                   "quorumd serve --data-dir /tmp/quorumd", "quorumd serve --config n4.yaml --join 10.0.0.1:2379"},
+      .run = run_serve,
+      .common = {.endpoints = false, .timeout = false, .output = false}};
 }
 
 } // namespace quorumd::cli

@@ -17,6 +17,7 @@ struct RangeRead {
   serializable @1 :Bool;
   keepMs @2 :UInt32;
   maxAgeMs @3 :UInt32;  # 0: none
+  kind @4 :UInt8;  # 0 keys, 1 changes, 2 digest. A server without a boot id in its hello ignores it
 }
 
 struct ProfileRequest {
@@ -75,6 +76,7 @@ struct MemberQuestion {
   union {
     metrics @1 :Void;
     watchers @2 :Data;  # the key
+    links @3 :Void;
   }
 }
 
@@ -99,6 +101,7 @@ struct Request {
     watchers @17 :Data;  # the key
     invitation @18 :Invitation;
     askMember @19 :MemberQuestion;  # on the admin socket
+    links @20 :Void;
   }
   leaderWaitMs @9 :UInt32;
 }
@@ -167,11 +170,34 @@ struct HelloReply {
   software @1 :Text;
   nodeName @2 :Text;
   clusterName @3 :Text;
+  cluster @4 :UInt64;  # its id
+  boot @5 :UInt64;  # random at each start of the server; 0: an earlier version
 }
 
 struct HealthReply {
   serving @0 :Bool;
   reason @1 :Text;
+  unixMs @2 :UInt64;  # the server's calendar clock
+  bootMs @3 :UInt64;  # its clock that nobody sets
+}
+
+struct LinkRow {
+  prefix @0 :Data;
+  isCopy @1 :Bool;  # this cluster has the copy; otherwise it is the home
+  other @2 :Text;  # the name of the other cluster
+  mode @3 :UInt8;  # 0 cut off, 1 strained, 2 good
+  whole @4 :Bool;
+  revision @5 :UInt64;  # the home's
+  ageMs @6 :Int64;  # negative: unknown
+  byCalendar @7 :Bool;
+  bytes @8 :UInt64;
+  note @9 :Text;
+}
+
+struct LinksReply {
+  rows @0 :List(LinkRow);
+  more @1 :Bool;
+  runs @2 :Bool;  # this member runs links
 }
 
 struct Distribution {
@@ -305,5 +331,6 @@ struct Reply {
     watch @11 :WatchReply;
     watchers @12 :WatchersReply;
     invitation @13 :InvitationReply;
+    links @14 :LinksReply;
   }
 }

@@ -27,6 +27,7 @@ void check_version(std::uint16_t version) {
 
 std::uint16_t needed_version(const command& c, const session_call& call, const caller& by) {
   const std::uint16_t level = needed_level(c, call, by);
+  if (level >= link_level) return 7;
   if (level >= large_level) return 6;
   return level >= auth_level ? 5 : level >= age_level ? 4 : level >= lease_level ? 3 : level >= session_level ? 2 : 1;
 }

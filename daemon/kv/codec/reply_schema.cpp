@@ -187,6 +187,7 @@ void fill(schema::RangeReply::Builder to, const range_reply& r) {
   to.setRevision(r.revision.value());
   to.setCount(r.count);
   to.setMore(r.more);
+  to.setDigest(r.digest);
   if (!r.kvs.empty()) fill_items(to.initKvs(static_cast<unsigned>(r.kvs.size())), r.kvs);
 }
 
@@ -195,12 +196,13 @@ range_reply read(schema::RangeReply::Reader from) {
   r.revision = number<revision>(from.getRevision());
   r.count = from.getCount();
   r.more = from.getMore();
+  r.digest = from.getDigest();
   read_items(from.getKvs(), r.kvs);
   return r;
 }
 
 error read(schema::StoreError::Reader from) {
-  const errc last = errc::too_many_accounts;
+  const errc last = errc::mark_invalid;
   const std::uint8_t code = from.getCode();
   const bool travels =
       code != 0 && code <= static_cast<std::uint8_t>(last) && code != static_cast<std::uint8_t>(errc::sorted_too_large);

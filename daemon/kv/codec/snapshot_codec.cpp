@@ -206,10 +206,13 @@ decoded<snapshot_section_view> take_snapshot_section(std::span<const std::byte>&
     const auto kind = load_le<std::uint16_t>(rest.data());
     const auto version = load_le<std::uint16_t>(rest.data() + 2);
     const std::size_t bytes = load_le<std::uint32_t>(rest.data() + 4);
+    const bool state = kind == static_cast<std::uint16_t>(snapshot_section::state);
     const bool settings = kind == static_cast<std::uint16_t>(snapshot_section::settings);
     if (kind < static_cast<std::uint16_t>(snapshot_section::state) ||
         kind > static_cast<std::uint16_t>(snapshot_section::accounts) || version < snapshot_section_version ||
-        version > (settings ? snapshot_settings_version : snapshot_section_version))
+        version > (settings ? snapshot_settings_version
+                   : state  ? snapshot_state_version
+                            : snapshot_section_version))
       refuse(codec_errc::unknown_kind, "a section of kind " + std::to_string(kind) + ", version " +
                                            std::to_string(version) + ", which this quorumd does not know");
     rest = rest.subspan(snapshot_section_head_bytes);
@@ -222,16 +225,18 @@ decoded<snapshot_section_view> take_snapshot_section(std::span<const std::byte>&
 }
 
 void encode_snapshot_header(byte_buffer& out, const snapshot_header& header) {
-  append_message<schema::SnapshotHeader>(out, snapshot_section::state, root_words<schema::SnapshotHeader>,
-                                         [&](schema::SnapshotHeader::Builder to) {
-                                           to.setApplied(header.applied.value());
-                                           to.setCurrent(header.current.value());
-                                           to.setCompacted(header.compacted.value());
-                                           to.setContentHash(header.content_hash);
-                                           to.setLevel(header.level);
-                                           to.setTimeMs(header.time_ms);
-                                           to.setCompactedUnasked(header.compacted_unasked);
-                                         });
+  append_message<schema::SnapshotHeader>(
+      out, snapshot_section::state, root_words<schema::SnapshotHeader>,
+      [&](schema::SnapshotHeader::Builder to) {
+        to.setApplied(header.applied.value());
+        to.setCurrent(header.current.value());
+        to.setCompacted(header.compacted.value());
+        to.setContentHash(header.content_hash);
+        to.setLevel(header.level);
+        to.setTimeMs(header.time_ms);
+        to.setCompactedUnasked(header.compacted_unasked);
+      },
+      header.level >= link_level ? snapshot_state_version : snapshot_section_version);
   if (!header.settings) return;
   append_message<schema::Settings>(
       out, snapshot_section::settings, root_words<schema::Settings>,
@@ -245,6 +250,7 @@ decoded<settings> decode_snapshot_settings(std::span<const std::byte> body) {
 
 decoded<snapshot_header> decode_snapshot_header(std::span<const std::byte> body) {
   return decode_segment<schema::SnapshotHeader>(body, nesting_max, [](schema::SnapshotHeader::Reader from) {
+    require(from.getLevel() <= level_max, codec_errc::unknown_kind, "the state has features of a later version");
     return snapshot_header{.applied = number<log_index>(from.getApplied()),
                            .current = number<revision>(from.getCurrent()),
                            .compacted = number<revision>(from.getCompacted()),

@@ -15,7 +15,7 @@ namespace quorumd::kv {
 /// comes first, and records are in order. The code that stores a block keeps its length and checks its checksum. A
 /// section of a later version is refused, never skipped: without it, the state would differ from the other members'.
 enum class snapshot_section : std::uint16_t {
-  state = 1,    ///< the store without its records: one message
+  state = 1,    ///< the store without its records: one message. Version 2 from link_level on
   members = 2,  ///< the members whose data directory is on record: node::membership::encode()
   records = 3,  ///< one message
   settings = 4, ///< one message; absent if there are no settings. Version 2 if history has a maximum age
@@ -26,6 +26,8 @@ enum class snapshot_section : std::uint16_t {
 /// Versions of sections. Raise them with every change of their content.
 inline constexpr std::uint16_t snapshot_section_version = 1;
 inline constexpr std::uint16_t snapshot_settings_version = 2;
+/// An earlier version would not protect the copies, and would apply commands that the others refuse.
+inline constexpr std::uint16_t snapshot_state_version = 2;
 /// Kind u16, version u16, length of the body u32. Bodies are padded to 8 bytes.
 inline constexpr std::size_t snapshot_section_head_bytes = 8;
 

@@ -45,6 +45,8 @@ class cluster_view {
   virtual void collect_status(status_receiver done) = 0;
   /// The members whose states are known to be corrupt, and why.
   [[nodiscard]] virtual const std::map<node_id, std::string>& corrupt_members() const = 0;
+  /// The copies in this cluster, and the links of this member.
+  [[nodiscard]] virtual client::links_reply links() const { return {}; }
   /// Whether this member's volume has room for puts.
   [[nodiscard]] virtual bool has_space() const = 0;
 

@@ -140,6 +140,7 @@ void raft_cluster::serve_relayed(const relayed_request& r, coro::time_point dead
       [&](const client::watchers_request& w) {
         done(client::watchers_reply{.ranges = context_.machine.watchers_of(w.key, client::watchers_named_max)});
       },
+      [&](const client::links_request&) { done(context_.options.links()); },
       [&](const client::metrics_request&) {
         if (!context_.options.measure(context_.loop, done))
           done(client::client_error{.code = request_errc::overloaded, .text = describe(request_errc::overloaded)});

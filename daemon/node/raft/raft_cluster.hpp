@@ -64,6 +64,7 @@ class raft_cluster final : public cluster_view {
   [[nodiscard]] const std::map<node_id, std::string>& corrupt_members() const override {
     return consistency_.corrupt();
   }
+  [[nodiscard]] client::links_reply links() const override { return context_.options.links(); }
   [[nodiscard]] bool has_space() const override { return context_.outside.wal.accepting_puts(); }
   [[nodiscard]] client::members_reply members() const override { return admin_.now(); }
   [[nodiscard]] client::members_reply applied_members() const override { return admin_.applied(); }

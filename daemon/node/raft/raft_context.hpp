@@ -37,6 +37,8 @@ struct raft_ordering_options : write_limits {
   std::function<std::int32_t()> certificate_days = [] { return -1; };
   /// Collects this node's measurements, and calls the receiver on that loop. False: it cannot do that now.
   std::function<bool(coro::loop&, const relayed_receiver&)> measure = [](coro::loop&, const auto&) { return false; };
+  /// Describes the copies and the links of this member.
+  std::function<client::links_reply()> links = [] { return client::links_reply(); };
   roster introduced; ///< the members as the leader named them when this node joined; index 0: it did not join
   node::consistency::options consistency;
   std::string corrupt; ///< why this node's state was corrupt when it last ran; empty if it was not

@@ -11,17 +11,30 @@
 namespace quorumd::node {
 namespace {
 
-bool may_grow(const kv::txn& t);
+/// The kinds of changes in all lists of a transaction.
+struct txn_changes {
+  bool deletions = false;
+  std::size_t marks = 0;
+  bool other_puts = false;
 
-bool may_grow(const std::vector<kv::operation>& list) {
-  return std::any_of(list.begin(), list.end(), [](const kv::operation& o) {
-    if (const auto* nested = std::get_if<kv::txn>(&o.what)) return may_grow(*nested);
-    return std::holds_alternative<kv::put>(o.what);
-  });
-}
+  void add(const kv::txn& t) {
+    for (const auto* list : {&t.success, &t.failure})
+      for (const kv::operation& o : *list) {
+        if (const auto* nested = std::get_if<kv::txn>(&o.what)) add(*nested);
+        deletions = deletions || std::holds_alternative<kv::delete_range>(o.what);
+        const auto* p = std::get_if<kv::put>(&o.what);
+        if (p == nullptr) continue;
+        const bool is_mark = p->key.starts_with(kv::mark_keys) && p->value.size() <= kv::mark_bytes_max;
+        marks += is_mark ? 1 : 0;
+        other_puts = other_puts || !is_mark;
+      }
+  }
+};
 
 bool may_grow(const kv::txn& t) {
-  return may_grow(t.success) || may_grow(t.failure);
+  txn_changes all;
+  all.add(t);
+  return all.other_puts || all.marks > (all.deletions ? 1U : 0U);
 }
 
 bool answers_much(const std::vector<kv::operation>& list);

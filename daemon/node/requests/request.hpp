@@ -25,6 +25,7 @@ using wire::request_errc;
 [[nodiscard]] const char* describe(request_errc code);
 
 /// Whether the command can make the store grow: puts and grants of leases can. Deletes and compactions free space.
+/// One mark beside deletions does not count, because nothing else can delete keys of a copy.
 [[nodiscard]] bool may_grow(const kv::command& c);
 /// Whether its reply can carry keys and values.
 [[nodiscard]] bool answers_much(const kv::command& c);

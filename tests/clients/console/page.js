@@ -233,7 +233,20 @@ async function ends(page) {
   await shown(page, 'c');
 }
 
-const parts = { addresses, ends, differences, watchers, markup, many, reading, writing, keyboard, leader };
+/** Among a hundred copies, the good one comes last, a filter finds it, and a phone needs no scrolling to the side. */
+async function links(page) {
+  await view(page, 'Links');
+  await page.locator('#links-summary', { hasText: '100 cut off, 1 good' }).waitFor();
+  const rows = page.locator('#links tr');
+  assert.strictEqual(await rows.count(), 101);
+  assert.match(await rows.last().textContent(), /^a<b>\/good\d+.scopy from shop/);
+  await page.setViewportSize({ width: 375, height: 700 });
+  assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= 375));
+  await page.fill('#links-filter', 'SHOP');
+  assert.strictEqual(await rows.count(), 1);
+}
+
+const parts = { addresses, ends, differences, watchers, markup, many, reading, writing, keyboard, links, leader };
 
 (async () => {
   // Chromium's own sandbox does not run as root, nor in most containers. It shows only what this test wrote.

@@ -46,6 +46,8 @@ std::vector<native_row> native_rows() {
       {command(kv::put{.key = "k"}), owner, all},
       {command(kv::delete_range{.key = "k"}), owner, all},
       {client::watchers_request{"k"}, root, read},
+      {client::links_request{}, root, read},
+      {client::range_read{.request = {.key = "k", .range_end = "l", .kind = kv::range_kind::digest}}, owner, read},
       {command(kv::auth_question{kv::auth_question::kind::users}), root, read},
       {client::member_change{client::member_action::remove, {{.name = "n9"}}}, root, operate},
       {client::leader_transfer{"n9"}, root, operate},

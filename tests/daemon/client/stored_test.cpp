@@ -145,9 +145,9 @@ TEST_CASE("a command of a later version is refused") {
   };
   CHECK(why([](stored_put& p) { store_le<std::uint16_t>(p.kind(), 99); }) == "a command is of an unknown kind");
   CHECK(why([](stored_put& p) { store_le<std::uint16_t>(p.version(), command_version + 1); }) ==
-        "a command has version 7, and this quorumd knows 1 to 6");
+        "a command has version 8, and this quorumd knows 1 to 7");
   CHECK(why([](stored_put& p) { store_le<std::uint16_t>(p.version(), 0); }) ==
-        "a command has version 0, and this quorumd knows 1 to 6");
+        "a command has version 0, and this quorumd knows 1 to 7");
   const auto of_session = [](std::size_t word, std::uint64_t value) {
     stored_put put({.session = session_id(7), .sequence = 3});
     store_le<std::uint64_t>(put.at(11 + word), value); // the context is the last part
@@ -161,6 +161,17 @@ TEST_CASE("a command of a later version is refused") {
   CHECK(of_session(2, 1) == "a command has a context that this version does not support"); // the time
   CHECK(of_session(4, empty_text).starts_with("not a message")); // a sender without its final zero
   CHECK_FALSE(caller_in("x: a sender of a later version"));
+}
+
+// Earlier versions do not look at the level, and would apply commands that the other members refuse.
+TEST_CASE("a state with copies stops earlier versions, and one of a later level stops this version") {
+  for (const int level : {kv::link_level - 1, +kv::link_level, kv::level_max + 1}) {
+    byte_buffer block;
+    encode_snapshot_header(block, {.settings = {}, .level = static_cast<std::uint16_t>(level)});
+    std::span<const std::byte> rest = block.bytes();
+    CHECK(load_le<std::uint16_t>(rest.data() + 2) == (level < kv::link_level ? 1 : 2));
+    CHECK(decode_snapshot_header(take_snapshot_section(rest)->body).has_value() == (level <= kv::level_max));
+  }
 }
 
 // The sections of a block are read one after the other, with and without padding.

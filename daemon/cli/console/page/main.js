@@ -3,6 +3,7 @@ import { $, ask, grouped, h, say, spanText } from "./dom.js";
 import { showMembers, showPut, showTroubles } from "./cluster.js";
 import { Charts } from "./charts.js";
 import { Keys } from "./keys.js";
+import { showLinks } from "./links.js";
 import { showList } from "./lists.js";
 import { route, views } from "./route.js";
 
@@ -64,8 +65,10 @@ function showView() {
     $(`to-${view}`).setAttribute("aria-current", view === where.view ? "page" : "false");
   }
   if (where.view === "keys") keys.choose(where.chosen);
-  return showList(where);
+  return refreshView();
 }
+
+const refreshView = () => (route().view === "links" ? showLinks() : showList(route()));
 
 function showLost() {
   document.body.classList.add("lost");
@@ -80,7 +83,7 @@ async function look() {
     const c = await ask("cluster", { after: last });
     pause = c.interval_ms;
     show(c);
-    if (!document.hidden) await showList(route());
+    if (!document.hidden) await refreshView();
   } catch (why) {
     if (why.gone || why.status === 403) showLost();
     else if (!why.status) throw why;

@@ -4,7 +4,7 @@
 /** @typedef {Record<string, string | number | null | undefined>} Choice */
 /** @typedef {{ view: string, chosen: Record<string, string | undefined> }} Route */
 
-export const views = ["cluster", "keys", "leases", "users"];
+export const views = ["cluster", "keys", "leases", "users", "links"];
 
 /** @returns {Route} */
 export function route() {

@@ -193,6 +193,7 @@ struct RangeReply {
   kvs @1 :List(KeyValue);
   count @2 :UInt64;
   more @3 :Bool;
+  digest @4 :UInt32;  # only for a read of that kind
 }
 
 struct OperationReply {

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-namespace quorumd::mirror {
+namespace quorumd::client {
 
 struct change {
   enum class kind : std::uint8_t { put, erase, attach };
@@ -38,4 +38,4 @@ class jump {
   std::size_t bytes_ = 0;
 };
 
-} // namespace quorumd::mirror
+} // namespace quorumd::client

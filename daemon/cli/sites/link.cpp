@@ -1,0 +1,214 @@
+#include "config/exit_codes.hpp"
+#include "config/link_prefixes.hpp"
+#include "config/values.hpp"
+#include "daemon/cli/framework/actions.hpp"
+#include "daemon/cli/framework/answers.hpp"
+#include "daemon/cli/framework/ca_folder.hpp"
+#include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/link_rows.hpp"
+#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/sites/site_accounts.hpp"
+#include "daemon/kv/copies.hpp"
+#include "daemon/link/marks/mark.hpp"
+
+#include <filesystem>
+#include <optional>
+
+namespace quorumd::cli {
+namespace {
+
+using config::exit_code::ok;
+
+/// Rounds up, so that an age is never understated.
+std::string age_text(const client::link_row& r) {
+  if (!r.age) return "unknown";
+  const std::int64_t s = std::chrono::ceil<std::chrono::seconds>(*r.age).count();
+  const auto in = [s](std::int64_t unit, const char* name) { return std::to_string((s + unit - 1) / unit) + name; };
+  return (r.by_calendar ? "~" : "") + (s < 300 ? in(1, "s") : s < 18'000 ? in(60, "m") : in(3600, "h"));
+}
+
+coro::task<int> show_links(command_context* s) {
+  fleet members(*s, "");
+  const auto links = co_await ask_links(&members);
+  co_await members.stop();
+  if (links.has_error()) co_return complain(links.error());
+  if (s->json) co_return print(links_json(*links) + "\n");
+  if (links->rows.empty()) remark("this cluster has no link and no copy");
+  if (links->more) remark("only the first " + grouped(client::link_rows_max) + " copies are shown");
+  std::vector<std::vector<std::string>> lines{{"PREFIX", "HERE", "OTHER", "MODE", "AGE", "WHOLE", "REVISION", "BYTES"}};
+  for (const client::link_row& r : links->rows) {
+    lines.push_back({r.prefix, r.is_copy ? "copy" : "home", r.other.empty() ? "-" : r.other, client::name_of(r.mode),
+                     age_text(r), r.whole ? "yes" : "no", std::to_string(r.revision.value()),
+                     short_bytes(static_cast<double>(r.bytes))});
+    if (!r.note.empty()) lines.back().push_back(r.note);
+  }
+  co_return print(in_columns(lines));
+}
+
+/// JSON's texts and lists are YAML too.
+std::string yaml_list(const std::vector<std::string>& items) {
+  std::string out;
+  for (const std::string& item : items) json_writer(out += out.empty() ? "" : ", ").text(item);
+  return "[" + out + "]";
+}
+
+int print_section(const command_context& s, const site_terms& t, const std::vector<std::string>& endpoints, bool tls) {
+  std::vector<std::pair<std::string, std::string>> keys{
+      {"endpoints", yaml_list(endpoints)}, {"reads", yaml_list(t.reads)}, {"writes", yaml_list(t.writes)}};
+  if (tls)
+    for (const auto& [key, file] :
+         {std::pair("ca", std::string("ca.crt")), {"cert", t.name + ".crt"}, {"key", t.name + ".key"}})
+      keys.emplace_back(key, "\"/etc/quorumd/link/" + file + "\"");
+  std::string out;
+  for (const auto& [key, value] : keys)
+    out += s.json ? (out.empty() ? "\"" : ",\"") + key + "\":" + value : "  " + key + ": " + value + "\n";
+  return print(s.json ? "{\"link\":{" + out + "}}\n" : "link:\n" + out);
+}
+
+coro::task<int> allow_site(command_context* s, site_terms t, const ca_folder* ca, std::optional<tls::identity> made) {
+  const auto rows = co_await ask_members(s);
+  if (rows.has_error()) co_return complain(rows.error());
+  const auto guarded = co_await needs_users(s);
+  if (guarded.has_error()) co_return complain(guarded.error());
+  const int admitted = co_await admit_site(s, t);
+  if (admitted != ok) co_return admitted;
+  if (const auto written = made ? ca->write(t.name, *made) : result<void>(); written.has_error())
+    co_return complain(written.error());
+  if (!*guarded) remark("authentication is off, so every client may still use every key. Run 'quorumd auth enable'");
+  if (ca != nullptr)
+    remark("copy " + ca->file(t.name + ".crt") + ", " + ca->file(t.name + ".key") +
+           " and the ca.crt of this cluster's members to /etc/quorumd/link/ on each member of the site");
+  else if (*guarded)
+    remark("the site needs a client certificate whose common name is " + t.name +
+           ". With --dir this command issues one");
+  remark("add this to the configuration of each member of the site, and run 'quorumd reload' there");
+  std::vector<std::string> endpoints;
+  for (const client::status_row& r : *rows)
+    if (!r.witness && !r.address.empty()) endpoints.push_back(r.address);
+  co_return print_section(*s, t, endpoints, ca != nullptr || *guarded);
+}
+
+int run_allow(const invocation& in) {
+  const site_terms t{.name = in.argument(1), .reads = in.all("reads"), .writes = in.all("writes")};
+  if (!config::valid_name(t.name))
+    return complain(usage("link allow: a site's name has letters, digits and ._-, unlike " + shown(t.name)));
+  std::vector<std::string> all = t.reads;
+  all.insert(all.end(), t.writes.begin(), t.writes.end());
+  if (all.empty()) return complain(usage("link allow: --reads or --writes is missing"));
+  if (const std::string wrong = config::objection_to_prefixes(all); !wrong.empty())
+    return complain(usage("link allow: " + wrong));
+  for (const std::string& prefix : all) {
+    if (!is_utf8(prefix)) return complain(usage("link allow: a configuration cannot name " + shown(prefix)));
+    if (!prefix.ends_with('/'))
+      remark(shown(prefix) + " covers every key that begins so. With a final / it covers one folder");
+  }
+  const ca_folder ca(in.text("dir"));
+  std::optional<tls::identity> made;
+  const std::string file = ca.file(t.name + ".crt");
+  if (in.has("dir") && !std::filesystem::exists(file)) {
+    const auto issued = ca.issue_for_user(t.name, ca_folder::certificate_days);
+    if (issued.has_error()) return complain(issued.error());
+    made = *issued;
+  } else if (in.has("dir")) {
+    const auto had = tls::describe_file(file);
+    if (!had || !had->front().is_user)
+      return complain(usage("link allow: " + file + " is no user's certificate. Choose another name"));
+    if (const auto usable = ca.check(file); usable.has_error())
+      return complain(usage("link allow: " + usable.error().message() +
+                            ". For a new key, run 'quorumd cert issue --user " + t.name +
+                            " --force' with this --dir first"));
+  }
+  return run_client(in, [&](command_context& s) { return allow_site(&s, t, in.has("dir") ? &ca : nullptr, made); });
+}
+
+int say_done(const command_context& s, const std::string& what) {
+  return print(s.json ? "{}\n" : what + "\n");
+}
+
+coro::task<int> deny_site(command_context* s, std::string name) {
+  const int done = co_await shut_out_site(s, name);
+  if (done != ok) co_return done;
+  const auto guarded = co_await needs_users(s);
+  if (guarded.has_error()) co_return complain(guarded.error());
+  if (!*guarded)
+    co_return complain(
+        error(config::exit_code::unavailable, "the user " + shown(name) + " is deleted, but authentication is " +
+                                                  "off, so the site still gets in. Run 'quorumd auth enable'"));
+  remark("its copies stay, read-only. 'quorumd link release PREFIX' makes one writable. If the site was stolen, run "
+         "'quorumd cert revoke' too, before the name is allowed again");
+  co_return say_done(*s, "The site " + shown(name) + " is shut out");
+}
+
+/// Deletes the mark, or replaces it by one that any home may take over.
+coro::task<int> change_mark(command_context* s, std::string prefix, bool releases, bool force) {
+  const auto found = co_await look_at_prefix(s, prefix);
+  if (found.has_error()) co_return complain(found.error());
+  if (!found->second && !force)
+    co_return complain(error(config::exit_code::unavailable,
+                             shown(prefix) + " is no copy in this cluster. 'quorumd link status' lists the copies" +
+                                 (releases ? "" : ". Run this in the cluster that has the copy, never at the home")));
+  const std::string mark_key = link::mark_key_of(prefix);
+  const std::string mode_key = link::mode_key_of(prefix);
+  const std::string blank = link::mark().text();
+  kv::txn t;
+  t.success.push_back({kv::delete_range{.key = mode_key, .range_end = {}}});
+  if (releases)
+    t.success.push_back({kv::delete_range{.key = mark_key, .range_end = {}}});
+  else
+    t.success.push_back({kv::put{.key = mark_key, .value = blank, .lease = {}}});
+  const client::call_result answer = co_await send(s, std::move(t), again::yes);
+  if (answer.has_error()) co_return complain(answer.error());
+  if (releases)
+    remark("remove the prefix from the site's section link. Otherwise the link makes it a copy again when it is empty");
+  co_return say_done(
+      *s, "The keys under " + shown(prefix) +
+              (releases ? " are writable" : " will be replaced by those of the home, when the link reaches both"));
+}
+
+int run_link(const invocation& in) {
+  const std::string& action = in.argument(0);
+  const bool of_site = action == "allow" || action == "deny";
+  if (!of_site && action != "status" && action != "release" && action != "reset")
+    return complain(no_such_action(in.command(), action));
+  for (const char* option : {"reads", "writes", "dir", "force"})
+    if (in.has(option) && action != (option == std::string_view("force") ? "reset" : "allow"))
+      return complain(usage("link " + action + " has no --" + option));
+  if (action == "status") {
+    if (in.argument_count() > 1)
+      return complain(usage("link status: " + shown(in.argument(1)) + " is one argument too many"));
+    return run_client(in, [](command_context& s) { return show_links(&s); });
+  }
+  if (in.argument_count() < 2)
+    return complain(usage("link " + action + (of_site ? ": SITE" : ": PREFIX") + " is missing"));
+  if (action == "allow") return run_allow(in);
+  const std::string& word = in.argument(1);
+  if (action == "deny") return run_client(in, [&](command_context& s) { return deny_site(&s, word); });
+  if (!kv::can_be_copied(word)) return complain(usage("link " + action + ": " + kv::describe(kv::errc::mark_invalid)));
+  return run_client(in,
+                    [&](command_context& s) { return change_mark(&s, word, action == "release", in.has("force")); });
+}
+
+} // namespace
+
+command_spec link_command() {
+  return {
+      .name = "link",
+      .summary = "show the copies between sites and their centre, and admit sites",
+      .arguments = {{.name = "status|allow|deny|release|reset"}, {.name = "SITE|PREFIX", .optional = true}},
+      .options = {{"reads", "PREFIX", option_kind::text,
+                   "allow: keys of the centre that the site copies; may be repeated", true},
+                  {"writes", "PREFIX", option_kind::text, "allow: keys whose home is the site; may be repeated", true},
+                  {"dir", "DIR", option_kind::text, "allow: the folder of a CA, which issues the site's certificate"},
+                  {"force", "", option_kind::flag, "reset: also replace keys that are no copy yet"}},
+      .details = "status shows each prefix with its mode and age, at a site or at the centre. An age with ~ rests on\n"
+                 "the calendar clocks. allow, at the centre, gives a site exactly these rights and prints its\n"
+                 "configuration. deny shuts it out. In the cluster that has a copy, release makes the keys writable,\n"
+                 "and reset lets the link replace them, after the home was wiped or restored.",
+      .examples = {"quorumd link allow s17 --reads config/ --writes site/s17/ --dir tls", "quorumd link status",
+                   "quorumd link deny s17", "quorumd link reset config/"},
+      .run = run_link};
+}
+
+} // namespace quorumd::cli

@@ -1,0 +1,27 @@
+#pragma once
+
+#include "daemon/cli/framework/command_context.hpp"
+
+#include <string>
+#include <vector>
+
+/// The users and roles of sites at their centre. A site NAME is the user NAME with the role link:NAME.
+namespace quorumd::cli {
+
+struct site_terms {
+  std::string name;
+  std::vector<std::string> reads;
+  std::vector<std::string> writes;
+};
+
+/// Gives the site exactly these rights. It can be repeated. It refuses terms under which a key would have two homes,
+/// before it changes anything. Returns the exit code, after it has printed an error.
+[[nodiscard]] coro::task<int> admit_site(command_context* s, site_terms terms);
+/// Deletes the site's user and role. Likewise.
+[[nodiscard]] coro::task<int> shut_out_site(command_context* s, std::string name);
+[[nodiscard]] coro::task<boost::system::result<bool, client::call_error>> needs_users(command_context* s);
+/// Whether the prefix has keys, and whether it has a mark.
+[[nodiscard]] coro::task<boost::system::result<std::pair<bool, bool>, client::call_error>>
+look_at_prefix(command_context* s, std::string prefix);
+
+} // namespace quorumd::cli

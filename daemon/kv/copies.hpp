@@ -1,0 +1,55 @@
+#pragma once
+
+#include "daemon/kv/command.hpp"
+#include "daemon/kv/record.hpp"
+#include "daemon/kv/result.hpp"
+
+#include <absl/container/btree_map.h>
+
+#include <span>
+#include <string_view>
+
+namespace quorumd::kv {
+
+/// The prefixes that are copies of another cluster's keys (docs/sites.md). A prefix is a copy while its mark exists, so
+/// this class adds nothing to the replicated state. Only a command that also sets the mark may change a copy.
+class copies {
+ public:
+  /// The records of the marks, by their prefixes.
+  using marks = absl::btree_map<std::string_view, const record*>;
+
+  /// Call it whenever a key begins or ceases to exist.
+  void note(const record& r) {
+    if (r.key().starts_with(mark_keys)) [[unlikely]]
+      note_mark(r);
+  }
+  [[nodiscard]] const marks& all() const { return marks_; }
+
+  /// Checks a change of the range by a command that sets the marks of these sorted prefixes. Error: is_copy.
+  [[nodiscard]] result<void> check_change(std::string_view key, std::string_view range_end,
+                                          std::span<const std::string_view> marked = {}) const;
+  /// Errors: is_copy, mark_invalid.
+  [[nodiscard]] result<void> check(const put& p) const;
+  /// Likewise. `decided` says for each transaction that runs whether it has succeeded, outer before inner, in order.
+  [[nodiscard]] result<void> check(const txn& t, std::span<const bool> decided) const;
+
+ private:
+  /// Checks that one command may set the marks of these prefixes, which are sorted.
+  [[nodiscard]] result<void> check_marks(std::span<const std::string_view> marked) const;
+  void note_mark(const record& r);
+  /// The mark of the copy that contains the key, or else the first mark after the key.
+  [[nodiscard]] marks::const_iterator from(std::string_view key) const;
+
+  marks marks_;
+};
+
+/// Whether a key can begin with both.
+[[nodiscard]] constexpr bool overlap(std::string_view one, std::string_view other) {
+  return one.starts_with(other) || other.starts_with(one);
+}
+/// Whether the keys with this prefix can be a copy.
+[[nodiscard]] constexpr bool can_be_copied(std::string_view prefix) {
+  return !overlap(prefix, link_keys) && prefix.size() <= copy_prefix_bytes_max;
+}
+
+} // namespace quorumd::kv

@@ -1,0 +1,232 @@
+#include "daemon/link/follower.hpp"
+
+#include "consensus/types/planted.hpp"
+#include "daemon/link/marks/copy_report.hpp"
+
+#include <algorithm>
+
+namespace quorumd::link {
+namespace {
+
+using namespace std::chrono_literals;
+using client::link_mode;
+
+/// Between two attempts that follow each other at once, so that no answer makes the link spin.
+constexpr std::chrono::milliseconds breath{50};
+/// A refused jump has crossed the line in vain. So the pause before the next one doubles, up to 64 checks.
+constexpr unsigned pause_doublings_max = 6;
+
+} // namespace
+
+follower::follower(const seams& s, const line_options& o, std::string prefix, bool is_read)
+    : loop_(s.loop)
+    , entropy_(s.entropy)
+    , observer_(s.observer)
+    , check_every_(o.check_every)
+    , is_read_(is_read)
+    , keys_(std::move(prefix))
+    , centre_(s, o, true)
+    , own_(s, o, false)
+    , home_(is_read ? centre_ : own_, keys_, s.entropy)
+    , copy_(is_read ? own_ : centre_, centre_, keys_, o)
+    , lineage_(home_, copy_, keys_, is_read ? nullptr : &own_)
+    , mode_key_(is_read ? own_ : centre_, centre_, keys_.prefix, o.check_every)
+    , rule_(o.check_every)
+    , tasks_(s.loop) {
+  tasks_.spawn(run());
+}
+
+coro::task<void> follower::stop() {
+  tasks_.cancel();
+  co_await tasks_.join();
+  co_await centre_.stop();
+  co_await own_.stop();
+}
+
+std::optional<std::chrono::milliseconds> follower::age() const {
+  if (!written_ || !copy_.mark() || copy_.mark()->as_of != written_->as_of) return std::nullopt;
+  return std::chrono::ceil<std::chrono::milliseconds>(real_time() - written_->began);
+}
+
+void follower::describe(client::link_row& row) const {
+  row.mode = rule_.mode();
+  row.note = row.mode == link_mode::good ? "" : rule_.why();
+  if (is_read_) return;
+  row.other = plain_name(centre_.server().cluster_name);
+  row.age = age();
+  if (!copy_.mark()) return;
+  row.whole = copy_.mark()->whole;
+  row.revision = copy_.mark()->revision;
+  row.bytes = copy_.mark()->bytes;
+}
+
+coro::task<void> follower::run() {
+  for (;;) {
+    std::optional<trouble> failed;
+    try {
+      if (loop_.now() >= next_check_) co_await check();
+      co_await advance();
+      if (copy_.take_written()) rule_.wrote();
+      continue;
+    } catch (trouble& t) {
+      failed = std::move(t);
+    } catch (const start_over&) {
+      forget();
+    }
+    next_check_ = loop_.now() + breath;
+    if (failed) {
+      const unsigned doublings = failed->is_of_write ? std::min(refused_writes_++, pause_doublings_max) : 0;
+      begins_anew_ = begins_anew_ || failed->is_of_write;
+      next_check_ = std::max(next_check_, checked_at_ + check_every_ * (1 << doublings));
+      co_await bear(std::move(*failed));
+    }
+    co_await loop_.timers().sleep_until(next_check_);
+  }
+}
+
+void follower::forget() {
+  is_loaded_ = false;
+  transfer_.reset();
+}
+
+coro::task<void> follower::bear(trouble t) {
+  const cluster_end* const home = is_read_ ? &centre_ : &own_;
+  if (t.silent != home) forget(); // otherwise the mark is as it was, and the pages that have crossed the line count
+  if (copy_.take_written()) rule_.wrote();
+  if (t.is_refusal)
+    rule_.refused(loop_.now(), std::move(t.what));
+  else
+    rule_.failed(loop_.now(), std::move(t.what));
+  tell();
+  if (!t.is_refusal && t.silent != home) co_return;
+  try {
+    co_await mode_key_.show(rule_.mode());
+  } catch (const trouble&) { // NOLINT(bugprone-empty-catch): the key's lease ends, and the next check reports it
+  }
+}
+
+void follower::tell() {
+  const std::pair now(rule_.mode(), rule_.is_refused());
+  if (std::exchange(told_, now) != now) observer_.mode_changed(keys_.prefix, rule_.mode(), rule_.why());
+}
+
+// --- checks ---
+
+/// Takes the time before it asks for the home's revision. So that revision has every write from before the time.
+coro::task<void> follower::check() {
+  checked_at_ = loop_.now();
+  co_await lineage_.note_start();
+  const coro::boot_point began = real_time();
+  moment as_of = co_await copy_.time();
+  if (planted(bug::as_of_own_clock)) as_of = moment_of(loop_.timers().the_clock(), {});
+  const cluster_id target = (is_read_ ? own_ : centre_).server().cluster;
+  if (std::exchange(target_id_, target) != target) {
+    forget();
+    lineage_.doubt();
+  }
+  if (!is_loaded_) {
+    co_await copy_.load();
+    is_loaded_ = true;
+    position_ = copy_.mark() ? copy_.mark()->revision : revision();
+  }
+  const bool may_name = !copy_.mark() || copy_.mark()->home_id.empty() || planted(bug::follow_wiped_home);
+  const source::sighting seen = co_await home_.look(may_name);
+  if (seen.is_new) { // only the mark is compared with it, so nothing else from earlier processes may be used
+    transfer_.reset();
+    stamps_.clear();
+    position_ = copy_.mark() ? copy_.mark()->revision : revision();
+  }
+  co_await lineage_.judge(seen);
+  latest_ = seen.latest;
+  rule_.checked(loop_.now(), std::max(centre_.take_slowest(), own_.take_slowest()), standing());
+  tell();
+  if (stamps_.size() == 2) stamps_.pop_back();
+  stamps_.push_back({seen.latest, as_of, began});
+  co_await mode_key_.show(rule_.mode());
+  // The jitter keeps sites apart that came back at the same time. On a long line, checks leave half of the time.
+  const coro::duration usual = rule_.mode() == link_mode::strained ? check_every_ * 3 / 5 : check_every_;
+  const coro::duration jitter = usual / 1000 * static_cast<std::int64_t>(entropy_.next() % 50);
+  next_check_ = std::max(checked_at_ + usual - jitter, loop_.now() + std::max(usual / 2, loop_.now() - checked_at_));
+}
+
+mode_rule::standing follower::standing() const {
+  using enum mode_rule::standing;
+  if (!stamps_.empty()) return real_time() - stamps_.front().began > check_every_ * 4 / 5 ? behind : near;
+  const auto old = age();
+  return old && *old < 2 * check_every_ && copy_.mark()->whole ? caught_up : near;
+}
+
+// --- copying ---
+
+coro::task<void> follower::advance() {
+  const bool is_good = rule_.mode() == link_mode::good;
+  const bool is_whole = copy_.mark() && copy_.mark()->whole;
+  if (transfer_ || !is_whole || needs_transfer_ || (latest_ > position_ && !is_good)) return step_transfer();
+  if (!stamps_.empty() && stamps_.front().latest <= position_) return write_whole({}, position_);
+  return is_good ? follow_changes() : loop_.timers().sleep_until(next_check_);
+}
+
+coro::task<void> follower::step_transfer() {
+  if (!transfer_) transfer_.emplace(home_, copy_, keys_, position_, std::exchange(begins_anew_, false));
+  const bool is_done = co_await transfer_->step();
+  if (!is_done) co_return;
+  needs_transfer_ = false;
+  const revision at = transfer_->at();
+  if (lineage_.needs_proof()) { // the copy was not whole, or the home has compacted the revision that it showed
+    co_await transfer_->write_rest();
+    co_await lineage_.prove(at);
+  }
+  client::jump rest = transfer_->take_rest();
+  transfer_.reset();
+  co_await write_whole(std::move(rest), at);
+}
+
+/// Writes whole revisions, as many at a time as have come.
+coro::task<void> follower::follow_changes() {
+  // A watch of a quiet prefix says only at its end how far the home is.
+  const auto left = std::max(std::chrono::ceil<std::chrono::milliseconds>(next_check_ - loop_.now()), 1ms);
+  const bool is_brief = !stamps_.empty() || planted(bug::marks_echo);
+  const auto answer = co_await home_.watch(position_, is_brief ? std::min(left, breath) : left);
+  if (!answer) {
+    needs_transfer_ = true;
+    co_await loop_.timers().sleep_for(breath);
+    co_return;
+  }
+  const auto& news = std::get<client::watch_reply>(answer->reply.body);
+  client::jump staged;
+  for (auto e = news.events.begin(); e != news.events.end();) {
+    const revision at = e->kv.mod_revision;
+    client::jump one;
+    for (; e != news.events.end() && e->kv.mod_revision == at; ++e) {
+      const auto what = e->deletion() ? client::change::kind::erase : client::change::kind::put;
+      one.add(std::string(e->kv.key), {.what = what, .text = std::string(e->kv.value)});
+    }
+    const bool fits_alone = at < news.next.at && copy_.fits(one.size(), one.bytes());
+    if (staged.size() != 0 && (!fits_alone || !copy_.fits(staged.size() + one.size(), staged.bytes() + one.bytes())))
+      co_await write_whole(std::exchange(staged, {}), at.prev());
+    if (!fits_alone) {
+      needs_transfer_ = true;
+      co_return;
+    }
+    staged.add(std::move(one));
+  }
+  // A mark raises the revision that the opposite direction sees. So a new revision alone is no reason to write one.
+  const revision through = news.next.at.prev();
+  if (staged.size() != 0 || (planted(bug::marks_echo) && through != position_))
+    co_await write_whole(std::move(staged), through);
+  position_ = through;
+}
+
+coro::task<void> follower::write_whole(client::jump changes, revision at) {
+  const auto reached = std::ranges::count_if(stamps_, [at](const stamp& s) { return s.latest <= at; });
+  std::optional<moment> as_of;
+  if (reached != 0) as_of = stamps_[static_cast<std::size_t>(reached - 1)].as_of;
+  if (planted(bug::as_of_arrival)) as_of = co_await copy_.time();
+  co_await copy_.write_whole(std::move(changes), at, as_of);
+  position_ = at;
+  refused_writes_ = 0;
+  if (reached != 0) written_ = stamps_[static_cast<std::size_t>(reached - 1)];
+  stamps_.erase(stamps_.begin(), stamps_.begin() + reached);
+}
+
+} // namespace quorumd::link

@@ -1,0 +1,82 @@
+#pragma once
+
+#include "coro/boot_time.hpp"
+#include "coro/task_group.hpp"
+#include "daemon/link/lineage.hpp"
+#include "daemon/link/mode_key.hpp"
+#include "daemon/link/mode_rule.hpp"
+#include "daemon/link/transfer.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace quorumd::link {
+
+/// Keeps the copy of one prefix up to date, in either direction. It alternates between checks and single steps of the
+/// copying. It holds one transaction and two pages at most, however long a cut was. Belongs to the loop. Call stop()
+/// before destroying it.
+class follower {
+ public:
+  /// `is_read`: the centre is the home.
+  follower(const seams& s, const line_options& o, std::string prefix, bool is_read);
+
+  /// Adds its knowledge to the row of its prefix. The row of a copy in this cluster has the mark's already.
+  void describe(client::link_row& row) const;
+  [[nodiscard]] coro::task<void> stop();
+
+ private:
+  /// The result of a check. The first mark that reaches the revision gets the time.
+  struct stamp {
+    revision latest;
+    moment as_of;
+    coro::boot_point began; ///< by this member's clock
+  };
+
+  [[nodiscard]] coro::task<void> run();
+  [[nodiscard]] coro::task<void> bear(trouble t);
+  void forget();
+  void tell();
+  /// The age of the copy by this member's clock. Unknown if the mark has another link's time.
+  [[nodiscard]] std::optional<std::chrono::milliseconds> age() const;
+  [[nodiscard]] coro::boot_point real_time() const { return coro::boot_now(loop_.timers().the_clock()); }
+
+  [[nodiscard]] coro::task<void> check();
+  [[nodiscard]] mode_rule::standing standing() const;
+
+  [[nodiscard]] coro::task<void> advance();
+  [[nodiscard]] coro::task<void> step_transfer();
+  [[nodiscard]] coro::task<void> follow_changes();
+  [[nodiscard]] coro::task<void> write_whole(client::jump changes, revision at);
+
+  coro::loop& loop_;
+  coro::entropy& entropy_;
+  observer& observer_;
+  const coro::duration check_every_;
+  const bool is_read_;
+  const key_span keys_;
+  cluster_end centre_;
+  cluster_end own_;
+  source home_;
+  replica copy_;
+  lineage lineage_;
+  mode_key mode_key_;
+  mode_rule rule_;
+  std::optional<std::pair<client::link_mode, bool>> told_; ///< the mode, and whether the link was refused
+
+  bool is_loaded_ = false;      ///< copy_ knows the mark
+  revision position_;           ///< a whole copy shows this revision of the home too. At least the mark's
+  revision latest_;             ///< the home's at the last check
+  bool needs_transfer_ = false; ///< a watch cannot bring the next changes
+  bool begins_anew_ = false;    ///< a write was refused since the last transfer began
+  unsigned refused_writes_ = 0; ///< in a row
+  cluster_id target_id_;
+  std::optional<transfer> transfer_;
+  std::vector<stamp> stamps_;    ///< the oldest and the newest that no mark has reached
+  std::optional<stamp> written_; ///< the last one that a mark has reached
+  coro::time_point checked_at_;
+  coro::time_point next_check_;
+  coro::task_group tasks_;
+};
+
+} // namespace quorumd::link

@@ -1,0 +1,142 @@
+#include "daemon/link/marks/mark.hpp"
+
+#include "consensus/types/hex.hpp"
+
+#include <absl/strings/ascii.h>
+#include <absl/time/time.h>
+#include <boost/json.hpp>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+
+namespace quorumd::link {
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::array<std::string_view, 4> step_names{"changes", "fill", "values", "sweep"};
+/// Every time has the same length, so that a transaction can compare marks as texts.
+constexpr const char* time_format = "%Y-%m-%dT%H:%M:%E3SZ";
+constexpr std::uint64_t unix_ms_max = 253'402'300'799'999; // the end of the year 9999
+constexpr std::size_t next_bytes_max = 1024;
+
+std::string time_text(std::uint64_t unix_ms) {
+  if (unix_ms == 0) return {};
+  const absl::Time t = absl::FromUnixMillis(static_cast<std::int64_t>(std::min(unix_ms, unix_ms_max)));
+  return absl::FormatTime(time_format, t, absl::UTCTimeZone());
+}
+
+/// Reads the fields of an object, and notes if one is missing or wrong.
+class fields {
+ public:
+  fields(const json::value* v, bool& sound)
+      : object_(v == nullptr ? nullptr : v->if_object())
+      , sound_(sound) {}
+
+  [[nodiscard]] const json::value* find(const char* name) const {
+    return object_ == nullptr ? nullptr : object_->if_contains(name);
+  }
+  [[nodiscard]] std::string text(const char* name) const {
+    const json::value* v = find(name);
+    return expect(v != nullptr && v->is_string()) ? std::string(v->get_string()) : std::string();
+  }
+  [[nodiscard]] bool flag(const char* name) const {
+    const json::value* v = find(name);
+    return v != nullptr && expect(v->is_bool()) && v->get_bool();
+  }
+  /// The bound leaves room to count on.
+  [[nodiscard]] std::uint64_t number(const char* name) const {
+    const json::value* v = find(name);
+    if (v == nullptr || !expect(v->is_int64() && v->get_int64() >= 0 && v->get_int64() < INT64_MAX / 2)) return 0;
+    return static_cast<std::uint64_t>(v->get_int64());
+  }
+  [[nodiscard]] std::uint64_t unix_ms(const char* name) const {
+    const std::string shown = text(name);
+    absl::Time t;
+    if (shown.empty() || !expect(absl::ParseTime(time_format, shown, &t, nullptr))) return 0;
+    return std::min(static_cast<std::uint64_t>(std::max<std::int64_t>(absl::ToUnixMillis(t), 0)), unix_ms_max);
+  }
+  bool expect(bool holds) const { // NOLINT(modernize-use-nodiscard): it also notes the result
+    sound_ = sound_ && holds;
+    return holds;
+  }
+
+ private:
+  const json::object* object_;
+  bool& sound_;
+};
+
+pass read_pass(const fields& f) {
+  const auto* const named = std::ranges::find(step_names, f.text("step"));
+  const std::optional<std::string> next = bytes_of_hex(f.text("next"));
+  pass p{.doing =
+             f.expect(named != step_names.end()) ? static_cast<pass::step>(named - step_names.begin()) : pass::step(),
+         .since = revision(f.number("since")),
+         .first = revision(f.number("first")),
+         .at = revision(f.number("at")),
+         .next = next.value_or("")};
+  f.expect(next && p.at && p.since <= p.first && p.first <= p.at && (p.since || p.doing != pass::step::changes));
+  return p;
+}
+
+} // namespace
+
+kv::txn name_home(std::string_view id) {
+  kv::txn t;
+  t.compares.push_back({.key = id_key, .range_end = {}, .value = {}});
+  t.success.push_back({kv::put{.key = id_key, .value = id, .lease = {}}});
+  return t;
+}
+
+std::string plain_name(std::string_view name) {
+  std::string out(name.substr(0, 64));
+  for (char& c : out)
+    if (!absl::ascii_isalnum(static_cast<unsigned char>(c)) && c != '.' && c != '-') c = '_';
+  return out;
+}
+
+std::string mark::text() const {
+  json::object o{{"as_of", time_text(as_of.unix_ms)},
+                 {"whole", whole},
+                 {"revision", revision.value()},
+                 {"home", home},
+                 {"home_id", home_id},
+                 {"bytes", bytes},
+                 {"boot", hex64(as_of.boot.value())},
+                 {"boot_ms", as_of.boot_ms}};
+  if (!whole) o["whole_at"] = whole_at.value();
+  if (diverged) o["diverged"] = true;
+  if (pass)
+    o["pass"] = {{"step", step_names[static_cast<std::size_t>(pass->doing)]},
+                 {"since", pass->since.value()},
+                 {"first", pass->first.value()},
+                 {"at", pass->at.value()},
+                 {"next", hex_of_bytes(std::string_view(pass->next).substr(0, next_bytes_max))}};
+  return json::serialize(o);
+}
+
+std::optional<mark> mark::parse(std::string_view text) {
+  if (text.size() > kv::mark_bytes_max) return std::nullopt;
+  boost::system::error_code unread;
+  const json::value all = json::parse(text, unread);
+  bool sound = !unread;
+  const fields f(&all, sound);
+  const std::string digits = f.text("boot");
+  std::uint64_t boot = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), boot, 16);
+  mark m{.as_of = {.unix_ms = f.unix_ms("as_of"), .boot = boot_id(boot), .boot_ms = f.number("boot_ms")},
+         .home = plain_name(f.text("home")),
+         .home_id = plain_name(f.text("home_id")),
+         .revision = quorumd::revision(f.number("revision")),
+         .whole = f.flag("whole"),
+         .whole_at = quorumd::revision(f.number("whole_at")),
+         .diverged = f.flag("diverged"),
+         .bytes = f.number("bytes"),
+         .pass = {}};
+  if (const json::value* p = f.find("pass")) m.pass = read_pass(fields(p, sound));
+  f.expect(!m.whole || (m.revision && !m.pass));
+  return sound ? std::optional(std::move(m)) : std::nullopt;
+}
+
+} // namespace quorumd::link

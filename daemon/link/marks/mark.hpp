@@ -1,0 +1,73 @@
+#pragma once
+
+#include "consensus/types/ids.hpp"
+#include "daemon/kv/command.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace quorumd::link {
+
+/// A random value that tells a home from a wiped cluster with the same names.
+inline constexpr std::string_view id_key = "quorumd-link/id";
+[[nodiscard]] inline std::string mark_key_of(std::string_view prefix) {
+  return std::string(kv::mark_keys).append(prefix);
+}
+[[nodiscard]] inline std::string mode_key_of(std::string_view prefix) {
+  return std::string("quorumd-link/mode/").append(prefix);
+}
+/// A transaction that gives the cluster this id, unless it has one. It refers to `id`.
+[[nodiscard]] kv::txn name_home(std::string_view id);
+
+/// A moment by the clocks of one member.
+struct moment {
+  std::uint64_t unix_ms = 0; ///< 0: never
+  boot_id boot;              ///< the member's process, for which alone boot_ms has a meaning
+  std::uint64_t boot_ms = 0;
+
+  friend bool operator==(const moment&, const moment&) = default;
+};
+
+/// The progress of a jump that goes in parts.
+struct pass {
+  enum class step : std::uint8_t {
+    changes, ///< copies the net change, with its deletions
+    fill,    ///< copies all keys into an empty copy
+    values,  ///< copies the keys that changed, because the home has compacted the deletions. `sweep` follows
+    sweep,   ///< deletes the keys that the home lacks
+  };
+  step doing = step::values;
+  revision since;   ///< the copy has every change up to this revision of the home
+  revision first;   ///< the oldest revision of any key when the pass ends. Unless it is `at`, another pass follows
+  revision at;      ///< the revision that is read
+  std::string next; ///< the step is done for all earlier keys
+
+  friend bool operator==(const pass&, const pass&) = default;
+};
+
+/// The key beside a copy that says which state of the home it shows. Every change of the copy also sets it.
+/// docs/disk-format.md has its text.
+struct mark {
+  moment as_of;               ///< by the copy's cluster: the copy has every write that the home acknowledged before
+  std::string home;           ///< its name: letters, digits and `._-`
+  std::string home_id;        ///< empty: any home may take the copy over
+  quorumd::revision revision; ///< the home's revision that the last whole copy showed
+  bool whole = false;
+  quorumd::revision whole_at; ///< unless whole: the copy's own revision that shows `revision`; 0: none does
+  bool diverged = false;      ///< the home has lost writes that the copy has. The link waits for a reset
+  std::uint64_t bytes = 0;    ///< that have crossed the line
+  std::optional<link::pass> pass;
+
+  /// Cuts a long pass::next, so that a link which reads the text repeats some keys.
+  [[nodiscard]] std::string text() const;
+  /// Another machine wrote the text. Unknown fields are ignored.
+  [[nodiscard]] static std::optional<mark> parse(std::string_view text);
+  friend bool operator==(const mark&, const mark&) = default;
+};
+
+/// A name from another machine as a mark may hold it.
+[[nodiscard]] std::string plain_name(std::string_view name);
+
+} // namespace quorumd::link

@@ -1,0 +1,161 @@
+#include "daemon/link/replica.hpp"
+
+#include "consensus/types/planted.hpp"
+
+#include <algorithm>
+
+namespace quorumd::link {
+namespace {
+
+/// The encoding of a change, besides its key and value.
+constexpr std::size_t change_bytes = 96;
+
+/// Changes go into so many nested transactions of so many each, because each list may have only a few operations.
+std::size_t width_for(std::size_t changes) {
+  std::size_t width = 1;
+  while (width * width < changes) ++width;
+  return width;
+}
+
+} // namespace
+
+replica::replica(cluster_end& target, const cluster_end& line, const key_span& keys, const line_options& o)
+    : target_(target)
+    , line_(line)
+    , keys_(keys)
+    , mark_key_(mark_key_of(keys.prefix))
+    , changes_max_(o.changes_max)
+    , bytes_max_(o.bytes_max) {}
+
+coro::task<moment> replica::time() {
+  const client::client_answer answer = co_await target_.ask(client::health_request{}, "tell its time");
+  const auto& health = target_.expect<client::health_reply>(answer.reply.body);
+  co_return moment{.unix_ms = health.unix_ms, .boot = target_.server().boot, .boot_ms = health.boot_ms};
+}
+
+void replica::take_mark(const kv::range_reply& r) {
+  text_ = r.kvs.empty() ? std::nullopt : std::optional<std::string>(r.kvs.front().value);
+  mark_ = text_ ? mark::parse(*text_) : std::nullopt;
+  marked_at_ = text_ ? r.kvs.front().mod_revision : revision();
+}
+
+coro::task<bool> replica::load() {
+  const std::optional<std::string> before = text_;
+  const page found = co_await target_.get(mark_key_);
+  take_mark(found.keys());
+  if (text_ && !mark_)
+    throw trouble{target_.name() + " has a mark of " + keys_.prefix +
+                  " that cannot be read. Run 'quorumd link reset' there"};
+  if (text_) co_return text_ != before;
+  client::client_body body = client::range_read{
+      .request = {.key = keys_.prefix, .range_end = keys_.end, .revision = found.keys().revision, .count_only = true}};
+  const client::client_answer counted = co_await target_.ask(std::move(body), "read " + keys_.prefix);
+  if (target_.expect<kv::range_reply>(counted.reply.body).count != 0)
+    throw trouble{target_.name() + " has keys of its own under " + keys_.prefix +
+                  ". To replace them by a copy, run 'quorumd link reset --force' there"};
+  co_return text_ != before;
+}
+
+void replica::set_home(std::string name, std::string id) {
+  home_ = std::move(name);
+  home_id_ = std::move(id);
+}
+
+bool replica::fits(std::size_t changes, std::size_t bytes) const {
+  return changes <= 1 || (changes <= changes_max_ && bytes + changes * change_bytes <= bytes_a_call());
+}
+
+coro::task<void> replica::write_whole(client::jump changes, revision at, std::optional<moment> as_of) {
+  link::mark next = mark_.value_or(link::mark());
+  next.as_of = as_of.value_or(next.as_of);
+  next.revision = at;
+  next.whole = true;
+  next.whole_at = {};
+  next.pass.reset();
+  return write(std::move(changes), std::move(next));
+}
+
+coro::task<void> replica::write_part(client::jump changes, pass so_far) {
+  if (planted(bug::part_as_whole)) return write_whole(std::move(changes), so_far.at, {});
+  link::mark next = mark_.value_or(link::mark());
+  if (std::exchange(next.whole, false)) next.whole_at = marked_at_;
+  next.pass = std::move(so_far);
+  return write(std::move(changes), std::move(next));
+}
+
+coro::task<void> replica::write_diverged() {
+  link::mark next = *mark_;
+  next.diverged = true;
+  return write({}, std::move(next));
+}
+
+/// Compares the mark's text, because a restored cluster uses its revisions a second time.
+kv::txn replica::transaction(const client::jump& changes, const std::string& next) const {
+  kv::txn t;
+  if (text_) {
+    t.compares.push_back({.key = mark_key_, .range_end = {}, .target = kv::compare_target::value, .value = *text_});
+  } else {
+    t.compares.push_back({.key = mark_key_, .range_end = {}, .value = {}});
+    t.compares.push_back({.key = keys_.prefix, .range_end = keys_.end, .value = {}});
+  }
+  if (planted(bug::jump_unconditional)) t.compares.clear();
+  const std::size_t width = width_for(changes.size());
+  for (std::size_t n = 0; const auto& [key, c] : changes.changes()) {
+    if (n++ % width == 0) t.success.push_back({kv::txn()});
+    std::vector<kv::operation>& list = std::get<kv::txn>(t.success.back().what).success;
+    if (c.what == client::change::kind::erase)
+      list.push_back({kv::delete_range{.key = key, .range_end = {}}});
+    else
+      list.push_back({kv::put{.key = key, .value = c.text, .lease = {}}});
+  }
+  t.success.push_back({kv::put{.key = mark_key_, .value = next, .lease = {}}});
+  t.failure.push_back({kv::range_request{.key = mark_key_, .range_end = {}}});
+  return t;
+}
+
+void replica::learn_limits(const client::call_error& e, const client::jump& changes) {
+  const kv::errc said = e.store().code();
+  const bool too_many = said == kv::errc::too_many_operations;
+  const bool too_large = said == kv::errc::request_too_large || e.code() == wire::request_errc::too_large;
+  trouble refused = target_.refusal("write " + keys_.prefix, e);
+  refused.is_of_write = true;
+  if (too_large) refused.what += ". Raise limits.request_bytes_max there: a value needs 8 KiB more than at its home";
+  if ((!too_many && !too_large) || changes.size() <= 1) throw refused;
+  if (too_many)
+    changes_max_ = changes.size() / 2;
+  else
+    bytes_max_ = std::max<std::size_t>(changes.bytes() / 2, 1);
+  throw start_over{};
+}
+
+coro::task<void> replica::write(client::jump changes, link::mark next) {
+  if (planted(bug::mark_apart) && text_ && changes.size() != 0) co_await write({}, next);
+  const std::uint64_t moved = line_.bytes_moved();
+  next.bytes += moved - counted_;
+  next.home = home_;
+  next.home_id = home_id_;
+  const std::string text = next.text();
+  client::client_body body = kv::command(transaction(changes, text));
+  const client::call_result answer = co_await target_.move(std::move(body));
+  if (!answer) learn_limits(answer.error(), changes);
+  const auto& reply = target_.expect<kv::reply>(answer->reply.body);
+  const auto& ran = target_.expect<kv::txn_reply>(reply.body);
+  marked_at_ = reply.revision;
+  if (!ran.succeeded) {
+    if (ran.responses.empty()) throw target_.nonsense("an answer of the wrong kind");
+    take_mark(target_.expect<kv::range_reply>(ran.responses.front().what));
+    if (text_ != text) throw start_over{}; // otherwise an earlier attempt has taken effect
+  }
+  text_ = text;
+  mark_ = std::move(next);
+  counted_ = moved;
+  written_ = true;
+}
+
+coro::task<page> replica::read(client::range_read r) {
+  std::optional<page> found = co_await target_.read(r, keys_.prefix);
+  if (!found) throw target_.nonsense("that its present revision is compacted");
+  co_return std::move(*found);
+}
+
+} // namespace quorumd::link

@@ -1,0 +1,64 @@
+#pragma once
+
+#include "daemon/client/jump.hpp"
+#include "daemon/link/cluster_end.hpp"
+#include "daemon/link/marks/mark.hpp"
+
+#include <optional>
+#include <string>
+
+namespace quorumd::link {
+
+/// A copy and its mark. Each write is a transaction that succeeds only if the mark is as this object last saw it.
+/// Otherwise it throws start_over. So a write takes effect once, even if it is repeated or two links run.
+class replica {
+ public:
+  /// The marks count the bytes that `line` moves.
+  replica(cluster_end& target, const cluster_end& line, const key_span& keys, const line_options& o);
+
+  /// The time of the copy's cluster, which must have a majority.
+  [[nodiscard]] coro::task<moment> time();
+  /// Reads the mark. Refuses keys that have none. Returns whether it has changed.
+  [[nodiscard]] coro::task<bool> load();
+  /// Empty before the first write of any link.
+  [[nodiscard]] const std::optional<link::mark>& mark() const { return mark_; }
+  /// Sets the home in all further marks.
+  void set_home(std::string name, std::string id);
+
+  /// Whether one transaction can take that much.
+  [[nodiscard]] bool fits(std::size_t changes, std::size_t bytes) const;
+  [[nodiscard]] std::size_t bytes_a_call() const { return std::min(target_.bytes_a_call(), bytes_max_); }
+  /// After these changes the copy shows that revision of the home. `as_of` replaces the mark's, if it is given.
+  [[nodiscard]] coro::task<void> write_whole(client::jump changes, revision at, std::optional<moment> as_of);
+  /// After these changes the copy is between two revisions.
+  [[nodiscard]] coro::task<void> write_part(client::jump changes, pass so_far);
+  [[nodiscard]] coro::task<void> write_diverged();
+  /// Whether something was written since the last call.
+  [[nodiscard]] bool take_written() { return std::exchange(written_, false); }
+  /// Reads the copy as it is now. See cluster_end::read().
+  [[nodiscard]] coro::task<page> read(client::range_read r);
+
+ private:
+  [[nodiscard]] coro::task<void> write(client::jump changes, link::mark next);
+  [[nodiscard]] kv::txn transaction(const client::jump& changes, const std::string& next) const;
+  void take_mark(const kv::range_reply& r);
+  [[noreturn]] void learn_limits(const client::call_error& e, const client::jump& changes);
+
+  cluster_end& target_;
+  const cluster_end& line_;
+  const key_span& keys_;
+  const std::string mark_key_;
+  std::string home_;
+  std::string home_id_;
+
+  std::optional<std::string> text_;
+  std::optional<link::mark> mark_;
+  revision marked_at_;        ///< the copy's revision of the mark
+  std::uint64_t counted_ = 0; ///< the line's bytes that a mark includes
+  bool written_ = false;
+
+  std::size_t changes_max_;
+  std::size_t bytes_max_;
+};
+
+} // namespace quorumd::link

@@ -1,0 +1,119 @@
+#include "daemon/link/transfer.hpp"
+
+#include "consensus/types/planted.hpp"
+
+#include <algorithm>
+
+namespace quorumd::link {
+namespace {
+
+/// The home keeps the revision of a long transfer for this time after each page.
+constexpr std::chrono::seconds kept_for{60};
+
+pass first_pass(const std::optional<mark>& m, revision position, bool was_refused) {
+  using enum pass::step;
+  if (m && m->pass && !was_refused) return *m->pass;
+  const revision since = !m ? revision() : m->pass ? m->pass->since : m->whole ? position : revision();
+  const pass::step doing = !m ? fill : was_refused ? sweep : m->whole ? changes : values;
+  return {.doing = doing, .since = since, .first = since, .at = m && m->pass ? m->pass->at : since, .next = {}};
+}
+
+} // namespace
+
+transfer::transfer(source& home, replica& copy, const key_span& keys, revision position, bool was_refused)
+    : home_(home)
+    , copy_(copy)
+    , keys_(keys)
+    , pass_(first_pass(copy.mark(), position, was_refused))
+    , floats_(was_refused || !copy.mark() || !copy.mark()->pass)
+    , is_new_(floats_ && pass_.doing != pass::step::sweep) {
+  if (!pass_.next.starts_with(keys_.prefix)) pass_.next = keys_.prefix;
+}
+
+/// The usual jump has one page. Pins for those would use up the home's.
+client::range_read transfer::next_page() const {
+  return {.request = {.key = pass_.next,
+                      .range_end = keys_.end,
+                      .revision = floats_ ? revision() : pass_.at,
+                      .page_bytes_max = std::min(home_.bytes_a_call(), copy_.bytes_a_call())},
+          .keep = is_new_ && pass_.doing == pass::step::changes ? std::chrono::seconds(0) : kept_for};
+}
+
+coro::task<std::optional<page>> transfer::read(client::range_read r) {
+  std::optional<page> found = co_await home_.read(r);
+  if (!found) {
+    if (floats_ && pass_.doing != pass::step::changes)
+      throw trouble{"the home says that its present revision is compacted"};
+    floats_ = true;
+    if (pass_.doing == pass::step::changes) pass_.doing = pass::step::values;
+    co_return found;
+  }
+  if (floats_ && found->keys().revision < pass_.at) throw start_over{}; // the next check says why
+  if (std::exchange(floats_, false)) pass_.at = found->keys().revision;
+  if (std::exchange(is_new_, false)) pass_.first = pass_.at;
+  co_return found;
+}
+
+coro::task<void> transfer::write_part(std::string next) {
+  pass so_far = pass_;
+  so_far.next = std::move(next);
+  return copy_.write_part(take_rest(), std::move(so_far));
+}
+
+coro::task<bool> transfer::copy_page() {
+  client::range_read r = next_page();
+  if (pass_.since) r.request.min_mod_revision = pass_.since.next();
+  if (pass_.doing == pass::step::changes) r.request.kind = kv::range_kind::changes;
+  const std::optional<page> found = co_await read(r);
+  if (!found) co_return false;
+  for (const kv::key_value_view& one : found->keys().kvs) {
+    if (!has_room(one.key.size() + one.value.size())) co_await write_part(std::string(one.key));
+    const auto what = one.version == 0 ? client::change::kind::erase : client::change::kind::put;
+    staged_.add(std::string(one.key), {.what = what, .text = std::string(one.value)});
+  }
+  pass_.next = found->next();
+  co_return true;
+}
+
+coro::task<bool> transfer::sweep_page() {
+  client::range_read r = next_page();
+  r.request.keys_only = true;
+  const std::optional<page> wanted = co_await read(r);
+  if (!wanted) co_return false;
+  const std::string end = wanted->next();
+  if (!end.empty()) r.request.range_end = end;
+  r.request.revision = {};
+  r.request.page_bytes_max = copy_.bytes_a_call();
+  r.keep = {};
+  const page held = co_await copy_.read(r);
+  for (const kv::key_value_view& one : held.keys().kvs) {
+    if (std::ranges::binary_search(wanted->keys().kvs, one.key, {}, &kv::key_value_view::key)) continue;
+    if (!has_room(one.key.size())) co_await write_part(std::string(one.key));
+    if (!planted(bug::forget_deletions)) staged_.add(std::string(one.key), {.what = client::change::kind::erase});
+  }
+  pass_.next = held.keys().more ? held.next() : end;
+  co_return true;
+}
+
+coro::task<bool> transfer::step() {
+  last_page_ = pass_.next;
+  auto reading = pass_.doing == pass::step::sweep ? sweep_page() : copy_page();
+  const bool was_read = co_await std::move(reading);
+  if (!was_read) co_return false;
+  // A whole copy stays whole as long as it can. Any other records its progress with each page.
+  bool writes = !copy_.mark() || !copy_.mark()->whole;
+  if (pass_.next.empty()) {
+    if (pass_.doing != pass::step::values && pass_.first == pass_.at) co_return true;
+    if (pass_.doing == pass::step::values) {
+      pass_.doing = pass::step::sweep;
+    } else { // the keys are of several revisions. The next sweep must see the staged ones
+      pass_ = {.doing = pass::step::values, .since = pass_.first, .first = pass_.at, .at = pass_.at, .next = {}};
+      writes = true;
+    }
+    pass_.next = keys_.prefix;
+  }
+  if (writes && staged_.size() != 0) co_await write_part(pass_.next); // a full quota refuses a mark alone
+  co_return false;
+}
+
+} // namespace quorumd::link

@@ -1,0 +1,50 @@
+#pragma once
+
+#include "daemon/link/replica.hpp"
+#include "daemon/link/source.hpp"
+
+#include <optional>
+#include <string>
+
+namespace quorumd::link {
+
+/// Brings a copy to one revision of its home, page by page. The home merges the changes, so each key crosses the line
+/// once. The changes wait in memory while they fit one transaction. Beyond that they are written as parts, whose marks
+/// let any link continue.
+class transfer {
+ public:
+  /// Continues the pass in the copy's mark, or begins one to the home's present revision. The copy shows `position`, if
+  /// it is whole. After a refused write it begins anew, and first deletes the keys that the home lacks, to make room.
+  transfer(source& home, replica& copy, const key_span& keys, revision position, bool was_refused);
+
+  /// Reads one page. True: it is done, so write take_rest() as whole. After `trouble` at the home it can be called
+  /// again.
+  [[nodiscard]] coro::task<bool> step();
+  [[nodiscard]] revision at() const { return pass_.at; }
+  /// Writes the rest as a part, so that the copy can be compared before it counts as whole.
+  [[nodiscard]] coro::task<void> write_rest() { return write_part(last_page_); }
+  [[nodiscard]] client::jump take_rest() { return std::exchange(staged_, {}); }
+
+ private:
+  // Both return false if a revision is compacted. They leave pass_.next empty after the last page.
+  [[nodiscard]] coro::task<bool> copy_page();
+  [[nodiscard]] coro::task<bool> sweep_page();
+  [[nodiscard]] client::range_read next_page() const;
+  [[nodiscard]] coro::task<std::optional<page>> read(client::range_read r);
+  [[nodiscard]] bool has_room(std::size_t bytes) const {
+    return copy_.fits(staged_.size() + 1, staged_.bytes() + bytes);
+  }
+  /// Writes the staged changes. The step continues at that key.
+  [[nodiscard]] coro::task<void> write_part(std::string next);
+
+  source& home_;
+  replica& copy_;
+  const key_span& keys_;
+  pass pass_;
+  bool floats_;           ///< the next page is read at the home's present revision, which becomes pass_.at
+  bool is_new_;           ///< no page of this pass was read
+  std::string last_page_; ///< where it began
+  client::jump staged_;
+};
+
+} // namespace quorumd::link

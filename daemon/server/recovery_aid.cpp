@@ -1,0 +1,60 @@
+#include "daemon/server/recovery_aid.hpp"
+
+#include "daemon/node/recovery/directory_upgrade.hpp"
+
+#include <spdlog/spdlog.h>
+
+namespace quorumd::daemon {
+namespace {
+constexpr std::chrono::seconds repair_extension{90}; ///< members may need up to a minute to send something
+} // namespace
+
+void recovery_aid::tell_progress(const char* what, std::uint64_t done, std::uint64_t total) {
+  manager_.extend_start(start_extension);
+  spdlog::debug("{}: {} of {} bytes", what, done, total);
+}
+
+storage::result<void> recovery_aid::upgrade_directory(const std::string& place) {
+  const auto tell = [this](std::uint64_t done, std::uint64_t total) {
+    tell_progress("upgrading the data directory", done, total);
+  };
+  const auto kept = node::directory_upgrade(seams_.files, seams_.entropy, place, tell).run();
+  if (!kept) return kept.error();
+  if (*kept)
+    spdlog::warn("upgraded {} from the format of 0.1.0. The old files are in {}, which that version can open. Remove "
+                 "them when you no longer need to go back",
+                 place, **kept);
+  return {};
+}
+
+node::recovery_progress recovery_aid::progress() {
+  return {.snapshot = [this](std::uint64_t done,
+                             std::uint64_t total) { tell_progress("loading the snapshot", done, total); },
+          .log = [this](std::uint64_t done, std::uint64_t total) { tell_progress("replaying the log", done, total); }};
+}
+
+node::recovery_repair recovery_aid::repair_by_others() {
+  const auto snapshot = [this](const node::wanted_snapshot& wanted, const std::string& why) {
+    spdlog::error("{}. Getting a snapshot from the other members. Until then, this member does not take part", why);
+    manager_.extend_start(repair_extension);
+    auto fetched = node::fetch_snapshot(
+        wanted, seams_.files, seams_.clock, seams_.network, seams_.entropy, seams_.peer_observer,
+        [this](std::uint64_t done, std::uint64_t total) { tell_progress("receiving a snapshot", done, total); });
+    if (fetched) spdlog::info("received a snapshot in place of the damaged one");
+    return fetched;
+  };
+  const auto entries = [this](const node::wanted_entries& wanted, const std::string& why) {
+    spdlog::error("{}. Getting the damaged entries from the other members. Until then, this member does not take part",
+                  why);
+    manager_.extend_start(repair_extension);
+    return node::fetch_entries(wanted, seams_.files, seams_.clock, seams_.network, seams_.entropy, seams_.peer_observer,
+                               [this](const storage::lost_entry& lost, const std::string& from) {
+                                 spdlog::info("restored entry {} at offset {} of {} from {}", lost.header.index.value(),
+                                              lost.offset, lost.path, from);
+                                 manager_.extend_start(repair_extension);
+                               });
+  };
+  return {.snapshot = snapshot, .entries = entries};
+}
+
+} // namespace quorumd::daemon
