@@ -56,6 +56,19 @@ add_executable(quorumd_sim main.cpp)
 target_link_libraries(quorumd_sim PRIVATE quorumd_sim_cluster)
 quorumd_precompile(quorumd_sim)
 
+# ./dev sim --sites: a centre and two sites.
+add_executable(quorumd_sites sites/copy_checker.cpp sites/machine.cpp sites/main.cpp sites/site_clients.cpp sites/sites_run.cpp
+  sites/world.cpp)
+target_link_libraries(quorumd_sites PRIVATE quorumd_sim_cluster quorumd_link)
+quorumd_precompile(quorumd_sites)
+add_test(NAME sim/sites-short COMMAND quorumd_sites --seeds 1..8)
+set_tests_properties(sim/sites-short PROPERTIES LABELS sim TIMEOUT 900)
+if(NOT QUORUMD_SANITIZE)
+  add_test(NAME sim/sites COMMAND quorumd_sites --seeds 1..200)
+  add_test(NAME sim/sites-mutants COMMAND quorumd_sites --mutants 200)
+  set_tests_properties(sim/sites sim/sites-mutants PROPERTIES LABELS "sim;long" TIMEOUT 1800)
+endif()
+
 # ./dev timing: figures and training for measured timeouts.
 if(NOT QUORUMD_SANITIZE)
   add_executable(quorumd_timing EXCLUDE_FROM_ALL timing/main.cpp timing/trace_replay.cpp timing/training.cpp timing/weather_trial.cpp)

@@ -60,6 +60,7 @@ process::process(seams s, const plan& p, node_id id, std::uint64_t start, const 
     , start_(start)
     , told_(told)
     , file_(file)
+    , identity_(identity_of(told == nullptr ? p.nodes : 0, id))
     , group_loop_(s.clock.make_loop(name_of(id) + " group", id.value()))
     , network_loop_(s.clock.make_loop(name_of(id) + " network", id.value()))
     , network_(s.network.attach(id.value()))
@@ -83,7 +84,7 @@ process::~process() {
 storage::result<void> process::open() {
   node::node_options o;
   o.data_dir = "/data";
-  o.self = identity_of(told_ == nullptr ? plan_.nodes : 0, id_);
+  o.self = identity_;
   if (told_ == nullptr && plan_.first_witness) o.self.members.back().witness = true;
   if (told_ != nullptr) o.joined = *told_;
   o.transport = plan_.transport;

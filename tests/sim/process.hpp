@@ -38,6 +38,8 @@ class process {
   /// The process was never started, or it has ended and was drained.
   ~process();
 
+  /// Before open(): makes it a member of another cluster than identity_of() describes.
+  void belong_to(wire::local_identity self) { identity_ = std::move(self); }
   /// Recovers the node. Blocking, as in production.
   [[nodiscard]] storage::result<void> open();
   /// Starts the node's work.
@@ -76,6 +78,7 @@ class process {
   std::uint64_t start_;
   const node::introduction* told_;
   const edited_file* file_;
+  wire::local_identity identity_;
   std::unique_ptr<coro::loop> group_loop_;
   std::unique_ptr<coro::loop> network_loop_;
   std::unique_ptr<coro::network> network_;

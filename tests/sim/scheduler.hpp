@@ -37,6 +37,8 @@ class scheduler final : public coro::clock {
   void drift(std::uint64_t owner, std::int64_t per_mille) { clock(owner).drift = per_mille; }
   /// Advances the owner's boot_us, as after a sleep.
   void jump(std::uint64_t owner, coro::duration by) { clock(owner).jumped += by; }
+  /// Sets how far the owner's calendar is ahead of virtual time. Without this call, it equals the owner's boot_us.
+  void set_calendar(std::uint64_t owner, std::chrono::milliseconds ahead) { clock(owner).calendar = ahead; }
   /// Lets the owner's machine sleep for that time, or until it is resumed. Its `now` stops, and its boot_us does not.
   void sleep(std::uint64_t owner, coro::duration d);
   /// The value of the owner's clock at that time, unless it is stopped.
@@ -113,6 +115,10 @@ class scheduler final : public coro::clock {
       return shown > coro::time_point::max() - slept ? coro::time_point::max() : shown + slept;
     }
     [[nodiscard]] std::uint64_t boot_us() const override;
+    [[nodiscard]] std::uint64_t calendar_ms() const override {
+      if (!calendar) return boot_us() / 1000;
+      return static_cast<std::uint64_t>((time.now() - time.start_ + *calendar) / std::chrono::milliseconds(1));
+    }
     void worked(std::size_t visits) const override {
       // With this bug a turn counts its ticks by the time before the pause. Its next look at boot_us() ends the pause.
       if (visits != 0 || !planted(bug::promise_from_before)) held.reset();
@@ -125,6 +131,7 @@ class scheduler final : public coro::clock {
 
     const scheduler& time;
     const std::uint64_t owner;
+    std::optional<std::chrono::milliseconds> calendar;
     std::int64_t drift = 0;
     std::int64_t slowness = 1;
     mutable std::optional<reading> held; ///< the time that the current handler read before its pause

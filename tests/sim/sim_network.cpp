@@ -161,17 +161,18 @@ coro::duration fabric::delay() {
 }
 
 coro::duration fabric::transit(host_id from, host_id to, coro::time_point leaves) {
-  return weather_ == nullptr ? coro::duration()
-                             : weather_->transit(from, to, clock_.elapsed() + (leaves - clock_.now()));
+  return weather_ == nullptr || are_near_(from, to)
+             ? coro::duration()
+             : weather_->transit(from, to, clock_.elapsed() + (leaves - clock_.now()));
 }
 
 coro::duration fabric::dial_delay(host_id from, const listener* to) {
-  if (weather_ == nullptr || to == nullptr) return {};
+  if (weather_ == nullptr || to == nullptr || are_near_(from, to->host())) return {};
   return weather_->dial(from, to->host(), clock_.elapsed()) + weather_->dial(to->host(), from, clock_.elapsed());
 }
 
 coro::time_point fabric::sent(host_id from, host_id to, std::size_t bytes) {
-  if (options_.bytes_a_second == 0) return clock_.now();
+  if (options_.bytes_a_second == 0 || are_near_(from, to)) return clock_.now();
   coro::time_point& free_at = free_at_[{from, to}];
   free_at = std::max(free_at, clock_.now()) + coro::duration(std::chrono::seconds(1)) * bytes / options_.bytes_a_second;
   return free_at;

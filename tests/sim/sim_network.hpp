@@ -5,6 +5,7 @@
 #include "tests/sim/timing/weather.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -87,6 +88,8 @@ class fabric {
   void set_options(network_options o) { options_ = o; }
   /// Adds the weather's delays and losses to all lines. Null: none. It must live until it is replaced.
   void set_weather(weather* w) { weather_ = w; }
+  /// The weather and bytes_a_second spare the lines between hosts for which this is true.
+  void set_neighbours(std::function<bool(host_id, host_id)> f) { are_near_ = std::move(f); }
   [[nodiscard]] const network_options& options() const { return options_; }
   [[nodiscard]] const network_counters& counters() const { return counters_; }
 
@@ -110,6 +113,7 @@ class fabric {
   network_options options_;
   prng random_;
   weather* weather_ = nullptr;
+  std::function<bool(host_id, host_id)> are_near_ = [](host_id, host_id) { return false; };
   network_counters counters_;
   std::set<std::pair<host_id, host_id>> blocked_;
   std::map<std::pair<host_id, host_id>, std::uint64_t> garbled_; ///< the next bits to flip, by sender and receiver
