@@ -37,12 +37,14 @@ std::string advice_for(const client::call_error& e) {
 cluster_end::cluster_end(const seams& s, const line_options& o, bool is_centre)
     : loop_(s.loop)
     , name_(is_centre ? "the centre" : "the site")
+    , fault_((is_centre ? o.centre : o.own).fault)
     , small_limit_(std::max<coro::duration>(o.check_every, answer_limit_least))
     , client_(s.loop, *(is_centre ? o.centre : o.own).network, s.entropy,
               {.endpoints = (is_centre ? o.centre : o.own).endpoints, .far = true, .connect_timeout = dial_limit})
     , pace_(is_centre ? first_call_bytes : o.bytes_max, o.bytes_max, small_limit_) {}
 
 coro::task<void> cluster_end::connect() {
+  if (!fault_.empty()) throw trouble{fault_};
   const auto made = co_await client_.connect(loop_.now() + small_limit_);
   if (!made) expect_answer(made.error());
 }

@@ -85,6 +85,7 @@ class cluster_end {
 
   coro::loop& loop_;
   const std::string name_;
+  const std::string fault_;
   const coro::duration small_limit_;
   client::client client_;
   pace pace_;

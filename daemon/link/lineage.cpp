@@ -36,7 +36,8 @@ coro::task<void> lineage::judge(source::sighting seen) {
         ". Its home was wiped or restored, or two clusters claim the prefix. The copy is kept. To replace it, "
         "run 'quorumd link reset' in the copy's cluster"};
   copy_.set_home(seen.name, seen.id);
-  needs_proof_ = (needs_proof_ || seen.is_new) && is_bound && !planted(bug::skip_proof);
+  if (seen.is_new) doubt();
+  needs_proof_ = needs_proof_ && is_bound && !planted(bug::skip_proof);
   if (is_bound && m->diverged) throw trouble{diverged_text};
   const revision copied = !is_bound ? revision() : std::max(m->revision, m->pass ? m->pass->at : revision());
   if (seen.latest < copied) co_await give_up();
@@ -49,18 +50,35 @@ coro::task<void> lineage::judge(source::sighting seen) {
     }
     may_have_note_ = false;
   }
-  if (needs_proof_ && m->whole) co_await prove(m->revision);
+  if (!needs_proof_) co_return;
+  auto proving = m->whole ? prove(m->revision) : prove_parts(*m);
+  co_await std::move(proving);
 }
 
 coro::task<void> lineage::prove(revision shown) {
+  const bool is_equal = co_await compare(keys_.end, shown, {});
+  if (is_equal) needs_proof_ = false;
+}
+
+coro::task<void> lineage::prove_parts(mark m) {
+  if (!doubts_parts_) co_return;
+  if (m.whole_at && m.revision) co_await compare(keys_.end, m.revision, m.whole_at);
+  const bool is_exact = m.pass && m.pass->first == m.pass->at &&
+                        (m.pass->doing == pass::step::fill || m.pass->doing == pass::step::changes);
+  if (is_exact && m.pass->next.starts_with(keys_.prefix)) co_await compare(m.pass->next, m.pass->at, {});
+  doubts_parts_ = false;
+}
+
+coro::task<bool> lineage::compare(std::string end, revision of_home, revision of_copy) {
   client::range_read r{
-      .request = {.key = keys_.prefix, .range_end = keys_.end, .revision = shown, .kind = kv::range_kind::digest}};
+      .request = {.key = keys_.prefix, .range_end = end, .revision = of_home, .kind = kv::range_kind::digest}};
   const std::optional<page> there = co_await home_.read(r);
-  if (!there) co_return;
-  r.request.revision = {};
-  const page here = co_await copy_.read(r);
-  if (there->keys().count != here.keys().count || there->keys().digest != here.keys().digest) co_await give_up();
-  needs_proof_ = false;
+  if (!there) co_return false;
+  r.request.revision = of_copy;
+  const std::optional<page> here = co_await copy_.read_past(r);
+  if (!here) co_return false;
+  if (there->keys().count != here->keys().count || there->keys().digest != here->keys().digest) co_await give_up();
+  co_return true;
 }
 
 /// The mark keeps the verdict, because the home's later history hides the loss. If another link has moved the copy

@@ -22,13 +22,17 @@ class lineage {
   /// Call it with each look at the home, before anything is written to the copy.
   [[nodiscard]] coro::task<void> judge(source::sighting seen);
   /// The copy's cluster is another one than before, so the copy may have been changed.
-  void doubt() { needs_proof_ = true; }
+  void doubt() { needs_proof_ = doubts_parts_ = true; }
   /// Whether the copy must be compared before it counts as whole again.
   [[nodiscard]] bool needs_proof() const { return needs_proof_; }
   /// Compares the copy with that revision of the home, unless it is compacted.
   [[nodiscard]] coro::task<void> prove(revision shown);
 
  private:
+  /// A copy that is not whole is compared as far as it can be, before a further part deletes what the home has lost.
+  [[nodiscard]] coro::task<void> prove_parts(mark m);
+  /// Gives up if the keys below `end` differ. False: one of the revisions is compacted.
+  [[nodiscard]] coro::task<bool> compare(std::string end, revision of_home, revision of_copy);
   [[nodiscard]] coro::task<void> give_up();
 
   source& home_;
@@ -40,6 +44,7 @@ class lineage {
   bool has_noted_ = false;
   bool may_have_note_ = true;
   bool needs_proof_ = false;
+  bool doubts_parts_ = false;
 };
 
 } // namespace quorumd::link

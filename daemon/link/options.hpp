@@ -17,6 +17,7 @@ struct way {
   coro::network* network = nullptr;
   std::vector<client::client_endpoint> endpoints;
   std::uint64_t certificates = 0; ///< counts their changes, because an open connection keeps the old ones
+  std::string fault = {};         ///< unless it is empty, nothing is dialed, and this says why
 
   friend bool operator==(const way&, const way&) = default;
 };

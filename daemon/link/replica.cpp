@@ -153,7 +153,7 @@ coro::task<void> replica::write(client::jump changes, link::mark next) {
 }
 
 coro::task<page> replica::read(client::range_read r) {
-  std::optional<page> found = co_await target_.read(r, keys_.prefix);
+  std::optional<page> found = co_await read_past(r);
   if (!found) throw target_.nonsense("that its present revision is compacted");
   co_return std::move(*found);
 }

@@ -37,6 +37,10 @@ class replica {
   [[nodiscard]] bool take_written() { return std::exchange(written_, false); }
   /// Reads the copy as it is now. See cluster_end::read().
   [[nodiscard]] coro::task<page> read(client::range_read r);
+  /// Nothing: the revision is compacted.
+  [[nodiscard]] coro::task<std::optional<page>> read_past(client::range_read r) {
+    return target_.read(r, keys_.prefix);
+  }
 
  private:
   [[nodiscard]] coro::task<void> write(client::jump changes, link::mark next);

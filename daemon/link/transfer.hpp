@@ -21,8 +21,9 @@ class transfer {
   /// again.
   [[nodiscard]] coro::task<bool> step();
   [[nodiscard]] revision at() const { return pass_.at; }
-  /// Writes the rest as a part, so that the copy can be compared before it counts as whole.
-  [[nodiscard]] coro::task<void> write_rest() { return write_part(last_page_); }
+  /// Writes the rest as a part, so that the copy can be compared before it counts as whole. A further step
+  /// repeats the last page.
+  [[nodiscard]] coro::task<void> write_rest() { return write_part(pass_.next = last_page_); }
   [[nodiscard]] client::jump take_rest() { return std::exchange(staged_, {}); }
 
  private:

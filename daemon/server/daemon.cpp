@@ -68,12 +68,13 @@ class server {
   }
 
   int run() {
-    for (const std::string& wrong : {security_.open(settings_, began_plain(settings_, files_)),
-                                     jwt_.open(settings_.auth), audit_.check(), site_.open(settings_, home())}) {
+    for (const std::string& wrong :
+         {security_.open(settings_, began_plain(settings_, files_)), jwt_.open(settings_.auth), audit_.check()}) {
       if (wrong.empty()) continue;
       spdlog::critical("{}", wrong);
       return config::exit_code::configuration;
     }
+    site_.open(settings_, home());
     observer_.on_leading([this](bool leads) { site_.links().set_leading(leads); });
     if (const ended_with code = recover()) return *code;
     if (const ended_with code = listen()) return *code;

@@ -9,14 +9,14 @@
 
 namespace quorumd::daemon {
 
-std::string site::open(const config::settings& s, coro::loop& l) {
+void site::open(const config::settings& s, coro::loop& l) {
   loop_ = &l;
   socket_ = s.listen.admin.string();
   settings_ = s.link;
   links_.emplace(link::seams{.loop = l, .entropy = entropy_, .observer = *this});
-  if (const std::string wrong = read_files(); !wrong.empty()) return "link: " + wrong;
-  hand_over();
-  return {};
+  const std::string wrong = read_files();
+  if (!wrong.empty()) spdlog::error("link: {}", wrong);
+  hand_over(wrong);
 }
 
 std::string site::read_files() {
@@ -47,10 +47,11 @@ std::string site::read_files() {
   return {};
 }
 
-void site::hand_over() {
-  link::options o{.line = {.centre = {.network = has_files() ? secure_.get() : &plain_,
+void site::hand_over(const std::string& fault) {
+  link::options o{.line = {.centre = {.network = has_files() && fault.empty() ? secure_.get() : &plain_,
                                       .endpoints = {},
-                                      .certificates = certificates_},
+                                      .certificates = certificates_,
+                                      .fault = fault},
                            .own = {.network = &plain_, .endpoints = {{.tcp = {}, .socket_path = socket_}}},
                            .check_every = settings_.check_every},
                   .reads = settings_.reads,

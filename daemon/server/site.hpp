@@ -22,8 +22,8 @@ class site final : private link::observer {
       : plain_(plain)
       , entropy_(e) {}
 
-  /// Reads the files; an empty text, or why the node cannot start with them.
-  [[nodiscard]] std::string open(const config::settings& s, coro::loop& l);
+  /// With files that cannot be used, the links are cut off until they can. The site's own store must work on.
+  void open(const config::settings& s, coro::loop& l);
   /// If a file cannot be used, the report says why, and the links stay as they are.
   void reload(const config::link_settings& s, reloaded& out);
   /// To be called every now and then: reads files that have changed, and warns of a certificate that expires.
@@ -35,7 +35,7 @@ class site final : private link::observer {
  private:
   void mode_changed(const std::string& prefix, client::link_mode now, const std::string& why) override;
   [[nodiscard]] std::string read_files();
-  void hand_over();
+  void hand_over(const std::string& fault = {});
   void warn_of_expiry();
 
   coro::network& plain_;

@@ -117,6 +117,10 @@ class Sites(unittest.TestCase):
         site = self.use(Single("s1", link_endpoints=centre.endpoints(), link_reads="config/", link_ca=centre.ca,
                                link_cert=other + "/s1.crt", link_key=other + "/s1.key", **QUICK))
         self.says(site, "config/", "certificate")
+        with site.stopped():  # a power cut between two files
+            shutil.copy(centre.file("s1.crt"), other)
+        self.says(site, "config/", "the key does not belong")
+        site.cli("put", "own", "1")
         for name in ("s1.crt", "s1.key"):
             shutil.copy(centre.file(name), other)
         eventually(lambda: site.link("config/")["whole"])
@@ -158,6 +162,32 @@ class Sites(unittest.TestCase):
             centre.cli("link", "reset", "site/s1/")
             converge(site, centre, "site/s1/")
             converge(centre, site, "config/")
+
+    def test_a_home_that_lost_writes_does_not_damage_a_copy_in_parts(self):
+        for is_full in (True, False):  # the lost key was in the whole copy, or the lost keys came with the first parts
+            centre, site = self.pair(limits_txn_operations_max=4)
+            site.cli("settings", "history.bytes_max=1MiB", "storage.quota_bytes=2MiB")
+            with centre.stopped():
+                shutil.copytree(centre.data, centre.folder / "disk")
+            if is_full:
+                centre.cli("put", "config/z", "lost")
+                converge(centre, site, "config/")
+            with site.stopped():
+                centre.load((f"config/{n}", "v" * (100_000 if is_full else 1)) for n in range(40 if is_full else 8000))
+            if is_full:
+                self.says(site, "config/", "quota")
+            eventually(lambda site=site: site.cli("get", "config/0", check=False).returncode == 0, 60, 0.01)
+            centre.stop()
+            self.says(site, "config/", "does not answer")
+            kept = site.keys("config/")
+            site.cli("settings", "storage.quota_bytes=1GiB")
+            with site.stopped():
+                shutil.rmtree(centre.data)
+                shutil.copytree(centre.folder / "disk", centre.data)
+                centre.start()
+                centre.cli("bench", "put", "--total", "10000", "--value-size", "8")
+            self.says(site, "config/", "has lost writes")
+            self.assertEqual(site.keys("config/"), kept)
 
     def test_a_restored_copy_is_protected_and_continues(self):
         centre, site = self.pair()

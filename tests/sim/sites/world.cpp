@@ -151,6 +151,8 @@ void sites_world::check_ages() {
 void sites_world::mode_changed(machine& m, const std::string& prefix, client::link_mode now, const std::string& why) {
   const location& l = location_of(m.host());
   note(name_of(node_id(m.host())) + ": " + prefix + " is " + client::name_of(now) + ": " + why);
+  if (why.find("refuses to read") != std::string::npos && why.find("revision") == std::string::npos)
+    complain("a sound cluster has refused a link: " + why);
   if (now != client::link_mode::good) return;
   for (const copied_prefix& c : copies_) {
     if (c.checker.prefix() != prefix || (&c.home != &l && &c.target != &l)) continue;
