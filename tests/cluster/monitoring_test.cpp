@@ -80,8 +80,13 @@ TEST_CASE("the dashboard and the alerts only use metrics that exist") {
   c.start_all();
   c.wait_all_healthy();
   REQUIRE(c.anywhere({"put", "a", "1"}).code == 0);
-  const auto settled = [&] { return series_of(metrics_page(c, 0)).contains("quorumd_store_quota_bytes"); };
-  REQUIRE(eventually(settled, seconds(10))); // the cluster has its settings
+  REQUIRE(c.anywhere({"link", "reset", "copy/", "--force"}).code == 0);
+  REQUIRE(c.anywhere({"put", "quorumd-link/mark/copy/", R"({"as_of":"2024-01-01T00:00:00.000Z"})"}).code == 0);
+  const auto settled = [&] {
+    const auto series = series_of(metrics_page(c, 0));
+    return series.contains("quorumd_store_quota_bytes") && series.contains("quorumd_link_age_seconds");
+  };
+  REQUIRE(eventually(settled, seconds(10))); // the cluster has its settings, and a copy
   std::set<std::string> there;
   for (std::size_t i = 0; i < c.size(); ++i) there.merge(series_of(metrics_page(c, i)));
   there.insert({"quorumd_backup_last_time_seconds", "quorumd_tls_certificate_days_left"}); // after a backup, with TLS
