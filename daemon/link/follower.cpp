@@ -112,6 +112,23 @@ void follower::tell() {
 
 // --- checks ---
 
+/// If the home's keys are a copy themselves, that is said first. Advice to replace the other keys would be wrong then.
+coro::task<void> follower::load() {
+  std::optional<trouble> refused;
+  try {
+    co_await copy_.load();
+  } catch (trouble& t) {
+    if (!t.is_refusal) throw;
+    refused = std::move(t);
+  }
+  if (refused) {
+    co_await home_.probe();
+    throw std::move(*refused);
+  }
+  is_loaded_ = true;
+  position_ = copy_.mark() ? copy_.mark()->revision : revision();
+}
+
 /// Takes the time before it asks for the home's revision. So that revision has every write from before the time.
 coro::task<void> follower::check() {
   checked_at_ = loop_.now();
@@ -124,11 +141,7 @@ coro::task<void> follower::check() {
     forget();
     lineage_.doubt();
   }
-  if (!is_loaded_) {
-    co_await copy_.load();
-    is_loaded_ = true;
-    position_ = copy_.mark() ? copy_.mark()->revision : revision();
-  }
+  if (!is_loaded_) co_await load();
   const bool may_name = !copy_.mark() || copy_.mark()->home_id.empty() || planted(bug::follow_wiped_home);
   const source::sighting seen = co_await home_.look(may_name);
   if (seen.is_new) { // only the mark is compared with it, so nothing else from earlier processes may be used

@@ -41,6 +41,7 @@ class follower {
   [[nodiscard]] std::optional<std::chrono::milliseconds> age() const;
   [[nodiscard]] coro::boot_point real_time() const { return coro::boot_now(loop_.timers().the_clock()); }
 
+  [[nodiscard]] coro::task<void> load();
   [[nodiscard]] coro::task<void> check();
   [[nodiscard]] mode_rule::standing standing() const;
 

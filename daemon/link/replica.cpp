@@ -52,7 +52,8 @@ coro::task<bool> replica::load() {
   const client::client_answer counted = co_await target_.ask(std::move(body), "read " + keys_.prefix);
   if (target_.expect<kv::range_reply>(counted.reply.body).count != 0)
     throw trouble{target_.name() + " has keys of its own under " + keys_.prefix +
-                  ". To replace them by a copy, run 'quorumd link reset --force' there"};
+                  ". To replace them by a copy, run 'quorumd link reset --force' there. If they are the copy of "
+                  "another prefix, run 'quorumd link release' first"};
   co_return text_ != before;
 }
 

@@ -22,16 +22,20 @@ void source::expect_known() const {
   if (std::ranges::count(met_, home_.server().boot) == 0) throw start_over{};
 }
 
+coro::task<revision> source::probe() {
+  client::client_body body = client::range_read{.request = {.key = keys_.prefix,
+                                                            .range_end = keys_.end,
+                                                            .min_mod_revision = far_future,
+                                                            .kind = kv::range_kind::changes}};
+  const client::client_answer probed = co_await home_.ask(std::move(body), "read " + keys_.prefix);
+  const revision latest = home_.expect<kv::range_reply>(probed.reply.body).revision;
+  if (!is_possible(latest)) throw home_.nonsense("an impossible revision");
+  co_return latest;
+}
+
 coro::task<source::sighting> source::look(bool may_name) {
-  client::client_body probe = client::range_read{.request = {.key = keys_.prefix,
-                                                             .range_end = keys_.end,
-                                                             .min_mod_revision = far_future,
-                                                             .kind = kv::range_kind::changes}};
-  const client::client_answer probed = co_await home_.ask(std::move(probe), "read " + keys_.prefix);
-  sighting seen{.latest = home_.expect<kv::range_reply>(probed.reply.body).revision,
-                .name = plain_name(home_.server().cluster_name),
-                .id = {}};
-  if (!is_possible(seen.latest)) throw home_.nonsense("an impossible revision");
+  const revision latest = co_await probe();
+  sighting seen{.latest = latest, .name = plain_name(home_.server().cluster_name), .id = {}};
   if (std::ranges::count(met_, home_.server().boot) == 0) {
     if (met_.size() == met_max) met_.erase(met_.begin());
     met_.push_back(home_.server().boot);

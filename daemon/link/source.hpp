@@ -24,7 +24,9 @@ class source {
       , keys_(keys)
       , entropy_(e) {}
 
-  /// Also fails if the prefix overlaps a copy there. With `may_name` it gives the home an id if it has none.
+  /// The home's revision. Fails if the prefix overlaps a copy there.
+  [[nodiscard]] coro::task<revision> probe();
+  /// Begins with probe(). With `may_name` it gives the home an id if it has none.
   [[nodiscard]] coro::task<sighting> look(bool may_name);
   /// See cluster_end::read().
   [[nodiscard]] coro::task<std::optional<page>> read(client::range_read r);

@@ -48,6 +48,7 @@ std::string site::read_files() {
 }
 
 void site::hand_over(const std::string& fault) {
+  is_cut_off_ = !fault.empty();
   link::options o{.line = {.centre = {.network = has_files() && fault.empty() ? secure_.get() : &plain_,
                                       .endpoints = {},
                                       .certificates = certificates_,
@@ -67,11 +68,15 @@ void site::hand_over(const std::string& fault) {
 }
 
 void site::reload(const config::link_settings& s, reloaded& out) {
-  if (!has_files() && s == settings_) return;
-  settings_ = s; // also if they cannot be used now: their files may be corrected
+  const bool is_same = s == settings_;
+  if (is_same && !has_files()) return;
+  settings_ = s;
   const std::uint64_t before = certificates_;
-  if (const std::string wrong = read_files(); !wrong.empty())
-    return out.refuse("link: the files were not taken, and the link stays as it was: " + wrong);
+  if (const std::string wrong = read_files(); !wrong.empty()) {
+    if (is_same && !is_cut_off_) return out.refuse("link: it keeps its earlier files: " + wrong);
+    hand_over(wrong);
+    return out.refuse("link: it is cut off until its files can be used: " + wrong);
+  }
   if (certificates_ != before) out.tell("link: it dials again, with its new certificates");
   hand_over();
 }

@@ -24,7 +24,7 @@ class site final : private link::observer {
 
   /// With files that cannot be used, the links are cut off until they can. The site's own store must work on.
   void open(const config::settings& s, coro::loop& l);
-  /// If a file cannot be used, the report says why, and the links stay as they are.
+  /// If a file cannot be used, the report says why. Links with unchanged settings then keep their earlier files.
   void reload(const config::link_settings& s, reloaded& out);
   /// To be called every now and then: reads files that have changed, and warns of a certificate that expires.
   void look(reloaded& out);
@@ -45,6 +45,7 @@ class site final : private link::observer {
   config::link_settings settings_;
   watched_files files_;
   bool files_are_read_ = false;
+  bool is_cut_off_ = false;        ///< by a file that cannot be used
   std::uint64_t certificates_ = 0; ///< see link::way
   std::optional<std::chrono::steady_clock::time_point> warned_;
   // Made for the first link with TLS. They stay, because a link may still use them.

@@ -2,6 +2,7 @@
 
 import datetime
 import json
+import pathlib
 import shutil
 import socket
 import threading
@@ -121,6 +122,8 @@ class Sites(unittest.TestCase):
             shutil.copy(centre.file("s1.crt"), other)
         self.says(site, "config/", "the key does not belong")
         site.cli("put", "own", "1")
+        pathlib.Path(other, "s1.key").unlink()
+        self.says(site, "config/", "s1.key: No such file")
         for name in ("s1.crt", "s1.key"):
             shutil.copy(centre.file(name), other)
         eventually(lambda: site.link("config/")["whole"])
@@ -239,6 +242,9 @@ class Sites(unittest.TestCase):
         site.cli("put", "site/s1/a", "2")
         converge(site, centre, "site/s1/")
         self.assertEqual(centre.keys("own/"), "own/a\tthe centre's\n")
+        with site.stopped():  # a home cannot move, and no advice says otherwise
+            site.settings |= {"link.reads": "other/", "link.writes": "config/"}
+        eventually(lambda: "the site refuses to read config/" in site.cli("link", "status").stdout)
 
     def test_a_key_outside_the_prefix_is_refused(self):
         centre = self.use(Single("centre"))

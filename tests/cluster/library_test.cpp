@@ -139,8 +139,8 @@ TEST_CASE("library: a log-in leaves a member without a majority") {
   cluster c("library_log_in");
   c.start_all();
   c.wait_all_healthy();
-  for (std::vector<std::string> words : {std::vector<std::string>{"user", "add", "root:sesame"}, {"auth", "enable"}})
-    done(c.anywhere(words));
+  done(c.anywhere({"user", "add", "root:sesame"}));
+  done(c.anywhere({"auth", "enable"}));
   cluster alone("library_log_in_alone");
   alone.start(0);
   REQUIRE(eventually([&] { return alone.run({"--endpoint", alone.endpoint(0), "status"}).code == 0; }, seconds(30)));

@@ -81,7 +81,8 @@ TEST_CASE("the dashboard and the alerts only use metrics that exist") {
   c.wait_all_healthy();
   REQUIRE(c.anywhere({"put", "a", "1"}).code == 0);
   REQUIRE(c.anywhere({"link", "reset", "copy/", "--force"}).code == 0);
-  REQUIRE(c.anywhere({"put", "quorumd-link/mark/copy/", R"({"as_of":"2024-01-01T00:00:00.000Z"})"}).code == 0);
+  const char* mark = R"({"as_of":"2024-01-01T00:00:00.000Z","home":"a","home_id":"1","boot":"1"})";
+  REQUIRE(c.anywhere({"put", "quorumd-link/mark/copy/", mark}).code == 0);
   const auto settled = [&] {
     const auto series = series_of(metrics_page(c, 0));
     return series.contains("quorumd_store_quota_bytes") && series.contains("quorumd_link_age_seconds");
