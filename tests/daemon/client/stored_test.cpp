@@ -235,7 +235,7 @@ TEST_CASE("snapshot sections come back as they were") {
   REQUIRE(take_snapshot_section(rest).has_value());
   CHECK(version_of(rest) == snapshot_section_version);
   std::vector<std::byte> later(block.bytes().begin(), block.bytes().end());
-  later[2] = std::byte{2};
+  later[2] = std::byte{3};
   rest = later;
   CHECK_FALSE(take_snapshot_section(rest).has_value());
 }
