@@ -45,7 +45,7 @@ constexpr std::array mutants{
     mutant{bug::read_before_commit, 5},
     mutant{bug::lease_without_promise, 0, 10000},
     mutant{bug::forget_promise, 0, 10000},
-    mutant{bug::lease_for_ever, 161, 400},
+    mutant{bug::lease_for_ever, 277, 400},
     mutant{bug::witness_leads, 14},
     mutant{bug::elect_by_all, 74},
     mutant{bug::commit_by_all, 55},
