@@ -3,6 +3,7 @@
 import datetime
 import json
 import pathlib
+import re
 import shutil
 import socket
 import threading
@@ -224,8 +225,10 @@ class Sites(unittest.TestCase):
             full.cli("settings", "history.bytes_max=1MiB", "storage.quota_bytes=2MiB")
             home.load((f"{prefix}{n}", "v" * 100_000) for n in range(40))
             self.says(site, prefix, "quota")
-            self.assertEqual(site.link(prefix)["mode"], "cut off")
-            self.assertEqual(site.log().count(f"link of {prefix} is cut off"), 1, site.log())
+            eventually(lambda prefix=prefix: site.link(prefix)["mode"] == "cut off")
+            # A smaller part may still fit, and then the link has worked between two refusals.
+            modes = re.findall(f"link of {prefix} is ([a-z ]+):", site.log())
+            self.assertNotIn(("cut off", "cut off"), zip(modes, modes[1:]), site.log())
             home.cli("del", prefix, "--prefix")
             converge(home, full, prefix)
             full.cli("put", "own", "there is room again")
