@@ -39,14 +39,13 @@ void replica::take_mark(const kv::range_reply& r) {
   marked_at_ = text_ ? r.kvs.front().mod_revision : revision();
 }
 
-coro::task<bool> replica::load() {
-  const std::optional<std::string> before = text_;
+coro::task<void> replica::load() {
   const page found = co_await target_.get(mark_key_);
   take_mark(found.keys());
   if (text_ && !mark_)
     throw trouble{target_.name() + " has a mark of " + keys_.prefix +
                   " that cannot be read. Run 'quorumd link reset' there"};
-  if (text_) co_return text_ != before;
+  if (text_) co_return;
   client::client_body body = client::range_read{
       .request = {.key = keys_.prefix, .range_end = keys_.end, .revision = found.keys().revision, .count_only = true}};
   const client::client_answer counted = co_await target_.ask(std::move(body), "read " + keys_.prefix);
@@ -54,7 +53,6 @@ coro::task<bool> replica::load() {
     throw trouble{target_.name() + " has keys of its own under " + keys_.prefix +
                   ". To replace them by a copy, run 'quorumd link reset --force' there. If they are the copy of "
                   "another prefix, run 'quorumd link release' first"};
-  co_return text_ != before;
 }
 
 void replica::set_home(std::string name, std::string id) {

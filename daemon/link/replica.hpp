@@ -18,8 +18,8 @@ class replica {
 
   /// The time of the copy's cluster, which must have a majority.
   [[nodiscard]] coro::task<moment> time();
-  /// Reads the mark. Refuses keys that have none. Returns whether it has changed.
-  [[nodiscard]] coro::task<bool> load();
+  /// Reads the mark. Refuses keys that have none.
+  [[nodiscard]] coro::task<void> load();
   /// Empty before the first write of any link.
   [[nodiscard]] const std::optional<link::mark>& mark() const { return mark_; }
   /// Sets the home in all further marks.
