@@ -1,5 +1,6 @@
 add_subdirectory(types)
 add_subdirectory(raft)
 if(PROJECT_IS_TOP_LEVEL)
+  add_subdirectory(hotstuff)
   add_subdirectory(storage)
 endif()

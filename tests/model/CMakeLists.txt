@@ -17,3 +17,5 @@ quorumd_test(model/explore SOURCES explore_test.cpp USES quorumd_model_explore q
 add_executable(quorumd_explore EXCLUDE_FROM_ALL main.cpp random_figures.cpp)
 target_link_libraries(quorumd_explore PRIVATE quorumd_model_explore quorumd_bug_names)
 add_dependencies(long_tests quorumd_explore)
+
+add_subdirectory(hotstuff)

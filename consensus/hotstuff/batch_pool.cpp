@@ -1,0 +1,118 @@
+#include "consensus/hotstuff/batch_pool.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorumd::hotstuff {
+
+void batch_pool::lane::start_timer(millis now) {
+  if (since == never && held.contains(head.sequence + 1)) since = now;
+}
+
+void batch_pool::advance(node_id origin, const origin_head& head, millis now) {
+  lane& l = lanes_[origin];
+  if (l.head == head) return;
+  l.head = head;
+  std::erase_if(l.held, [&](const auto& b) { return b.first <= head.sequence + 1 && !head.precedes(*b.second); });
+  l.since = never;
+  l.passed = false;
+  l.start_timer(now);
+}
+
+void batch_pool::keep_only(const std::vector<node_id>& origins) {
+  std::erase_if(lanes_, [&](const auto& l) { return std::ranges::count(origins, l.first) == 0; });
+}
+
+bool batch_pool::wants(const batch& b, bool from_origin) const {
+  const auto found = lanes_.find(b.origin);
+  if (found == lanes_.end()) return false;
+  const lane& l = found->second;
+  const bool is_later = b.sequence > l.head.sequence + 1 && b.sequence <= l.head.sequence + window;
+  if (!is_later && !l.head.precedes(b)) return false;
+  const auto rival = l.held.find(b.sequence);
+  return rival == l.held.end() || (from_origin && rival->second->id != b.id);
+}
+
+void batch_pool::add(batch_ref b, millis now) {
+  lane& l = lanes_.at(b->origin);
+  const std::uint64_t sequence = b->sequence;
+  l.held[sequence] = std::move(b);
+  std::size_t sum = 0;
+  auto kept = l.held.begin();
+  while (kept != l.held.end() && (sum += kept->second->size()) <= lane_bytes_max) ++kept;
+  l.held.erase(kept, l.held.end());
+  l.start_timer(now);
+}
+
+bool batch_pool::holds(const batch& b) const {
+  const auto l = lanes_.find(b.origin);
+  if (l == lanes_.end()) return false;
+  const auto found = l->second.held.find(b.sequence);
+  return found != l->second.held.end() && found->second->id == b.id && found->second->signed_by == b.signed_by;
+}
+
+std::vector<batch_ref> batch_pool::select(std::span<const block_ref> uncommitted) const {
+  struct turn {
+    const lane* of;
+    origin_head head; ///< if the uncommitted blocks are committed
+  };
+  std::vector<turn> turns;
+  for (const auto& [origin, l] : lanes_) {
+    if (l.held.empty()) continue;
+    turn& t = turns.emplace_back(turn{&l, l.head});
+    for (const block_ref& earlier : uncommitted)
+      for (const batch_ref& b : earlier->batches)
+        if (b->origin == origin && t.head.precedes(*b)) t.head = {b->sequence, b->id};
+  }
+  std::ranges::stable_sort(turns, {}, [](const turn& t) { return t.of->since; });
+  std::vector<batch_ref> chosen;
+  std::size_t room = block_bytes_max;
+  for (bool more = true; std::exchange(more, false);)
+    for (turn& t : turns) {
+      const auto next = t.of->held.find(t.head.sequence + 1);
+      if (next == t.of->held.end() || !t.head.precedes(*next->second)) continue;
+      if (next->second->size() > room || chosen.size() == block_batches_max) continue;
+      room -= next->second->size();
+      t.head = {next->first, next->second->id};
+      chosen.push_back(next->second);
+      more = true;
+    }
+  return chosen;
+}
+
+std::vector<batch_ref> batch_pool::all_of(node_id origin) const {
+  std::vector<batch_ref> all;
+  if (const auto l = lanes_.find(origin); l != lanes_.end())
+    for (const auto& [sequence, b] : l->second.held) all.push_back(b);
+  return all;
+}
+
+millis batch_pool::waits_since(node_id origin) const {
+  const auto l = lanes_.find(origin);
+  return l == lanes_.end() ? never : l->second.since;
+}
+
+millis batch_pool::others_wait_since(node_id except) const {
+  millis first = never;
+  for (const auto& [origin, l] : lanes_)
+    if (origin != except) first = std::min(first, l.since);
+  return first;
+}
+
+void batch_pool::restart_timers(millis now) {
+  for (auto& [origin, l] : lanes_)
+    if (l.since != never) l.since = now;
+}
+
+std::vector<batch_ref> batch_pool::take_unpassed(node_id except) {
+  std::vector<batch_ref> due;
+  for (auto& [origin, l] : lanes_)
+    if (origin != except && l.since != never && !std::exchange(l.passed, true)) due.push_back(l.held.begin()->second);
+  return due;
+}
+
+void batch_pool::pass_again() {
+  for (auto& [origin, l] : lanes_) l.passed = false;
+}
+
+} // namespace quorumd::hotstuff

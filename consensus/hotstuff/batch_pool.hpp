@@ -1,0 +1,61 @@
+#pragma once
+
+#include "consensus/hotstuff/blocks.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <span>
+#include <vector>
+
+namespace quorumd::hotstuff {
+
+/// The verified batches that have not counted yet, in one lane for each origin. A lane's timer runs while the lane
+/// holds the origin's next batch. Only progress of that origin restarts it, so a leader cannot hide censorship behind
+/// other commits.
+class batch_pool {
+ public:
+  static constexpr std::uint64_t window = 64; ///< sequence numbers after the origin's head
+  static constexpr std::size_t lane_bytes_max = std::size_t{8} * 1024 * 1024;
+
+  /// Adds the origin's lane, or moves its head. Drops the batches that cannot count any more.
+  void advance(node_id origin, const origin_head& head, millis now);
+  /// Drops the lanes of all other origins.
+  void keep_only(const std::vector<node_id>& origins);
+
+  /// Whether add() would keep the batch. Only its origin may replace a batch, because others may hold one that the
+  /// origin signed before a restart.
+  [[nodiscard]] bool wants(const batch& b, bool from_origin) const;
+  /// The origin's next batch always has room.
+  void add(batch_ref b, millis now);
+  /// Whether the pool holds these very bytes, so that they need no check.
+  [[nodiscard]] bool holds(const batch& b) const;
+
+  /// The batches for a block after `uncommitted`. The origins take turns, beginning with the one that has waited
+  /// longest.
+  [[nodiscard]] std::vector<batch_ref> select(std::span<const block_ref> uncommitted) const;
+  [[nodiscard]] std::vector<batch_ref> all_of(node_id origin) const;
+
+  /// Since when the origin's next batch waits; `never` if there is none.
+  [[nodiscard]] millis waits_since(node_id origin) const;
+  /// The earliest such time of all other origins.
+  [[nodiscard]] millis others_wait_since(node_id except) const;
+  void restart_timers(millis now);
+  /// The next batches of the other origins, each once. The leader must get a batch before its timer may depose it.
+  [[nodiscard]] std::vector<batch_ref> take_unpassed(node_id except);
+  void pass_again();
+
+ private:
+  struct lane {
+    origin_head head;
+    std::map<std::uint64_t, batch_ref> held; ///< by sequence number
+    millis since = never;
+    bool passed = false;
+
+    void start_timer(millis now);
+  };
+
+  std::map<node_id, lane> lanes_;
+};
+
+} // namespace quorumd::hotstuff

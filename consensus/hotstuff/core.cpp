@@ -1,0 +1,449 @@
+#include "consensus/hotstuff/core.hpp"
+
+#include "consensus/hotstuff/codec.hpp"
+#include "consensus/types/planted.hpp"
+
+#include <algorithm>
+#include <variant>
+
+namespace quorumd::hotstuff {
+namespace {
+
+constexpr millis announce_every{1000};
+
+} // namespace
+
+core::core(const options& o, const crypto& c, application& app, anchor from, journaled kept, millis now)
+    : self_(o.self)
+    , app_(app)
+    , notary_(c, o.chain)
+    , now_(now)
+    , chain_(app, std::move(from), std::move(kept.blocks))
+    , signer_(notary_, kept.state ? kept.state->signer : signer_state())
+    , pace_(o.timeout, now)
+    , fetches_(o.timeout / 4)
+    , watch_(notary_, kept.state ? kept.state->accusations : std::vector<evidence>()) {
+  const bool continues = high().epoch == members().epoch;
+  follow_chain();
+  if (!continues) return;
+  enter(standing{high(), kept.state->opener}.view(), kept.state->opener);
+  learn(self_, certificate(high()));
+  if (has_timed_out()) send_timeout({self_});
+}
+
+standing core::shown() const {
+  return {high(), high().at.view < view() ? pace_.opener() : std::nullopt};
+}
+
+std::vector<node_id> core::others() const {
+  std::vector<node_id> all;
+  for (const seat& s : members().seats)
+    if (s.id != self_ && pace_.reaches(s.id)) all.push_back(s.id);
+  return all;
+}
+
+bool core::votes() const {
+  const auto own = members().seat_of(self_);
+  return own && members().seats[*own].weight != 0;
+}
+
+void core::suspect(node_id id) {
+  if (id != self_ && pace_.reaches(id)) fetches_.suspect(id);
+}
+
+// --- input ---
+
+void core::take(node_id from, const message& m) {
+  const auto seat = members().seat_of(from);
+  if (!seat) return;
+  if (const objection why = std::visit([&](const auto& each) { return receive(*seat, each); }, m))
+    out_.next().refused.push_back({from, why});
+}
+
+void core::stream_began(node_id id) {
+  pace_.stream_began(id);
+  pace_.count_streams(members(), self_, now_);
+  if (!members().seat_of(id)) return;
+  tell({id});
+  for (const evidence& e : watch_.accusations()) out_.send({id}, e);
+  if (ballot_) out_.send({id}, ballot_->offered);
+  if (has_timed_out()) send_timeout({id});
+  if (id != leader()) return;
+  leader_lacks_own_ = true;
+  pool_.pass_again();
+}
+
+void core::stream_lost(node_id id) {
+  pace_.stream_lost(id, now_);
+  pace_.count_streams(members(), self_, now_);
+  fetches_.forget(id);
+  too_early_.erase(id);
+}
+
+void core::submit(batch_ref own) {
+  if (!pool_.wants(*own, true)) return;
+  if (!leads()) out_.send({leader()}, own);
+  pool_.add(std::move(own), now_);
+}
+
+void core::jump_to(anchor a) {
+  chain_.jump_to(std::move(a));
+  follow_chain();
+  for (const node_id id : others()) suspect(id);
+}
+
+/// Keeps a message of a later epoch until this member is there.
+bool core::is_current(node_id from, epoch_number e, const message& m) {
+  if (e < members().epoch && from != self_) tell({from});
+  if (e > members().epoch) {
+    too_early_.insert_or_assign(from, m);
+    suspect(from);
+  }
+  return e == members().epoch;
+}
+
+bool core::is_valid(const certificate& q) const {
+  const auto own = members().seat_of(self_);
+  return q == high() || notary_.verify(members(), q, own ? signer_.state().last_vote : std::nullopt, own.value_or(0));
+}
+
+bool core::is_valid(const batch& b) const {
+  const auto origin = members().seat_of(b.origin);
+  return origin && (pool_.holds(b) || (notary_.verify(members().seats[*origin].key, b) && app_.accepts(b)));
+}
+
+core::objection core::check_batches(const block& b) const {
+  std::size_t sum = 0;
+  for (const batch_ref& each : b.batches) sum += each->size();
+  if (sum > (b.at.step == 0 ? 0 : block_bytes_max)) return "a block is too large";
+  const bool valid = std::ranges::all_of(b.batches, [&](const batch_ref& each) { return is_valid(*each); });
+  return valid ? nullptr : "a block has an invalid batch";
+}
+
+core::objection core::receive(std::size_t from, const proposal& p) {
+  const block& b = *p.block;
+  const node_id sender = members().seats[from].id;
+  if (!is_current(sender, b.epoch(), p)) return nullptr;
+  if (!signer::is_justified(b, p.opener)) return "a block does not follow from its certificates";
+  if (members().leader_of(b.at.view) != sender) return "a block does not come from the leader of its view";
+  if (b.at.view < view() && !planted(bug::vote_in_earlier_view)) {
+    tell({sender});
+    return nullptr;
+  }
+  // The block's id covers this certificate, and members that fetch the block rely on it.
+  if (!is_valid(b.parent)) return "a block has an invalid certificate";
+  if (p.opener && p.opener != pace_.opener() && !notary_.verify(members(), *p.opener))
+    return "a block has invalid timeouts";
+  learn(sender, b.parent);
+  if (b.epoch() != members().epoch) return nullptr;
+  if (b.at.view > view()) enter(b.at.view, p.opener);
+  const auto parent_height = chain_.tree().height_of(b.parent.block);
+  if (!parent_height) {
+    if (b.parent.at <= chain_.tree().root().at) return nullptr;
+    too_early_.insert_or_assign(sender, p);
+    suspect(sender);
+    return nullptr;
+  }
+  if (b.height != parent_height->next()) return "a block has a wrong height";
+  if (!chain_.tree().holds(b.id)) {
+    if (chain_.tree().has_round(b.at)) return nullptr; // a restart of the leader can cause that too
+    if (const objection why = check_batches(b)) return why;
+  }
+  hold_and_vote(p);
+  return nullptr;
+}
+
+void core::hold_and_vote(const proposal& p) {
+  const block& b = *p.block;
+  chain_.tree().add(p.block);
+  for (const batch_ref& each : b.batches)
+    if (each->origin == self_) own_proposed_ = each->id;
+  const bool is_new = b.at > signer_.voted();
+  if (const auto given = votes() ? signer_.vote_for(b, p.opener) : std::nullopt) {
+    std::vector<block_ref> unsaved = chain_.tree().take_unjournaled(b.id);
+    if (planted(bug::drop_voted_block)) unsaved.clear();
+    if (is_new) out_.save(unsaved);
+    if (is_new || !out_.is_writing()) out_.hold({members().leader_of(b.at.view)}, *given);
+  }
+  if (high().block == b.id) learn(self_, certificate(high()));
+}
+
+core::objection core::receive(std::size_t from, const vote& v) {
+  const seat& voter = members().seats[from];
+  if (v.epoch != members().epoch) return nullptr;
+  watch_.note(voter, v);
+  if (!ballot_ || v.block != ballot_->offered.block->id || ballot_->voters[from]) return nullptr;
+  if (v.at != ballot_->offered.block->at || (voter.id != self_ && !notary_.verify(voter.key, v)))
+    return "a vote is invalid";
+  ballot_->voters.set(from);
+  ballot_->votes.emplace(static_cast<std::uint8_t>(from), v.value);
+  if (!members().is_quorum(ballot_->voters)) return nullptr;
+  certificate q{.epoch = v.epoch, .at = v.at, .block = v.block, .votes = {}};
+  for (const auto& [at, value] : ballot_->votes) q.votes.push_back({at, value});
+  const std::vector<node_id> followers = others();
+  has_untold_ = true;
+  learn(self_, q);
+  if (members().epoch != q.epoch) out_.send(followers, news{{q, std::nullopt}, committed()});
+  return nullptr;
+}
+
+core::objection core::receive(std::size_t from, const timeout& t) {
+  const seat sender = members().seats[from];
+  const epoch_number epoch = t.shown.high.epoch;
+  if (!is_current(sender.id, epoch, t)) return nullptr;
+  if (t.last_vote) watch_.note(sender, *t.last_vote);
+  if (const objection why = learn(sender.id, t.shown)) return why;
+  if (epoch != members().epoch || t.shown.view() < view()) {
+    if (sender.id != self_) tell({sender.id});
+    return nullptr;
+  }
+  if (pace_.timed_out()[from]) return nullptr;
+  const timeout_report r{static_cast<std::uint8_t>(from), t.shown.high.at, t.value};
+  if (sender.id != self_ && !notary_.verify(members(), view(), r)) return "a timeout is invalid";
+  pace_.add(r);
+  if (members().is_quorum(pace_.timed_out())) {
+    enter(view().next(), pace_.certify());
+    if (!leads()) tell({leader()});
+  } else if (sender.id == leader() || members().has_correct(pace_.timed_out())) {
+    time_out();
+  }
+  return nullptr;
+}
+
+core::objection core::receive(std::size_t from, const news& n) {
+  const node_id sender = members().seats[from].id;
+  const objection why = n.shown.high.epoch == members().epoch ? learn(sender, n.shown) : nullptr;
+  if (n.committed > committed()) suspect(sender);
+  return why;
+}
+
+core::objection core::receive(std::size_t from, const fetch& f) {
+  const node_id sender = members().seats[from].id;
+  out_.next().fetches.push_back({sender, f.after});
+  if (f.high.epoch != members().epoch || !chain_.tree().lacks_certificate(f.high.block)) return nullptr;
+  if (!is_valid(f.high)) return "a certificate is invalid";
+  learn(sender, f.high);
+  return nullptr;
+}
+
+core::objection core::receive(std::size_t from, const answer& a) {
+  const node_id sender = members().seats[from].id;
+  if (!fetches_.awaits(sender)) return nullptr;
+  const block_height before = committed();
+  bool grew = false;
+  for (const hotstuff::chain& c : a.chains) {
+    if (c.proof.top.epoch != members().epoch || c.blocks.back()->height <= committed()) continue;
+    if (!chain_state::is_linked(c) || !is_valid(c.proof.top)) return "fetched blocks are not certified";
+    grew = chain_.add(c) || grew;
+    commit(c.blocks.back()->id, c.proof);
+    if (c.proof.top.epoch == members().epoch) learn(sender, c.proof.top);
+  }
+  if (grew) learn(self_, certificate(high()));
+  moved_ = moved_ || grew;
+  fetches_.answered(sender, grew || committed() > before);
+  return nullptr;
+}
+
+core::objection core::receive(std::size_t from, const batch_ref& b) {
+  if (!pool_.wants(*b, members().seats[from].id == b->origin)) return nullptr;
+  if (!is_valid(*b)) return "a batch is invalid";
+  pool_.add(b, now_);
+  return nullptr;
+}
+
+core::objection core::receive(std::size_t, const evidence& e) {
+  const auto accused = members().seat_of(e.member);
+  return !accused || watch_.take(members().seats[*accused], e) ? nullptr : "evidence is invalid";
+}
+
+// --- certificates ---
+
+/// Checks only what is new to this member. Afterwards it is at least in the view of `s`, or in a later epoch.
+core::objection core::learn(node_id from, const standing& s) {
+  const bool opens = s.opener && s.opener->view >= std::max(view(), s.high.at.view);
+  if (opens && (s.high.at < s.opener->highest() || !notary_.verify(members(), *s.opener)))
+    return "timeouts are invalid";
+  if (s.high.at > high().at) {
+    if (!is_valid(s.high)) return "a certificate is invalid";
+    learn(from, s.high);
+  }
+  if (opens && s.high.epoch == members().epoch) enter(s.opener->view.next(), s.opener);
+  return nullptr;
+}
+
+/// The certificate is valid, and of this epoch.
+void core::learn(node_id from, const certificate& q) {
+  for (const seat_signature& s : q.votes) watch_.note(members().seats[s.seat], {q.epoch, q.at, q.block, s.value});
+  const bool is_higher = q.at > high().at;
+  signer_.saw(q);
+  if (q.at.view > view()) enter(q.at.view, std::nullopt);
+  if (ballot_ && q.at >= ballot_->offered.block->at) ballot_.reset();
+  chain_.tree().certify(q);
+  if (is_higher && lacks_high()) suspect(from);
+  commit(q.block, {{}, q});
+}
+
+void core::commit(const digest& block, const chain_proof& proof) {
+  const block_height before = committed();
+  chain_.commit(block, proof, out_.next().committed);
+  if (committed() != before) follow_chain();
+}
+
+void core::follow_chain() {
+  moved_ = true;
+  committed_at_ = now_;
+  announce_at_ = std::min(announce_at_, now_ + announce_every);
+  std::vector<node_id> origins;
+  for (const seat& s : members().seats) {
+    origins.push_back(s.id);
+    pool_.advance(s.id, app_.head_of(s.id), now_);
+  }
+  if (planted(bug::any_commit_resets)) pool_.restart_timers(now_);
+  if (high().epoch == members().epoch) return;
+  signer_.begin(members());
+  pool_.keep_only(origins);
+  watch_.keep_only(members());
+  pace_.count_streams(members(), self_, now_);
+  enter(view_number(1), std::nullopt);
+}
+
+void core::enter(view_number v, std::optional<timeout_certificate> opener) {
+  pace_.enter(v, std::move(opener), now_);
+  ballot_.reset();
+  has_untold_ = false;
+  leader_lacks_own_ = true;
+  pool_.pass_again();
+  pool_.restart_timers(now_);
+  announce_at_ = std::min(announce_at_, now_ + announce_every);
+}
+
+// --- timeouts ---
+
+void core::time_out() {
+  if (has_timed_out() || !votes()) return;
+  const node_id next = members().leader_of(view().next());
+  const bool tells_all = leads() || (next != self_ && !pace_.reaches(next));
+  std::vector<node_id> to = tells_all ? others() : std::vector<node_id>(next == self_ ? 0 : 1, next);
+  to.push_back(self_);
+  out_.save();
+  send_timeout(std::move(to));
+  if (!tells_all) pace_.tell_all_at(now_ + pace_.timeout(now_) / 2);
+}
+
+void core::send_timeout(std::vector<node_id> to) {
+  const signature value = signer_.time_out(view());
+  out_.hold(std::move(to), timeout{shown(), value, signer_.state().last_vote});
+}
+
+/// Any commit restarts the timer of this member's own batch, because the member may only be catching up. The other
+/// correct members hold more than a third of the weight, so their timers suffice.
+millis core::batch_deadline() const {
+  if (has_timed_out() || !votes() || planted(bug::no_batch_timer)) return never;
+  const millis own = std::max(pool_.waits_since(self_), committed_at_);
+  return pace_.batch_deadline(std::min(own, pool_.others_wait_since(self_)), now_);
+}
+
+millis core::stream_deadline() const {
+  return has_timed_out() || !votes() || leads() ? never : pace_.stream_deadline(leader());
+}
+
+void core::keep_time() {
+  if (now_ >= batch_deadline()) {
+    time_out();
+    pace_.failed(now_);
+  }
+  if (now_ >= stream_deadline()) time_out();
+  if (now_ >= pace_.tell_all_at()) {
+    pace_.tell_all_at(never);
+    send_timeout(others());
+  }
+  if (now_ < announce_at_) return;
+  announce_at_ = never;
+  tell(others());
+}
+
+// --- output ---
+
+void core::lead() {
+  if (!leads() || ballot_ || has_timed_out() || !chain_.tree().holds(high().block)) return;
+  const round at = high().at.view == view() ? round{view(), high().at.step + 1} : round{view(), 0};
+  if (at <= signer_.voted()) return time_out(); // a restart has lost the votes for its block
+  const std::vector<block_ref> uncommitted = chain_.tree().path_to(high().block);
+  std::vector<batch_ref> batches = at.step == 0 ? std::vector<batch_ref>() : pool_.select(uncommitted);
+  const bool is_needed = at.step == 0 || !batches.empty() ||
+                         std::ranges::any_of(uncommitted, [](const block_ref& b) { return !b->batches.empty(); });
+  if (std::exchange(has_untold_, false) && !is_needed) tell(others());
+  if (!is_needed) return;
+  const block_height height = chain_.tree().height_of(high().block)->next();
+  const proposal p{make_block(notary_.tools(), at, height, high(), std::move(batches)), shown().opener};
+  ballot_ = {p, {}, {}};
+  out_.send(others(), p);
+  hold_and_vote(p);
+}
+
+millis core::share_own_at() const {
+  const millis since = pool_.waits_since(self_);
+  if (since == never) return never;
+  return own_shared_at_ > since ? own_shared_at_ + 2 * pace_.timeout(now_) : since + pace_.timeout(now_) / 2;
+}
+
+void core::send_batches() {
+  const bool shares = now_ >= share_own_at();
+  if (shares) {
+    own_shared_at_ = now_;
+    std::vector<node_id> to = others();
+    std::erase(to, leader());
+    out_.send(std::move(to), pool_.all_of(self_).front());
+  }
+  const bool repeats = std::exchange(leader_lacks_own_, false) || shares;
+  if (leads() || !pace_.reaches(leader())) return;
+  if (repeats)
+    for (batch_ref& b : pool_.all_of(self_)) out_.send({leader()}, std::move(b));
+  for (batch_ref& b : pool_.take_unpassed(self_)) out_.send({leader()}, std::move(b));
+}
+
+bool core::lacks_high() const {
+  return high().at > chain_.tree().root().at && !chain_.tree().holds(high().block);
+}
+
+void core::ask_for_blocks() {
+  if (!lacks_high()) {
+    ask_all_at_ = never;
+  } else if (ask_all_at_ == never || now_ >= ask_all_at_) {
+    if (ask_all_at_ != never)
+      for (const node_id id : others()) suspect(id);
+    ask_all_at_ = now_ + pace_.timeout(now_) / 4;
+  }
+  if (const node_id source = fetches_.next(now_)) out_.send({source}, fetch{committed(), high()});
+}
+
+ready core::take_output() {
+  keep_time();
+  for (bool more = true; std::exchange(more, false);) {
+    while (std::exchange(moved_, false))
+      for (const auto& [from, m] : std::exchange(too_early_, {})) take(from, m);
+    lead();
+    while (auto o = out_.release()) {
+      const bool is_for_self = std::erase(o->to, self_) != 0;
+      out_.send(o->to, o->what);
+      if (is_for_self) take(self_, o->what);
+      more = more || is_for_self;
+    }
+  }
+  send_batches();
+  ask_for_blocks();
+  for (const evidence& e : watch_.take_new()) {
+    out_.next().accused.push_back(e);
+    out_.send(others(), e);
+    out_.save();
+  }
+  if (out_.next().write) out_.next().write->state = saved();
+  return std::exchange(out_.next(), {});
+}
+
+millis core::due() const {
+  return std::min({batch_deadline(), stream_deadline(), pace_.tell_all_at(), announce_at_, share_own_at(), ask_all_at_,
+                   fetches_.due()});
+}
+
+} // namespace quorumd::hotstuff

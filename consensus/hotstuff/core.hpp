@@ -1,0 +1,150 @@
+#pragma once
+
+#include "consensus/hotstuff/batch_pool.hpp"
+#include "consensus/hotstuff/chain_state.hpp"
+#include "consensus/hotstuff/fetch_plan.hpp"
+#include "consensus/hotstuff/outbox.hpp"
+#include "consensus/hotstuff/pacemaker.hpp"
+#include "consensus/hotstuff/signer.hpp"
+#include "consensus/hotstuff/vote_watch.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+namespace quorumd::hotstuff {
+
+struct options {
+  node_id self;
+  digest chain{}; ///< the hash of the first charter
+  millis timeout{1000};
+};
+
+/// The journal's content at the start.
+struct journaled {
+  std::optional<saved_state> state; ///< never of a later epoch than the anchor
+  std::vector<block_ref> blocks;
+};
+
+/// One member's part in pipelined two-chain HotStuff with a stable leader (docs/hotstuff-protocol.md). It has no I/O,
+/// clock, randomness or threads, and any message is safe to pass in.
+///
+/// The owner sets the time, passes input, and then carries out take_output(). It calls take_output() again at due().
+class core {
+ public:
+  core(const options& o, const crypto& c, application& app, anchor from, journaled kept, millis now);
+  core(const core&) = delete;
+  core& operator=(const core&) = delete;
+
+  // --- input ---
+  /// The time never goes back.
+  void set_time(millis now) { now_ = now; }
+  /// The stream proves who the sender is. Messages may be lost only with the stream, or rarely.
+  void take(node_id from, const message& m);
+  void stream_began(node_id id);
+  void stream_lost(node_id id);
+  /// A batch of this member. The core sends it until it counts, or until another one has taken its place.
+  void submit(batch_ref own);
+  /// The journal's writes up to this number are durable.
+  void persisted(std::uint64_t number) { out_.persisted(number); }
+  /// Gives up the current view. If this member leads it, the others follow at once.
+  void time_out();
+  /// A snapshot has replaced the chain up to a later block. The application has that state already.
+  void jump_to(anchor a);
+
+  // --- output ---
+  [[nodiscard]] ready take_output();
+  [[nodiscard]] millis due() const;
+  [[nodiscard]] const chain_state& chain() const { return chain_; }
+
+  // --- state ---
+  [[nodiscard]] const notary& signatures() const { return notary_; }
+  [[nodiscard]] const committee& members() const { return chain_.members(); }
+  [[nodiscard]] block_height committed() const { return chain_.tree().root().height; }
+  [[nodiscard]] view_number view() const { return pace_.view(); }
+  [[nodiscard]] node_id leader() const { return members().leader_of(view()); }
+  [[nodiscard]] bool leads() const { return leader() == self_; }
+  /// Whether this member reaches the leader and a quorum.
+  [[nodiscard]] bool is_led() const { return pace_.reaches_quorum() && (leads() || pace_.reaches(leader())); }
+  [[nodiscard]] bool has_timed_out() const { return signer_.state().timed_out >= view(); }
+  [[nodiscard]] millis current_timeout() const { return pace_.timeout(now_); }
+  [[nodiscard]] saved_state saved() const { return {signer_.state(), shown().opener, watch_.accusations()}; }
+  [[nodiscard]] const std::vector<evidence>& accusations() const { return watch_.accusations(); }
+  /// The id of this member's last batch that a block has brought.
+  [[nodiscard]] const digest& own_proposed() const { return own_proposed_; }
+
+ private:
+  /// The leader's block that waits for votes.
+  struct ballot {
+    proposal offered;
+    std::map<std::uint8_t, signature> votes;
+    seat_set voters;
+  };
+  /// Why a message is refused; null if it is not.
+  using objection = const char*;
+
+  objection receive(std::size_t from, const proposal& p);
+  objection receive(std::size_t from, const vote& v);
+  objection receive(std::size_t from, const timeout& t);
+  objection receive(std::size_t from, const news& n);
+  objection receive(std::size_t from, const fetch& f);
+  objection receive(std::size_t from, const answer& a);
+  objection receive(std::size_t from, const batch_ref& b);
+  objection receive(std::size_t from, const evidence& e);
+
+  [[nodiscard]] bool is_current(node_id from, epoch_number e, const message& m);
+  [[nodiscard]] bool is_valid(const certificate& q) const;
+  [[nodiscard]] bool is_valid(const batch& b) const;
+  [[nodiscard]] objection check_batches(const block& b) const;
+  [[nodiscard]] objection learn(node_id from, const standing& s);
+  void learn(node_id from, const certificate& q);
+  void commit(const digest& block, const chain_proof& proof);
+  void follow_chain();
+  void enter(view_number v, std::optional<timeout_certificate> opener);
+  void hold_and_vote(const proposal& p);
+  void send_timeout(std::vector<node_id> to);
+
+  void keep_time();
+  void lead();
+  void send_batches();
+  void ask_for_blocks();
+  [[nodiscard]] millis batch_deadline() const;
+  [[nodiscard]] millis stream_deadline() const;
+  [[nodiscard]] millis share_own_at() const;
+  [[nodiscard]] bool lacks_high() const;
+  [[nodiscard]] bool votes() const;
+
+  [[nodiscard]] const certificate& high() const { return signer_.state().high; }
+  [[nodiscard]] standing shown() const;
+  [[nodiscard]] std::vector<node_id> others() const;
+  void tell(std::vector<node_id> to) { out_.send(std::move(to), news{shown(), committed()}); }
+  void suspect(node_id id);
+
+  const node_id self_;
+  application& app_;
+  const notary notary_;
+  millis now_;
+  chain_state chain_;
+  signer signer_;
+  pacemaker pace_;
+  batch_pool pool_;
+  fetch_plan fetches_;
+  vote_watch watch_;
+  outbox out_;
+
+  std::optional<ballot> ballot_;
+  bool has_untold_ = false;              ///< this leader has a certificate that no block has carried yet
+  std::map<node_id, message> too_early_; ///< one for each sender: of a later epoch, or without its parent
+  bool moved_ = false;                   ///< the chain has grown since those were tried
+  bool leader_lacks_own_ = false;        ///< this member's batches have to be sent again
+  digest own_proposed_{};
+  millis committed_at_{};
+  millis own_shared_at_{};
+  millis announce_at_ = never;
+  millis ask_all_at_{};
+};
+
+} // namespace quorumd::hotstuff
