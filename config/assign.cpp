@@ -17,6 +17,7 @@ constexpr std::string_view level_words[]{"trace", "debug", "info", "warn", "erro
 constexpr std::string_view compression_words[]{"none", "zstd"};
 constexpr std::string_view timing_words[]{"fixed", "advise", "measured"};
 constexpr std::string_view timing_policy_words[]{"constant", "learned"};
+constexpr std::string_view protocol_words[]{"raft", "hotstuff"};
 constexpr std::string_view switch_words[]{"false", "true"};
 constexpr std::string_view tls_use_words[]{"off", "optional", "required"};
 constexpr std::string_view tls_user_words[]{"common_name", "alternative_name", "none"};
@@ -42,6 +43,9 @@ words words_of(const tls_use_value&) {
 }
 words words_of(const tls_user_value&) {
   return tls_user_words;
+}
+words words_of(const protocol_value&) {
+  return protocol_words;
 }
 words words_of(const tls_checks_value&) {
   return tls_checks_words;
@@ -210,6 +214,7 @@ std::string type_name(const value_spec& value) {
                         [](const tls_use_value&) { return "switch"; },
                         [](const tls_user_value&) { return "name"; },
                         [](const tls_checks_value&) { return "level"; },
+                        [](const protocol_value&) { return "protocol"; },
                         [](const members_value&) { return "name: address"; },
                     },
                     value);

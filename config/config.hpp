@@ -42,6 +42,8 @@ enum class compression : std::uint8_t { none, zstd };
 enum class timing_use : std::uint8_t { fixed, advise, measured };
 enum class timing_policy : std::uint8_t { constant, learned };
 
+enum class protocol : std::uint8_t { raft, hotstuff };
+
 struct node_settings {
   std::string name; ///< the name of a member
   std::filesystem::path data_dir;
@@ -55,6 +57,10 @@ struct cluster_settings {
   std::vector<std::string> join_peers = {}; ///< instead: the addresses that the members have for each other
   bool enforce_settings = false;
   std::vector<std::string> peer_urls = {}; ///< `NAME=URL`
+  config::protocol protocol = config::protocol::raft;
+  std::filesystem::path charter = {}; ///< with HotStuff, it replaces the name and the members
+
+  [[nodiscard]] bool by_charter() const { return protocol == config::protocol::hotstuff; }
   [[nodiscard]] bool joins() const { return !join.host.empty() || !join_peers.empty(); }
 
   /// The member with that name, or nullptr.
@@ -104,6 +110,13 @@ struct raft_settings {
   std::uint64_t cache_bytes_max = 32 * mib;
   compression snapshot_compression = compression::zstd;
   friend bool operator==(const raft_settings&, const raft_settings&) = default;
+};
+
+struct hotstuff_settings {
+  std::chrono::milliseconds timeout{1000};
+  std::filesystem::path backup; ///< empty: none
+
+  friend bool operator==(const hotstuff_settings&, const hotstuff_settings&) = default;
 };
 
 struct storage_settings {
@@ -273,6 +286,7 @@ struct settings {
   auth_settings auth;
   audit_settings audit;
   raft_settings raft;
+  hotstuff_settings hotstuff;
   storage_settings storage;
   history_settings history;
   runtime_settings runtime;

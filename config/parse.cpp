@@ -62,7 +62,7 @@ class reader {
     const auto dir = from_.given.find("node.data_dir");
     if (!from_.given.contains("listen.admin") && !from_.any_bad({"node.data_dir", "listen.admin"}))
       take(*find_key("listen.admin"), (out_.node.data_dir / "admin.sock").string(), dir->second);
-    if (out_.cluster.joins()) {
+    if (out_.cluster.joins() || out_.cluster.by_charter()) {
       if (!from_.given.contains("cluster.name")) out_.cluster.name.clear();
       return;
     }
@@ -97,7 +97,9 @@ class reader {
     if (!readable_) return;
     for (const key_spec& key : table()) {
       if (!key.required() || from_.given.contains(key.path) || from_.bad.contains(key.path)) continue;
-      if (out_.cluster.joins() && (key.path == members_key || key.path == "cluster.name")) continue;
+      if ((out_.cluster.joins() || out_.cluster.by_charter()) &&
+          (key.path == members_key || key.path == "cluster.name"))
+        continue;
       const auto section = sections_.find(key.section());
       complain(section == sections_.end() ? from_.nowhere : section->second,
                std::string(key.path) + ": expected " + expectation(key.value) + ", got nothing: it is required");

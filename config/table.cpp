@@ -36,6 +36,13 @@ const key_spec key_specs[] = {
      "members. `witness` after an address marks a member that votes and stores no data. Use 'quorumd member' for later "
      "changes",
      "", "{n1: 127.0.0.1:2380}"},
+    {"cluster.protocol", protocol_value{AT(cluster.protocol)},
+     "With raft, the members trust each other. With hotstuff they do not, and cluster.charter replaces cluster.name "
+     "and cluster.members (docs/hotstuff.md). A cluster keeps its protocol"},
+    {"cluster.charter", path_value{AT(cluster.charter), 4000},
+     "The charter of a HotStuff cluster. A member begins with it. Later the file counts only while it is newer than "
+     "the charter that the member knows",
+     "none", "", "/etc/quorumd/charter.yaml"},
     {"cluster.join", address_value{AT(cluster.join), false},
      "The client address of any member of an existing cluster, for a node that joins it. Replaces cluster.members and "
      "cluster.name. Only used when the data directory is created",
@@ -211,6 +218,14 @@ const key_spec key_specs[] = {
      "Compression of the snapshots that this node sends to other members. A member that does not know zstd gets them "
      "uncompressed"},
 
+    {"hotstuff.timeout", duration_value{AT(hotstuff.timeout), ms(50), seconds(10)},
+     "A member gives up on a leader that has not committed a write for this long. Use the same on all members, and at "
+     "least eight round trips. It doubles with each failure, up to 10s, and halves after a calm minute"},
+    {"hotstuff.backup", path_value{AT(hotstuff.backup), 4000},
+     "The backup that the first charter names. Only the first start reads it. A member without it gets the data from "
+     "the others",
+     "none", "", "/var/backups/quorumd.snap"},
+
     {"storage.segment_bytes", size_value{AT(storage.segment_bytes), 1 * mib, 1 * gib, 4 * kib},
      "Size of one log file. A few are created ahead"},
     {"storage.snapshot_every_bytes", size_value{AT(storage.snapshot_every_bytes), 1 * mib, 1024 * gib},
@@ -359,6 +374,7 @@ constexpr std::array sections{
     section_spec{"auth", "Log-ins and tokens. 'quorumd auth enable' switches authentication on"},
     section_spec{"audit", "A record of log-ins, refusals, and changes of users, members, certificates and settings"},
     section_spec{"raft", "Timing and limits of replication. Use the same timing on every member"},
+    section_spec{"hotstuff", "HotStuff, if cluster.protocol chooses it"},
     section_spec{"storage", "Log, snapshots and quota"},
     section_spec{"history", "Old revisions"},
     section_spec{"runtime", "Threads"},

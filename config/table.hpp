@@ -49,6 +49,7 @@ struct choice_value {
 };
 using level_value = choice_value<log_level>;
 using compression_value = choice_value<compression>;
+using protocol_value = choice_value<protocol>;
 using timing_value = choice_value<timing_use>;
 using timing_policy_value = choice_value<timing_policy>;
 using switch_value = choice_value<bool>;
@@ -58,9 +59,10 @@ using tls_checks_value = choice_value<tls_checks>;
 /// A mapping from names to addresses.
 struct members_value {};
 
-using value_spec = std::variant<duration_value, size_value, count_value, name_value, path_value, address_value,
-                                list_value, level_value, compression_value, timing_value, timing_policy_value,
-                                switch_value, tls_use_value, tls_user_value, tls_checks_value, members_value>;
+using value_spec =
+    std::variant<duration_value, size_value, count_value, name_value, path_value, address_value, list_value,
+                 level_value, compression_value, timing_value, timing_policy_value, switch_value, tls_use_value,
+                 tls_user_value, tls_checks_value, protocol_value, members_value>;
 
 /// One key. The table of keys drives the parser, the overrides, the suggestions for unknown keys, and the
 /// documentation. The defaults come from the structs.

@@ -5,6 +5,7 @@
 #include "config/values.hpp"
 
 #include <algorithm>
+#include <array>
 #include <map>
 
 namespace quorumd::config {
@@ -32,7 +33,8 @@ class checker {
 
   void run() {
     members();
-    own_member();
+    protocol();
+    if (!s_.cluster.by_charter()) own_member();
     addresses();
     peer_address();
     tls();
@@ -82,6 +84,37 @@ class checker {
              std::to_string(with_data));
   }
 
+  /// A key of the other protocol would have no effect.
+  void protocol() {
+    static constexpr std::array<std::pair<std::string_view, std::string_view>, 7> of_raft{{
+        {"cluster.name cluster.members cluster.join cluster.peer_urls advertise.peer advertise.more_peers",
+         "the charter names the cluster and its members"},
+        {"cluster.enforce_settings history.keep_revisions history.bytes_max storage.quota_bytes "
+         "storage.snapshot_every_bytes",
+         "the charter has the settings"},
+        {"history.keep_for history.compact_every storage.snapshot_every_entries storage.trailing_ "
+         "storage.consistency_check",
+         "HotStuff does not offer it"},
+        {"tls.member tls.trust_unknown_members listen.more_peers",
+         "members always use TLS, with the keys of the charter"},
+        {"raft.", "see hotstuff.timeout"},
+        {"auth.", "there are no users, and each member admits its clients by their certificates"},
+        {"link.", "a HotStuff cluster can be a centre, but not a site"},
+    }};
+    const bool by_charter = s_.cluster.by_charter();
+    rule(!by_charter || !s_.cluster.charter.empty(), {"cluster.protocol", "cluster.charter"},
+         "expected cluster.charter beside it, got none");
+    for (const auto& [key, where] : from_.given) {
+      if (key.starts_with("cluster.members.")) continue;
+      rule(by_charter || (key != "cluster.charter" && !key.starts_with("hotstuff.")), {key, "cluster.protocol"},
+           "expected cluster.protocol=hotstuff beside it");
+      for (const auto& [keys, why] : of_raft)
+        rule(!by_charter || std::ranges::none_of(parts_of(keys, ' '),
+                                                 [&name = key](std::string_view k) { return name.starts_with(k); }),
+             {key}, "expected no such key with cluster.protocol=hotstuff: " + std::string(why));
+    }
+  }
+
   void own_member() {
     if (s_.cluster.joins()) {
       rule(s_.cluster.members.empty(), {"cluster.join", "cluster.members"},
@@ -111,7 +144,7 @@ class checker {
              "expected another port than " + std::string(path) + "'s, got " + more->text());
       }
     }
-    const bool others = s_.cluster.members.size() > 1 || s_.cluster.joins();
+    const bool others = s_.cluster.members.size() > 1 || s_.cluster.joins() || s_.cluster.by_charter();
     rule(!others || !s_.advertise.client.wildcard(), {"listen.client", "advertise.client", "cluster.members"},
          "expected an address that clients can dial, got " + client.text() +
              ", which means every interface: say in advertise.client what clients are to dial");

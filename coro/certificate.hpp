@@ -12,6 +12,7 @@ struct certificate {
   std::string common_name;
   std::vector<std::string> names; ///< DNS names and IP addresses of the subject alternative name
   std::string user;               ///< the user that its owner acts as; empty: none
+  std::string key{};              ///< the public key, if it is one of Ed25519
 };
 
 /// Implemented by streams that speak TLS.

@@ -55,6 +55,7 @@ struct member {
   std::string address;  ///< host:port for peers
   bool witness = false; ///< votes and stores no data
   std::string urls{};   ///< its peer URLs of etcd's API, with commas between them; empty: none. No greeting has them
+  std::string key{};    ///< its public key in the charter; empty: there is no charter. No greeting has it
 
   friend bool operator==(const member&, const member&) = default;
 };
@@ -75,6 +76,7 @@ struct local_identity {
   log_index members_index;     ///< index of the change of members that defined them; 0: the configuration file
   bool proof_by_host = false;  ///< a member's certificate may name the host of its address instead of the member
   bool trusts_unknown = false; ///< over TLS, a node that claims to be a new member needs no known one to confirm it
+  bool by_charter = false;     ///< only `members` may connect, and each proves its key
 };
 
 /// A member's answer to a node that asks to join. An earlier version gives none, so all parts are empty.

@@ -14,11 +14,22 @@ bool covers_host_of(const coro::certificate& c, const member& m) {
                              [&](const coro::endpoint& at) { return covers_host(c, at.certified_host()); });
 }
 
+/// The TLS handshake has proved that the other end holds the certificate's key. Only the simulator has no TLS.
+std::optional<std::string> check_key(const coro::secured* tls, const local_identity& self, node_id id) {
+  const auto known = std::ranges::find(self.members, id, &member::id);
+  if (known == self.members.end())
+    return "the charter does not name its key: it was removed, or a quorum has yet to approve a charter with it";
+  if (tls == nullptr || (tls->peer_certificate() != nullptr && tls->peer_certificate()->key == known->key))
+    return std::nullopt;
+  return "it does not have the key that the charter names for " + known->name;
+}
+
 } // namespace
 
 std::optional<std::string> check_certificate(const coro::stream& s, const local_identity& self, node_id id,
                                              const std::string& name) {
   const coro::secured* const tls = coro::as_secured(s);
+  if (self.by_charter) return check_key(tls, self, id);
   if (tls == nullptr || !tls->must_name_member()) return std::nullopt;
   const auto known =
       std::find_if(self.members.begin(), self.members.end(), [&](const member& m) { return m.id == id; });

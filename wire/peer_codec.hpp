@@ -17,12 +17,6 @@
 
 namespace quorumd::wire {
 
-/// The priority classes of a stream, highest first. Messages of one class arrive in order.
-enum class traffic : std::uint8_t {
-  control, ///< votes, heartbeats, acknowledgements, reads, credits
-  log,     ///< appends and forwards
-  bulk,    ///< snapshot chunks and lists of known blocks; entries lent to other members
-};
 inline constexpr std::size_t traffic_classes = 3;
 
 [[nodiscard]] traffic traffic_of(const raft::message& m);

@@ -317,6 +317,9 @@ class peer_reader {
     case schema::PeerMessage::FORWARD_REPLY:
       out_.emplace_back(read_reply(from.getForwardReply(), source_));
       break;
+    case schema::PeerMessage::HOTSTUFF:
+      out_.emplace_back(hotstuff_message{shared(bytes_of(from.getHotstuff()), source_)});
+      break;
     case schema::PeerMessage::SNAPSHOT_CHUNK:
       require_size(frame_, bulk_frame_max);
       out_.emplace_back(read_chunk(from.getSnapshotChunk(), source_));

@@ -323,6 +323,13 @@ struct peer_encoder {
       to.setRequest(data(std::span(m.request)));
     });
   }
+  void operator()(const hotstuff_message& m) const {
+    append_blob(out, 0, m.bytes.bytes.size(), [&](root r) {
+      blob_writer blob(r.initHotstuff(static_cast<unsigned>(m.bytes.bytes.size())));
+      blob.write(m.bytes.bytes);
+      blob.pad();
+    });
+  }
   void operator()(const relay_reply& m) const {
     append(out, struct_words<schema::RelayReply> + data_words(m.reply.size()), [&](root r) {
       auto to = r.initRelayReply();
@@ -453,6 +460,7 @@ traffic traffic_of(const raft::message& m) {
 
 traffic traffic_of(const peer_message& m) {
   if (const auto* r = std::get_if<raft_message>(&m)) return traffic_of(r->body);
+  if (const auto* h = std::get_if<hotstuff_message>(&m)) return h->priority;
   if (std::holds_alternative<forward_request>(m) || std::holds_alternative<forward_reply>(m)) return traffic::log;
   if (std::holds_alternative<snapshot_chunk>(m) || std::holds_alternative<snapshot_known>(m) ||
       std::holds_alternative<entry_answer>(m))

@@ -164,8 +164,21 @@ struct relay_reply {
 /// Maximum size of either.
 inline constexpr std::size_t relayed_bytes_max = std::size_t{256} * 1024;
 
+/// The priority classes of a stream, highest first. Messages of one class arrive in order.
+enum class traffic : std::uint8_t {
+  control, ///< votes, heartbeats, acknowledgements, reads, credits
+  log,     ///< appends, blocks and forwards
+  bulk,    ///< snapshot chunks and lists of known blocks; entries lent to other members
+};
+
+/// A message between the members of a charter. This folder does not interpret it.
+struct hotstuff_message {
+  shared_bytes bytes;
+  traffic priority = traffic::log; ///< only the sender knows it
+};
+
 using peer_message = std::variant<raft_message, forward_request, forward_reply, snapshot_chunk, snapshot_credit,
                                   status_query, status_answer, relay_request, relay_reply, snapshot_order,
-                                  snapshot_report, entry_query, entry_answer, snapshot_known>;
+                                  snapshot_report, entry_query, entry_answer, snapshot_known, hotstuff_message>;
 
 } // namespace quorumd::wire

@@ -18,6 +18,7 @@ namespace {
 std::size_t load_of(const peer_message& m) {
   if (const auto* r = std::get_if<forward_reply>(&m)) return r->result.bytes.size();
   if (const auto* f = std::get_if<forward_request>(&m)) return f->command.payload().size();
+  if (const auto* h = std::get_if<hotstuff_message>(&m)) return h->bytes.bytes.size();
   if (const auto* c = std::get_if<snapshot_chunk>(&m)) return c->bytes.bytes.size();
   return 0;
 }

@@ -58,6 +58,7 @@ std::optional<std::string> check_listed(const coro::stream& s, const local_ident
   local_identity told;
   told.members = std::move(members);
   told.proof_by_host = self.proof_by_host;
+  told.by_charter = self.by_charter;
   return check_certificate(s, told, id, {});
 }
 
@@ -206,8 +207,9 @@ coro::task<void> transport::impl::run_greeting(stream_ptr s) {
   greeting::heard heard = co_await std::move(words);
   if (auto* other = std::get_if<hello>(&heard.first)) {
     hello said = std::move(*other);
-    coro::task<void> answered =
-        said.asks_for_client_address() ? answer_question(g, std::move(said)) : answer(g, std::move(said));
+    coro::task<void> answered = said.asks_for_client_address() && !options_.self.by_charter
+                                    ? answer_question(g, std::move(said))
+                                    : answer(g, std::move(said));
     co_await std::move(answered);
   } else if (std::holds_alternative<std::monostate>(heard.first)) {
     observer_.on_handshake_refused(node_id(), g.remote(), heard.error);

@@ -384,13 +384,14 @@ void core::lead() {
 millis core::share_own_at() const {
   const millis since = pool_.waits_since(self_);
   if (since == never) return never;
-  return own_shared_at_ > since ? own_shared_at_ + 2 * pace_.timeout(now_) : since + pace_.timeout(now_) / 2;
+  if (own_shared_.first == app_.head_of(self_).sequence + 1) return own_shared_.second + 2 * pace_.timeout(now_);
+  return leads() || pace_.reaches(leader()) ? since + pace_.timeout(now_) / 2 : since;
 }
 
 void core::send_batches() {
   const bool shares = now_ >= share_own_at();
   if (shares) {
-    own_shared_at_ = now_;
+    own_shared_ = {app_.head_of(self_).sequence + 1, now_};
     std::vector<node_id> to = others();
     std::erase(to, leader());
     out_.send(std::move(to), pool_.all_of(self_).front());

@@ -58,6 +58,8 @@ class core {
   // --- output ---
   [[nodiscard]] ready take_output();
   [[nodiscard]] millis due() const;
+  /// Whether the next output refuses a member.
+  [[nodiscard]] bool has_refused() const { return out_.has_refused(); }
   [[nodiscard]] const chain_state& chain() const { return chain_; }
 
   // --- state ---
@@ -67,8 +69,9 @@ class core {
   [[nodiscard]] view_number view() const { return pace_.view(); }
   [[nodiscard]] node_id leader() const { return members().leader_of(view()); }
   [[nodiscard]] bool leads() const { return leader() == self_; }
-  /// Whether this member reaches the leader and a quorum.
-  [[nodiscard]] bool is_led() const { return pace_.reaches_quorum() && (leads() || pace_.reaches(leader())); }
+  [[nodiscard]] bool reaches_quorum() const { return pace_.reaches_quorum(); }
+  /// Whether this member leads, and its last block has no certificate yet.
+  [[nodiscard]] bool awaits_votes() const { return ballot_.has_value(); }
   [[nodiscard]] bool has_timed_out() const { return signer_.state().timed_out >= view(); }
   [[nodiscard]] millis current_timeout() const { return pace_.timeout(now_); }
   [[nodiscard]] saved_state saved() const { return {signer_.state(), shown().opener, watch_.accusations()}; }
@@ -142,7 +145,7 @@ class core {
   bool leader_lacks_own_ = false;        ///< this member's batches have to be sent again
   digest own_proposed_{};
   millis committed_at_{};
-  millis own_shared_at_{};
+  std::pair<std::uint64_t, millis> own_shared_; ///< the batch that went to all members last, and when
   millis announce_at_ = never;
   millis ask_all_at_{};
 };

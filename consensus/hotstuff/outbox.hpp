@@ -69,6 +69,7 @@ class outbox {
     held_.pop_front();
     return o;
   }
+  [[nodiscard]] bool has_refused() const { return !next_.refused.empty(); }
   [[nodiscard]] bool is_writing() const { return durable_ < written_; }
 
  private:

@@ -6,6 +6,7 @@
 #include "consensus/types/hex.hpp"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <map>
 #include <optional>
@@ -148,6 +149,7 @@ result<void> check_fresh(file_system& fs, const std::string& directory, const st
   for (const std::string& name : *names) {
     if (name == "LOCK" || name == identity_temporary || name == "lost+found" || name == not_begun) continue;
     if (name.starts_with("etcd-pairing")) continue; // `quorumd etcd` writes it before the node exists
+    if (name.starts_with(new_key_name)) continue;   // the charter needs it before the first start
     if (name.starts_with("tls-")) continue;         // an invited member gets its certificate before it joins
     return error(error_code::foreign, directory,
                  "the directory is not empty (it holds '" + name +
@@ -265,6 +267,18 @@ result<std::unique_ptr<data_directory>> data_directory::open(file_system& fs, st
   const result<void> synced = fs.sync_directory(path);
   if (!synced) return synced.error();
   return std::unique_ptr<data_directory>(new data_directory(std::move(path), std::move(*lock), std::move(*found)));
+}
+
+result<void> write_new_key(file_system& fs, const std::string& path, const std::string& text) {
+  if (const result<void> made = fs.make_directory(path); !made) return made;
+  if (const result<void> fresh = check_fresh(fs, path, {}); !fresh) return fresh;
+  return write_whole(fs, path, new_key_name, text);
+}
+
+bool has_member_key(file_system& fs, const std::string& path) {
+  return std::ranges::any_of(std::array{member_key_name, new_key_name}, [&](const char* name) {
+    return fs.open(join(path, name), file_system::mode::read).has_value();
+  });
 }
 
 result<std::string> read_corruption_marker(file_system& fs, const std::string& path) {

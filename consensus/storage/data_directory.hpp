@@ -69,6 +69,15 @@ class data_directory {
 /// Reads the identity without the lock. For tools.
 [[nodiscard]] result<identity> read_identity(file_system& fs, const std::string& path);
 
+/// The private key of a HotStuff member. It has the first name until the directory has an identity. So a key that may
+/// have voted never passes for a new one.
+inline constexpr const char* new_key_name = "new.key";
+inline constexpr const char* member_key_name = "member.key";
+/// Writes the new key durably into a missing or empty directory.
+[[nodiscard]] result<void> write_new_key(file_system& fs, const std::string& path, const std::string& text);
+/// Whether the directory belongs to a HotStuff member.
+[[nodiscard]] bool has_member_key(file_system& fs, const std::string& path);
+
 /// The content of the file `corrupt`: the reason why the state in the directory is corrupt. Empty if it is not.
 [[nodiscard]] result<std::string> read_corruption_marker(file_system& fs, const std::string& path);
 /// Writes that file durably.

@@ -56,6 +56,10 @@ coro::task<result<std::vector<entry>>> wal::read(group_id group, log_index first
                                                  std::size_t bytes_max) {
   return impl_->read(group, first, last, bytes_max);
 }
+result<std::vector<entry>> wal::read_now(group_id group, log_index first, log_index last, std::size_t bytes_max) {
+  return impl_->read_now(group, first, last, bytes_max);
+}
+
 std::uint64_t wal::logged_since(group_id group, log_index index) const {
   return impl_->logged_since(group, index);
 }

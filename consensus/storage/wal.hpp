@@ -40,6 +40,9 @@ struct wal_options {
   std::size_t slack_segments = 4;
 };
 
+/// This group needs no snapshot: its owner drops entries once it needs them no more.
+inline constexpr group_id journal_group{std::uint64_t{1} << 63};
+
 /// The data that one raft::ready wants to persist for a group.
 struct write {
   group_id group;
@@ -194,6 +197,10 @@ class wal {
   /// `first`.
   [[nodiscard]] coro::task<result<std::vector<entry>>> read(group_id group, log_index first, log_index last,
                                                             std::size_t bytes_max);
+
+  /// The same, but blocking. Only before start().
+  [[nodiscard]] result<std::vector<entry>> read_now(group_id group, log_index first, log_index last,
+                                                    std::size_t bytes_max);
 
   /// Bytes on disk that the group logged after the entry at `index`, including headers, padding and overwritten
   /// entries. 0 if the entry is not durable yet or unknown. Slightly more if the entry was written together with later

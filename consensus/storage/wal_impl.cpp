@@ -386,6 +386,12 @@ coro::task<result<std::vector<entry>>> wal::impl::read(group_id group, log_index
   co_return entries;
 }
 
+result<std::vector<entry>> wal::impl::read_now(group_id group, log_index first, log_index last, std::size_t bytes_max) {
+  const log_engine::located where = engine_.find(group, first, last, bytes_max);
+  if (where.runs.empty()) return error(error_code::compacted, {}, "the log does not hold this entry").of(group, first);
+  return read_located(fs_, group, first, last, bytes_max, where);
+}
+
 bool wal::impl::waits_for_room() const {
   const std::lock_guard lock(mutex_);
   return log_waits_ && !pool_.accepting_puts();

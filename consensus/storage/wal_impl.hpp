@@ -41,6 +41,7 @@ class wal::impl {
   void submit(write&& w);
   [[nodiscard]] bool has_room() const;
   void truncate_prefix(group_id group, snapshot_mark mark, log_index keep_from);
+  result<std::vector<entry>> read_now(group_id group, log_index first, log_index last, std::size_t bytes_max);
   coro::task<result<std::vector<entry>>> read(group_id group, log_index first, log_index last, std::size_t bytes_max);
   [[nodiscard]] std::uint64_t logged_since(group_id group, log_index index) const {
     return engine_.logged_since(group, index);

@@ -18,6 +18,10 @@ enum class entry_kind : std::uint16_t {
   incarnations = 2, ///< which data directory each member has, for the record
   members = 3,      ///< the members (configuration.hpp), in force as soon as the entry is appended
   withheld = 4,     ///< replaces a command in the log of a witness, which holds no data; no payload
+  // Only in the log of a HotStuff member (consensus/hotstuff/codec.hpp):
+  block = 5,       ///< a committed block
+  voted_block = 6, ///< in the journal: a block that got this member's vote, or an ancestor of one
+  signer = 7,      ///< in the journal: this member's promises
 };
 
 /// The portable header before each payload: 40 bytes, little-endian, the same in every node's log and in every append.

@@ -53,6 +53,9 @@ class cluster_admin {
   [[nodiscard]] std::string_view leader_address() const;
   void transfer_leadership(const client::leader_transfer& t, at_follower how, coro::time_point deadline,
                            node::member_receiver done) const;
+  void ask_charter(const client::charter_request& r, coro::time_point deadline, node::charter_receiver done) const {
+    keyspace_.cluster().ask_charter(r, by_, deadline, std::move(done));
+  }
   void ask_member(const client::member_question& q, coro::time_point deadline, node::relayed_receiver done) const;
 
   /// A status has hashes only if the caller may see them.

@@ -133,7 +133,8 @@ bool service::has_room_for(std::size_t more, std::size_t held) {
 
 void service::write(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
                     const kv::command& c, const kv::session_call& call) {
-  if (const auto* g = std::get_if<kv::grant_lease>(&c); g != nullptr && !g->id) {
+  // Under a charter, a leader could take a drawn id first. There the members derive it together.
+  if (const auto* g = std::get_if<kv::grant_lease>(&c); g != nullptr && !g->id && !node_.self().by_charter) {
     const lease_id drawn = draw_lease_id(node_.self().boot, loop_.now(), client_, id);
     return write(id, slot, until, by, kv::grant_lease{.id = drawn, .ttl_s = g->ttl_s}, call);
   }

@@ -2,6 +2,7 @@
 
 #include "consensus/raft/ready.hpp"
 #include "consensus/types/ids.hpp"
+#include "daemon/client/charter.hpp"
 #include "daemon/client/timing_report.hpp"
 #include "daemon/kv/command.hpp"
 #include "wire/codec_error.hpp"
@@ -62,8 +63,9 @@ struct status_row {
   bool open = false;                     ///< whether it knows that authentication is off
   std::int32_t certificate_days = -1;    ///< whole days until its certificate expires; -1: it has none, or does not say
   std::optional<timing_report> timing{}; ///< empty: its version does not say
-  std::string corrupt;                   ///< why the node is corrupt; empty if it is not known to be
-  std::string error;                     ///< why the node did not answer; then only id, name and address are known
+  std::optional<hotstuff_report> hotstuff{}; ///< only in the row of the member that answers
+  std::string corrupt;                       ///< why the node is corrupt; empty if it is not known to be
+  std::string error;                         ///< why the node did not answer; then only id, name and address are known
 
   /// Whether the answering node left the hashes out, because the caller may not see them.
   [[nodiscard]] bool hides_hashes() const {

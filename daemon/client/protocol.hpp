@@ -153,7 +153,7 @@ struct client_request {
   kv::session_call call; ///< set if the body is a session's command
   std::variant<client_hello, kv::command, range_read, status_request, health_request, metrics_request, profile_request,
                members_request, member_change, leader_transfer, join_request, snapshot_request, watch_request,
-               password_request, watchers_request, invitation_request, member_question, links_request>
+               password_request, watchers_request, invitation_request, member_question, links_request, charter_request>
       body;
 };
 
@@ -216,7 +216,8 @@ struct client_error {
 struct client_reply {
   std::uint64_t id = 0;
   std::variant<client_error, hello_reply, kv::reply, kv::range_reply, status_reply, health_reply, metrics_reply,
-               profile_reply, members_reply, snapshot_reply, watch_reply, watchers_reply, invitation_reply, links_reply>
+               profile_reply, members_reply, snapshot_reply, watch_reply, watchers_reply, invitation_reply, links_reply,
+               charter_reply>
       body;
 };
 
@@ -241,6 +242,7 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const invitation_request& i);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const member_question& q);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const links_request& l);
+void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const charter_request& c);
 void encode_request(byte_buffer& out, const client_request& r);
 
 /// Decodes the content of a request frame (frame.hpp). The views are valid as long as the frame's bytes. Does not
@@ -273,6 +275,7 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const watch_reply& w);
 void encode_reply(byte_buffer& out, std::uint64_t id, const watchers_reply& w);
 void encode_reply(byte_buffer& out, std::uint64_t id, const invitation_reply& i);
 void encode_reply(byte_buffer& out, std::uint64_t id, const links_reply& l);
+void encode_reply(byte_buffer& out, std::uint64_t id, const charter_reply& c);
 /// Encodes the output of encode_result() (command_codec.hpp), from here or from another node. Returns an error if it is
 /// invalid.
 [[nodiscard]] decoded<void> encode_reply(byte_buffer& out, std::uint64_t id, std::span<const std::byte> encoded_result);

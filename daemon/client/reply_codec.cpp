@@ -1,5 +1,6 @@
 #include "daemon/client/protocol.hpp"
 
+#include "daemon/client/charter_schema.hpp"
 #include "daemon/client/links_schema.hpp"
 #include "daemon/client/members_schema.hpp"
 #include "daemon/client/metrics_schema.hpp"
@@ -184,6 +185,11 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const invitation_reply& i)
   });
 }
 
+void encode_reply(byte_buffer& out, std::uint64_t id, const charter_reply& c) {
+  append_reply(out, id, struct_words<schema::CharterReply> + words_behind(c),
+               [&](schema::Reply::Builder to) { fill(to.initCharter(), c); });
+}
+
 void encode_reply(byte_buffer& out, std::uint64_t id, const links_reply& l) {
   append_reply(out, id, struct_words<schema::LinksReply> + words_behind(l),
                [&](schema::Reply::Builder to) { fill(to.initLinks(), l); });
@@ -271,6 +277,9 @@ decoded<client_reply> decode_reply(std::span<const std::byte> frame) {
     case schema::Reply::INVITATION:
       r.body = invitation_reply{std::string(text(from.getInvitation().getAddress())),
                                 std::string(text(from.getInvitation().getTerms()))};
+      return r;
+    case schema::Reply::CHARTER:
+      r.body = read(from.getCharter());
       return r;
     case schema::Reply::LINKS:
       r.body = read(from.getLinks());

@@ -197,6 +197,11 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
   append_request(out, id, limits, 0, [](schema::Request::Builder to) { to.setLinks(); });
 }
 
+void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const charter_request& c) {
+  append_request(out, id, limits, data_words(c.approves.size()),
+                 [&](schema::Request::Builder to) { to.setCharter(data(std::string_view(c.approves))); });
+}
+
 void encode_request(byte_buffer& out, const client_request& r) {
   if (const auto* c = std::get_if<kv::command>(&r.body))
     encode_request(out, r.id, r.limits, *c, r.call);
@@ -265,6 +270,9 @@ decoded<client_request> decode_request(std::span<const std::byte> frame) {
     }
     case schema::Request::ASK_MEMBER:
       r.body = read_question(from.getAskMember());
+      return r;
+    case schema::Request::CHARTER:
+      r.body = charter_request{std::string(view(from.getCharter()))};
       return r;
     case schema::Request::LINKS:
       r.body = links_request{};

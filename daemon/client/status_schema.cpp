@@ -1,6 +1,7 @@
 #include "daemon/client/status_schema.hpp"
 
 #include "consensus/types/invariant.hpp"
+#include "daemon/client/charter_schema.hpp"
 #include "wire/peer_message.hpp"
 
 #include <algorithm>
@@ -59,6 +60,7 @@ std::optional<timing_report> read_timing(schema::Timing::Reader from) {
 std::size_t words_behind(const status_row& r) {
   return text_words(r.name.size()) + text_words(r.address.size()) + text_words(r.version.size()) +
          text_words(r.error.size()) + text_words(r.corrupt.size()) + list_words<schema::StateMark>(r.marks.size()) +
+         (r.hotstuff ? struct_words<schema::Hotstuff> + words_behind(*r.hotstuff) : 0) +
          (r.settings ? struct_words<kv::schema::Settings> : 0) +
          (r.timing ? struct_words<schema::Timing> + list_words<schema::AlarmCount>(r.timing->line.alarms.size()) : 0);
 }
@@ -91,6 +93,7 @@ void fill(schema::StatusRow::Builder to, const status_row& r) {
   to.setOpen(r.open);
   to.setCertificateDays(r.certificate_days);
   if (r.settings) fill(to.initSettings(), *r.settings);
+  if (r.hotstuff) fill(to.initHotstuff(), *r.hotstuff);
   if (r.timing) fill_timing(to.initTiming(), *r.timing);
   if (r.marks.empty()) return;
   auto marks = to.initMarks(static_cast<unsigned>(r.marks.size()));
@@ -142,6 +145,7 @@ status_row read(schema::StatusRow::Reader from) {
           .open = from.getOpen(),
           .certificate_days = from.getCertificateDays(),
           .timing = from.hasTiming() ? read_timing(from.getTiming()) : std::nullopt,
+          .hotstuff = from.hasHotstuff() ? std::optional(read(from.getHotstuff())) : std::nullopt,
           .corrupt = std::string(text(from.getCorrupt())),
           .error = std::string(text(from.getError()))};
 }

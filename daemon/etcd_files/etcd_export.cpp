@@ -78,6 +78,7 @@ class etcd_pairs {
     case kv::snapshot_section::settings:
       origin_.set_settings(s.body.data(), s.body.size());
       break;
+    case kv::snapshot_section::ledger:
     case kv::snapshot_section::session: // sessions and tokens end with their cluster
       break;
     }

@@ -37,6 +37,7 @@ void store::begin(log_index index, const command& c, bool answered, const sessio
   call_ = call;
   leases_.tidy();
   outcome_.reset();
+  if (state_) state_->visits = 0;
   asker_ = {};
   if (accounts_.enabled()) {
     if (const result<void> allowed = admit(c, by); !allowed) {

@@ -74,6 +74,8 @@ class store {
   [[nodiscard]] bool busy() const { return beginning_ != log_index(); }
   /// The records that the latest command has visited.
   [[nodiscard]] std::size_t visits() const { return state_ ? state_->work.visits() : 0; }
+  /// The part of them that counts towards txn_visits_max. It is equal on all members.
+  [[nodiscard]] std::size_t counted_visits() const { return state_ ? state_->visits : 0; }
   /// begin(), proceed() and finish() in one call.
   [[nodiscard]] result<reply> apply(log_index index, const command& c, const session_call& call = {},
                                     const caller& by = {});

@@ -1,4 +1,4 @@
-# One folder for each job, from the bottom to the top. Only the node knows both the group and Raft.
+# One folder for each job, from the bottom to the top. Only the node knows both the group and its ordering.
 add_subdirectory(members)
 add_subdirectory(requests)
 add_subdirectory(measuring)
@@ -16,9 +16,10 @@ add_subdirectory(recovery)
 add_subdirectory(ordering)
 add_subdirectory(keyspace)
 add_subdirectory(raft)
+add_subdirectory(hotstuff)
 add_subdirectory(group)
 
 quorumd_library(node
   SOURCES node.cpp
   USES quorumd_types quorumd_raft quorumd_storage quorumd_coro quorumd_wire quorumd_node_members quorumd_node_requests
-       quorumd_node_recovery quorumd_node_keyspace quorumd_node_raft quorumd_node_group)
+       quorumd_node_recovery quorumd_node_keyspace quorumd_node_raft quorumd_node_hotstuff quorumd_node_group)

@@ -63,7 +63,8 @@ node::~node() = default;
 storage::result<std::unique_ptr<node>> node::open(node_options o, node_seams s, const recovery_progress& progress,
                                                   const recovery_repair& repair) {
   std::unique_ptr<node> n(new node(std::move(o), s));
-  if (auto recovered = n->recover(progress, repair); !recovered) return recovered.error();
+  const auto recovered = n->options_.hotstuff ? n->recover_hotstuff(progress) : n->recover(progress, repair);
+  if (!recovered) return recovered.error();
   return n;
 }
 
@@ -92,20 +93,16 @@ storage::result<void> node::recover(const recovery_progress& progress, const rec
                             wire::feature_large_requests | wire::feature_timing | wire::feature_timetables |
                             wire::feature_links;
   options_.self.features &= ~options_.hidden_features;
+  if (storage::has_member_key(seams_.files, options_.data_dir))
+    return storage::error(storage::error_code::foreign, options_.data_dir,
+                          "this is the directory of a HotStuff member: set cluster.protocol and cluster.charter");
   node_recovery from(recovery(), {.files = seams_.files, .entropy = seams_.entropy, .observer = seams_.observer});
   auto recovered = from.run(progress, repair);
   if (!recovered) return recovered.error();
   directory_ = std::move(recovered->directory);
   wal_ = std::move(recovered->wal);
   members_differ_ = std::move(recovered->members_differ);
-  options_.self = std::move(recovered->self);
-  options_.transport.self = options_.self;
-  seams_.observer.members_known(options_.self.members);
-  wire::peer_handler& handler = *this;
-  transport_ = std::make_unique<wire::transport>(seams_.network_loop, seams_.network, seams_.entropy,
-                                                 options_.transport, handler, seams_.peer_observer);
-
-  options_.group.self = options_.self;
+  if (auto connected = connect(std::move(recovered->self)); !connected) return connected;
   raft.self = options_.self.id;
   // A promise from before the restart holds: the first answers to heartbeats come later.
   if (recovered->promised_us != 0)
@@ -116,12 +113,93 @@ storage::result<void> node::recover(const recovery_progress& progress, const rec
     raft.witness = own->second.witness; // this never changes for a data directory
   raft.joined_term = directory_->identity().beginning_term;
   raft.seed = seams_.entropy.next();
+  keyspace::origin state{.state = std::move(recovered->state),
+                         .member = {.self = raft.self,
+                                    .data = options_.self.incarnation,
+                                    .recovered = recovered->core.commit,
+                                    .joined = bool(raft.joined_at)},
+                         .witness = raft.witness};
+  make_group(std::move(state), [&](const turn_context& turn, state_machine& machine) {
+    auto made = std::make_unique<raft_ordering>(options_.group, seams_of_raft(), turn, machine, recovered->core);
+    raft_ = made.get();
+    return made;
+  });
+  return {};
+}
+
+storage::result<void> node::recover_hotstuff(const recovery_progress& progress) {
+  const charter_options& c = *options_.hotstuff;
+  options_.transport.election_timeout = c.timeout;
+  options_.transport.heartbeat = c.timeout / 3; // a stream is probed after one timeout, and closed after two
+  options_.self.features = wire::feature_pieces;
+  const recovery_options from = recovery();
+  auto recovered = hotstuff_recovery(from, c, {seams_.files, seams_.entropy, seams_.observer}).run(progress);
+  if (!recovered) return recovered.error();
+  directory_ = std::move(recovered->directory);
+  wal_ = std::move(recovered->wal);
+  if (auto connected = connect(std::move(recovered->self)); !connected) return connected;
+  reachable_ = options_.self.members;
+
+  const group_options& g = options_.group;
+  const log_index applied = recovered->start.log.last ? recovered->state.store->applied() : log_index();
+  keyspace::origin state{
+      .state = std::move(recovered->state),
+      .member = {.self = g.self.id, .data = recorded_for(g.self.id), .recovered = applied, .trusts_backup = false}};
+  make_group(std::move(state), [&](const turn_context& turn, state_machine& machine) {
+    hotstuff_options o{c,
+                       g.self,
+                       g.store,
+                       g.waiting_max,
+                       g.snapshots.slice_bytes,
+                       g.snapshots.rate,
+                       g.corrupt,
+                       g.certificate_days,
+                       g.links};
+    auto made = std::make_unique<hotstuff_ordering>(std::move(o), seams_of_hotstuff(), turn, machine,
+                                                    std::move(recovered->start));
+    hotstuff_ = made.get();
+    return made;
+  });
+  return {};
+}
+
+storage::result<void> node::connect(wire::local_identity self) {
+  options_.transport.self = options_.group.self = options_.self = std::move(self);
+  seams_.observer.members_known(options_.self.members);
+  wire::peer_handler& handler = *this;
+  transport_ = std::make_unique<wire::transport>(seams_.network_loop, seams_.network, seams_.entropy,
+                                                 options_.transport, handler, seams_.peer_observer);
   auto marker = storage::read_corruption_marker(seams_.files, options_.data_dir);
   if (!marker) return marker.error();
   options_.group.corrupt = std::move(*marker);
   if (!options_.group.corrupt.empty()) seams_.observer.corrupt(options_.group.corrupt);
-  make_group(recovered->core, std::move(recovered->state));
   return {};
+}
+
+void node::refuse(node_id id, const std::string& reason) {
+  seams_.observer.member_refused(id, reason);
+  seams_.network_loop.post([this, id, reason] { transport_->disconnect(id, reason); });
+}
+
+hotstuff_seams node::seams_of_hotstuff() {
+  return {
+      .wal = *wal_,
+      .snapshots = {seams_.files, directory_->snapshot_directory(), options_.self.cluster, chain_group},
+      .backups = {seams_.files, backup_directory(options_.data_dir), options_.self.cluster, chain_group},
+      .transport = *transport_,
+      .snapshot_worker = seams_.snapshot_worker,
+      .refuse = std::bind_front(&node::refuse, this),
+      .admit =
+          [this](log_index serial, const std::vector<wire::member>& members) {
+            seams_.observer.members_known(members);
+            {
+              const std::lock_guard lock(members_mutex_);
+              reachable_ = members;
+            }
+            seams_.network_loop.post([this, serial, members] { transport_->set_members(serial, members, members); });
+          },
+      .corrupt = [this](const std::string& why) { group_tasks_.spawn(mark_corrupt(why)); },
+  };
 }
 
 raft_seams node::seams_of_raft() {
@@ -133,11 +211,7 @@ raft_seams node::seams_of_raft() {
                     .group = options_.group.raft.group},
       .transport = *transport_,
       .snapshot_worker = seams_.snapshot_worker,
-      .refuse =
-          [this](node_id id, const std::string& reason) {
-            seams_.observer.member_refused(id, reason);
-            seams_.network_loop.post([this, id, reason] { transport_->disconnect(id, reason); });
-          },
+      .refuse = std::bind_front(&node::refuse, this),
       .members_changed =
           [this](const membership& m, const std::vector<wire::member>& reachable) {
             seams_.observer.members_known(reachable);
@@ -154,24 +228,13 @@ raft_seams node::seams_of_raft() {
   };
 }
 
-void node::make_group(const raft::initial_state& recovered, applier::state state) {
+void node::make_group(keyspace::origin from, const group::ordering_maker& make) {
   const group_options& o = options_.group;
-  keyspace::origin from{.state = std::move(state),
-                        .member = {.self = o.self.id,
-                                   .data = o.self.incarnation,
-                                   .recovered = recovered.commit,
-                                   .joined = bool(o.raft.joined_at)},
-                        .witness = o.raft.witness};
-  const auto make_raft = [&](const turn_context& turn, state_machine& machine) {
-    auto made = std::make_unique<raft_ordering>(o, seams_of_raft(), turn, machine, recovered);
-    raft_ = made.get();
-    return made;
-  };
   const group::options pace{
       .tick = o.tick, .election_timeout = options_.transport.election_timeout, .turn_budget = o.turn_budget};
   const group::seams around{
       .loop = seams_.group_loop, .observer = seams_.observer, .fatal = seams_.fatal, .passwords = seams_.passwords};
-  group_ = std::make_unique<group>(pace, around, o, std::move(from), make_raft);
+  group_ = std::make_unique<group>(pace, around, o, std::move(from), make);
 }
 
 coro::task<boost::system::result<void>> node::start() {

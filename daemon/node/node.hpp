@@ -12,6 +12,7 @@
 #include "coro/worker.hpp"
 #include "daemon/node/group/group.hpp"
 #include "daemon/node/group_options.hpp"
+#include "daemon/node/hotstuff/hotstuff_ordering.hpp"
 #include "daemon/node/keyspace/keyspace_host.hpp"
 #include "daemon/node/members/node_observer.hpp"
 #include "daemon/node/raft/raft_ordering.hpp"
@@ -35,7 +36,8 @@ struct node_options {
   std::optional<introduction> joined;
   wire::transport_options transport;
   storage::wal_options wal;
-  group_options group; ///< the node sets self, seed and members
+  std::optional<charter_options> hotstuff; ///< nothing: the cluster uses Raft
+  group_options group;                     ///< the node sets self, seed and members
   /// Features (wire/handshake.hpp) that the node hides from others, like an earlier version. For tests of upgrades.
   std::uint64_t hidden_features = 0;
 };
@@ -95,6 +97,7 @@ class node final : public keyspace_host, private wire::peer_handler {
   [[nodiscard]] group& the_group() { return *group_; }
   [[nodiscard]] keyspace& the_keyspace() override { return group_->the_keyspace(); }
   [[nodiscard]] raft_ordering& the_raft() { return *raft_; }
+  [[nodiscard]] const hotstuff_ordering& the_hotstuff() const { return *hotstuff_; }
   [[nodiscard]] storage::wal& log() { return *wal_; }
   /// On the network loop.
   [[nodiscard]] wire::transport& transport() { return *transport_; }
@@ -104,7 +107,11 @@ class node final : public keyspace_host, private wire::peer_handler {
   [[nodiscard]] recovery_options recovery() const;
   [[nodiscard]] storage::result<void> recover(const recovery_progress& progress, const recovery_repair& repair);
   [[nodiscard]] raft_seams seams_of_raft();
-  void make_group(const raft::initial_state& recovered, applier::state state);
+  [[nodiscard]] storage::result<void> recover_hotstuff(const recovery_progress& progress);
+  [[nodiscard]] hotstuff_seams seams_of_hotstuff();
+  [[nodiscard]] storage::result<void> connect(wire::local_identity self);
+  void make_group(keyspace::origin from, const group::ordering_maker& make);
+  void refuse(node_id id, const std::string& reason);
   coro::task<void> run_group();
   coro::task<void> end_group();
   coro::task<void> mark_corrupt(std::string why);
@@ -127,8 +134,9 @@ class node final : public keyspace_host, private wire::peer_handler {
   std::unique_ptr<storage::wal> wal_;
   std::unique_ptr<wire::transport> transport_;
   std::unique_ptr<group> group_;
-  raft_ordering* raft_ = nullptr; ///< the group owns it
-  coro::task_group group_tasks_;  ///< the group's loop
+  raft_ordering* raft_ = nullptr; ///< the group owns one of these two
+  hotstuff_ordering* hotstuff_ = nullptr;
+  coro::task_group group_tasks_; ///< the group's loop
 
   mutable std::mutex members_mutex_; ///< held to copy a few numbers, at a handshake or when they change
   membership members_;

@@ -11,6 +11,7 @@
 #include "daemon/node/node.hpp"
 #include "daemon/profile/free_memory.hpp"
 #include "daemon/profile/gperf_profiler.hpp"
+#include "daemon/server/chartered_member.hpp"
 #include "daemon/server/join.hpp"
 #include "daemon/server/join_token.hpp"
 #include "daemon/server/jwt_files.hpp"
@@ -69,7 +70,8 @@ class server {
 
   int run() {
     for (const std::string& wrong :
-         {security_.open(settings_, began_plain(settings_, files_)), jwt_.open(settings_.auth), audit_.check()}) {
+         {security_.open(settings_, began_plain(settings_, files_)), chartered_.open(settings_, files_, network_),
+          jwt_.open(settings_.auth), audit_.check()}) {
       if (wrong.empty()) continue;
       spdlog::critical("{}", wrong);
       return config::exit_code::configuration;
@@ -141,7 +143,7 @@ class server {
     node::node_seams seams{.group_loop = home(),
                            .network_loop = network_loop(),
                            .clock = clock_,
-                           .network = security_.members(),
+                           .network = chartered_.options() ? *chartered_.network() : security_.members(),
                            .entropy = entropy_,
                            .fatal = lifecycle_,
                            .files = files_,
@@ -154,6 +156,7 @@ class server {
     recovery_aid aid(seams, manager_);
     if (auto upgraded = aid.upgrade_directory(s.node.data_dir.string()); !upgraded) return upgraded;
     node::node_options options = node_options_of(s);
+    options.hotstuff = chartered_.options();
     options.transport.handshakes_max = open_files_.strangers;
     if (auto met = meet_cluster(s, options); !met) return met;
     options.group.id_of = [cluster = options.self.cluster_name](std::string_view name, log_index changed_at) {
@@ -414,6 +417,7 @@ class server {
   coro::system_entropy entropy_;
   coro::asio_network network_;
   security security_{network_};
+  chartered_member chartered_;
   jwt_files jwt_;
   audit_log audit_{settings_.audit, settings_.node.name};
   site site_{network_, entropy_};

@@ -133,6 +133,12 @@ void log_observer::incarnation_recorded(node_id member, incarnation i) {
 void log_observer::member_refused(node_id member, const std::string& why) {
   say(spdlog::level::err, "member", name(member) + why, fmt::format("refusing {}: {}", name(member), why));
 }
+void log_observer::ordering_changed(const std::string& what) {
+  spdlog::info("{}", what);
+}
+void log_observer::ordering_trouble(const std::string& what) {
+  say(spdlog::level::err, "ordering", what, what);
+}
 void log_observer::handing_over(node_id to, const std::string& why) {
   spdlog::warn("transferring the leadership to {}: {}", name(to), why);
 }

@@ -50,6 +50,8 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
   void settings_changed(const kv::settings& s) override;
   void corrupt(const std::string& why) override;
   void corruption_marker_failed(const std::string& why) override;
+  void ordering_changed(const std::string& what) override;
+  void ordering_trouble(const std::string& what) override;
   void space_changed(bool accepting, const std::string& detail) override;
   void quota_nearly_used(bool is, std::uint64_t stored_bytes, std::uint64_t quota_bytes) override;
 

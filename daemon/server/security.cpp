@@ -269,7 +269,7 @@ std::vector<std::string> exposures(const config::settings& s) {
           plain ? "Keep it on a trusted network" : "Set tls.clients=required, or keep it on a trusted network");
   }
   const char* const for_peers = "Set tls.members=required, or keep it on a trusted network";
-  check(s.listen.peer, s.tls.members, for_peers);
+  if (!s.cluster.by_charter()) check(s.listen.peer, s.tls.members, for_peers);
   for (const std::string& more : s.listen.more_peers) {
     const config::url u = *config::parse_url_or_place(more, true);
     check(u.at, u.tls ? s.tls.members : tls_use::off, for_peers);

@@ -141,6 +141,24 @@ void name_links(namer& n, const client::links_reply& links) {
   }
 }
 
+void name_hotstuff(namer& n, const client::hotstuff_report& h, const node::group_metrics::hotstuff_stages& s) {
+  n.time("hotstuff.sign", s.sign);
+  n.time("hotstuff.verify", s.verify);
+  n.time("hotstuff.journal", s.journal);
+  n.now("hotstuff.epoch", h.epoch);
+  n.now("hotstuff.view", h.view);
+  n.now("hotstuff.blocks", h.height);
+  n.now("hotstuff.charter", h.serial);
+  n.now("hotstuff.timeout_ns", h.timeout_ms * 1'000'000);
+  n.now("hotstuff.messages", s.messages);
+  n.now("hotstuff.batch_messages", s.batch_messages);
+  n.now("hotstuff.tolerated_weight", h.tolerated());
+  n.now("hotstuff.faulty_weight", h.faulty());
+  for (const client::seat_row& seat : h.seats) n.now("hotstuff.weight", seat.weight, seat.name);
+  for (const client::seat_row& seat : h.seats) n.now("hotstuff.accused", seat.accused ? 1 : 0, seat.name);
+  for (const client::seat_row& seat : h.seats) n.now("hotstuff.refused", seat.refused, seat.name);
+}
+
 void name_readings(namer& n, const raw_report& r, const wire::local_identity& self) {
   n.now("raft.leads", r.row.leader == self.id ? 1 : 0);
   n.now("raft.has_leader", r.row.leader ? 1 : 0);
@@ -244,6 +262,7 @@ client::metrics_reply named(const raw_report& r, const wire::local_identity& sel
   namer n(out);
   name_requests(n, r, self);
   name_machinery(n, r, self);
+  if (r.row.hotstuff) name_hotstuff(n, *r.row.hotstuff, r.group.hotstuff);
   name_readings(n, r, self);
   name_links(n, r.links);
   return out;

@@ -265,6 +265,7 @@ struct PeerMessage {
     entryQuery @26 :EntryQuery;
     entryAnswer @27 :EntryAnswer;
     snapshotKnown @28 :SnapshotKnown;
+    hotstuff @29 :Data;  # only between the members of a charter
   }
   checksum @25 :UInt32;  # CRC-32C of the segment without these four bytes; 0: none
 }

@@ -2,6 +2,7 @@
 
 #include "wire/host_names.hpp"
 #include "wire/tls/chain_rules.hpp"
+#include "wire/tls/error.hpp"
 #include "wire/tls/openssl.hpp"
 #include "wire/tls/pem.hpp"
 #include "wire/tls/system_authorities.hpp"
@@ -117,6 +118,7 @@ std::string context::read_all() {
                        : SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
   apply_chain_rules(native_, mode);
   choose_protocols();
+  if (options_.own_key) return show_key();
   for (auto read :
        {&context::limit_ciphers, &context::read_identity, &context::read_authorities, &context::read_revocations})
     if (std::string wrong = (this->*read)(); !wrong.empty()) return wrong;
@@ -147,6 +149,21 @@ void context::choose_protocols() {
   else
     SSL_CTX_set_alpn_protos(native_, reinterpret_cast<const unsigned char*>(protocols_.data()),
                             static_cast<unsigned>(protocols_.size()));
+}
+
+/// The certificate only carries the key. The handshake still proves that each end holds its own.
+std::string context::show_key() {
+  SSL_CTX_set_verify(native_, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+  SSL_CTX_set_cert_verify_callback(
+      native_, [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
+  SSL_CTX_set_num_tickets(native_, 0);
+  EVP_PKEY* const key = options_.own_key->native();
+  const certificate_ptr own(X509_new());
+  X509_gmtime_adj(X509_getm_notBefore(own.get()), 0);
+  X509_gmtime_adj(X509_getm_notAfter(own.get()), 0);
+  const bool shown = X509_set_pubkey(own.get(), key) == 1 && X509_sign(own.get(), key, nullptr) > 0 &&
+                     SSL_CTX_use_certificate(native_, own.get()) == 1 && SSL_CTX_use_PrivateKey(native_, key) == 1;
+  return shown ? std::string() : "OpenSSL refuses the member's key: " + take_openssl_error().message();
 }
 
 std::string context::read_identity() {
@@ -258,6 +275,11 @@ coro::certificate describe(x509_st* certificate, user_name user) {
     // An address among the DNS names would escape a CA's constraints on addresses.
     const bool names_host = n->type == GEN_IPADD || (n->type == GEN_DNS && !wire::is_ip_address(text));
     if (!text.empty() && names_host) out.names.push_back(std::move(text));
+  }
+  if (const EVP_PKEY* key = X509_get0_pubkey(certificate); key != nullptr && EVP_PKEY_is_a(key, "ED25519") == 1) {
+    out.key.resize(sizeof(ed25519_key::key_bytes));
+    std::size_t size = out.key.size();
+    if (EVP_PKEY_get_raw_public_key(key, room_of(out.key), &size) != 1) out.key.clear();
   }
   if (user != user_name::none) out.user = user == user_name::common_name ? out.common_name : alternative;
   return out;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "coro/certificate.hpp"
+#include "wire/tls/ed25519.hpp"
 
 #include <boost/system/result.hpp>
 
@@ -9,6 +10,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -49,6 +51,8 @@ struct context_options {
   bool only_1_3 = false;
   std::vector<std::string> ciphers{}; ///< limits those of TLS 1.2, by IANA's names
   naming member_names = naming::always;
+  /// In place of files: this end shows this key, and takes any key from the other end. The caller compares it.
+  std::optional<ed25519_key> own_key{};
 };
 
 /// Why files cannot be used: one sentence that names the file.
@@ -92,6 +96,7 @@ class context {
 
   explicit context(const context_options& o);
   [[nodiscard]] std::string read_all();
+  [[nodiscard]] std::string show_key();
   [[nodiscard]] std::string read_identity();
   [[nodiscard]] std::string read_authorities();
   [[nodiscard]] std::string read_revocations();

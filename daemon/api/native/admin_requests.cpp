@@ -18,6 +18,7 @@ namespace {
 constexpr std::size_t status_row_bytes = 2048;
 constexpr std::size_t member_row_bytes = 1024;
 constexpr std::size_t watchers_bytes = 512;
+constexpr std::size_t charter_bytes = 8192;
 constexpr std::size_t links_bytes = client::link_rows_max * 256;
 
 // --- on the group's loop ---
@@ -132,6 +133,19 @@ void admin_requests::take(const request_head& h, const client::watchers_request&
 void admin_requests::take(const request_head& h, const client::links_request& r) {
   ask_admin(service_, h.id, links_bytes, false, {h.by, required_right(r)},
             [](const auto& admin, const auto& reply) { send_body(reply, admin.links()); });
+}
+
+void admin_requests::take(const request_head& h, const client::charter_request& r) {
+  if (!r.approves.empty() && !service_.options().admin)
+    return replies_.refuse(h.id, wire::request_errc::refused,
+                           "only the admin socket approves a charter: run the command on the member's machine");
+  ask_admin(service_, h.id, r.approves.size() + charter_bytes, false, {h.by, required_right(r)},
+            [r, until = h.deadline](const auto& admin, const auto& reply) {
+              admin.ask_charter(r, until, [reply](const node::charter_answer& a) {
+                if (a.error == wire::request_errc::none) return send_body(reply, a.reply);
+                send_error(reply, a.error, a.text);
+              });
+            });
 }
 
 void admin_requests::take(const request_head& h, const client::member_question& r) {

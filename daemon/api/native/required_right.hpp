@@ -59,6 +59,10 @@ namespace quorumd::api {
 [[nodiscard]] constexpr kv::action required_right(const client::invitation_request&) {
   return kv::action::change_cluster;
 }
+/// Only the admin socket takes an approval.
+[[nodiscard]] inline kv::action required_right(const client::charter_request& r) {
+  return r.approves.empty() ? kv::action::see_cluster : kv::action::change_cluster;
+}
 /// The watch itself is a read of its keys.
 [[nodiscard]] constexpr kv::action required_right(const client::watch_request&) {
   return kv::action::open_stream;

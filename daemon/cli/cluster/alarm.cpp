@@ -6,10 +6,12 @@
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <string_view>
 #include <vector>
@@ -22,8 +24,11 @@ struct alarm {
   std::string reason;
 };
 
-std::vector<alarm> alarms_of(const client::status_row& r) {
+std::vector<alarm> alarms_of(const client::status_row& r, std::span<const client::status_row> rows) {
   std::vector<alarm> all;
+  const auto is_accused = [&](const client::seat_row& s) { return s.id == r.id && s.accused; };
+  if (const client::hotstuff_report* h = hotstuff_in(rows); h != nullptr && std::ranges::any_of(h->seats, is_accused))
+    all.push_back({"DOUBLEVOTE", "it has voted for two blocks in one round"});
   if (const auto why = no_space(r)) all.push_back({"NOSPACE", *why});
   if (r.error.empty() && !r.corrupt.empty()) all.push_back({"CORRUPT", r.corrupt});
   return all;
@@ -54,7 +59,7 @@ std::string alarms_table(std::span<const client::status_row> rows) {
   for (const client::status_row& r : rows) {
     std::string name;
     append_escaped(name, r.name);
-    for (const alarm& a : alarms_of(r)) {
+    for (const alarm& a : alarms_of(r, rows)) {
       std::string why;
       append_escaped(why, a.reason);
       lines.push_back({hex64(r.id.value()), name, client::role_of(r), std::string(a.name), why});
@@ -68,7 +73,7 @@ std::string alarms_json(std::span<const client::status_row> rows) {
   json_writer w(out);
   w.begin_array();
   for (const client::status_row& r : rows) {
-    for (const alarm& a : alarms_of(r)) {
+    for (const alarm& a : alarms_of(r, rows)) {
       w.begin_object().key("id").text(hex64(r.id.value())).key("name").text(r.name);
       w.key("role").text(client::role_of(r)).key("alarm").text(a.name).key("reason").text(a.reason).end_object();
     }
@@ -88,6 +93,7 @@ command_spec alarm_command() {
               "  CORRUPT  The member's data differs from the majority's, so it serves nothing. Run 'quorumd member\n"
               "           replace' and start it with an empty data directory. Keep the old directory to find the\n"
               "           cause.\n"
+              "  DOUBLEVOTE  A HotStuff member has voted twice in one round. See 'quorumd charter evidence'.\n"
               "\n"
               "Notes name members that did not answer, and stores that use four fifths of their quota.",
           .examples = {"quorumd alarm list", "quorumd alarm list --output json"},

@@ -55,6 +55,9 @@ int run_restore(const invocation& in) {
   if (read.has_error()) return complain(read.error());
   const auto settings = (*read)();
   if (settings.has_error()) return complain(settings.error());
+  if (settings->cluster.by_charter())
+    return complain(usage("a HotStuff cluster begins with a backup by its charter: see 'quorumd charter new --backup' "
+                          "and hotstuff.backup"));
   if (settings->cluster.joins())
     return complain(usage("snapshot restore: a restored cluster is a new one. Name its members in cluster.members, and "
                           "leave cluster.join out"));

@@ -6,6 +6,7 @@
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/node_metrics.hpp"
 #include "daemon/cli/framework/status_notes.hpp"
@@ -90,6 +91,7 @@ void append_rows(json_writer& w, std::span<const client::status_row> rows) {
     w.key("speaks").number(std::uint64_t{r.speaks});
     if (r.certificate_days >= 0) w.key("certificate_days_left").number(static_cast<std::uint64_t>(r.certificate_days));
     if (r.timing) append_patience(w, *r.timing);
+    if (r.hotstuff) append_hotstuff(w, *r.hotstuff);
     if (!r.corrupt.empty()) w.key("corrupt").text(r.corrupt);
     w.end_object();
   }
@@ -138,6 +140,8 @@ coro::task<int> status(command_context* s, bool verified) {
       const std::string open = co_await exposure(s);
       if (!open.empty()) remark(open);
       // Programs read each line of standard output as a member.
+      if (const client::hotstuff_report* h = hotstuff_in(*rows); h != nullptr && !s->json)
+        for (std::string& line : hotstuff_lines(*h)) write_message(std::move(line));
       if (!s->json) write_message(telemetry::plain_line(verdict_of(*rows, s->client.node_name())));
       co_return code;
     }
@@ -231,6 +235,9 @@ command_spec status_command() {
               "Narrow terminals show fewer columns. Notes after the table name members that run an older version,\n"
               "stores that use four fifths of their quota, certificates that expire within 30 days, members whose\n"
               "patience a bad line has raised, and a node that answers beyond its machine without TLS.\n"
+              "\n"
+              "A HotStuff member adds its epoch, view, weights and approvals. There the term is the epoch, and\n"
+              "the rows of the other members are only their word.\n"
               "\n"
               "The last line, on standard error, begins with healthy, degraded or unavailable. It says what to do,\n"
               "and how many failures the cluster survives. The exit code does not depend on it: scripts use\n"

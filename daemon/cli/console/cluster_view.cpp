@@ -1,6 +1,7 @@
 #include "daemon/cli/console/cluster_view.hpp"
 
 #include "consensus/types/hex.hpp"
+#include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/cli/framework/troubles.hpp"
 
 #include <algorithm>
@@ -196,7 +197,9 @@ void cluster_view::keep_anchor() {
 /// Measures the last minute, or the time since the leader's start if the last minute had no put.
 void cluster_view::append_put(json_writer& w) const {
   w.key("put");
-  const node_sight* leader = leader_in(last_);
+  // A HotStuff member measures the puts of its own clients.
+  const auto origin = std::ranges::find_if(last_, [](const node_sight& n) { return n.row.hotstuff.has_value(); });
+  const node_sight* leader = origin != last_.end() ? &*origin : leader_in(last_);
   if (leader == nullptr || !leader->metrics) {
     w.null();
     return;
@@ -252,6 +255,12 @@ std::string cluster_view::json(std::uint64_t after) const {
   w.end_array().key("troubles").begin_array();
   if (error_.empty() && !rows.empty())
     for (const trouble& t : troubles_of(rows)) append_trouble(w, t);
+  w.end_array();
+  w.key("hotstuff").begin_array();
+  if (const client::hotstuff_report* h = hotstuff_in(rows)) {
+    for (const std::string& line : hotstuff_lines(*h)) w.text(line);
+    w.text("the cluster " + survival_of(*h));
+  }
   w.end_array();
   append_put(w);
   // The page may know a number of an earlier console at the same address.

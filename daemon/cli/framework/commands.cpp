@@ -19,8 +19,8 @@ std::span<const command_spec> all_commands() {
     add("Coordination", {lease_command(), lock_command(), elect_command()});
     add("Copy and recover", {import_command(), export_command(), mirror_command(), snapshot_command(),
                              inspect_command(), recover_command()});
-    add("The cluster", {status_command(), health_command(), member_command(), leader_command(), link_command(),
-                        settings_command(), alarm_command(), hash_command()});
+    add("The cluster", {status_command(), health_command(), member_command(), charter_command(), leader_command(),
+                        link_command(), settings_command(), alarm_command(), hash_command()});
     add("Security", {cert_command(), invite_command(), user_command(), role_command(), auth_command()});
     add("Measure",
         {top_command(), console_command(), latency_command(), timing_command(), profile_command(), bench_command()});

@@ -28,6 +28,7 @@ namespace quorumd::cli {
 [[nodiscard]] command_spec alarm_command();
 [[nodiscard]] command_spec hash_command();
 [[nodiscard]] command_spec member_command();
+[[nodiscard]] command_spec charter_command();
 [[nodiscard]] command_spec invite_command();
 [[nodiscard]] command_spec leader_command();
 [[nodiscard]] command_spec link_command();

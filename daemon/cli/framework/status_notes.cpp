@@ -2,6 +2,7 @@
 
 #include "config/values.hpp"
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/kv/quota.hpp"
 
 #include <algorithm>
@@ -47,7 +48,8 @@ std::string nearly_full(std::span<const client::status_row> rows) {
   }
   if (members.empty()) return {};
   return "storage.quota_bytes=" + config::format_size(quota) + " is nearly used: " + members +
-         ". Above it, puts are refused. Delete keys, or raise it with 'quorumd settings storage.quota_bytes=…'";
+         ". Above it, puts are refused. Delete keys, or raise it with " +
+         (hotstuff_in(rows) != nullptr ? "a new charter" : "'quorumd settings storage.quota_bytes=…'");
 }
 
 std::string mixed_versions(std::span<const client::status_row> rows) {

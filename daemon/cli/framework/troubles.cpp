@@ -1,6 +1,7 @@
 #include "daemon/cli/framework/troubles.hpp"
 
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/cli/framework/status_notes.hpp"
 
 #include <algorithm>
@@ -110,6 +111,18 @@ void add_member(std::vector<trouble>& all, const client::status_row& r, const qu
                  .commands = {quota ? "quorumd settings storage.quota_bytes=SIZE" : "df -h /var/lib/quorumd"}});
 }
 
+std::vector<trouble> raft_troubles(std::span<const client::status_row> rows, std::string_view asked) {
+  std::vector<trouble> all;
+  const quorum q = quorum_of(rows);
+  // A leader that reaches no majority steps down soon. A follower may only lack its own lines to the others.
+  const auto leads = [&](const client::status_row& r) {
+    return r.error.empty() && r.role == raft::role::leader && !(q.lost() && r.name == asked);
+  };
+  if (std::ranges::none_of(rows, leads)) all.push_back(no_leader(rows, q));
+  for (const client::status_row& r : rows) add_member(all, r, q);
+  return all;
+}
+
 } // namespace
 
 std::string_view name_of(trouble::severity s) {
@@ -125,14 +138,8 @@ std::string_view name_of(trouble::severity s) {
 }
 
 std::vector<trouble> troubles_of(std::span<const client::status_row> rows, std::string_view asked) {
-  std::vector<trouble> all;
-  const quorum q = quorum_of(rows);
-  // A leader that reaches no majority steps down soon. A follower may only lack its own lines to the others.
-  const auto leads = [&](const client::status_row& r) {
-    return r.error.empty() && r.role == raft::role::leader && !(q.lost() && r.name == asked);
-  };
-  if (std::ranges::none_of(rows, leads)) all.push_back(no_leader(rows, q));
-  for (const client::status_row& r : rows) add_member(all, r, q);
+  const client::hotstuff_report* const hotstuff = hotstuff_in(rows);
+  std::vector<trouble> all = hotstuff != nullptr ? hotstuff_troubles(*hotstuff, rows) : raft_troubles(rows, asked);
   for (const auto& [title, text] :
        {std::pair<const char*, std::string>{"The quota is nearly used", nearly_full(rows)},
         std::pair<const char*, std::string>{"Certificates expire soon", expiring_certificates(rows)},
@@ -147,7 +154,10 @@ std::string verdict_of(std::span<const client::status_row> rows, std::string_vie
   std::vector<trouble> all = troubles_of(rows, asked);
   std::erase_if(all, [](const trouble& t) { return t.how == trouble::severity::note; });
   const std::size_t spare = quorum_of(rows).failures_survived();
-  const std::string survives = spare == 0 ? "cannot lose a voter" : "survives the loss of " + counted(spare, "voter");
+  const client::hotstuff_report* const hotstuff = hotstuff_in(rows);
+  const std::string survives = hotstuff != nullptr ? survival_of(*hotstuff)
+                               : spare == 0        ? "cannot lose a voter"
+                                                   : "survives the loss of " + counted(spare, "voter");
   if (all.empty()) return "healthy: the cluster " + survives;
   const trouble& worst = all.front();
   if (worst.how == trouble::severity::stops)

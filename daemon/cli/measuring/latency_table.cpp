@@ -115,6 +115,9 @@ class node_table {
     };
     part("encode", get("put.encode"));
     part("sync here", get("put.sync"));
+    part("each signature", get("hotstuff.sign"));
+    part("each verification", get("hotstuff.verify"));
+    part("each sync of a vote", get("hotstuff.journal"));
     for (const auto& d : now_.distributions)
       if (d.name == "peer.acknowledged")
         part("acknowledged by " + telemetry::plain_line(d.of), get("peer.acknowledged", d.of));
@@ -122,7 +125,8 @@ class node_table {
     stage(lines, at, "answer", get("put.answer"));
     stage(lines, at, "reply", get("client.reply"));
     lines.push_back({.label = "whole, until answered", .values = whole, .from = 0, .to = whole.mean()});
-    append_section(out_, "a put, as the leader", lines, std::max(at, whole.mean()));
+    append_section(out_, get("hotstuff.sign").count() != 0 ? "a put, as its origin" : "a put, as the leader", lines,
+                   std::max(at, whole.mean()));
   }
 
   void forwards() {

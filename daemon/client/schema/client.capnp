@@ -102,6 +102,7 @@ struct Request {
     invitation @18 :Invitation;
     askMember @19 :MemberQuestion;  # on the admin socket
     links @20 :Void;
+    charter @21 :Data;  # the charter to approve, on the admin socket; empty: only ask
   }
   leaderWaitMs @9 :UInt32;
 }
@@ -131,6 +132,39 @@ struct Timing {
   percentileUs @9 :UInt32;
   advisedAlarms @10 :UInt32;
   alarms @11 :List(AlarmCount);
+}
+
+struct Seat {
+  id @0 :UInt64;
+  name @1 :Text;
+  weight @2 :UInt32;
+  connected @3 :Bool;
+  accused @4 :Bool;  # there is evidence that it voted twice in one round
+  refused @5 :UInt64;  # its invalid messages
+  approves @6 :Text;  # the hash of the next charter that it approves
+}
+
+struct Hotstuff {
+  epoch @0 :UInt64;  # 0: the member waits for its first snapshot
+  view @1 :UInt64;
+  height @2 :UInt64;
+  serial @3 :UInt64;
+  charter @4 :Text;  # its hash
+  timeoutMs @5 :UInt64;
+  nextRowMs @6 :UInt64;  # since 1970; 0: the weights never change
+  seats @7 :List(Seat);
+  waits @8 :Text;
+}
+
+struct SignedText {
+  member @0 :UInt64;
+  text @1 :Data;
+  signature @2 :Data;
+}
+
+struct CharterReply {
+  charter @0 :Data;
+  evidence @1 :List(SignedText);
 }
 
 struct StatusRow {
@@ -163,6 +197,7 @@ struct StatusRow {
   timing @26 :Timing;  # null: its version does not say
   open @27 :Bool;  # whether it knows that authentication is off
   certificateDays @28 :Int32 = -1;  # whole days until its certificate expires; -1: it has none
+  hotstuff @29 :Hotstuff;  # only in the row of a HotStuff member that answers
 }
 
 struct HelloReply {
@@ -332,5 +367,6 @@ struct Reply {
     watchers @12 :WatchersReply;
     invitation @13 :InvitationReply;
     links @14 :LinksReply;
+    charter @15 :CharterReply;
   }
 }

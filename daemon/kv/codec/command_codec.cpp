@@ -95,6 +95,15 @@ decoded<logged_command> decode_command(std::span<const std::byte> payload) {
   });
 }
 
+decoded<logged_command> decode_exact_command(std::span<const std::byte> payload) {
+  return decode_segment<schema::Command>(payload, command_nesting_max, [](schema::Command::Reader from) {
+    logged_command c = read(from);
+    require(from.getVersion() == needed_version(c.what, c.call, c.by), codec_errc::malformed,
+            "a command has a wrong version");
+    return c;
+  });
+}
+
 decoded<command> decode_first_command(std::span<const std::byte> payload) {
   return decode_segment<schema::Command>(payload, command_nesting_max, [](schema::Command::Reader from) {
     require(from.getVersion() == 0, codec_errc::unknown_kind, "a command of an entry of version 1 has a version");

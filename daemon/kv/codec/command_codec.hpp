@@ -44,6 +44,10 @@ inline constexpr std::size_t encoded_result_max = std::size_t{13} * 1024 * 1024;
 /// payload. Only transactions allocate. Refuses every command that a later version wrote.
 [[nodiscard]] wire::decoded<logged_command> decode_command(std::span<const std::byte> payload);
 
+/// The same, but it also refuses a command whose version is not the lowest that covers it. So versions that know its
+/// level all judge it alike.
+[[nodiscard]] wire::decoded<logged_command> decode_exact_command(std::span<const std::byte> payload);
+
 /// Decodes a command without a version, as entries of version 1 have it. It can only use the members of version 1.
 [[nodiscard]] wire::decoded<command> decode_first_command(std::span<const std::byte> payload);
 

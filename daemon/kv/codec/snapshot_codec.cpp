@@ -209,7 +209,7 @@ decoded<snapshot_section_view> take_snapshot_section(std::span<const std::byte>&
     const bool state = kind == static_cast<std::uint16_t>(snapshot_section::state);
     const bool settings = kind == static_cast<std::uint16_t>(snapshot_section::settings);
     if (kind < static_cast<std::uint16_t>(snapshot_section::state) ||
-        kind > static_cast<std::uint16_t>(snapshot_section::accounts) || version < snapshot_section_version ||
+        kind > static_cast<std::uint16_t>(snapshot_section::ledger) || version < snapshot_section_version ||
         version > (settings ? snapshot_settings_version
                    : state  ? snapshot_state_version
                             : snapshot_section_version))

@@ -22,6 +22,7 @@ enum class snapshot_section : std::uint16_t {
   session = 5,  ///< one message for each session
   leases = 6,   ///< any number of messages, before the sessions; at least one from lease_level on
   accounts = 7, ///< the same, from auth_level on
+  ledger = 8,   ///< only in the common snapshots of HotStuff members: any number of pieces, after the records
 };
 /// Versions of sections. Raise them with every change of their content.
 inline constexpr std::uint16_t snapshot_section_version = 1;

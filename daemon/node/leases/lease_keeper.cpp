@@ -1,6 +1,7 @@
 #include "daemon/node/leases/lease_keeper.hpp"
 
 #include "consensus/types/planted.hpp"
+#include "daemon/node/leases/lease_answers.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -11,13 +12,6 @@ namespace quorumd::node {
 namespace {
 
 using std::chrono::milliseconds;
-
-/// Leases in one answer.
-constexpr std::size_t listed_max = 20'000;
-/// Leases that one answer looks at, with those that the caller may not see.
-constexpr std::size_t looked_at_max = 4 * listed_max;
-/// Keys that are read from the store at a time.
-constexpr std::size_t keys_step = 1024;
 
 /// At most a century, because the clock cannot hold more.
 coro::duration time_for(std::int64_t ttl_s) {
@@ -199,7 +193,7 @@ void lease_keeper::not_proposed(const kv::checkpoint_leases& c) {
 std::optional<kv::result<kv::reply>> lease_keeper::answer(const kv::lease_question& q, const kv::caller& by) {
   const kv::command asked = q;
   if (const auto allowed = store_->allows(by, &asked); !allowed) return allowed.error();
-  if (q.what == kv::lease_question::kind::list) return list(q, by);
+  if (q.what == kv::lease_question::kind::list) return list_leases(*store_, q, by);
   const auto l = store_->leases().find(q.id);
   if (!l) return kv::reply{.revision = store_->current(), .body = kv::lease_answer{.id = q.id, .ttl_s = -1}};
   if (q.what == kv::lease_question::kind::renew) return renew(*l);
@@ -223,34 +217,7 @@ kv::reply lease_keeper::tell_time(const kv::lease_record& l, const kv::lease_que
   const coro::duration left = std::max<coro::duration>(time_of(l).until - now_(), coro::duration(0));
   const std::int64_t left_s = std::chrono::duration_cast<std::chrono::seconds>(left).count();
   const bool whole = time_for(l.ttl_s) != std::chrono::seconds(l.ttl_s); // more than the clock holds
-  kv::lease_answer a{.id = l.id, .ttl_s = whole ? l.ttl_s : left_s, .granted_ttl_s = l.ttl_s};
-  std::string_view after = q.after;
-  for (std::size_t bytes = 0; q.keys && !a.more;) {
-    const auto some = store_->leases().keys(l.id, after, keys_step);
-    for (const std::string_view key : some) {
-      bytes += key.size() + kv::reply_item_bytes;
-      a.more = bytes > kv::reply_bytes_max && !a.keys.empty();
-      if (a.more) break;
-      a.keys.push_back(key);
-    }
-    if (some.size() < keys_step) break;
-    after = some.back();
-  }
-  return {.revision = store_->current(), .body = std::move(a)};
-}
-
-/// Only those whose keys the caller may read.
-kv::reply lease_keeper::list(const kv::lease_question& q, const kv::caller& by) {
-  kv::lease_answer a;
-  lease_id after = q.id;
-  std::size_t looked_at = 0;
-  for (auto l = store_->leases().next(after); l; l = store_->leases().next(after)) {
-    a.more = a.leases.size() == listed_max || ++looked_at > looked_at_max;
-    if (a.more) break;
-    after = l->id;
-    if (kv::may_read_keys(store_->accounts(), store_->leases(), by, l->id)) a.leases.push_back(l->id);
-  }
-  return {.revision = store_->current(), .body = std::move(a)};
+  return tell_lease(*store_, l, q, whole ? l.ttl_s : left_s);
 }
 
 } // namespace quorumd::node

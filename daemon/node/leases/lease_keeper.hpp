@@ -86,7 +86,6 @@ class lease_keeper final : private kv::lease_listener {
   void look_at(lease_id id, time_left& t);
   [[nodiscard]] std::optional<kv::result<kv::reply>> renew(const kv::lease_record& l);
   [[nodiscard]] kv::reply tell_time(const kv::lease_record& l, const kv::lease_question& q);
-  [[nodiscard]] kv::reply list(const kv::lease_question& q, const kv::caller& by);
   [[nodiscard]] bool worth_telling(const kv::lease_record& l, const time_left& t) const;
 
   const options options_;

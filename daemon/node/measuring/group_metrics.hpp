@@ -45,6 +45,15 @@ struct group_metrics {
     histogram lease; ///< reads that the leader's lease answered without a round
   } read;
 
+  /// Only a HotStuff member has these.
+  struct hotstuff_stages {
+    histogram sign;
+    histogram verify;
+    histogram journal;          ///< a signature waits for its state to be durable
+    std::uint64_t messages = 0; ///< sent for consensus, without batches
+    std::uint64_t batch_messages = 0;
+  } hotstuff;
+
   /// How a leader sees a follower.
   struct peer_stages {
     node_id id;

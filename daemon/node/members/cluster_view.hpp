@@ -71,6 +71,13 @@ class cluster_view {
   /// Asks another member for a caller who has the right.
   virtual void ask_member(const client::member_question& q, coro::time_point deadline, relayed_receiver done) = 0;
 
+  /// Tells the charter in force, after an approval if the request has one.
+  virtual void ask_charter(const client::charter_request&, const credentials_ref& /*by*/, coro::time_point /*deadline*/,
+                           charter_receiver done) {
+    done({.error = wire::request_errc::refused,
+          .text = "this cluster uses Raft, and has no charter. See 'quorumd member'"});
+  }
+
   /// Answers soon with a piece of the newest snapshot. If one has to be taken first, the client asks again.
   virtual void copy_snapshot(const client::snapshot_request& r, snapshot_format f, snapshot_receiver done) = 0;
 };

@@ -17,6 +17,13 @@ struct member_answer {
 };
 using member_receiver = std::function<void(const member_answer&)>;
 
+struct charter_answer {
+  wire::request_errc error = wire::request_errc::none;
+  std::string text{}; ///< why, and what to do
+  client::charter_reply reply{};
+};
+using charter_receiver = std::function<void(const charter_answer&)>;
+
 /// Another member's answer to a request that was passed on. Its views are valid until the receiver returns.
 using relayed_reply = std::variant<client::client_error, client::members_reply, client::metrics_reply,
                                    client::watchers_reply, client::links_reply>;

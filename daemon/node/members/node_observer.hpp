@@ -52,6 +52,10 @@ class observer {
   virtual void corrupt(const std::string& /*why*/) {}
   /// The reason of corrupt() could not be stored: a restart would forget it.
   virtual void corruption_marker_failed(const std::string& /*why*/) {}
+  /// A HotStuff member's view, epoch or charter has changed. The text is for operators.
+  virtual void ordering_changed(const std::string& /*what*/) {}
+  /// Another member has lied, or this one cannot do its part.
+  virtual void ordering_trouble(const std::string& /*what*/) {}
   virtual void space_changed(bool /*accepting*/, const std::string& /*detail*/) {}
   /// The store uses four fifths of storage.quota_bytes, or less than three quarters again. A quota of 0 means no limit.
   virtual void quota_nearly_used(bool /*is*/, std::uint64_t /*stored_bytes*/, std::uint64_t /*quota_bytes*/) {}

@@ -49,7 +49,8 @@ class peer_dispatcher {
   void receive(node_id from, const wire::entry_query& m) {
     if (m.group == group_) lender_.take(from, m);
   }
-  void receive(node_id, const wire::entry_answer&) {} // too late: this node runs
+  void receive(node_id, const wire::entry_answer&) {}     // too late: this node runs
+  void receive(node_id, const wire::hotstuff_message&) {} // no member of a Raft cluster sends one
   void receive(node_id from, const wire::status_query& m) { seams_.cluster.take(from, m); }
   void receive(node_id from, const wire::status_answer& m) { seams_.cluster.take(from, m); }
   void receive(node_id from, const wire::relay_request& m) { seams_.cluster.take(from, m); }

@@ -56,13 +56,15 @@ raft_cluster::raft_cluster(const raft_context& c, seams s, const std::vector<ent
                    .observer = c.observer,
                    .wake = c.wake,
                    .corrupt = c.admitted.corrupt()})
-    , status_(c.options.self, c.options.raft.group, c.core, c.state, c.machine.ready(), c.outside.wal,
-              c.outside.transport, admin_, seams_.timing, c.options.certificate_days)
+    , status_({.self = c.options.self.id,
+               .group = c.options.raft.group,
+               .transport = c.outside.transport,
+               .members = [this]() -> const roster& { return admin_.newest(); },
+               .own_row = [this] { return own_status(); }})
     , consistency_(
           c.options.consistency,
           {.name = c.options.self.name, .status = status_, .judged = [this](const std::string& why) { judged(why); }}) {
   c.admitted.set_corrupt(c.options.corrupt);
-  status_.set_corrupt(c.options.corrupt);
   admin_.begin(logged, c.options.introduced);
 }
 
@@ -98,7 +100,6 @@ void raft_cluster::maintain_members() {
 void raft_cluster::judged(const std::string& why) {
   if (context_.admitted.corrupt().empty() == why.empty()) return;
   context_.admitted.set_corrupt(why);
-  status_.set_corrupt(why);
   context_.observer.corrupt(why);
   context_.outside.corrupt(why);
   if (why.empty()) return;
@@ -159,6 +160,21 @@ node_id raft_cluster::relaying_leader() const {
 }
 
 // --- clients ---
+
+client::status_row raft_cluster::own_status() const {
+  client::status_row row =
+      row_of_state(context_.options.self, context_.state, context_.machine.ready(), context_.outside.wal);
+  const raft::soft_state soft = context_.core.soft();
+  row.group = context_.options.raft.group;
+  row.role = soft.role;
+  row.leader = soft.leader;
+  row.term = soft.term;
+  row.commit = context_.core.commit();
+  row.certificate_days = context_.options.certificate_days();
+  row.timing = seams_.timing.report();
+  row.corrupt = context_.admitted.corrupt();
+  return row;
+}
 
 std::string_view raft_cluster::leader_address() const {
   const auto found = context_.peers.find(context_.soft.leader);

@@ -44,6 +44,11 @@ result<std::unique_ptr<storage::data_directory>> hold(storage::file_system& file
   if (!whose && whose.error().code == error_code::not_found)
     return error(error_code::not_found, data_dir, "there is no data directory of a member here");
   if (!whose) return whose.error();
+  if (storage::has_member_key(files, data_dir))
+    return error(
+        error_code::foreign, data_dir,
+        "this is a member of a HotStuff cluster, which no single member can take over. Start a new cluster from "
+        "a backup (docs/hotstuff.md)");
   return storage::data_directory::open(files, data_dir, *whose, entropy);
 }
 
@@ -272,6 +277,13 @@ result<snapshot_contents> examine_snapshot(storage::file_system& files, const st
   auto built = build(files, path, {}, progress);
   if (!built) return built.error();
   return std::move(built->contents);
+}
+
+result<std::unique_ptr<kv::store>> read_backup(storage::file_system& files, const std::string& path,
+                                               const storage::snapshot_progress& progress) {
+  auto built = build(files, path, {.as_of = {}, .without_sessions = true}, progress);
+  if (!built) return built.error();
+  return std::move(built->state.store);
 }
 
 result<snapshot_contents> restore_snapshot(storage::file_system& files, coro::entropy& entropy, const std::string& path,

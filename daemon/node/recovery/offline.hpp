@@ -58,6 +58,10 @@ struct snapshot_contents {
 [[nodiscard]] storage::result<snapshot_contents> examine_snapshot(storage::file_system& files, const std::string& path,
                                                                   const storage::snapshot_progress& progress);
 
+/// The store in a snapshot of either format, without its sessions.
+[[nodiscard]] storage::result<std::unique_ptr<kv::store>>
+read_backup(storage::file_system& files, const std::string& path, const storage::snapshot_progress& progress);
+
 /// The cluster that a restore creates.
 struct restore_plan {
   std::string data_dir;      ///< missing or empty

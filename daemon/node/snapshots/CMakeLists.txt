@@ -1,6 +1,6 @@
 # Snapshots: taking, sending, installing and copying them.
 quorumd_library(node_snapshots
-  SOURCES installed_followers.cpp snapshot_chunks.cpp snapshot_context.cpp snapshot_copies.cpp
+  SOURCES installed_followers.cpp snapshot_chunks.cpp disposal.cpp snapshot_copies.cpp
           snapshot_delegation.cpp snapshot_installer.cpp snapshot_pace.cpp snapshot_sender.cpp
           snapshot_service.cpp snapshot_taker.cpp state_builder.cpp state_writer.cpp witness.cpp
   USES quorumd_types quorumd_metrics quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client

@@ -12,6 +12,7 @@
 #include "daemon/node/members/node_observer.hpp"
 #include "daemon/node/members/peer_map.hpp"
 #include "daemon/node/snapshots/consensus_view.hpp"
+#include "daemon/node/snapshots/disposal.hpp"
 #include "daemon/node/snapshots/snapshot_pace.hpp"
 #include "daemon/node/snapshots/snapshot_place.hpp"
 #include "daemon/node/state/applier.hpp"
@@ -57,17 +58,7 @@ struct snapshot_context : snapshot_surroundings {
     return std::find(witnesses.begin(), witnesses.end(), id) != witnesses.end();
   }
 
-  /// Frees a state, or closes a file, on the worker: the last one to close a removed file waits until the disk has all
-  /// of its room back. While the group ends, this happens at once.
-  void discard(std::shared_ptr<void> what) const {
-    if (!tasks.cancelled()) tasks.spawn(free(std::move(what)));
-  }
-  [[nodiscard]] coro::task<void> free(std::shared_ptr<void> what) const;
-  /// The last owner discards it, on the loop.
-  template <class T>
-  [[nodiscard]] std::shared_ptr<T> shared(std::unique_ptr<T> what) const {
-    return {what.release(), [this](T* t) { discard(std::unique_ptr<T>(t)); }};
-  }
+  [[nodiscard]] disposal leftovers() const { return {loop, worker, tasks}; }
 };
 
 } // namespace quorumd::node

@@ -36,8 +36,8 @@ storage::result<opened_copy> open_copy(const snapshot_place& place, log_index wa
 
 void snapshot_copies::ask(const client::snapshot_request& r, receiver done, format f) {
   const std::uint64_t ticket = ++tickets_;
-  if (context_.witness) return done(refused(wire::request_errc::refused, witness_refusal));
-  if (!context_.corrupt.empty())
+  if (seams_.witness) return done(refused(wire::request_errc::refused, witness_refusal));
+  if (!seams_.corrupt.empty())
     return done(refused(wire::request_errc::corrupt, "this node's state differs from that of the other members: "
                                                      "ask another"));
   if (r.handle != 0) {
@@ -49,18 +49,18 @@ void snapshot_copies::ask(const client::snapshot_request& r, receiver done, form
     if (std::exchange(found->second.busy, true))
       return done(refused(wire::request_errc::overloaded, "one piece of a snapshot is read at a time"));
     waiting_.emplace(ticket, std::move(done));
-    tasks_.spawn(f == format::own ? read(ticket, r.handle, r.offset) : convert(ticket, r.handle));
+    seams_.tasks.spawn(f == format::own ? read(ticket, r.handle, r.offset) : convert(ticket, r.handle));
     return;
   }
   if (!has_place())
     return done(refused(wire::request_errc::overloaded, "so many clients copy a snapshot of this node already: try "
                                                         "again later, or ask another"));
-  const log_index wanted = r.at_least ? r.at_least : context_.state.applied();
-  if (!wanted || wanted > context_.state.applied())
+  const log_index wanted = r.at_least ? r.at_least : seams_.state.applied();
+  if (!wanted || wanted > seams_.state.applied())
     return done(refused(wire::request_errc::no_quorum, "the node has not applied what the snapshot is to hold"));
   ++opening_;
   waiting_.emplace(ticket, std::move(done));
-  tasks_.spawn(open(ticket, wanted, f));
+  seams_.tasks.spawn(open(ticket, wanted, f));
 }
 
 /// Makes a place. A snapshot that was copied to its end is kept only in case the client asks for the last piece again.
@@ -74,24 +74,23 @@ bool snapshot_copies::has_place() {
 }
 
 coro::task<void> snapshot_copies::open(std::uint64_t ticket, log_index wanted, format f) {
-  auto job = [place = context_.place, wanted, f] { return open_copy(place, wanted, f); };
-  auto opened = co_await coro::run_on(context_.worker, context_.loop, std::move(job));
+  auto job = [place = seams_.place, wanted, f] { return open_copy(place, wanted, f); };
+  auto opened = co_await coro::run_on(seams_.worker, seams_.loop, std::move(job));
   --opening_;
   if (!opened) co_return answer(ticket, refused(wire::request_errc::refused, opened.error().message()));
   if (!opened->index) {
-    taker_.take_now();
     snapshot_answer later;
     later.reply.index = wanted;
-    later.reply.note = taker_.last_failure();
+    later.reply.note = seams_.take_one();
     answer(ticket, later);
     co_return;
   }
   const std::uint64_t handle =
-      kv::hash_of(std::array{ticket, static_cast<std::uint64_t>(context_.loop.now().time_since_epoch().count())}) | 1;
+      kv::hash_of(std::array{ticket, static_cast<std::uint64_t>(seams_.loop.now().time_since_epoch().count())}) | 1;
   copy& c = copies_[handle];
-  if (opened->file) c.file = context_.shared(std::move(opened->file));
-  if (opened->converted) c.converted = context_.shared(std::move(opened->converted));
-  c.asked = context_.loop.now();
+  if (opened->file) c.file = leftovers_.shared(std::move(opened->file));
+  if (opened->converted) c.converted = leftovers_.shared(std::move(opened->converted));
+  c.asked = seams_.loop.now();
   snapshot_answer a;
   a.reply = {.handle = handle, .index = opened->index, .total = c.file ? c.file->bytes() : 0, .bytes = {}, .note = {}};
   answer(ticket, a);
@@ -101,8 +100,8 @@ coro::task<void> snapshot_copies::read(std::uint64_t ticket, std::uint64_t handl
   const std::shared_ptr<storage::snapshot_reader> file = copies_.at(handle).file;
   std::vector<std::byte> piece(std::min<std::uint64_t>(client::snapshot_piece_max, file->bytes()));
   auto job = [file, offset, into = std::span(piece)] { return file->read_raw(offset, into); };
-  const coro::time_point begun = context_.loop.now();
-  auto got = co_await coro::run_on(context_.worker, context_.loop, std::move(job));
+  const coro::time_point begun = seams_.loop.now();
+  auto got = co_await coro::run_on(seams_.worker, seams_.loop, std::move(job));
   snapshot_answer a;
   if (got) {
     a.reply = {.handle = handle,
@@ -110,7 +109,7 @@ coro::task<void> snapshot_copies::read(std::uint64_t ticket, std::uint64_t handl
                .total = file->bytes(),
                .bytes = {reinterpret_cast<const char*>(piece.data()), *got},
                .note = {}};
-    co_await context_.pace.after_piece(*got, context_.loop.now() - begun);
+    co_await seams_.pace.after_piece(*got, seams_.loop.now() - begun);
   } else {
     a = refused(wire::request_errc::internal, got.error().message());
   }
@@ -121,12 +120,12 @@ coro::task<void> snapshot_copies::read(std::uint64_t ticket, std::uint64_t handl
 coro::task<void> snapshot_copies::convert(std::uint64_t ticket, std::uint64_t handle) {
   const std::shared_ptr<etcd_files::etcd_export> from = copies_.at(handle).converted;
   auto job = [e = from.get()] { return e->next(); };
-  const coro::time_point begun = context_.loop.now();
-  const auto piece = co_await coro::run_on(context_.worker, context_.loop, std::move(job));
+  const coro::time_point begun = seams_.loop.now();
+  const auto piece = co_await coro::run_on(seams_.worker, seams_.loop, std::move(job));
   snapshot_answer a;
   if (piece) {
     a.reply = {.handle = handle, .index = {}, .total = from->bytes(), .bytes = *piece, .note = {}};
-    co_await context_.pace.after_piece(piece->size(), context_.loop.now() - begun);
+    co_await seams_.pace.after_piece(piece->size(), seams_.loop.now() - begun);
   } else {
     a = refused(wire::request_errc::internal, piece.error().message());
   }
@@ -139,9 +138,9 @@ void snapshot_copies::end_piece(std::uint64_t handle, bool good, bool last) {
   if (found == copies_.end()) return;
   copy& c = found->second;
   c.busy = false;
-  c.asked = context_.loop.now();
+  c.asked = seams_.loop.now();
   c.ended |= last;
-  if (last) context_.sent.copied_unix_ms = context_.loop.timers().the_clock().calendar_ms();
+  if (last) seams_.sent.copied_unix_ms = seams_.loop.timers().the_clock().calendar_ms();
   if (!good || (last && c.converted)) copies_.erase(found);
 }
 
@@ -151,11 +150,11 @@ void snapshot_copies::answer(std::uint64_t ticket, const snapshot_answer& a) {
   const receiver done = std::move(found->second);
   waiting_.erase(found);
   done(a);
-  context_.wake.set(); // answers leave at the end of a turn
+  seams_.wake.set(); // answers leave at the end of a turn
 }
 
 void snapshot_copies::maintain() {
-  const coro::time_point now = context_.loop.now();
+  const coro::time_point now = seams_.loop.now();
   std::erase_if(copies_, [&](const auto& c) { return !c.second.busy && now - c.second.asked > idle_max; });
 }
 

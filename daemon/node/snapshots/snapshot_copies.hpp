@@ -1,11 +1,11 @@
 #pragma once
 
+#include "consensus/storage/snapshot_file.hpp"
 #include "coro/task.hpp"
 #include "coro/task_group.hpp"
 #include "daemon/client/protocol.hpp"
 #include "daemon/node/members/cluster_view.hpp"
 #include "daemon/node/snapshots/snapshot_context.hpp"
-#include "daemon/node/snapshots/snapshot_taker.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -26,10 +26,24 @@ class snapshot_copies {
  public:
   using receiver = snapshot_receiver;
 
-  snapshot_copies(snapshot_context& context, snapshot_taker& taker, coro::task_group& tasks)
-      : context_(context)
-      , taker_(taker)
-      , tasks_(tasks) {}
+  struct seams {
+    snapshot_place place;
+    coro::loop& loop;
+    coro::worker& worker;
+    coro::task_group& tasks;
+    coro::event& wake;
+    const applier& state;
+    const std::string& corrupt; ///< why this node's state is corrupt; empty if it is not
+    snapshot_pace& pace;
+    snapshot_traffic& sent;
+    bool witness = false;
+    /// Begins a snapshot of the present state, unless one is under way. Returns why the last one failed, if it did.
+    std::function<std::string()> take_one;
+  };
+
+  explicit snapshot_copies(seams s)
+      : seams_(std::move(s))
+      , leftovers_{seams_.loop, seams_.worker, seams_.tasks} {}
 
   using format = snapshot_format;
   /// Answers soon. If a snapshot has to be taken first, the client asks again.
@@ -57,9 +71,8 @@ class snapshot_copies {
   void answer(std::uint64_t ticket, const snapshot_answer& a);
   [[nodiscard]] bool has_place();
 
-  snapshot_context& context_;
-  snapshot_taker& taker_;
-  coro::task_group& tasks_;
+  const seams seams_;
+  const disposal leftovers_;
   std::map<std::uint64_t, receiver> waiting_; ///< by ticket
   std::map<std::uint64_t, copy> copies_;      ///< by handle
   std::size_t opening_ = 0;

@@ -133,7 +133,7 @@ coro::task<storage::result<void>> snapshot_installer::begin(node_id from, wire::
   transfer_ = transfer{.from = from,
                        .number = c.transfer,
                        .mark = c.mark,
-                       .receiver = context_.shared(std::move(*receiver)),
+                       .receiver = context_.leftovers().shared(std::move(*receiver)),
                        .unpacker = {}};
   if (stock_) co_await offer_stock();
   co_return storage::result<void>();
@@ -200,7 +200,7 @@ coro::task<storage::result<void>> snapshot_installer::finish(quorumd::term term,
   auto seal = [&t] { return t.receiver->seal(); };
   auto sealed = co_await coro::run_on(context_.worker, context_.loop, std::move(seal));
   if (!sealed) co_return sealed.error();
-  const std::shared_ptr<storage::snapshot_reader> reader = context_.shared(std::move(*sealed));
+  const std::shared_ptr<storage::snapshot_reader> reader = context_.leftovers().shared(std::move(*sealed));
   if (reader->info().mark != t.mark)
     co_return storage::error(storage::error_code::foreign, reader->path(), "it is not the snapshot that was announced");
   auto builder = std::make_unique<state_builder>(kv::restoration(), context_.store);
@@ -225,7 +225,7 @@ coro::task<storage::result<void>> snapshot_installer::finish(quorumd::term term,
   auto state = co_await coro::run_on(context_.worker, context_.loop, std::move(publish));
   if (!state) co_return passed(t.mark) ? storage::result<void>() : state.error();
   if (passed(t.mark)) { // the log has caught up meanwhile
-    context_.discard(std::make_shared<applier::state>(std::move(*state)));
+    context_.leftovers().discard(std::make_shared<applier::state>(std::move(*state)));
     co_return storage::result<void>();
   }
   unfinished_ = log_index();
@@ -290,7 +290,7 @@ applier::state snapshot_installer::take_prepared(const snapshot_mark& mark) {
 
 void snapshot_installer::drop_unwanted() {
   if (!prepared_) return;
-  context_.discard(std::make_shared<applier::state>(std::move(prepared_->state)));
+  context_.leftovers().discard(std::make_shared<applier::state>(std::move(prepared_->state)));
   prepared_.reset();
 }
 

@@ -120,7 +120,7 @@ coro::task<snapshot_sender::open_reader> snapshot_sender::open(node_id to, trans
     found_damaged(t, opened.error());
     co_return nullptr;
   }
-  open_reader reader = context_.shared(std::move(*opened)); // the file may be removed meanwhile
+  open_reader reader = context_.leftovers().shared(std::move(*opened)); // the file may be removed meanwhile
   t.mark = reader->info().mark;
   t.total = reader->bytes();
   if (t.mark.index < context_.consensus.first_index().prev()) {

@@ -14,7 +14,20 @@ snapshot_service::snapshot_service(const snapshot_policy& policy, const snapshot
     , sender_(context_, taker_, installed_, s.tasks)
     , delegation_(context_, s.peers, sender_, installed_)
     , installer_(context_)
-    , copies_(context_, taker_, s.tasks) {}
+    , copies_({.place = s.place,
+               .loop = s.loop,
+               .worker = s.worker,
+               .tasks = s.tasks,
+               .wake = s.wake,
+               .state = s.state,
+               .corrupt = s.corrupt,
+               .pace = pace_,
+               .sent = s.sent,
+               .witness = s.witness,
+               .take_one = [this] {
+                 taker_.take_now();
+                 return taker_.last_failure();
+               }}) {}
 
 void snapshot_service::start() {
   context_.tasks.spawn(taker_.run());
@@ -34,7 +47,8 @@ std::optional<applier::state> snapshot_service::take_installed(std::uint64_t per
 
 void snapshot_service::replace(applier::state received) {
   taker_.forget(received.store->applied());
-  context_.tasks.spawn(context_.free(std::make_shared<applier::state>(context_.state.replace(std::move(received)))));
+  context_.tasks.spawn(disposal::free(&context_.loop, &context_.worker,
+                                      std::make_shared<applier::state>(context_.state.replace(std::move(received)))));
 }
 
 void snapshot_service::replaced() {

@@ -76,6 +76,13 @@ storage::result<void> state_builder::take(const kv::snapshot_section_view& secti
       if (const auto added = store_->add(std::move(i)); !added) return damaged(path_, added.error().message());
     return {};
   }
+  case kv::snapshot_section::ledger:
+    if (ledger_ == nullptr)
+      return storage::error(
+          storage::error_code::version, path_,
+          "this snapshot is for the members of its HotStuff cluster alone: use a backup of 'quorumd snapshot save'");
+    ledger_->insert(ledger_->end(), section.body.begin(), section.body.end());
+    return {};
   case kv::snapshot_section::records:
     return take_records(section.body);
   }

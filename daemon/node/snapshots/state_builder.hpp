@@ -24,6 +24,8 @@ class state_builder {
 
   /// Reads the next blocks, about so many bytes. Whether there are more.
   [[nodiscard]] storage::result<bool> read_on(storage::snapshot_reader& reader, std::size_t bytes_max);
+  /// Collects the ledger of a common snapshot there. Without this call, such a snapshot is refused.
+  void keep_ledger(std::vector<std::byte>& into) { ledger_ = &into; }
   /// The members, which stand in the first block.
   [[nodiscard]] const membership& members() const { return state_.members; }
   /// Returns the state. Call this once, after the last block.
@@ -41,6 +43,7 @@ class state_builder {
   std::vector<kv::record_view> records_;
   std::optional<kv::store_builder> store_; ///< from the first section on
   bool has_members_ = false;
+  std::vector<std::byte>* ledger_ = nullptr;
   applier::state state_;
 };
 

@@ -84,6 +84,10 @@ bool applier::begin(const entry& e) {
     return witness_ || stop_at(e, "it was withheld, as from a witness, and this node is none");
   case entry_kind::command:
     return witness_ || begin_command(e); // a leader that does not know this node's kind sends commands
+  case entry_kind::block:
+  case entry_kind::voted_block:
+  case entry_kind::signer:
+    break;
   }
   return stop_at(e, "it is of the unknown kind " + std::to_string(static_cast<unsigned>(e.kind())));
 }
@@ -93,6 +97,7 @@ bool applier::begin_command(const entry& e) {
     auto command = reader_.next(waiting_, store());
     // The leader had checked it, so a later version wrote it.
     if (!command) return stop_at(e, command.error().what());
+    if (rules_ != nullptr && (ruling_ = rules_->before(e.index(), *command, somebody_waits(e)))) return true;
     if (std::holds_alternative<kv::lease_question>(command->what))
       return stop_at(e, "it is a question, which none writes");
     command_ = std::move(*command);
@@ -129,6 +134,7 @@ bool applier::stop_at(const entry& e, const std::string& what) {
 void applier::finish(const entry& e) {
   if (command_) {
     const kv::result<kv::reply> r = state_.store->finish();
+    if (rules_ != nullptr) rules_->after(*command_, r);
     observer_.entry_applied(e);
     if (audited_user_ || !r) audit(e, r);
     answer(e, r);
@@ -139,11 +145,19 @@ void applier::finish(const entry& e) {
   }
   state_.store->skip(e.index());
   observer_.entry_applied(e);
+  if (ruling_) return answer_by_ruling(e);
   // A later leader may have replaced this node's entry.
   if (const auto waiting = pending_.take(e.index())) {
     QUORUMD_INVARIANT(waiting->term != e.term(), "only commands have someone who waits for them");
     sinks_.failed(waiting->to, request_errc::not_applied);
   }
+}
+
+void applier::answer_by_ruling(const entry& e) {
+  const command_rules::ruling outcome = *std::exchange(ruling_, std::nullopt);
+  const auto* refused = std::get_if<command_rules::refusal>(&outcome);
+  if (refused == nullptr) return answer(e, std::get<kv::result<kv::reply>>(outcome));
+  if (const auto waiting = pending_.take(e.index())) sinks_.failed(waiting->to, refused->why, refused->detail);
 }
 
 void applier::audit(const entry& e, const kv::result<kv::reply>& r) {

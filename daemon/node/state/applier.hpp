@@ -10,6 +10,7 @@
 #include "daemon/node/requests/pending_table.hpp"
 #include "daemon/node/requests/sink_set.hpp"
 #include "daemon/node/state/command_reader.hpp"
+#include "daemon/node/state/command_rules.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -63,6 +64,11 @@ class applier {
   /// Calls `tell` after each command that took rights from users, before watches get the changes of the next command.
   /// `tell` may change the watches.
   void on_lost_rights(std::function<void()> tell) { rights_lost_ = std::move(tell); }
+  /// Asks the rules about every further command. They must outlive the last call of proceed().
+  void obey(command_rules& rules) { rules_ = &rules; }
+  /// Gives the state away. Nothing but the destructor may follow.
+  [[nodiscard]] state release() { return std::move(state_); }
+
   /// The audit log hears only of entries after this one. It heard of the others before the node's restart.
   void audit_after(log_index recovered) { audited_ = recovered; }
   /// Whether the members or their incarnations may have changed since the last call.
@@ -86,6 +92,7 @@ class applier {
   [[nodiscard]] bool changes_rights(const kv::command& c) const;
   [[nodiscard]] bool stop_at(const entry& e, const std::string& what);
   void finish(const entry& e);
+  void answer_by_ruling(const entry& e);
   void audit(const entry& e, const kv::result<kv::reply>& r);
   void look_for_lost_rights();
   [[nodiscard]] client::state_mark mark_now() const;
@@ -106,6 +113,8 @@ class applier {
   std::optional<std::string> audited_user_;   ///< its caller, if the audit log has it. The command may delete that user
   bool changes_rights_ = false;               ///< that command does
   std::optional<log_index> saved_commit_;
+  command_rules* rules_ = nullptr;
+  std::optional<command_rules::ruling> ruling_; ///< the first entry's, in place of command_
   command_reader reader_;
   log_index audited_;
   bool members_changed_ = false;

@@ -15,14 +15,15 @@ class readiness {
  public:
   struct options {
     node_id self;
-    incarnation data;    ///< this member's data directory
-    log_index recovered; ///< known committed at the start
-    bool joined = false; ///< this member was added to a running cluster
+    incarnation data;          ///< this member's data directory
+    log_index recovered;       ///< known committed at the start
+    bool joined = false;       ///< this member was added to a running cluster
+    bool trusts_backup = true; ///< a state without any record counts as that of a new cluster
   };
   readiness(const options& o, const applier& state)
       : options_(o)
       , state_(state)
-      , restored_(!o.joined && state.applied() && !state.members().has_records()) {}
+      , restored_(o.trusts_backup && !o.joined && state.applied() && !state.members().has_records()) {}
 
   /// Call it after entries were applied. True: the member has just become ready.
   bool look() {

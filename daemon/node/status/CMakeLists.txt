@@ -2,4 +2,4 @@
 quorumd_library(node_status
   SOURCES consistency.cpp status_collector.cpp
   USES quorumd_types quorumd_raft quorumd_storage quorumd_coro quorumd_client quorumd_wire
-       quorumd_node_members quorumd_node_state quorumd_node_administration quorumd_node_timing)
+       quorumd_node_members quorumd_node_state)

@@ -10,56 +10,31 @@ namespace {
 constexpr auto patience = std::chrono::milliseconds(500);
 } // namespace
 
-status_collector::status_collector(const wire::local_identity& self, group_id group, const raft::core& core,
-                                   const applier& state, const readiness& ready, const storage::wal& wal,
-                                   wire::peer_sender& transport, const member_admin& members,
-                                   const timing_service& timing, std::function<std::int32_t()> certificate_days)
-    : self_(self)
-    , group_(group)
-    , core_(core)
-    , state_(state)
-    , ready_(ready)
-    , wal_(wal)
-    , transport_(transport)
-    , members_(members)
-    , timing_(timing)
-    , certificate_days_(std::move(certificate_days)) {}
-
-client::status_row status_collector::own_row() const {
-  const raft::soft_state soft = core_.soft();
-  const kv::store& store = state_.store();
-  return {.id = self_.id,
-          .name = self_.name,
-          .address = self_.client_address,
-          .version = self_.software,
-          .group = group_,
-          .role = soft.role,
-          .leader = soft.leader,
-          .term = soft.term,
-          .commit = core_.commit(),
+client::status_row row_of_state(const wire::local_identity& self, const applier& state, const readiness& ready,
+                                const storage::wal& wal) {
+  const kv::store& store = state.store();
+  return {.id = self.id,
+          .name = self.name,
+          .address = self.client_address,
+          .version = self.software,
           .applied = store.applied(),
           .revision = store.current(),
           .keys = store.keys(),
-          .disk_bytes = wal_.stats().disk_bytes,
-          .lag = 0,
-          .accepting = wal_.accepting_puts(),
+          .disk_bytes = wal.stats().disk_bytes,
+          .accepting = wal.accepting_puts(),
           .store_bytes = store.stored_bytes(),
           .history_bytes = store.history_bytes(),
           .settings = store.settings(),
-          .marks = state_.marks(),
+          .marks = state.marks(),
           .speaks = client::protocol_level,
-          .witness = state_.is_witness(),
-          .keys_hash = state_.is_witness() ? 0 : store.keys_hash(),
+          .witness = state.is_witness(),
+          .keys_hash = state.is_witness() ? 0 : store.keys_hash(),
           .compacted = store.compacted(),
-          .open = ready_.holds() && !state_.is_witness() && !store.accounts().enabled(),
-          .certificate_days = certificate_days_(),
-          .timing = timing_.report(),
-          .corrupt = corrupt_,
-          .error = {}};
+          .open = ready.holds() && !state.is_witness() && !store.accounts().enabled()};
 }
 
-void status_collector::asked_by(node_id from, const wire::status_query& m) {
-  transport_.send(from, wire::status_answer{.id = m.id, .row = client::encode_status(own_row())});
+void status_collector::asked_by(node_id from, const wire::status_query& m) const {
+  seams_.transport.send(from, wire::status_answer{.id = m.id, .row = client::encode_status(seams_.own_row())});
 }
 
 void status_collector::collect(coro::time_point now, receiver r) {
@@ -75,19 +50,19 @@ void status_collector::begin(coro::time_point now) {
   collection& c = open_;
   c.id = next_id_++;
   c.deadline = now + patience;
-  const roster& members = members_.newest();
+  const roster& members = seams_.members();
   for (const auto& [id, m] : members.records) {
     const bool learner = !raft::is_voter(members.members, id);
-    if (id == self_.id) {
-      c.rows.push_back(own_row());
+    if (id == seams_.self) {
+      c.rows.push_back(seams_.own_row());
       c.rows.back().learner = learner;
       continue;
     }
     client::status_row row{
         .id = id, .name = m.name, .address = m.address, .witness = m.witness, .learner = learner, .error = {}};
-    if (transport_.connected(id)) {
+    if (seams_.transport.connected(id)) {
       row.error = "no answer within 0.5 s";
-      transport_.send(id, wire::status_query{.id = c.id, .group = group_});
+      seams_.transport.send(id, wire::status_query{.id = c.id, .group = seams_.group});
       ++c.missing;
     } else {
       row.error = "unreachable at " + m.address;

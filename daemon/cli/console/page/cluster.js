@@ -16,6 +16,8 @@ function commandLine(text) {
 }
 
 export function showTroubles(c) {
+  $("hotstuff").hidden = c.hotstuff.length === 0;
+  $("hotstuff").replaceChildren(...c.hotstuff.map((line) => h("li", {}, line)));
   const all = c.error
     ? [
         {

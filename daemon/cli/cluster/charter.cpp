@@ -1,0 +1,185 @@
+#include "config/charter_file.hpp"
+#include "config/exit_codes.hpp"
+#include "consensus/storage/posix_files.hpp"
+#include "consensus/types/hex.hpp"
+#include "daemon/cli/framework/actions.hpp"
+#include "daemon/cli/framework/answers.hpp"
+#include "daemon/cli/framework/command_context.hpp"
+#include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/hotstuff_status.hpp"
+#include "daemon/cli/framework/node_settings.hpp"
+#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/node/hotstuff/member_key.hpp"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace quorumd::cli {
+namespace {
+
+hotstuff::digest hash_of_charter(const ledger::charter& c) {
+  return node::member_crypto(tls::ed25519_key::from_seed({})).hash(ledger::encode(c));
+}
+
+// --- without a cluster ---
+
+int draw_key(const invocation& in) {
+  for (const char* option : {"data-dir", "name", "peer"})
+    if (!in.has(option)) return complain(usage(std::string("'charter key' needs --") + option));
+  ledger::charter_member m{.name = in.text("name"), .address = in.text("peer"), .prefixes = in.all("writes")};
+  if (const auto checked = config::parse_charter_members(config::charter_members_text({&m, 1}), "the options");
+      !checked)
+    return complain(usage(checked.error().list().front().what));
+  storage::posix_files files{storage::posix_files::owner::directory};
+  coro::system_entropy entropy;
+  ::umask(S_IRWXG | S_IRWXO);
+  const auto key = node::draw_member_key(files, entropy, in.text("data-dir"));
+  if (!key) return complain(key.error());
+  m.key = key->public_key();
+  if (m.prefixes.empty()) remark("without --writes, this member can only read");
+  return print(config::charter_members_text({&m, 1}));
+}
+
+int make_charter(const invocation& in) {
+  ledger::charter c{.name = in.argument(1)};
+  for (const std::string& file : in.all("member")) {
+    const auto text = config::read_text(file);
+    const auto members = text ? config::parse_charter_members(*text, file) : text.error();
+    if (!members) return complain(members.error());
+    c.members.insert(c.members.end(), members->begin(), members->end());
+  }
+  c.weights = {std::vector<std::uint32_t>(c.members.size(), 1)};
+  if (in.has("backup")) {
+    storage::posix_files files;
+    const auto sum = node::digest_of_file(files, in.text("backup"));
+    if (!sum) return complain(sum.error());
+    c.backup = *sum;
+  }
+  if (const std::string why = ledger::objection_to(c); !why.empty()) return complain(usage(why));
+  const std::string text = config::charter_text(c);
+  if (const auto checked = config::parse_charter(text, "the charter"); !checked)
+    return complain(usage(checked.error().list().front().what));
+  return print(text);
+}
+
+int check_charter(const ledger::charter& c) {
+  std::string out = "charter " + std::to_string(c.serial) + " of " + c.name + " has the hash " +
+                    hex_of_bytes(hash_of_charter(c)) + "\n";
+  for (std::size_t row = 0; row < c.weights.size(); ++row) {
+    const hotstuff::committee all{.epoch = {}, .seats = c.seats_in(row)};
+    out += "row " + std::to_string(row + 1) + " survives a faulty weight of " + std::to_string(all.tolerated()) +
+           " in " + std::to_string(all.total()) + "\n";
+  }
+  return print(out);
+}
+
+// --- at a member ---
+
+std::string evidence_json(const ledger::charter& c, const std::vector<client::signed_text>& all) {
+  std::string out;
+  json_writer w(out);
+  w.begin_array();
+  for (const client::signed_text& s : all)
+    if (const ledger::charter_member* m = c.find(s.member))
+      w.begin_object()
+          .key("member")
+          .text(m->name)
+          .key("key")
+          .text(hex_of_bytes(m->key))
+          .key("vote")
+          .text(hex_of_bytes(s.text))
+          .key("signature")
+          .text(hex_of_bytes(s.signature))
+          .end_object();
+  w.end_array();
+  return out + "\n";
+}
+
+coro::task<int> ask_charter(command_context* s, std::string action, std::string approves) {
+  client::client_body body = client::charter_request{approves};
+  const client::call_result answer = co_await s->client.call(std::move(body), s->deadline());
+  if (answer.has_error()) co_return complain(answer.error());
+  const auto* const reply = body_of<client::charter_reply>(answer);
+  auto c = reply != nullptr ? ledger::decode_charter(std::as_bytes(std::span(reply->charter))) : std::nullopt;
+  if (!c) co_return complain(unexpected_answer(*s));
+  if (action == "evidence") co_return print(evidence_json(*c, reply->evidence));
+  if (action == "next" && c->serial == 1) c->first = hash_of_charter(*c);
+  if (action == "next") ++c->serial;
+  if (action != "approve") co_return print(config::charter_text(*c));
+  if (reply->charter == approves) co_return print("charter " + std::to_string(c->serial) + " is in force\n");
+  const auto rows = co_await ask_members(s);
+  const client::hotstuff_report* const h = rows ? hotstuff_in(*rows) : nullptr;
+  std::string out = "approved\n";
+  for (const std::string& line : h != nullptr ? hotstuff_lines(*h) : std::vector<std::string>()) out += line + "\n";
+  co_return print(out);
+}
+
+int run_charter(const invocation& in) {
+  const std::string& action = in.argument(0);
+  const auto is_one_of = [&](std::initializer_list<std::string_view> words) {
+    return std::ranges::count(words, action) != 0;
+  };
+  const bool needs_word = is_one_of({"new", "check", "approve"});
+  if (!needs_word && !is_one_of({"key", "show", "next", "evidence"}))
+    return complain(no_such_action(in.command(), action));
+  if (needs_word != (in.argument_count() == 2))
+    return complain(usage("'charter " + action +
+                          (!needs_word       ? "' takes no argument"
+                           : action == "new" ? "' needs the cluster's name"
+                                             : "' needs a file")));
+  for (const option_spec& o : in.command().options)
+    if (const char* of = o.help.starts_with("key:") ? "key" : "new"; in.has(o.name) && action != of)
+      return complain(usage("--" + std::string(o.name) + " belongs to 'charter " + of + "'"));
+  if (action == "key") return draw_key(in);
+  if (action == "new") return make_charter(in);
+  std::string approves;
+  if (needs_word) {
+    const auto c = config::load_charter(in.argument(1));
+    if (!c) return complain(c.error());
+    if (action == "check") return check_charter(*c);
+    const hotstuff::bytes encoded = ledger::encode(*c);
+    approves.assign(reinterpret_cast<const char*>(encoded.data()), encoded.size());
+  }
+  return run_client(in, [&](command_context& s) { return ask_charter(&s, action, approves); });
+}
+
+} // namespace
+
+command_spec charter_command() {
+  return {
+      .name = "charter",
+      .summary = "make, show and approve the charter of a HotStuff cluster",
+      .arguments = {{.name = "key|new|check|show|next|approve|evidence"}, {.name = "NAME|FILE", .optional = true}},
+      .options = {{"data-dir", "DIR", option_kind::text, "key: the member's data directory"},
+                  {"name", "NAME", option_kind::text, "key: the member's name"},
+                  {"peer", "HOST:PORT", option_kind::text, "key: where the other members reach it"},
+                  {"writes", "PREFIX", option_kind::text, "key: keys that it may write; may be repeated", true},
+                  {"member", "FILE", option_kind::text, "new: the output of 'charter key'; once for each member", true},
+                  {"backup", "FILE", option_kind::text, "new: the cluster begins with this snapshot"}},
+      .details = "key draws a member's key in its data directory, and prints the member's lines for the charter.\n"
+                 "The private key never leaves the directory. new prints the first charter, with equal weights.\n"
+                 "check prints a charter's hash, which the organisations compare.\n"
+                 "\n"
+                 "show prints the charter in force, and next prints its successor, for you to edit. approve, on the\n"
+                 "admin socket, gives this member's approval. A later one replaces it. The charter takes effect\n"
+                 "when more than two thirds of the weight approve it. evidence prints, as JSON, the signed votes of\n"
+                 "members that have voted twice in one round.",
+      .examples =
+          {"quorumd charter key --data-dir /var/lib/quorumd --name acme --peer q.acme.example:2380 --writes acme/",
+           "quorumd charter new registry --member a.yaml --member b.yaml --member c.yaml --member d.yaml",
+           "quorumd charter next", "quorumd charter approve charter-2.yaml"},
+      .run = run_charter,
+      .common = {.output = false}};
+}
+
+} // namespace quorumd::cli

@@ -1,0 +1,165 @@
+#include "daemon/cli/framework/hotstuff_status.hpp"
+
+#include "config/values.hpp"
+#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/status_notes.hpp"
+
+#include <absl/time/time.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <utility>
+
+namespace quorumd::cli {
+namespace {
+
+constexpr std::size_t hash_digits_shown = 12;
+
+std::string escaped_text(std::string_view text) {
+  std::string out;
+  append_escaped(out, text);
+  return out;
+}
+
+void add_row_troubles(std::vector<trouble>& all, const client::status_row& r) {
+  const std::string name = escaped_text(r.name);
+  const std::string source = r.hotstuff ? "" : "By its own word: ";
+  if (!r.corrupt.empty())
+    all.push_back({.how = trouble::severity::threatens,
+                   .member = r.name,
+                   .title = name + " is corrupt",
+                   .text = source + escaped_text(r.corrupt) + ".",
+                   .advice = "Replace it: it draws a new key in an empty data directory, and a quorum approves a "
+                             "charter with that key.",
+                   .commands = {"quorumd charter next"}});
+  if (const auto why = no_space(r); why && (r.hotstuff || !r.accepting))
+    all.push_back(
+        {.how = r.hotstuff ? trouble::severity::stops : trouble::severity::threatens,
+         .member = r.name,
+         .title = name + " has no space",
+         .text = source + (r.accepting ? "The store has reached the charter's quota." : "Its disk is full."),
+         .advice = r.accepting ? "Delete keys, or approve a charter with a larger quota." : "Free disk space.",
+         .commands = {}});
+}
+
+} // namespace
+
+const client::hotstuff_report* hotstuff_in(std::span<const client::status_row> rows) {
+  const auto found = std::ranges::find_if(rows, [](const client::status_row& r) { return r.hotstuff.has_value(); });
+  return found == rows.end() ? nullptr : &*found->hotstuff;
+}
+
+std::vector<std::string> hotstuff_lines(const client::hotstuff_report& h) {
+  std::vector<std::string> lines{
+      "epoch " + std::to_string(h.epoch) + ", view " + std::to_string(h.view) + ", " + counted(h.height, "block") +
+      ", timeout " + config::format_duration(std::chrono::milliseconds(h.timeout_ms)) + ", charter " +
+      std::to_string(h.serial) + " (" + escaped_text(h.charter.substr(0, hash_digits_shown)) + ")"};
+  std::string weights;
+  std::map<std::string, std::pair<std::vector<std::string>, std::uint64_t>> approvals;
+  for (const client::seat_row& s : h.seats) {
+    weights += (weights.empty() ? "weights: " : ", ") + escaped_text(s.name) + " " + std::to_string(s.weight);
+    if (s.approves.empty()) continue;
+    approvals[s.approves].first.push_back(escaped_text(s.name));
+    approvals[s.approves].second += s.weight;
+  }
+  const std::string quorum = std::to_string(h.total() * 2 / 3 + 1);
+  weights += "; a quorum is " + quorum + " of " + std::to_string(h.total());
+  if (h.next_row_ms != 0)
+    weights +=
+        "; next row at " + absl::FormatTime("%F %T UTC", absl::FromUnixMillis(static_cast<std::int64_t>(h.next_row_ms)),
+                                            absl::UTCTimeZone());
+  lines.push_back(std::move(weights));
+  for (const auto& [hash, by] : approvals)
+    lines.push_back("charter " + std::to_string(h.serial + 1) + " (" + escaped_text(hash.substr(0, hash_digits_shown)) +
+                    ") is approved by " + listed(by.first) + ": weight " + std::to_string(by.second) +
+                    ", and it needs " + quorum);
+  return lines;
+}
+
+std::string survival_of(const client::hotstuff_report& h) {
+  if (h.faulty() >= h.tolerated()) return "survives no further faulty weight";
+  return std::string("survives a ") + (h.faulty() == 0 ? "" : "further ") + "faulty weight of " +
+         std::to_string(h.tolerated() - h.faulty()) + " in " + std::to_string(h.total());
+}
+
+std::vector<trouble> hotstuff_troubles(const client::hotstuff_report& h, std::span<const client::status_row> rows) {
+  using enum trouble::severity;
+  std::vector<trouble> all;
+  std::uint64_t reached = 0;
+  for (const client::seat_row& s : h.seats) reached += s.connected ? s.weight : 0;
+  const bool is_outside = h.epoch == 0 || std::ranges::none_of(rows, [&](const auto& r) {
+                            return r.hotstuff && std::ranges::count(h.seats, r.id, &client::seat_row::id) != 0;
+                          });
+  if (!h.waits.empty())
+    all.push_back({.how = is_outside ? stops : threatens,
+                   .member = {},
+                   .title = is_outside ? "This member serves no clients" : "A change waits",
+                   .text = "Reason: " + escaped_text(h.waits) + ".",
+                   .commands = {}});
+  if (3 * reached <= 2 * h.total())
+    all.push_back({.how = stops,
+                   .member = {},
+                   .title = "No quorum",
+                   .text = "This member reaches a weight of " + std::to_string(reached) + " in " +
+                           std::to_string(h.total()) + ", and needs more than two thirds.",
+                   .advice = "Ask the other organisations to start their members, or repair the network. The log says "
+                             "why a stream is refused.",
+                   .commands = {"journalctl -u quorumd -n 50"}});
+  for (const client::seat_row& s : h.seats)
+    if (s.accused)
+      all.push_back({.how = threatens,
+                     .member = s.name,
+                     .title = escaped_text(s.name) + " has voted twice",
+                     .text = "Its key is misused, or two daemons share it.",
+                     .advice = "Show the evidence to the other organisations, and approve a charter without that key.",
+                     .commands = {"quorumd charter evidence", "quorumd charter next"}});
+  for (const client::seat_row& s : h.seats) {
+    if (!s.connected)
+      all.push_back({.how = threatens,
+                     .member = s.name,
+                     .title = escaped_text(s.name) + " is unreachable",
+                     .text = "This member has no stream to it.",
+                     .advice = "Ask its organisation. If its data is lost, approve a charter with a new key for it.",
+                     .commands = {}});
+    if (s.refused != 0)
+      all.push_back({.how = note,
+                     .member = s.name,
+                     .title = escaped_text(s.name) + " has sent invalid messages",
+                     .text = "This member has closed its stream " + counted(s.refused, "time") + ".",
+                     .commands = {}});
+  }
+  for (const client::status_row& r : rows)
+    if (r.error.empty()) add_row_troubles(all, r);
+  return all;
+}
+
+void append_hotstuff(json_writer& w, const client::hotstuff_report& h) {
+  w.key("hotstuff")
+      .begin_object()
+      .key("epoch")
+      .number(h.epoch)
+      .key("view")
+      .number(h.view)
+      .key("blocks")
+      .number(h.height);
+  w.key("serial").number(h.serial).key("charter").text(h.charter).key("timeout_ms").number(h.timeout_ms);
+  w.key("next_row_ms").number(h.next_row_ms).key("total_weight").number(h.total());
+  w.key("tolerated_weight").number(h.tolerated()).key("faulty_weight").number(h.faulty()).key("waits").text(h.waits);
+  w.key("members").begin_array();
+  for (const client::seat_row& s : h.seats) {
+    w.begin_object()
+        .key("name")
+        .text(s.name)
+        .key("weight")
+        .number(std::uint64_t{s.weight})
+        .key("connected")
+        .boolean(s.connected);
+    w.key("accused").boolean(s.accused).key("refused").number(s.refused).key("approves").text(s.approves).end_object();
+  }
+  w.end_array().end_object();
+}
+
+} // namespace quorumd::cli

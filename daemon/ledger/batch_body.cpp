@@ -1,0 +1,115 @@
+#include "daemon/ledger/batch_body.hpp"
+
+#include "consensus/hotstuff/byte_cursor.hpp"
+#include "daemon/kv/codec/command_codec.hpp"
+#include "daemon/kv/key_ranges.hpp"
+#include "daemon/kv/validate_command.hpp"
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <utility>
+#include <variant>
+
+namespace quorumd::ledger {
+namespace {
+
+constexpr std::size_t padding_of(std::size_t size) {
+  return (8 - size % 8) % 8;
+}
+
+bool is_within(std::string_view prefix, std::string_view key, std::string_view range_end) {
+  if (!key.starts_with(prefix)) return false;
+  if (range_end.empty()) return true;
+  const std::string end = kv::prefix_end(prefix);
+  return end == kv::no_end || (range_end != kv::no_end && range_end <= end);
+}
+
+bool may_change(const charter_member& m, std::string_view key, std::string_view range_end = {}) {
+  return std::ranges::any_of(m.prefixes, [&](const std::string& p) {
+    if (!key.starts_with(kv::link_keys)) {
+      // Marks protect the keys of all members. So a prefix such as `q` gives no right to them.
+      const bool reaches_links = !range_end.empty() && key < kv::link_keys && kv::below(kv::link_keys, range_end);
+      return is_within(p, key, range_end) && (p.empty() || !reaches_links);
+    }
+    const std::size_t folder = key.find('/', kv::link_keys.size());
+    return p.empty() ||
+           (folder != std::string_view::npos && is_within(std::string(key.substr(0, folder + 1)) + p, key, range_end));
+  });
+}
+
+struct write_check {
+  const charter_member& member;
+
+  bool operator()(const kv::put& p) const { return may_change(member, p.key); }
+  bool operator()(const kv::delete_range& d) const { return may_change(member, d.key, d.range_end); }
+  bool operator()(const kv::txn& t) const {
+    const auto allowed = [this](const kv::operation& o) { return std::visit(*this, o.what); };
+    return std::ranges::all_of(t.success, allowed) && std::ranges::all_of(t.failure, allowed);
+  }
+  template <class Other>
+  bool operator()(const Other&) const {
+    return true;
+  }
+};
+
+template <class T, class... Kinds>
+constexpr bool is_one_of = (std::is_same_v<T, Kinds> || ...);
+
+} // namespace
+
+bytes encode(const batch_body& b) {
+  hotstuff::byte_writer w;
+  const auto add = [&](std::span<const std::byte> part) {
+    static constexpr std::array<std::byte, 8> zeros{};
+    w.put(std::uint64_t{part.size()}).raw(part);
+    w.raw(std::span(zeros).first(padding_of(part.size())));
+  };
+  add(b.approval);
+  std::ranges::for_each(b.commands, add);
+  return w.take();
+}
+
+std::optional<batch_body> parse_body(std::span<const std::byte> from) {
+  hotstuff::byte_reader r(from);
+  const auto next = [&] {
+    const auto part = r.raw(r.next<std::uint64_t>());
+    (void)r.raw(padding_of(part.size()));
+    return part;
+  };
+  batch_body b{.approval = next(), .commands = {}};
+  while (r.good() && !r.whole() && b.commands.size() < batch_commands_max) b.commands.push_back(next());
+  return r.whole() && b.approval.size() <= charter_bytes_max ? std::optional(std::move(b)) : std::nullopt;
+}
+
+std::string_view why_not_offered(const kv::command& c) {
+  const auto judge = []<class T>(const T&) -> std::string_view {
+    if constexpr (is_one_of<T, kv::put, kv::delete_range, kv::txn, kv::grant_lease, kv::revoke_lease,
+                            kv::lease_question, kv::open_session, kv::close_session>)
+      return {};
+    else if constexpr (std::is_same_v<T, kv::compact>)
+      return "a HotStuff cluster does not offer compaction: it compacts by itself, within the charter's settings";
+    else if constexpr (std::is_same_v<T, kv::configure>)
+      return "a HotStuff cluster does not offer changes of settings: approve a charter with them";
+    else if constexpr (is_one_of<T, kv::auth_command, kv::auth_question>)
+      return "a HotStuff cluster does not offer users and roles: each member admits its clients by their certificates";
+    else
+      return "a HotStuff cluster takes no member's word about time or levels";
+  };
+  return std::visit(judge, c);
+}
+
+bool is_valid_body(std::span<const std::byte> body, std::uint16_t level) {
+  const std::optional<batch_body> parsed = parse_body(body);
+  return parsed && std::ranges::all_of(parsed->commands, [level](std::span<const std::byte> encoded) {
+           const auto c = kv::decode_exact_command(encoded);
+           return c && !c->by && why_not_offered(c->what).empty() && kv::validate(c->call) && kv::validate(c->what) &&
+                  kv::needed_level(c->what, c->call) <= level;
+         });
+}
+
+bool may_write(const charter_member& m, const kv::command& c) {
+  return std::visit(write_check{m}, c);
+}
+
+} // namespace quorumd::ledger

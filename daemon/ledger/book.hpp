@@ -1,0 +1,96 @@
+#pragma once
+
+#include "consensus/hotstuff/byte_cursor.hpp"
+#include "consensus/hotstuff/chain_state.hpp"
+#include "daemon/ledger/charter.hpp"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+namespace quorumd::ledger {
+
+/// Reads the committed blocks before the store does. It decides which batches count, keeps the log's time and the
+/// approvals, and ends epochs. It is a pure function of the blocks.
+class book {
+ public:
+  struct outcome {
+    std::vector<hotstuff::batch_ref> counted;
+    bool ends_epoch = false;
+    bool new_charter = false;
+    bool snapshot_due = false;
+    /// A quorum has approved a charter that this version cannot read. The book is useless from here on.
+    bool unknown_charter = false;
+  };
+  /// A change of the weights that is due, and waits for members.
+  struct delay {
+    bool of_charter = false;     ///< or of the timetable's row
+    std::vector<node_id> silent; ///< their clocks have not reached its moment
+  };
+
+  /// The state before the first block. A cluster that begins with a backup has it in a snapshot of height 1.
+  book(const hotstuff::crypto& tools, const charter& first);
+  [[nodiscard]] static std::optional<book> read(const hotstuff::crypto& tools, hotstuff::byte_reader& from);
+  void write(hotstuff::byte_writer& to) const;
+
+  /// The next committed block, whose batches are valid.
+  [[nodiscard]] outcome take(const hotstuff::block& b);
+
+  [[nodiscard]] const std::shared_ptr<const charter>& in_force() const { return charter_; }
+  [[nodiscard]] const digest& chain() const { return chain_; }
+  [[nodiscard]] const hotstuff::anchor& anchor() const { return at_; }
+  [[nodiscard]] hotstuff::block_height height() const { return at_.root.height; }
+  /// The epoch of the last block.
+  [[nodiscard]] hotstuff::epoch_number last_epoch() const;
+  [[nodiscard]] hotstuff::origin_head head_of(node_id origin) const;
+  /// The highest time that the latest clocks of more than a third of the weight have reached. It never goes back.
+  [[nodiscard]] std::uint64_t time_ms() const { return time_ms_; }
+  [[nodiscard]] std::uint64_t clock_of(node_id id) const;
+  /// When the timetable's next row is due; 0: never.
+  [[nodiscard]] std::uint64_t next_row_ms() const { return (slot_ + 1) * charter_->period_ms; }
+  /// The first time after the member's latest clock at which an epoch needs that clock again.
+  [[nodiscard]] std::optional<std::uint64_t> needs_clock_at(node_id id) const;
+  [[nodiscard]] std::optional<digest> approval_of(node_id id) const;
+  [[nodiscard]] std::optional<delay> delayed() const;
+
+ private:
+  struct origin {
+    hotstuff::origin_head head;
+    std::uint64_t clock_ms = 0;
+  };
+  struct approval {
+    bytes encoded;
+    digest id{};
+  };
+  /// The charter that a quorum approves.
+  struct successor {
+    std::shared_ptr<const charter> next;
+    digest id{};
+    std::uint64_t since_ms = 0;
+  };
+
+  explicit book(const hotstuff::crypto& tools)
+      : tools_(&tools) {}
+  void count(const hotstuff::batch& b);
+  void keep_time();
+  [[nodiscard]] bool tally_approvals();
+  [[nodiscard]] hotstuff::seat_set reached(const std::vector<hotstuff::seat>& seats, std::uint64_t moment_ms) const;
+  [[nodiscard]] bool is_ready(const charter& c, std::uint64_t moment_ms) const;
+  void begin_epoch(std::shared_ptr<const charter> c, const hotstuff::block& last);
+
+  const hotstuff::crypto* tools_;
+  std::shared_ptr<const charter> charter_;
+  digest chain_{};
+  hotstuff::anchor at_;
+  std::uint64_t slot_ = 0; ///< of this epoch's row
+  std::uint64_t time_ms_ = 0;
+  std::uint64_t unsaved_bytes_ = 0; ///< of blocks since the last snapshot was due
+  /// Former members stay. Otherwise a leader could repeat the batches of one that returns.
+  std::map<node_id, origin> origins_;
+  std::map<node_id, approval> approvals_;
+  std::optional<successor> successor_;
+};
+
+} // namespace quorumd::ledger

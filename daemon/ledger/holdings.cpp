@@ -1,0 +1,65 @@
+#include "daemon/ledger/holdings.hpp"
+
+namespace quorumd::ledger {
+
+const holdings::holding* holdings::find(const key& k) const {
+  const auto found = all_.find(k);
+  return found == all_.end() ? nullptr : &found->second;
+}
+
+std::size_t holdings::count(node_id owner, kind what) const {
+  const auto found = counts_.find({owner, what});
+  return found == counts_.end() ? 0 : found->second;
+}
+
+std::optional<std::uint64_t> holdings::next_end(std::uint64_t after_ms) const {
+  const auto next = ends_.lower_bound({after_ms + 1, key()});
+  return next == ends_.end() ? std::nullopt : std::optional(next->first);
+}
+
+void holdings::add(const key& k, const holding& h) {
+  if (!all_.emplace(k, h).second) return;
+  ends_.emplace(h.until_ms, k);
+  ++counts_[{h.owner, k.what}];
+}
+
+void holdings::renew(const key& k, std::uint64_t from_ms) {
+  holding& h = all_.at(k);
+  if (from_ms + h.span_ms <= h.until_ms) return;
+  ends_.erase({h.until_ms, k});
+  h.until_ms = from_ms + h.span_ms;
+  ends_.emplace(h.until_ms, k);
+}
+
+void holdings::erase(const key& k) {
+  const auto found = all_.find(k);
+  if (found == all_.end()) return;
+  --counts_[{found->second.owner, k.what}];
+  ends_.erase({found->second.until_ms, k});
+  all_.erase(found);
+}
+
+std::vector<holdings::key> holdings::take_ended(std::uint64_t time_ms, std::size_t most) {
+  std::vector<key> ended;
+  while (ended.size() < most && !ends_.empty() && ends_.begin()->first <= time_ms)
+    erase(ended.emplace_back(ends_.begin()->second));
+  return ended;
+}
+
+void holdings::write(hotstuff::byte_writer& to) const {
+  to.count(all_.size());
+  for (const auto& [k, h] : all_) to.put(k.what == kind::session, k.id, h.owner, h.span_ms, h.until_ms);
+}
+
+holdings holdings::read(hotstuff::byte_reader& from) {
+  holdings all;
+  for (std::size_t n = from.count(UINT32_MAX, sizeof(std::uint64_t)); n != 0; --n) {
+    key k{.what = from.next<bool>() ? kind::session : kind::lease};
+    holding h;
+    from.get(k.id, h.owner, h.span_ms, h.until_ms);
+    all.add(k, h);
+  }
+  return all;
+}
+
+} // namespace quorumd::ledger

@@ -1,0 +1,52 @@
+#pragma once
+
+#include "consensus/hotstuff/byte_cursor.hpp"
+
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+namespace quorumd::ledger {
+
+/// The owner and the end of each lease and each client session, by the log's time. A part of the replicated state.
+class holdings {
+ public:
+  enum class kind : std::uint8_t { lease = 0, session = 1 };
+  struct key {
+    kind what = kind::lease;
+    std::uint64_t id = 0;
+    friend auto operator<=>(const key&, const key&) = default;
+  };
+  struct holding {
+    node_id owner;
+    std::uint64_t span_ms = 0;
+    std::uint64_t until_ms = 0;
+  };
+
+  [[nodiscard]] const holding* find(const key& k) const;
+  [[nodiscard]] std::size_t count(node_id owner, kind what) const;
+  /// The first end after that time.
+  [[nodiscard]] std::optional<std::uint64_t> next_end(std::uint64_t after_ms) const;
+
+  void add(const key& k, const holding& h);
+  /// Its span begins again at that time. The end never moves back.
+  void renew(const key& k, std::uint64_t from_ms);
+  void erase(const key& k);
+  /// Removes and returns those that have ended by then, up to a number.
+  [[nodiscard]] std::vector<key> take_ended(std::uint64_t time_ms, std::size_t most);
+
+  void write(hotstuff::byte_writer& to) const;
+  [[nodiscard]] static holdings read(hotstuff::byte_reader& from);
+
+ private:
+  std::map<key, holding> all_;
+  std::set<std::pair<std::uint64_t, key>> ends_;
+  std::map<std::pair<node_id, kind>, std::size_t> counts_;
+};
+
+} // namespace quorumd::ledger

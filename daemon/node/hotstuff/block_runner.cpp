@@ -1,0 +1,143 @@
+#include "daemon/node/hotstuff/block_runner.hpp"
+
+#include "daemon/kv/codec/command_codec.hpp"
+#include "daemon/ledger/batch_body.hpp"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+namespace quorumd::node {
+namespace {
+
+constexpr std::size_t ends_at_once = 1024;
+constexpr std::uint64_t mark_every = 64;
+constexpr std::size_t marks_max = 256;
+
+proposal copy_into(chunk_arena& arena, std::span<const std::byte> payload, entry_kind kind) {
+  proposal p(arena, payload.size(), kind);
+  std::ranges::copy(payload, p.payload().begin());
+  p.finish();
+  return p;
+}
+
+} // namespace
+
+block_runner::block_runner(applier& state, std::optional<ledger_state> ledger, listener* l)
+    : state_(state)
+    , ledger_(std::move(ledger))
+    , listener_(l)
+    , rules_(state_, ledger_) {
+  state_.obey(rules_);
+}
+
+void block_runner::add(proposal p) {
+  const log_index at = state_.applied() + entries_.size() + 1;
+  entries_.push_back(std::move(p).seal(chain_group, term(ledger_->book.last_epoch().value()), at));
+}
+
+void block_runner::add(const kv::command& c, const kv::caller& by) {
+  add(kv::encode_command(arena_, c, {}, by));
+}
+
+void block_runner::add_settings() {
+  const ledger::charter& c = *ledger_->book.in_force();
+  add(kv::raise_level{c.level});
+  add(kv::configure{c.settings.keep_revisions, c.settings.history_bytes_max, c.settings.quota_bytes, 0});
+}
+
+void block_runner::begin_cluster() {
+  const kv::store& store = state_.store();
+  if (store.accounts().enabled()) add(kv::auth_command{kv::disable_auth()}, kv::the_member_itself);
+  for (auto l = store.leases().next({}); l; l = store.leases().next(l->id))
+    ledger_->held.add({ledger::holdings::kind::lease, l->id.value()}, {});
+  add_settings();
+  state_.take(entries_);
+}
+
+void block_runner::push(hotstuff::block_ref b) {
+  backlog_bytes_ += b->size();
+  blocks_.push_back(std::move(b));
+}
+
+void block_runner::add_batch(const hotstuff::batch_ref& b) {
+  if (b->sequence == 1)
+    add(copy_into(arena_, membership::encode(b->origin, recorded_for(b->origin)), entry_kind::incarnations));
+  if (listener_ != nullptr)
+    listener_->batch_begins(*b, state_.applied() + entries_.size() + 1, term(ledger_->book.last_epoch().value()));
+  const ledger::batch_body body = ledger::parse_body(b->body).value_or(ledger::batch_body());
+  for (const std::span<const std::byte> command : body.commands) add(copy_into(arena_, command, entry_kind::command));
+  rules_.begin_batch(*b, *first_->rights);
+  running_ = b;
+}
+
+bool block_runner::add_ends() {
+  for (const ledger::holdings::key& k : ledger_->held.take_ended(ledger_->book.time_ms(), ends_at_once))
+    if (k.what == ledger::holdings::kind::lease)
+      add(kv::revoke_lease{lease_id(k.id)});
+    else
+      add(kv::close_session{session_id(k.id)});
+  return !entries_.empty();
+}
+
+bool block_runner::proceed() {
+  if (blocks_.empty() || wants_snapshot_ || !state_.idle()) return false;
+  if (const hotstuff::batch_ref done = std::exchange(running_, nullptr); done && listener_ != nullptr)
+    listener_->batch_applied(*done);
+  rules_.end_batch();
+  if (!first_) {
+    auto rights = ledger_->book.in_force();
+    first_ = {std::move(rights), ledger_->book.take(*blocks_.front())};
+    rules_.begin_block();
+  }
+  switch (first_->at) {
+  case stage::batches:
+    if (first_->next < first_->outcome.counted.size())
+      add_batch(first_->outcome.counted[first_->next++]);
+    else if (!add_ends())
+      first_->at = stage::settings;
+    break;
+  case stage::settings:
+    if (first_->outcome.new_charter) add_settings();
+    first_->at = stage::compaction;
+    break;
+  case stage::compaction:
+    if (const auto due = state_.store().due_compaction()) add(kv::compact{.revision = *due, .automatic = true});
+    first_->at = stage::end;
+    break;
+  case stage::end:
+    finish_block();
+    break;
+  }
+  state_.take(entries_);
+  return true;
+}
+
+/// A large store waits until the log has a third of its size. Otherwise the cost of snapshots for each write would grow
+/// with the store. A new member needs the snapshot of its charter.
+void block_runner::finish_block() {
+  const std::uint64_t intervals = state_.store().stored_bytes() / 3 / first_->rights->snapshot_every_bytes;
+  if (first_->outcome.snapshot_due) {
+    wants_snapshot_ = first_->outcome.new_charter || ++ledger_->skipped_snapshots >= intervals;
+    if (wants_snapshot_) ledger_->skipped_snapshots = 0;
+  }
+  if (!marks_.empty() && marks_.back().height.value() % mark_every != 0) marks_.pop_back();
+  if (marks_.size() == marks_max) marks_.pop_front();
+  marks_.push_back({ledger_->book.height(), state_.store().content_hash()});
+  backlog_bytes_ -= blocks_.front()->size();
+  blocks_.pop_front();
+  first_.reset();
+}
+
+void block_runner::replace(ledger_state s) {
+  ledger_ = std::move(s);
+  rules_.end_batch();
+  blocks_.clear();
+  backlog_bytes_ = 0;
+  first_.reset();
+  running_.reset();
+  wants_snapshot_ = false;
+  marks_ = {{ledger_->book.height(), state_.store().content_hash()}};
+}
+
+} // namespace quorumd::node

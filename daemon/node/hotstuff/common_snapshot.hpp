@@ -1,0 +1,105 @@
+#pragma once
+
+#include "consensus/storage/snapshot_file.hpp"
+#include "daemon/node/hotstuff/block_runner.hpp"
+#include "daemon/node/snapshots/snapshot_place.hpp"
+#include "daemon/node/snapshots/state_builder.hpp"
+#include "daemon/node/snapshots/state_writer.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+
+/// All members take snapshots after the same blocks. The bytes of their files differ, and their content does not.
+namespace quorumd::node {
+
+/// Equal at all correct members.
+struct snapshot_summary {
+  hotstuff::block_height height;
+  hotstuff::epoch_number epoch;
+  std::uint64_t content_bytes = 0;
+  hotstuff::digest digest{};
+
+  friend auto operator<=>(const snapshot_summary&, const snapshot_summary&) = default;
+};
+
+/// A snapshot on a member's disk.
+struct kept_snapshot {
+  snapshot_summary summary;
+  std::uint64_t file_bytes = 0;
+};
+
+/// Log and snapshot files need a configuration. That of a HotStuff member means nothing.
+[[nodiscard]] snapshot_mark plain_mark(std::uint64_t index, std::uint64_t of_term);
+
+/// The SHA-256 of a snapshot's content, wherever its blocks end. It takes any bytes.
+class content_digest {
+ public:
+  explicit content_digest(const hotstuff::crypto& tools)
+      : tools_(&tools) {}
+
+  /// False if the block is malformed.
+  [[nodiscard]] bool add(std::span<const std::byte> block);
+  /// Adds the next blocks of the file, about so many bytes. Whether there are more.
+  [[nodiscard]] storage::result<bool> read_on(storage::snapshot_reader& file, std::size_t bytes_max);
+  [[nodiscard]] snapshot_summary finish(const snapshot_mark& at);
+
+ private:
+  [[nodiscard]] bool add(const kv::snapshot_section_view& section);
+  void fold(bool all);
+
+  const hotstuff::crypto* tools_;
+  hotstuff::byte_writer pending_;
+  hotstuff::digest sum_{};
+  std::uint64_t bytes_ = 0;
+};
+
+/// The blocks of a snapshot of this moment, while the state goes on. Must end before the store.
+class snapshot_source {
+ public:
+  /// Without a ledger it is a backup, which any cluster can begin with.
+  snapshot_source(applier& state, const ledger_state* ledger);
+
+  [[nodiscard]] bool done() const { return store_.done() && given_ == ledger_.size(); }
+  /// The block may be empty.
+  void next(wire::byte_buffer& out, std::size_t bytes_max);
+  [[nodiscard]] std::size_t visits() const { return store_.visits(); }
+
+ private:
+  state_blocks store_;
+  hotstuff::bytes ledger_;
+  std::size_t given_ = 0;
+};
+
+struct loaded_snapshot {
+  applier::state state;
+  ledger_state ledger;
+};
+
+/// Builds the state of a common snapshot in slices. Blocking.
+class snapshot_loader {
+ public:
+  snapshot_loader(const hotstuff::crypto& tools, const kv::options& store)
+      : tools_(tools)
+      , builder_({}, store) {
+    builder_.keep_ledger(ledger_);
+  }
+
+  [[nodiscard]] storage::result<bool> read_on(storage::snapshot_reader& file, std::size_t bytes_max) {
+    return builder_.read_on(file, bytes_max);
+  }
+  [[nodiscard]] storage::result<loaded_snapshot> finish(const std::string& path);
+
+ private:
+  const hotstuff::crypto& tools_;
+  state_builder builder_;
+  hotstuff::bytes ledger_;
+};
+
+[[nodiscard]] storage::snapshot_info info_of(const snapshot_place& place, const ledger::book& b, std::uint64_t unix_ms);
+/// Writes and publishes a common snapshot. Blocking.
+[[nodiscard]] storage::result<kept_snapshot> write_common(const snapshot_place& place, const hotstuff::crypto& tools,
+                                                          applier& state, const ledger_state& ledger);
+
+} // namespace quorumd::node

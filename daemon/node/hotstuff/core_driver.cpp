@@ -1,0 +1,144 @@
+#include "daemon/node/hotstuff/core_driver.hpp"
+
+#include "consensus/hotstuff/codec.hpp"
+#include "daemon/ledger/batch_body.hpp"
+
+#include <chrono>
+#include <variant>
+
+namespace quorumd::node {
+
+hotstuff::signature core_driver::timed_crypto::sign(std::span<const std::byte> text) const {
+  const coro::time_point begun = context_.now();
+  const hotstuff::signature s = context_.options.keys->sign(text);
+  context_.stages.metrics().hotstuff.sign.record(context_.now() - begun);
+  return s;
+}
+
+bool core_driver::timed_crypto::verify(const hotstuff::public_key& key, std::span<const std::byte> text,
+                                       const hotstuff::signature& s) const {
+  const coro::time_point begun = context_.now();
+  const bool good = context_.options.keys->verify(key, text, s);
+  context_.stages.metrics().hotstuff.verify.record(context_.now() - begun);
+  return good;
+}
+
+core_driver::core_driver(const hotstuff_context& c, const seams& s, hotstuff::journaled kept)
+    : context_(c)
+    , seams_(s)
+    , crypto_(c)
+    , kept_(std::move(kept)) {}
+
+hotstuff::millis core_driver::now() const {
+  return std::chrono::duration_cast<hotstuff::millis>(context_.now().time_since_epoch());
+}
+
+void core_driver::start_from(const ledger::book& b) {
+  book_ = b;
+  if (core_) return core_->jump_to(b.anchor());
+  const hotstuff::options o{.self = context_.self(), .chain = b.chain(), .timeout = context_.options.timeout};
+  hotstuff::application& app = *this;
+  core_.emplace(o, crypto_, app, b.anchor(), std::move(kept_), now());
+  for (const node_id id : seams_.lanes.connected()) core_->stream_began(id);
+}
+
+const ledger::charter& core_driver::trusted() const {
+  const ledger::charter& supplied = context_.options.charter;
+  return book_ && book_->in_force()->serial >= supplied.serial ? *book_->in_force() : supplied;
+}
+
+std::string core_driver::name_of(node_id id) const {
+  const ledger::charter_member* m = book_ ? book_->in_force()->find(id) : nullptr;
+  if (m == nullptr) m = context_.options.charter.find(id);
+  return m != nullptr ? m->name : "a new member";
+}
+
+bool core_driver::accepts(const hotstuff::batch& b) const {
+  return ledger::is_valid_body(b.body, book_->in_force()->level);
+}
+
+std::optional<hotstuff::committee> core_driver::commit(const hotstuff::block& b) {
+  const ledger::book::outcome out = book_->take(b);
+  if (out.unknown_charter && !std::exchange(stopped_, true))
+    context_.fatal.fatal(coro::fatal_cause::version, "a quorum has approved a charter that this version cannot read. "
+                                                     "Nothing is lost. Start the version that the other members run");
+  for (const hotstuff::batch_ref& each : out.counted)
+    if (each->origin == context_.self()) seams_.batches.counted(*each);
+  return out.ends_epoch ? std::optional(book_->anchor().members) : std::nullopt;
+}
+
+void core_driver::set_time() {
+  if (core_) core_->set_time(now());
+}
+
+void core_driver::take(node_id from, std::span<const std::byte> message) {
+  if (!core_) return;
+  const std::optional<hotstuff::message> m = hotstuff::decode_message(crypto_, message);
+  if (!m) return seams_.lanes.refuse(from, "a message is malformed");
+  core_->take(from, *m);
+  // The cost of an answer counts against the sender's lane. The runner's backlog must show fetched blocks.
+  if (std::holds_alternative<hotstuff::fetch>(*m) || std::holds_alternative<hotstuff::answer>(*m) ||
+      core_->has_refused())
+    carry_out();
+}
+
+void core_driver::journal_persisted(std::uint64_t number) {
+  for (; !syncing_.empty() && syncing_.front().first <= number; syncing_.pop_front())
+    context_.stages.metrics().hotstuff.journal.record(context_.now() - syncing_.front().second);
+  core_->persisted(number);
+}
+
+/// Votes overtake large messages. Certificates do not, because they would come before their blocks.
+void core_driver::send(std::span<const node_id> to, const hotstuff::message& m) {
+  const bool is_urgent = std::holds_alternative<hotstuff::vote>(m) || std::holds_alternative<hotstuff::timeout>(m);
+  group_metrics::hotstuff_stages& counts = context_.stages.metrics().hotstuff;
+  (std::holds_alternative<hotstuff::batch_ref>(m) ? counts.batch_messages : counts.messages) +=
+      seams_.lanes.send(to, hotstuff::encode(m), is_urgent ? wire::traffic::control : wire::traffic::log);
+}
+
+void core_driver::carry_out() {
+  if (!core_) return;
+  seams_.batches.resend_displaced(*core_, head_of(context_.self()));
+  hotstuff::ready r = core_->take_output();
+  if (stopped_) return;
+  for (const hotstuff::outgoing& o : r.messages) send(o.to, o.what);
+  for (hotstuff::committed_block& b : r.committed) {
+    seams_.runner.push(b.block);
+    seams_.log.append(std::move(b));
+  }
+  if (r.write) {
+    syncing_.emplace_back(r.write->number, context_.now());
+    seams_.log.write(*r.write);
+  }
+  for (const hotstuff::fetch_request& f : r.fetches) answer(f);
+  for (const hotstuff::refusal& no : r.refused) seams_.lanes.refuse(no.from, no.why);
+  for (const hotstuff::evidence& e : r.accused)
+    context_.observer.ordering_trouble(
+        name_of(e.member) + " has voted for two blocks in one round. Its key is misused, or two daemons share "
+                            "it. 'quorumd charter evidence' prints both votes. Approve a charter without it");
+  if (seams_.batches.is_displaced()) context_.wake.set();
+}
+
+void core_driver::answer(const hotstuff::fetch_request& f) {
+  if (context_.outside.transport.room(f.from) == 0) return;
+  if (const auto recent = seams_.log.recent_after(f.after))
+    send({&f.from, 1}, core_->chain().answer_with(f.after, *recent));
+  else if (reading_for_.insert(f.from).second)
+    context_.tasks.spawn(answer_from_disk(f));
+}
+
+coro::task<void> core_driver::answer_from_disk(hotstuff::fetch_request f) {
+  const auto blocks = co_await seams_.log.read_after(f.after);
+  reading_for_.erase(f.from);
+  if (blocks) co_return send({&f.from, 1}, core_->chain().answer_with(f.after, *blocks));
+  if (blocks.error().code == storage::error_code::stopped) co_return;
+  const bool corrupt = blocks.error().code == storage::error_code::corrupt;
+  context_.fatal.fatal(corrupt ? coro::fatal_cause::corruption : coro::fatal_cause::disk, blocks.error().message());
+}
+
+coro::time_point core_driver::due() const {
+  const hotstuff::millis at = core_ ? core_->due() : hotstuff::never;
+  return at == hotstuff::never ? coro::time_point::max() : coro::time_point(at);
+}
+
+} // namespace quorumd::node

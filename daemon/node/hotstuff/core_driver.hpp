@@ -1,0 +1,85 @@
+#pragma once
+
+#include "daemon/node/hotstuff/chain_log.hpp"
+#include "daemon/node/hotstuff/own_batches.hpp"
+#include "daemon/node/hotstuff/peer_lanes.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <utility>
+
+namespace quorumd::node {
+
+/// Connects the core with the book, the log and the other members, and carries out its output. A member that waits for
+/// its first snapshot has no core yet. Belongs to the group's loop.
+class core_driver final : private hotstuff::application {
+ public:
+  struct seams {
+    chain_log& log;
+    peer_lanes& lanes;
+    block_runner& runner;
+    own_batches& batches;
+  };
+
+  core_driver(const hotstuff_context& c, const seams& s, hotstuff::journaled kept);
+
+  /// Continues from this book: at the start, and after a snapshot.
+  void start_from(const ledger::book& b);
+  void take(node_id from, std::span<const std::byte> message);
+  void journal_persisted(std::uint64_t number);
+  void set_time();
+  void carry_out();
+  [[nodiscard]] coro::time_point due() const;
+
+  /// Null before the first snapshot of a member that has joined.
+  [[nodiscard]] hotstuff::core* core() { return core_ ? &*core_ : nullptr; }
+  [[nodiscard]] const hotstuff::core* core() const { return core_ ? &*core_ : nullptr; }
+  /// As of the last commit. Only if there is a core.
+  [[nodiscard]] const ledger::book& book() const { return *book_; }
+  /// The newest charter: the book's, or the operator's.
+  [[nodiscard]] const ledger::charter& trusted() const;
+  [[nodiscard]] std::string name_of(node_id id) const;
+
+ private:
+  /// Measures signing and verifying.
+  class timed_crypto final : public hotstuff::crypto {
+   public:
+    explicit timed_crypto(const hotstuff_context& c)
+        : context_(c) {}
+    [[nodiscard]] hotstuff::digest hash(std::span<const std::byte> text) const override {
+      return context_.options.keys->hash(text);
+    }
+    [[nodiscard]] hotstuff::signature sign(std::span<const std::byte> text) const override;
+    [[nodiscard]] bool verify(const hotstuff::public_key& key, std::span<const std::byte> text,
+                              const hotstuff::signature& s) const override;
+
+   private:
+    const hotstuff_context& context_;
+  };
+
+  [[nodiscard]] bool accepts(const hotstuff::batch& b) const override;
+  [[nodiscard]] std::optional<hotstuff::committee> commit(const hotstuff::block& b) override;
+  [[nodiscard]] hotstuff::origin_head head_of(node_id origin) const override { return book_->head_of(origin); }
+
+  [[nodiscard]] hotstuff::millis now() const;
+  void send(std::span<const node_id> to, const hotstuff::message& m);
+  void answer(const hotstuff::fetch_request& f);
+  [[nodiscard]] coro::task<void> answer_from_disk(hotstuff::fetch_request f);
+
+  const hotstuff_context& context_;
+  const seams seams_;
+  const timed_crypto crypto_;
+  hotstuff::journaled kept_; ///< until the core has it
+  std::optional<ledger::book> book_;
+  std::optional<hotstuff::core> core_;
+  std::deque<std::pair<std::uint64_t, coro::time_point>> syncing_; ///< writes of the journal
+  std::set<node_id> reading_for_;
+  bool stopped_ = false; ///< a charter needs a later version
+};
+
+} // namespace quorumd::node

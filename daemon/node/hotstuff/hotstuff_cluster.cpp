@@ -1,0 +1,254 @@
+#include "daemon/node/hotstuff/hotstuff_cluster.hpp"
+
+#include "consensus/types/hex.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+namespace quorumd::node {
+namespace {
+
+constexpr auto farewell_time = std::chrono::seconds(2);
+
+std::string as_text(std::span<const std::byte> bytes) {
+  return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+}
+
+} // namespace
+
+hotstuff_cluster::hotstuff_cluster(const hotstuff_context& c, const seams& s)
+    : context_(c)
+    , seams_(s)
+    , status_({.self = c.self(),
+               .group = chain_group,
+               .transport = c.outside.transport,
+               .members = [this]() -> const roster& { return roster_; },
+               .own_row = [this] { return plain_row(); }}) {}
+
+const ledger::charter& hotstuff_cluster::in_force() const {
+  return seams_.driver.core() != nullptr ? *seams_.driver.book().in_force() : context_.options.charter;
+}
+
+node_id hotstuff_cluster::leader() const {
+  const hotstuff::core* const core = seams_.driver.core();
+  return core != nullptr && core->reaches_quorum() ? core->leader() : node_id();
+}
+
+// --- changes ---
+
+void hotstuff_cluster::admit(const std::vector<wire::member>& also) {
+  admitted_ = members_of(seams_.driver.trusted());
+  for (const std::vector<wire::member>& more : {members_of(in_force()), also})
+    for (const wire::member& m : more)
+      if (std::ranges::count(admitted_, m.id, &wire::member::id) == 0) admitted_.push_back(m);
+  context_.outside.admit(log_index(seams_.driver.trusted().serial), admitted_);
+}
+
+void hotstuff_cluster::follow_charter() {
+  const ledger::charter& c = in_force();
+  if (std::exchange(serial_, c.serial) != 0) {
+    context_.observer.ordering_changed("charter " + std::to_string(c.serial) + " is in force");
+    farewell_ = context_.now() + farewell_time;
+  }
+  roster_ = roster_of(members_of(c));
+  admit(std::vector(admitted_));
+  const bool is_removed =
+      c.find(context_.self()) == nullptr && seams_.driver.trusted().find(context_.self()) == nullptr;
+  const std::string how = "charter " + std::to_string(c.serial) +
+                          " has removed this member. It serves no clients. Stop it once the others are in that charter";
+  context_.admitted.set_removed(is_removed ? how : std::string());
+  if (!is_removed) return;
+  context_.observer.ordering_trouble(how);
+  context_.queues.refuse(request_errc::not_leader, how);
+  context_.queues[waits_for::leader].end();
+}
+
+void hotstuff_cluster::follow() {
+  const hotstuff::core* const core = seams_.driver.core();
+  const bool is_first_epoch = core != nullptr && !epoch_;
+  if (in_force().serial != serial_ || is_first_epoch) follow_charter();
+  if (std::exchange(has_quorum_, bool(leader())) != bool(leader())) {
+    seams_.writes.set_quorum(has_quorum_);
+    has_quorum_ ? context_.leader.found() : context_.leader.lost(context_.now());
+  }
+  if (core == nullptr) return;
+  if (accused_.size() != core->accusations().size() || core->members().epoch != epoch_) {
+    accused_.clear();
+    for (const hotstuff::evidence& e : core->accusations())
+      accused_[e.member] = "it has voted for two blocks in one round";
+  }
+  if (core->members().epoch == epoch_ && core->view() == view_) return;
+  epoch_ = core->members().epoch;
+  view_ = core->view();
+  ++context_.stages.metrics().leader_changes;
+  context_.observer.ordering_changed("epoch " + std::to_string(epoch_.value()) + ", view " +
+                                     std::to_string(view_.value()) + ": " + seams_.driver.name_of(core->leader()) +
+                                     " leads");
+}
+
+void hotstuff_cluster::maintain() {
+  status_.expire(context_.now());
+  if (!farewell_ || context_.now() < *farewell_) return;
+  farewell_.reset();
+  admit({});
+}
+
+// --- status ---
+
+client::status_row hotstuff_cluster::plain_row() const {
+  client::status_row row =
+      row_of_state(context_.options.self, context_.state, context_.machine.ready(), context_.outside.wal);
+  row.group = chain_group;
+  row.role = leads() ? raft::role::leader : raft::role::follower;
+  row.leader = leader();
+  row.term = current_term();
+  row.commit = row.applied;
+  row.certificate_days = context_.options.certificate_days();
+  row.corrupt = context_.admitted.corrupt();
+  return row;
+}
+
+client::status_row hotstuff_cluster::own_status() const {
+  client::status_row row = plain_row();
+  row.hotstuff = report();
+  return row;
+}
+
+/// The rows of other members are only their words. So they name neither a member nor an address, and cause no lag.
+void hotstuff_cluster::collect_status(status_receiver done) {
+  status_.collect(context_.now(), [this, done = std::move(done)](std::vector<client::status_row> rows) {
+    for (client::status_row& row : rows) {
+      row.lag = row.error.empty() ? context_.state.applied() - std::min(row.applied, context_.state.applied()) : 0;
+      row.hotstuff = row.id == context_.self() ? std::optional(report()) : std::nullopt;
+      if (row.hotstuff) continue;
+      row.name = roster_.name_of(row.id);
+      row.address.clear();
+      row.role = row.id == leader() ? raft::role::leader : raft::role::follower;
+      row.witness = false;
+      row.timing.reset();
+      row.settings = context_.state.store().settings();
+      std::erase_if(row.version, [](char c) { return c <= ' ' || c > '~'; });
+    }
+    done(rows);
+  });
+}
+
+std::string hotstuff_cluster::waits() const {
+  if (seams_.snapshots.is_pulling()) return "this member fetches a snapshot";
+  if (seams_.driver.core() == nullptr)
+    return "this member waits for a snapshot. The others admit it once a quorum has approved its charter";
+  if (in_force().find(context_.self()) == nullptr) return "the charter in force does not name this member";
+  const auto delay = seams_.driver.book().delayed();
+  if (!delay) return {};
+  std::vector<std::string> names;
+  for (const node_id id : delay->silent) names.push_back(seams_.driver.name_of(id));
+  return std::string(delay->of_charter ? "the approved charter" : "the timetable's next row") +
+         " waits for a quorum of its weights. The clocks of " + joined(names) + " have not reached its time";
+}
+
+client::hotstuff_report hotstuff_cluster::report() const {
+  const ledger::charter& c = in_force();
+  const hotstuff::core* const core = seams_.driver.core();
+  client::hotstuff_report r{
+      .serial = c.serial, .charter = hex_of_bytes(context_.options.keys->hash(ledger::encode(c))), .waits = waits()};
+  for (const hotstuff::seat& s :
+       core != nullptr ? core->members().seats : c.seats_in(c.slot_at(context_.calendar_ms()))) {
+    const auto approved = core != nullptr ? seams_.driver.book().approval_of(s.id) : std::nullopt;
+    r.seats.push_back({.id = s.id,
+                       .name = c.find(s.id)->name,
+                       .weight = s.weight,
+                       .connected = s.id == context_.self() || seams_.lanes.is_connected(s.id),
+                       .accused = accused_.contains(s.id),
+                       .refused = seams_.lanes.refused(s.id),
+                       .approves = approved ? hex_of_bytes(*approved) : std::string()});
+  }
+  if (core == nullptr) return r;
+  r.epoch = core->members().epoch.value();
+  r.view = core->view().value();
+  r.height = core->committed().value();
+  r.timeout_ms = static_cast<std::uint64_t>(core->current_timeout().count());
+  r.next_row_ms = seams_.driver.book().next_row_ms();
+  return r;
+}
+
+client::members_reply hotstuff_cluster::members() const {
+  const wire::local_identity& self = context_.options.self;
+  client::members_reply all{.cluster = self.cluster,
+                            .cluster_name = self.cluster_name,
+                            .index = log_index(in_force().serial),
+                            .from_leader = true,
+                            .term = current_term()};
+  for (const ledger::charter_member& m : in_force().members) {
+    const bool is_self = m.id() == self.id;
+    all.rows.push_back({.id = m.id(),
+                        .name = m.name,
+                        .address = m.address,
+                        .client_address = is_self ? self.client_address : "",
+                        .leader = m.id() == leader(),
+                        .connected = is_self || seams_.lanes.is_connected(m.id()),
+                        .incarnation = recorded_for(m.id()),
+                        .client_urls = is_self ? self.client_urls : ""});
+  }
+  return all;
+}
+
+// --- requests ---
+
+member_answer hotstuff_cluster::join(const client::join_request&) const {
+  return {.error = request_errc::refused,
+          .text = "a HotStuff cluster does not offer changes of members: a quorum approves a new charter, see 'quorumd "
+                  "help charter'"};
+}
+
+void hotstuff_cluster::transfer_leadership(const client::leader_transfer&, at_follower, const credentials_ref&,
+                                           coro::time_point, member_receiver done) {
+  done({.error = request_errc::refused,
+        .text = "a HotStuff cluster does not offer transfers of the leadership: members lead in turn"});
+}
+
+void hotstuff_cluster::ask_member(const client::member_question&, coro::time_point, relayed_receiver done) {
+  done(client::client_error{.code = request_errc::refused, .text = "a HotStuff member answers only its own operators"});
+}
+
+client::charter_reply hotstuff_cluster::charter_now() const {
+  client::charter_reply r{.charter = as_text(ledger::encode(in_force())), .evidence = {}};
+  const hotstuff::core* const core = seams_.driver.core();
+  for (const hotstuff::evidence& e : core != nullptr ? core->accusations() : std::vector<hotstuff::evidence>())
+    for (const hotstuff::vote& v : {e.first, e.second})
+      r.evidence.push_back({e.member, as_text(core->signatures().vote_text(v.epoch, v.at, v.block)), as_text(v.value)});
+  return r;
+}
+
+std::string hotstuff_cluster::objection_to_approval(std::span<const std::byte> encoded) const {
+  const std::optional<ledger::charter> next = ledger::decode_charter(encoded);
+  const ledger::charter& now = in_force();
+  if (!next) return "this member's version cannot read the charter";
+  if (seams_.driver.core() == nullptr || now.find(context_.self()) == nullptr)
+    return "the charter in force does not name this member, so its approval does not count";
+  if (next->serial != now.serial + 1)
+    return "charter " + std::to_string(now.serial) + " is in force, so the next one needs the serial " +
+           std::to_string(now.serial + 1) + ". Begin with the output of 'quorumd charter next'";
+  if (next->first != seams_.driver.book().chain()) return "the charter belongs to another cluster";
+  if (next->name != now.name || next->backup != now.backup || next->level < now.level)
+    return "a charter keeps the cluster's name and backup, and never lowers its level";
+  return {};
+}
+
+void hotstuff_cluster::ask_charter(const client::charter_request& r, const credentials_ref& by,
+                                   coro::time_point deadline, charter_receiver done) {
+  const auto encoded = std::as_bytes(std::span(r.approves));
+  if (encoded.empty() || r.approves == charter_now().charter) return done({.reply = charter_now()});
+  if (context_.admitted.is_closed())
+    return done({.error = request_errc::shutting_down, .text = describe(request_errc::shutting_down)});
+  if (std::string why = objection_to_approval(encoded); !why.empty())
+    return done({.error = request_errc::refused, .text = std::move(why)});
+  context_.machine.accounts().guard().audit(
+      by, {.action = "charter approve", .object = hex_of_bytes(context_.options.keys->hash(encoded))});
+  seams_.writes.add_approval({encoded.begin(), encoded.end()}, deadline,
+                             [this, done = std::move(done)](request_errc why) {
+                               done(why == request_errc::none ? charter_answer{.reply = charter_now()}
+                                                              : charter_answer{.error = why, .text = describe(why)});
+                             });
+}
+
+} // namespace quorumd::node

@@ -1,0 +1,97 @@
+#pragma once
+
+#include "daemon/node/hotstuff/hotstuff_snapshots.hpp"
+#include "daemon/node/members/cluster_view.hpp"
+#include "daemon/node/status/status_collector.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace quorumd::node {
+
+/// A HotStuff cluster as this member's clients and operators see it. Clients are never sent to another member, because
+/// another organisation runs it. Belongs to the group's loop.
+class hotstuff_cluster final : public cluster_view {
+ public:
+  struct seams {
+    const core_driver& driver;
+    const peer_lanes& lanes;
+    own_writes& writes;
+    hotstuff_snapshots& snapshots;
+  };
+
+  hotstuff_cluster(const hotstuff_context& c, const seams& s);
+
+  /// Announces a new view, epoch or charter, and admits the charter's members.
+  void follow();
+  void maintain();
+  [[nodiscard]] bool asked() const { return status_.asked(); }
+  void end() { status_.end(); }
+  void take(node_id from, const wire::status_query& m) const { status_.asked_by(from, m); }
+  void take(node_id from, const wire::status_answer& m) {
+    status_.answered(context_.now(), from, m.id, client::decode_status(m.row));
+  }
+
+ private:
+  [[nodiscard]] term current_term() const override { return term(epoch_.value()); }
+  [[nodiscard]] bool leads() const override { return leader() == context_.self(); }
+  [[nodiscard]] std::string_view leader_address() const override { return {}; }
+  [[nodiscard]] client::status_row own_status() const override;
+  void collect_status(status_receiver done) override;
+  [[nodiscard]] const std::map<node_id, std::string>& corrupt_members() const override { return accused_; }
+  [[nodiscard]] client::links_reply links() const override { return context_.options.links(); }
+  [[nodiscard]] bool has_space() const override { return context_.outside.wal.accepting_puts(); }
+  [[nodiscard]] client::members_reply members() const override;
+  [[nodiscard]] client::members_reply applied_members() const override { return members(); }
+  [[nodiscard]] member_answer join(const client::join_request&) const override;
+  void join_at_leader(const client::join_request& r, coro::time_point, member_receiver done) override { done(join(r)); }
+  void change_here(const client::member_change&, const credentials_ref&, coro::time_point,
+                   member_receiver done) override {
+    done(join({}));
+  }
+  void change_members(const client::member_change&, const credentials_ref&, coro::time_point,
+                      member_receiver done) override {
+    done(join({}));
+  }
+  void transfer_leadership(const client::leader_transfer&, at_follower, const credentials_ref&, coro::time_point,
+                           member_receiver done) override;
+  void ask_member(const client::member_question&, coro::time_point, relayed_receiver done) override;
+  void ask_charter(const client::charter_request& r, const credentials_ref& by, coro::time_point deadline,
+                   charter_receiver done) override;
+  void copy_snapshot(const client::snapshot_request& r, snapshot_format f, snapshot_receiver done) override {
+    seams_.snapshots.copies().ask(r, std::move(done), f);
+  }
+
+  /// 0 while this member reaches no quorum.
+  [[nodiscard]] node_id leader() const;
+  [[nodiscard]] const ledger::charter& in_force() const;
+  [[nodiscard]] client::status_row plain_row() const;
+  [[nodiscard]] client::hotstuff_report report() const;
+  [[nodiscard]] std::string waits() const;
+  [[nodiscard]] client::charter_reply charter_now() const;
+  [[nodiscard]] std::string objection_to_approval(std::span<const std::byte> encoded) const;
+  void follow_charter();
+  void admit(const std::vector<wire::member>& also);
+
+  const hotstuff_context& context_;
+  const seams seams_;
+  roster roster_;
+  status_collector status_;
+  std::map<node_id, std::string> accused_;
+  // As they were announced last:
+  std::uint64_t serial_ = 0;
+  hotstuff::epoch_number epoch_;
+  hotstuff::view_number view_;
+  bool has_quorum_ = false;
+  std::vector<wire::member> admitted_;
+  std::optional<coro::time_point> farewell_; ///< until then, former members may learn of their removal
+};
+
+} // namespace quorumd::node

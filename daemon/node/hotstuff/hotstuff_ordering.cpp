@@ -1,0 +1,191 @@
+#include "daemon/node/hotstuff/hotstuff_ordering.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <variant>
+
+namespace quorumd::node {
+namespace {
+
+/// Above this, the member takes no messages until its store has caught up.
+constexpr std::size_t backlog_bytes_max = std::size_t{32} * 1024 * 1024;
+/// Between two batches that only report the clock.
+constexpr auto clock_spacing = std::chrono::milliseconds(50);
+
+} // namespace
+
+hotstuff_ordering::hotstuff_ordering(hotstuff_options o, hotstuff_seams s, const turn_context& turn,
+                                     state_machine& machine, hotstuff_start from)
+    : options_(std::move(o))
+    , outside_(std::move(s))
+    , context_{turn, options_, outside_, machine, machine.state_to_change()}
+    , log_(outside_.wal, *options_.keys, std::move(from.log))
+    , lanes_(context_)
+    , writes_(context_)
+    , batches_(context_)
+    , runner_(context_.state, std::move(from.ledger), &batches_)
+    , driver_(context_, {log_, lanes_, runner_, batches_}, std::move(from.journal))
+    , snapshots_(context_, {log_, lanes_, runner_, batches_, driver_}, from.snapshot)
+    , cluster_(context_, {driver_, lanes_, writes_, snapshots_}) {
+  context_.queues.set(waits_for::proposal, writes_);
+  context_.queues.set(waits_for::leader, batches_);
+  context_.admitted.set_corrupt(options_.corrupt);
+}
+
+void hotstuff_ordering::start() {
+  for (const group_id group : {chain_group, storage::journal_group}) outside_.wal.attach(group, context_.loop, *this);
+  context_.leader.lost(context_.now());
+  if (runner_.ledger()) driver_.start_from(runner_.ledger()->book);
+  cluster_.follow();
+  context_.wake.set();
+}
+
+void hotstuff_ordering::stopped() {
+  log_.flush();
+  for (const group_id group : {chain_group, storage::journal_group}) outside_.wal.detach(group);
+}
+
+// --- input ---
+
+std::uint32_t hotstuff_ordering::begin_turn() {
+  driver_.set_time();
+  return context_.clock.count();
+}
+
+/// A peer's claim that this member was removed means nothing: only the log says that.
+void hotstuff_ordering::take(peer_event& e) {
+  const node_id from = e.from;
+  const peer_event::kind what = e.what;
+  lanes_.take(e);
+  hotstuff::core* const core = driver_.core();
+  if (what == peer_event::kind::up) {
+    snapshots_.stream_began(from);
+    if (core != nullptr) core->stream_began(from);
+  } else if (what == peer_event::kind::down) {
+    snapshots_.stream_lost(from);
+    if (core != nullptr) core->stream_lost(from);
+  }
+}
+
+bool hotstuff_ordering::has_room() const {
+  return runner_.backlog_bytes() < backlog_bytes_max && outside_.wal.has_room();
+}
+
+void hotstuff_ordering::end_input(bool) {
+  has_input_ = true;
+  if (!context_.tasks.cancelled())
+    lanes_.serve(*this, driver_.core() != nullptr ? driver_.core()->leader() : node_id());
+}
+
+void hotstuff_ordering::handle(node_id from, wire::peer_message& m) {
+  if (const auto* query = std::get_if<wire::status_query>(&m)) return cluster_.take(from, *query);
+  if (const auto* answer = std::get_if<wire::status_answer>(&m)) return cluster_.take(from, *answer);
+  const auto* own = std::get_if<wire::hotstuff_message>(&m);
+  if (own == nullptr) return lanes_.refuse(from, "a message of Raft");
+  if (!is_side_message(own->bytes.bytes)) return driver_.take(from, own->bytes.bytes);
+  if (std::optional<side_message> side = decode_side(own->bytes.bytes)) return snapshots_.take(from, std::move(*side));
+  lanes_.refuse(from, "a message is malformed");
+}
+
+void hotstuff_ordering::confirm_reads(std::uint64_t number) {
+  context_.stages.reads_asked(number, false);
+  writes_.add_reads(number);
+}
+
+void hotstuff_ordering::maintain() {
+  log_.flush();
+  snapshots_.maintain();
+  cluster_.maintain();
+  const bool accepting = outside_.wal.accepting_puts();
+  if (std::exchange(accepting_puts_, accepting) != accepting)
+    context_.observer.space_changed(accepting, outside_.wal.space().message);
+}
+
+void hotstuff_ordering::wal_persisted(group_id group, raft::write_number up_to) {
+  log_.persisted(group, up_to.value());
+  if (group == storage::journal_group)
+    driver_.journal_persisted(up_to.value());
+  else
+    snapshots_.log_persisted();
+  context_.wake.set();
+}
+
+void hotstuff_ordering::wal_failed(const storage::error& e) {
+  const bool corrupt = e.code == storage::error_code::corrupt;
+  context_.fatal.fatal(corrupt ? coro::fatal_cause::corruption : coro::fatal_cause::disk,
+                       "the log cannot be written: " + e.message());
+}
+
+// --- output ---
+
+/// The log's time moves only with batches. So a member sends an empty one when a lease, a session or an epoch is due by
+/// its own clock. Its first batch also tells it that it has caught up.
+coro::time_point hotstuff_ordering::clock_due() const {
+  const ledger::book& book = driver_.book();
+  if (!batches_.empty() || context_.admitted.is_closed()) return coro::time_point::max();
+  if (book.head_of(context_.self()).sequence == 0) return {};
+  const std::uint64_t due_ms =
+      std::min(book.needs_clock_at(context_.self()).value_or(UINT64_MAX),
+               runner_.ledger()->held.next_end(book.clock_of(context_.self())).value_or(UINT64_MAX));
+  const std::uint64_t left_ms = due_ms - std::min(due_ms, context_.calendar_ms());
+  constexpr std::uint64_t far_ms = 1000; // an idle group looks again sooner
+  if (left_ms > far_ms) return coro::time_point::max();
+  return std::max(sent_at_ + clock_spacing,
+                  left_ms == 0 ? coro::time_point() : context_.now() + std::chrono::milliseconds(left_ms));
+}
+
+/// Without a quorum no batch is signed, so that clients hear that nothing was changed.
+coro::time_point hotstuff_ordering::batch_due() {
+  const hotstuff::core* const core = driver_.core();
+  if (core == nullptr || !core->reaches_quorum() || !core->members().seat_of(context_.self()))
+    return coro::time_point::max();
+  return writes_.has_work() ? batches_.next_at(*core, writes_.is_crowded()) : clock_due();
+}
+
+bool hotstuff_ordering::send_batch() {
+  if (batch_due() > context_.now()) return false;
+  const hotstuff::origin_head head = driver_.book().head_of(context_.self());
+  batches_.resend_displaced(*driver_.core(), head);
+  auto [body, riders] = writes_.take();
+  batches_.send(*driver_.core(), head, std::move(body), std::move(riders));
+  sent_at_ = context_.now();
+  return true;
+}
+
+bool hotstuff_ordering::proceed() {
+  if (!std::exchange(has_input_, false)) return runner_.proceed() || snapshots_.begin_due();
+  send_batch();
+  driver_.carry_out();
+  has_input_ = batch_due() <= context_.now();
+  return true;
+}
+
+coro::time_point hotstuff_ordering::writes_due() {
+  const coro::time_point due =
+      std::min({driver_.due(), batch_due(), has_room() ? lanes_.due() : coro::time_point::max()});
+  return due <= context_.now() ? coro::time_point() : due;
+}
+
+std::uint32_t hotstuff_ordering::idle_ticks() const {
+  const bool is_busy = cluster_.asked() || log_.has_unwritten() || snapshots_.is_pulling();
+  return is_busy ? context_.clock.until_next(turn_clock::maintenance_ticks) : UINT32_MAX;
+}
+
+// --- the end ---
+
+ordering::departure hotstuff_ordering::depart() {
+  hotstuff::core* const core = driver_.core();
+  if (core == nullptr || !core->reaches_quorum()) return {.done = true, .passes_on = false};
+  if (!leaves_by_) leaves_by_ = context_.now() + options_.timeout;
+  const bool hands_over = core->leads() && context_.now() < *leaves_by_;
+  if (hands_over) core->time_out();
+  context_.wake.set();
+  return {.done = !hands_over, .passes_on = true};
+}
+
+void hotstuff_ordering::end() {
+  cluster_.end();
+  snapshots_.end();
+}
+
+} // namespace quorumd::node

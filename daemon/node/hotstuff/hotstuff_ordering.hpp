@@ -1,0 +1,88 @@
+#pragma once
+
+#include "daemon/node/hotstuff/hotstuff_cluster.hpp"
+#include "daemon/node/hotstuff/hotstuff_recovery.hpp"
+#include "daemon/node/ordering/ordering.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+
+namespace quorumd::node {
+
+/// Orders commands with a HotStuff core. This member signs the commands of its own clients, and answers them from its
+/// own state. No member's word counts alone, so the keyspace never leads. Belongs to the group's loop.
+class hotstuff_ordering final : public ordering, private storage::completion, private peer_lanes::handler {
+ public:
+  hotstuff_ordering(hotstuff_options o, hotstuff_seams s, const turn_context& turn, state_machine& machine,
+                    hotstuff_start from);
+
+  // For the simulator's checks.
+  [[nodiscard]] const core_driver& driver() const { return driver_; }
+  [[nodiscard]] const block_runner& runner() const { return runner_; }
+  [[nodiscard]] const hotstuff_snapshots& snapshots() const { return snapshots_; }
+
+ private:
+  // ordering
+  void start() override;
+  void stopped() override;
+  std::uint32_t begin_turn() override;
+  void take(peer_event& e) override;
+  void end_input(bool asked) override;
+  void maintain() override;
+  void propose_writes() override {} // the turn's reads join the batch, so it is signed in proceed()
+  bool proceed() override;
+  void end_output() override { cluster_.follow(); }
+  coro::time_point writes_due() override;
+  [[nodiscard]] std::uint32_t idle_ticks() const override;
+  departure depart() override;
+  void end() override;
+  cluster_view& cluster() override { return cluster_; }
+  [[nodiscard]] std::size_t reserved_bytes() const override { return 0; }
+
+  // command_log
+  bool propose(std::span<const kv::command>) override { return false; }
+  bool propose(entry_kind, std::span<const std::byte>) override { return false; }
+  void submit(write_request r) override { writes_.add(std::move(r)); }
+  void confirm_reads(std::uint64_t number) override;
+  std::string raise_level(std::uint16_t) override { return "only a charter raises the level"; }
+  void save_commit() override { log_.flush(); }
+  void applied() override {}
+  [[nodiscard]] bool has_leader() const override { return context_.leader.known(); }
+  [[nodiscard]] term serving_term() const override { return {}; }
+  [[nodiscard]] bool leads_and_is_current() const override { return false; }
+
+  // storage::completion
+  void wal_persisted(group_id group, raft::write_number up_to) override;
+  void wal_failed(const storage::error& e) override;
+
+  // peer_lanes::handler
+  void handle(node_id from, wire::peer_message& m) override;
+  [[nodiscard]] bool has_room() const override;
+
+  [[nodiscard]] coro::time_point clock_due() const;
+  [[nodiscard]] coro::time_point batch_due();
+  bool send_batch();
+
+  const hotstuff_options options_;
+  const hotstuff_seams outside_;
+  const hotstuff_context context_;
+  chain_log log_;
+  peer_lanes lanes_;
+  own_writes writes_;
+  own_batches batches_;
+  block_runner runner_;
+  core_driver driver_;
+  hotstuff_snapshots snapshots_;
+  hotstuff_cluster cluster_;
+
+  bool has_input_ = false; ///< the core has yet to act in this turn
+  bool accepting_puts_ = true;
+  coro::time_point sent_at_; ///< this member's last batch
+  std::optional<coro::time_point> leaves_by_;
+};
+
+} // namespace quorumd::node

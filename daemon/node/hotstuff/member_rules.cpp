@@ -1,0 +1,131 @@
+#include "daemon/node/hotstuff/member_rules.hpp"
+
+#include "daemon/kv/quota.hpp"
+#include "daemon/ledger/batch_body.hpp"
+#include "daemon/node/leases/lease_answers.hpp"
+#include "daemon/node/requests/request.hpp"
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <variant>
+
+namespace quorumd::node {
+namespace {
+
+using holding_kind = ledger::holdings::kind;
+
+ledger::holdings::key holding_of(lease_id id) {
+  return {holding_kind::lease, id.value()};
+}
+
+ledger::holdings::key holding_of(session_id id) {
+  return {holding_kind::session, id.value()};
+}
+
+} // namespace
+
+void member_rules::begin_batch(const hotstuff::batch& b, const ledger::charter& c) {
+  member_ = c.find(b.origin);
+  sessions_max_ = kv::sessions_max / c.members.size();
+  now_ms_ = std::max(ledger_->book.time_ms(), b.clock_ms);
+}
+
+bool member_rules::is_foreign(lease_id id) const {
+  const auto* h = id ? ledger_->held.find(holding_of(id)) : nullptr;
+  return h != nullptr && h->owner != member_->id();
+}
+
+bool member_rules::owns(session_id id) const {
+  const auto* h = ledger_->held.find(holding_of(id));
+  return h != nullptr && h->owner == member_->id();
+}
+
+bool member_rules::uses_foreign_lease(const kv::txn& t) const {
+  const auto uses = [this](const kv::operation& o) {
+    if (const auto* p = std::get_if<kv::put>(&o.what)) return is_foreign(p->lease);
+    const auto* nested = std::get_if<kv::txn>(&o.what);
+    return nested != nullptr && uses_foreign_lease(*nested);
+  };
+  return std::ranges::any_of(t.success, uses) || std::ranges::any_of(t.failure, uses);
+}
+
+std::optional<kv::errc> member_rules::objection_to(const kv::command& c) const {
+  const auto unless = [](bool allowed, kv::errc why) { return allowed ? std::nullopt : std::optional(why); };
+  const auto has = [&](holding_kind k) { return ledger_->held.count(member_->id(), k); };
+  using enum kv::errc;
+  if (!ledger::may_write(*member_, c)) return permission_denied;
+  if (const auto* p = std::get_if<kv::put>(&c)) return unless(!is_foreign(p->lease), permission_denied);
+  if (const auto* t = std::get_if<kv::txn>(&c)) return unless(!uses_foreign_lease(*t), permission_denied);
+  if (const auto* r = std::get_if<kv::revoke_lease>(&c)) return unless(!is_foreign(r->id), permission_denied);
+  if (const auto* s = std::get_if<kv::close_session>(&c)) return unless(owns(s->session), session_unknown);
+  if (std::holds_alternative<kv::open_session>(c))
+    return unless(has(holding_kind::session) < sessions_max_, too_many_sessions);
+  if (std::holds_alternative<kv::grant_lease>(c))
+    return unless(has(holding_kind::lease) < kv::leases_max / hotstuff::members_max, too_many_leases);
+  return std::nullopt;
+}
+
+std::optional<command_rules::ruling> member_rules::before(log_index at, kv::logged_command& c, bool awaited) {
+  if (member_ == nullptr) return std::nullopt;
+  if (const auto* q = std::get_if<kv::lease_question>(&c.what)) return answer(*q, awaited);
+  const kv::store& store = state_.store();
+  repeats_ = false;
+  if (c.call) {
+    if (!owns(c.call.session)) return kv::result<kv::reply>(kv::error(kv::errc::session_unknown));
+    ledger_->held.renew(holding_of(c.call.session), now_ms_);
+    repeats_ = store.sessions().known(c.call).has_value();
+    if (repeats_) return std::nullopt;
+  }
+  if (const auto why = objection_to(c.what)) return kv::result<kv::reply>(kv::error(*why));
+  if (std::holds_alternative<kv::txn>(c.what) && visits_[member_->id()] >= kv::txn_visits_max)
+    return refusal{request_errc::overloaded, "this member's transactions have visited a million keys in one block"};
+  const kv::quota_use use{store.settings()->quota_bytes, store.stored_bytes(), store.history_bytes(), store.keys()};
+  if (use.is_full() && may_grow(c.what))
+    return refusal{request_errc::no_space, "the store has reached the charter's quota of " +
+                                               std::to_string(use.quota_bytes) +
+                                               " bytes. Delete keys, or approve a charter with a larger quota"};
+  if (auto* g = std::get_if<kv::grant_lease>(&c.what); g != nullptr && !g->id) g->id = derive_lease_id(at);
+  return std::nullopt;
+}
+
+/// It differs between clusters, and no member can take it first.
+lease_id member_rules::derive_lease_id(log_index at) const {
+  lease_id id(load_le<std::uint64_t>(ledger_->book.chain().data()));
+  do id = lease_id(kv::hash_of(std::array{id.value(), at.value()}) >> 1U);
+  while (!id || state_.store().leases().contains(id));
+  return id;
+}
+
+void member_rules::after(const kv::logged_command& c, const kv::result<kv::reply>& r) {
+  if (member_ == nullptr || repeats_) return;
+  if (std::holds_alternative<kv::txn>(c.what)) visits_[member_->id()] += state_.store().counted_visits();
+  if (!r) return;
+  ledger::holdings& held = ledger_->held;
+  const auto hold = [&](auto id, std::uint64_t span_ms) {
+    held.add(holding_of(id), {member_->id(), span_ms, now_ms_ + span_ms});
+  };
+  if (const auto* g = std::get_if<kv::grant_lease_reply>(&r->body))
+    hold(g->id, static_cast<std::uint64_t>(g->ttl_s) * 1000);
+  if (const auto* s = std::get_if<kv::open_session_reply>(&r->body))
+    hold(s->session, std::get<kv::open_session>(c.what).idle_ms_max);
+  if (const auto* l = std::get_if<kv::revoke_lease>(&c.what)) held.erase(holding_of(l->id));
+  if (const auto* s = std::get_if<kv::close_session>(&c.what)) held.erase(holding_of(s->session));
+}
+
+kv::result<kv::reply> member_rules::answer(const kv::lease_question& q, bool awaited) {
+  const kv::store& store = state_.store();
+  if (q.what == kv::lease_question::kind::list) return awaited ? list_leases(store, q, {}) : kv::reply();
+  const auto l = store.leases().find(q.id);
+  if (!l) return kv::reply{.revision = store.current(), .body = kv::lease_answer{.id = q.id, .ttl_s = -1}};
+  if (q.what == kv::lease_question::kind::time) {
+    const std::uint64_t until_ms = ledger_->held.find(holding_of(q.id))->until_ms;
+    const auto left_s = static_cast<std::int64_t>((until_ms - std::min(until_ms, now_ms_)) / 1000);
+    return awaited ? tell_lease(store, *l, q, std::min(left_s, l->ttl_s)) : kv::reply();
+  }
+  if (is_foreign(q.id)) return kv::error(kv::errc::permission_denied);
+  ledger_->held.renew(holding_of(q.id), now_ms_);
+  return tell_lease(store, *l, {}, l->ttl_s);
+}
+
+} // namespace quorumd::node

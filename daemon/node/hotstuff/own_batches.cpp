@@ -1,0 +1,135 @@
+#include "daemon/node/hotstuff/own_batches.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <utility>
+
+namespace quorumd::node {
+namespace {
+
+constexpr std::size_t flights_max = 24;
+constexpr std::size_t flying_bytes_max = std::size_t{4} * 1024 * 1024;
+/// On a long line, batches do not wait for a round trip.
+constexpr auto batch_spacing = std::chrono::milliseconds(25);
+
+static_assert(flights_max < hotstuff::batch_pool::window &&
+              flying_bytes_max + hotstuff::batch_bytes_max < hotstuff::batch_pool::lane_bytes_max);
+
+} // namespace
+
+coro::time_point own_batches::next_at(const hotstuff::core& core, bool is_crowded) const {
+  std::size_t bytes = 0;
+  for (const flight& f : flights_) bytes += f.batch->size();
+  if (flights_.size() >= flights_max || bytes >= flying_bytes_max) return coro::time_point::max();
+  if (flights_.empty() || flights_.back().counted || is_crowded) return {};
+  const bool is_in_block = core.own_proposed() == flights_.back().batch->id && !core.awaits_votes();
+  return is_in_block ? coro::time_point() : flights_.back().sent + batch_spacing;
+}
+
+hotstuff::batch_ref own_batches::sign(hotstuff::core& core, const hotstuff::origin_head& after,
+                                      hotstuff::bytes body) const {
+  hotstuff::batch_ref b = core.signatures().seal({.origin = context_.self(),
+                                                  .sequence = after.sequence + 1,
+                                                  .previous = after.id,
+                                                  .boot = context_.options.self.boot,
+                                                  .clock_ms = std::min(context_.calendar_ms(), number_max),
+                                                  .body = std::move(body)});
+  core.submit(b);
+  return b;
+}
+
+void own_batches::send(hotstuff::core& core, const hotstuff::origin_head& head, hotstuff::bytes body,
+                       batch_riders riders) {
+  const bool follows = !flights_.empty() && !flights_.back().counted;
+  const hotstuff::origin_head after =
+      follows ? hotstuff::origin_head{flights_.back().batch->sequence, flights_.back().batch->id} : head;
+  hotstuff::batch_ref b = sign(core, after, std::move(body));
+  const coro::time_point now = context_.now();
+  group_metrics::put_stages& stages = context_.stages.metrics().put;
+  for (const batch_riders::write& w : riders.writes) {
+    if (w.received != coro::time_point()) stages.propose.record(now - w.received);
+    waiting_ += w.to.sink != nullptr ? 1 : 0;
+  }
+  if (!riders.writes.empty()) stages.batch.record(riders.writes.size());
+  waiting_ += riders.approver ? 1 : 0;
+  flights_.push_back({std::move(b), std::move(riders), now, std::nullopt});
+}
+
+void own_batches::counted(const hotstuff::batch& b) {
+  const auto next = std::ranges::find_if(flights_, [](const flight& f) { return !f.counted; });
+  if (next == flights_.end()) return;
+  if (next->batch->id != b.id) {
+    displaced_ = true;
+    return;
+  }
+  next->counted = context_.now();
+  if (!next->riders.writes.empty())
+    context_.stages.metrics().put.commit.record(*next->counted - next->sent, next->riders.writes.size());
+}
+
+void own_batches::resend_displaced(hotstuff::core& core, const hotstuff::origin_head& head) {
+  if (!std::exchange(displaced_, false)) return;
+  hotstuff::origin_head after = head;
+  for (flight& f : flights_) {
+    if (f.counted) continue;
+    f.batch = sign(core, after, f.batch->body);
+    after = {f.batch->sequence, f.batch->id};
+  }
+}
+
+void own_batches::batch_begins(const hotstuff::batch& b, log_index first, term of) {
+  if (flights_.empty() || flights_.front().batch->id != b.id) return;
+  for (batch_riders::write& w : flights_.front().riders.writes) {
+    if (w.to.sink != nullptr) {
+      context_.machine.pending().push(first, of, std::exchange(w.to, {}), w.deadline);
+      --waiting_;
+    }
+    first = first.next();
+  }
+}
+
+void own_batches::batch_applied(const hotstuff::batch& b) {
+  if (flights_.empty() || flights_.front().batch->id != b.id) return;
+  const flight done = std::move(flights_.front());
+  flights_.pop_front();
+  const coro::time_point now = context_.now();
+  group_metrics::put_stages& stages = context_.stages.metrics().put;
+  if (!done.riders.writes.empty()) stages.apply.record(now - done.counted.value_or(now), done.riders.writes.size());
+  for (const batch_riders::write& w : done.riders.writes)
+    if (w.received != coro::time_point()) stages.whole.record(now - w.received);
+  answer_reads(done.riders, context_.state.applied());
+  if (!done.riders.approver) return;
+  --waiting_;
+  done.riders.approver(request_errc::none);
+}
+
+/// The batch was signed after the reads came, so it follows every write that was acknowledged before them.
+void own_batches::answer_reads(const batch_riders& r, std::optional<log_index> index) const {
+  for (std::uint64_t number = r.first_read; number != 0 && number <= r.last_read; ++number) {
+    context_.stages.reads_answered(number, index.has_value(), index.value_or(log_index()), context_.state.applied());
+    context_.machine.reads_confirmed(number, index);
+  }
+}
+
+void own_batches::skipped() {
+  end();
+  for (const flight& f : std::exchange(flights_, {})) answer_reads(f.riders, std::nullopt);
+  displaced_ = false;
+  context_.machine.retry_reads();
+}
+
+void own_batches::expire(coro::time_point now) {
+  for (flight& f : flights_) {
+    for (batch_riders::write& w : f.riders.writes) {
+      if (w.to.sink == nullptr || w.deadline > now) continue;
+      --waiting_;
+      context_.failures.fail(std::exchange(w.to, {}), request_errc::unknown);
+    }
+    if (!f.riders.approver || f.riders.approver_deadline > now) continue;
+    --waiting_;
+    std::exchange(f.riders.approver, nullptr)(request_errc::unknown);
+  }
+}
+
+} // namespace quorumd::node

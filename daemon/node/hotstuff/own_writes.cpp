@@ -1,0 +1,132 @@
+#include "daemon/node/hotstuff/own_writes.hpp"
+
+#include "daemon/kv/codec/command_codec.hpp"
+#include "daemon/kv/validate_command.hpp"
+#include "daemon/ledger/batch_body.hpp"
+#include "daemon/node/writes/reply_estimate.hpp"
+
+#include <algorithm>
+#include <span>
+
+namespace quorumd::node {
+namespace {
+
+/// A batch has at most this many bytes of commands, or one command.
+constexpr std::size_t usual_batch_bytes = std::size_t{512} * 1024;
+constexpr std::size_t queueing_cost = 256; // in addition to a command's bytes
+
+std::span<const std::byte> command_in(const write_request& r) {
+  return r.command.payload();
+}
+
+} // namespace
+
+void own_writes::add(write_request r) {
+  const auto c = kv::decode_command(command_in(r));
+  if (!c) return context_.failures.fail(r.to, request_errc::invalid);
+  if (const std::string_view why = ledger::why_not_offered(c->what); !why.empty())
+    return context_.failures.fail(r.to, request_errc::refused, why);
+  if (r.level >= kv::large_level && !kv::validate(c->what))
+    return context_.failures.fail(r.to, request_errc::too_large,
+                                  "a HotStuff cluster takes at most 1.5 MiB and 128 operations in a request");
+  if (r.grows && !context_.outside.wal.accepting_puts())
+    return context_.failures.fail(r.to, request_errc::no_space, context_.outside.wal.space().message);
+  if (waiting_.size() >= context_.options.waiting_max) return context_.failures.fail(r.to, request_errc::overloaded);
+  if (c->by) r.command = kv::encode_command(arena_, c->what, c->call);
+  if (r.arrival.handed != coro::time_point())
+    context_.stages.metrics().put.inbox.record(context_.stages.turn() - r.arrival.handed);
+  waiting_bytes_ += command_in(r).size();
+  waiting_.add(std::move(r));
+}
+
+void own_writes::add_reads(std::uint64_t number) {
+  if (next_.first_read == 0) next_.first_read = number;
+  next_.last_read = number;
+}
+
+void own_writes::add_approval(hotstuff::bytes charter, coro::time_point deadline,
+                              std::function<void(request_errc)> done) {
+  if (next_.approver) return done(request_errc::overloaded);
+  approval_ = std::move(charter);
+  next_.approver = std::move(done);
+  next_.approver_deadline = deadline;
+  context_.queues.expect(deadline);
+}
+
+void own_writes::fail(const write_request& r, request_errc why, std::string_view detail) {
+  waiting_bytes_ -= command_in(r).size();
+  context_.failures.fail(r.to, why, detail);
+}
+
+/// An applied command must be answered, so its reply needs room from the beginning.
+write_request* own_writes::next_with_room() {
+  while (write_request* const r = waiting_.next()) {
+    if (r->to.sink == nullptr) return r;
+    if (r->to.sink->gone(r->to)) {
+      fail(*r, request_errc::timeout); // nobody hears it
+      waiting_.spent(0, true);
+    } else if (r->answers && !r->to.sink->has_room(r->to)) {
+      waiting_.block();
+    } else {
+      return r;
+    }
+  }
+  return nullptr;
+}
+
+bool own_writes::has_work() {
+  waiting_.unblock();
+  return next_.first_read != 0 || next_.approver || next_with_room() != nullptr;
+}
+
+bool own_writes::is_crowded() const {
+  return waiting_bytes_ >= usual_batch_bytes || waiting_.size() >= ledger::batch_commands_max;
+}
+
+std::pair<hotstuff::bytes, batch_riders> own_writes::take() {
+  batch_riders riders = std::exchange(next_, {});
+  const hotstuff::bytes approval = std::exchange(approval_, {});
+  ledger::batch_body body{.approval = approval, .commands = {}};
+  std::vector<proposal> kept;
+  std::size_t bytes = 0;
+  while (write_request* const r = kept.size() < ledger::batch_commands_max ? next_with_room() : nullptr) {
+    const std::span<const std::byte> command = command_in(*r);
+    if (bytes != 0 && bytes + command.size() > usual_batch_bytes) break;
+    if (r->answers && r->to.sink != nullptr) {
+      r->to.reserved =
+          static_cast<std::uint32_t>(estimate_reply(context_.state.store(), kv::decode_command(command)->what));
+      r->to.sink->reserve(r->to);
+    }
+    bytes += command.size();
+    body.commands.push_back(command);
+    riders.writes.push_back({r->to, r->deadline, r->arrival.received});
+    kept.push_back(std::move(r->command));
+    waiting_.spent(command.size() + queueing_cost, true);
+  }
+  waiting_bytes_ -= bytes;
+  return {ledger::encode(body), std::move(riders)};
+}
+
+void own_writes::expire(coro::time_point now) {
+  const request_errc why = has_quorum_ ? request_errc::timeout : request_errc::no_quorum;
+  waiting_.erase_if([&](const write_request& r) {
+    const bool gone = r.to.sink != nullptr && r.to.sink->gone(r.to);
+    if (!gone && (has_quorum_ ? r.deadline : std::min(r.leader_by, r.deadline)) > now) return false;
+    fail(r, why);
+    return true;
+  });
+  if (!next_.approver || next_.approver_deadline > now) return;
+  approval_.clear();
+  std::exchange(next_.approver, nullptr)(why);
+}
+
+void own_writes::refuse(request_errc why, std::string_view detail) {
+  waiting_.erase_if([&](const write_request& r) {
+    fail(r, why, detail);
+    return true;
+  });
+  approval_.clear();
+  if (next_.approver) std::exchange(next_.approver, nullptr)(why);
+}
+
+} // namespace quorumd::node

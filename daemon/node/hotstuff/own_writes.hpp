@@ -1,0 +1,66 @@
+#pragma once
+
+#include "daemon/node/hotstuff/hotstuff_context.hpp"
+#include "daemon/node/requests/fair_queue.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace quorumd::node {
+
+/// Everybody who waits for one batch.
+struct batch_riders {
+  struct write {
+    reply_to to; ///< without a sink once it is answered
+    coro::time_point deadline;
+    coro::time_point received;
+  };
+  std::vector<write> writes;    ///< one for each command
+  std::uint64_t first_read = 0; ///< the numbers of command_log::confirm_reads(); 0: none
+  std::uint64_t last_read = 0;
+  std::function<void(request_errc)> approver;
+  coro::time_point approver_deadline;
+};
+
+/// This member's writes, reads and approval, until they get into a batch. Belongs to the group's loop.
+class own_writes final : public request_queue {
+ public:
+  explicit own_writes(const hotstuff_context& c)
+      : context_(c) {}
+
+  /// Refuses every command that the other members would not vote for.
+  void add(write_request r);
+  void add_reads(std::uint64_t number);
+  /// `done` is called once the approval is applied, or has failed.
+  void add_approval(hotstuff::bytes charter, coro::time_point deadline, std::function<void(request_errc)> done);
+  void set_quorum(bool reached) { has_quorum_ = reached; }
+
+  [[nodiscard]] bool has_work();
+  /// Whether the waiting commands fill a batch.
+  [[nodiscard]] bool is_crowded() const;
+  /// The body of the next batch, which may have nothing.
+  [[nodiscard]] std::pair<hotstuff::bytes, batch_riders> take();
+
+  [[nodiscard]] std::size_t size() const override { return waiting_.size() + (next_.approver ? 1 : 0); }
+  void expire(coro::time_point now) override;
+  void refuse(request_errc why, std::string_view detail) override;
+  void end() override { refuse(request_errc::shutting_down, {}); }
+
+ private:
+  [[nodiscard]] write_request* next_with_room();
+  void fail(const write_request& r, request_errc why, std::string_view detail = {});
+
+  const hotstuff_context& context_;
+  fair_queue<write_request> waiting_;
+  std::size_t waiting_bytes_ = 0;
+  batch_riders next_; ///< without the writes
+  hotstuff::bytes approval_;
+  bool has_quorum_ = false;
+  chunk_arena arena_;
+};
+
+} // namespace quorumd::node

@@ -1,0 +1,89 @@
+#pragma once
+
+#include "daemon/node/hotstuff/peer_lanes.hpp"
+#include "daemon/node/hotstuff/report_board.hpp"
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <utility>
+
+namespace quorumd::node {
+
+/// Fetches a vouched snapshot from one member after another, until a file has the right digest. Nothing is built from
+/// a file before that. A source has little time for each piece at first, so a liar cannot hold this member for long.
+/// Belongs to the group's loop.
+class snapshot_pull {
+ public:
+  /// Gets the state, after its file is durable.
+  using receiver = std::function<void(loaded_snapshot, const kept_snapshot&)>;
+
+  snapshot_pull(const hotstuff_context& c, peer_lanes& lanes, receiver installed)
+      : context_(c)
+      , lanes_(lanes)
+      , installed_(std::move(installed))
+      , came_(c.loop) {}
+
+  [[nodiscard]] bool busy() const { return busy_; }
+  /// Tries the next of its sources.
+  void begin(const vouched_snapshot& v);
+  void take(node_id from, snapshot_piece p);
+  /// Notices a source that is late.
+  void maintain();
+
+ private:
+  struct attempt {
+    node_id source;
+    kept_snapshot wanted;
+    std::shared_ptr<storage::snapshot_receiver> file{};
+    std::optional<loaded_snapshot> loaded{};
+  };
+  struct awaited {
+    node_id source;
+    piece_request of;
+    coro::time_point until;
+    std::optional<hotstuff::bytes> bytes{};
+  };
+
+  [[nodiscard]] coro::task<void> run(attempt a);
+  [[nodiscard]] coro::task<storage::result<void>> receive(attempt* a);
+  [[nodiscard]] coro::task<storage::result<void>> check_and_load(attempt* a);
+
+  const hotstuff_context& context_;
+  peer_lanes& lanes_;
+  receiver installed_;
+  coro::event came_;
+  std::optional<awaited> awaited_;
+  std::size_t failures_ = 0;
+  coro::duration patience_{};
+  bool busy_ = false;
+};
+
+/// Serves the pieces of this member's snapshot. A member that has begun keeps its file when a newer one replaces it.
+class snapshot_lender {
+ public:
+  snapshot_lender(const hotstuff_context& c, peer_lanes& lanes)
+      : context_(c)
+      , lanes_(lanes) {}
+
+  /// Each member gets one piece at a time.
+  void take(node_id from, const piece_request& r);
+  /// Closes the files that nobody asks for.
+  void maintain();
+
+ private:
+  struct loan {
+    std::shared_ptr<storage::snapshot_reader> file;
+    coro::time_point asked;
+    bool busy = false;
+  };
+  [[nodiscard]] coro::task<void> serve(node_id to, piece_request r);
+
+  const hotstuff_context& context_;
+  peer_lanes& lanes_;
+  std::map<node_id, loan> loans_;
+};
+
+} // namespace quorumd::node

@@ -1,0 +1,67 @@
+#include "daemon/node/hotstuff/state_saver.hpp"
+
+#include <utility>
+
+namespace quorumd::node {
+
+void state_saver::begin(job j) {
+  busy_ = true;
+  abandoned_ = false;
+  source_.emplace(context_.state, j.ledger);
+  context_.tasks.spawn(run(std::move(j)));
+}
+
+void state_saver::abandon() {
+  abandoned_ = true;
+  source_.reset();
+  changed_.set();
+}
+
+coro::task<storage::result<void>> state_saver::write(storage::snapshot_writer* to, content_digest* sum) {
+  while (source_ && !source_->done()) {
+    const coro::time_point begun = context_.now();
+    source_->next(block_, context_.options.slice_bytes);
+    context_.stages.metrics().snapshot_slice.record(context_.now() - begun);
+    context_.loop.worked(source_->visits());
+    auto append = [to, sum, block = block_.bytes()]() -> storage::result<void> {
+      if (sum != nullptr) (void)sum->add(block);
+      return block.empty() ? storage::result<void>() : to->append(block);
+    };
+    auto appended = co_await coro::run_on(context_.outside.snapshot_worker, context_.loop, std::move(append));
+    if (!appended) co_return appended.error();
+    co_await pace_.after_piece(block_.bytes().size(), context_.now() - begun);
+  }
+  co_return storage::result<void>();
+}
+
+coro::task<void> state_saver::run(job j) {
+  coro::worker& worker = context_.outside.snapshot_worker;
+  auto create = [&] { return storage::snapshot_writer::create(place_.files, place_.directory, j.info); };
+  auto writer = co_await coro::run_on(worker, context_.loop, std::move(create));
+  content_digest sum(*context_.options.keys);
+  storage::result<void> written;
+  if (writer)
+    written = co_await write(writer->get(), j.ledger != nullptr ? &sum : nullptr);
+  else
+    written = writer.error();
+  source_.reset();
+  while (written && !abandoned_ && !j.may_publish()) co_await changed_.wait();
+  auto finish = [&, wanted = !abandoned_]() -> storage::result<kept_snapshot> {
+    const auto file = writer ? std::move(*writer) : nullptr;
+    if (!written) return written.error();
+    if (!wanted) return kept_snapshot();
+    const auto published = file->finish();
+    if (!published) return published.error();
+    (void)storage::remove_snapshots_below(place_.files, place_.directory, place_.group,
+                                          j.info.mark.index); // the next one tries again
+    return kept_snapshot{sum.finish(j.info.mark), published->bytes};
+  };
+  const auto kept = co_await coro::run_on(worker, context_.loop, std::move(finish));
+  busy_ = false;
+  if (!kept) context_.observer.snapshot_failed(kept.error().message());
+  if (!kept && kept.error().code == storage::error_code::no_space) context_.outside.wal.report_no_space(kept.error());
+  if (!abandoned_) j.done(kept);
+  context_.wake.set();
+}
+
+} // namespace quorumd::node
