@@ -113,19 +113,23 @@ class node_table {
     const auto part = [&](const std::string& label, const metrics::histogram& h) {
       lines.push_back({.label = "  " + label, .values = h, .from = proposed, .to = proposed + h.mean()});
     };
-    part("encode", get("put.encode"));
-    part("sync here", get("put.sync"));
-    part("each signature", get("hotstuff.sign"));
-    part("each verification", get("hotstuff.verify"));
-    part("each sync of a vote", get("hotstuff.journal"));
+    const bool is_hotstuff = get("hotstuff.sign").count() != 0;
+    if (is_hotstuff) {
+      part("each signature", get("hotstuff.sign"));
+      part("each verification", get("hotstuff.verify"));
+      part("each sync of a vote", get("hotstuff.journal"));
+    } else {
+      part("encode", get("put.encode"));
+      part("sync here", get("put.sync"));
+    }
     for (const auto& d : now_.distributions)
       if (d.name == "peer.acknowledged")
         part("acknowledged by " + telemetry::plain_line(d.of), get("peer.acknowledged", d.of));
     stage(lines, at, "apply", get("put.apply"));
-    stage(lines, at, "answer", get("put.answer"));
+    if (!is_hotstuff) stage(lines, at, "answer", get("put.answer"));
     stage(lines, at, "reply", get("client.reply"));
     lines.push_back({.label = "whole, until answered", .values = whole, .from = 0, .to = whole.mean()});
-    append_section(out_, get("hotstuff.sign").count() != 0 ? "a put, as its origin" : "a put, as the leader", lines,
+    append_section(out_, is_hotstuff ? "a put, as its origin" : "a put, as the leader", lines,
                    std::max(at, whole.mean()));
   }
 

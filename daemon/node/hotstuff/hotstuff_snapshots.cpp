@@ -69,11 +69,11 @@ void hotstuff_snapshots::taken(const kept_snapshot& s) {
 
 void hotstuff_snapshots::install(loaded_snapshot loaded, const kept_snapshot& s) {
   if (!newest_ || newest_->summary.height <= s.summary.height) newest_ = s;
+  seams_.driver.set_time();
+  seams_.driver.carry_out();
   const hotstuff::core* const core = seams_.driver.core();
   if (core != nullptr && core->committed() >= s.summary.height) // blocks came meanwhile
     return context_.leftovers().discard(std::make_shared<loaded_snapshot>(std::move(loaded)));
-  seams_.driver.set_time();
-  seams_.driver.carry_out();
   common_.abandon();
   backups_.abandon();
   seams_.log.install(plain_mark(s.summary.height.value(), s.summary.epoch.value()));
