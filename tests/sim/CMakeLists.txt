@@ -69,6 +69,20 @@ if(NOT QUORUMD_SANITIZE)
   set_tests_properties(sim/sites sim/sites-mutants PROPERTIES LABELS "sim;long" TIMEOUT 1800)
 endif()
 
+# A HotStuff cluster with a lying member.
+add_executable(quorumd_hotstuff_sim hotstuff/agreement_checker.cpp hotstuff/chartered_machine.cpp hotstuff/false_batches.cpp hotstuff/false_snapshots.cpp
+  hotstuff/hotstuff_plan.cpp hotstuff/hotstuff_run.cpp hotstuff/liar.cpp hotstuff/main.cpp hotstuff/member_clients.cpp
+  hotstuff/rogue_leader.cpp hotstuff/service_record.cpp hotstuff/tapped_network.cpp hotstuff/vote_checker.cpp)
+target_link_libraries(quorumd_hotstuff_sim PRIVATE quorumd_sim_cluster quorumd_hotstuff quorumd_ledger quorumd_node_hotstuff)
+quorumd_precompile(quorumd_hotstuff_sim)
+add_test(NAME sim/hotstuff-short COMMAND quorumd_hotstuff_sim --seeds 1..8)
+set_tests_properties(sim/hotstuff-short PROPERTIES LABELS sim TIMEOUT 900)
+if(NOT QUORUMD_SANITIZE)
+  add_test(NAME sim/hotstuff COMMAND quorumd_hotstuff_sim --seeds 1..300)
+  add_test(NAME sim/hotstuff-mutants COMMAND quorumd_hotstuff_sim --mutants 300)
+  set_tests_properties(sim/hotstuff sim/hotstuff-mutants PROPERTIES LABELS "sim;long" TIMEOUT 1800)
+endif()
+
 # ./dev timing: figures and training for measured timeouts.
 if(NOT QUORUMD_SANITIZE)
   add_executable(quorumd_timing EXCLUDE_FROM_ALL timing/main.cpp timing/trace_replay.cpp timing/training.cpp timing/weather_trial.cpp)

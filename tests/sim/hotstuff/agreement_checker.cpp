@@ -1,0 +1,60 @@
+#include "tests/sim/hotstuff/agreement_checker.hpp"
+
+#include "tests/support/toy_crypto.hpp"
+
+#include <algorithm>
+
+namespace quorumd::sim {
+namespace {
+
+hotstuff::digest sum_of(const hotstuff::byte_writer& w) {
+  return test::toy_crypto({}).hash(w.view());
+}
+
+} // namespace
+
+bool agreement_checker::compare(agreed& all, std::uint64_t at, const hotstuff::digest& value, const member_plan& m,
+                                const char* what) {
+  const auto [known, is_first] = all.try_emplace(at, value);
+  if (known->second != value)
+    findings_.complain(m.name() + " differs from another correct member in " + what + " " + std::to_string(at));
+  return is_first;
+}
+
+bool agreement_checker::applied(const member_plan& m, const entry& e, const kv::store& store) {
+  return compare(entries_, e.index().value(), sum_of(hotstuff::byte_writer().put(e.payload(), store.content_hash())), m,
+                 "the entry or the store at index");
+}
+
+void agreement_checker::look_at(const member_plan& m, const node::hotstuff_ordering& state) {
+  const hotstuff::core* const core = state.driver().core();
+  if (core == nullptr) return;
+  const hotstuff::tree_root& root = state.driver().book().anchor().root;
+  compare(blocks_, root.height.value(), root.id, m, "block");
+  epoch_ = std::max(epoch_, core->members().epoch);
+  for (const hotstuff::evidence& e : core->accusations())
+    if (plan_.is_correct(e.member)) findings_.complain(m.name() + " accuses " + plan_.find(e.member)->name());
+  if (const auto& kept = state.snapshots().newest())
+    compare(snapshots_, kept->summary.height.value(), kept->summary.digest, m, "the snapshot of block");
+  look_at_ledger(m, state.runner());
+}
+
+/// Ledgers are equal only between two blocks.
+void agreement_checker::look_at_ledger(const member_plan& m, const node::block_runner& runner) {
+  if (runner.marks().empty()) return;
+  const node::block_mark& mark = runner.marks().back();
+  const node::ledger_state& ledger = *runner.ledger();
+  if (mark.height != ledger.book.height() || std::exchange(looked_at_[m.host], mark.height) == mark.height) return;
+  compare(marks_, mark.height.value(), sum_of(hotstuff::byte_writer().put(mark.hash)), m, "the mark of block");
+  hotstuff::byte_writer all;
+  ledger.book.write(all.put(ledger.skipped_snapshots));
+  ledger.held.write(all);
+  compare(ledgers_, mark.height.value(), sum_of(all), m, "the ledger after block");
+}
+
+std::string agreement_checker::summary() const {
+  return std::to_string(blocks_.empty() ? 0 : blocks_.rbegin()->first) + " blocks, " + std::to_string(epoch_.value()) +
+         " epochs, " + std::to_string(snapshots_.size()) + " snapshots, " + std::to_string(clock_.steps()) + " steps";
+}
+
+} // namespace quorumd::sim

@@ -1,0 +1,45 @@
+#pragma once
+
+#include "daemon/node/hotstuff/hotstuff_ordering.hpp"
+#include "tests/sim/hotstuff/findings.hpp"
+#include "tests/sim/hotstuff/hotstuff_plan.hpp"
+
+#include <map>
+#include <string>
+
+namespace quorumd::sim {
+
+/// Correct members have the same blocks, entries, stores, ledgers and snapshots, and accuse only the liar.
+class agreement_checker {
+ public:
+  agreement_checker(const hotstuff_plan& p, const scheduler& clock, findings& f)
+      : plan_(p)
+      , clock_(clock)
+      , findings_(f) {}
+
+  /// Whether this correct member is the first to apply the entry.
+  bool applied(const member_plan& m, const entry& e, const kv::store& store);
+  /// Call it after every step of a correct member.
+  void look_at(const member_plan& m, const node::hotstuff_ordering& state);
+  [[nodiscard]] std::string summary() const;
+
+ private:
+  /// Values that all members must agree on, by their heights or indexes.
+  using agreed = std::map<std::uint64_t, hotstuff::digest>;
+
+  bool compare(agreed& all, std::uint64_t at, const hotstuff::digest& value, const member_plan& m, const char* what);
+  void look_at_ledger(const member_plan& m, const node::block_runner& runner);
+
+  const hotstuff_plan& plan_;
+  const scheduler& clock_;
+  findings& findings_;
+  agreed blocks_;
+  agreed entries_;
+  agreed marks_;
+  agreed ledgers_;
+  agreed snapshots_;
+  std::map<host_id, hotstuff::block_height> looked_at_; ///< the last ledger of each member
+  hotstuff::epoch_number epoch_;
+};
+
+} // namespace quorumd::sim

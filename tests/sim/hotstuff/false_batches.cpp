@@ -1,0 +1,105 @@
+#include "tests/sim/hotstuff/false_batches.hpp"
+
+#include "daemon/kv/codec/command_codec.hpp"
+#include "daemon/ledger/batch_body.hpp"
+#include "tests/sim/commands.hpp"
+
+namespace quorumd::sim {
+namespace {
+
+using hotstuff::bytes;
+
+bytes encoded(const kv::command& c, const kv::session_call& call = {}, const kv::caller& by = {}) {
+  chunk_arena arena(1024);
+  proposal p = kv::encode_command(arena, c, call, by);
+  return {p.payload().begin(), p.payload().end()};
+}
+
+/// The record knows no operation with this value, so it notices any effect.
+kv::put forged_put(std::string_view key, lease_id lease = {}) {
+  return {.key = key, .value = "forged", .lease = lease};
+}
+
+lease_id foreign_lease(liar_context& c) {
+  const std::vector<lease_id> all = c.stage.record.leases();
+  return all.empty() ? lease_id(1) : c.one_of(all);
+}
+
+bytes rightful_command(liar_context& c) {
+  const member_plan& self = c.machine.member();
+  operation& o = c.stage.record.begin(self, operation::kind::write);
+  o.then.push_back(
+      {.what = action::kind::put, .key = self.prefix() + "own", .end = {}, .value = service_record::value_for(o, 0)});
+  return encoded(command_of(o));
+}
+
+bytes forbidden_command(liar_context& c) {
+  const std::string own = c.machine.member().prefix() + "0";
+  bytes unreadable = encoded(forged_put(own));
+  std::ranges::fill(std::span(unreadable).first(8 * c.random.between(1, 3)), std::byte{0xff});
+  const std::array all{encoded(forged_put(own), {}, kv::the_member_itself),
+                       encoded(forged_put(own), {}, {kv::caller::kind::user, kv::root_name}),
+                       encoded(kv::auth_command{kv::add_user{kv::root_name, {}}}),
+                       encoded(kv::auth_command{kv::enable_auth()}),
+                       encoded(kv::auth_command{kv::log_in{kv::root_name, "hash", "token", 1000}}),
+                       encoded(kv::expire_lease{foreign_lease(c), log_index(1)}),
+                       encoded(kv::checkpoint_leases{{{foreign_lease(c), log_index(1), 1}}}),
+                       encoded(kv::pass_time{3'600'000}),
+                       encoded(kv::compact{revision(2), c.random.coin()}),
+                       encoded(kv::configure{{}, {}, std::uint64_t{1} << 30U}),
+                       encoded(kv::raise_level{kv::level_max + 1}),
+                       unreadable};
+  return c.random.pick(all);
+}
+
+bytes trespassing_command(liar_context& c) {
+  const std::string own = c.machine.member().prefix() + "0";
+  const std::string foreign = (c.random.coin() ? c.victim().prefix() : std::string(shared_prefix)) + "0";
+  const std::vector<session_id>& sessions = c.stage.record.sessions();
+  const session_id session = sessions.empty() ? session_id(1) : c.one_of(sessions);
+  const auto nested = [](const kv::put& p) {
+    const kv::txn inner{.compares = {}, .success = {{p}}, .failure = {}};
+    return kv::txn{.compares = {}, .success = {{inner}}, .failure = {}};
+  };
+  const std::array all{encoded(forged_put(foreign)),
+                       encoded(nested(forged_put(foreign))),
+                       encoded(kv::delete_range{.key = foreign, .range_end = {}}),
+                       encoded(kv::delete_range{.key = own, .range_end = "z"}),
+                       encoded(forged_put(own, foreign_lease(c))),
+                       encoded(nested(forged_put(own, foreign_lease(c)))),
+                       encoded(kv::revoke_lease{foreign_lease(c)}),
+                       encoded(kv::lease_question{.id = foreign_lease(c)}),
+                       encoded(kv::close_session{session}),
+                       encoded(forged_put(own), {session, 500, 499})};
+  return c.random.pick(all);
+}
+
+} // namespace
+
+hotstuff::batch_ref forge_batch(liar_context& c, const node::core_driver& driver) {
+  const member_plan* origin = &c.machine.member();
+  std::uint64_t clock_ms = c.stage.clock.clock_of(origin->host).calendar_ms();
+  std::vector<bytes> commands;
+  if (c.tells(lie::foreign_origin, 100)) {
+    origin = &c.victim();
+    commands = {encoded(forged_put(origin->prefix() + "0"))};
+  } else if (c.tells(lie::forbidden_command, 150)) {
+    commands = {forbidden_command(c)};
+  } else if (c.tells(lie::trespass, 600)) {
+    commands = {trespassing_command(c), rightful_command(c), trespassing_command(c)};
+  }
+  if (c.tells(lie::false_clock, 600))
+    clock_ms = c.random.pick(std::array<std::uint64_t, 4>{0, clock_ms + 3000, clock_ms + 3'600'000, number_max});
+  else if (commands.empty())
+    return nullptr;
+  const hotstuff::origin_head head = driver.book().head_of(origin->id());
+  return driver.core()->signatures().seal(
+      {.origin = origin->id(),
+       .sequence = head.sequence + 1,
+       .previous = head.id,
+       .boot = boot_id(1),
+       .clock_ms = clock_ms,
+       .body = ledger::encode(ledger::batch_body{.approval = {}, .commands = {commands.begin(), commands.end()}})});
+}
+
+} // namespace quorumd::sim

@@ -1,0 +1,108 @@
+#include "tests/sim/hotstuff/hotstuff_plan.hpp"
+
+#include "daemon/node/hotstuff/member_key.hpp"
+#include "tests/support/toy_crypto.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace quorumd::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+member_plan draw_member(host_id host, bool signs_really, prng& p) {
+  const std::string name = "n" + std::to_string(host);
+  member_plan m{.host = host,
+                .listed = {.name = name,
+                           .key = test::toy_crypto::key_of(p.next()),
+                           .address = name + ":2380",
+                           .prefixes = {name + "/", std::string(shared_prefix)}},
+                .keys = {}};
+  if (signs_really) {
+    const auto key = tls::ed25519_key::from_seed(m.listed.key);
+    m.listed.key = key.public_key();
+    m.keys = std::make_shared<node::member_crypto>(key);
+  } else {
+    m.keys = std::make_shared<test::toy_crypto>(m.listed.key);
+  }
+  return m;
+}
+
+void draw_timetable(ledger::charter& c, prng& p) {
+  c.weights.resize(p.between(1, 3));
+  c.period_ms = c.weights.size() == 1 ? 0 : p.pick(std::array<std::uint64_t, 3>{1000, 3000, 8000});
+  const std::uint64_t least = p.below(3);
+  do {
+    for (std::vector<std::uint32_t>& row : c.weights) {
+      row.resize(c.members.size());
+      for (std::uint32_t& weight : row) weight = static_cast<std::uint32_t>(p.between(least, 4));
+    }
+  } while (!ledger::objection_to(c).empty());
+}
+
+} // namespace
+
+hotstuff_plan::hotstuff_plan(prng p)
+    : signs_really(p.below(8) == 0)
+    , timeout(p.pick(std::array{200ms, 400ms, 1000ms}))
+    , calendar(std::chrono::years(55) + std::chrono::milliseconds(p.below(60'000)))
+    , skew(p.pick(std::array{0ms, 50ms, 700ms}))
+    , think_most(p.pick(std::array<coro::duration, 3>{300ms, 1s, 3s})) {
+  network.delay_most = p.pick(std::array<coro::duration, 3>{300us, 3ms, 15ms});
+  network.slow_per_mille = p.pick(std::array<std::uint64_t, 2>{0, 5});
+  disk.most = p.pick(std::array<coro::duration, 3>{400us, 3ms, 15ms});
+  disk.pause_part = p.pick(std::array<std::uint64_t, 2>{0, 3});
+
+  const std::uint64_t count = p.pick(std::array<std::uint64_t, 6>{4, 4, 4, 5, 6, 7});
+  while (members.size() < count) members.push_back(draw_member(members.size() + 1, signs_really, p));
+  member_plan& lying = members[p.below(count)];
+  lying.lies = true;
+  lying.listed.prefixes.pop_back();
+  first.name = "sim";
+  first.snapshot_every_bytes = p.pick(std::array<std::uint64_t, 4>{16, 64, 256, 1024}) * 1024;
+  for (const member_plan& m : members) first.members.push_back(m.listed);
+  draw_timetable(first, p);
+  if (p.coin()) return;
+
+  if (count == 4 || p.below(3) == 0)
+    members.emplace_back(draw_member(count + 1, signs_really, p)).joins = true;
+  else
+    members[p.below(count)].leaves = true;
+  next = first;
+  next->serial = 2;
+  next->first = ledger::chain_of(*members.front().keys, first);
+  next->members.clear();
+  for (const member_plan& m : members)
+    if (!m.leaves) next->members.push_back(m.listed);
+  draw_timetable(*next, p);
+}
+
+const member_plan& hotstuff_plan::liar() const {
+  return *std::ranges::find_if(members, &member_plan::lies);
+}
+
+const member_plan* hotstuff_plan::find(node_id id) const {
+  const auto found = std::ranges::find(members, id, &member_plan::id);
+  return found == members.end() ? nullptr : &*found;
+}
+
+std::string hotstuff_plan::describe() const {
+  std::string text;
+  for (const member_plan& m : members)
+    text += m.name() + (m.lies ? " (lies)" : "") + (m.joins ? " (joins)" : m.leaves ? " (leaves)" : "") + ", ";
+  for (const ledger::charter* c : {&first, next ? &*next : nullptr}) {
+    if (c == nullptr) continue;
+    text += "weights";
+    for (const std::vector<std::uint32_t>& row : c->weights) {
+      text += ' ';
+      for (const std::uint32_t weight : row) text += std::to_string(weight);
+    }
+    text += " for " + std::to_string(c->period_ms) + " ms, ";
+  }
+  return text + "timeout " + std::to_string(timeout.count()) + " ms, skew " + std::to_string(skew.count()) +
+         " ms, a snapshot every " + std::to_string(first.snapshot_every_bytes) + " bytes" +
+         (signs_really ? ", Ed25519" : "");
+}
+
+} // namespace quorumd::sim
