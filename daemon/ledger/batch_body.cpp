@@ -38,12 +38,25 @@ bool may_change(const charter_member& m, std::string_view key, std::string_view 
   });
 }
 
+/// The first site that reads from the cluster gives it a random id. Every member may create that key, and nothing more.
+bool creates_link_id(const kv::txn& t) {
+  constexpr std::string_view id_key = "quorumd-link/id";
+  constexpr std::size_t id_bytes_max = 64;
+  if (t.compares.size() != 1 || t.success.size() != 1 || !t.failure.empty()) return false;
+  const kv::compare& c = t.compares.front();
+  const auto* const p = std::get_if<kv::put>(&t.success.front().what);
+  return c.key == id_key && c.range_end.empty() && c.target == kv::compare_target::version &&
+         c.relation == kv::compare_relation::equal && c.number == 0 && p != nullptr && p->key == id_key && !p->lease &&
+         p->value.size() <= id_bytes_max;
+}
+
 struct write_check {
   const charter_member& member;
 
   bool operator()(const kv::put& p) const { return may_change(member, p.key); }
   bool operator()(const kv::delete_range& d) const { return may_change(member, d.key, d.range_end); }
   bool operator()(const kv::txn& t) const {
+    if (creates_link_id(t)) return true;
     const auto allowed = [this](const kv::operation& o) { return std::visit(*this, o.what); };
     return std::ranges::all_of(t.success, allowed) && std::ranges::all_of(t.failure, allowed);
   }
