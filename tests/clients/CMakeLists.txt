@@ -1,16 +1,17 @@
 # Tests of real etcd clients with real clusters. Each is a Python program. If its client is missing on this machine, it
 # is skipped (exit code 77). './dev setup clients' installs all clients.
 foreach(client advisories as_etcd certificates console differential etcd3gw etcd_answers etcd_snapshot etcdctl
-               go_clientv3 grpcpp guards http invitation jwt mirror mirror_random mirror_switch npm_etcd3 patroni
-               prometheus python_etcd3 range_stream recipes routes second_year sites sites_line situations system_calls takeover tls users)
+               go_clientv3 grpcpp guards hotstuff http invitation jwt mirror mirror_random mirror_switch npm_etcd3
+               patroni prometheus python_etcd3 range_stream recipes routes second_year sites sites_line situations
+               system_calls takeover tls users)
   add_test(NAME clients/${client} COMMAND /usr/bin/python3 -W ignore -B ${CMAKE_CURRENT_SOURCE_DIR}/${client}_test.py)
   set_tests_properties(clients/${client} PROPERTIES
     LABELS "cluster;long" TIMEOUT 300 SKIP_RETURN_CODE 77
     ENVIRONMENT "QUORUMD_BIN=$<TARGET_FILE:quorumd>;GRPCPP_CLIENT=${CMAKE_CURRENT_BINARY_DIR}/grpcpp_client;RECIPES=${CMAKE_CURRENT_BINARY_DIR}/recipes")
 endforeach()
 # These need time on a busy machine.
-set_tests_properties(clients/as_etcd clients/console clients/mirror clients/mirror_random clients/mirror_switch
-  clients/recipes clients/sites_line clients/situations clients/takeover PROPERTIES TIMEOUT 900)
+set_tests_properties(clients/as_etcd clients/console clients/hotstuff clients/mirror clients/mirror_random
+  clients/mirror_switch clients/recipes clients/sites_line clients/situations clients/takeover PROPERTIES TIMEOUT 900)
 
 # ./dev test runs single cases of these programs. ./dev test --all omits the label `part`.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ../quick_tests.txt)

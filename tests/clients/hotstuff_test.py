@@ -1,0 +1,366 @@
+"""HotStuff clusters, through the command line, etcdctl and etcd's Go library."""
+
+import json
+import os
+import re
+import signal
+import subprocess
+import sys
+import time
+import unittest
+import urllib.request
+
+from cluster import QUORUMD, eventually, need, run
+from hotstuff_rig import Consortium, Load, edited
+from sites_rig import Single, converge, folder, spawn
+
+need("etcdctl")
+UNAVAILABLE = r"\bquorum\b|majority|in time|deadline|timed out"
+
+
+class Case(unittest.TestCase):
+    def use(self, thing):
+        self.addCleanup(thing.close)
+        return thing
+
+    def prepared(self, **how):
+        c = self.use(Consortium(**how))
+        self.addCleanup(lambda: self.has_failed() and sys.stderr.write(c.log_ends()))
+        return c
+
+    def started(self, **how):
+        return self.prepared(**how).start()
+
+    def run(self, result=None):
+        troubles = len(result.failures + result.errors)
+        self.has_failed = lambda: len(result.failures + result.errors) > troubles
+        return super().run(result)
+
+    def background(self, words):
+        process = spawn(words, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.kill)
+        return process
+
+    def refused(self, command, words, why, **how):
+        done = command(*words.split(), check=False, **how)
+        self.assertNotEqual(done.returncode, 0, f"{words}: {done.stdout}")
+        self.assertRegex(done.stdout + done.stderr, why, words)
+
+    def agree(self, members, load=None):
+        """The members hold the same keys, among them all that the load has got an answer for."""
+        if load:
+            load.close()
+        for m in members:
+            m.await_health()
+        eventually(lambda: len({m.keys() for m in members}) == 1)
+        for m in members:
+            self.assertNotIn("corrupt", m.row())
+        held = {line.split("\t")[0] for line in members[0].keys().splitlines()}
+        self.assertEqual(set(load.acknowledged if load else ()) - held, set())
+
+
+class Api(Case):
+    def test_keys_at_each_member(self):
+        c = self.started()
+        for m, other in zip(c.members, c.members[1:] + c.members[:1]):
+            key = f"{m.name}/a"
+            watch = self.background(other.etcdctl_words("watch", key, "--rev", other.revision() + 1))
+            self.assertEqual(m.etcdctl("put", key, "1").stdout, "OK\n")
+            self.assertEqual(other.etcdctl("get", key).stdout, f"{key}\n1\n")
+            for outcome in ("SUCCESS", "FAILURE"):
+                self.assertIn(outcome, m.etcdctl("txn", stdin=f'value("{key}") = "1"\n\nput {key} 2\n\n\n').stdout)
+            self.assertEqual(m.etcdctl("del", key).stdout, "1\n")
+            self.assertEqual([watch.stdout.readline().strip() for _ in range(8)], ["PUT", key, "1", "PUT", key, "2", "DELETE", key])
+
+    def test_a_member_writes_only_its_prefixes_and_leases(self):
+        owner, other, *_ = self.started().members
+        lease = owner.etcdctl("lease", "grant", 600).stdout.split()[1]
+        owner.etcdctl("put", "m1/a", "1", "--lease", lease)
+        for words in ("put m1/a 2", "put m2 2", "del m1/a", "del m --prefix", "del m2/ --from-key", f"lease revoke {lease}",
+                      f"put m2/a 2 --lease {lease}"):
+            self.refused(other.etcdctl, words, "permission denied")
+        self.refused(other.cli, f"lease keep-alive --once {lease}", "permission denied")
+        self.refused(other.etcdctl, "txn", "permission denied", stdin="\nput m2/a 2\nput m1/a 2\n\n\n")
+        self.assertEqual(other.keys(), "m1/a\t1\n")
+        owner.etcdctl("lease", "revoke", lease)
+        self.assertEqual(other.keys(), "")
+
+    def test_calls_that_are_not_offered_are_refused_by_name(self):
+        c = self.started()
+        m = c.leader()  # etcdctl sends move-leader only to the leader
+        m.cli("put", "locks/a", "1")
+        other = next(row["id"] for row in m.rows() if row["name"] != m.name)
+        for command, words, name in (
+                (m.etcdctl, "user add ann:secret", "users and roles"), (m.etcdctl, "role add r", "users and roles"),
+                (m.etcdctl, "auth enable", "users and roles"), (m.cli, "role add r", "users and roles"),
+                (m.etcdctl, "compaction 2", "compaction"), (m.cli, "compact 2", "compaction"),
+                (m.etcdctl, f"member add m5 --peer-urls http://{m.endpoint}", "changes of members"),
+                (m.etcdctl, f"member remove {other}", "changes of members"), (m.cli, "member remove m2", "changes of members"),
+                (m.etcdctl, f"move-leader {other}", "transfers of the leadership"),
+                (m.cli, "leader transfer m2", "transfers of the leadership")):
+            with self.subTest(words):
+                self.refused(command, words, f"does not offer {name}")
+
+    def test_a_lease_lasts_while_its_member_renews_it(self):
+        c = self.started()
+        renewers = []
+        for m in c.members:
+            lease = m.etcdctl("lease", "grant", 3).stdout.split()[1]
+            renewers.append(self.background(m.etcdctl_words("lease", "keep-alive", lease)))
+            m.etcdctl("put", f"locks/{m.name}", "1", "--lease", lease)
+            self.assertIn(f"locks/{m.name}", c.members[0].etcdctl("lease", "timetolive", lease, "--keys").stdout)
+        watch = self.background(c.members[0].etcdctl_words("watch", "locks/", "--prefix"))
+        time.sleep(5)
+        self.assertEqual(len(c.members[0].keys().splitlines()), 4)
+        for renewer in renewers:
+            renewer.kill()
+        # A watch sends no batch, so the members must end the leases by themselves.
+        self.assertEqual([watch.stdout.readline() for _ in range(12)][::3], ["DELETE\n"] * 4)
+
+    def test_locks_and_elections_pass_from_member_to_member(self):
+        c = self.started()
+        for words in (("lock", "locks/lock"), ("elect", "locks/election", "candidate")):
+            holder = None
+            for m in c.members:
+                waiter = self.background(m.etcdctl_words(*words))
+                if holder:
+                    eventually(lambda m=m, name=words[1]: len(m.keys(name).splitlines()) == 2)
+                    os.set_blocking(waiter.stdout.fileno(), False)
+                    self.assertRaises(BlockingIOError, os.read, waiter.stdout.fileno(), 1)
+                    os.set_blocking(waiter.stdout.fileno(), True)
+                    holder.send_signal(signal.SIGINT)
+                self.assertRegex(waiter.stdout.readline(), f"^{words[1]}/[0-9a-f]+$")
+                holder = waiter
+
+    def test_the_go_library(self):
+        if not os.path.isdir("/usr/share/gocode/src/go.etcd.io/etcd/clientv3"):
+            self.skipTest("golang-etcd-server-dev is not on this machine")
+        home = folder()
+        program = str(home / "clientv3")
+        run(["go", "build", "-o", program, os.path.join(os.path.dirname(os.path.abspath(__file__)), "go", "clientv3.go")], timeout=280,
+            env={"GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "GOFLAGS": "", "GOCACHE": os.environ.get("GOCACHE") or str(home / "cache")})
+        c = self.started(shared=("account/", "counter", "election", "w/"))
+        # A lease belongs to one member, so a client with leases uses one endpoint.
+        one, everyone = c.members[1].endpoint, ",".join(m.endpoint for m in c.members)
+        self.assertEqual(run([program, everyone, "accounts", "3"]).stdout.split()[4:], ["sum", "1000"])
+        self.assertEqual(run([program, everyone, "watches", "200"]).stdout, "watched 200\n")
+        self.assertEqual(run([program, one, "counter", "10"]).stdout, "counted 50 of 50\n")
+        self.assertEqual(run([program, one, "elections", "0"]).stdout.splitlines()[-1], "seen three")
+
+
+class Faults(Case):
+    def loaded(self, **how):
+        c = self.started(**how)
+        load = self.use(Load.at(c.members))
+        load.await_more()
+        return c, load
+
+    def test_a_killed_leader_loses_no_write(self):
+        c, load = self.loaded()
+        for _ in range(2):
+            leader = c.leader()
+            leader.kill()
+            for m in c.others(leader):
+                load.await_more(m.name)
+            c.start([leader])
+            load.await_more(leader.name)
+        self.agree(c.members, load)
+
+    def test_killing_all_members_loses_no_write(self):
+        c, load = self.loaded(snapshot_every_bytes="64KiB")
+        for _ in range(5):
+            for m in c.members:
+                m.process.kill()
+            for m in c.members:
+                m.process.wait()
+            c.start()
+            load.await_more(count=100)
+        self.agree(c.members, load)
+        self.assertFalse(any(accused for m in c.members for accused in m.seats("accused").values()))
+
+    def test_a_frozen_leader_is_replaced_and_catches_up(self):
+        c, load = self.loaded()
+        leader = c.leader()
+        other, view = c.others(leader)[0], leader.report()["view"]
+        leader.process.send_signal(signal.SIGSTOP)
+        load.await_more(other.name)
+        self.assertGreater(other.report()["view"], view)
+        leader.process.send_signal(signal.SIGCONT)
+        load.await_more(leader.name)
+        self.agree(c.members, load)
+
+    def test_only_a_side_with_a_quorum_serves(self):
+        c, load = self.loaded(delay_s=0)
+        leader = c.leader()
+        second, third, _ = c.others(leader)
+        leader.side = 1
+        load.await_more(second.name)
+        self.refused(leader.cli, "get m1/ --prefix --timeout 1s", UNAVAILABLE)
+        second.side = 1
+        for m in (second, third):
+            self.refused(m.cli, f"put {m.name}/cut 1 --timeout 1s", UNAVAILABLE)
+        leader.side = second.side = 0
+        for m in c.members:
+            load.await_more(m.name)
+        self.agree(c.members, load)
+
+    def test_two_daemons_with_one_key_do_not_fork_the_others(self):
+        c = self.started(delay_s=0)
+        faulty = c.leader()
+        correct = c.others(faulty)
+        for m in c.members:
+            m.stop()
+        twin = c.twin_of(faulty)
+        twin.side = correct[0].side = 1
+        for d in c.daemons:
+            d.start()
+        load, doubtful = self.use(Load.at(correct)), self.use(Load.at([faulty, twin]))
+        # The quorum alternates between the two daemons, and each has missed the other's votes.
+        for side in (0, 1, 0, 1):
+            correct[1].side = side
+            load.await_more(correct[1].name, 10)
+        for d in c.daemons:
+            d.side = 0
+        for m in correct:
+            load.await_more(m.name)
+        doubtful.close()
+        self.agree(correct, load)
+        for m in correct:
+            self.assertLessEqual({name for name, accused in m.seats("accused").items() if accused}, {faulty.name})
+
+    def test_a_strangers_key_is_refused(self):
+        c = self.prepared()
+        absent, *present = c.members
+        c.start(present)
+        stranger = c.new_daemon(absent.name, absent.peer)
+        stranger.draw_key(["m1/"])
+        stranger.start()
+        self.assertNotEqual(stranger.process.wait(30), 0)
+        self.assertIn("the charter does not have this directory's key", stranger.log())
+        forged = stranger.settings["cluster.charter"] = c.folder / "forged.yaml"
+        own_key, members_key = (re.search("key: .*", m.lines.read_text())[0] for m in (stranger, absent))
+        forged.write_text(present[0].cli("charter", "next").stdout.replace(members_key, own_key))
+        stranger.start()
+        eventually(lambda: any("the charter does not name its key" in m.log() for m in present))
+        self.refused(stranger.cli, "put m1/a 1 --timeout 2s", UNAVAILABLE)
+        present[0].put("m2/a", "1")
+        for m in present:
+            self.assertFalse(m.seats("connected")["m1"])
+            self.assertEqual(m.keys(), "m2/a\t1\n")
+
+
+class Charters(Case):
+    def fill(self, m):
+        """Writes enough for several snapshots."""
+        for n in range(12):
+            m.put(f"{m.name}/large/{n}", "v" * 20_000)
+            time.sleep(0.1)
+
+    def test_epochs_follow_the_timetable(self):
+        rows = [{"m1": 3, "m2": 3, "m3": 2, "m4": 2}, {"m1": 2, "m2": 2, "m3": 3, "m4": 3}]
+        c = self.started(period="2s", rows=rows)
+        m = c.members[0]
+        first = m.report()["epoch"]
+        for row in rows + rows[:1]:  # without a client
+            eventually(lambda row=row: m.seats("weight") == row)
+        load = self.use(Load.at(c.members))
+        eventually(lambda: m.report()["epoch"] >= first + 5)
+        load.await_more()
+        self.agree(c.members, load)
+
+    def test_a_new_charter_adds_a_member_and_removes_one(self):
+        c = self.started(snapshot_every_bytes="16KiB")
+        removed, *staying = c.members
+        self.fill(removed)
+        added = c.new_member("m5")
+        text = re.sub(r"(?m)^members:\n  m1:\n(    .*\n)+", lambda _: added.lines.read_text(), removed.cli("charter", "next").stdout)
+        second = added.settings["cluster.charter"] = c.folder / "second.yaml"
+        second.write_text(edited(text, rows=[{m.name: 1 for m in (added, *staying)}]))
+        added.start()
+        load = self.use(Load.at(staying))
+        for m in staying[:2]:
+            m.cli("charter", "approve", second)
+        load.await_more()
+        self.assertEqual(staying[0].report()["serial"], 1)
+        staying[2].cli("charter", "approve", second)
+        added.put("m5/a", "1")
+        self.assertIn("snapshot installed", added.log())
+        self.assertRegex(staying[0].cli("charter", "show").stdout, "serial: 2\n(?s:.*)  m5:\n")
+        eventually(lambda: "has removed this member" in removed.log())
+        self.refused(removed.cli, "put m1/a 1", "has removed this member")
+        removed.stop()
+        staying[0].kill()  # the quorum now needs the new member
+        load.await_more(staying[1].name)
+        c.start(staying[:1])
+        self.agree([added, *staying], load)
+
+    def test_a_member_that_was_away_installs_a_snapshot(self):
+        c = self.started(snapshot_every_bytes="16KiB")
+        *present, away = c.members
+        away.stop()
+        self.fill(present[0])
+        c.start([away])
+        self.assertIn("snapshot installed", away.log())
+        away.put("m4/a", "1")
+        away.kill()
+        c.start([away])
+        self.agree(c.members)
+
+    def test_a_new_cluster_begins_with_a_backup(self):
+        old = self.started().members[1]
+        old.cli("put", "m2/a", "1")
+        own, etcds = (folder() / name for name in ("own.snap", "etcd.snap"))
+        old.cli("snapshot", "save", own)
+        old.etcdctl("snapshot", "save", etcds)
+        for backup in (own, etcds):
+            with self.subTest(backup.name):
+                c = self.prepared(backup=backup)
+                for m in c.members[:3]:  # the last member gets the data from the others
+                    m.settings["hotstuff.backup"] = backup
+                c.start()
+                c.members[3].put("m4/a", "2")
+                self.agree(c.members)
+                self.assertEqual(c.members[3].keys(), "m2/a\t1\nm4/a\t2\n")
+
+
+class Operators(Case):
+    def test_status_latency_metrics_and_console(self):
+        c = self.started()
+        m = c.members[1]
+        m.cli("put", "m2/a", "1")
+        eventually(lambda: all(m.seats("connected").values()))
+        said = m.cli("status")
+        for words in (r"epoch 1, view \d", "weights: m1 1, m2 1, m3 1, m4 1", "survives a faulty weight of 1 in 4"):
+            self.assertRegex(said.stdout + said.stderr, words)
+        self.assertRegex(m.cli("latency").stdout, "each signature(?s:.*)each verification")
+        metrics = m.metrics()
+        self.assertEqual([metrics[name] for name in ("epoch", "tolerated_weight", 'weight{of="m3"}')], [1, 1, 1])
+        self.assertGreater(metrics["messages_total"], 0)
+        url = self.background([QUORUMD, "console", "--endpoint", m.endpoint]).stdout.readline().strip()
+
+        def console():
+            with urllib.request.urlopen(url + "api/cluster", timeout=10) as page:
+                return "\n".join(json.load(page)["hotstuff"])
+
+        self.assertIn("survives a faulty weight of 1 in 4", eventually(console))
+        c.members[3].stop()
+        eventually(lambda: m.report()["faulty_weight"] == 1)
+        eventually(lambda: "survives no further faulty weight" in console())
+
+    def test_a_raft_site_links_to_a_member(self):
+        c = self.started(shared=("config/",))
+        centre, other, *_ = c.members
+        site = self.use(Single("s1", link_endpoints=centre.endpoint, link_reads="config/", link_writes="m1/s1/", link_check_every="300ms"))
+        for value in "12":
+            other.cli("put", "config/a", value)
+            site.cli("put", "m1/s1/a", value)
+            converge(centre, site, "config/", 30)
+            converge(site, centre, "m1/s1/", 30)
+            self.assertEqual(site.keys("config/") + other.keys("m1/"), f"config/a\t{value}\nm1/s1/a\t{value}\n")
+        for words in ("put quorumd-link/id other", "del quorumd-link/id", "del quorumd-link/mark/m1/s1/"):
+            self.refused(other.cli, words, "permission denied")
+
+
+if __name__ == "__main__":
+    unittest.main()
