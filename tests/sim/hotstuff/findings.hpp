@@ -18,6 +18,7 @@ class findings {
   void note(const std::string& text) const {
     if (print_) std::printf("%9.3f  %s\n", std::chrono::duration<double>(clock_.elapsed()).count(), text.c_str());
   }
+  void mute() { print_ = false; }
   void complain(std::string what) {
     if (failed()) return;
     note("FAILED: " + what);
@@ -28,7 +29,7 @@ class findings {
 
  private:
   const scheduler& clock_;
-  const bool print_;
+  bool print_;
   std::string complaint_;
 };
 

@@ -32,6 +32,7 @@ class hotstuff_world {
     }
   }
   ~hotstuff_world() {
+    stage_.found.mute();
     while (!std::ranges::all_of(machines_, &chartered_machine::is_down)) {
       for (chartered_machine& m : machines_) m.crash(true);
       step(stage_.clock.now() + 1s);
@@ -189,7 +190,7 @@ std::string run_hotstuff(std::uint64_t seed, bool print) {
   const coro::duration pause_most = random.pick(std::array<coro::duration, 3>{1s, 4s, 10s});
   while (!stage.found.failed() && stage.clock.elapsed() < time_of_faults) {
     world.until(never, random.between(coro::duration(50ms), pause_most));
-    world.strike();
+    if (!stage.found.failed()) world.strike();
   }
   world.heal();
   const auto has_charter = [&] { return world.has_last_charter(); };
@@ -198,10 +199,8 @@ std::string run_hotstuff(std::uint64_t seed, bool print) {
   if (!has_charter()) stage.found.complain("the approved charter is not in force long after the last fault");
 
   const coro::time_point healed = stage.clock.now();
-  for (member_clients& c : clients) {
-    if (c.member().leaves) continue;
-    c.finish(); // the later clients still write, so that a censoring leader makes progress
-    if (!world.until([&] { return c.is_served(); }, recovery_most))
+  for (const member_clients& c : clients) {
+    if (!c.member().leaves && !world.until([&] { return c.is_served(healed); }, recovery_most))
       stage.found.complain(c.member().name() + " does not serve its clients long after the last fault");
   }
   if (!stage.found.failed()) stage.record.check_history();

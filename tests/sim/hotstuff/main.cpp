@@ -24,7 +24,7 @@ constexpr const char* hotstuff_usage = R"(quorumd_hotstuff_sim: a HotStuff clust
 constexpr std::array driver_bugs{bug::count_batch_twice, bug::time_on_one_word, bug::snapshot_on_one_word,
                                  bug::digest_without_ledger, bug::foreign_caller};
 
-/// The complaints by their seeds. With `until_first`, no run begins after one.
+/// The complaints by their seeds. With `until_first`, no run begins after one; otherwise it prints each.
 std::map<std::uint64_t, std::string> sweep_hotstuff(std::uint64_t from, std::uint64_t to, bool until_first) {
   std::map<std::uint64_t, std::string> failed;
   children runs;
@@ -35,8 +35,12 @@ std::map<std::uint64_t, std::string> sweep_hotstuff(std::uint64_t from, std::uin
         write_all(out, wrong.data(), wrong.size());
       });
     if (runs.running() == 0) return failed;
-    for (const ended_child& c : runs.wait())
-      if (!c.why.empty() || !c.output.empty()) failed[c.tag] = c.why + c.output;
+    for (const ended_child& c : runs.wait()) {
+      if (c.why.empty() && c.output.empty()) continue;
+      const std::string& why = failed[c.tag] = c.why + c.output;
+      if (!until_first) std::printf("seed %s FAILED: %s\n", std::to_string(c.tag).c_str(), why.c_str());
+      std::fflush(stdout);
+    }
     if (until_first && !failed.empty()) to = 0;
   }
 }
@@ -68,7 +72,6 @@ int hotstuff_main(const std::vector<std::string_view>& words) {
   }
   const std::uint64_t last = std::strtoull(rest + 2, nullptr, 10);
   const auto failed = sweep_hotstuff(first, last, false);
-  for (const auto& [seed, why] : failed) std::printf("seed %s FAILED: %s\n", std::to_string(seed).c_str(), why.c_str());
   std::printf("%zu of %s runs failed\n", failed.size(), std::to_string(last + 1 - first).c_str());
   return failed.empty() ? 0 : 1;
 }

@@ -2,6 +2,7 @@
 
 #include "tests/sim/commands.hpp"
 
+#include <algorithm>
 #include <variant>
 
 namespace quorumd::sim {
@@ -67,21 +68,21 @@ coro::task<client::call_result> member_clients::send(client::client_body body, k
   return client_->call(std::move(body), loop_->now() + 3s, call ? idempotent : certain, call);
 }
 
-coro::task<bool> member_clients::write(operation* o, kv::session_call call) {
+coro::task<void> member_clients::write(operation* o, kv::session_call call) {
   const client::call_result answer = co_await send(command_of(*o), call);
   if (answer) {
     if (!take_reply(std::get<kv::reply>(answer->reply.body), *o)) stage_.found.complain("a write has a wrong reply");
     stage_.record.end(*o, outcome::ok);
-    co_return true;
+    written_ = std::max(written_, o->asked_at);
+    co_return;
   }
   const client::call_error& e = answer.error();
   if (e.code() != wire::request_errc::unknown) stage_.record.end(*o, outcome::not_applied);
   if (e.code() == wire::request_errc::store && e.store().code() == kv::errc::session_unknown)
     stage_.found.complain("a session of " + member_.name() + " has ended early");
-  co_return false;
 }
 
-coro::task<bool> member_clients::put(std::string key, lease_id lease, kv::session_call call) {
+coro::task<void> member_clients::put(std::string key, lease_id lease, kv::session_call call) {
   operation& o = stage_.record.begin(member_, operation::kind::write);
   o.then.push_back(put_for(o, std::move(key)));
   o.then.front().lease = lease.value();
@@ -107,13 +108,13 @@ coro::task<void> member_clients::transact() {
   co_await write(&o);
 }
 
-coro::task<bool> member_clients::read() {
+coro::task<void> member_clients::read() {
   operation& o = stage_.record.begin(member_, operation::kind::read);
   o.then.push_back(random_.below(4) == 0 ? on_key(action::kind::get, "a", "z") : on_key(action::kind::get, draw_key()));
   const client::call_result answer = co_await send(client::range_read{read_of(o.then.front())});
   if (answer) take_reply(std::get<kv::range_reply>(answer->reply.body), o);
   stage_.record.end(o, answer ? outcome::ok : outcome::not_applied);
-  co_return answer.has_value();
+  if (answer) read_ = o.asked_at;
 }
 
 /// The liar's row must not pass for that of another member.
@@ -128,7 +129,7 @@ coro::task<void> member_clients::ask_status() {
 }
 
 coro::task<void> member_clients::work() {
-  while (!finishes_) {
+  for (;;) {
     const std::uint64_t drawn = random_.below(100);
     if (drawn < 30)
       co_await put(draw_key());
@@ -145,15 +146,10 @@ coro::task<void> member_clients::work() {
     const coro::duration most = random_.below(3) == 0 ? coro::duration(5ms) : stage_.plan.think_most;
     co_await loop_->timers().sleep_for(random_.between(coro::duration(1ms), most));
   }
-  while (!is_served_) {
-    const bool is_written = co_await put(draw_key());
-    if (is_written) is_served_ = co_await read();
-    co_await loop_->timers().sleep_for(100ms);
-  }
 }
 
 coro::task<void> member_clients::hold_leases() {
-  for (std::uint64_t number = 1; !finishes_; ++number) {
+  for (std::uint64_t number = 1;; ++number) {
     co_await loop_->timers().sleep_for(random_.between(coro::duration(1ms), coro::duration(5s)));
     const lease_id id(member_.host * 1000 + number);
     const std::chrono::seconds ttl(random_.between(2, 5));

@@ -14,20 +14,19 @@ class member_clients {
   member_clients(hotstuff_stage& s, const member_plan& m, prng p);
   ~member_clients();
 
-  /// Ends the load. Then tries a write and a read until both have succeeded.
-  void finish() { finishes_ = true; }
-  [[nodiscard]] bool is_served() const { return is_served_; }
+  /// Whether a write and a read that began after that time have succeeded.
+  [[nodiscard]] bool is_served(coro::time_point since) const { return written_ > since && read_ > since; }
   [[nodiscard]] const member_plan& member() const { return member_; }
 
  private:
   [[nodiscard]] coro::task<void> work();
   [[nodiscard]] coro::task<void> hold_leases();
-  [[nodiscard]] coro::task<bool> put(std::string key, lease_id lease = {}, kv::session_call call = {});
+  [[nodiscard]] coro::task<void> put(std::string key, lease_id lease = {}, kv::session_call call = {});
   [[nodiscard]] coro::task<void> put_in_session();
   [[nodiscard]] coro::task<void> transact();
-  [[nodiscard]] coro::task<bool> read();
+  [[nodiscard]] coro::task<void> read();
   [[nodiscard]] coro::task<void> ask_status();
-  [[nodiscard]] coro::task<bool> write(operation* o, kv::session_call call = {});
+  [[nodiscard]] coro::task<void> write(operation* o, kv::session_call call = {});
   [[nodiscard]] coro::task<client::call_result> send(client::client_body body, kv::session_call call = {});
   [[nodiscard]] coro::task<void> end();
   [[nodiscard]] std::string draw_key();
@@ -38,8 +37,8 @@ class member_clients {
   const host_id host_;
   prng random_;
   sim_entropy entropy_;
-  bool finishes_ = false;
-  bool is_served_ = false;
+  coro::time_point written_; ///< when the last successful write began
+  coro::time_point read_;
   kv::session_call session_;
   std::unique_ptr<coro::loop> loop_;
   std::unique_ptr<coro::network> network_;
