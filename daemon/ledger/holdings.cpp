@@ -25,6 +25,7 @@ void holdings::add(const key& k, const holding& h) {
 
 void holdings::renew(const key& k, std::uint64_t from_ms) {
   holding& h = all_.at(k);
+  h.spared = false;
   if (from_ms + h.span_ms <= h.until_ms) return;
   ends_.erase({h.until_ms, k});
   h.until_ms = from_ms + h.span_ms;
@@ -39,16 +40,25 @@ void holdings::erase(const key& k) {
   all_.erase(found);
 }
 
-std::vector<holdings::key> holdings::take_ended(std::uint64_t time_ms, std::size_t most) {
+std::vector<holdings::key> holdings::take_ended(std::uint64_t time_ms, std::size_t most,
+                                                std::uint64_t missed_before_ms) {
   std::vector<key> ended;
-  while (ended.size() < most && !ends_.empty() && ends_.begin()->first <= time_ms)
-    erase(ended.emplace_back(ends_.begin()->second));
+  for (; most != 0 && has_ended(time_ms); --most) {
+    const key k = ends_.begin()->second;
+    holding& h = all_.at(k);
+    if (h.spared || h.until_ms >= missed_before_ms) {
+      erase(ended.emplace_back(k));
+    } else {
+      renew(k, time_ms);
+      h.spared = true;
+    }
+  }
   return ended;
 }
 
 void holdings::write(hotstuff::byte_writer& to) const {
   to.count(all_.size());
-  for (const auto& [k, h] : all_) to.put(k.what == kind::session, k.id, h.owner, h.span_ms, h.until_ms);
+  for (const auto& [k, h] : all_) to.put(k.what == kind::session, k.id, h.owner, h.span_ms, h.until_ms, h.spared);
 }
 
 holdings holdings::read(hotstuff::byte_reader& from) {
@@ -56,7 +66,7 @@ holdings holdings::read(hotstuff::byte_reader& from) {
   for (std::size_t n = from.count(UINT32_MAX, sizeof(std::uint64_t)); n != 0; --n) {
     key k{.what = from.next<bool>() ? kind::session : kind::lease};
     holding h;
-    from.get(k.id, h.owner, h.span_ms, h.until_ms);
+    from.get(k.id, h.owner, h.span_ms, h.until_ms, h.spared);
     all.add(k, h);
   }
   return all;

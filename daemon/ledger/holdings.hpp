@@ -26,6 +26,7 @@ class holdings {
     node_id owner;
     std::uint64_t span_ms = 0;
     std::uint64_t until_ms = 0;
+    bool spared = false; ///< once since its last renewal
   };
 
   [[nodiscard]] const holding* find(const key& k) const;
@@ -37,8 +38,13 @@ class holdings {
   /// Its span begins again at that time. The end never moves back.
   void renew(const key& k, std::uint64_t from_ms);
   void erase(const key& k);
-  /// Removes and returns those that have ended by then, up to a number.
-  [[nodiscard]] std::vector<key> take_ended(std::uint64_t time_ms, std::size_t most);
+  /// Removes and returns those that have ended by then, and looks at `most` at most. One whose end is before
+  /// `missed_before_ms` is spared once: its span begins again.
+  [[nodiscard]] std::vector<key> take_ended(std::uint64_t time_ms, std::size_t most,
+                                            std::uint64_t missed_before_ms = 0);
+  [[nodiscard]] bool has_ended(std::uint64_t time_ms) const {
+    return !ends_.empty() && ends_.begin()->first <= time_ms;
+  }
 
   void write(hotstuff::byte_writer& to) const;
   [[nodiscard]] static holdings read(hotstuff::byte_reader& from);

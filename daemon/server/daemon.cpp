@@ -424,7 +424,7 @@ class server {
   reloader reloader_{settings_, reread_, security_, jwt_, site_, audit_};
   storage::posix_files files_{storage::posix_files::owner::directory};
   log_observer observer_{node_options_of(settings_).self.members, node_options_of(settings_).group.initial, audit_,
-                         lifecycle_.is_etcd()};
+                         lifecycle_.is_etcd(), settings_.cluster.by_charter()};
   std::vector<std::unique_ptr<coro::loop>> loops_;
   std::unique_ptr<profile::gperf_profiler> profiler_;
   coro::thread_worker log_worker_{"log"};

@@ -56,10 +56,11 @@ std::string log_observer::name(node_id id) const {
 }
 
 log_observer::log_observer(const std::vector<wire::member>& members, const kv::settings& configured, audit_log& audit,
-                           bool as_etcd)
+                           bool as_etcd, bool by_charter)
     : configured_(configured)
     , audit_(audit)
-    , as_etcd_(as_etcd) {
+    , as_etcd_(as_etcd)
+    , by_charter_(by_charter) {
   members_known(members);
 }
 
@@ -159,6 +160,7 @@ void log_observer::settings_changed(const kv::settings& s) {
                  "storage.quota_bytes={}",
                  s.keep_revisions, config::format_size(s.history_bytes_max), duration_text(s.keep_for_ms),
                  config::format_size(s.quota_bytes));
+  if (by_charter_) return; // the advice below is for Raft
   constexpr std::uint64_t former_default = 100'000;
   if (s.keep_revisions == former_default && !as_etcd_)
     spdlog::warn("history.keep_revisions={} is the default of earlier versions. After that many writes, clients that "
@@ -204,8 +206,9 @@ void log_observer::space_changed(bool accepting, const std::string& detail) {
 void log_observer::quota_nearly_used(bool is, std::uint64_t stored_bytes, std::uint64_t quota_bytes) {
   if (is)
     spdlog::warn("the store has {} bytes, at least four fifths of storage.quota_bytes={}. Above the quota, puts are "
-                 "refused. Delete keys, or raise it with 'quorumd settings storage.quota_bytes=…'",
-                 stored_bytes, config::format_size(quota_bytes));
+                 "refused. Delete keys, or raise it with {}",
+                 stored_bytes, config::format_size(quota_bytes),
+                 by_charter_ ? "a new charter" : "'quorumd settings storage.quota_bytes=…'");
   else if (quota_bytes == 0)
     spdlog::info("the store has {} bytes, and storage.quota_bytes no longer limits it", stored_bytes);
   else

@@ -25,7 +25,7 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
  public:
   /// `configured` has the settings of this node's configuration, which can differ from the cluster's.
   log_observer(const std::vector<wire::member>& members, const kv::settings& configured, audit_log& audit,
-               bool as_etcd = false);
+               bool as_etcd = false, bool by_charter = false);
 
   /// Before the node runs: the function learns, on the group's loop, whether this member leads.
   void on_leading(std::function<void(bool)> f) { on_leading_ = std::move(f); }
@@ -82,6 +82,7 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
   const kv::settings configured_;
   audit_log& audit_;
   const bool as_etcd_;
+  const bool by_charter_;
   std::function<void(bool)> on_leading_;
   telemetry::repeat_filter repeats_;
   bool idle_patience_ = false; ///< the patience is that for an idle leader; only for the group's loop

@@ -75,7 +75,8 @@ std::vector<std::string> hotstuff_lines(const client::hotstuff_report& h) {
   for (const auto& [hash, by] : approvals)
     lines.push_back("charter " + std::to_string(h.serial + 1) + " (" + escaped_text(hash.substr(0, hash_digits_shown)) +
                     ") is approved by " + listed(by.first) + ": weight " + std::to_string(by.second) +
-                    ", and it needs " + quorum);
+                    (3 * by.second > 2 * h.total() ? ". It takes effect once its members have reported their clocks"
+                                                   : ", and it needs " + quorum));
   return lines;
 }
 
@@ -89,7 +90,19 @@ std::vector<trouble> hotstuff_troubles(const client::hotstuff_report& h, std::sp
   using enum trouble::severity;
   std::vector<trouble> all;
   std::uint64_t reached = 0;
-  for (const client::seat_row& s : h.seats) reached += s.connected ? s.weight : 0;
+  for (const client::seat_row& s : h.seats) {
+    const auto row = std::ranges::find(rows, s.id, &client::status_row::id);
+    const bool has_no_state = h.epoch != 0 && row != rows.end() && row->error.empty() && !row->term;
+    reached += s.connected && !has_no_state ? s.weight : 0;
+    if (has_no_state)
+      all.push_back({.how = threatens,
+                     .member = s.name,
+                     .title = escaped_text(s.name) + " does not vote yet",
+                     .text = "By its own word, it waits for a snapshot.",
+                     .advice = "Members with more than a third of the weight in every row must hold it. In a new "
+                               "cluster, they start with hotstuff.backup.",
+                     .commands = {}});
+  }
   const bool is_outside = h.epoch == 0 || std::ranges::none_of(rows, [&](const auto& r) {
                             return r.hotstuff && std::ranges::count(h.seats, r.id, &client::seat_row::id) != 0;
                           });

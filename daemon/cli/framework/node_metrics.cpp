@@ -3,6 +3,7 @@
 #include "coro/task_group.hpp"
 #include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/hotstuff_status.hpp"
 
 #include <algorithm>
 #include <array>
@@ -34,14 +35,20 @@ fleet::fleet(command_context& s, std::string only)
 
 fleet::~fleet() = default;
 
+/// A HotStuff member answers only its own operators.
+void fleet::keep_reachable(std::vector<client::status_row>& rows) {
+  if (hotstuff_in(rows) != nullptr) std::erase_if(rows, [](const client::status_row& r) { return !r.hotstuff; });
+}
+
 coro::task<void> fleet::stop() {
   for (auto& [address, client] : clients_) co_await client->stop();
   clients_.clear();
 }
 
 coro::task<sights> fleet::look() {
-  const auto rows = co_await ask_members(&session_);
+  auto rows = co_await ask_members(&session_);
   if (rows.has_error()) co_return rows.error();
+  keep_reachable(*rows);
 
   std::vector<node_sight> all;
   for (const client::status_row& row : *rows)
@@ -72,8 +79,9 @@ coro::task<void> fleet::ask(node_sight* n) {
 }
 
 coro::task<boost::system::result<std::vector<member_answer>, client::call_error>> fleet::ask_each(question q) {
-  const auto rows = co_await ask_members(&session_);
+  auto rows = co_await ask_members(&session_);
   if (rows.has_error()) co_return rows.error();
+  keep_reachable(*rows);
   std::vector<member_answer> all;
   for (const client::status_row& row : *rows)
     all.push_back({row.name, client::call_error(wire::request_errc::none, "", row.error)});

@@ -43,6 +43,7 @@ class fleet {
   [[nodiscard]] coro::task<void> stop();
 
  private:
+  static void keep_reachable(std::vector<client::status_row>& rows);
   coro::task<void> ask(node_sight* n);
   coro::task<void> ask_one(const client::status_row* row, question q, member_answer* into);
   [[nodiscard]] client::client* client_of(const client::status_row& row);

@@ -1,3 +1,4 @@
+#include "config/charter_file.hpp"
 #include "config/config.hpp"
 #include "config/exit_codes.hpp"
 #include "config/warnings.hpp"
@@ -65,18 +66,26 @@ void say_what_follows(std::vector<config::value_origin>& values, const config::s
     }
 }
 
+int report(const invocation& in, const std::vector<config::mistake>& mistakes) {
+  if (!in.json()) {
+    for (const auto& mistake : mistakes) complain(mistake.text());
+    return config::exit_code::configuration;
+  }
+  const int printed = print(mistakes_json(in.argument(0), mistakes));
+  return printed == config::exit_code::ok ? config::exit_code::configuration : printed;
+}
+
 int run_check_config(const invocation& in) {
   const std::string& file = in.argument(0);
   auto read = config::explain(file, in.all("set"), config::quorumd_variables(environ));
-  if (read.has_error() && in.json()) {
-    const int printed = print(mistakes_json(file, read.error().list()));
-    return printed == config::exit_code::ok ? config::exit_code::configuration : printed;
-  }
-  if (read.has_error()) {
-    for (const auto& mistake : read.error().list()) complain(mistake.text());
-    return config::exit_code::configuration;
-  }
+  if (read.has_error()) return report(in, read.error().list());
   const auto settings = config::load(file, in.all("set"), config::quorumd_variables(environ));
+  if (settings && settings->cluster.by_charter()) {
+    const auto charter = config::load_charter(settings->cluster.charter);
+    if (!charter) return report(in, charter.error().list());
+    if (std::ranges::count(charter->members, settings->node.name, &ledger::charter_member::name) == 0)
+      remark("the charter has no member " + settings->node.name);
+  }
   if (settings && in.has("all") && !in.json()) say_what_follows(*read, *settings);
   if (settings)
     for (const std::string& warning : config::warnings(*settings)) remark(warning);

@@ -1,6 +1,7 @@
 #include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/measuring/timing_table.hpp"
 
@@ -10,6 +11,9 @@ namespace {
 coro::task<int> show_timing(command_context* s) {
   const auto rows = co_await ask_members(s);
   if (rows.has_error()) co_return complain(rows.error());
+  if (hotstuff_in(*rows) != nullptr)
+    co_return complain(client::call_error(
+        wire::request_errc::refused, "", "a HotStuff cluster does not measure its timeout. 'quorumd status' shows it"));
   co_return print(s->json ? timing_json(*rows) : timing_text(*rows));
 }
 

@@ -11,6 +11,9 @@ namespace quorumd::node {
 namespace {
 
 constexpr std::size_t ends_at_once = 1024;
+/// Members report their clocks at the moment of an end. If the log's time passes it by more than this, the cluster was
+/// out, and the holder could not renew.
+constexpr std::uint64_t outage_ms = 1000;
 constexpr std::uint64_t mark_every = 64;
 constexpr std::size_t marks_max = 256;
 
@@ -72,12 +75,14 @@ void block_runner::add_batch(const hotstuff::batch_ref& b) {
 }
 
 bool block_runner::add_ends() {
-  for (const ledger::holdings::key& k : ledger_->held.take_ended(ledger_->book.time_ms(), ends_at_once))
+  const std::uint64_t now_ms = ledger_->book.time_ms();
+  for (const ledger::holdings::key& k :
+       ledger_->held.take_ended(now_ms, ends_at_once, now_ms - std::min(now_ms, outage_ms)))
     if (k.what == ledger::holdings::kind::lease)
       add(kv::revoke_lease{lease_id(k.id)});
     else
       add(kv::close_session{session_id(k.id)});
-  return !entries_.empty();
+  return !entries_.empty() || ledger_->held.has_ended(now_ms);
 }
 
 bool block_runner::proceed() {

@@ -117,6 +117,9 @@ client::status_row hotstuff_cluster::own_status() const {
 /// The rows of other members are only their words. So they name neither a member nor an address, and cause no lag.
 void hotstuff_cluster::collect_status(status_receiver done) {
   status_.collect(context_.now(), [this, done = std::move(done)](std::vector<client::status_row> rows) {
+    // A charter may have removed a member while the rows were collected.
+    std::erase_if(rows, [this](const client::status_row& row) { return !roster_.records.contains(row.id); });
+    if (std::ranges::count(rows, context_.self(), &client::status_row::id) == 0) rows.push_back(plain_row());
     for (client::status_row& row : rows) {
       row.lag = row.error.empty() ? context_.state.applied() - std::min(row.applied, context_.state.applied()) : 0;
       row.hotstuff = row.id == context_.self() ? std::optional(report()) : std::nullopt;
@@ -135,15 +138,19 @@ void hotstuff_cluster::collect_status(status_receiver done) {
 
 std::string hotstuff_cluster::waits() const {
   if (seams_.snapshots.is_pulling()) return "this member fetches a snapshot";
+  if (seams_.driver.core() == nullptr && in_force().serial == 1)
+    return "this member waits for the charter's backup. Members with more than a third of the weight in every row must "
+           "start with hotstuff.backup";
   if (seams_.driver.core() == nullptr)
     return "this member waits for a snapshot. The others admit it once a quorum has approved its charter";
   if (in_force().find(context_.self()) == nullptr) return "the charter in force does not name this member";
   const auto delay = seams_.driver.book().delayed();
   if (!delay) return {};
   std::vector<std::string> names;
-  for (const node_id id : delay->silent) names.push_back(seams_.driver.name_of(id));
+  for (const node_id id : delay->silent)
+    if (in_force().find(id) != nullptr) names.push_back(seams_.driver.name_of(id));
   return std::string(delay->of_charter ? "the approved charter" : "the timetable's next row") +
-         " waits for a quorum of its weights. The clocks of " + joined(names) + " have not reached its time";
+         " waits for a quorum of its weights. These members are away, or their clocks are behind: " + joined(names);
 }
 
 client::hotstuff_report hotstuff_cluster::report() const {
@@ -187,6 +194,7 @@ client::members_reply hotstuff_cluster::members() const {
                         .leader = m.id() == leader(),
                         .connected = is_self || seams_.lanes.is_connected(m.id()),
                         .incarnation = recorded_for(m.id()),
+                        .urls = "https://" + m.address,
                         .client_urls = is_self ? self.client_urls : ""});
   }
   return all;
@@ -229,15 +237,27 @@ std::string hotstuff_cluster::objection_to_approval(std::span<const std::byte> e
     return "charter " + std::to_string(now.serial) + " is in force, so the next one needs the serial " +
            std::to_string(now.serial + 1) + ". Begin with the output of 'quorumd charter next'";
   if (next->first != seams_.driver.book().chain()) return "the charter belongs to another cluster";
+  for (const ledger::charter_member& m : next->members)
+    if (const ledger::charter_member* const before = now.find(m.id()); before != nullptr && before->name != m.name)
+      return "a key keeps its name, and " + m.name + " has the key of " + before->name;
   if (next->name != now.name || next->backup != now.backup || next->level < now.level)
     return "a charter keeps the cluster's name and backup, and never lowers its level";
+  const hotstuff::committee then{.epoch = {}, .seats = next->seats_in(next->slot_at(context_.calendar_ms()))};
+  hotstuff::seat_set staying;
+  for (std::size_t at = 0; at < then.seats.size(); ++at) staying[at] = now.find(then.seats[at].id) != nullptr;
+  if (!then.is_quorum(staying))
+    return "the members that stay must hold more than two thirds of the new weights. Give new members little or no "
+           "weight first";
   return {};
 }
 
 void hotstuff_cluster::ask_charter(const client::charter_request& r, const credentials_ref& by,
                                    coro::time_point deadline, charter_receiver done) {
   const auto encoded = std::as_bytes(std::span(r.approves));
-  if (encoded.empty() || r.approves == charter_now().charter) return done({.reply = charter_now()});
+  if (encoded.empty() && seams_.driver.core() == nullptr)
+    return done({.error = request_errc::refused, .text = "the charter in force is not known: " + waits()});
+  if (encoded.empty() || (seams_.driver.core() != nullptr && r.approves == charter_now().charter))
+    return done({.reply = charter_now()});
   if (context_.admitted.is_closed())
     return done({.error = request_errc::shutting_down, .text = describe(request_errc::shutting_down)});
   if (std::string why = objection_to_approval(encoded); !why.empty())

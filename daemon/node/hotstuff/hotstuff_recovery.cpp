@@ -72,7 +72,8 @@ storage::result<void> hotstuff_recovery::check_charter(const storage::identity& 
   if (const auto found = storage::read_identity(seams_.files, options_.data_dir)) {
     if (found->cluster == expected.cluster) return {};
     return refuse("this member began with another charter than cluster.charter. A running cluster changes only by "
-                  "'quorumd charter next' and 'quorumd charter approve'. Put the earlier file back");
+                  "'quorumd charter next' and 'quorumd charter approve'. Put the earlier file back. If that file was "
+                  "wrong from the start, this member needs a new key (docs/hotstuff.md)");
   }
   const ledger::charter_member* const own = charter_.charter.find(expected.node);
   if (own == nullptr || own->key != charter_.own_key)

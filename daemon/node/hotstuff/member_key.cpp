@@ -53,9 +53,9 @@ storage::result<tls::ed25519_key> read_member_key(storage::file_system& files, c
   if (!text && text.error().code == error_code::not_found)
     text = storage::read_small_file(files, path = storage::join(data_dir, storage::new_key_name), file_bytes_max);
   if (!text && text.error().code == error_code::not_found)
-    return storage::error(
-        error_code::not_found, data_dir,
-        "the data directory has no key. Run 'quorumd charter key', and put its output into the charter");
+    return storage::error(error_code::not_found, data_dir,
+                          "the data directory has no key. Run 'quorumd charter key' with an empty directory, and put "
+                          "its output into the charter");
   if (!text) return text.error();
   tls::ed25519_key::key_bytes seed{};
   const auto read = bytes_of_hex<hotstuff::bytes>(text_in(*text).substr(0, 2 * seed.size()));

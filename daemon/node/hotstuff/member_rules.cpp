@@ -23,6 +23,18 @@ ledger::holdings::key holding_of(session_id id) {
   return {holding_kind::session, id.value()};
 }
 
+constexpr std::size_t bytes_a_visit = 64;
+
+/// Whether the work can exceed the command's size by far. A put that keeps the value copies it.
+bool may_cost_much(const kv::command& c) {
+  const auto* p = std::get_if<kv::put>(&c);
+  return std::holds_alternative<kv::txn>(c) || (p != nullptr && p->ignore_value);
+}
+
+command_rules::refusal foreign_lease() {
+  return {request_errc::denied, "permission denied: another member has granted this lease"};
+}
+
 } // namespace
 
 void member_rules::begin_batch(const hotstuff::batch& b, const ledger::charter& c) {
@@ -54,7 +66,6 @@ std::optional<kv::errc> member_rules::objection_to(const kv::command& c) const {
   const auto unless = [](bool allowed, kv::errc why) { return allowed ? std::nullopt : std::optional(why); };
   const auto has = [&](holding_kind k) { return ledger_->held.count(member_->id(), k); };
   using enum kv::errc;
-  if (!ledger::may_write(*member_, c)) return permission_denied;
   if (const auto* p = std::get_if<kv::put>(&c)) return unless(!is_foreign(p->lease), permission_denied);
   if (const auto* t = std::get_if<kv::txn>(&c)) return unless(!uses_foreign_lease(*t), permission_denied);
   if (const auto* r = std::get_if<kv::revoke_lease>(&c)) return unless(!is_foreign(r->id), permission_denied);
@@ -68,7 +79,9 @@ std::optional<kv::errc> member_rules::objection_to(const kv::command& c) const {
 
 std::optional<command_rules::ruling> member_rules::before(log_index at, kv::logged_command& c, bool awaited) {
   if (member_ == nullptr) return std::nullopt;
-  if (const auto* q = std::get_if<kv::lease_question>(&c.what)) return answer(*q, awaited);
+  if (const auto* q = std::get_if<kv::lease_question>(&c.what))
+    return q->what == kv::lease_question::kind::renew && is_foreign(q->id) ? ruling(foreign_lease())
+                                                                           : answer(*q, awaited);
   const kv::store& store = state_.store();
   repeats_ = false;
   if (c.call) {
@@ -77,9 +90,16 @@ std::optional<command_rules::ruling> member_rules::before(log_index at, kv::logg
     repeats_ = store.sessions().known(c.call).has_value();
     if (repeats_) return std::nullopt;
   }
-  if (const auto why = objection_to(c.what)) return kv::result<kv::reply>(kv::error(*why));
-  if (std::holds_alternative<kv::txn>(c.what) && visits_[member_->id()] >= kv::txn_visits_max)
-    return refusal{request_errc::overloaded, "this member's transactions have visited a million keys in one block"};
+  if (!ledger::may_write(*member_, c.what))
+    return refusal{request_errc::denied, "permission denied: the charter does not let " + member_->name +
+                                             " write these keys. 'quorumd charter show' lists its prefixes"};
+  const std::optional<kv::errc> why = objection_to(c.what);
+  if (why == kv::errc::permission_denied) return foreign_lease();
+  if (why) return kv::result<kv::reply>(kv::error(*why));
+  if (may_cost_much(c.what) && visits_[member_->id()] >= kv::txn_visits_max)
+    return refusal{request_errc::overloaded,
+                   "this member's requests have visited a million keys, or copied 64 MB, in one block"};
+  bytes_before_ = store.stored_bytes();
   const kv::quota_use use{store.settings()->quota_bytes, store.stored_bytes(), store.history_bytes(), store.keys()};
   if (use.is_full() && may_grow(c.what))
     return refusal{request_errc::no_space, "the store has reached the charter's quota of " +
@@ -99,7 +119,10 @@ lease_id member_rules::derive_lease_id(log_index at) const {
 
 void member_rules::after(const kv::logged_command& c, const kv::result<kv::reply>& r) {
   if (member_ == nullptr || repeats_) return;
-  if (std::holds_alternative<kv::txn>(c.what)) visits_[member_->id()] += state_.store().counted_visits();
+  const kv::store& store = state_.store();
+  if (may_cost_much(c.what))
+    visits_[member_->id()] +=
+        store.counted_visits() + (std::max(store.stored_bytes(), bytes_before_) - bytes_before_) / bytes_a_visit;
   if (!r) return;
   ledger::holdings& held = ledger_->held;
   const auto hold = [&](auto id, std::uint64_t span_ms) {
@@ -123,7 +146,6 @@ kv::result<kv::reply> member_rules::answer(const kv::lease_question& q, bool awa
     const auto left_s = static_cast<std::int64_t>((until_ms - std::min(until_ms, now_ms_)) / 1000);
     return awaited ? tell_lease(store, *l, q, std::min(left_s, l->ttl_s)) : kv::reply();
   }
-  if (is_foreign(q.id)) return kv::error(kv::errc::permission_denied);
   ledger_->held.renew(holding_of(q.id), now_ms_);
   return tell_lease(store, *l, {}, l->ttl_s);
 }

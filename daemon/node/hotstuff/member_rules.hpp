@@ -48,6 +48,7 @@ class member_rules final : public command_rules {
   const ledger::charter_member* member_ = nullptr;
   std::size_t sessions_max_ = 0;
   std::uint64_t now_ms_ = 0;              ///< the later of the log's time and the batch's clock
+  std::uint64_t bytes_before_ = 0;        ///< the store's size before the command
   bool repeats_ = false;                  ///< the command has taken effect before
   std::map<node_id, std::size_t> visits_; ///< of each origin's transactions in this block
 };
