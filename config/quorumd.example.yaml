@@ -25,6 +25,12 @@ cluster:
     n1: 127.0.0.1:2380
     # n2: node2.example:2380
     # n3: node3.example:2380
+  # With raft, the members trust each other. With hotstuff they do not, and cluster.charter replaces
+  # cluster.name and cluster.members (docs/hotstuff.md). A cluster keeps its protocol. (raft, hotstuff)
+  protocol: raft
+  # The charter of a HotStuff cluster. A member begins with it. Later the file counts only while it is newer
+  # than the charter that the member knows. Default: none. (at most 4000 bytes)
+  # charter: /etc/quorumd/charter.yaml
   # The client address of any member of an existing cluster, for a node that joins it. Replaces
   # cluster.members and cluster.name. Only used when the data directory is created. Default: none: this node
   # creates the cluster.
@@ -220,6 +226,16 @@ raft:
   # Compression of the snapshots that this node sends to other members. A member that does not know zstd gets
   # them uncompressed. (none, zstd)
   snapshot_compression: zstd
+
+# HotStuff, if cluster.protocol chooses it.
+hotstuff:
+  # A member gives up on a leader that has not committed a write for this long. Use the same on all members,
+  # and at least eight round trips. It doubles with each failure, up to 10s, and halves after a calm minute.
+  # (50ms to 10s)
+  # timeout: 1s
+  # The backup that the first charter names. Only the first start reads it. A member without it gets the data
+  # from the others. Default: none. (at most 4000 bytes)
+  # backup: /var/backups/quorumd.snap
 
 # Log, snapshots and quota.
 storage:

@@ -41,8 +41,9 @@ std::string example_entry(const key_spec& key) {
   std::string out = comment("  ", text);
   if (std::holds_alternative<members_value>(key.value))
     return out + "  members:\n    n1: 127.0.0.1:2380\n    # n2: node2.example:2380\n    # n3: node3.example:2380\n";
-  // A key whose default depends on other keys is commented out.
-  out.append(key.default_is.empty() ? "  " : "  # ").append(key.leaf()).append(": ");
+  // A key whose default depends on other keys is commented out. So is one that a Raft cluster refuses.
+  const bool is_set = key.default_is.empty() && !key.path.starts_with("hotstuff.");
+  out.append(is_set ? "  " : "  # ").append(key.leaf()).append(": ");
   if (key.required()) return out.append(key.example).append("\n");
   if (!key.default_is.empty()) return out.append(key.sample).append("\n");
   return out.append(value_text(key.value, settings{})).append("\n");

@@ -81,7 +81,8 @@ TEST_CASE("every key has a description, is in the example, and accepts its defau
     if (key.type == "address" || key.type == "path" || key.type == "mode") continue; // its default is a description
     CHECK_FALSE(key.default_text.empty());
     const bool list = key.type == "list";
-    CHECK(complaints(sample, {key.path + "=" + (list ? "" : key.default_text)}).empty());
+    const std::string& file = key.path.starts_with("hotstuff.") ? chartered : sample;
+    CHECK(complaints(file, {key.path + "=" + (list ? "" : key.default_text)}).empty());
   }
 }
 

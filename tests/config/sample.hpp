@@ -28,6 +28,11 @@ inline std::string sample_with(std::string_view old_text, std::string_view new_t
   return text.replace(text.find(old_text), old_text.size(), new_text);
 }
 
+/// The same for a HotStuff member.
+inline const std::string chartered =
+    sample_with("  name: demo\n  members:\n    n1: 127.0.0.1:12380\n    n2: 127.0.0.1:22380\n",
+                "  protocol: hotstuff\n  charter: /etc/quorumd/charter.yaml\n");
+
 /// All errors in a text, one line each. Empty if the text is valid.
 inline std::vector<std::string> complaints(std::string_view text, std::vector<std::string> set = {}) {
   const auto read = parse(text, "f.yaml", set);
