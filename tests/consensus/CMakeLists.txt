@@ -1,3 +1,4 @@
 add_subdirectory(types)
 add_subdirectory(raft)
+add_subdirectory(hotstuff)
 add_subdirectory(storage)

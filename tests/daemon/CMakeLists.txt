@@ -1,5 +1,6 @@
 # The targets of this folder.
 add_subdirectory(kv)
+add_subdirectory(ledger)
 add_subdirectory(client)
 add_subdirectory(link)
 add_subdirectory(node)

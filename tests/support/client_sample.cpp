@@ -33,11 +33,19 @@ members_reply sampler::membership() {
   return m;
 }
 
+hotstuff_report sampler::own_view() {
+  hotstuff_report r{random_(), random_(), random_(), random_(), text(64), random_(), random_(), {}, text(60)};
+  for (std::size_t n = below(17); n > 0; --n)
+    r.seats.push_back(
+        {node_id(random_()), text(20), static_cast<std::uint32_t>(random_()), coin(), coin(), random_(), text(64)});
+  return r;
+}
+
 client_request sampler::request() {
   client_request r;
   r.id = random_();
   r.limits = {std::chrono::milliseconds(below(UINT32_MAX)), std::chrono::milliseconds(below(UINT32_MAX))};
-  switch (below(19)) {
+  switch (below(20)) {
   case 0:
     r.body = client_hello{.version_min = static_cast<std::uint16_t>(below(65536)),
                           .version_max = static_cast<std::uint16_t>(below(65536)),
@@ -104,6 +112,9 @@ client_request sampler::request() {
   case 17:
     r.body = member_question{node_id(random_()), links_request{}};
     break;
+  case 18:
+    r.body = charter_request{text(300)};
+    break;
   case 12:
     r.body = watchers_request{.key = kept_.emplace_back(text(20))};
     break;
@@ -133,7 +144,7 @@ metrics_reply sampler::report() {
 client_reply sampler::reply() {
   client_reply r;
   r.id = random_();
-  switch (below(14)) {
+  switch (below(15)) {
   case 0: {
     client_error e;
     e.code = static_cast<request_errc>(1 + below(request_errc_last));
@@ -198,6 +209,12 @@ client_reply sampler::reply() {
                         coin() ? std::optional(std::chrono::milliseconds(below(UINT32_MAX))) : std::nullopt, coin(),
                         random_(), text(60)});
     r.body = std::move(l);
+    break;
+  }
+  case 13: {
+    charter_reply c{.charter = text(300), .evidence = {}};
+    for (std::size_t n = below(33); n > 0; --n) c.evidence.push_back({node_id(random_()), text(100), text(64)});
+    r.body = std::move(c);
     break;
   }
   case 11:

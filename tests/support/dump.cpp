@@ -59,7 +59,15 @@ class out {
     return *this << r.id << r.name << r.address << r.version << r.group << r.role << r.leader << r.term << r.commit
                  << r.applied << r.revision << r.keys << r.disk_bytes << r.lag << r.accepting << r.store_bytes
                  << r.history_bytes << r.settings.has_value() << r.settings.value_or(kv::settings{}) << r.marks
-                 << r.speaks << r.keys_hash << r.compacted << r.corrupt << r.error;
+                 << r.speaks << r.keys_hash << r.compacted << r.corrupt << r.error << r.hotstuff.has_value()
+                 << r.hotstuff.value_or(hotstuff_report());
+  }
+  out& operator<<(const seat_row& s) {
+    return *this << s.id << s.name << s.weight << s.connected << s.accused << s.refused << s.approves;
+  }
+  out& operator<<(const hotstuff_report& r) {
+    return *this << r.epoch << r.view << r.height << r.serial << r.charter << r.timeout_ms << r.next_row_ms << r.seats
+                 << r.waits;
   }
   out& operator<<(const member& m) { return *this << m.id << m.name << m.address; }
 
@@ -113,6 +121,7 @@ class out {
   out& operator<<(const snapshot_credit& m) {
     return *this << "credit" << m.group << m.transfer << m.offset << m.status << m.text;
   }
+  out& operator<<(const hotstuff_message& m) { return *this << "hotstuff" << m.bytes.bytes; }
   out& operator<<(const status_query& m) { return *this << "status_query" << m.id << m.group; }
   out& operator<<(const relay_request& m) {
     return *this << "relay_request" << m.id << m.group << m.remaining.count() << std::span(m.request);
@@ -268,6 +277,9 @@ class out {
   }
   out& operator<<(const kv::watched_range& r) { return *this << r.key << r.range_end << r.watches << r.clients; }
   out& operator<<(const watchers_reply& w) { return *this << "watchers_reply" << w.ranges << w.more; }
+  out& operator<<(const charter_request& c) { return *this << "charter" << c.approves; }
+  out& operator<<(const signed_text& s) { return *this << s.member << s.text << s.signature; }
+  out& operator<<(const charter_reply& c) { return *this << "charter_reply" << c.charter << c.evidence; }
   out& operator<<(const health_request&) { return *this << "health"; }
   out& operator<<(const members_request&) { return *this << "members"; }
   out& operator<<(const member_spec& m) { return *this << m.name << m.address << m.new_name; }

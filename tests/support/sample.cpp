@@ -135,6 +135,7 @@ status_row sampler::row() {
           .witness = coin(),
           .keys_hash = random_(),
           .compacted = revision(number()),
+          .hotstuff = coin() ? std::optional(own_view()) : std::nullopt,
           .corrupt = text(30),
           .error = text(30)};
 }
@@ -229,6 +230,8 @@ peer_message sampler::message_of(std::size_t kind) {
     for (std::size_t n = below(10); n > 0; --n) m.blocks.push_back(random_());
     return m;
   }
+  case 13:
+    return hotstuff_message{blob(1, 300)};
   default: {
     const group_id group(number());
     return raft_message{group, raft_message_of(group)};

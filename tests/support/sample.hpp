@@ -37,7 +37,7 @@ class sampler {
 
   raft::message raft_message_of(group_id group);
   peer_message message();
-  static constexpr std::size_t kinds = 23; ///< kinds of message(), with a message_of(k) for each below
+  static constexpr std::size_t kinds = 24; ///< kinds of message(), with a message_of(k) for each below
   peer_message message_of(std::size_t kind);
   snapshot_chunk packed_chunk();
   hello greeting();
@@ -67,6 +67,7 @@ class sampler {
   kv::error store_error();
   kv::settings settings();
   status_row row();
+  hotstuff_report own_view();
   member_spec spec();
   member_row member();
   metrics_reply report();

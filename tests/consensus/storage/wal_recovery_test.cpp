@@ -442,4 +442,25 @@ TEST_CASE("a log that starts after every snapshot is refused") {
   CHECK_FALSE(open_error(disk, small_options(), good));
 }
 
+TEST_CASE("the journal opens without a snapshot after it has dropped entries") {
+  memory_files disk;
+  {
+    auto log = start_wal(disk, 1, small_options(), {journal_group});
+    write w = append(journal_group, 1, 1, 1, 5);
+    w.hard = hard_state{term(1), {}};
+    (*log)->submit(std::move(w));
+    log->pump();
+    (*log)->truncate_prefix(journal_group, {log_index(3), term(1), {}}, log_index(4));
+    log->pump();
+  }
+  counting_entropy random(2);
+  const auto opened = wal::open(disk, wal_directory, small_options(), random, {});
+  REQUIRE(opened.has_value());
+  CHECK((*opened)->recovered().at(0).start.index == log_index(3));
+  const auto kept = (*opened)->read_now(journal_group, log_index(4), log_index(5), 1 << 20);
+  REQUIRE(kept.has_value());
+  REQUIRE(kept->size() == 2);
+  CHECK(payload_of(kept->back()) == std::string(100, 'f'));
+}
+
 } // namespace quorumd::storage::test

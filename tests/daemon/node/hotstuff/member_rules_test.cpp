@@ -1,0 +1,185 @@
+#include "daemon/node/hotstuff/member_rules.hpp"
+
+#include "tests/support/chartered_store.hpp"
+#include "tests/support/toy_charter.hpp"
+
+#include <doctest/doctest.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace quorumd::test {
+namespace {
+
+constexpr std::size_t a = 0;
+constexpr std::size_t b = 1;
+const lease_id lease(5);
+
+struct rules_rig {
+  explicit rules_rig(const ledger::charter& c = toy_charter())
+      : member(c) {}
+
+  /// The origin's clock is the log's time.
+  chartered_store::outcome send(std::size_t origin, const kv::command& c, const kv::session_call& call = {}) {
+    member.apply(chain.block({chain.batch(origin, now_ms, body_of({bytes_of(c, call)}))}));
+    return member.outcomes().at(0);
+  }
+  void pass_time_to(std::uint64_t ms) {
+    now_ms = ms;
+    member.apply(chain.block({chain.batch(2, ms), chain.batch(3, ms)}));
+  }
+  void lease_a_key() {
+    REQUIRE(send(a, kv::grant_lease{lease, 10}).is_good());
+    REQUIRE(send(a, kv::put{.key = "a/1", .lease = lease}).is_good());
+  }
+  [[nodiscard]] bool has(const std::string& key) const { return member.keys().contains(key); }
+
+  toy_chain chain;
+  chartered_store member;
+  std::uint64_t now_ms = 0;
+};
+
+} // namespace
+
+TEST_CASE("a write outside the origin's prefixes is denied, and its batch goes on") {
+  rules_rig r;
+  r.member.apply(r.chain.block(
+      {r.chain.batch(a, 0, body_of({bytes_of(kv::put{.key = "b/1"}), bytes_of(kv::put{.key = "a/1"})}))}));
+  CHECK(r.member.outcomes().at(0).refusal == wire::request_errc::denied);
+  CHECK_FALSE(r.has("b/1"));
+  CHECK(r.has("a/1"));
+}
+
+TEST_CASE("a member can ask about another member's lease, but cannot use, renew or revoke it") {
+  rules_rig r;
+  r.lease_a_key();
+  const kv::put attach{.key = "b/1", .lease = lease};
+  const kv::txn nested{.success = {{kv::txn{.failure = {{attach}}}}}};
+  for (const kv::command& c :
+       std::vector<kv::command>{attach, nested, kv::revoke_lease{lease}, kv::lease_question{.id = lease}})
+    CHECK(r.send(b, c).refusal == wire::request_errc::denied);
+  CHECK(r.send(b, kv::grant_lease{lease, 2}).error == kv::errc::lease_exists);
+  CHECK(r.send(b, kv::lease_question{kv::lease_question::kind::time, lease}).ttl_s == 10);
+  CHECK(r.has("a/1"));
+  CHECK(r.send(a, kv::revoke_lease{lease}).is_good());
+  CHECK_FALSE(r.has("a/1"));
+  CHECK(r.send(b, kv::grant_lease{lease, 2}).is_good());
+  CHECK(r.send(b, attach).is_good());
+}
+
+TEST_CASE("a lease ends by the log's time, and not by one member's clock") {
+  rules_rig r;
+  r.pass_time_to(1000);
+  r.lease_a_key();
+  r.pass_time_to(10'999);
+  r.member.apply(r.chain.block({r.chain.batch(b, 9'000'000)}));
+  CHECK(r.has("a/1"));
+  r.pass_time_to(11'000);
+  CHECK_FALSE(r.has("a/1"));
+  CHECK(r.send(a, kv::lease_question{.id = lease}).ttl_s == -1);
+}
+
+TEST_CASE("a renewal counts from the later of the log's time and the batch's clock") {
+  rules_rig r;
+  r.lease_a_key();
+  r.pass_time_to(6000);
+  CHECK(r.send(a, kv::lease_question{kv::lease_question::kind::time, lease}).ttl_s == 4);
+  std::uint64_t end_ms = 16'000;
+  SUBCASE("the origin's clock is behind") {
+    r.now_ms = 0;
+  }
+  SUBCASE("the log's time is behind") {
+    r.now_ms = 8000;
+    end_ms = 18'000;
+  }
+  CHECK(r.send(a, kv::lease_question{.id = lease}).ttl_s == 10);
+  r.pass_time_to(end_ms - 1);
+  CHECK(r.has("a/1"));
+  r.pass_time_to(end_ms);
+  CHECK_FALSE(r.has("a/1"));
+}
+
+TEST_CASE("a lease whose end falls into an outage begins again, once for each renewal") {
+  rules_rig r;
+  r.lease_a_key();
+  r.pass_time_to(60'000);
+  CHECK(r.send(a, kv::lease_question{kv::lease_question::kind::time, lease}).ttl_s == 10);
+  CHECK(r.send(a, kv::lease_question{.id = lease}).ttl_s == 10);
+  r.pass_time_to(120'000);
+  CHECK(r.has("a/1"));
+  r.pass_time_to(180'000);
+  CHECK_FALSE(r.has("a/1"));
+}
+
+TEST_CASE("a session serves only the member that opened it, until it has been idle") {
+  rules_rig r;
+  const session_id s = r.send(a, kv::open_session{1, 5000}).session;
+  CHECK(r.send(b, kv::put{.key = "b/1"}, {s, 1, 0}).error == kv::errc::session_unknown);
+  CHECK(r.send(b, kv::close_session{s}).error == kv::errc::session_unknown);
+  r.pass_time_to(4000);
+  CHECK(r.send(a, kv::put{.key = "a/1"}, {s, 1, 0}).is_good());
+  r.pass_time_to(8999);
+  CHECK(r.send(a, kv::put{.key = "a/2"}, {s, 2, 1}).is_good());
+  r.pass_time_to(13'999);
+  CHECK(r.send(a, kv::put{.key = "a/3"}, {s, 3, 2}).error == kv::errc::session_unknown);
+}
+
+TEST_CASE("a session's repeated grant returns the first lease, and does not renew it") {
+  rules_rig r;
+  const kv::session_call call{r.send(a, kv::open_session{1, 60'000}).session, 1, 0};
+  const lease_id first = r.send(a, kv::grant_lease{.ttl_s = 10}, call).lease;
+  r.pass_time_to(5000);
+  CHECK(r.send(a, kv::grant_lease{.ttl_s = 10}, call).lease == first);
+  CHECK(r.member.store().leases().size() == 1);
+  r.pass_time_to(10'000);
+  CHECK(r.member.store().leases().size() == 0);
+}
+
+TEST_CASE("a member cannot use up the sessions of the others") {
+  rules_rig r;
+  for (std::uint64_t n = 0; n < kv::sessions_max / 4; ++n) REQUIRE(r.send(a, kv::open_session{n, 5000}).is_good());
+  CHECK(r.send(a, kv::open_session{1, 5000}).error == kv::errc::too_many_sessions);
+  CHECK(r.send(b, kv::open_session{1, 5000}).is_good());
+}
+
+TEST_CASE("a store at the charter's quota refuses puts, until deletions have made room") {
+  ledger::charter c = toy_charter();
+  c.settings = {
+      .keep_revisions = 0, .history_bytes_max = kv::history_bytes_least, .quota_bytes = 2 * kv::history_bytes_least};
+  rules_rig r(c);
+  const std::string value(100'000, 'v');
+  for (int n = 0; n < 30; ++n) (void)r.send(a, kv::put{.key = "a/" + std::to_string(n), .value = value});
+  CHECK(r.member.store().keys() == 20);
+  CHECK(r.send(b, kv::put{.key = "b/1"}).refusal == wire::request_errc::no_space);
+  CHECK(r.send(a, kv::delete_range{"a/", "a0"}).is_good());
+  CHECK(r.send(b, kv::put{.key = "b/1"}).is_good());
+}
+
+TEST_CASE("a new charter's rights and settings hold from the block after the one that ends the epoch") {
+  rules_rig r;
+  ledger::charter next = successor_of(toy_charter());
+  next.members[a].prefixes = {"new/"};
+  next.settings.keep_revisions = 7;
+  for (std::size_t seat = 1; seat < 4; ++seat)
+    r.member.apply(r.chain.block({r.chain.batch(seat, 0, body_of({}, ledger::encode(next)))}));
+  r.pass_time_to(1);
+  CHECK(r.send(a, kv::put{.key = "a/1"}).is_good());
+  CHECK(r.member.store().settings()->keep_revisions == 7);
+  CHECK(r.send(a, kv::put{.key = "a/1"}).refusal == wire::request_errc::denied);
+  CHECK(r.send(a, kv::put{.key = "new/1"}).is_good());
+}
+
+TEST_CASE("a common snapshot keeps the owner and the end of a lease") {
+  rules_rig r;
+  r.lease_a_key();
+  chartered_store copy(r.member.snapshot().second);
+  copy.apply(
+      r.chain.block({r.chain.batch(b, 9999, body_of({bytes_of(kv::revoke_lease{lease})})), r.chain.batch(2, 9999)}));
+  CHECK(copy.keys().contains("a/1"));
+  copy.apply(r.chain.block({r.chain.batch(b, 10'000), r.chain.batch(2, 10'000)}));
+  CHECK(copy.keys().empty());
+}
+
+} // namespace quorumd::test
