@@ -1,15 +1,21 @@
 // Writes the seeds of targets whose input is not text: `fuzz_seeds DIRECTORY` creates a folder for each target.
+#include "consensus/hotstuff/codec.hpp"
 #include "consensus/storage/snapshot_file.hpp"
 #include "consensus/storage/wal_format.hpp"
 #include "consensus/storage/wal_recovery.hpp"
 #include "consensus/types/invariant.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
+#include "daemon/node/hotstuff/side_messages.hpp"
 #include "daemon/node/snapshots/state_writer.hpp"
+#include "tests/fuzz/hotstuff_steps.hpp"
 #include "tests/sim/prng.hpp"
 #include "tests/support/memory_files.hpp"
 #include "tests/support/sample.hpp"
+#include "tests/support/toy_charter.hpp"
 #include "wire/peer_codec.hpp"
 
+#include <algorithm>
+#include <deque>
 #include <filesystem>
 #include <fstream>
 #include <stdexcept>
@@ -206,12 +212,83 @@ void write_core(const std::filesystem::path& at) {
   }
 }
 
+void append_message(bytes& to, std::size_t from_seat, std::span<const std::byte> encoded) {
+  to.push_back(static_cast<std::byte>(from_seat));
+  append_counted(to, encoded, 0);
+}
+
+/// The input of one seat in a run of bare cores that loses messages. So the seed has valid signatures of all seats.
+bytes recorded_run(std::uint64_t seed) {
+  sim::prng random(seed);
+  const std::size_t own = seed % fuzz::seats;
+  bytes b{static_cast<std::byte>(own), static_cast<std::byte>(random.next())};
+  std::deque<hotstuff::model::bare_member> all;
+  for (std::size_t seat = 0; seat < fuzz::seats; ++seat) all.emplace_back(fuzz::four_seats, seat);
+  hotstuff::millis now{0};
+  std::size_t deaf = fuzz::seats;
+  for (int turn = 1; turn <= 60; ++turn) {
+    if (turn % 10 == 0) deaf = random.below(fuzz::seats + 2);
+    if (const std::size_t writer = random.below(3 * fuzz::seats); writer < fuzz::seats && writer != own)
+      all[writer].write(random.below(4) == 0 ? hotstuff::model::last_words : bytes(3));
+    now += fuzz::one_wait;
+    b.push_back(static_cast<std::byte>(fuzz::step::wait));
+    for (std::size_t from = 0; from < all.size(); ++from)
+      for (const hotstuff::outgoing& o : all[from].flush(now).messages)
+        for (const node_id to : o.to) {
+          const std::size_t seat = to.value() - 1;
+          if (seat == deaf) continue;
+          all[seat].engine().take(all[from].id(), o.what);
+          if (seat == own) append_message(b, from, hotstuff::encode(o.what));
+        }
+  }
+  if (!all[own].log().empty()) append_message(b, 0, hotstuff::encode(all[own].log().back()));
+  append_message(b, 0, hotstuff::encode(all[own].engine().saved()));
+  return b;
+}
+
+void write_hotstuff(const std::filesystem::path& at) {
+  folder f(at);
+  for (std::uint64_t seed = 1; seed <= seeds_a_target; ++seed) f.add(recorded_run(seed));
+  const hotstuff::block_height height(7);
+  const hotstuff::vote vote{.epoch = hotstuff::epoch_number(1), .at = {hotstuff::view_number(1), 0}};
+  hotstuff::vote other = vote;
+  other.block[0] = std::byte{1};
+  for (const bytes& encoded : {ledger::encode(test::toy_charter()),
+                               hotstuff::encode(hotstuff::message(hotstuff::evidence{node_id(2), vote, other})),
+                               node::encode_side(node::member_report{height, {{height, 1}}, node::kept_snapshot()}),
+                               node::encode_side(node::piece_request{height, 8}),
+                               node::encode_side(node::snapshot_piece{{height, 8}, bytes(20)})}) {
+    bytes b{std::byte{0}, std::byte{1}};
+    append_message(b, 1, encoded);
+    f.add(b);
+  }
+}
+
+/// Encoded commands, and then random decisions. The bytes from 254 on announce raw input.
+void write_batches(const std::filesystem::path& at) {
+  folder f(at);
+  chunk_arena arena;
+  for (std::uint64_t seed = 1; seed <= seeds_a_target / 4; ++seed) {
+    sim::prng random(seed);
+    bytes b;
+    for (const auto& [command, call] : seed % 3 == 0 ? some_commands(seed) : decltype(some_commands(seed))()) {
+      const proposal p = kv::encode_command(arena, command, call);
+      b.push_back(std::byte{255});
+      append_counted(b, std::as_const(p).payload(), 0);
+    }
+    for (int i = 0; i < 1200; ++i) b.push_back(static_cast<std::byte>(random.below(254)));
+    f.add(b);
+  }
+}
+
 } // namespace
 
 int main(int argc, char** argv) {
   if (argc != 2) return 64;
   const std::filesystem::path at(argv[1]);
   write_core(at / "core");
+  write_hotstuff(at / "hotstuff");
+  write_batches(at / "batch");
   write_wire(at / "wire");
   write_store(at / "store");
   write_snapshots(at / "snapshot");
