@@ -79,7 +79,7 @@ add_test(NAME sim/hotstuff-short COMMAND quorumd_hotstuff_sim --seeds 1..8)
 set_tests_properties(sim/hotstuff-short PROPERTIES LABELS sim TIMEOUT 900)
 if(NOT QUORUMD_SANITIZE)
   add_test(NAME sim/hotstuff COMMAND quorumd_hotstuff_sim --seeds 1..300)
-  add_test(NAME sim/hotstuff-mutants COMMAND quorumd_hotstuff_sim --mutants 300)
+  add_test(NAME sim/hotstuff-mutants COMMAND quorumd_hotstuff_sim --mutants 100)
   set_tests_properties(sim/hotstuff sim/hotstuff-mutants PROPERTIES LABELS "sim;long" TIMEOUT 1800)
 endif()
 

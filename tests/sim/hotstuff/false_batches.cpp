@@ -74,12 +74,24 @@ bytes trespassing_command(liar_context& c) {
   return c.random.pick(all);
 }
 
+/// Gives the liar all keys, or cannot be read. One approval must change nothing.
+bytes false_charter(liar_context& c, const ledger::book& book) {
+  ledger::charter next = *book.in_force();
+  ++next.serial;
+  next.first = book.chain();
+  for (ledger::charter_member& m : next.members) m.prefixes = {m.id() == c.machine.member().id() ? "" : "none/"};
+  bytes text = ledger::encode(next);
+  if (c.random.coin()) text.pop_back();
+  return text;
+}
+
 } // namespace
 
 hotstuff::batch_ref forge_batch(liar_context& c, const node::core_driver& driver) {
   const member_plan* origin = &c.machine.member();
   std::uint64_t clock_ms = c.stage.clock.clock_of(origin->host).calendar_ms();
   std::vector<bytes> commands;
+  bytes approval;
   if (c.tells(lie::foreign_origin, 100)) {
     origin = &c.victim();
     commands = {encoded(forged_put(origin->prefix() + "0"))};
@@ -87,19 +99,20 @@ hotstuff::batch_ref forge_batch(liar_context& c, const node::core_driver& driver
     commands = {forbidden_command(c)};
   } else if (c.tells(lie::trespass, 600)) {
     commands = {trespassing_command(c), rightful_command(c), trespassing_command(c)};
+    if (c.random.below(8) == 0) approval = false_charter(c, driver.book());
   }
   if (c.tells(lie::false_clock, 600))
     clock_ms = c.random.pick(std::array<std::uint64_t, 4>{0, clock_ms + 3000, clock_ms + 3'600'000, number_max});
   else if (commands.empty())
     return nullptr;
   const hotstuff::origin_head head = driver.book().head_of(origin->id());
-  return driver.core()->signatures().seal(
-      {.origin = origin->id(),
-       .sequence = head.sequence + 1,
-       .previous = head.id,
-       .boot = boot_id(1),
-       .clock_ms = clock_ms,
-       .body = ledger::encode(ledger::batch_body{.approval = {}, .commands = {commands.begin(), commands.end()}})});
+  return driver.core()->signatures().seal({.origin = origin->id(),
+                                           .sequence = head.sequence + 1,
+                                           .previous = head.id,
+                                           .boot = boot_id(1),
+                                           .clock_ms = clock_ms,
+                                           .body = ledger::encode(ledger::batch_body{
+                                               .approval = approval, .commands = {commands.begin(), commands.end()}})});
 }
 
 } // namespace quorumd::sim

@@ -195,7 +195,7 @@ std::string run_hotstuff(std::uint64_t seed, bool print) {
   world.heal();
   const auto has_charter = [&] { return world.has_last_charter(); };
   for (coro::duration waited{}; waited < recovery_most && !world.until(has_charter, 15s); waited += 15s)
-    world.supply_charter();
+    if (!stage.found.failed()) world.supply_charter();
   if (!has_charter()) stage.found.complain("the approved charter is not in force long after the last fault");
 
   const coro::time_point healed = stage.clock.now();

@@ -133,7 +133,8 @@ void liar::send_raft(node_id to) {
   const term high(1000);
   chunk_arena arena(1024);
   const kv::put forged{.key = "shared/0", .value = "forged", .lease = {}};
-  switch (context_.random.below(6)) {
+  const hotstuff::bytes content(16);
+  switch (context_.random.below(8)) {
   case 0:
     return network_.send(to, wire::raft_message{group, raft::append_request{high, {}, {}, {}, 0, {}}});
   case 1:
@@ -144,8 +145,14 @@ void liar::send_raft(node_id to) {
     return network_.send(to, wire::snapshot_order{group, high, 1, context_.victim().id(), log_index(1)});
   case 4:
     return network_.send(to, wire::entry_query{group, high, log_index(1)});
+  case 5:
+    return network_.send(to, wire::entry_answer{group, high, log_index(1), std::nullopt, "lost"});
+  case 6:
+    return network_.send(
+        to,
+        wire::snapshot_chunk{group, high, {}, node::plain_mark(1000, 1), 1, 0, content.size(), true, {{}, content}});
   default:
-    return network_.send(to, wire::relay_request{1, group, 1s, std::vector<std::byte>(16)});
+    return network_.send(to, wire::relay_request{1, group, 1s, content});
   }
 }
 
