@@ -46,7 +46,7 @@ class chartered_store final : private node::block_runner::listener, private node
   [[nodiscard]] key_map keys() const;
   /// One for each command of the last block.
   [[nodiscard]] const std::vector<outcome>& outcomes() const { return outcomes_; }
-  /// Of the transactions in the last block. A limit depends on them, so members must count alike.
+  /// The records that the last block's transactions have visited. A limit depends on them, so members must count alike.
   [[nodiscard]] std::size_t visits() const { return visits_; }
 
  private:
