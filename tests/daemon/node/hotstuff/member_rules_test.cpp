@@ -137,11 +137,26 @@ TEST_CASE("a session's repeated grant returns the first lease, and does not rene
   CHECK(r.member.store().leases().size() == 0);
 }
 
-TEST_CASE("a member cannot use up the sessions of the others") {
+TEST_CASE("a member cannot use up the sessions of the others, and its own idle ones make room") {
   rules_rig r;
-  for (std::uint64_t n = 0; n < kv::sessions_max / 4; ++n) REQUIRE(r.send(a, kv::open_session{n, 5000}).is_good());
-  CHECK(r.send(a, kv::open_session{1, 5000}).error == kv::errc::too_many_sessions);
-  CHECK(r.send(b, kv::open_session{1, 5000}).is_good());
+  r.pass_time_to(1'000'000);
+  const kv::open_session open{1, kv::session_idle_ms_most};
+  for (std::size_t n = 0; n < kv::sessions_max / 4; ++n) REQUIRE(r.send(a, open).is_good());
+  CHECK(r.send(a, open).error == kv::errc::too_many_sessions);
+  CHECK(r.send(b, open).is_good());
+  r.pass_time_to(r.now_ms + kv::session_kept_ms_least);
+  CHECK(r.send(a, open).is_good());
+}
+
+TEST_CASE("a member's puts keep at most 64 KiB of values in one block") {
+  rules_rig r;
+  REQUIRE(r.send(a, kv::put{.key = "a/1", .value = std::string(40'000, 'v')}).is_good());
+  const hotstuff::bytes keep = bytes_of(kv::put{.key = "a/1", .ignore_value = true});
+  for (int block = 0; block < 2; ++block) {
+    r.member.apply(r.chain.block({r.chain.batch(a, 0, body_of({keep, keep}))}));
+    CHECK(r.member.outcomes().at(0).is_good());
+    CHECK(r.member.outcomes().at(1).refusal == wire::request_errc::overloaded);
+  }
 }
 
 TEST_CASE("a store at the charter's quota refuses puts, until deletions have made room") {
@@ -155,6 +170,73 @@ TEST_CASE("a store at the charter's quota refuses puts, until deletions have mad
   CHECK(r.send(b, kv::put{.key = "b/1"}).refusal == wire::request_errc::no_space);
   CHECK(r.send(a, kv::delete_range{"a/", "a0"}).is_good());
   CHECK(r.send(b, kv::put{.key = "b/1"}).is_good());
+}
+
+TEST_CASE("marks beside deletions cannot grow a full store without bound") {
+  ledger::charter c = toy_charter();
+  c.settings = {
+      .keep_revisions = 0, .history_bytes_max = kv::history_bytes_least, .quota_bytes = 2 * kv::history_bytes_least};
+  rules_rig r(c);
+  const std::string value(4096, 'v');
+  int n = 0;
+  for (; n < 10'000; ++n) {
+    const std::string mark = "quorumd-link/mark/a/" + std::to_string(n);
+    if (!r.send(a, kv::txn{.success = {{kv::put{.key = mark, .value = value}}, {kv::delete_range{"a/none"}}}})
+             .is_good())
+      break;
+  }
+  CHECK(n > 1000);
+  CHECK(r.member.outcomes().at(0).refusal == wire::request_errc::no_space);
+}
+
+TEST_CASE("puts that keep their values copy little in one block") {
+  rules_rig r;
+  const std::string small(40'000, 'v');
+  const std::string large(70'000, 'v');
+  REQUIRE(r.send(a, kv::put{.key = "a/small", .value = small}).is_good());
+  REQUIRE(r.send(a, kv::put{.key = "a/large", .value = large}).is_good());
+  CHECK(r.send(a, kv::txn{.success = {{kv::put{.key = "a/large", .ignore_value = true}}}}).refusal ==
+        wire::request_errc::refused);
+  const hotstuff::bytes keep = bytes_of(kv::put{.key = "a/small", .ignore_value = true});
+  r.member.apply(r.chain.block({r.chain.batch(a, 0, body_of({keep, keep}))}));
+  CHECK(r.member.outcomes().at(0).is_good());
+  CHECK(r.member.outcomes().at(1).refusal == wire::request_errc::overloaded);
+}
+
+TEST_CASE("voters refuse the ranges whose cost no budget counts") {
+  const auto is_valid = [](const kv::range_request& range) {
+    const kv::txn t{.success = {{kv::txn{.failure = {{range}}}}, {kv::put{.key = "a/1"}}}};
+    return ledger::is_valid_body(body_of({bytes_of(t)}), toy_charter().level);
+  };
+  CHECK(is_valid({.key = "b/", .range_end = "b0"}));
+  CHECK(is_valid({.key = "b/1", .revision = revision(2)}));
+  CHECK_FALSE(is_valid({.key = "b/", .range_end = "b0", .revision = revision(2)}));
+  CHECK_FALSE(
+      is_valid({.key = "b/", .range_end = "b0", .target = kv::sort_target::value, .order = kv::sort_order::ascend}));
+}
+
+TEST_CASE("a member with all of its sessions open gives up one that has been idle for a minute") {
+  rules_rig r;
+  const kv::open_session hour{.idle_ms_max = 3'600'000};
+  while (r.send(a, hour).is_good()) {
+  }
+  r.pass_time_to(61'000);
+  CHECK(r.send(a, hour).is_good());
+  CHECK(r.member.store().sessions().size() == kv::sessions_max / 4);
+}
+
+TEST_CASE("the leases of a removed member end within a minute") {
+  rules_rig r;
+  REQUIRE(r.send(a, kv::grant_lease{lease, 1'000'000}).is_good());
+  REQUIRE(r.send(a, kv::put{.key = "a/1", .lease = lease}).is_good());
+  ledger::charter next = successor_of(toy_charter());
+  next.members[a] = toy_member(4);
+  for (const std::uint64_t ms : {0U, 1U})
+    for (std::size_t seat = 1; seat < 4; ++seat)
+      r.member.apply(r.chain.block({r.chain.batch(seat, ms, body_of({}, ledger::encode(next)))}));
+  CHECK(r.has("a/1"));
+  r.pass_time_to(60'001);
+  CHECK_FALSE(r.has("a/1"));
 }
 
 TEST_CASE("a new charter's rights and settings hold from the block after the one that ends the epoch") {
