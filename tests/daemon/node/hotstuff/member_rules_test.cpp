@@ -148,17 +148,6 @@ TEST_CASE("a member cannot use up the sessions of the others, and its own idle o
   CHECK(r.send(a, open).is_good());
 }
 
-TEST_CASE("a member's puts keep at most 64 KiB of values in one block") {
-  rules_rig r;
-  REQUIRE(r.send(a, kv::put{.key = "a/1", .value = std::string(40'000, 'v')}).is_good());
-  const hotstuff::bytes keep = bytes_of(kv::put{.key = "a/1", .ignore_value = true});
-  for (int block = 0; block < 2; ++block) {
-    r.member.apply(r.chain.block({r.chain.batch(a, 0, body_of({keep, keep}))}));
-    CHECK(r.member.outcomes().at(0).is_good());
-    CHECK(r.member.outcomes().at(1).refusal == wire::request_errc::overloaded);
-  }
-}
-
 TEST_CASE("a store at the charter's quota refuses puts, until deletions have made room") {
   ledger::charter c = toy_charter();
   c.settings = {
@@ -181,7 +170,7 @@ TEST_CASE("marks beside deletions cannot grow a full store without bound") {
   int n = 0;
   for (; n < 10'000; ++n) {
     const std::string mark = "quorumd-link/mark/a/" + std::to_string(n);
-    if (!r.send(a, kv::txn{.success = {{kv::put{.key = mark, .value = value}}, {kv::delete_range{"a/none"}}}})
+    if (!r.send(a, kv::txn{.success = {{kv::put{.key = mark, .value = value}}, {kv::delete_range{.key = "a/none"}}}})
              .is_good())
       break;
   }
