@@ -169,7 +169,7 @@ TEST_CASE("marks beside deletions cannot grow a full store without bound") {
   const std::string value(4096, 'v');
   int n = 0;
   for (; n < 10'000; ++n) {
-    const std::string mark = "quorumd-link/mark/a/" + std::to_string(n);
+    const std::string mark = "quorumd-link/mark/a/" + std::to_string(n) + "/";
     if (!r.send(a, kv::txn{.success = {{kv::put{.key = mark, .value = value}}, {kv::delete_range{.key = "a/none"}}}})
              .is_good())
       break;
@@ -206,10 +206,11 @@ TEST_CASE("voters refuse the ranges whose cost no budget counts") {
 
 TEST_CASE("a member with all of its sessions open gives up one that has been idle for a minute") {
   rules_rig r;
+  r.pass_time_to(1'000'000);
   const kv::open_session hour{.idle_ms_max = 3'600'000};
   while (r.send(a, hour).is_good()) {
   }
-  r.pass_time_to(61'000);
+  r.pass_time_to(r.now_ms + 61'000);
   CHECK(r.send(a, hour).is_good());
   CHECK(r.member.store().sessions().size() == kv::sessions_max / 4);
 }
