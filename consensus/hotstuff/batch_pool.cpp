@@ -1,4 +1,5 @@
 #include "consensus/hotstuff/batch_pool.hpp"
+#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -9,14 +10,18 @@ void batch_pool::lane::start_timer(millis now) {
   if (since == never && held.contains(head.sequence + 1)) since = now;
 }
 
-void batch_pool::advance(node_id origin, const origin_head& head, millis now) {
+void batch_pool::advance(node_id origin, const origin_head& head, millis now, millis credit) {
   lane& l = lanes_[origin];
   if (l.head == head) return;
+  const auto counted = static_cast<millis::rep>(std::min(head.sequence - l.head.sequence, window));
+  const millis earned = l.since == never ? now : std::min(now, l.since + credit * counted);
   l.head = head;
-  std::erase_if(l.held, [&](const auto& b) { return b.first <= head.sequence + 1 && !head.precedes(*b.second); });
+  std::erase_if(l.held, [&](const auto& b) { return b.first <= head.sequence + 1 && !head.precedes(*b.second.batch); });
   l.since = never;
-  l.passed = false;
-  l.start_timer(now);
+  if (!l.held.contains(head.sequence + 1)) return;
+  waiting& next = l.held.begin()->second;
+  l.since = planted(bug::trickle_resets) ? now : std::max(earned, next.came);
+  next.passed = false; // the leader may have held a rival
 }
 
 void batch_pool::keep_only(const std::vector<node_id>& origins) {
@@ -30,16 +35,16 @@ bool batch_pool::wants(const batch& b, bool from_origin) const {
   const bool is_later = b.sequence > l.head.sequence + 1 && b.sequence <= l.head.sequence + window;
   if (!is_later && !l.head.precedes(b)) return false;
   const auto rival = l.held.find(b.sequence);
-  return rival == l.held.end() || (from_origin && rival->second->id != b.id);
+  return rival == l.held.end() || (from_origin && rival->second.batch->id != b.id);
 }
 
 void batch_pool::add(batch_ref b, millis now) {
   lane& l = lanes_.at(b->origin);
   const std::uint64_t sequence = b->sequence;
-  l.held[sequence] = std::move(b);
+  l.held[sequence] = {std::move(b), now};
   std::size_t sum = 0;
   auto kept = l.held.begin();
-  while (kept != l.held.end() && (sum += kept->second->size()) <= lane_bytes_max) ++kept;
+  while (kept != l.held.end() && (sum += kept->second.batch->size()) <= lane_bytes_max) ++kept;
   l.held.erase(kept, l.held.end());
   l.start_timer(now);
 }
@@ -48,7 +53,8 @@ bool batch_pool::holds(const batch& b) const {
   const auto l = lanes_.find(b.origin);
   if (l == lanes_.end()) return false;
   const auto found = l->second.held.find(b.sequence);
-  return found != l->second.held.end() && found->second->id == b.id && found->second->signed_by == b.signed_by;
+  return found != l->second.held.end() && found->second.batch->id == b.id &&
+         found->second.batch->signed_by == b.signed_by;
 }
 
 std::vector<batch_ref> batch_pool::select(std::span<const block_ref> uncommitted) const {
@@ -70,11 +76,12 @@ std::vector<batch_ref> batch_pool::select(std::span<const block_ref> uncommitted
   for (bool more = true; std::exchange(more, false);)
     for (turn& t : turns) {
       const auto next = t.of->held.find(t.head.sequence + 1);
-      if (next == t.of->held.end() || !t.head.precedes(*next->second)) continue;
-      if (next->second->size() > room || chosen.size() == block_batches_max) continue;
-      room -= next->second->size();
-      t.head = {next->first, next->second->id};
-      chosen.push_back(next->second);
+      if (next == t.of->held.end()) continue;
+      const batch_ref& b = next->second.batch;
+      if (!t.head.precedes(*b) || b->size() > room || chosen.size() == block_batches_max) continue;
+      room -= b->size();
+      t.head = {b->sequence, b->id};
+      chosen.push_back(b);
       more = true;
     }
   return chosen;
@@ -83,7 +90,7 @@ std::vector<batch_ref> batch_pool::select(std::span<const block_ref> uncommitted
 std::vector<batch_ref> batch_pool::all_of(node_id origin) const {
   std::vector<batch_ref> all;
   if (const auto l = lanes_.find(origin); l != lanes_.end())
-    for (const auto& [sequence, b] : l->second.held) all.push_back(b);
+    for (const auto& [sequence, w] : l->second.held) all.push_back(w.batch);
   return all;
 }
 
@@ -100,19 +107,30 @@ millis batch_pool::others_wait_since(node_id except) const {
 }
 
 void batch_pool::restart_timers(millis now) {
-  for (auto& [origin, l] : lanes_)
+  for (auto& [origin, l] : lanes_) {
     if (l.since != never) l.since = now;
+    for (auto& [sequence, w] : l.held) w.came = now;
+  }
 }
 
-std::vector<batch_ref> batch_pool::take_unpassed(node_id except) {
+std::vector<batch_ref> batch_pool::take_unpassed(node_id origin) {
   std::vector<batch_ref> due;
-  for (auto& [origin, l] : lanes_)
-    if (origin != except && l.since != never && !std::exchange(l.passed, true)) due.push_back(l.held.begin()->second);
+  if (const auto l = lanes_.find(origin); l != lanes_.end() && l->second.since != never)
+    for (auto& [sequence, w] : l->second.held)
+      if (!std::exchange(w.passed, true)) due.push_back(w.batch);
   return due;
 }
 
+millis batch_pool::unpassed_since(node_id origin) const {
+  if (const auto l = lanes_.find(origin); l != lanes_.end() && l->second.since != never)
+    for (const auto& [sequence, w] : l->second.held)
+      if (!w.passed) return w.came;
+  return never;
+}
+
 void batch_pool::pass_again() {
-  for (auto& [origin, l] : lanes_) l.passed = false;
+  for (auto& [origin, l] : lanes_)
+    for (auto& [sequence, w] : l.held) w.passed = false;
 }
 
 } // namespace quorumd::hotstuff

@@ -11,15 +11,16 @@
 namespace quorumd::hotstuff {
 
 /// The verified batches that have not counted yet, in one lane for each origin. A lane's timer runs while the lane
-/// holds the origin's next batch. Only progress of that origin restarts it, so a leader cannot hide censorship behind
-/// other commits.
+/// holds the origin's next batch. Only progress of that origin moves it, so a leader cannot hide censorship behind
+/// other commits. It moves only a little for a batch that was here already, so a leader cannot let batches trickle.
 class batch_pool {
  public:
   static constexpr std::uint64_t window = 64; ///< sequence numbers after the origin's head
   static constexpr std::size_t lane_bytes_max = std::size_t{8} * 1024 * 1024;
 
-  /// Adds the origin's lane, or moves its head. Drops the batches that cannot count any more.
-  void advance(node_id origin, const origin_head& head, millis now);
+  /// Adds the origin's lane, or moves its head. Drops the batches that cannot count any more. Each batch that has
+  /// counted moves the timer by `credit`, and at least to the arrival of the next one.
+  void advance(node_id origin, const origin_head& head, millis now, millis credit);
   /// Drops the lanes of all other origins.
   void keep_only(const std::vector<node_id>& origins);
 
@@ -41,16 +42,23 @@ class batch_pool {
   /// The earliest such time of all other origins.
   [[nodiscard]] millis others_wait_since(node_id except) const;
   void restart_timers(millis now);
-  /// The next batches of the other origins, each once. The leader must get a batch before its timer may depose it.
-  [[nodiscard]] std::vector<batch_ref> take_unpassed(node_id except);
+  /// The origin's batches that this member has not passed on. The leader must get a batch before its timer may depose
+  /// it.
+  [[nodiscard]] std::vector<batch_ref> take_unpassed(node_id origin);
+  /// When the first of them came; `never` if there is none.
+  [[nodiscard]] millis unpassed_since(node_id origin) const;
   void pass_again();
 
  private:
+  struct waiting {
+    batch_ref batch;
+    millis came{};
+    bool passed = false;
+  };
   struct lane {
     origin_head head;
-    std::map<std::uint64_t, batch_ref> held; ///< by sequence number
+    std::map<std::uint64_t, waiting> held; ///< by sequence number
     millis since = never;
-    bool passed = false;
 
     void start_timer(millis now);
   };

@@ -10,6 +10,8 @@ namespace quorumd::hotstuff {
 namespace {
 
 constexpr millis announce_every{1000};
+/// A leader must commit this many waiting batches of an origin in each timeout.
+constexpr int batches_a_timeout = 16;
 
 } // namespace
 
@@ -296,7 +298,7 @@ void core::follow_chain() {
   std::vector<node_id> origins;
   for (const seat& s : members().seats) {
     origins.push_back(s.id);
-    pool_.advance(s.id, app_.head_of(s.id), now_);
+    pool_.advance(s.id, app_.head_of(s.id), now_, pace_.timeout(now_) / batches_a_timeout);
   }
   if (planted(bug::any_commit_resets)) pool_.restart_timers(now_);
   if (high().epoch == members().epoch) return;
@@ -381,26 +383,28 @@ void core::lead() {
   hold_and_vote(p);
 }
 
+/// A batch goes to all members after half a timeout, and then again and again.
 millis core::share_own_at() const {
-  const millis since = pool_.waits_since(self_);
-  if (since == never) return never;
-  if (own_shared_.first == app_.head_of(self_).sequence + 1) return own_shared_.second + 2 * pace_.timeout(now_);
+  if (pool_.waits_since(self_) == never) return never;
+  const millis since = pool_.unpassed_since(self_);
+  if (since == never) return own_shared_at_ + 2 * pace_.timeout(now_);
   return leads() || pace_.reaches(leader()) ? since + pace_.timeout(now_) / 2 : since;
 }
 
 void core::send_batches() {
-  const bool shares = now_ >= share_own_at();
-  if (shares) {
-    own_shared_ = {app_.head_of(self_).sequence + 1, now_};
-    std::vector<node_id> to = others();
-    std::erase(to, leader());
-    out_.send(std::move(to), pool_.all_of(self_).front());
+  if (now_ >= share_own_at()) {
+    own_shared_at_ = now_;
+    std::vector<batch_ref> due = pool_.take_unpassed(self_);
+    if (due.empty()) due = pool_.all_of(self_);
+    for (batch_ref& b : due) out_.send(others(), std::move(b));
   }
-  const bool repeats = std::exchange(leader_lacks_own_, false) || shares;
+  const bool repeats = std::exchange(leader_lacks_own_, false);
   if (leads() || !pace_.reaches(leader())) return;
   if (repeats)
     for (batch_ref& b : pool_.all_of(self_)) out_.send({leader()}, std::move(b));
-  for (batch_ref& b : pool_.take_unpassed(self_)) out_.send({leader()}, std::move(b));
+  for (const seat& s : members().seats)
+    if (s.id != self_)
+      for (batch_ref& b : pool_.take_unpassed(s.id)) out_.send({leader()}, std::move(b));
 }
 
 bool core::lacks_high() const {

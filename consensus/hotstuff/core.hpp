@@ -145,7 +145,7 @@ class core {
   bool leader_lacks_own_ = false;        ///< this member's batches have to be sent again
   digest own_proposed_{};
   millis committed_at_{};
-  std::pair<std::uint64_t, millis> own_shared_; ///< the batch that went to all members last, and when
+  millis own_shared_at_{}; ///< when its batches went to all members last
   millis announce_at_ = never;
   millis ask_all_at_{};
 };

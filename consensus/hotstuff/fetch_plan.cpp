@@ -14,7 +14,8 @@ constexpr millis lost_after{10'000};
 millis fetch_plan::free_at(const source& s) const {
   if (!s.promising) return never;
   const auto last = sources_.find(last_);
-  const millis turn = last != sources_.end() && last->second.asked ? *last->second.asked + patience_ : millis();
+  const millis turn =
+      !s.helps && last != sources_.end() && last->second.asked ? *last->second.asked + patience_ : millis();
   return s.asked ? std::max(turn, *s.asked + lost_after) : turn;
 }
 
@@ -23,7 +24,7 @@ node_id fetch_plan::next(millis now) {
   for (std::size_t left = sources_.size(); left != 0; --left, ++at) {
     if (at == sources_.end()) at = sources_.begin();
     if (free_at(at->second) > now) continue;
-    at->second = {.promising = false, .asked = now};
+    at->second = {.asked = now};
     return last_ = at->first;
   }
   return {};
@@ -36,7 +37,8 @@ bool fetch_plan::awaits(node_id id) const {
 
 void fetch_plan::answered(node_id id, bool helped) {
   source& s = sources_[id];
-  s = {.promising = s.promising || helped, .asked = std::nullopt};
+  s = {.promising = s.promising || helped || s.overtaken, .helps = helped, .asked = std::nullopt};
+  for (auto& [other, each] : sources_) each.overtaken = each.overtaken || (helped && each.asked);
 }
 
 millis fetch_plan::due() const {

@@ -8,7 +8,8 @@
 namespace quorumd::hotstuff {
 
 /// Decides which member to ask for blocks. The members that seem to be ahead take turns. Each has one question at a
-/// time. If one is slow, the next is asked too, so a liar cannot hold this member back.
+/// time. If one is slow, the next is asked too. One that helps waits for nobody, so a liar cannot hold this member
+/// back.
 class fetch_plan {
  public:
   /// `patience`: until the next member is asked too.
@@ -20,7 +21,7 @@ class fetch_plan {
   /// The member to ask now; 0: none.
   [[nodiscard]] node_id next(millis now);
   [[nodiscard]] bool awaits(node_id id) const;
-  /// A member that has helped is asked again.
+  /// A member that has helped is asked again. So is one whose answer another has overtaken.
   void answered(node_id id, bool helped);
   /// The member's stream has ended.
   void forget(node_id id) { sources_.erase(id); }
@@ -30,7 +31,9 @@ class fetch_plan {
  private:
   struct source {
     bool promising = false;
+    bool helps = false;
     std::optional<millis> asked;
+    bool overtaken = false;
   };
   [[nodiscard]] millis free_at(const source& s) const;
 

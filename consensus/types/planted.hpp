@@ -59,8 +59,9 @@ enum class bug : std::uint8_t {
   drop_voted_block,     ///< the journal keeps a vote without its block
   no_batch_timer,       ///< no timer runs while the leader is connected and silent
   any_commit_resets,    ///< any commit restarts the timers of all batches
+  trickle_resets,       ///< each batch that counts restarts the timer of the batches behind it
   foreign_caller,       ///< a batch may name an origin that has not signed it
-  // daemon/node/ledger and daemon/node/hotstuff
+                  // daemon/node/ledger and daemon/node/hotstuff
   count_batch_twice,     ///< a batch counts again if a leader repeats it
   time_on_one_word,      ///< the log's time follows the latest clock of any member
   snapshot_on_one_word,  ///< one member's report vouches for a snapshot

@@ -27,7 +27,7 @@ struct hotstuff_report {
   std::uint64_t epoch = 0; ///< 0: the member waits for its first snapshot
   std::uint64_t view = 0;
   std::uint64_t height = 0; ///< committed blocks
-  std::uint64_t serial = 0; ///< of the charter
+  std::uint64_t serial = 0; ///< the charter's
   std::string charter;      ///< its hash, in hexadecimal
   std::uint64_t timeout_ms = 0;
   std::uint64_t next_row_ms = 0; ///< since 1970, when the timetable's next row is due; 0: the weights never change

@@ -54,7 +54,8 @@ const char* describe(errc code) {
   case errc::session_idle:
     return "the idle time of a session must be from 1 s to 24 h";
   case errc::too_many_sessions:
-    return "1024 sessions are open, and none was idle for a minute. Nothing was changed. Close some, or wait";
+    return "1024 sessions are open, or a HotStuff member's share of them, and none was idle for a minute. Nothing was "
+           "changed. Close some, or wait";
   case errc::answer_not_kept:
     return "the command took effect earlier, but its answer was too large to keep";
   case errc::range_empty:

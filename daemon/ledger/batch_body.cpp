@@ -95,7 +95,24 @@ std::optional<batch_body> parse_body(std::span<const std::byte> from) {
   return r.whole() && b.approval.size() <= charter_bytes_max ? std::optional(std::move(b)) : std::nullopt;
 }
 
+bool any_operation(const kv::txn& t, const std::function<bool(const kv::operation&)>& is) {
+  const auto has = [&](const kv::operation& o) {
+    const auto* const nested = std::get_if<kv::txn>(&o.what);
+    return nested != nullptr ? any_operation(*nested, is) : is(o);
+  };
+  return std::ranges::any_of(t.success, has) || std::ranges::any_of(t.failure, has);
+}
+
 std::string_view why_not_offered(const kv::command& c) {
+  // The members could not agree on the cost of these ranges.
+  const auto is_unbounded = [](const kv::operation& o) {
+    const auto* const r = std::get_if<kv::range_request>(&o.what);
+    return r != nullptr && !r->range_end.empty() &&
+           (r->revision || r->target == kv::sort_target::value || r->kind != kv::range_kind::keys);
+  };
+  if (const auto* const t = std::get_if<kv::txn>(&c); t != nullptr && any_operation(*t, is_unbounded))
+    return "a HotStuff cluster does not offer ranges at a revision, or sorted by value, in a transaction that writes: "
+           "read them separately";
   const auto judge = []<class T>(const T&) -> std::string_view {
     if constexpr (is_one_of<T, kv::put, kv::delete_range, kv::txn, kv::grant_lease, kv::revoke_lease,
                             kv::lease_question, kv::open_session, kv::close_session>)

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -31,5 +32,8 @@ struct batch_body {
 /// Whether the member may change every key that the command could change. A link's keys about a prefix count as part
 /// of that prefix.
 [[nodiscard]] bool may_write(const charter_member& m, const kv::command& c);
+
+/// Looks at both branches, and into nested transactions.
+[[nodiscard]] bool any_operation(const kv::txn& t, const std::function<bool(const kv::operation&)>& is);
 
 } // namespace quorumd::ledger

@@ -54,7 +54,7 @@ book::outcome book::take(const hotstuff::block& b) {
   unsaved_bytes_ += block_overhead;
   for (const hotstuff::batch_ref& each : b.batches) unsaved_bytes_ += each->body.size();
   if (!out.counted.empty()) {
-    keep_time();
+    time_ms_ = std::max(time_ms_, time_by_clocks());
     out.unknown_charter = !tally_approvals();
     const std::uint64_t slot = charter_->slot_at(time_ms_);
     out.new_charter = successor_ && is_ready(*successor_->next, successor_->since_ms + 1);
@@ -83,13 +83,15 @@ hotstuff::seat_set book::reached(const std::vector<hotstuff::seat>& seats, std::
   return some;
 }
 
-void book::keep_time() {
+std::uint64_t book::time_by_clocks() const {
+  std::uint64_t time_ms = 0;
   for (const hotstuff::seat& s : at_.members.seats) {
     const std::uint64_t clock = clock_of(s.id);
-    if (clock > time_ms_ &&
+    if (clock > time_ms &&
         (at_.members.has_correct(reached(at_.members.seats, clock)) || planted(bug::time_on_one_word)))
-      time_ms_ = clock;
+      time_ms = clock;
   }
+  return time_ms;
 }
 
 /// False if a quorum approves an unreadable charter.
@@ -103,7 +105,7 @@ bool book::tally_approvals() {
     if (before && before->id == a.id) {
       successor_ = before;
     } else if (std::optional<charter> next = decode_charter(a.encoded)) {
-      successor_ = {std::make_shared<const charter>(std::move(*next)), a.id, time_ms_};
+      successor_ = {std::make_shared<const charter>(std::move(*next)), a.id, time_by_clocks()};
     }
     return successor_.has_value();
   }
@@ -112,7 +114,8 @@ bool book::tally_approvals() {
 
 /// An epoch whose quorum is away could never end. So the next weights must show that they are there.
 bool book::is_ready(const charter& c, std::uint64_t moment_ms) const {
-  const hotstuff::committee next{.epoch = {}, .seats = c.seats_in(c.slot_at(time_ms_))};
+  const hotstuff::committee next{.epoch = {},
+                                 .seats = c.seats_in(c.slot_at(&c == charter_.get() ? time_ms_ : time_by_clocks()))};
   return next.is_quorum(reached(next.seats, moment_ms));
 }
 
@@ -121,6 +124,7 @@ void book::begin_epoch(std::shared_ptr<const charter> c, const hotstuff::block& 
   if (c != charter_) {
     approvals_.clear();
     successor_.reset();
+    time_ms_ = time_by_clocks(); // a liar and one wrong clock may have moved it
   }
   charter_ = std::move(c);
   slot_ = charter_->slot_at(time_ms_);

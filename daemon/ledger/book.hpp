@@ -45,7 +45,8 @@ class book {
   /// The epoch of the last block.
   [[nodiscard]] hotstuff::epoch_number last_epoch() const;
   [[nodiscard]] hotstuff::origin_head head_of(node_id origin) const;
-  /// The highest time that the latest clocks of more than a third of the weight have reached. It never goes back.
+  /// The highest time that the latest clocks of more than a third of the weight have reached. Only a new charter sets
+  /// it back.
   [[nodiscard]] std::uint64_t time_ms() const { return time_ms_; }
   [[nodiscard]] std::uint64_t clock_of(node_id id) const;
   /// When the timetable's next row is due; 0: never.
@@ -74,7 +75,8 @@ class book {
   explicit book(const hotstuff::crypto& tools)
       : tools_(&tools) {}
   void count(const hotstuff::batch& b);
-  void keep_time();
+  /// Unlike time_ms(), it follows clocks that were set back.
+  [[nodiscard]] std::uint64_t time_by_clocks() const;
   [[nodiscard]] bool tally_approvals();
   [[nodiscard]] hotstuff::seat_set reached(const std::vector<hotstuff::seat>& seats, std::uint64_t moment_ms) const;
   [[nodiscard]] bool is_ready(const charter& c, std::uint64_t moment_ms) const;
@@ -84,9 +86,9 @@ class book {
   std::shared_ptr<const charter> charter_;
   digest chain_{};
   hotstuff::anchor at_;
-  std::uint64_t slot_ = 0; ///< of this epoch's row
+  std::uint64_t slot_ = 0; ///< the period in which this epoch began
   std::uint64_t time_ms_ = 0;
-  std::uint64_t unsaved_bytes_ = 0; ///< of blocks since the last snapshot was due
+  std::uint64_t unsaved_bytes_ = 0; ///< the size of the blocks since the last snapshot was due
   /// Former members stay. Otherwise a leader could repeat the batches of one that returns.
   std::map<node_id, origin> origins_;
   std::map<node_id, approval> approvals_;

@@ -40,6 +40,30 @@ void holdings::erase(const key& k) {
   all_.erase(found);
 }
 
+void holdings::shorten(const std::function<std::uint64_t(const holding&)>& latest_end) {
+  for (auto& [k, h] : all_) {
+    const std::uint64_t until_ms = latest_end(h);
+    if (until_ms >= h.until_ms) continue;
+    ends_.erase({h.until_ms, k});
+    h.until_ms = until_ms;
+    ends_.emplace(until_ms, k);
+  }
+}
+
+bool holdings::give_up_session(node_id owner, std::uint64_t idle_since_ms) {
+  std::optional<key> idlest;
+  for (auto at = all_.lower_bound({kind::session, 0}); at != all_.end(); ++at) {
+    const holding& h = at->second;
+    if (h.owner != owner || h.until_ms - h.span_ms > idle_since_ms) continue;
+    idle_since_ms = h.until_ms - h.span_ms;
+    idlest = at->first;
+  }
+  if (!idlest) return false;
+  erase(*idlest);
+  add(*idlest, {});
+  return true;
+}
+
 std::vector<holdings::key> holdings::take_ended(std::uint64_t time_ms, std::size_t most,
                                                 std::uint64_t missed_before_ms) {
   std::vector<key> ended;

@@ -278,6 +278,8 @@ class Charters(Case):
         second = added.settings["cluster.charter"] = c.folder / "second.yaml"
         second.write_text(edited(text, rows=[{m.name: 1 for m in (added, *staying)}]))
         added.start()
+        eventually(lambda: "waits for a snapshot" in added.report()["waits"])
+        self.refused(added.cli, f"charter approve {second}", "its approval does not count")
         load = self.use(Load.at(staying))
         for m in staying[:2]:
             m.cli("charter", "approve", second)
@@ -289,11 +291,60 @@ class Charters(Case):
         self.assertRegex(staying[0].cli("charter", "show").stdout, "serial: 2\n(?s:.*)  m5:\n")
         eventually(lambda: "has removed this member" in removed.log())
         self.refused(removed.cli, "put m1/a 1", "has removed this member")
+        self.assertIn("does not name this member", removed.cli("status").stderr)
         removed.stop()
         staying[0].kill()  # the quorum now needs the new member
         load.await_more(staying[1].name)
         c.start(staying[:1])
         self.agree([added, *staying], load)
+
+    def test_a_member_with_a_later_charter_ignores_the_removed_members(self):
+        c = self.started()
+        removed, *present, away = c.members
+        away.put("m4/a", "1")
+        away.stop()
+        added = c.new_member("m5")
+        text = re.sub(r"(?m)^members:\n  m1:\n(    .*\n)+", lambda _: added.lines.read_text(), removed.cli("charter", "next").stdout)
+        second = away.settings["cluster.charter"] = c.folder / "second.yaml"
+        second.write_text(edited(text, rows=[{m.name: 1 for m in (added, *present, away)}]))
+        away.start()
+        eventually(lambda: "no longer trusts" in away.report()["waits"])
+        self.refused(away.cli, "get m4/a --timeout 1s", UNAVAILABLE)
+        # The charter needs this member's clock. So it takes effect with the earlier file.
+        away.stop()
+        away.settings["cluster.charter"] = c.charter
+        c.start([away])
+        added.settings["cluster.charter"] = second
+        added.start()
+        for m in (*present, away):
+            m.cli("charter", "approve", second)
+        added.put("m5/a", "1")
+        # It misses two charters, and returns with the last one.
+        away.stop()
+        third = away.settings["cluster.charter"] = c.folder / "third.yaml"
+        for serial in (3, 4):
+            third.write_text(added.cli("charter", "next").stdout)
+            for m in (added, *present):
+                m.cli("charter", "approve", third)
+            eventually(lambda serial=serial: added.report()["serial"] == serial)
+        c.start([away])
+        self.assertIn("snapshot installed", away.log())
+        away.put("m4/a", "2")
+        self.agree([added, *present, away])
+
+    def test_mistakes_in_charters_are_named(self):
+        c = self.started()
+        m, wrong = c.members[0], c.folder / "wrong.yaml"
+        text = m.cli("charter", "next").stdout
+        wrong.write_text(text.replace("m4", "zed"))
+        self.refused(m.cli, f"charter approve {wrong}", "a key keeps its name")
+        names = ["m5", "m6", "m7"]
+        lines = "".join(c.new_member(name).lines.read_text().split("members:\n")[1] for name in names)
+        wrong.write_text(edited(text.replace("members:\n", "members:\n" + lines), rows=[{f"m{n}": 1 for n in range(1, 8)}]))
+        self.refused(m.cli, f"charter approve {wrong}", "the members that stay")
+        wrong.write_text(f"node: {{name: m1, data_dir: {m.data}}}\ncluster: {{protocol: hotstuff, charter: {c.folder}/none.yaml}}\n"
+                         f"listen: {{peer: '{m.peer}', client: '{m.endpoint}'}}\n")
+        self.refused(lambda *words, **how: run([QUORUMD, *words], **how), f"check-config {wrong}", "none.yaml")
 
     def test_a_member_that_was_away_installs_a_snapshot(self):
         c = self.started(snapshot_every_bytes="16KiB")
@@ -323,6 +374,16 @@ class Charters(Case):
                 self.agree(c.members)
                 self.assertEqual(c.members[3].keys(), "m2/a\t1\nm4/a\t2\n")
 
+    def test_status_says_that_too_few_members_have_the_backup(self):
+        backup = folder() / "own.snap"
+        self.started().members[0].cli("snapshot", "save", backup)
+        c = self.prepared(backup=backup)
+        c.members[0].settings["hotstuff.backup"] = backup
+        for m in c.members:
+            m.start()
+        eventually(lambda: "hotstuff.backup" in c.members[1].report()["waits"])
+        eventually(lambda: "No quorum" in c.members[0].cli("status").stderr)
+
 
 class Operators(Case):
     def test_status_latency_metrics_and_console(self):
@@ -334,6 +395,7 @@ class Operators(Case):
         for words in (r"epoch 1, view \d", "weights: m1 1, m2 1, m3 1, m4 1", "survives a faulty weight of 1 in 4"):
             self.assertRegex(said.stdout + said.stderr, words)
         self.assertRegex(m.cli("latency").stdout, "each signature(?s:.*)each verification")
+        self.assertNotIn("own operators", m.cli("latency").stdout)
         metrics = m.metrics()
         self.assertEqual([metrics[name] for name in ("epoch", "tolerated_weight", 'weight{of="m3"}')], [1, 1, 1])
         self.assertGreater(metrics["messages_total"], 0)

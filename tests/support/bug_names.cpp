@@ -60,6 +60,7 @@ constexpr std::array names{
     named_bug{bug::drop_voted_block, "drop-voted-block"},
     named_bug{bug::no_batch_timer, "no-batch-timer"},
     named_bug{bug::any_commit_resets, "any-commit-resets"},
+    named_bug{bug::trickle_resets, "trickle-resets"},
     named_bug{bug::foreign_caller, "foreign-caller"},
     named_bug{bug::count_batch_twice, "count-batch-twice"},
     named_bug{bug::time_on_one_word, "time-on-one-word"},

@@ -14,6 +14,8 @@ constexpr std::size_t ends_at_once = 1024;
 /// Members report their clocks at the moment of an end. If the log's time passes it by more than this, the cluster was
 /// out, and the holder could not renew.
 constexpr std::uint64_t outage_ms = 1000;
+/// The longest time that the leases and sessions of a removed member last.
+constexpr std::uint64_t removed_ms_max = 60'000;
 constexpr std::uint64_t mark_every = 64;
 constexpr std::size_t marks_max = 256;
 
@@ -47,6 +49,17 @@ void block_runner::add_settings() {
   const ledger::charter& c = *ledger_->book.in_force();
   add(kv::raise_level{c.level});
   add(kv::configure{c.settings.keep_revisions, c.settings.history_bytes_max, c.settings.quota_bytes, 0});
+}
+
+/// An end may be far too late: the log's time may just have gone back, and a removed member may have lied.
+void block_runner::begin_charter() {
+  const ledger::book& book = ledger_->book;
+  ledger_->held.shorten([&](const ledger::holdings::holding& h) {
+    const bool stays = book.in_force()->find(h.owner) != nullptr;
+    return stays ? std::max(book.time_ms(), book.clock_of(h.owner)) + h.span_ms
+                 : book.time_ms() + std::min(h.span_ms, removed_ms_max);
+  });
+  add_settings();
 }
 
 void block_runner::begin_cluster() {
@@ -103,7 +116,7 @@ bool block_runner::proceed() {
       first_->at = stage::settings;
     break;
   case stage::settings:
-    if (first_->outcome.new_charter) add_settings();
+    if (first_->outcome.new_charter) begin_charter();
     first_->at = stage::compaction;
     break;
   case stage::compaction:

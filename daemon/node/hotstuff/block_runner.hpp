@@ -59,13 +59,14 @@ class block_runner {
   struct under_way {
     std::shared_ptr<const ledger::charter> rights; ///< the charter before the block
     ledger::book::outcome outcome;
-    std::size_t next = 0; ///< of the counted batches
+    std::size_t next = 0; ///< an index into the counted batches
     stage at = stage::batches;
   };
 
   void add(proposal p);
   void add(const kv::command& c, const kv::caller& by = {});
   void add_settings();
+  void begin_charter();
   void add_batch(const hotstuff::batch_ref& b);
   [[nodiscard]] bool add_ends();
   void finish_block();

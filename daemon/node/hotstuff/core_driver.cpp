@@ -3,6 +3,7 @@
 #include "consensus/hotstuff/codec.hpp"
 #include "daemon/ledger/batch_body.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <variant>
 
@@ -33,7 +34,14 @@ hotstuff::millis core_driver::now() const {
   return std::chrono::duration_cast<hotstuff::millis>(context_.now().time_since_epoch());
 }
 
+/// Members that a later charter has removed may have turned faulty, and could certify any continuation of the log.
 void core_driver::start_from(const ledger::book& b) {
+  const ledger::charter& own = *b.in_force();
+  const ledger::charter& supplied = context_.options.charter;
+  const auto is_gone = [&](const ledger::charter_member& m) { return supplied.find(m.id()) == nullptr; };
+  outdated_ =
+      supplied.serial > own.serial + 1 || (supplied.serial > own.serial && std::ranges::any_of(own.members, is_gone));
+  if (outdated_ && !core_) return;
   book_ = b;
   if (core_) return core_->jump_to(b.anchor());
   const hotstuff::options o{.self = context_.self(), .chain = b.chain(), .timeout = context_.options.timeout};
@@ -116,6 +124,8 @@ void core_driver::carry_out() {
     context_.observer.ordering_trouble(
         name_of(e.member) + " has voted for two blocks in one round. Its key is misused, or two daemons share "
                             "it. 'quorumd charter evidence' prints both votes. Approve a charter without it");
+  // The core has dropped the batches of a removed member. If it is added again, its next batch must not follow them.
+  if (!seams_.batches.empty() && !core_->members().seat_of(context_.self())) seams_.batches.skipped();
   if (seams_.batches.is_displaced()) context_.wake.set();
 }
 

@@ -41,6 +41,8 @@ class core_driver final : private hotstuff::application {
   [[nodiscard]] const hotstuff::core* core() const { return core_ ? &*core_ : nullptr; }
   /// As of the last commit. Only if there is a core.
   [[nodiscard]] const ledger::book& book() const { return *book_; }
+  /// Whether the core waits, because the operator's charter may lack members of the log's charter.
+  [[nodiscard]] bool is_outdated() const { return outdated_ && !core_; }
   /// The newest charter: the book's, or the operator's.
   [[nodiscard]] const ledger::charter& trusted() const;
   [[nodiscard]] std::string name_of(node_id id) const;
@@ -79,6 +81,7 @@ class core_driver final : private hotstuff::application {
   std::optional<hotstuff::core> core_;
   std::deque<std::pair<std::uint64_t, coro::time_point>> syncing_; ///< writes of the journal
   std::set<node_id> reading_for_;
+  bool outdated_ = false;
   bool stopped_ = false; ///< a charter needs a later version
 };
 

@@ -138,6 +138,9 @@ void hotstuff_cluster::collect_status(status_receiver done) {
 
 std::string hotstuff_cluster::waits() const {
   if (seams_.snapshots.is_pulling()) return "this member fetches a snapshot";
+  if (seams_.driver.is_outdated())
+    return "this member waits for a snapshot of the charter in cluster.charter, and no longer trusts the earlier "
+           "members. If that charter is not in force yet, put the earlier file back";
   if (seams_.driver.core() == nullptr && in_force().serial == 1)
     return "this member waits for the charter's backup. Members with more than a third of the weight in every row must "
            "start with hotstuff.backup";

@@ -124,7 +124,10 @@ void hotstuff_snapshots::maintain() {
   copies_.maintain();
   const hotstuff::core* const core = seams_.driver.core();
   const hotstuff::block_height needed = core != nullptr ? core->committed().next() : hotstuff::block_height();
-  if (const auto v = pull_.busy() ? std::nullopt : board_.vouched(seams_.driver.trusted(), needed)) pull_.begin(*v);
+  const auto& ledger = seams_.runner.ledger();
+  const hotstuff::block_height least = ledger ? ledger->book.height().next() : hotstuff::block_height();
+  if (const auto v = pull_.busy() ? std::nullopt : board_.vouched(seams_.driver.trusted(), needed, least))
+    pull_.begin(*v);
   if (context_.now() < reported_at_ + report_every) return;
   hotstuff::bytes now = report();
   const bool changed = now != reported_;

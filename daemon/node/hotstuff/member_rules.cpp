@@ -23,12 +23,24 @@ ledger::holdings::key holding_of(session_id id) {
   return {holding_kind::session, id.value()};
 }
 
-constexpr std::size_t bytes_a_visit = 64;
+/// A put that keeps the value copies it. That takes memory which the size of the log does not show.
+constexpr std::size_t copied_bytes_max = std::size_t{64} * 1024;
+/// A site writes a mark with its deletions, also when the quota is reached.
+constexpr std::uint64_t marks_above_quota = std::uint64_t{16} * 1024 * 1024;
 
-/// Whether the work can exceed the command's size by far. A put that keeps the value copies it.
-bool may_cost_much(const kv::command& c) {
-  const auto* p = std::get_if<kv::put>(&c);
-  return std::holds_alternative<kv::txn>(c) || (p != nullptr && p->ignore_value);
+/// Whether the command may visit many keys without changing them.
+bool may_visit_many(const kv::command& c) {
+  const auto* d = std::get_if<kv::delete_range>(&c);
+  return std::holds_alternative<kv::txn>(c) || (d != nullptr && d->prev_kv);
+}
+
+bool any_put(const kv::command& c, const std::function<bool(const kv::put&)>& is) {
+  if (const auto* p = std::get_if<kv::put>(&c)) return is(*p);
+  const auto* t = std::get_if<kv::txn>(&c);
+  return t != nullptr && ledger::any_operation(*t, [&](const kv::operation& o) {
+           const auto* p = std::get_if<kv::put>(&o.what);
+           return p != nullptr && is(*p);
+         });
 }
 
 command_rules::refusal foreign_lease() {
@@ -53,28 +65,55 @@ bool member_rules::owns(session_id id) const {
   return h != nullptr && h->owner == member_->id();
 }
 
-bool member_rules::uses_foreign_lease(const kv::txn& t) const {
-  const auto uses = [this](const kv::operation& o) {
-    if (const auto* p = std::get_if<kv::put>(&o.what)) return is_foreign(p->lease);
-    const auto* nested = std::get_if<kv::txn>(&o.what);
-    return nested != nullptr && uses_foreign_lease(*nested);
-  };
-  return std::ranges::any_of(t.success, uses) || std::ranges::any_of(t.failure, uses);
-}
-
-std::optional<kv::errc> member_rules::objection_to(const kv::command& c) const {
+std::optional<kv::errc> member_rules::objection_to(const kv::command& c) {
   const auto unless = [](bool allowed, kv::errc why) { return allowed ? std::nullopt : std::optional(why); };
   const auto has = [&](holding_kind k) { return ledger_->held.count(member_->id(), k); };
   using enum kv::errc;
-  if (const auto* p = std::get_if<kv::put>(&c)) return unless(!is_foreign(p->lease), permission_denied);
-  if (const auto* t = std::get_if<kv::txn>(&c)) return unless(!uses_foreign_lease(*t), permission_denied);
+  if (any_put(c, [this](const kv::put& p) { return is_foreign(p.lease); })) return permission_denied;
   if (const auto* r = std::get_if<kv::revoke_lease>(&c)) return unless(!is_foreign(r->id), permission_denied);
   if (const auto* s = std::get_if<kv::close_session>(&c)) return unless(owns(s->session), session_unknown);
-  if (std::holds_alternative<kv::open_session>(c))
-    return unless(has(holding_kind::session) < sessions_max_, too_many_sessions);
+  if (std::holds_alternative<kv::open_session>(c) && has(holding_kind::session) >= sessions_max_) {
+    const std::uint64_t time_ms = ledger_->book.time_ms();
+    return unless(time_ms >= kv::session_kept_ms_least &&
+                      ledger_->held.give_up_session(member_->id(), time_ms - kv::session_kept_ms_least),
+                  too_many_sessions);
+  }
   if (std::holds_alternative<kv::grant_lease>(c))
     return unless(has(holding_kind::lease) < kv::leases_max / hotstuff::members_max, too_many_leases);
   return std::nullopt;
+}
+
+std::optional<command_rules::refusal> member_rules::charge(const kv::command& c) {
+  effort& spent = spent_[member_->id()];
+  if (may_visit_many(c) && spent.visits >= kv::txn_visits_max)
+    return refusal{request_errc::overloaded, "this member's requests have visited a million keys in one block"};
+  std::size_t copies = 0;
+  const bool is_too_much = any_put(c, [&](const kv::put& p) {
+    if (!p.ignore_value) return false;
+    if (const auto found = state_.store().range({.key = p.key}); found && !found->kvs.empty())
+      copies += found->kvs.front().value.size();
+    return copies > copied_bytes_max;
+  });
+  if (is_too_much)
+    return refusal{request_errc::refused,
+                   "a HotStuff cluster does not offer puts that keep more than 64 KiB of values: send the values"};
+  if (spent.copied_bytes + copies > copied_bytes_max)
+    return refusal{request_errc::overloaded, "this member's puts have kept 64 KiB of values in one block"};
+  spent.copied_bytes += copies;
+  return std::nullopt;
+}
+
+std::optional<command_rules::refusal> member_rules::check_quota(const kv::command& c) const {
+  const kv::store& store = state_.store();
+  const std::uint64_t quota_bytes = store.settings()->quota_bytes;
+  const auto exceeds = [&](std::uint64_t bytes) {
+    return kv::quota_use{bytes, store.stored_bytes(), store.history_bytes(), store.keys()}.is_full();
+  };
+  if (!exceeds(quota_bytes)) return std::nullopt;
+  if (!may_grow(c) && !(exceeds(quota_bytes + marks_above_quota) && any_put(c, [](const kv::put&) { return true; })))
+    return std::nullopt;
+  return refusal{request_errc::no_space, "the store has reached the charter's quota of " + std::to_string(quota_bytes) +
+                                             " bytes. Delete keys, or approve a charter with a larger quota"};
 }
 
 std::optional<command_rules::ruling> member_rules::before(log_index at, kv::logged_command& c, bool awaited) {
@@ -96,15 +135,8 @@ std::optional<command_rules::ruling> member_rules::before(log_index at, kv::logg
   const std::optional<kv::errc> why = objection_to(c.what);
   if (why == kv::errc::permission_denied) return foreign_lease();
   if (why) return kv::result<kv::reply>(kv::error(*why));
-  if (may_cost_much(c.what) && visits_[member_->id()] >= kv::txn_visits_max)
-    return refusal{request_errc::overloaded,
-                   "this member's requests have visited a million keys, or copied 64 MB, in one block"};
-  bytes_before_ = store.stored_bytes();
-  const kv::quota_use use{store.settings()->quota_bytes, store.stored_bytes(), store.history_bytes(), store.keys()};
-  if (use.is_full() && may_grow(c.what))
-    return refusal{request_errc::no_space, "the store has reached the charter's quota of " +
-                                               std::to_string(use.quota_bytes) +
-                                               " bytes. Delete keys, or approve a charter with a larger quota"};
+  if (auto no = check_quota(c.what)) return std::move(*no);
+  if (auto no = charge(c.what)) return std::move(*no);
   if (auto* g = std::get_if<kv::grant_lease>(&c.what); g != nullptr && !g->id) g->id = derive_lease_id(at);
   return std::nullopt;
 }
@@ -119,10 +151,10 @@ lease_id member_rules::derive_lease_id(log_index at) const {
 
 void member_rules::after(const kv::logged_command& c, const kv::result<kv::reply>& r) {
   if (member_ == nullptr || repeats_) return;
-  const kv::store& store = state_.store();
-  if (may_cost_much(c.what))
-    visits_[member_->id()] +=
-        store.counted_visits() + (std::max(store.stored_bytes(), bytes_before_) - bytes_before_) / bytes_a_visit;
+  // A command with too large an answer has been undone, and nothing shows how much it had changed.
+  const bool was_undone = !r && r.error().code() == kv::errc::reply_too_large;
+  if (may_visit_many(c.what))
+    spent_[member_->id()].visits += was_undone ? kv::txn_visits_max : state_.store().counted_visits();
   if (!r) return;
   ledger::holdings& held = ledger_->held;
   const auto hold = [&](auto id, std::uint64_t span_ms) {

@@ -26,18 +26,25 @@ class member_rules final : public command_rules {
       : state_(state)
       , ledger_(ledger) {}
 
-  void begin_block() { visits_.clear(); }
+  void begin_block() { spent_.clear(); }
   /// The next commands are that batch's. The charter outlives them.
   void begin_batch(const hotstuff::batch& b, const ledger::charter& c);
   /// The next commands are the cluster's own.
   void end_batch() { member_ = nullptr; }
 
  private:
+  struct effort {
+    std::size_t visits = 0;
+    std::size_t copied_bytes = 0;
+  };
+
   [[nodiscard]] std::optional<ruling> before(log_index at, kv::logged_command& c, bool awaited) override;
   void after(const kv::logged_command& c, const kv::result<kv::reply>& r) override;
 
-  [[nodiscard]] std::optional<kv::errc> objection_to(const kv::command& c) const;
-  [[nodiscard]] bool uses_foreign_lease(const kv::txn& t) const;
+  [[nodiscard]] std::optional<kv::errc> objection_to(const kv::command& c);
+  [[nodiscard]] std::optional<refusal> charge(const kv::command& c);
+  [[nodiscard]] std::optional<refusal> check_quota(const kv::command& c) const;
+
   [[nodiscard]] bool is_foreign(lease_id id) const;
   [[nodiscard]] bool owns(session_id id) const;
   [[nodiscard]] kv::result<kv::reply> answer(const kv::lease_question& q, bool awaited);
@@ -47,10 +54,10 @@ class member_rules final : public command_rules {
   std::optional<ledger_state>& ledger_;
   const ledger::charter_member* member_ = nullptr;
   std::size_t sessions_max_ = 0;
-  std::uint64_t now_ms_ = 0;              ///< the later of the log's time and the batch's clock
-  std::uint64_t bytes_before_ = 0;        ///< the store's size before the command
-  bool repeats_ = false;                  ///< the command has taken effect before
-  std::map<node_id, std::size_t> visits_; ///< of each origin's transactions in this block
+  std::uint64_t now_ms_ = 0; ///< the later of the log's time and the batch's clock
+
+  bool repeats_ = false;            ///< the command has taken effect before
+  std::map<node_id, effort> spent_; ///< for each origin in this block
 };
 
 } // namespace quorumd::node

@@ -15,12 +15,13 @@ bool report_board::has_correct(const hotstuff::committee& c, const Says& says) c
   return c.has_correct(some);
 }
 
-std::optional<vouched_snapshot> report_board::vouched(const ledger::charter& c, hotstuff::block_height needed) const {
+std::optional<vouched_snapshot> report_board::vouched(const ledger::charter& c, hotstuff::block_height needed,
+                                                      hotstuff::block_height least) const {
   std::optional<vouched_snapshot> best;
   for (const auto& [first, candidate] : reports_) {
     if (!candidate.snapshot || candidate.log_begins <= needed) continue;
     const snapshot_summary s = candidate.snapshot->summary;
-    if (s.height < needed || (best && best->summary.height >= s.height)) continue;
+    if (s.height < std::max(needed, least) || (best && best->summary.height >= s.height)) continue;
     const auto has_it = [&](const member_report& r) { return r.snapshot && r.snapshot->summary == s; };
     bool is_vouched = true;
     for (std::size_t row = 0; row < c.weights.size() && is_vouched; ++row)

@@ -26,8 +26,9 @@ class report_board {
   void forget(node_id id) { reports_.erase(id); }
 
   /// The newest snapshot of members whose logs no longer have the block `needed`. A member that is behind does not know
-  /// the current row, so they must hold more than a third in every row.
-  [[nodiscard]] std::optional<vouched_snapshot> vouched(const ledger::charter& c, hotstuff::block_height needed) const;
+  /// the current row, so they must hold more than a third in every row. Its height is at least `least`.
+  [[nodiscard]] std::optional<vouched_snapshot> vouched(const ledger::charter& c, hotstuff::block_height needed,
+                                                        hotstuff::block_height least = {}) const;
   /// Compares this member's hashes and snapshot with those of the others.
   [[nodiscard]] verdict judge(const hotstuff::committee& c, const std::deque<block_mark>& own_marks,
                               const std::optional<kept_snapshot>& own_snapshot) const;

@@ -9,6 +9,7 @@ namespace quorumd::node {
 namespace {
 
 constexpr std::size_t read_slice_bytes = std::size_t{4} * 1024 * 1024;
+constexpr int pieces_a_patience = 8;
 constexpr auto loan_time = std::chrono::seconds(30);
 
 storage::error bad_source(const std::string& what) {
@@ -19,7 +20,8 @@ storage::error bad_source(const std::string& what) {
 
 void snapshot_pull::begin(const vouched_snapshot& v) {
   if (v.sources.empty()) return;
-  const auto& [source, file_bytes] = v.sources[(context_.options.self.boot.value() / 2 + failures_) % v.sources.size()];
+  const auto& [source, file_bytes] =
+      v.sources[(context_.options.self.boot.value() / 2 + attempts_++) % v.sources.size()];
   patience_ = context_.options.timeout * (2 << std::min<std::size_t>(failures_ / v.sources.size(), 5));
   busy_ = true;
   context_.tasks.spawn(run({source, {v.summary, file_bytes}}));
@@ -54,8 +56,10 @@ coro::task<storage::result<void>> snapshot_pull::receive(attempt* a) {
   auto created = co_await coro::run_on(worker, context_.loop, std::move(create));
   if (!created) co_return created.error();
   a->file = context_.leftovers().shared(std::move(*created));
-  for (std::uint64_t offset = 0; offset < a->wanted.file_bytes;) {
-    awaited_ = {a->source, {s.height, offset}, context_.now() + patience_};
+  // A source must also keep up a rate. Otherwise a liar could stretch the transfer for hours.
+  coro::time_point until = context_.now() + patience_;
+  for (std::uint64_t offset = 0; offset < a->wanted.file_bytes; until += patience_ / pieces_a_patience) {
+    awaited_ = {a->source, {s.height, offset}, std::min(until, context_.now() + patience_)};
     lanes_.send({&a->source, 1}, encode_side(awaited_->of), wire::traffic::control);
     while (!awaited_->bytes) co_await came_.wait();
     const hotstuff::bytes piece = std::move(*std::exchange(awaited_, std::nullopt)->bytes);

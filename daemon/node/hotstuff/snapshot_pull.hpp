@@ -56,6 +56,7 @@ class snapshot_pull {
   receiver installed_;
   coro::event came_;
   std::optional<awaited> awaited_;
+  std::size_t attempts_ = 0;
   std::size_t failures_ = 0;
   coro::duration patience_{};
   bool busy_ = false;

@@ -127,6 +127,19 @@ TEST_CASE("a charter takes effect when a quorum has approved it, and its own quo
   CHECK(r.kept.head_of(toy_member(0).id()).sequence == 2); // so nobody can repeat its batches if it returns
 }
 
+TEST_CASE("a liar and one wrong clock do not keep a charter out, and it sets the time back") {
+  book_rig r;
+  r.clock(0, 9'000'000);
+  r.clock(1, 8'000'000);
+  charter next = test::successor_of(test::toy_charter());
+  next.members[0] = toy_member(4);
+  for (std::size_t seat = 1; seat < 4; ++seat) r.approve(seat, encode(next));
+  CHECK(r.kept.time_ms() == 8'000'000);
+  for (std::size_t seat = 1; seat < 4; ++seat) r.clock(seat, 101);
+  CHECK(*r.kept.in_force() == next);
+  CHECK(r.kept.time_ms() == 101);
+}
+
 TEST_CASE("approvals add up only for the same content and the next serial number") {
   book_rig r;
   const charter next = test::successor_of(test::toy_charter());

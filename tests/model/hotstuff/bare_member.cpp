@@ -79,6 +79,16 @@ void bare_member::write(const bytes& body) {
   core_->submit(last_);
 }
 
+std::vector<batch_ref> bare_member::write_many(std::size_t count) {
+  std::vector<batch_ref> all;
+  for (origin_head head = head_of(id()); all.size() < count; head = {last_->sequence, last_->id}) {
+    last_ = core_->signatures().seal(
+        {.origin = id(), .sequence = head.sequence + 1, .previous = head.id, .boot = boot_id(life_), .body = {}});
+    core_->submit(all.emplace_back(last_));
+  }
+  return all;
+}
+
 ready bare_member::flush(millis now, bool sync) {
   ready all;
   core_->set_time(now);

@@ -49,7 +49,9 @@ class bare_member final : private application {
   void connect_all();
   /// Signs a batch, unless the last one may still count.
   void write(const bytes& body);
-  [[nodiscard]] bool is_waiting() const { return last_ && head_of(id()).precedes(*last_); }
+  /// Signs batches that follow each other, and returns them.
+  std::vector<batch_ref> write_many(std::size_t count);
+  [[nodiscard]] bool is_waiting() const { return last_ && head_of(id()).sequence < last_->sequence; }
 
   [[nodiscard]] const std::vector<committed_block>& log() const { return log_; }
   [[nodiscard]] const journaled& journal() const { return journal_; }

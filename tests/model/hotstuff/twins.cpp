@@ -54,6 +54,7 @@ class twins_run {
     }
     settle();
     for (int again = 0; again < 2; ++again) await_batches();
+    if (scenario_.then == aftermath::censoring) trickle();
   }
 
  private:
@@ -113,6 +114,31 @@ class twins_run {
       now_ = due;
       if (scenario_.then == aftermath::censoring)
         for (const std::size_t seat : scenario_.twins) nodes_[seat].write({});
+    }
+  }
+
+  /// The faulty members take one batch of a victim at a time, just before its timer ends.
+  void trickle() {
+    constexpr std::size_t burst = 12;
+    constexpr int timeouts_max = 4; // for each view
+    bare_member& victim = *std::ranges::find_if(nodes_, [&](const auto& m) { return is_correct(m.id()); });
+    for (std::size_t left = nodes_.size(); left != 0 && is_correct(victim.engine().leader()); --left) {
+      for (bare_member& m : nodes_) m.engine().time_out();
+      settle();
+    }
+    const std::vector<batch_ref> batches = victim.write_many(burst);
+    std::size_t given = 0;
+    millis given_at = now_;
+    millis view_began = now_;
+    for (view_number view = victim.engine().view(); settle(), victim.is_waiting(); now_ += base_timeout / 4) {
+      millis timeout{};
+      for (const bare_member& m : nodes_) timeout = std::max(timeout, m.engine().current_timeout());
+      if (std::exchange(view, victim.engine().view()) != victim.engine().view()) view_began = now_;
+      if (now_ > view_began + timeouts_max * timeout) throw violation("a leader lets a member's batches trickle");
+      if (given == burst || now_ < given_at + timeout * 3 / 4) continue;
+      for (const std::size_t seat : scenario_.twins) nodes_[seat].engine().take(victim.id(), batches[given]);
+      ++given;
+      given_at = now_;
     }
   }
 
