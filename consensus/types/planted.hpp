@@ -44,24 +44,24 @@ enum class bug : std::uint8_t {
   witness_by_patience,      ///< the wait for a second copy of the data follows the patience
 
   // consensus/hotstuff
-  sign_without_round,   ///< signatures do not cover the round
-  commit_across_views,  ///< a certified block of step 0 commits its parent
-  skip_missing_votes,   ///< a certificate without votes needs no check
-  count_signer_twice,   ///< a certificate may list a member twice
-  quorum_rounded_down,  ///< two thirds, rounded down, are a quorum
-  vote_before_sync,     ///< a signature leaves before its state is durable
-  timeout_closes_round, ///< a timeout closes one round, and not the whole view
-  vote_in_earlier_view, ///< a timeout does not close earlier views
-  opener_at_any_step,   ///< timeouts justify a block of a step above 0
-  ignore_reports,       ///< a view may begin below the highest certificate that its timeouts report
-  commit_beyond_epoch,  ///< the old committee commits blocks after the end of its epoch
-  stay_in_epoch,        ///< a member that fetches the last block of an epoch continues in that epoch
-  drop_voted_block,     ///< the journal keeps a vote without its block
-  no_batch_timer,       ///< no timer runs while the leader is connected and silent
-  any_commit_resets,    ///< any commit restarts the timers of all batches
-  trickle_resets,       ///< each batch that counts restarts the timer of the batches behind it
-  foreign_caller,       ///< a batch may name an origin that has not signed it
-                  // daemon/node/ledger and daemon/node/hotstuff
+  sign_without_round,    ///< signatures do not cover the round
+  commit_across_views,   ///< a certified block of step 0 commits its parent
+  skip_missing_votes,    ///< a certificate without votes needs no check
+  count_signer_twice,    ///< a certificate may list a member twice
+  quorum_rounded_down,   ///< two thirds, rounded down, are a quorum
+  vote_before_sync,      ///< a signature leaves before its state is durable
+  timeout_closes_round,  ///< a timeout closes one round, and not the whole view
+  vote_in_earlier_view,  ///< a timeout does not close earlier views
+  opener_at_any_step,    ///< timeouts justify a block of a step above 0
+  ignore_reports,        ///< a view may begin below the highest certificate that its timeouts report
+  commit_beyond_epoch,   ///< the old committee commits blocks after the end of its epoch
+  stay_in_epoch,         ///< a member that fetches the last block of an epoch continues in that epoch
+  drop_voted_block,      ///< the journal keeps a vote without its block
+  no_batch_timer,        ///< no timer runs while the leader is connected and silent
+  any_commit_resets,     ///< any commit restarts the timers of all batches
+  trickle_resets,        ///< each batch that counts restarts the timer of the later ones
+  foreign_caller,        ///< a batch may name an origin that has not signed it
+                         // daemon/node/ledger and daemon/node/hotstuff
   count_batch_twice,     ///< a batch counts again if a leader repeats it
   time_on_one_word,      ///< the log's time follows the latest clock of any member
   snapshot_on_one_word,  ///< one member's report vouches for a snapshot
