@@ -2,16 +2,19 @@
 
 import json
 import os
+import pathlib
 import re
 import signal
 import subprocess
 import sys
+import tarfile
 import time
 import unittest
 import urllib.request
 
 from cluster import QUORUMD, eventually, need, run
-from hotstuff_rig import Consortium, Load, edited
+from hotstuff_fixture import KEYS
+from hotstuff_rig import SMALL, Consortium, Load, Member, edited, new_address
 from sites_rig import Single, converge, folder, spawn
 
 need("etcdctl")
@@ -409,6 +412,21 @@ class Operators(Case):
         c.members[3].stop()
         eventually(lambda: m.report()["faulty_weight"] == 1)
         eventually(lambda: "survives no further faulty weight" in console())
+
+    def test_the_data_of_earlier_versions_opens_whole(self):
+        fixtures = list((pathlib.Path(__file__).parent.parent / "cluster/fixtures").glob("*-hotstuff.tgz"))
+        self.assertTrue(fixtures)
+        for fixture in fixtures:
+            home = folder()
+            with tarfile.open(fixture) as packed:
+                packed.extractall(home)
+            m = Member("m1", home / "m1", new_address(), {"cluster.charter": home / "charter.yaml", **SMALL})
+            self.addCleanup(m.kill)
+            m.start()
+            approvals = eventually(lambda m=m: m.seats("approves"))
+            self.assertEqual([name for name, charter in approvals.items() if charter], ["m1"])
+            held = dict(line.split("\t") for line in m.cli("export", "--prefix", "", "--stale").stdout.splitlines())
+            self.assertEqual(held, {**KEYS, "locks/held": "1", "m1/last": "1"})
 
     def test_a_raft_site_links_to_a_member(self):
         c = self.started(shared=("config/",))
