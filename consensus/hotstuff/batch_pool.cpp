@@ -10,6 +10,13 @@ void batch_pool::lane::start_timer(millis now) {
   if (since == never && held.contains(head.sequence + 1)) since = now;
 }
 
+origin_head batch_pool::lane::run_end() const {
+  origin_head end = head;
+  for (auto at = held.begin(); at != held.end() && end.precedes(*at->second.batch); ++at)
+    end = {at->first, at->second.batch->id};
+  return end;
+}
+
 void batch_pool::advance(node_id origin, const origin_head& head, millis now, millis credit) {
   lane& l = lanes_[origin];
   if (l.head == head) return;
@@ -21,7 +28,7 @@ void batch_pool::advance(node_id origin, const origin_head& head, millis now, mi
   if (!l.held.contains(head.sequence + 1)) return;
   waiting& next = l.held.begin()->second;
   l.since = planted(bug::trickle_resets) ? now : std::max(earned, next.came);
-  next.passed = false; // the leader may have held a rival
+  next.passed = false; // it may have been beyond the window of a leader that lagged
 }
 
 void batch_pool::keep_only(const std::vector<node_id>& origins) {
@@ -32,8 +39,9 @@ bool batch_pool::wants(const batch& b, bool from_origin) const {
   const auto found = lanes_.find(b.origin);
   if (found == lanes_.end()) return false;
   const lane& l = found->second;
-  const bool is_later = b.sequence > l.head.sequence + 1 && b.sequence <= l.head.sequence + window;
-  if (!is_later && !l.head.precedes(b)) return false;
+  const origin_head end = l.run_end();
+  if (b.sequence > l.head.sequence + window) return false;
+  if (b.sequence <= end.sequence + 1) return end.precedes(b);
   const auto rival = l.held.find(b.sequence);
   return rival == l.held.end() || (from_origin && rival->second.batch->id != b.id);
 }
@@ -115,16 +123,20 @@ void batch_pool::restart_timers(millis now) {
 
 std::vector<batch_ref> batch_pool::take_unpassed(node_id origin) {
   std::vector<batch_ref> due;
-  if (const auto l = lanes_.find(origin); l != lanes_.end() && l->second.since != never)
-    for (auto& [sequence, w] : l->second.held)
-      if (!std::exchange(w.passed, true)) due.push_back(w.batch);
+  const auto l = lanes_.find(origin);
+  if (l == lanes_.end()) return due;
+  const std::uint64_t last = l->second.run_end().sequence;
+  for (auto& [sequence, w] : l->second.held)
+    if (sequence <= last && !std::exchange(w.passed, true)) due.push_back(w.batch);
   return due;
 }
 
 millis batch_pool::unpassed_since(node_id origin) const {
-  if (const auto l = lanes_.find(origin); l != lanes_.end() && l->second.since != never)
-    for (const auto& [sequence, w] : l->second.held)
-      if (!w.passed) return w.came;
+  const auto l = lanes_.find(origin);
+  if (l == lanes_.end()) return never;
+  const std::uint64_t last = l->second.run_end().sequence;
+  for (const auto& [sequence, w] : l->second.held)
+    if (sequence <= last && !w.passed) return w.came;
   return never;
 }
 

@@ -24,8 +24,9 @@ class batch_pool {
   /// Drops the lanes of all other origins.
   void keep_only(const std::vector<node_id>& origins);
 
-  /// Whether add() would keep the batch. Only its origin may replace a batch, because others may hold one that the
-  /// origin signed before a restart.
+  /// Whether add() would keep the batch. Nothing replaces a batch of the run that follows the head, and nothing keeps
+  /// out a batch that continues it. So an origin cannot make the leader refuse what the others wait for. Only the
+  /// origin may replace a batch beyond the run.
   [[nodiscard]] bool wants(const batch& b, bool from_origin) const;
   /// The origin's next batch always has room.
   void add(batch_ref b, millis now);
@@ -42,8 +43,8 @@ class batch_pool {
   /// The earliest such time of all other origins.
   [[nodiscard]] millis others_wait_since(node_id except) const;
   void restart_timers(millis now);
-  /// The origin's batches that this member has not passed on. The leader must get a batch before its timer may depose
-  /// it.
+  /// The batches of the origin's run that this member has not passed on. The leader must get a batch before its timer
+  /// may depose it.
   [[nodiscard]] std::vector<batch_ref> take_unpassed(node_id origin);
   /// When the first of them came; `never` if there is none.
   [[nodiscard]] millis unpassed_since(node_id origin) const;
@@ -61,6 +62,8 @@ class batch_pool {
     millis since = never;
 
     void start_timer(millis now);
+    /// The last of the batches that follow the head without a gap.
+    [[nodiscard]] origin_head run_end() const;
   };
 
   std::map<node_id, lane> lanes_;

@@ -50,6 +50,30 @@ bool creates_link_id(const kv::txn& t) {
          p->value.size() <= id_bytes_max;
 }
 
+/// Each visit compares keys.
+constexpr std::size_t key_bytes_max = 4096;
+constexpr std::string_view long_key = "a HotStuff cluster does not offer keys above 4 KiB";
+
+/// The budget of a block counts visits. These would take time that it does not see.
+std::string_view why_too_costly(const kv::txn& t) {
+  constexpr std::string_view unbounded = "a HotStuff cluster does not offer ranges at a revision, sorted by value or "
+                                         "compared by value, in a transaction that writes: read them separately";
+  for (const kv::compare& c : t.compares)
+    if (!c.range_end.empty() && c.target == kv::compare_target::value) return unbounded;
+  for (const auto* const list : {&t.success, &t.failure})
+    for (const kv::operation& o : *list) {
+      if (const auto* const p = std::get_if<kv::put>(&o.what); p != nullptr && p->key.size() > key_bytes_max)
+        return long_key;
+      const auto* const r = std::get_if<kv::range_request>(&o.what);
+      if (r != nullptr && !r->range_end.empty() &&
+          (r->revision || r->target == kv::sort_target::value || r->kind != kv::range_kind::keys))
+        return unbounded;
+      const auto* const nested = std::get_if<kv::txn>(&o.what);
+      if (const std::string_view why = nested != nullptr ? why_too_costly(*nested) : ""; !why.empty()) return why;
+    }
+  return {};
+}
+
 struct write_check {
   const charter_member& member;
 
@@ -104,15 +128,8 @@ bool any_operation(const kv::txn& t, const std::function<bool(const kv::operatio
 }
 
 std::string_view why_not_offered(const kv::command& c) {
-  // The members could not agree on the cost of these ranges.
-  const auto is_unbounded = [](const kv::operation& o) {
-    const auto* const r = std::get_if<kv::range_request>(&o.what);
-    return r != nullptr && !r->range_end.empty() &&
-           (r->revision || r->target == kv::sort_target::value || r->kind != kv::range_kind::keys);
-  };
-  if (const auto* const t = std::get_if<kv::txn>(&c); t != nullptr && any_operation(*t, is_unbounded))
-    return "a HotStuff cluster does not offer ranges at a revision, or sorted by value, in a transaction that writes: "
-           "read them separately";
+  if (const auto* const p = std::get_if<kv::put>(&c); p != nullptr && p->key.size() > key_bytes_max) return long_key;
+  if (const auto* const t = std::get_if<kv::txn>(&c)) return why_too_costly(*t);
   const auto judge = []<class T>(const T&) -> std::string_view {
     if constexpr (is_one_of<T, kv::put, kv::delete_range, kv::txn, kv::grant_lease, kv::revoke_lease,
                             kv::lease_question, kv::open_session, kv::close_session>)

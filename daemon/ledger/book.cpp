@@ -104,6 +104,7 @@ bool book::tally_approvals() {
     if (!at_.members.is_quorum(agree)) continue;
     if (before && before->id == a.id) {
       successor_ = before;
+      successor_->since_ms = std::min(before->since_ms, time_by_clocks());
     } else if (std::optional<charter> next = decode_charter(a.encoded)) {
       successor_ = {std::make_shared<const charter>(std::move(*next)), a.id, time_by_clocks()};
     }
@@ -147,7 +148,7 @@ std::optional<book::delay> book::delayed() const {
   const charter& next = successor_ ? *successor_->next : *charter_;
   const std::uint64_t moment_ms = successor_ ? successor_->since_ms + 1 : slot * next.period_ms;
   delay d{.of_charter = successor_.has_value(), .silent = {}};
-  for (const hotstuff::seat& s : next.seats_in(next.slot_at(time_ms_)))
+  for (const hotstuff::seat& s : next.seats_in(next.slot_at(successor_ ? time_by_clocks() : time_ms_)))
     if (s.weight != 0 && clock_of(s.id) < moment_ms) d.silent.push_back(s.id);
   return d;
 }

@@ -40,13 +40,13 @@ void holdings::erase(const key& k) {
   all_.erase(found);
 }
 
-void holdings::shorten(const std::function<std::uint64_t(const holding&)>& latest_end) {
+void holdings::revise(const std::function<void(holding&)>& change) {
   for (auto& [k, h] : all_) {
-    const std::uint64_t until_ms = latest_end(h);
-    if (until_ms >= h.until_ms) continue;
-    ends_.erase({h.until_ms, k});
-    h.until_ms = until_ms;
-    ends_.emplace(until_ms, k);
+    const std::uint64_t before_ms = h.until_ms;
+    change(h);
+    if (h.until_ms == before_ms) continue;
+    ends_.erase({before_ms, k});
+    ends_.emplace(h.until_ms, k);
   }
 }
 

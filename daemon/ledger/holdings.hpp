@@ -39,8 +39,8 @@ class holdings {
   /// Its span begins again at that time. The end never moves back.
   void renew(const key& k, std::uint64_t from_ms);
   void erase(const key& k);
-  /// Moves each end to at most the time that the function returns.
-  void shorten(const std::function<std::uint64_t(const holding&)>& latest_end);
+  /// The function may change the span and the end of each holding.
+  void revise(const std::function<void(holding&)>& change);
   /// Takes the session that has been idle longest from its owner, and lets it end. False if each was used since then.
   [[nodiscard]] bool give_up_session(node_id owner, std::uint64_t idle_since_ms);
   /// Removes and returns those that have ended by then, and looks at `most` at most. One whose end is before

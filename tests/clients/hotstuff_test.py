@@ -312,7 +312,7 @@ class Charters(Case):
         second.write_text(edited(text, rows=[{m.name: 1 for m in (added, *present, away)}]))
         away.start()
         eventually(lambda: "no longer trusts" in away.report()["waits"])
-        self.refused(away.cli, "get m4/a --timeout 1s", UNAVAILABLE)
+        self.refused(away.cli, "get m4/a --stale --timeout 1s", "no longer trusts")
         # The charter needs this member's clock. So it takes effect with the earlier file.
         away.stop()
         away.settings["cluster.charter"] = c.charter

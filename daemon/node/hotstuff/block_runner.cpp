@@ -54,10 +54,9 @@ void block_runner::add_settings() {
 /// An end may be far too late: the log's time may just have gone back, and a removed member may have lied.
 void block_runner::begin_charter() {
   const ledger::book& book = ledger_->book;
-  ledger_->held.shorten([&](const ledger::holdings::holding& h) {
-    const bool stays = book.in_force()->find(h.owner) != nullptr;
-    return stays ? std::max(book.time_ms(), book.clock_of(h.owner)) + h.span_ms
-                 : book.time_ms() + std::min(h.span_ms, removed_ms_max);
+  ledger_->held.revise([&](ledger::holdings::holding& h) {
+    if (book.in_force()->find(h.owner) == nullptr) h.span_ms = std::min(h.span_ms, removed_ms_max);
+    h.until_ms = std::min(h.until_ms, std::max(book.time_ms(), book.clock_of(h.owner)) + h.span_ms);
   });
   add_settings();
 }

@@ -42,6 +42,9 @@ void core_driver::start_from(const ledger::book& b) {
   outdated_ =
       supplied.serial > own.serial + 1 || (supplied.serial > own.serial && std::ranges::any_of(own.members, is_gone));
   if (outdated_ && !core_) return;
+  if (supplied.serial == own.serial && supplied != own)
+    context_.observer.ordering_trouble("cluster.charter has the serial of the charter in force, and other content. The "
+                                       "log's charter counts. Compare 'quorumd charter show' with the other members");
   book_ = b;
   if (core_) return core_->jump_to(b.anchor());
   const hotstuff::options o{.self = context_.self(), .chain = b.chain(), .timeout = context_.options.timeout};

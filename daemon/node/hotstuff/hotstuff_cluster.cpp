@@ -56,7 +56,7 @@ void hotstuff_cluster::follow_charter() {
       c.find(context_.self()) == nullptr && seams_.driver.trusted().find(context_.self()) == nullptr;
   const std::string how = "charter " + std::to_string(c.serial) +
                           " has removed this member. It serves no clients. Stop it once the others are in that charter";
-  context_.admitted.set_removed(is_removed ? how : std::string());
+  context_.admitted.set_removed(is_removed ? how : seams_.driver.is_outdated() ? waits() : std::string());
   if (!is_removed) return;
   context_.observer.ordering_trouble(how);
   context_.queues.refuse(request_errc::not_leader, how);
@@ -234,7 +234,8 @@ std::string hotstuff_cluster::objection_to_approval(std::span<const std::byte> e
   const std::optional<ledger::charter> next = ledger::decode_charter(encoded);
   const ledger::charter& now = in_force();
   if (!next) return "this member's version cannot read the charter";
-  if (seams_.driver.core() == nullptr || now.find(context_.self()) == nullptr)
+  if (seams_.driver.core() == nullptr) return "its approval does not count yet: " + waits();
+  if (now.find(context_.self()) == nullptr)
     return "the charter in force does not name this member, so its approval does not count";
   if (next->serial != now.serial + 1)
     return "charter " + std::to_string(now.serial) + " is in force, so the next one needs the serial " +

@@ -25,6 +25,7 @@ ledger::holdings::key holding_of(session_id id) {
 
 /// A put that keeps the value copies it. That takes memory which the size of the log does not show.
 constexpr std::size_t copied_bytes_max = std::size_t{64} * 1024;
+constexpr std::size_t given_up_max = 4;
 /// A site writes a mark with its deletions, also when the quota is reached.
 constexpr std::uint64_t marks_above_quota = std::uint64_t{16} * 1024 * 1024;
 
@@ -73,9 +74,9 @@ std::optional<kv::errc> member_rules::objection_to(const kv::command& c) {
   if (const auto* r = std::get_if<kv::revoke_lease>(&c)) return unless(!is_foreign(r->id), permission_denied);
   if (const auto* s = std::get_if<kv::close_session>(&c)) return unless(owns(s->session), session_unknown);
   if (std::holds_alternative<kv::open_session>(c) && has(holding_kind::session) >= sessions_max_) {
-    const std::uint64_t time_ms = ledger_->book.time_ms();
-    return unless(time_ms >= kv::session_kept_ms_least &&
-                      ledger_->held.give_up_session(member_->id(), time_ms - kv::session_kept_ms_least),
+    // A session that is given up keeps its place until the block ends.
+    return unless(now_ms_ >= kv::session_kept_ms_least && spent_[member_->id()].sessions_given_up++ < given_up_max &&
+                      ledger_->held.give_up_session(member_->id(), now_ms_ - kv::session_kept_ms_least),
                   too_many_sessions);
   }
   if (std::holds_alternative<kv::grant_lease>(c))

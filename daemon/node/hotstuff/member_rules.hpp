@@ -36,6 +36,7 @@ class member_rules final : public command_rules {
   struct effort {
     std::size_t visits = 0;
     std::size_t copied_bytes = 0;
+    std::size_t sessions_given_up = 0;
   };
 
   [[nodiscard]] std::optional<ruling> before(log_index at, kv::logged_command& c, bool awaited) override;

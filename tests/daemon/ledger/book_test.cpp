@@ -133,7 +133,15 @@ TEST_CASE("a liar and one wrong clock do not keep a charter out, and it sets the
   r.clock(1, 8'000'000);
   charter next = test::successor_of(test::toy_charter());
   next.members[0] = toy_member(4);
-  for (std::size_t seat = 1; seat < 4; ++seat) r.approve(seat, encode(next));
+  SUBCASE("the clock is corrected before the approvals") {
+    for (std::size_t seat = 1; seat < 4; ++seat) r.approve(seat, encode(next));
+  }
+  SUBCASE("or after them") {
+    r.approve(0, encode(next), 9'000'000);
+    r.approve(2, encode(next));
+    r.approve(3, encode(next));
+    r.clock(1, 100);
+  }
   CHECK(r.kept.time_ms() == 8'000'000);
   for (std::size_t seat = 1; seat < 4; ++seat) r.clock(seat, 101);
   CHECK(*r.kept.in_force() == next);
