@@ -346,7 +346,7 @@ class Charters(Case):
         wrong.write_text(edited(text.replace("members:\n", "members:\n" + lines), rows=[{f"m{n}": 1 for n in range(1, 8)}]))
         self.refused(m.cli, f"charter approve {wrong}", "the members that stay")
         wrong.write_text(f"node: {{name: m1, data_dir: {m.data}}}\ncluster: {{protocol: hotstuff, charter: {c.folder}/none.yaml}}\n"
-                         f"listen: {{peer: '{m.peer}', client: '{m.endpoint}'}}\n")
+                         f"listen: {{peer: '{m.peer}', client: '{m.endpoint}', admin: a.sock}}\n")
         self.refused(lambda *words, **how: run([QUORUMD, *words], **how), f"check-config {wrong}", "none.yaml")
 
     def test_a_member_that_was_away_installs_a_snapshot(self):
