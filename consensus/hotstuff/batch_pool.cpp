@@ -21,7 +21,11 @@ void batch_pool::advance(node_id origin, const origin_head& head, millis now, mi
   lane& l = lanes_[origin];
   if (l.head == head) return;
   const auto counted = static_cast<millis::rep>(std::min(head.sequence - l.head.sequence, window));
-  const millis earned = l.since == never ? now : std::min(now, l.since + credit * counted);
+  // The leader can have known only the run. If the origin has forked from it, the timer begins again.
+  const auto last = l.held.find(head.sequence);
+  const bool was_run =
+      last != l.held.end() && last->second.batch->id == head.id && head.sequence <= l.run_end().sequence;
+  const millis earned = was_run ? std::min(now, l.since + credit * counted) : now;
   l.head = head;
   std::erase_if(l.held, [&](const auto& b) { return b.first <= head.sequence + 1 && !head.precedes(*b.second.batch); });
   l.since = never;

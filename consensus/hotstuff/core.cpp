@@ -287,8 +287,12 @@ void core::learn(node_id from, const certificate& q) {
 
 void core::commit(const digest& block, const chain_proof& proof) {
   const block_height before = committed();
+  const bool inherits = chain_.tree().root().at.view < view();
   chain_.commit(block, proof, out_.next().committed);
-  if (committed() != before) follow_chain();
+  if (committed() == before) return;
+  follow_chain();
+  // A block of an earlier view may have ended the run for which the leader refused the passed batches.
+  if (inherits) pool_.pass_again();
 }
 
 void core::follow_chain() {

@@ -54,4 +54,16 @@ TEST_CASE("whatever an origin sends, the leader's next block takes all that a fo
   }
 }
 
+TEST_CASE("a commit moves the timer by its credit, and a commit of another branch restarts it") {
+  const batch_ref first = batch_after({}, 1);
+  for (const batch_ref& held : {first, batch_after({}, 2)}) {
+    batch_pool follower;
+    follower.advance(forking, {}, {}, {});
+    follower.add(batch_after({first->sequence, first->id}, 1), {});
+    follower.add(held, {});
+    follower.advance(forking, {first->sequence, first->id}, millis(500), millis(60));
+    CHECK(follower.waits_since(forking) == millis(held == first ? 60 : 500));
+  }
+}
+
 } // namespace quorumd::hotstuff
