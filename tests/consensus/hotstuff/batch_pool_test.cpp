@@ -25,7 +25,7 @@ batch_ref batch_after(const origin_head& head, std::uint64_t variant) {
 
 } // namespace
 
-TEST_CASE("whatever an origin sends, the leader's next block takes all that a follower passes, or ends its branch") {
+TEST_CASE("the leader's next block takes all that a follower passes, or ends its branch, despite the origin's rivals") {
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     sim::prng dice(seed);
     std::vector<batch_ref> passed;
