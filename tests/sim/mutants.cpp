@@ -90,7 +90,7 @@ constexpr std::array mutants{
     mutant{bug::keep_tokens, 79},
     mutant{bug::keep_lost_watches, 15},
     mutant{bug::ready_at_once, 47},
-    mutant{bug::forget_rights, 47, 400},
+    mutant{bug::forget_rights, 31, 400},
     mutant{bug::count_own_pause, 29},
     mutant{bug::lower_at_once, 29},
     mutant{bug::heartbeat_untied, 29},

@@ -152,8 +152,13 @@ TEST_CASE("complaints that differ only in numbers and operations are of one kind
 // A failure caused by a deliberate bug is shrunk and replayed. A few runs are enough to leave out most of its faults.
 TEST_CASE("a failing run shrinks to one that fails in the same way") {
   shrink_result r;
-  for (std::uint64_t seed = 1; seed <= 100 && r.complaint.empty(); ++seed)
-    r = shrink({.from = {seed, "vote-without-log", {}}, .jobs = 2, .runs_max = 48, .quiet = true});
+  for (std::uint64_t seed = 1; seed <= 100 && r.complaint.empty(); ++seed) {
+    const auto shrink_within = [seed](std::size_t runs) {
+      return shrink({.from = {seed, "vote-without-log", {}}, .jobs = 2, .runs_max = runs, .quiet = true});
+    };
+    // A broken invariant would end this process in the replay below.
+    if (shrink_within(1).complaint.find("broken invariant") == std::string::npos) r = shrink_within(48);
+  }
   REQUIRE_FALSE(r.complaint.empty());
   CHECK(r.after.faults < r.before.faults / 2);
   const run_result again = run_again(r.smallest);

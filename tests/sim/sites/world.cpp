@@ -156,6 +156,7 @@ void sites_world::mode_changed(machine& m, const std::string& prefix, client::li
   if (now != client::link_mode::good) return;
   for (const copied_prefix& c : copies_) {
     if (c.checker.prefix() != prefix || (&c.home != &l && &c.target != &l)) continue;
+    if (c.checker.mark() && c.checker.mark()->home_id.empty()) continue; // a link sees a reset only at its next write
     const revision marked = c.checker.mark() ? c.checker.mark()->revision : revision();
     const std::string stale = c.checker.check_age(marked, 3 * sites_check_every, clock_.now());
     if (!stale.empty()) complain("the mode is good too early: " + stale);
