@@ -45,6 +45,7 @@ bool is_too_large(const client_body& body) {
 bool may_change(const client_body& body) {
   if (std::holds_alternative<member_change>(body) || std::holds_alternative<leader_transfer>(body)) return true;
   if (const auto* p = std::get_if<password_request>(&body)) return p->what != password_use::log_in;
+  if (const auto* k = std::get_if<keyspace_request>(&body)) return changes_keyspaces(k->action);
   const auto* c = std::get_if<kv::command>(&body);
   if (c == nullptr) return false;
   const auto* t = std::get_if<kv::txn>(c);
@@ -221,7 +222,7 @@ client::verdict client::judge(client_call& c) const {
   case call_end::stopped:
     return {.error = call_error(request_errc::none, endpoint_name_, "the client was stopped")};
   default:
-    return {.error = call_error(request_errc::none, "", last_failure_, log_in_error_)};
+    return {.error = call_error(turned_away_, "", last_failure_, log_in_error_)};
   }
 }
 

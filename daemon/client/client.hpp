@@ -39,6 +39,9 @@ struct client_options {
   std::string user{}; ///< logs in on every connection, if authentication is on; empty: does not
   std::string password{};
   std::string token{}; ///< shown instead of a log-in
+  /// Every connection selects this keyspace. Empty or `default`: the port, the TLS server name or the certificate
+  /// decides.
+  std::string keyspace{};
   /// Keep dialing until a call's deadline. Otherwise a call fails after every endpoint was tried once.
   bool patient = false;
   /// For a long or slow line. The client dials only `endpoints`, and never a leader that a server names. It leaves a
@@ -188,6 +191,7 @@ class client {
   coro::task<void> wait_for_connection(client_call* c);
   coro::task<void> back_off(unsigned attempt, coro::time_point deadline);
 
+  std::string take_refusal(std::uint64_t id, const client_error& e);
   std::string take_bytes();
   std::string take_frames();
   void take_reply(client_reply reply);
@@ -258,7 +262,9 @@ class client {
   unsigned rounds_ = 0;                  ///< rounds of dialing without success
   std::size_t failed_in_round_ = 0;
   kv::error log_in_error_; ///< from the endpoint that was dialed last
-  std::string failures_;   ///< the errors of this round
+  /// `refused` or `denied` if that endpoint turned the client away from its keyspace.
+  request_errc turned_away_ = request_errc::none;
+  std::string failures_; ///< the errors of this round
   std::string last_failure_;
   std::string why_lost_;
   client_counters counters_;

@@ -30,6 +30,16 @@ bool has_views(const client_reply& r) {
          std::holds_alternative<kv::auth_answer>(done->body);
 }
 
+/// Writes the greeting into an empty buffer, so that it ends at a word boundary: frames are built in place.
+void greet_keyspace(byte_buffer& out, std::string_view keyspace) {
+  std::string greeting = greeting_for_keyspace(keyspace);
+  if (greeting.empty()) return;
+  const std::size_t padding = sizeof(std::uint64_t) - greeting.size() % sizeof(std::uint64_t);
+  greeting.insert(0, padding, '\0');
+  out.append(std::as_bytes(std::span(greeting)));
+  out.consume(padding);
+}
+
 } // namespace
 
 coro::task<void> client::run_connection() {
@@ -38,6 +48,7 @@ coro::task<void> client::run_connection() {
     const client_endpoint to = redirect_ ? *redirect_ : options_.endpoints[next_];
     why_lost_.clear();
     log_in_error_ = {};
+    turned_away_ = request_errc::none;
     std::string failure = co_await establish(to);
     if (!failure.empty()) {
       lose_connection(failure);
@@ -86,6 +97,7 @@ coro::task<std::string> client::establish(client_endpoint to) {
   endpoint_name_ = to.name();
   hello_deadline_ = loop_.now() + limit;
   sweep_wanted_.set();
+  greet_keyspace(out_, options_.keyspace);
   encode_request(out_, hello_id, limit,
                  client_hello{.software = options_.software, .bulk = options_.bulk, .token = options_.token});
   enqueued_bytes_ = out_.size();
@@ -159,7 +171,7 @@ coro::task<std::string> client::await_hello() {
         log_in_error_ = e->store;
         co_return "the log-in as '" + options_.user + "' failed: " + e->store.message();
       }
-      if (e != nullptr) co_return std::string(name_of(e->code)) + (e->text.empty() ? "" : ": ") + std::string(e->text);
+      if (e != nullptr) co_return take_refusal(reply->id, *e);
       const auto* hello = std::get_if<hello_reply>(&reply->body);
       if (hello == nullptr) co_return std::string("the server did not answer the hello");
       server_ = {std::string(hello->node_name), std::string(hello->cluster_name), hello->cluster, hello->boot};
@@ -171,6 +183,14 @@ coro::task<std::string> client::await_hello() {
     std::string failure = take_bytes();
     if (!failure.empty()) co_return failure;
   }
+}
+
+/// Returns why there is no connection. An error with id 0 concerns the connection itself.
+std::string client::take_refusal(std::uint64_t id, const client_error& e) {
+  if (id == 0 && e.code == request_errc::invalid && !greeting_for_keyspace(options_.keyspace).empty())
+    return "this server knows no keyspaces, so it cannot serve '" + options_.keyspace + "'. Upgrade it";
+  if (id == 0 && (e.code == request_errc::refused || e.code == request_errc::denied)) turned_away_ = e.code;
+  return std::string(name_of(e.code)) + (e.text.empty() ? "" : ": ") + std::string(e.text);
 }
 
 /// Reads replies until the connection ends. Returns why it ended.
@@ -286,7 +306,8 @@ coro::task<void> client::run_writer() {
 
 void client::dial_failed(const client_endpoint& at, const std::string& why) {
   const std::string failure = at.name() + ": " + why;
-  const bool is_final = call_error::is_refused_log_in(log_in_error_); // every other member would refuse it too
+  // Every other member would refuse it too.
+  const bool is_final = call_error::is_refused_log_in(log_in_error_) || turned_away_ != request_errc::none;
   if (std::exchange(redirect_, std::nullopt) && !is_final) {
     last_failure_ = failure;
     return;

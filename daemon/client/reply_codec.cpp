@@ -1,6 +1,7 @@
 #include "daemon/client/protocol.hpp"
 
 #include "daemon/client/charter_schema.hpp"
+#include "daemon/client/keyspaces_schema.hpp"
 #include "daemon/client/links_schema.hpp"
 #include "daemon/client/members_schema.hpp"
 #include "daemon/client/metrics_schema.hpp"
@@ -190,6 +191,11 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const charter_reply& c) {
                [&](schema::Reply::Builder to) { fill(to.initCharter(), c); });
 }
 
+void encode_reply(byte_buffer& out, std::uint64_t id, const keyspaces_reply& k) {
+  append_reply(out, id, struct_words<schema::KeyspacesReply> + words_behind(k),
+               [&](schema::Reply::Builder to) { fill(to.initKeyspaces(), k); });
+}
+
 void encode_reply(byte_buffer& out, std::uint64_t id, const links_reply& l) {
   append_reply(out, id, struct_words<schema::LinksReply> + words_behind(l),
                [&](schema::Reply::Builder to) { fill(to.initLinks(), l); });
@@ -280,6 +286,9 @@ decoded<client_reply> decode_reply(std::span<const std::byte> frame) {
       return r;
     case schema::Reply::CHARTER:
       r.body = read(from.getCharter());
+      return r;
+    case schema::Reply::KEYSPACES:
+      r.body = read(from.getKeyspaces());
       return r;
     case schema::Reply::LINKS:
       r.body = read(from.getLinks());

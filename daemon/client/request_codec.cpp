@@ -1,5 +1,6 @@
 #include "daemon/client/protocol.hpp"
 
+#include "daemon/client/keyspaces_schema.hpp"
 #include "daemon/client/members_schema.hpp"
 #include "daemon/client/schema/client.capnp.h"
 #include "daemon/client/watch_schema.hpp"
@@ -202,6 +203,11 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
                  [&](schema::Request::Builder to) { to.setCharter(data(std::string_view(c.approves))); });
 }
 
+void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const keyspace_request& k) {
+  append_request(out, id, limits, struct_words<schema::KeyspaceRequest> + words_behind(k),
+                 [&](schema::Request::Builder to) { fill(to.initKeyspace(), k); });
+}
+
 void encode_request(byte_buffer& out, const client_request& r) {
   if (const auto* c = std::get_if<kv::command>(&r.body))
     encode_request(out, r.id, r.limits, *c, r.call);
@@ -273,6 +279,9 @@ decoded<client_request> decode_request(std::span<const std::byte> frame) {
       return r;
     case schema::Request::CHARTER:
       r.body = charter_request{std::string(view(from.getCharter()))};
+      return r;
+    case schema::Request::KEYSPACE:
+      r.body = read(from.getKeyspace());
       return r;
     case schema::Request::LINKS:
       r.body = links_request{};

@@ -21,7 +21,11 @@ bool lease::is_alive() const {
 }
 
 client::client(const options& o)
-    : engine_(std::make_unique<detail::engine>(o)) {}
+    : client(o, std::string(quorumd::client::default_keyspace)) {}
+
+// The keyspace is no member of `options`: programs that were built for an earlier library pass a shorter struct.
+client::client(const options& o, const std::string& keyspace)
+    : engine_(std::make_unique<detail::engine>(o, keyspace)) {}
 
 client::~client() = default;
 

@@ -22,8 +22,8 @@ engine::parts::parts(engine& e)
              })
     , calls(e.loop_) {}
 
-engine::engine(const options& o)
-    : way_(library::way_of(o)) {
+engine::engine(const options& o, const std::string& keyspace)
+    : way_(library::way_of(o, keyspace)) {
   sigset_t all;
   sigset_t before;
   ::sigfillset(&all);

@@ -64,7 +64,7 @@ class engine {
   };
   enum class effect : std::uint8_t { none, write };
 
-  explicit engine(const options& o);
+  engine(const options& o, const std::string& keyspace);
   engine(const engine&) = delete;
   engine& operator=(const engine&) = delete;
   ~engine();

@@ -30,7 +30,9 @@ std::shared_ptr<const tls::live_context> tls_of(const v1::options& o) {
 
 } // namespace
 
-way way_of(const v1::options& o) {
+way way_of(const v1::options& o, const std::string& keyspace) {
+  const std::string objection = client::objection_to_selecting(keyspace);
+  demand(objection.empty(), objection);
   client::endpoint_list list = client::parse_endpoint_list(o.endpoints);
   demand(!list.wrong,
          "expected the endpoints as HOST:PORT, with commas between, and got '" + list.wrong.value_or("") + "'");
@@ -43,6 +45,7 @@ way way_of(const v1::options& o) {
                       .user = o.user,
                       .password = o.password,
                       .token = o.jwt,
+                      .keyspace = keyspace,
                       .patient = true},
           .tls = tls_of(o),
           .timeout = std::min<std::chrono::milliseconds>(o.timeout, std::chrono::days(30))};

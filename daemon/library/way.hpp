@@ -18,6 +18,6 @@ struct way {
 };
 
 /// Fails with v1::errc::invalid.
-[[nodiscard]] way way_of(const v1::options& o);
+[[nodiscard]] way way_of(const v1::options& o, const std::string& keyspace);
 
 } // namespace quorumd::library

@@ -41,11 +41,17 @@ hotstuff_report sampler::own_view() {
   return r;
 }
 
+client::keyspace_settings sampler::keyspace_settings() {
+  client::keyspace_settings s{coin(), {}, random_(), random_(), random_(), random_()};
+  for (std::size_t n = below(4); n > 0; --n) s.certificates.push_back(text(30));
+  return s;
+}
+
 client_request sampler::request() {
   client_request r;
   r.id = random_();
   r.limits = {std::chrono::milliseconds(below(UINT32_MAX)), std::chrono::milliseconds(below(UINT32_MAX))};
-  switch (below(20)) {
+  switch (below(21)) {
   case 0:
     r.body = client_hello{.version_min = static_cast<std::uint16_t>(below(65536)),
                           .version_max = static_cast<std::uint16_t>(below(65536)),
@@ -115,6 +121,15 @@ client_request sampler::request() {
   case 18:
     r.body = charter_request{text(300)};
     break;
+  case 19:
+    r.body = client::keyspace_request{static_cast<client::keyspace_action>(below(10)),
+                                      text(20),
+                                      kv::keyspace_id(random_()),
+                                      keyspace_settings(),
+                                      keyspace_settings(),
+                                      static_cast<std::uint32_t>(random_()),
+                                      text(300)};
+    break;
   case 12:
     r.body = watchers_request{.key = kept_.emplace_back(text(20))};
     break;
@@ -144,7 +159,7 @@ metrics_reply sampler::report() {
 client_reply sampler::reply() {
   client_reply r;
   r.id = random_();
-  switch (below(15)) {
+  switch (below(16)) {
   case 0: {
     client_error e;
     e.code = static_cast<request_errc>(1 + below(request_errc_last));
@@ -215,6 +230,23 @@ client_reply sampler::reply() {
     charter_reply c{.charter = text(300), .evidence = {}};
     for (std::size_t n = below(33); n > 0; --n) c.evidence.push_back({node_id(random_()), text(100), text(64)});
     r.body = std::move(c);
+    break;
+  }
+  case 14: {
+    client::keyspaces_reply k{.more = coin(), .total = random_()};
+    for (std::size_t n = below(4); n > 0; --n)
+      k.rows.push_back(
+          {{text(20), keyspace_settings(), static_cast<client::keyspace_state>(below(3)), group_id(random_())},
+           kv::keyspace_id(random_()),
+           revision(number()),
+           random_(),
+           random_(),
+           random_(),
+           random_(),
+           random_(),
+           random_(),
+           coin()});
+    r.body = std::move(k);
     break;
   }
   case 11:

@@ -22,16 +22,12 @@ class out {
     return *this << std::string_view(reinterpret_cast<const char*>(v.data()), v.size());
   }
   template <class T>
-    requires std::is_arithmetic_v<T>
-  out& operator<<(T v) {
+  requires std::is_arithmetic_v<T> out& operator<<(T v) {
     s_ << +v << ' ';
     return *this;
   }
   template <class T>
-    requires std::is_enum_v<T>
-  out& operator<<(T v) {
-    return *this << static_cast<std::uint64_t>(v);
-  }
+  requires std::is_enum_v<T> out& operator<<(T v) { return *this << static_cast<std::uint64_t>(v); }
   template <class T>
   out& operator<<(const std::vector<T>& all) {
     return list(all);
@@ -280,6 +276,20 @@ class out {
   out& operator<<(const charter_request& c) { return *this << "charter" << c.approves; }
   out& operator<<(const signed_text& s) { return *this << s.member << s.text << s.signature; }
   out& operator<<(const charter_reply& c) { return *this << "charter_reply" << c.charter << c.evidence; }
+  out& operator<<(const client::keyspace_settings& s) {
+    return *this << s.open << s.certificates << s.quota_bytes << s.connections_max << s.watches_bytes_max
+                 << s.queues_bytes_max;
+  }
+  out& operator<<(const client::keyspace_request& k) {
+    return *this << "keyspace" << k.action << k.name << k.id << k.settings << k.before << k.part << k.bytes;
+  }
+  out& operator<<(const client::keyspace_row& r) {
+    return *this << r.record.name << r.record.settings << r.record.state << r.record.group << r.id << r.revision
+                 << r.keys << r.stored_bytes << r.leases << r.watches << r.requests << r.writes << r.has_users;
+  }
+  out& operator<<(const client::keyspaces_reply& k) {
+    return *this << "keyspaces_reply" << k.rows << k.more << k.total;
+  }
   out& operator<<(const health_request&) { return *this << "health"; }
   out& operator<<(const members_request&) { return *this << "members"; }
   out& operator<<(const member_spec& m) { return *this << m.name << m.address << m.new_name; }

@@ -69,6 +69,7 @@ class sampler {
   status_row row();
   hotstuff_report own_view();
   member_spec spec();
+  client::keyspace_settings keyspace_settings();
   member_row member();
   metrics_reply report();
   shared_bytes blob(std::size_t min, std::size_t max);

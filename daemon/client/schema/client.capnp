@@ -80,6 +80,33 @@ struct MemberQuestion {
   }
 }
 
+struct KeyspaceSettings {
+  open @0 :Bool;
+  certificates @1 :List(Text);
+  quotaBytes @2 :UInt64;
+  connectionsMax @3 :UInt64;  # on each member; 0: a quarter of the member's own limit
+  watchesBytesMax @4 :UInt64;  # the same
+  queuesBytesMax @5 :UInt64;  # the same
+}
+
+struct KeyspaceRecord {
+  # Also the root of a value in the catalog.
+  name @0 :Text;
+  settings @1 :KeyspaceSettings;
+  state @2 :UInt8;  # 0 ready, 1 loading, 2 building
+  group @3 :UInt64;
+}
+
+struct KeyspaceRequest {
+  action @0 :UInt8;  # 0 list, 1 show, 2 create, 3 update, 4 remove, 5 reserve, 6 load, 7 finish, 8 largest, 9 busiest
+  name @1 :Text;
+  id @2 :UInt64;
+  settings @3 :KeyspaceSettings;
+  before @4 :KeyspaceSettings;  # update: the settings that it replaces
+  part @5 :UInt32;  # load: the part's number; finish: how many parts; largest, busiest: how many rows
+  bytes @6 :Data;  # load: the part
+}
+
 struct Request {
   id @0 :UInt64;
   remainingMs @1 :UInt32;
@@ -103,6 +130,7 @@ struct Request {
     askMember @19 :MemberQuestion;  # on the admin socket
     links @20 :Void;
     charter @21 :Data;  # the charter to approve, on the admin socket; empty: only ask
+    keyspace @22 :KeyspaceRequest;
   }
   leaderWaitMs @9 :UInt32;
 }
@@ -343,6 +371,25 @@ struct InvitationReply {
   terms @1 :Text;
 }
 
+struct KeyspaceRow {
+  record @0 :KeyspaceRecord;
+  id @1 :UInt64;
+  revision @2 :UInt64;
+  keys @3 :UInt64;
+  storedBytes @4 :UInt64;
+  leases @5 :UInt64;
+  watches @6 :UInt64;
+  requests @7 :UInt64;  # since the answering member started
+  writes @8 :UInt64;  # the same
+  hasUsers @9 :Bool;  # its authentication is on
+}
+
+struct KeyspacesReply {
+  rows @0 :List(KeyspaceRow);
+  more @1 :Bool;
+  total @2 :UInt64;  # keyspaces besides `default`
+}
+
 struct Error {
   code @0 :UInt8;
   text @1 :Text;
@@ -368,5 +415,6 @@ struct Reply {
     invitation @13 :InvitationReply;
     links @14 :LinksReply;
     charter @15 :CharterReply;
+    keyspaces @16 :KeyspacesReply;
   }
 }

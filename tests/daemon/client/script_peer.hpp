@@ -56,6 +56,20 @@ class script_connection {
     }
   }
 
+  /// The connection's first bytes, before any frame. Fewer if the client closes the connection.
+  coro::task<std::string> read_bytes(std::size_t count) {
+    std::string bytes(count, '\0');
+    for (std::size_t have = 0; have < count;) {
+      co_await stream_->readable();
+      const auto n = stream_->read_some(std::as_writable_bytes(std::span(bytes)).subspan(have));
+      if (n.has_value())
+        have += *n;
+      else if (n.error() != boost::asio::error::would_block)
+        co_return bytes.substr(0, have);
+    }
+    co_return bytes;
+  }
+
   /// Reads the hello and answers it.
   coro::task<void> greet() {
     const request hello = co_await read();
@@ -180,10 +194,11 @@ class test_loop {
 
   [[nodiscard]] coro::time_point in(std::chrono::milliseconds d) const { return clock_.now() + d; }
   [[nodiscard]] std::unique_ptr<client::client> connect_to(std::vector<client::client_endpoint> endpoints,
-                                                           bool patient = false) {
+                                                           bool patient = false, std::string keyspace = {}) {
     client::client_options o;
     o.endpoints = std::move(endpoints);
     o.patient = patient;
+    o.keyspace = std::move(keyspace);
     o.backoff_min = std::chrono::milliseconds(1);
     o.backoff_max = std::chrono::milliseconds(5);
     return std::make_unique<client::client>(loop, network, entropy, std::move(o));

@@ -39,6 +39,9 @@ class client {
  public:
   /// Fails with `invalid` if an option is wrong, or a file cannot be read.
   explicit client(const options& o);
+  /// A client of one of the cluster's keyspaces. Calls fail with `invalid` if the keyspace does not exist, and with
+  /// `denied` if it does not admit the client. They never reach another keyspace.
+  client(const options& o, const std::string& keyspace);
   client(const client&) = delete;
   client& operator=(const client&) = delete;
   /// Cancels the calls under way, and stops renewing leases. Waits a few seconds at most for the cluster.

@@ -1,0 +1,117 @@
+#pragma once
+
+#include "daemon/kv/keyspace_id.hpp"
+#include "wire/codec_error.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorumd::client {
+
+inline constexpr std::string_view default_keyspace = "default";
+inline constexpr std::size_t keyspace_name_max = 63;
+inline constexpr std::size_t keyspace_certificates_max = 16;
+inline constexpr std::size_t keyspace_certificate_bytes_max = 255;
+inline constexpr std::size_t keyspace_rows_max = 1000; ///< in one reply
+inline constexpr std::size_t keyspace_part_bytes_max = std::size_t{12} * 1024 * 1024;
+inline constexpr std::size_t keyspaces_max = 100'000;
+inline constexpr std::uint64_t keyspace_quota_least = std::uint64_t{2} * 1024 * 1024;
+
+/// A connection may begin with this text, one byte with the length of a keyspace's name, and the name. The usual first
+/// bytes of any protocol follow. An earlier version closes such a connection, so it cannot reach `default` by mistake.
+inline constexpr std::string_view keyspace_greeting = "KEYS";
+
+/// The operator's choices for a keyspace.
+struct keyspace_settings {
+  bool open = false; ///< admits every client, also while its authentication is off
+  /// Client certificates with these names select the keyspace, and are admitted.
+  std::vector<std::string> certificates{};
+  std::uint64_t quota_bytes = std::uint64_t{256} * 1024 * 1024;
+  // Bounds on each member. 0, and any larger value: a quarter of the member's own limit.
+  std::uint64_t connections_max = 0;
+  std::uint64_t watches_bytes_max = 0;
+  std::uint64_t queues_bytes_max = 0;
+  friend bool operator==(const keyspace_settings&, const keyspace_settings&) = default;
+};
+
+enum class keyspace_state : std::uint8_t {
+  ready = 0,
+  loading = 1,  ///< it takes the parts of a snapshot
+  building = 2, ///< the members turn the parts into its store
+};
+
+/// A keyspace as the catalog stores it.
+struct keyspace_record {
+  std::string name;
+  keyspace_settings settings{};
+  keyspace_state state = keyspace_state::ready;
+  group_id group{1};
+  friend bool operator==(const keyspace_record&, const keyspace_record&) = default;
+};
+
+/// A keyspace, with its figures at the answering member.
+struct keyspace_row {
+  keyspace_record record;
+  kv::keyspace_id id{};
+  quorumd::revision revision{};
+  std::uint64_t keys = 0;
+  std::uint64_t stored_bytes = 0;
+  std::uint64_t leases = 0;
+  std::uint64_t watches = 0;
+  std::uint64_t requests = 0; ///< that this member let in since its start
+  std::uint64_t writes = 0;   ///< that this member applied since its start
+  bool has_users = false;     ///< its authentication is on
+};
+
+enum class keyspace_action : std::uint8_t {
+  list = 0, ///< the keyspaces after `name`, by name
+  show = 1,
+  create = 2,  ///< with `settings`
+  update = 3,  ///< replaces the settings, if the keyspace still has `id` and the settings `before`
+  remove = 4,  ///< if the keyspace has `id`, unless that is 0
+  reserve = 5, ///< as `create`, but in the state `loading`
+  load = 6,    ///< adds a part to the keyspace `id`
+  finish = 7,  ///< `part` counts its parts. Ask again until the answer's row is `ready`
+  largest = 8, ///< the `part` largest keyspaces, at most keyspace_rows_max
+  busiest = 9, ///< the same, by requests and writes lately
+};
+
+[[nodiscard]] constexpr bool changes_keyspaces(keyspace_action a) {
+  return a >= keyspace_action::create && a <= keyspace_action::finish;
+}
+
+/// Only the admin socket and root of `default` may ask. The answer has the rows concerned.
+struct keyspace_request {
+  keyspace_action action = keyspace_action::list;
+  std::string name{};
+  kv::keyspace_id id{};
+  keyspace_settings settings{};
+  keyspace_settings before{};
+  std::uint32_t part = 0; ///< counts from 0
+  std::string bytes{};    ///< `load`: one block of node::state_blocks
+};
+
+struct keyspaces_reply {
+  std::vector<keyspace_row> rows{};
+  bool more = false;       ///< `list`: further rows follow
+  std::uint64_t total = 0; ///< keyspaces besides `default`
+};
+
+/// Why this cannot be the name of a new keyspace; empty if it can. A name is a label of DNS in lower case.
+[[nodiscard]] std::string objection_to_keyspace_name(std::string_view name);
+/// Why no connection can select this keyspace; empty if one can. As above, but `default` is valid.
+[[nodiscard]] std::string objection_to_selecting(std::string_view name);
+/// Why a keyspace cannot have these settings; empty if it can.
+[[nodiscard]] std::string objection_to(const keyspace_settings& s);
+
+/// The first bytes of a connection to this keyspace; empty for `default` and for an empty name.
+[[nodiscard]] std::string greeting_for_keyspace(std::string_view name);
+
+/// The record's value in the catalog. The decoder takes bytes of any alignment.
+[[nodiscard]] std::string encode_keyspace(const keyspace_record& r);
+[[nodiscard]] wire::decoded<keyspace_record> decode_keyspace(std::string_view bytes);
+
+} // namespace quorumd::client
