@@ -87,7 +87,7 @@ struct own_option {
   std::string_view name;
   std::string_view action;
 };
-constexpr std::array<own_option, 11> own_options{{{"config", "restore"},
+constexpr std::array<own_option, 12> own_options{{{"config", "restore"},
                                                   {"data-dir", "restore"},
                                                   {"name", "restore"},
                                                   {"set", "restore"},
@@ -95,6 +95,7 @@ constexpr std::array<own_option, 11> own_options{{{"config", "restore"},
                                                   {"bump-revision", "restore"},
                                                   {"mark-compacted", "restore"},
                                                   {"stale", "save"},
+                                                  {"keyspace", "save"},
                                                   {"force", "save"},
                                                   {"format", "save"},
                                                   {"keep", "save"}}};
@@ -141,6 +142,9 @@ command_spec snapshot_command() {
               "  restore FILE   create the data directory of a member of a new cluster. Name the member as for\n"
               "                 'serve', with --config, or with --data-dir for a cluster of one. Run it on every\n"
               "                 member, with the same file and options, then start them\n"
+              "\n"
+              "With --keyspace, 'save' writes that keyspace alone, in etcd's format. 'quorumd keyspace create\n"
+              "--from FILE' loads it.\n"
               "\n"
               "'status' and 'restore' also take etcd's snapshots. A backup has no certificates, not even those\n"
               "that an invited member keeps in its data directory as tls-*.\n"

@@ -36,6 +36,7 @@ struct destination {
   std::string path;
   std::uint64_t keep = 0; ///< 0: `path` is the file
   bool for_etcd = false;
+  bool for_quorumd = false; ///< --format names it
 
   [[nodiscard]] std::string directory() const { return keep == 0 ? storage::parent_of(path) : path; }
 };
@@ -56,12 +57,15 @@ class saving {
       if (opened.handle == 0) continue; // another node answers now
       total_ = opened.total;
       index_ = opened.index;
+      is_keyspace_ = total_ == 0 || !session_.options.keyspace.empty();
       failed = co_await copy(opened.handle);
       co_return failed.value_or(config::exit_code::ok);
     }
   }
   [[nodiscard]] std::uint64_t index() const { return index_.value(); }
   [[nodiscard]] const std::string& node() const { return node_; }
+  /// Whether the node has sent one keyspace, in etcd's format. A port or a certificate may have selected it.
+  [[nodiscard]] bool is_keyspace() const { return is_keyspace_; }
 
  private:
   /// Waits until the node has a snapshot of everything that was acknowledged before. Returns the exit code if that
@@ -106,7 +110,7 @@ class saving {
 
   coro::task<std::optional<int>> copy(std::uint64_t handle) {
     progress_bar bar("bytes", session_.loop.now());
-    while (to_.size() < total_) {
+    while (total_ == 0 || to_.size() < total_) {
       client::client_body body = client::snapshot_request{.handle = handle, .offset = to_.size(), .at_least = {}};
       const coro::time_point deadline = session_.deadline();
       const client::call_result answer = co_await session_.client.call(std::move(body), deadline);
@@ -114,6 +118,8 @@ class saving {
       if (answer.has_error()) co_return complain(answer.error());
       const auto* piece = body_of<client::snapshot_reply>(answer);
       if (piece == nullptr) co_return complain(unexpected_answer(session_));
+      if (total_ == 0) total_ = piece->total;
+      if (is_keyspace_ && piece->bytes.empty()) continue; // the node still converts
       if (piece->bytes.empty() || piece->total != total_)
         co_return complain(error(config::exit_code::unavailable,
                                  session_.client.endpoint() + ": the snapshot ends after " +
@@ -131,6 +137,7 @@ class saving {
   std::string node_; ///< the node that answers
   std::uint64_t total_ = 0;
   log_index index_;
+  bool is_keyspace_ = false;
 };
 
 /// Reads the whole file again and compares its checksums.
@@ -138,6 +145,13 @@ storage::result<void> verify(storage::file_system& files, const new_file& writte
   auto reader = storage::snapshot_reader::open(files, written.path());
   if (!reader) return reader.error();
   return (*reader)->verify();
+}
+
+storage::result<void> verify_keyspace(storage::file_system& files, const new_file& written) {
+  const auto found = node::examine_snapshot(files, written.path(), {});
+  if (!found) return found.error();
+  if (found->etcd) warn_of_locked_out(found->etcd->locked_out);
+  return {};
 }
 
 /// Converts here and not in the node, which then needs neither time nor disk space for it.
@@ -187,6 +201,8 @@ coro::task<int> save(command_context* s, storage::file_system* files, const dest
   if (to->keep != 0) {
     std::string cluster = co_await cluster_name(s, &code);
     if (cluster.empty()) co_return code;
+    // Each keyspace keeps its own newest backups in a shared directory.
+    if (!s->options.keyspace.empty()) cluster += "@" + s->options.keyspace;
     backups.emplace(std::move(cluster));
     name = storage::join(to->path,
                          backups->name(std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now())));
@@ -196,8 +212,11 @@ coro::task<int> save(command_context* s, storage::file_system* files, const dest
   saving one(*s, **file, stale);
   code = co_await one.run();
   if (code != config::exit_code::ok) co_return code;
-  if (auto whole = verify(*files, **file); !whole) co_return complain(whole.error());
-  if (to->for_etcd) file = in_etcd_format(*files, **file, to->directory());
+  if (one.is_keyspace() && to->for_quorumd)
+    co_return complain(usage("snapshot save: a keyspace is saved only in etcd's format. Leave out --format"));
+  const auto whole = one.is_keyspace() ? verify_keyspace(*files, **file) : verify(*files, **file);
+  if (!whole) co_return complain(whole.error());
+  if (to->for_etcd && !one.is_keyspace()) file = in_etcd_format(*files, **file, to->directory());
   if (!file) co_return complain(file.error());
   if (auto published = (*file)->publish(name); !published) co_return complain(published.error());
   std::vector<std::string> removed;
@@ -227,7 +246,10 @@ coro::task<int> save(command_context* s, storage::file_system* files, const dest
 } // namespace
 
 int run_save(const invocation& in) {
-  const destination to{.path = in.argument(1), .keep = in.count("keep"), .for_etcd = in.text("format") == "etcd"};
+  const destination to{.path = in.argument(1),
+                       .keep = in.count("keep"),
+                       .for_etcd = in.text("format") == "etcd",
+                       .for_quorumd = in.text("format") == "quorumd"};
   storage::posix_files files;
   if (to.keep != 0 && in.has("force"))
     return complain(usage("snapshot save: --force only works without --keep, which gives each backup a new name"));

@@ -18,13 +18,14 @@ namespace po = boost::program_options;
 
 namespace {
 
-const std::array<option_spec, 13> globals{{
+const std::array<option_spec, 14> globals{{
     {.name = "endpoint",
      .value = "HOST[:PORT][,…]",
      .kind = option_kind::text,
      .help = "the nodes to ask, in this order",
      .also = "endpoints"},
     {"socket", "PATH", option_kind::text, "ask a node on this machine through its admin socket"},
+    {"keyspace", "NAME", option_kind::text, "work in this keyspace; or QUORUMD_KEYSPACE"},
     {"context", "NAME", option_kind::text, "take these options from ~/.config/quorumd/client.yaml"},
     {"cacert", "FILE", option_kind::text, "use TLS, and trust the CAs in this file"},
     {"cert", "FILE", option_kind::text, "use TLS, and show the nodes this certificate"},
@@ -55,8 +56,8 @@ const std::array<option_spec, 13> globals{{
 }};
 
 bool applies(const option_spec& o, const common_options& wanted) {
-  for (const std::string_view name :
-       {"endpoint", "socket", "cacert", "cert", "key", "insecure-skip-verify", "user", "password", "jwt", "context"})
+  for (const std::string_view name : {"endpoint", "socket", "cacert", "cert", "key", "insecure-skip-verify", "user",
+                                      "password", "jwt", "context", "keyspace"})
     if (o.name == name) return wanted.endpoints;
   if (o.name == "timeout") return wanted.timeout;
   return o.name != "output" || wanted.output;

@@ -1,9 +1,11 @@
 #include "daemon/cli/framework/command_context.hpp"
 
 #include "config/exit_codes.hpp"
+#include "config/variables.hpp"
 #include "coro/asio_network.hpp"
 #include "coro/clock.hpp"
 #include "coro/entropy.hpp"
+#include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/named_context.hpp"
 #include "daemon/cli/framework/password_input.hpp"
@@ -57,6 +59,7 @@ std::string advice_for(const client::call_error& e) {
   if (e.store().code() == kv::errc::user_needed) return ". Name a user with --user NAME or QUORUMD_USER";
   if (e.store().code() == kv::errc::permission_denied) return ". The node's log names the missing right";
   if (e.message().find("the log-in as") != std::string::npos) return {};
+  if (e.message().find("knows no keyspaces") != std::string::npos) return {};
   // The admin socket refuses a user during the hello, so the call has no code.
   if (e.message().find("nor named in admin.users") != std::string::npos)
     return ". Use sudo, or the client port with --endpoint HOST:PORT or QUORUMD_ENDPOINT";
@@ -103,6 +106,16 @@ result<void> find_user(const invocation& in, client::client_options& options, co
 
 } // namespace
 
+result<std::string> selected_keyspace(const invocation& in, const variable_reader& variable) {
+  const char* const set = variable("QUORUMD_KEYSPACE");
+  const bool is_option = in.has("keyspace");
+  std::string name = in.text("keyspace", config::variable_value(set == nullptr ? "" : set));
+  if ((name.empty() && !is_option) || name == client::default_keyspace) return std::string();
+  if (const std::string why = client::objection_to_selecting(name); !why.empty())
+    return usage((is_option ? "--keyspace " : "QUORUMD_KEYSPACE=") + shown(name) + ": " + why);
+  return name;
+}
+
 result<way_to_cluster> find_way(const invocation& in, const char* protocol, const variable_reader& variable) {
   const endpoint_variables variables{variable(endpoint_variable), variable(endpoints_variable)};
   auto endpoints = find_endpoints(in, variables, ::access(default_socket, F_OK) == 0);
@@ -114,7 +127,10 @@ result<way_to_cluster> find_way(const invocation& in, const char* protocol, cons
                        .insecure_skip_verify = variable("QUORUMD_INSECURE_SKIP_VERIFY")},
                       endpoint_list(in, variables), protocol);
   if (tls.has_error()) return tls.error();
-  way_to_cluster way{.options = {.endpoints = std::move(*endpoints)}, .tls = std::move(*tls)};
+  auto keyspace = selected_keyspace(in, variable);
+  if (keyspace.has_error()) return keyspace.error();
+  way_to_cluster way{.options = {.endpoints = std::move(*endpoints), .keyspace = std::move(*keyspace)},
+                     .tls = std::move(*tls)};
   if (const auto who = find_user(in, way.options, variable); who.has_error()) return who.error();
   return way;
 }

@@ -37,6 +37,9 @@ struct way_to_cluster {
   std::shared_ptr<const tls::live_context> tls; ///< null: plain
 };
 using variable_reader = std::function<const char*(const char*)>;
+/// --keyspace, or else its variable. Empty for `default`.
+[[nodiscard]] result<std::string> selected_keyspace(const invocation& in,
+                                                    const variable_reader& variable = std::getenv);
 /// `protocol` is for ALPN.
 [[nodiscard]] result<way_to_cluster> find_way(const invocation& in, const char* protocol,
                                               const variable_reader& variable = std::getenv);

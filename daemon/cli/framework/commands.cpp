@@ -20,7 +20,7 @@ std::span<const command_spec> all_commands() {
     add("Copy and recover", {import_command(), export_command(), mirror_command(), snapshot_command(),
                              inspect_command(), recover_command()});
     add("The cluster", {status_command(), health_command(), member_command(), charter_command(), leader_command(),
-                        link_command(), settings_command(), alarm_command(), hash_command()});
+                        keyspace_command(), link_command(), settings_command(), alarm_command(), hash_command()});
     add("Security", {cert_command(), invite_command(), user_command(), role_command(), auth_command()});
     add("Measure",
         {top_command(), console_command(), latency_command(), timing_command(), profile_command(), bench_command()});

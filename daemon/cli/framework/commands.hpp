@@ -31,6 +31,7 @@ namespace quorumd::cli {
 [[nodiscard]] command_spec charter_command();
 [[nodiscard]] command_spec invite_command();
 [[nodiscard]] command_spec leader_command();
+[[nodiscard]] command_spec keyspace_command();
 [[nodiscard]] command_spec link_command();
 [[nodiscard]] command_spec user_command();
 [[nodiscard]] command_spec role_command();

@@ -35,6 +35,10 @@ result<way_to_cluster> way_to_target(invocation in) {
   auto way = find_way(*whole, "h2");
   if (way && !way->options.endpoints.front().socket_path.empty())
     return usage("mirror: it needs the target's client port. Add --to URL");
+  if (way && !way->options.keyspace.empty())
+    return usage(
+        "mirror: it cannot select a keyspace with --keyspace or QUORUMD_KEYSPACE. Give --to the keyspace's own "
+        "port or TLS server name, or use a certificate that the keyspace lists");
   return way;
 }
 

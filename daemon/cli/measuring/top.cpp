@@ -4,6 +4,7 @@
 #include "daemon/cli/framework/screen.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/measuring/top_frame.hpp"
+#include "daemon/cli/measuring/top_keyspaces.hpp"
 
 #include <unistd.h>
 
@@ -29,11 +30,15 @@ std::string head_line(std::chrono::milliseconds interval) {
 coro::task<int> show_once(command_context* s, fleet* f, std::chrono::milliseconds interval) {
   auto first = co_await f->look();
   if (first.has_error()) co_return complain(first.error());
+  const keyspace_sight before = co_await look_at_keyspaces(s, false);
   co_await s->loop.timers().sleep_for(interval);
   auto second = co_await f->look();
   if (second.has_error()) co_return complain(second.error());
+  const keyspace_sight after = co_await look_at_keyspaces(s, before.refused);
+  const std::size_t width = output_columns().value_or(SIZE_MAX);
   std::string out;
-  for (const std::string& line : top_frame(*second, *first, output_columns().value_or(SIZE_MAX))) out += line + "\n";
+  for (const std::string& line : top_frame(*second, *first, width)) out += line + "\n";
+  for (const std::string& line : keyspace_frame(after, before, width)) out += line + "\n";
   co_return print(out);
 }
 
@@ -41,6 +46,7 @@ coro::task<int> show_once(command_context* s, fleet* f, std::chrono::millisecond
 coro::task<int> show(command_context* s, fleet* f, std::chrono::milliseconds interval) {
   screen view;
   std::vector<node_sight> earlier;
+  keyspace_sight keyspaces;
   std::vector<std::string> lines;
   for (;;) {
     auto now = co_await f->look();
@@ -50,6 +56,10 @@ coro::task<int> show(command_context* s, fleet* f, std::chrono::milliseconds int
     } else {
       for (std::string& line : top_frame(*now, earlier, view.measure().columns)) lines.push_back(std::move(line));
       earlier = std::move(*now);
+      keyspace_sight latest = co_await look_at_keyspaces(s, keyspaces.refused);
+      for (std::string& line : keyspace_frame(latest, keyspaces, view.measure().columns))
+        lines.push_back(std::move(line));
+      keyspaces = std::move(latest);
     }
     if (!view.draw(lines)) co_return config::exit_code::ok;
     for (const coro::time_point until = s->loop.now() + interval; s->loop.now() < until;) {
@@ -88,7 +98,8 @@ command_spec top_command() {
                  "queues; BEHIND, committed entries that are not applied yet; CONN, client connections; CPU, in\n"
                  "percent of one processor; MEMORY, resident; DISK, size of the log; KEYS.\n"
                  "\n"
-                 "A follower's puts are those that it forwarded to the leader. Press q to quit.",
+                 "A follower's puts are those that it forwarded to the leader. The admin socket and root also see the\n"
+                 "busiest and the largest keyspaces, if the cluster has any. Press q to quit.",
       .examples = {"quorumd top", "quorumd top --once --endpoint 10.0.0.1:2379,10.0.0.2:2379"},
       .run = run_top,
       .common = {.output = false}};

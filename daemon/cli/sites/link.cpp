@@ -168,6 +168,8 @@ coro::task<int> change_mark(command_context* s, std::string prefix, bool release
 }
 
 int run_link(const invocation& in) {
+  if (const auto keyspace = selected_keyspace(in); keyspace && !keyspace->empty())
+    return complain(usage("link: links copy only the keyspace 'default'. Leave out --keyspace and QUORUMD_KEYSPACE"));
   const std::string& action = in.argument(0);
   const bool of_site = action == "allow" || action == "deny";
   if (!of_site && action != "status" && action != "release" && action != "reset")

@@ -1,0 +1,168 @@
+#include "config/exit_codes.hpp"
+#include "config/values.hpp"
+#include "consensus/storage/posix_files.hpp"
+#include "daemon/cli/framework/actions.hpp"
+#include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/node_settings.hpp"
+#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/keyspaces/keyspace_calls.hpp"
+#include "daemon/cli/keyspaces/keyspace_load.hpp"
+#include "daemon/cli/keyspaces/keyspace_options.hpp"
+#include "daemon/cli/keyspaces/keyspace_text.hpp"
+#include "daemon/node/recovery/offline.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+namespace quorumd::cli {
+namespace {
+
+using client::keyspace_action;
+
+coro::task<int> list_keyspaces(command_context* s) {
+  std::vector<client::keyspace_row> rows;
+  for (bool more = true; more;) {
+    client::keyspace_request next{.name = rows.empty() ? std::string() : rows.back().record.name};
+    keyspaces_result page = co_await ask_keyspaces(s, std::move(next));
+    if (page.has_error()) co_return complain(page.error());
+    more = page->more && !page->rows.empty();
+    std::ranges::move(page->rows, std::back_inserter(rows));
+  }
+  if (rows.empty() && !s->json) remark("the cluster has only the keyspace 'default'. See 'quorumd help keyspace'");
+  co_return print(keyspace_list_text(rows, s->json));
+}
+
+coro::task<keyspace_result> find_keyspace(command_context* s, const invocation* in) {
+  return ask_keyspace(s, {.action = keyspace_action::show, .name = in->argument(1)});
+}
+
+coro::task<int> show_keyspace(command_context* s, const invocation* in) {
+  const keyspace_result row = co_await find_keyspace(s, in);
+  co_return row.has_error() ? complain(row.error()) : print(keyspace_text(*row, s->json));
+}
+
+coro::task<int> create_keyspace(command_context* s, std::string name, client::keyspace_settings settings,
+                                kv::store* from) {
+  auto creating = from != nullptr
+                      ? load_keyspace(s, name, settings, from)
+                      : ask_keyspace(s, {.action = keyspace_action::create, .name = name, .settings = settings});
+  const keyspace_result row = co_await std::move(creating);
+  if (row.has_error()) co_return complain(row.error());
+  co_return print(s->json ? keyspace_text(*row, true) : new_keyspace_text(*row));
+}
+
+coro::task<int> update_keyspace(command_context* s, const invocation* in) {
+  const keyspace_result old = co_await find_keyspace(s, in);
+  if (old.has_error()) co_return complain(old.error());
+  const auto settings = with_keyspace_options(old->record.settings, *in);
+  if (settings.has_error()) co_return complain(settings.error());
+  client::keyspace_request change{.action = keyspace_action::update,
+                                  .name = old->record.name,
+                                  .id = old->id,
+                                  .settings = *settings,
+                                  .before = old->record.settings};
+  const keyspace_result row = co_await ask_keyspace(s, std::move(change));
+  co_return row.has_error() ? complain(row.error()) : print(keyspace_text(*row, s->json));
+}
+
+coro::task<int> delete_keyspace(command_context* s, const invocation* in) {
+  const keyspace_result row = co_await find_keyspace(s, in);
+  if (row.has_error()) co_return complain(row.error());
+  const std::string what = shown(row->record.name) + " with " + counted(row->keys, "key");
+  if (!in->has("yes") && can_ask() && !says_yes("Delete the keyspace " + what + ", its history and its users?")) {
+    remark("nothing was changed");
+    co_return config::exit_code::absent;
+  }
+  client::keyspace_request removal{.action = keyspace_action::remove, .name = row->record.name, .id = row->id};
+  const keyspaces_result removed = co_await ask_keyspaces(s, std::move(removal));
+  if (removed.has_error()) co_return complain(removed.error());
+  co_return print(s->json ? keyspace_text(*row, true) : "Keyspace " + what + " was deleted\n");
+}
+
+int run_keyspace_create(const invocation& in) {
+  auto settings = with_keyspace_options({}, in);
+  if (settings.has_error()) return complain(settings.error());
+  std::unique_ptr<kv::store> from;
+  if (in.has("from")) {
+    storage::posix_files files;
+    auto read = node::read_backup(files, in.text("from"), {});
+    if (!read) return complain(read.error());
+    from = std::move(*read);
+    const std::uint64_t enough = quota_for_backup(from->stored_bytes());
+    if (!in.has("quota")) settings->quota_bytes = enough;
+    if (from->stored_bytes() > settings->quota_bytes)
+      return complain(usage("keyspace create: the backup takes " + grouped(from->stored_bytes()) +
+                            " bytes, which is more than the quota. Raise --quota, or leave it out to get " +
+                            config::format_size(enough)));
+  }
+  return run_client(in, [&](command_context& s) { return create_keyspace(&s, in.argument(1), *settings, from.get()); });
+}
+
+bool is_option_of(std::string_view action, std::string_view option) {
+  if (option == "yes") return action == "delete";
+  if (option == "from") return action == "create";
+  if (option == "closed" || option == "remove-certificate") return action == "update";
+  return action == "create" || action == "update";
+}
+
+int run_keyspace(const invocation& in) {
+  const std::string& action = in.argument(0);
+  if (action != "list" && action != "show" && action != "create" && action != "update" && action != "delete")
+    return complain(no_such_action(in.command(), action));
+  const auto refuse = [&](const std::string& why) { return complain(usage("keyspace " + action + ": " + why)); };
+  bool has_options = false;
+  for (const option_spec& o : in.command().options) {
+    if (!in.has(o.name)) continue;
+    if (!is_option_of(action, o.name)) return refuse("--" + std::string(o.name) + " does not work with this action");
+    has_options = true;
+  }
+  if (action == "list")
+    return in.argument_count() > 1 ? refuse(shown(in.argument(1)) + " is one argument too many")
+                                   : run_client(in, [](command_context& s) { return list_keyspaces(&s); });
+  if (in.argument_count() < 2) return refuse("NAME is missing");
+  const std::string& name = in.argument(1);
+  if (name == client::default_keyspace && action != "create")
+    return refuse("'default' belongs to the cluster itself. See 'quorumd status' and 'quorumd settings'");
+  if (const std::string why = client::objection_to_keyspace_name(name); !why.empty()) return refuse(why);
+  if (action == "create") return run_keyspace_create(in);
+  if (action == "update" && !has_options) return refuse("name a change, such as --quota 1GiB");
+  const auto body = action == "show" ? show_keyspace : action == "update" ? update_keyspace : delete_keyspace;
+  return run_client(in, [&](command_context& s) { return body(&s, &in); });
+}
+
+} // namespace
+
+command_spec keyspace_command() {
+  return {.name = "keyspace",
+          .summary = "create, change and delete keyspaces: separate stores in one cluster",
+          .arguments = {{.name = "list|show|create|update|delete"}, {.name = "NAME", .optional = true}},
+          .options = {{"open", "", option_kind::flag, "admit every client while its authentication is off"},
+                      {"closed", "", option_kind::flag, "update: undo --open"},
+                      {"certificate", "CN", option_kind::text, "client certificates with this name select it", true},
+                      {"remove-certificate", "CN", option_kind::text, "update: undo --certificate", true},
+                      {"quota", "SIZE", option_kind::text, "the limit of its data and history; 256MiB by default"},
+                      {"connections", "N", option_kind::count, "the limit of its connections on each member"},
+                      {"watches-bytes", "SIZE", option_kind::text, "the memory for its watches on each member"},
+                      {"queues-bytes", "SIZE", option_kind::text, "the memory for its queues on each member"},
+                      {"from", "FILE", option_kind::text, "create: begin with this snapshot of quorumd or etcd"},
+                      {"yes", "", option_kind::flag, "delete: do not ask for confirmation"}},
+          .details = "A keyspace has its own keys, revisions, leases, users and quota. Other commands select it with\n"
+                     "--keyspace NAME. A name has up to 63 lower-case letters, digits and hyphens. Only the admin\n"
+                     "socket and root of the keyspace 'default' may use this command.\n"
+                     "\n"
+                     "A new keyspace admits only the admin socket, the certificates that it lists, and its own users.\n"
+                     "On each member it gets at most a quarter of the limits for connections, watches and queues.\n"
+                     "The options lower that share, and 0 restores it.\n"
+                     "\n"
+                     "--from keeps the snapshot's revisions, leases and users. The default quota is then at least\n"
+                     "twice the data. update changes only what its options name. delete asks first on a terminal.",
+          .examples = {"quorumd keyspace create blue --open", "quorumd put greeting hello --keyspace blue",
+                       "quorumd keyspace create green --certificate green-apiserver --from green.db",
+                       "quorumd keyspace update blue --closed --quota 1GiB", "quorumd keyspace list",
+                       "quorumd keyspace delete blue"},
+          .run = run_keyspace};
+}
+
+} // namespace quorumd::cli

@@ -1,0 +1,15 @@
+#pragma once
+
+#include "daemon/cli/keyspaces/keyspace_calls.hpp"
+#include "daemon/kv/store.hpp"
+
+#include <string>
+
+namespace quorumd::cli {
+
+/// Creates a keyspace with the content of the store, and waits until it is ready. After a failure, it tries to remove
+/// the incomplete keyspace, and prints a note if the keyspace may remain. The store must live until then.
+[[nodiscard]] coro::task<keyspace_result> load_keyspace(command_context* s, std::string name,
+                                                        client::keyspace_settings settings, kv::store* from);
+
+} // namespace quorumd::cli
