@@ -49,7 +49,7 @@ std::vector<std::string> keyspace_frame(const keyspace_sight& now, const keyspac
   if (now.rows.empty()) return {};
   const double seconds = std::chrono::duration<double>(now.at - earlier.at).count();
   std::vector<std::vector<std::string>> cells{
-      {"KEYSPACE", "WRITES/s", "REQUESTS/s", "KEYS", "SIZE", "QUOTA", "WATCHES"}};
+      {"KEYSPACE", "WRITES/S", "REQUESTS/S", "KEYS", "SIZE", "QUOTA", "WATCHES"}};
   for (const client::keyspace_row& row : now.rows) {
     const auto before = std::ranges::find(earlier.rows, row.id, &client::keyspace_row::id);
     const auto rate = [&](std::uint64_t client::keyspace_row::*counter) -> std::string {

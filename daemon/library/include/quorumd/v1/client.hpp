@@ -39,8 +39,8 @@ class client {
  public:
   /// Fails with `invalid` if an option is wrong, or a file cannot be read.
   explicit client(const options& o);
-  /// A client of one of the cluster's keyspaces. Calls fail with `invalid` if the keyspace does not exist, and with
-  /// `denied` if it does not admit the client. They never reach another keyspace.
+  /// A client of one of the cluster's keyspaces. Calls fail with `invalid` or `denied` if the keyspace does not
+  /// exist or does not admit the client. They never reach another keyspace.
   client(const options& o, const std::string& keyspace);
   client(const client&) = delete;
   client& operator=(const client&) = delete;
