@@ -47,6 +47,8 @@ inline constexpr std::uint64_t feature_timing = 8192;
 inline constexpr std::uint64_t feature_timetables = 16384;
 /// Protects the copies that links make (kv::link_level).
 inline constexpr std::uint64_t feature_links = 32768;
+/// It knows keyspaces besides `default`.
+inline constexpr std::uint64_t feature_keyspaces = 65536;
 
 /// A member, from the configuration, which must be equal on all nodes, or from the log.
 struct member {

@@ -149,6 +149,14 @@ enum class bug : std::uint8_t {
   marks_echo,         ///< a mark is written whenever the home's revision moves
   follow_wiped_home,  ///< a link takes a new home for the old one
   skip_proof,         ///< a link does not compare the copy with a home that has restarted
+
+  // keyspaces
+  own_delivery_numbers,  ///< each keyspace numbers its deliveries, so the client port's cache mixes them up
+  read_ignores_queue,    ///< a keyspace counts the entries in its queue as applied
+  snapshot_passes_queue, ///< a snapshot does not wait for the queue of a keyspace
+  install_skips_idle,    ///< a keyspace without work keeps its store when a snapshot is installed
+  forget_idle_leases,    ///< a new leader does not visit idle keyspaces
+  deleted_goes_default,  ///< a command for a deleted keyspace is applied to `default`
 };
 
 #ifdef QUORUMD_PLANTED_BUGS

@@ -15,8 +15,11 @@ namespace quorumd::etcd_files {
 /// Turns the sections of a snapshot into etcd's pairs. Their keys begin with the bucket's name and a zero.
 class etcd_pairs {
  public:
-  explicit etcd_pairs(pair_sorter& to)
-      : to_(to) {}
+  etcd_pairs(pair_sorter& to, kv::keyspace_id of)
+      : to_(to)
+      , wanted_(of) {}
+
+  [[nodiscard]] bool has_state() const { return bool(header_.current); }
 
   wire::decoded<void> take_block(std::span<const std::byte> block) {
     while (!block.empty()) {
@@ -61,7 +64,10 @@ class etcd_pairs {
   }
 
   wire::decoded<void> take(const kv::snapshot_section_view& s) {
+    if (current_ != wanted_ && s.kind != kv::snapshot_section::keyspace) return {};
     switch (s.kind) {
+    case kv::snapshot_section::keyspace:
+      return add_decoded(kv::decode_snapshot_keyspace(s.body));
     case kv::snapshot_section::state:
       return add_decoded(kv::decode_snapshot_header(s.body));
     case kv::snapshot_section::leases:
@@ -89,6 +95,7 @@ class etcd_pairs {
   void add(const std::vector<T>& all) {
     for (const T& one : all) add(one);
   }
+  void add(const kv::snapshot_keyspace& k) { current_ = k.id; }
   void add(const kv::snapshot_header& h) { header_ = h; }
   void add(const kv::record_view& r) {
     version_.set_key(r.key.data(), r.key.size());
@@ -132,6 +139,8 @@ class etcd_pairs {
   void add(const kv::account_item::token&) {}
 
   pair_sorter& to_;
+  const kv::keyspace_id wanted_;
+  kv::keyspace_id current_; ///< the sections are this keyspace's
   kv::snapshot_header header_;
   revision newest_{1};
   stored::Origin origin_;
@@ -144,7 +153,7 @@ class etcd_pairs {
 
 storage::result<std::unique_ptr<etcd_export>> etcd_export::begin(std::unique_ptr<storage::snapshot_reader> from,
                                                                  storage::file_system& files,
-                                                                 const std::string& scratch_path) {
+                                                                 const std::string& scratch_path, kv::keyspace_id of) {
   const std::string directory = storage::parent_of(scratch_path);
   const auto room = files.free_bytes(directory);
   if (!room) return room.error();
@@ -155,13 +164,14 @@ storage::result<std::unique_ptr<etcd_export>> etcd_export::begin(std::unique_ptr
   auto scratch = files.open(scratch_path, storage::file_system::mode::truncate);
   if (!scratch) return scratch.error();
   if (auto nameless = files.remove(scratch_path); !nameless) return nameless.error();
-  return std::unique_ptr<etcd_export>(new etcd_export(std::move(from), std::move(*scratch)));
+  return std::unique_ptr<etcd_export>(new etcd_export(std::move(from), std::move(*scratch), of));
 }
 
-etcd_export::etcd_export(std::unique_ptr<storage::snapshot_reader> from, std::unique_ptr<storage::file> scratch)
+etcd_export::etcd_export(std::unique_ptr<storage::snapshot_reader> from, std::unique_ptr<storage::file> scratch,
+                         kv::keyspace_id of)
     : from_(std::move(from))
     , sorter_(std::move(scratch))
-    , pairs_(std::make_unique<etcd_pairs>(sorter_)) {}
+    , pairs_(std::make_unique<etcd_pairs>(sorter_, of)) {}
 
 etcd_export::~etcd_export() = default;
 
@@ -188,6 +198,8 @@ storage::result<void> etcd_export::sort_on() {
   const auto more = from_->next(block);
   if (!more) return more.error();
   if (!*more) {
+    if (!pairs_->has_state())
+      return storage::error(storage::error_code::not_found, from_->path(), "the snapshot lacks this keyspace");
     pairs_->finish(from_->info());
     stage_ = stage::measure;
     return sorter_.rewind();

@@ -3,6 +3,7 @@
 #include "consensus/storage/snapshot_file.hpp"
 #include "daemon/etcd_files/bolt_writer.hpp"
 #include "daemon/etcd_files/pair_sorter.hpp"
+#include "daemon/kv/keyspace_id.hpp"
 #include "wire/tls/sha256.hpp"
 
 #include <cstdint>
@@ -19,9 +20,11 @@ class etcd_pairs;
 /// twice: first to measure them, then to hand them out.
 class etcd_export {
  public:
-  /// The scratch file becomes about as large as the snapshot. Its name is removed at once.
+  /// The scratch file becomes about as large as the snapshot. Its name is removed at once. The result has
+  /// only the keyspace `of`.
   [[nodiscard]] static storage::result<std::unique_ptr<etcd_export>>
-  begin(std::unique_ptr<storage::snapshot_reader> from, storage::file_system& files, const std::string& scratch_path);
+  begin(std::unique_ptr<storage::snapshot_reader> from, storage::file_system& files, const std::string& scratch_path,
+        kv::keyspace_id of = {});
   ~etcd_export();
 
   /// Does one step, and returns the file's next bytes. There are none while bytes() is 0. The last piece is the digest
@@ -35,7 +38,8 @@ class etcd_export {
 
  private:
   enum class stage : std::uint8_t { sort, measure, write, digest, done };
-  etcd_export(std::unique_ptr<storage::snapshot_reader> from, std::unique_ptr<storage::file> scratch);
+  etcd_export(std::unique_ptr<storage::snapshot_reader> from, std::unique_ptr<storage::file> scratch,
+              kv::keyspace_id of);
   [[nodiscard]] storage::result<void> sort_on();
   [[nodiscard]] storage::result<std::string> write_on();
 

@@ -256,8 +256,10 @@ inline constexpr std::uint16_t auth_level = 6;
 inline constexpr std::uint16_t large_level = 7;
 /// The level from which on marks protect copies (copies.hpp).
 inline constexpr std::uint16_t link_level = 8;
+/// The level from which on a cluster may have keyspaces besides `default`.
+inline constexpr std::uint16_t keyspace_level = 9;
 /// The highest level that this version knows.
-inline constexpr std::uint16_t level_max = link_level;
+inline constexpr std::uint16_t level_max = keyspace_level;
 /// Links keep their own keys under this prefix. The key of a copy's mark is mark_keys and the copy's prefix.
 inline constexpr std::string_view link_keys = "quorumd-link/";
 inline constexpr std::string_view mark_keys = "quorumd-link/mark/";

@@ -94,6 +94,8 @@ class store {
   void pin(revision r);
   [[nodiscard]] bool readable(revision r) const { return r >= floor_for(r) && r <= current_; }
   void unpin(revision r);
+  /// Whether a pin, a reading or a snapshot_cursor refers to the store.
+  [[nodiscard]] bool is_pinned() const { return !pinned_floors_.empty(); }
 
   [[nodiscard]] log_index applied() const { return applied_; }
   [[nodiscard]] revision current() const { return current_; }

@@ -59,6 +59,7 @@ void watch_hub::resume(watch_sink& s) {
 
 /// Repeats a revision that was delivered in part to watchers that have nothing of it. It is split at the same places.
 void watch_hub::replace(const store& s) {
+  if (watchers_.empty()) delivered_ = std::min(delivered_, s.current());
   QUORUMD_INVARIANT(s.current() >= delivered_, "a snapshot takes a store forward");
   running_.reset();
   settle_groups();

@@ -25,6 +25,8 @@ struct watch_hub_options {
   std::size_t batch_bytes_max = reply_bytes_max;
   /// Changes that a turn of watchers which catch up may visit before the next turn.
   std::size_t turn_visits = 1024;
+  /// Counts the deliveries of several hubs, so that no two have the same number. Null: the hub counts its own.
+  std::uint64_t* deliveries = nullptr;
 };
 
 /// The watchers of a store. Each gets every change that it asked for, in order, once, without gaps. They are not part
@@ -56,7 +58,8 @@ class watch_hub {
   void cancel(watch_id id);
   /// Lets the sink's stalled watchers continue, because it may have room.
   void resume(watch_sink& s);
-  /// Continues with another store, which a snapshot brought, at the same revision or a later one.
+  /// Continues with another store, which a snapshot brought, at the same revision or a later one. Without watchers,
+  /// any store will do.
   void replace(const store& s);
 
   /// Delivers new changes to the watchers in step, and visits at most visits_max changes and watchers. Returns whether
@@ -187,7 +190,8 @@ class watch_hub {
   const store* store_;
   revision delivered_; ///< the watchers in step have everything up to this revision
   std::uint64_t last_id_ = 0;
-  std::uint64_t deliveries_ = 0;
+  std::uint64_t own_deliveries_ = 0;
+  std::uint64_t& deliveries_ = options_.deliveries != nullptr ? *options_.deliveries : own_deliveries_;
   std::uint64_t visits_ = 0; ///< by advance(), without the work in progress
   std::size_t in_step_ = 0;
 

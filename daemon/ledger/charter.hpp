@@ -39,7 +39,7 @@ struct charter {
   std::uint64_t serial = 1;
   digest first{};  ///< the hash of the first charter; zeros in that one
   digest backup{}; ///< the SHA-256 of the file with which the cluster began; zeros: it began empty
-  std::uint16_t level = kv::level_max;
+  std::uint16_t level = kv::link_level;
   std::vector<charter_member> members;             ///< they lead in this order
   std::vector<std::vector<std::uint32_t>> weights; ///< the timetable: each row has a weight for each member
   std::uint64_t period_ms = 0;                     ///< each row lasts this long; 0 with a single row

@@ -91,7 +91,7 @@ storage::result<void> node::recover(const recovery_progress& progress, const rec
                             wire::feature_relayed_changes | wire::feature_delegated_snapshots | wire::feature_pieces |
                             wire::feature_lent_entries | wire::feature_known_blocks | wire::feature_auth |
                             wire::feature_large_requests | wire::feature_timing | wire::feature_timetables |
-                            wire::feature_links;
+                            wire::feature_links | wire::feature_keyspaces;
   options_.self.features &= ~options_.hidden_features;
   if (storage::has_member_key(seams_.files, options_.data_dir))
     return storage::error(storage::error_code::foreign, options_.data_dir,
@@ -232,8 +232,13 @@ void node::make_group(keyspace::origin from, const group::ordering_maker& make) 
   const group_options& o = options_.group;
   const group::options pace{
       .tick = o.tick, .election_timeout = options_.transport.election_timeout, .turn_budget = o.turn_budget};
-  const group::seams around{
-      .loop = seams_.group_loop, .observer = seams_.observer, .fatal = seams_.fatal, .passwords = seams_.passwords};
+  const group::seams around{.loop = seams_.group_loop,
+                            .observer = seams_.observer,
+                            .fatal = seams_.fatal,
+                            .passwords = seams_.passwords,
+                            .worker = &seams_.snapshot_worker,
+                            .host = this,
+                            .store = o.store};
   group_ = std::make_unique<group>(pace, around, o, std::move(from), make);
 }
 

@@ -86,6 +86,7 @@ class node final : public keyspace_host, private wire::peer_handler {
   void audit(const audit_record& r) const override { seams_.observer.audited(r); }
   [[nodiscard]] const wire::local_identity& self() const override { return options_.self; }
   [[nodiscard]] std::vector<wire::member> members() const override;
+  [[nodiscard]] const keyspace_directory& keyspaces() const { return group_->keyspaces(); }
   /// See keyspace.
   [[nodiscard]] bool is_joining() const { return group_->the_keyspace().is_joining(); }
   /// How the members in the log differ from those of the configuration file, in words; empty if they do not.

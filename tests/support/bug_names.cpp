@@ -134,10 +134,16 @@ constexpr std::array names{
     named_bug{bug::marks_echo, "marks-echo"},
     named_bug{bug::follow_wiped_home, "follow-wiped-home"},
     named_bug{bug::skip_proof, "skip-proof"},
+    named_bug{bug::own_delivery_numbers, "own-delivery-numbers"},
+    named_bug{bug::read_ignores_queue, "read-ignores-queue"},
+    named_bug{bug::snapshot_passes_queue, "snapshot-passes-queue"},
+    named_bug{bug::install_skips_idle, "install-skips-idle"},
+    named_bug{bug::forget_idle_leases, "forget-idle-leases"},
+    named_bug{bug::deleted_goes_default, "deleted-goes-default"},
 };
 
 // Contains all enumerators, in order.
-static_assert(names.size() == static_cast<std::size_t>(bug::skip_proof) + 1);
+static_assert(names.size() == static_cast<std::size_t>(bug::deleted_goes_default) + 1);
 
 } // namespace
 

@@ -1,8 +1,10 @@
 #include "daemon/kv/codec/command_codec.hpp"
+#include "consensus/types/little_endian.hpp"
 #include "daemon/kv/codec/schema.hpp"
 #include "daemon/kv/validate_command.hpp"
 
 #include <cstdint>
+#include <cstring>
 #include <string>
 #include <variant>
 #include <vector>
@@ -18,6 +20,10 @@ namespace {
 /// Members below large_level read no larger entry.
 constexpr std::size_t usual_payload_max = std::size_t{2} * 1024 * 1024;
 
+constexpr std::uint16_t keyspace_bit = 0x8000;
+/// The place of Command.version, if the root follows its pointer.
+constexpr std::size_t version_offset = 10;
+
 void check_version(std::uint16_t version) {
   if (version != 0 && version <= command_version) [[likely]]
     return;
@@ -27,6 +33,7 @@ void check_version(std::uint16_t version) {
 
 std::uint16_t needed_version(const command& c, const session_call& call, const caller& by) {
   const std::uint16_t level = needed_level(c, call, by);
+  if (const auto* r = std::get_if<raise_level>(&c); r != nullptr && r->level >= keyspace_level) return 8;
   if (level >= link_level) return 7;
   if (level >= large_level) return 6;
   return level >= auth_level ? 5 : level >= age_level ? 4 : level >= lease_level ? 3 : level >= session_level ? 2 : 1;
@@ -88,9 +95,28 @@ proposal encode_command(chunk_arena& arena, const command& c, const session_call
   return p;
 }
 
+proposal for_keyspace(chunk_arena& arena, std::span<const std::byte> payload, keyspace_id id) {
+  proposal p(arena, payload.size() + keyspace_mark_bytes);
+  std::byte* const at = p.payload().data();
+  std::memcpy(at, payload.data(), payload.size());
+  store_le(at + version_offset, static_cast<std::uint16_t>(load_le<std::uint16_t>(at + version_offset) | keyspace_bit));
+  store_le(at + payload.size(), id.value());
+  p.finish();
+  return p;
+}
+
+keyspace_id keyspace_of(std::span<const std::byte> payload) {
+  if (payload.size() < root_words<schema::Command> * word_bytes + keyspace_mark_bytes) return {};
+  const std::byte* const at = payload.data();
+  if ((load_le<std::uint16_t>(at + version_offset) & keyspace_bit) == 0 || load_le<std::uint32_t>(at) != 0) return {};
+  return keyspace_id(load_le<std::uint64_t>(at + payload.size() - keyspace_mark_bytes));
+}
+
 decoded<logged_command> decode_command(std::span<const std::byte> payload) {
-  return decode_segment<schema::Command>(payload, command_nesting_max, [](schema::Command::Reader from) {
-    check_version(from.getVersion());
+  return decode_segment<schema::Command>(payload, command_nesting_max, [payload](schema::Command::Reader from) {
+    std::uint16_t version = from.getVersion();
+    if (version >= keyspace_bit && keyspace_of(payload)) version -= keyspace_bit;
+    check_version(version);
     return read(from);
   });
 }

@@ -3,6 +3,7 @@
 #include "consensus/types/chunk.hpp"
 #include "consensus/types/entry.hpp"
 #include "daemon/kv/command.hpp"
+#include "daemon/kv/keyspace_id.hpp"
 #include "daemon/kv/result.hpp"
 #include "wire/codec_error.hpp"
 #include "wire/shared_bytes.hpp"
@@ -19,8 +20,8 @@ namespace quorumd::kv {
 /// The version of the commands' meaning. Raise it with every change of what a command does, because a node that ignored
 /// the change would apply the command wrongly. Each command carries the lowest version that covers everything it uses.
 /// 2: sessions, and commands that only leaders propose; 3: leases; 4: maximum age of history; 5: users; 6: large
-/// requests; 7: marks of copies.
-inline constexpr std::uint16_t command_version = 7;
+/// requests; 7: marks of copies; 8: the level of keyspaces.
+inline constexpr std::uint16_t command_version = 8;
 
 /// Maximum depth of nested transactions.
 inline constexpr std::size_t txn_depth_max = 8;
@@ -40,6 +41,13 @@ inline constexpr std::size_t encoded_result_max = std::size_t{13} * 1024 * 1024;
 /// Writes a command directly into the payload of a new, finished proposal. The command must be encodable.
 [[nodiscard]] proposal encode_command(chunk_arena& arena, const command& c, const session_call& call = {},
                                       const caller& by = {});
+/// The same command for a keyspace other than `default`: its version has the highest bit set, and the keyspace's id
+/// follows its last word. The payload is from encode_command(), and has room for keyspace_mark_bytes more in an entry.
+[[nodiscard]] proposal for_keyspace(chunk_arena& arena, std::span<const std::byte> payload, keyspace_id id);
+inline constexpr std::size_t keyspace_mark_bytes = 8;
+/// The keyspace of an encoded command, without decoding it. The payload may be anything.
+[[nodiscard]] keyspace_id keyspace_of(std::span<const std::byte> payload);
+
 /// Decodes the payload of an entry or proposal, which must be 8-byte aligned. The views are valid as long as the
 /// payload. Only transactions allocate. Refuses every command that a later version wrote.
 [[nodiscard]] wire::decoded<logged_command> decode_command(std::span<const std::byte> payload);

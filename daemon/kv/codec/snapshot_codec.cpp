@@ -7,6 +7,7 @@
 #include "wire/message_read.hpp"
 
 #include <algorithm>
+#include <array>
 #include <string>
 
 namespace quorumd::kv {
@@ -209,7 +210,7 @@ decoded<snapshot_section_view> take_snapshot_section(std::span<const std::byte>&
     const bool state = kind == static_cast<std::uint16_t>(snapshot_section::state);
     const bool settings = kind == static_cast<std::uint16_t>(snapshot_section::settings);
     if (kind < static_cast<std::uint16_t>(snapshot_section::state) ||
-        kind > static_cast<std::uint16_t>(snapshot_section::ledger) || version < snapshot_section_version ||
+        kind > static_cast<std::uint16_t>(snapshot_section::keyspace) || version < snapshot_section_version ||
         version > (settings ? snapshot_settings_version
                    : state  ? snapshot_state_version
                             : snapshot_section_version))
@@ -242,6 +243,21 @@ void encode_snapshot_header(byte_buffer& out, const snapshot_header& header) {
       out, snapshot_section::settings, root_words<schema::Settings>,
       [&](schema::Settings::Builder to) { fill(to, *header.settings); },
       header.settings->keep_for_ms != 0 ? snapshot_settings_version : snapshot_section_version);
+}
+
+void encode_snapshot_keyspace(byte_buffer& out, const snapshot_keyspace& k) {
+  std::array<std::byte, 16> body{};
+  store_le(body.data(), k.id.value());
+  store_le(body.data() + 8, k.index_offset);
+  encode_snapshot_section(out, snapshot_section::keyspace, body);
+}
+
+decoded<snapshot_keyspace> decode_snapshot_keyspace(std::span<const std::byte> body) {
+  return decoding([&] {
+    require(body.size() == 16, codec_errc::malformed, "the head of a keyspace has a wrong length");
+    return snapshot_keyspace{.id = number<keyspace_id>(load_le<std::uint64_t>(body.data())),
+                             .index_offset = number<log_index>(load_le<std::uint64_t>(body.data() + 8)).value()};
+  });
 }
 
 decoded<settings> decode_snapshot_settings(std::span<const std::byte> body) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/kv/keyspace_id.hpp"
 #include "daemon/kv/snapshot.hpp"
 #include "wire/byte_buffer.hpp"
 #include "wire/codec_error.hpp"
@@ -23,6 +24,7 @@ enum class snapshot_section : std::uint16_t {
   leases = 6,   ///< any number of messages, before the sessions; at least one from lease_level on
   accounts = 7, ///< the same, from auth_level on
   ledger = 8,   ///< only in the common snapshots of HotStuff members: any number of pieces, after the records
+  keyspace = 9, ///< the following sections are that keyspace's, from `state` on and without `members`
 };
 /// Versions of sections. Raise them with every change of their content.
 inline constexpr std::uint16_t snapshot_section_version = 1;
@@ -37,10 +39,17 @@ struct snapshot_section_view {
   std::span<const std::byte> body;
 };
 
+/// The content of the section `keyspace`: two numbers u64, little-endian.
+struct snapshot_keyspace {
+  keyspace_id id;
+  std::uint64_t index_offset = 0; ///< its store counts each entry by so much more than the log
+};
+
 /// Append a section to the buffer.
 void encode_snapshot_section(wire::byte_buffer& out, snapshot_section kind, std::span<const std::byte> body);
 /// Includes the settings, in a section after the header.
 void encode_snapshot_header(wire::byte_buffer& out, const snapshot_header& header);
+void encode_snapshot_keyspace(wire::byte_buffer& out, const snapshot_keyspace& k);
 void encode_snapshot_records(wire::byte_buffer& out, std::span<const record_view> records);
 
 void encode_snapshot_session(wire::byte_buffer& out, const session_record& s);
@@ -52,6 +61,7 @@ void encode_snapshot_accounts(wire::byte_buffer& out, std::span<const account_it
 [[nodiscard]] wire::decoded<snapshot_section_view> take_snapshot_section(std::span<const std::byte>& rest);
 /// Decode a section's body.
 [[nodiscard]] wire::decoded<snapshot_header> decode_snapshot_header(std::span<const std::byte> body);
+[[nodiscard]] wire::decoded<snapshot_keyspace> decode_snapshot_keyspace(std::span<const std::byte> body);
 [[nodiscard]] wire::decoded<settings> decode_snapshot_settings(std::span<const std::byte> body);
 /// The returned session owns its bytes.
 [[nodiscard]] wire::decoded<session_record> decode_snapshot_session(std::span<const std::byte> body);

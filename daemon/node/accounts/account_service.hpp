@@ -78,7 +78,7 @@ class account_service final : public request_queue {
 
  private:
   const seams seams_;
-  chunk_arena arena_;
+  chunk_arena arena_{1024}; ///< small, because every keyspace has one
   access_guard guard_;
   rights_gate gate_;
   password_desk passwords_;

@@ -120,7 +120,7 @@ class password_desk final : public reply_sink {
   const options options_;
   password_hasher* const hasher_;
   const seams seams_;
-  chunk_arena arena_;
+  chunk_arena arena_{1024}; ///< small, because every keyspace has one
   lane_table lanes_;
   std::size_t waiting_ = 0; ///< jobs in all lanes
   std::map<std::string, std::size_t> waiting_by_host_;

@@ -25,7 +25,8 @@ rights_gate::rights_gate(seams s, access_guard& guard)
     , briefly_(read_barrier::failure::ends_earlier, seams_.read, seams_.later) {}
 
 bool rights_gate::is_late(const credentials_ref& by) const {
-  if (!by || by->how != kv::caller::kind::token || by->token_at <= seams_.state.applied()) return false;
+  if (!by || by->how != kv::caller::kind::token || by->token_at <= seams_.state.applied() + seams_.state.index_offset())
+    return false;
   const auto known = guard_.store().accounts().recognise(by->view());
   return !known && known.error().code() == kv::errc::token_unknown;
 }

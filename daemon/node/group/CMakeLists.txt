@@ -2,4 +2,4 @@
 quorumd_library(node_group
   SOURCES group.cpp
   USES quorumd_types quorumd_coro quorumd_node_members quorumd_node_requests quorumd_node_measuring
-       quorumd_node_ordering quorumd_node_keyspace)
+       quorumd_node_ordering quorumd_node_keyspace quorumd_node_snapshots quorumd_node_tenants)

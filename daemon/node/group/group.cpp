@@ -1,6 +1,7 @@
 #include "daemon/node/group/group.hpp"
 
 #include "consensus/types/invariant.hpp"
+#include "daemon/node/snapshots/disposal.hpp"
 
 #include <boost/asio/error.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -36,11 +37,18 @@ group::group(const options& o, const seams& s, const keyspace_options& keys, key
     , leader_(o.election_timeout)
     , context_{loop_,   wake_,  tasks_,    fatal_,  s.observer, clock_,
                stages_, sinks_, failures_, queues_, admitted_,  leader_}
-    , keyspace_(keys, context_,
-                {.passwords = s.passwords, .later = [this](std::function<void()> f) { call(std::move(f)); }},
-                std::move(from))
-    , ordering_(make(context_, keyspace_)) {
-  keyspace_.connect(*ordering_, ordering_->cluster());
+    , keyspaces_(keys, context_,
+                 {.passwords = s.passwords,
+                  .host = s.host,
+                  .store = s.store,
+                  .later = [this](std::function<void()> f) { call(std::move(f)); },
+                  .discard =
+                      [this, worker = s.worker](std::shared_ptr<void> what) {
+                        if (worker != nullptr) disposal{loop_, *worker, tasks_}.discard(std::move(what));
+                      }},
+                 std::move(from))
+    , ordering_(make(context_, keyspaces_)) {
+  keyspaces_.connect(*ordering_, ordering_->cluster());
 }
 
 coro::task<void> group::run() {
@@ -85,10 +93,10 @@ void group::turn() {
   stages_.turn_begins();
   keep_time(take_inboxes());
   ordering_->propose_writes();
-  keyspace_.ask_ordering();
+  keyspaces_.ask_ordering();
   work_until(now() + options_.turn_budget);
   ordering_->end_output();
-  keyspace_.serve(options_.turn_budget);
+  keyspaces_.serve(options_.turn_budget);
   const coro::time_point due = ordering_->writes_due();
   if (due == coro::time_point()) wake_.set();
   sinks_.flush();
@@ -105,10 +113,10 @@ std::uint32_t group::take_inboxes() {
   // Peers first: they decide whether this node may propose.
   peers_inbox_.handle([this](peer_event& e) { ordering_->take(e); });
   calls_inbox_.take([](const std::function<void()>& f) { f(); });
-  const bool writes = writes_inbox_.take([this](write_request& r) { keyspace_.admit(std::move(r)); });
-  const bool reads = reads_inbox_.take([this](read_request& r) { keyspace_.admit(std::move(r)); });
+  const bool writes = writes_inbox_.take([this](write_request& r) { keyspaces_.admit(std::move(r)); });
+  const bool reads = reads_inbox_.take([this](read_request& r) { keyspaces_.admit(std::move(r)); });
   ordering_->end_input(writes || reads);
-  if (room_inbox_.take([](std::monostate) {})) keyspace_.room_returned();
+  if (room_inbox_.take([](std::monostate) {})) keyspaces_.room_returned();
   return ticks;
 }
 
@@ -118,13 +126,13 @@ void group::keep_time(std::uint32_t ticks) {
   clock_.add(ticks);
   if (expiry_due) queues_.expire(now());
   if (!maintenance_due) return;
-  keyspace_.maintain();
+  keyspaces_.maintain();
   ordering_->maintain();
-  keyspace_.maintain_as_leader();
+  keyspaces_.maintain_as_leader();
 }
 
 void group::work_until(coro::time_point until) {
-  while (!fatal_.failed() && (ordering_->proceed() || keyspace_.apply_some())) {
+  while (!fatal_.failed() && (ordering_->proceed() || keyspaces_.apply_some())) {
     if (now() < until) continue;
     wake_.set();
     return;
@@ -142,7 +150,7 @@ void group::sleep_until(coro::time_point due) {
     ticks = std::min({ticks, clock_.until_next(expiry_ticks), clock_.until_next(turn_clock::maintenance_ticks)});
   else
     due = std::min(due, from);
-  clock_.sleep(ticks, std::min(due, keyspace_.due()));
+  clock_.sleep(ticks, std::min(due, keyspaces_.due()));
 }
 
 // --- the beginning and the end ---
@@ -150,8 +158,8 @@ void group::sleep_until(coro::time_point due) {
 /// Looks once a tick. This runs once, at the start, and an event would cost every turn.
 coro::task<bool> group::catch_up(coro::duration at_most) {
   const coro::time_point until = now() + at_most;
-  while (keyspace_.store().applied() < recovered_ && now() < until) co_await loop_.timers().sleep_for(options_.tick);
-  co_return keyspace_.store().applied() >= recovered_;
+  while (keyspaces_.queues().applied() < recovered_ && now() < until) co_await loop_.timers().sleep_for(options_.tick);
+  co_return keyspaces_.queues().applied() >= recovered_;
 }
 
 /// Looks once a tick, because the hand-over has timeouts of its own.
@@ -162,7 +170,7 @@ coro::task<void> group::drain(coro::duration at_most) {
     const bool finished = queues_.finished();
     const ordering::departure d = ordering_->depart();
     if (!d.passes_on) stop_passing_on();
-    if (d.done && finished && !keyspace_.has_pages_left()) break;
+    if (d.done && finished && !keyspaces_.of_default().has_pages_left()) break;
     co_await loop_.timers().sleep_for(options_.tick);
   }
 }
@@ -180,6 +188,7 @@ void group::fail_all() {
   (void)take_inboxes();
   queues_.end();
   ordering_->end();
+  calls_inbox_.take([](const std::function<void()>& f) { f(); }); // answers that the steps above left for later
   sinks_.flush();
 }
 
@@ -189,8 +198,8 @@ queue_depths group::depths() const {
   return {.proposed = queues_[waits_for::commit].size(),
           .forwarded = queues_[waits_for::leader].size(),
           .waiting = queues_[waits_for::proposal].size(),
-          .reads = queues_[waits_for::read].size(),
-          .sessions = keyspace_.store().sessions().size(),
+          .reads = queues_[waits_for::read].size() + queues_[waits_for::tenant].size(),
+          .sessions = keyspaces_.of_default().store().sessions().size(),
           .reserved_bytes = ordering_->reserved_bytes()};
 }
 

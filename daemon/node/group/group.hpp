@@ -2,10 +2,11 @@
 
 #include "coro/event.hpp"
 #include "coro/task.hpp"
+#include "coro/worker.hpp"
 #include "daemon/node/group/inbox.hpp"
-#include "daemon/node/keyspace/keyspace.hpp"
 #include "daemon/node/ordering/fatal_latch.hpp"
 #include "daemon/node/ordering/ordering.hpp"
+#include "daemon/node/tenants/keyspace_set.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -18,9 +19,9 @@
 
 namespace quorumd::node {
 
-/// Drives a keyspace and the ordering of its commands. Everything reaches the group through its inboxes. One turn takes
-/// all of it, lets the ordering decide, and has the keyspace apply the committed commands. The answers of the whole
-/// turn leave together.
+/// Drives keyspaces and the ordering of their commands. Everything reaches the group through its inboxes. One turn
+/// takes all of it, lets the ordering decide, and has the keyspaces apply the committed commands. The answers of the
+/// whole turn leave together.
 ///
 /// Belongs to one loop, unless a function says otherwise.
 class group {
@@ -37,6 +38,9 @@ class group {
     node::observer& observer;
     coro::fatal_hook& fatal;
     password_hasher* passwords = nullptr; ///< null: requests with passwords are refused
+    coro::worker* worker = nullptr;       ///< frees the stores of deleted keyspaces; null: the loop does
+    keyspace_host* host = nullptr;        ///< the way to this group, for connections to its other keyspaces
+    kv::options store{};                  ///< for new keyspaces
   };
   using ordering_maker = std::function<std::unique_ptr<ordering>(const turn_context&, state_machine&)>;
 
@@ -52,6 +56,7 @@ class group {
   /// A sink that had no room may have some now.
   void room_returned() { room_inbox_.push({}); }
   [[nodiscard]] const leader_presence& leader() const { return leader_; }
+  [[nodiscard]] const keyspace_directory& keyspaces() const { return keyspaces_.directory(); }
 
   // --- on the group's loop ---
   /// Endless: takes a turn whenever something came, and ticks. Cancelled to end; throws nothing else.
@@ -64,7 +69,10 @@ class group {
   /// Answers every request that still waits; after run() has ended and nobody submits any more.
   void fail_all();
 
-  [[nodiscard]] keyspace& the_keyspace() { return keyspace_; }
+  /// The keyspace `default`.
+  [[nodiscard]] keyspace& the_keyspace() { return keyspaces_.of_default(); }
+  [[nodiscard]] quorumd::node::keyspace_totals keyspace_totals() const { return keyspaces_.totals(); }
+  [[nodiscard]] const apply_queues& queues() { return keyspaces_.queues(); }
   /// Where the time of requests went.
   [[nodiscard]] const group_metrics& metrics() const { return stages_.metrics(); }
   /// Requests that wait now.
@@ -105,7 +113,7 @@ class group {
   leader_presence leader_;
   const turn_context context_;
 
-  keyspace keyspace_;
+  keyspace_set keyspaces_;
   const std::unique_ptr<ordering> ordering_;
 };
 

@@ -30,7 +30,7 @@ hotstuff_snapshots::hotstuff_snapshots(const hotstuff_context& c, const seams& s
                .worker = c.outside.snapshot_worker,
                .tasks = c.tasks,
                .wake = c.wake,
-               .state = c.state,
+               .state = c.machine.queues(),
                .corrupt = c.admitted.corrupt(),
                .pace = pace_,
                .sent = c.stages.metrics().snapshots_sent,

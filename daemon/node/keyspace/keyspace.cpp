@@ -37,11 +37,12 @@ class keyspace::log_link final : public command_log {
 
 keyspace::keyspace(const keyspace_options& o, const turn_context& c, seams s, origin from)
     : context_(c)
+    , id_(from.id)
     , slice_cost_(o.slice_cost)
     , recovered_(from.member.recovered)
     , log_(std::make_unique<log_link>())
-    , pending_([this](const pending_table::record& r, request_errc why) { context_.failures.fail(r.to, why); })
-    , state_(std::move(from.state), from.witness, pending_, c.sinks, c.observer, o.watches)
+    , pending_(s.pending)
+    , state_(std::move(from.state), from.witness, s.pending, c.sinks, c.observer, o.watches)
     , ready_(from.member, state_)
     , watches_(state_.watches())
     , quota_(state_, c.observer)
@@ -72,10 +73,6 @@ keyspace::keyspace(const keyspace_options& o, const turn_context& c, seams s, or
     , sessions_(state_, *log_, o.time_interval)
     , history_(c.loop, state_, *log_, o.compact_every)
     , joining_(ready_.joined()) {
-  c.queues.set(waits_for::password, accounts_);
-  c.queues.set(waits_for::commit, pending_);
-  c.queues.set(waits_for::read, reads_);
-  c.queues.set(waits_for::lease, leases_);
   leases_.attach(state_.store());
   state_.audit_after(recovered_);
   state_.commit_saved(recovered_);
@@ -83,12 +80,31 @@ keyspace::keyspace(const keyspace_options& o, const turn_context& c, seams s, or
 }
 
 keyspace::~keyspace() {
+  if (!released_) reads_.detach();
+}
+
+void keyspace::list_queues() {
+  context_.queues.set(waits_for::password, accounts_);
+  context_.queues.set(waits_for::read, reads_);
+  context_.queues.set(waits_for::lease, leases_);
+}
+
+void keyspace::close() {
+  closed_ = true;
+  reads_.refuse(request_errc::refused, keyspace_deleted);
+  watches_.state_lost();
+}
+
+std::unique_ptr<kv::store> keyspace::release() {
   reads_.detach();
+  released_ = true;
+  return state_.release().store;
 }
 
 void keyspace::connect(command_log& log, cluster_view& cluster) {
   log_->connect(log);
   cluster_ = &cluster;
+  followed_ = state_.applied();
   state_changed();
 }
 
@@ -96,6 +112,8 @@ void keyspace::connect(command_log& log, cluster_view& cluster) {
 
 void keyspace::admit(write_request r) {
   if (const auto no = context_.admitted.objection_to(r)) return context_.failures.fail(r.to, no.why, no.detail);
+  if (closed_) return context_.sinks.failed(r.to, request_errc::refused, keyspace_deleted);
+  ++requests_;
   context_.queues.expect(std::min(r.deadline, r.leader_by));
   if (accounts_.gate().passes(r)) log_->submit(std::move(r));
 }
@@ -103,6 +121,8 @@ void keyspace::admit(write_request r) {
 void keyspace::admit(read_request r) {
   context_.stages.read_taken(r);
   if (const auto no = context_.admitted.objection_to(r)) return context_.sinks.failed(r.to, no.why, no.detail);
+  if (closed_) return context_.sinks.failed(r.to, request_errc::refused, keyspace_deleted);
+  ++requests_;
   context_.queues.expect(std::min(r.deadline, r.leader_by));
   reads_.add(std::move(r), real_time());
 }
@@ -141,10 +161,29 @@ void keyspace::retry_reads() {
 }
 
 void keyspace::serve(coro::duration budget) {
-  if (history_.free_some(budget / compaction_share)) context_.wake.set();
-  if (!watches_.serve(context_.loop, context_.leader.missed(now()), budget / watches_share)) context_.wake.set();
+  unfinished_ = history_.free_some(budget / compaction_share);
+  if (!watches_.serve(context_.loop, context_.leader.missed(now()), budget / watches_share)) unfinished_ = true;
+  if (unfinished_) context_.wake.set();
   const bool has_writes = pending_.size() != 0 || context_.queues[waits_for::proposal].size() != 0;
   reads_.serve(budget / (has_writes ? reads_share_beside_writes : reads_share));
+}
+
+void keyspace::expire(coro::time_point now) {
+  accounts_.expire(now);
+  reads_.expire(now);
+  leases_.expire(now);
+}
+
+void keyspace::refuse(request_errc why, std::string_view detail) {
+  accounts_.refuse(why, detail);
+  reads_.refuse(why, detail);
+  leases_.refuse(why, detail);
+}
+
+void keyspace::end() {
+  accounts_.end();
+  reads_.end();
+  leases_.end();
 }
 
 // --- the state ---
@@ -152,16 +191,25 @@ void keyspace::serve(coro::duration budget) {
 bool keyspace::apply_some() {
   if (state_.idle()) return false;
   const log_index before = state_.applied();
-  context_.stages.slice_begins();
+  if (!id_) context_.stages.slice_begins(); // the other keyspaces are measured together
   context_.loop.worked(state_.proceed(slice_cost_));
-  context_.stages.slice_ends(before, state_.applied());
+  if (!id_) context_.stages.slice_ends(before, state_.applied());
   if (!state_.why_stopped().empty()) context_.fatal.fatal(coro::fatal_cause::version, state_.why_stopped());
   if (state_.awaits_saved_commit()) log_->save_commit();
   if (state_.applied() == before) return true;
   log_->applied();
-  state_changed();
-  reads_.applied(state_.applied());
+  state_moved();
   return true;
+}
+
+void keyspace::follow_log() {
+  if (state_.applied() != followed_ || !ready_.holds()) state_moved();
+}
+
+void keyspace::state_moved() {
+  followed_ = state_.applied();
+  state_changed();
+  reads_.applied(followed_);
 }
 
 void keyspace::replace_state(const std::function<void()>& swap) {
@@ -170,13 +218,14 @@ void keyspace::replace_state(const std::function<void()>& swap) {
   swap();
   leases_.attach(state_.store());
   state_changed();
+  followed_ = state_.applied();
   if (!planted(bug::sleep_through_install)) reads_.applied(state_.applied());
 }
 
 /// The state was recovered, went further, or was replaced.
 void keyspace::state_changed() {
   if (ready_.look()) {
-    if (state_.applied() > recovered_) log_->save_commit(); // the next start is ready without a leader
+    if (!id_ && state_.applied() > recovered_) log_->save_commit(); // the next start is ready without a leader
     accounts_.gate().open();
     joining_ = false;
   }
@@ -188,17 +237,23 @@ void keyspace::state_changed() {
 void keyspace::maintain() {
   reads_.maintain();
   accounts_.maintain();
-  settings_.maintain();
+  if (!id_) settings_.maintain();
   quota_.maintain();
   history_.note_age();
 }
 
-void keyspace::maintain_as_leader() {
+bool keyspace::needs_upkeep() const {
+  const kv::store& s = store();
+  if (reads_.has_pins() || (s.settings() && s.settings()->keep_for_ms != 0 && s.current() > s.compacted())) return true;
+  return log_->serving_term() && s.leases().size() + s.sessions().size() + s.accounts().tokens() != 0;
+}
+
+void keyspace::maintain_as_leader(coro::duration every) {
   const term leads_in = log_->serving_term();
   if (!leads_in) return;
-  settings_.begin(leads_in);
+  if (!id_) settings_.begin(leads_in); // the others get theirs with their store
   sessions_.maintain(now());
-  leases_.maintain(context_.clock.tick() * turn_clock::maintenance_ticks);
+  leases_.maintain(every);
   history_.compact();
 }
 

@@ -4,10 +4,11 @@
 #include "daemon/node/keyspace/keyspace_options.hpp"
 #include "daemon/node/leases/lease_service.hpp"
 #include "daemon/node/members/cluster_view.hpp"
-#include "daemon/node/ordering/state_machine.hpp"
 #include "daemon/node/ordering/turn_context.hpp"
 #include "daemon/node/reads/read_path.hpp"
 #include "daemon/node/requests/command_log.hpp"
+#include "daemon/node/state/apply_queues.hpp"
+#include "daemon/node/state/store_quota.hpp"
 #include "daemon/node/state/watches.hpp"
 #include "daemon/node/upkeep/cluster_settings.hpp"
 #include "daemon/node/upkeep/history_limits.hpp"
@@ -22,16 +23,18 @@ namespace quorumd::node {
 
 /// A store with its watches, leases, users, quota, history limits, sessions and settings. It gets committed commands
 /// and answers requests. Belongs to the group's loop.
-class keyspace final : public state_machine {
+class keyspace final : public request_queue {
  public:
   /// The state at the start of this member.
   struct origin {
     applier::state state;
     readiness::options member;
     bool witness = false;
+    kv::keyspace_id id{};
   };
   struct seams {
     password_hasher* passwords = nullptr; ///< null: requests with passwords are refused
+    pending_table& pending;               ///< the group's
     /// Runs the function in the next turn.
     std::function<void(std::function<void()>)> later;
   };
@@ -40,15 +43,17 @@ class keyspace final : public state_machine {
   ~keyspace() override;
   /// Call it once, before the first turn. The ordering is made after the keyspace, because it refers to the state.
   void connect(command_log& log, cluster_view& cluster);
+  /// For `default`: gives each of its queues a place in the group's list. The others count as one request_queue.
+  void list_queues();
 
   // --- for clients ---
   [[nodiscard]] coro::time_point now() const { return context_.loop.now(); }
   [[nodiscard]] const kv::store& store() const { return state_.store(); }
   [[nodiscard]] watches& watching() { return watches_; }
-  [[nodiscard]] std::vector<kv::watched_range> watchers_of(std::string_view key, std::size_t named_max) override {
+  [[nodiscard]] std::vector<kv::watched_range> watchers_of(std::string_view key, std::size_t named_max) {
     return watches_.hub().watching(key, named_max);
   }
-  [[nodiscard]] account_service& accounts() override { return accounts_; }
+  [[nodiscard]] account_service& accounts() { return accounts_; }
   [[nodiscard]] cluster_view& cluster() const { return *cluster_; }
   /// Flushes the sink when this turn ends: for answers that it makes itself.
   void flush_later(reply_sink& s) { context_.sinks.add(s); }
@@ -58,23 +63,26 @@ class keyspace final : public state_machine {
   /// Whether this member was added to a running cluster and is not ready yet (see readiness). From any thread.
   [[nodiscard]] bool is_joining() const { return joining_.load(); }
   /// Whether puts are refused for want of space, on the disk or in the store.
-  [[nodiscard]] bool is_full() const { return !cluster_->has_space() || !quota_.objection_to(1).empty(); }
+  [[nodiscard]] bool is_full() const { return !cluster_->has_space() || quota_.is_full(); }
   /// Why this member's state is corrupt; empty if it is not. A corrupt member serves no request and takes and sends no
   /// snapshot. It votes and keeps the log as before, but hands leadership over.
   [[nodiscard]] const std::string& corrupt() const { return context_.admitted.corrupt(); }
 
   // --- for the group, in the order of a turn ---
-  void admit(write_request r) override;
+  void admit(write_request r);
   void admit(read_request r);
   /// A sink that had no room may have some now.
   void room_returned() { reads_.room_returned(); }
   /// Periodic work, before and after that of the ordering.
   void maintain();
-  void maintain_as_leader();
+  /// `every`: the time until the next call.
+  void maintain_as_leader(coro::duration every);
   /// Proposes the ends of leases, and asks for the index of this turn's reads.
   void ask_ordering();
   /// Applies one slice of the committed entries. False if there were none.
   [[nodiscard]] bool apply_some();
+  /// Serves the reads that waited for entries of other keyspaces, and looks whether the keyspace has become ready.
+  void follow_log();
   /// Frees history, and serves watches and reads, each for a share of that time.
   void serve(coro::duration budget);
   /// When the next turn is due for watches or leases.
@@ -82,35 +90,61 @@ class keyspace final : public state_machine {
   /// Whether a client is in the middle of an answer of several pages.
   [[nodiscard]] bool has_pages_left() const { return reads_.has_pages_left(); }
 
+  /// Whether the next turn has something to do here, also if nothing comes.
+  [[nodiscard]] bool has_work() const {
+    return unfinished_ || !state_.drained() || !state_.idle() || size() != 0 || leases_.keeper().has_work();
+  }
+  /// Whether something ends by the clock, so that maintain() must run now and then.
+  [[nodiscard]] bool needs_upkeep() const;
+
+  // --- for the ordering: see state_machine ---
+  [[nodiscard]] applier& state_to_change() { return state_; }
+  [[nodiscard]] const readiness& ready() const { return ready_; }
+  void answer_question(write_request r);
+  void reads_confirmed(std::uint64_t number, std::optional<log_index> index);
+  /// Whether reads still wait for that answer.
+  [[nodiscard]] bool awaits_confirmation(std::uint64_t number) { return reads_.queue().has_asked(number); }
+  void retry_reads();
+  void replace_state(const std::function<void()>& swap);
+  void stopped_leading();
+  void state_lost() { watches_.state_lost(); }
+
+  // --- the end of a keyspace other than `default` ---
+  /// Refuses all further requests, and ends the watches.
+  void close();
+  /// Gives the store away. Nothing but the destructor may follow, and the store must outlive it.
+  [[nodiscard]] std::unique_ptr<kv::store> release();
+
+  // --- its requests that wait for a password, a read or a lease ---
+  [[nodiscard]] std::size_t size() const override { return accounts_.size() + reads_.size() + leases_.size(); }
+  [[nodiscard]] std::size_t finishing() const override { return reads_.size() + leases_.size(); }
+  void expire(coro::time_point now) override;
+  void refuse(request_errc why, std::string_view detail) override;
+  void end() override;
+
   // --- for measurements and checks ---
   [[nodiscard]] const applier& state() const { return state_; }
-  [[nodiscard]] const store_quota& quota() const override { return quota_; }
+  [[nodiscard]] const store_quota& quota() const { return quota_; }
+  /// Requests that were let in since the start.
+  [[nodiscard]] std::uint64_t requests() const { return requests_; }
   [[nodiscard]] const lease_keeper& lease_times() const { return leases_.keeper(); }
 
  private:
   class log_link;
 
-  applier& state_to_change() override { return state_; }
-  pending_table& pending() override { return pending_; }
-  [[nodiscard]] const readiness& ready() const override { return ready_; }
-  void answer_question(write_request r) override;
-  void reads_confirmed(std::uint64_t number, std::optional<log_index> index) override;
-  void retry_reads() override;
-  void replace_state(const std::function<void()>& swap) override;
-  void stopped_leading() override;
-  void state_lost() override { watches_.state_lost(); }
-
+  void state_moved();
   void keep_leases();
   void state_changed();
   [[nodiscard]] coro::boot_point real_time() const { return coro::boot_now(context_.loop.timers().the_clock()); }
 
   const turn_context context_;
+  const kv::keyspace_id id_;
   const std::size_t slice_cost_;
   const log_index recovered_; ///< known committed at the start
   const std::unique_ptr<log_link> log_;
   cluster_view* cluster_ = nullptr;
 
-  pending_table pending_;
+  const pending_table& pending_;
   applier state_;
   readiness ready_;
   watches watches_;
@@ -122,6 +156,11 @@ class keyspace final : public state_machine {
   session_time sessions_;
   history_limits history_;
   std::atomic<bool> joining_;
+  log_index followed_; ///< the reads know that the state has come so far
+  std::uint64_t requests_ = 0;
+  bool unfinished_ = false; ///< serve() left history or watchers for the next turn
+  bool closed_ = false;
+  bool released_ = false;
 };
 
 } // namespace quorumd::node

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/kv/keyspace_id.hpp"
 #include "daemon/node/accounts/auth_view.hpp"
 #include "daemon/node/keyspace/keyspace.hpp"
 #include "daemon/node/members/audit_record.hpp"
@@ -8,6 +9,7 @@
 #include "wire/handshake.hpp"
 
 #include <functional>
+#include <string_view>
 #include <vector>
 
 namespace quorumd::node {
@@ -27,6 +29,9 @@ class keyspace_host {
   /// Only on the group's loop.
   [[nodiscard]] virtual keyspace& the_keyspace() = 0;
 
+  /// 0 and an empty name for `default`.
+  [[nodiscard]] virtual kv::keyspace_id keyspace_id() const { return {}; }
+  [[nodiscard]] virtual std::string_view keyspace_name() const { return {}; }
   [[nodiscard]] virtual const leader_presence& leader() const = 0;
   [[nodiscard]] virtual const auth_view& auth() const = 0;
   virtual void audit(const audit_record& r) const = 0;

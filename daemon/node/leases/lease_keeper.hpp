@@ -64,6 +64,8 @@ class lease_keeper final : private kv::lease_listener {
   [[nodiscard]] std::optional<kv::result<kv::reply>> answer(const kv::lease_question& q, const kv::caller& by = {});
   /// Whether waiting questions may have an answer now, since the last call.
   [[nodiscard]] bool changed() { return std::exchange(changed_, false); }
+  /// Whether adopt() or take_urgent() has something left.
+  [[nodiscard]] bool has_work() const { return adopting_ || !urgent_.empty(); }
   [[nodiscard]] std::size_t size() const { return times_.size(); }
   /// Planned looks at leases: at most one for each lease, however often its id was granted.
   [[nodiscard]] std::size_t looks() const { return looks_.size(); }

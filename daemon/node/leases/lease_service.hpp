@@ -74,7 +74,7 @@ class lease_service final : public request_queue {
   lease_keeper keeper_;
   std::vector<read_request> waiting_; ///< for the log to know something first
   coro::time_point held_until_;       ///< the log took no expired leases
-  chunk_arena arena_;
+  chunk_arena arena_{1024};           ///< small, because every keyspace has one
 };
 
 } // namespace quorumd::node

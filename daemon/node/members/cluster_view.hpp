@@ -78,8 +78,17 @@ class cluster_view {
           .text = "this cluster uses Raft, and has no charter. See 'quorumd member'"});
   }
 
+  /// Lists or changes the keyspaces for a caller who has the right.
+  virtual void ask_keyspaces(const client::keyspace_request&, const credentials_ref& /*by*/,
+                             coro::time_point /*deadline*/, keyspaces_receiver done) {
+    done({.error = wire::request_errc::refused, .text = "a HotStuff cluster has only one keyspace, 'default'"});
+  }
   /// Answers soon with a piece of the newest snapshot. If one has to be taken first, the client asks again.
   virtual void copy_snapshot(const client::snapshot_request& r, snapshot_format f, snapshot_receiver done) = 0;
+  /// The same for a keyspace other than `default`, in etcd's format.
+  virtual void copy_keyspace(kv::keyspace_id, const client::snapshot_request&, snapshot_receiver done) {
+    done({.error = wire::request_errc::refused, .text = "there is no such keyspace", .reply = {}});
+  }
 };
 
 } // namespace quorumd::node

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/client/keyspaces.hpp"
 #include "daemon/client/protocol.hpp"
 #include "wire/request_error.hpp"
 
@@ -23,6 +24,13 @@ struct charter_answer {
   client::charter_reply reply{};
 };
 using charter_receiver = std::function<void(const charter_answer&)>;
+
+struct keyspaces_answer {
+  wire::request_errc error = wire::request_errc::none;
+  std::string text{}; ///< why, and what to do
+  client::keyspaces_reply reply{};
+};
+using keyspaces_receiver = std::function<void(const keyspaces_answer&)>;
 
 /// Another member's answer to a request that was passed on. Its views are valid until the receiver returns.
 using relayed_reply = std::variant<client::client_error, client::members_reply, client::metrics_reply,

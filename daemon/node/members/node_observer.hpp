@@ -59,6 +59,8 @@ class observer {
   virtual void space_changed(bool /*accepting*/, const std::string& /*detail*/) {}
   /// The store uses four fifths of storage.quota_bytes, or less than three quarters again. A quota of 0 means no limit.
   virtual void quota_nearly_used(bool /*is*/, std::uint64_t /*stored_bytes*/, std::uint64_t /*quota_bytes*/) {}
+  /// The same for another keyspace than `default`.
+  virtual void keyspace_nearly_full(const std::string& /*name*/, bool /*is*/) {}
 };
 
 } // namespace quorumd::node

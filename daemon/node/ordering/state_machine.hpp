@@ -2,11 +2,11 @@
 
 #include "daemon/kv/watch.hpp"
 #include "daemon/node/accounts/account_service.hpp"
+#include "daemon/node/members/member_answer.hpp"
 #include "daemon/node/requests/pending_table.hpp"
 #include "daemon/node/requests/request.hpp"
-#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/apply_queues.hpp"
 #include "daemon/node/state/readiness.hpp"
-#include "daemon/node/state/store_quota.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -16,21 +16,27 @@
 
 namespace quorumd::node {
 
-/// A keyspace as the ordering of commands sees it. Belongs to the group's loop.
+/// The keyspaces of a group as the ordering of commands sees them. A function that names none is about `default`.
+/// Belongs to the group's loop.
 class state_machine {
  public:
   virtual ~state_machine() = default;
 
-  /// Takes the committed entries.
+  /// Takes the committed entries of all keyspaces.
+  [[nodiscard]] virtual apply_queues& queues() = 0;
+  /// An ordering with only one keyspace gives its entries to this.
   [[nodiscard]] virtual applier& state_to_change() = 0;
   /// Takes the writes that are in the log, so that they are answered when they are applied.
   [[nodiscard]] virtual pending_table& pending() = 0;
-  [[nodiscard]] virtual const store_quota& quota() const = 0;
   [[nodiscard]] virtual const readiness& ready() const = 0;
   /// Decides who may change the cluster.
   [[nodiscard]] virtual account_service& accounts() = 0;
   /// See kv::watch_hub::watching().
   [[nodiscard]] virtual std::vector<kv::watched_range> watchers_of(std::string_view key, std::size_t named_max) = 0;
+
+  /// See cluster_view.
+  virtual void ask_keyspaces(const client::keyspace_request& r, const credentials_ref& by, coro::time_point deadline,
+                             keyspaces_receiver done) = 0;
 
   /// Takes a write that another member forwarded.
   virtual void admit(write_request r) = 0;
@@ -41,7 +47,8 @@ class state_machine {
   /// There may be a leader for the reads that wait for one.
   virtual void retry_reads() = 0;
 
-  /// A snapshot takes the place of the whole state. `swap` calls applier::replace(), while nothing refers to the store.
+  /// A snapshot takes the place of the whole state. `swap` calls apply_queues::replace(), while nothing refers to a
+  /// store.
   virtual void replace_state(const std::function<void()>& swap) = 0;
   virtual void stopped_leading() = 0;
   /// The state is corrupt, so its watches end.

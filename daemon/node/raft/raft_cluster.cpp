@@ -165,6 +165,7 @@ client::status_row raft_cluster::own_status() const {
   client::status_row row =
       row_of_state(context_.options.self, context_.state, context_.machine.ready(), context_.outside.wal);
   const raft::soft_state soft = context_.core.soft();
+  if (const apply_queues& all = context_.machine.queues(); all.is_shared()) row.marks = all.marks();
   row.group = context_.options.raft.group;
   row.role = soft.role;
   row.leader = soft.leader;

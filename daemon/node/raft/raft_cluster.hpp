@@ -80,6 +80,13 @@ class raft_cluster final : public cluster_view {
   void copy_snapshot(const client::snapshot_request& r, snapshot_format f, snapshot_receiver done) override {
     seams_.copies().ask(r, std::move(done), f);
   }
+  void copy_keyspace(kv::keyspace_id id, const client::snapshot_request& r, snapshot_receiver done) override {
+    seams_.copies().ask(r, std::move(done), snapshot_format::etcd, id);
+  }
+  void ask_keyspaces(const client::keyspace_request& r, const credentials_ref& by, coro::time_point deadline,
+                     keyspaces_receiver done) override {
+    context_.machine.ask_keyspaces(r, by, deadline, std::move(done));
+  }
 
   [[nodiscard]] bool takes_relayed(node_id member) const;
   /// The leader that this member can pass requests on to; 0: there is none, or this member leads.

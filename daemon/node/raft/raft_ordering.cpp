@@ -48,6 +48,7 @@ raft_ordering::raft_ordering(const raft_ordering_options& o, raft_seams s, const
                                       .tasks = turn.tasks,
                                       .consensus = view_,
                                       .state = state_,
+                                      .queues = machine.queues(),
                                       .wal = outside_.wal,
                                       .transport = outside_.transport,
                                       .observer = turn.observer,
@@ -140,7 +141,9 @@ void raft_ordering::carry_out(raft::ready& r) {
   if (r.number) log_.persist(r);
   stages.queued();
   if (!r.committed.empty()) stages.committed(r.committed.back().index());
-  state_.take(r.committed);
+  apply_queues& queues = context_.machine.queues();
+  queues.take(r.committed);
+  if (queues.is_shared()) core_.applied(queues.released());
   for (const raft::read_state& answer : r.reads) {
     if (answer.context.boot != options_.self.boot) continue; // an earlier life of this node asked
     stages.reads_answered(answer.context.sequence, answer.ok, answer.index, state_.applied());
@@ -208,7 +211,7 @@ void raft_ordering::replace_state(applier::state received) {
 }
 
 void raft_ordering::follow_state() {
-  core_.applied(state_.applied());
+  core_.applied(context_.machine.queues().released());
   writes_.applied();
 }
 

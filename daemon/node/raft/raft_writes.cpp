@@ -8,7 +8,7 @@ namespace quorumd::node {
 raft_writes::raft_writes(const raft_context& c, feature_levels& levels)
     : context_(c)
     , levels_(levels)
-    , replies_(c.outside.transport, c.core, c.state)
+    , replies_(c.outside.transport, c.core, c.machine.queues())
     , forwards_({.group = c.options.raft.group,
                  .loop = c.loop,
                  .transport = c.outside.transport,
@@ -21,8 +21,7 @@ raft_writes::raft_writes(const raft_context& c, feature_levels& levels)
              .soft = c.soft,
              .wal = c.outside.wal,
              .transport = c.outside.transport,
-             .state = c.state,
-             .quota = c.machine.quota(),
+             .state = c.machine.queues(),
              .pending = c.machine.pending(),
              .forwards = forwards_,
              .sinks = c.sinks,
@@ -83,7 +82,7 @@ void raft_writes::take(node_id from, wire::forward_reply m) {
     m.error = request_errc::refused;
     m.text = context_.peers[from].name + " runs a version that does not know this request: upgrade it first";
   }
-  forwards_.answered(from, std::move(m), context_.state.applied());
+  forwards_.answered(from, std::move(m), context_.machine.queues());
 }
 
 } // namespace quorumd::node

@@ -24,7 +24,7 @@ class raft_writes {
   /// There may be a leader for the writes and reads that wait for one.
   void retry();
   /// The state has moved.
-  void applied() { forwards_.applied(context_.state.applied()); }
+  void applied() { forwards_.applied(context_.machine.queues()); }
   /// This member no longer leads. For that long it still takes forwarded writes, and passes them on.
   void stop_leading(coro::duration passes_on_for);
   /// Whether this former leader passes writes on to a successor that it can reach.

@@ -59,6 +59,7 @@ class read_path final : public request_queue {
   void maintain() { pins_.expire(seams_.state.store(), seams_.loop.now()); }
   /// Whether a client is in the middle of an answer of several pages.
   [[nodiscard]] bool has_pages_left() const { return pins_.has_answers(); }
+  [[nodiscard]] bool has_pins() const { return pins_.size() != 0; }
   /// Call this before the store goes.
   void detach() { pins_.clear(seams_.state.store()); }
 

@@ -308,7 +308,10 @@ result<snapshot_contents> restore_snapshot(storage::file_system& files, coro::en
   info.mark = {
       .index = info.mark.index.next(), .term = info.mark.term.next(), .members = roster_of(plan.self.members).members};
   begin_with(*state, plan, info.mark);
-  if (roster_of(plan.self.members).records[plan.self.id].witness) state->store = empty_store(info.mark.index);
+  if (roster_of(plan.self.members).records[plan.self.id].witness) {
+    state->store = empty_store(info.mark.index);
+    state->tenants.clear();
+  }
   const auto fill = [&]() -> result<void> {
     auto written = write_state(files, storage::join(plan.data_dir, "snapshots"), info, *state, progress);
     if (!written) return written.error();

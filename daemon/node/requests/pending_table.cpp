@@ -22,10 +22,9 @@ void pending_table::push(log_index index, quorumd::term term, const reply_to& to
 }
 
 std::optional<pending_table::record> pending_table::take(log_index index) {
-  if (count_ == 0 || first_ > index) return std::nullopt;
-  QUORUMD_INVARIANT(first_ == index, "entries are applied in order, so the oldest pending request is the next");
-  const record r = at(0);
-  drop_front();
+  if (index < first_ || index - first_ >= count_) return std::nullopt;
+  const record r = std::exchange(at(index - first_), record{});
+  while (count_ != 0 && !at(0).term) drop_front();
   if (!r.term) return std::nullopt;
   --waiting_;
   return r;

@@ -33,11 +33,14 @@ class pending_table final : public request_queue {
   /// applied entry of another term proves that a request was not applied.
   void push(log_index index, quorumd::term term, const reply_to& to, coro::time_point deadline);
 
-  /// The request at the index, which is the next to be applied; null if nobody waits there.
+  /// The request at the index; null if nobody waits there.
   [[nodiscard]] const record* find(log_index index) const {
-    return count_ != 0 && first_ == index && ring_[head_].term ? &ring_[head_] : nullptr;
+    if (index < first_ || index - first_ >= count_) return nullptr;
+    const record& r = ring_[(head_ + (index - first_)) & (ring_.size() - 1)];
+    return r.term ? &r : nullptr;
   }
-  /// The entry at the index was applied: removes and returns its request, if there is one. Indexes never go back.
+  /// The entry at the index was applied: removes and returns its request, if there is one. Keyspaces apply their
+  /// entries at their own pace, so the order of indexes is free.
   [[nodiscard]] std::optional<record> take(log_index index);
 
   /// A snapshot has replaced the entries up to the index: the outcome of their requests is unknown.

@@ -4,6 +4,7 @@
 #include "consensus/types/entry.hpp"
 #include "coro/clock.hpp"
 #include "daemon/kv/command.hpp"
+#include "daemon/kv/keyspace_id.hpp"
 #include "daemon/kv/result.hpp"
 #include "daemon/kv/store.hpp"
 #include "daemon/node/requests/credentials.hpp"
@@ -89,6 +90,7 @@ struct write_request {
   bool question = false;   ///< a lease_question, which the leader answers by itself
   std::uint16_t level = 0; ///< kv::needed_level
   credentials_ref by{};    ///< for the audit log, while authentication is on. The command names its caller itself
+  kv::keyspace_id keyspace{};
 };
 
 /// A read that takes several turns, with the request that it refers to.
@@ -116,15 +118,16 @@ struct read_request {
   kv::range_request range;
   std::span<const std::byte> transaction; ///< an encoded command; empty: this is a read of `range`
   node::arrival arrival{};
-  kv::paging paging{};                       ///< its view points to `hold`, too
-  std::chrono::milliseconds keep{0};         ///< how long its revision stays readable here after this read
-  std::chrono::milliseconds max_age{0};      ///< how old this node's state may be; 0: ask the leader
-  bool stale = false;                        ///< answer from this node's state without asking the leader
-  bool bulk = false;                         ///< its client yields to others
-  bool needs_data = true;                    ///< no: the client only checks that this node answers
-  bool question = false;                     ///< `transaction` is a lease_question
-  bool about_auth = false;                   ///< `transaction` is an auth_question
-  credentials_ref by{};                      ///< the caller
+  kv::paging paging{};                  ///< its view points to `hold`, too
+  std::chrono::milliseconds keep{0};    ///< how long its revision stays readable here after this read
+  std::chrono::milliseconds max_age{0}; ///< how old this node's state may be; 0: ask the leader
+  bool stale = false;                   ///< answer from this node's state without asking the leader
+  bool bulk = false;                    ///< its client yields to others
+  bool needs_data = true;               ///< no: the client only checks that this node answers
+  bool question = false;                ///< `transaction` is a lease_question
+  bool about_auth = false;              ///< `transaction` is an auth_question
+  credentials_ref by{};                 ///< the caller
+  kv::keyspace_id keyspace{};
   bool begun = false;                        ///< for read_server: a part of it is done
   std::unique_ptr<read_under_way> under_way; ///< for read_path: what was read so far
 };

@@ -17,6 +17,7 @@ enum class waits_for : std::uint8_t {
   leader,   ///< forwarded
   read,     ///< its index, or its turn to be served
   lease,    ///< a change of its lease in the log
+  tenant,   ///< a password, a read or a lease in a keyspace other than `default`
   proposal, ///< a leader, or its turn to be proposed
 };
 

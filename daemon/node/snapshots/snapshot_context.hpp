@@ -15,7 +15,7 @@
 #include "daemon/node/snapshots/disposal.hpp"
 #include "daemon/node/snapshots/snapshot_pace.hpp"
 #include "daemon/node/snapshots/snapshot_place.hpp"
-#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/apply_queues.hpp"
 #include "metrics/histogram.hpp"
 #include "wire/peer_sender.hpp"
 
@@ -34,7 +34,8 @@ struct snapshot_surroundings {
   coro::worker& worker; ///< for everything that touches a file
   coro::task_group& tasks;
   consensus_view& consensus;
-  applier& state;
+  applier& state; ///< the keyspace `default`
+  apply_queues& queues;
   storage::wal& wal;
   wire::peer_sender& transport;
   node::observer& observer;

@@ -22,19 +22,21 @@ struct opened_copy {
   std::unique_ptr<etcd_files::etcd_export> converted{};
 };
 
-storage::result<opened_copy> open_copy(const snapshot_place& place, log_index wanted, snapshot_copies::format f) {
+storage::result<opened_copy> open_copy(const snapshot_place& place, log_index wanted, snapshot_copies::format f,
+                                       kv::keyspace_id of) {
   auto file = storage::open_newest_snapshot(place.files, place.directory, place.group);
   const log_index index = file ? (*file)->info().mark.index : log_index();
   if (index < wanted) return opened_copy{};
   if (f == snapshot_copies::format::own) return opened_copy{.index = index, .file = std::move(*file)};
-  auto begun = etcd_files::etcd_export::begin(std::move(*file), place.files, storage::join(place.directory, "sorting"));
+  auto begun =
+      etcd_files::etcd_export::begin(std::move(*file), place.files, storage::join(place.directory, "sorting"), of);
   if (!begun) return begun.error();
   return opened_copy{.index = index, .converted = std::move(*begun)};
 }
 
 } // namespace
 
-void snapshot_copies::ask(const client::snapshot_request& r, receiver done, format f) {
+void snapshot_copies::ask(const client::snapshot_request& r, receiver done, format f, kv::keyspace_id of) {
   const std::uint64_t ticket = ++tickets_;
   if (seams_.witness) return done(refused(wire::request_errc::refused, witness_refusal));
   if (!seams_.corrupt.empty())
@@ -42,7 +44,8 @@ void snapshot_copies::ask(const client::snapshot_request& r, receiver done, form
                                                      "ask another"));
   if (r.handle != 0) {
     const auto found = copies_.find(r.handle);
-    if (found == copies_.end() || (f == format::own ? !found->second.file : !found->second.converted))
+    if (found == copies_.end() || found->second.of != of ||
+        (f == format::own ? !found->second.file : !found->second.converted))
       return done(refused(wire::request_errc::refused,
                           "the snapshot is not open any more: nothing of it was asked for in 30 s, or the node was "
                           "started anew. Begin again"));
@@ -52,20 +55,23 @@ void snapshot_copies::ask(const client::snapshot_request& r, receiver done, form
     seams_.tasks.spawn(f == format::own ? read(ticket, r.handle, r.offset) : convert(ticket, r.handle));
     return;
   }
-  if (!has_place())
+  if (!has_place(of))
     return done(refused(wire::request_errc::overloaded, "so many clients copy a snapshot of this node already: try "
                                                         "again later, or ask another"));
-  const log_index wanted = r.at_least ? r.at_least : seams_.state.applied();
-  if (!wanted || wanted > seams_.state.applied())
+  const log_index wanted = r.at_least ? r.at_least : seams_.state.reached();
+  if (!wanted || wanted > seams_.state.reached())
     return done(refused(wire::request_errc::no_quorum, "the node has not applied what the snapshot is to hold"));
-  ++opening_;
+  opening_.insert(of);
   waiting_.emplace(ticket, std::move(done));
-  seams_.tasks.spawn(open(ticket, wanted, f));
+  seams_.tasks.spawn(open(ticket, wanted, f, of));
 }
 
 /// Makes a place. A snapshot that was copied to its end is kept only in case the client asks for the last piece again.
-bool snapshot_copies::has_place() {
-  if (copies_.size() + opening_ < copies_max) return true;
+bool snapshot_copies::has_place(kv::keyspace_id of) {
+  // Each other keyspace has one place at most, and they leave one for `default`.
+  const auto is_its = [of](const auto& c) { return c.second.of == of; };
+  if (of && (opening_.contains(of) || std::ranges::any_of(copies_, is_its))) return false;
+  if (copies_.size() + opening_.size() + (of ? 1 : 0) < copies_max) return true;
   const auto ended =
       std::find_if(copies_.begin(), copies_.end(), [](const auto& c) { return c.second.ended && !c.second.busy; });
   if (ended == copies_.end()) return false;
@@ -73,10 +79,10 @@ bool snapshot_copies::has_place() {
   return true;
 }
 
-coro::task<void> snapshot_copies::open(std::uint64_t ticket, log_index wanted, format f) {
-  auto job = [place = seams_.place, wanted, f] { return open_copy(place, wanted, f); };
+coro::task<void> snapshot_copies::open(std::uint64_t ticket, log_index wanted, format f, kv::keyspace_id of) {
+  auto job = [place = seams_.place, wanted, f, of] { return open_copy(place, wanted, f, of); };
   auto opened = co_await coro::run_on(seams_.worker, seams_.loop, std::move(job));
-  --opening_;
+  opening_.erase(opening_.find(of));
   if (!opened) co_return answer(ticket, refused(wire::request_errc::refused, opened.error().message()));
   if (!opened->index) {
     snapshot_answer later;
@@ -88,6 +94,7 @@ coro::task<void> snapshot_copies::open(std::uint64_t ticket, log_index wanted, f
   const std::uint64_t handle =
       kv::hash_of(std::array{ticket, static_cast<std::uint64_t>(seams_.loop.now().time_since_epoch().count())}) | 1;
   copy& c = copies_[handle];
+  c.of = of;
   if (opened->file) c.file = leftovers_.shared(std::move(opened->file));
   if (opened->converted) c.converted = leftovers_.shared(std::move(opened->converted));
   c.asked = seams_.loop.now();

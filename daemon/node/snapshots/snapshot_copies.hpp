@@ -6,11 +6,13 @@
 #include "daemon/client/protocol.hpp"
 #include "daemon/node/members/cluster_view.hpp"
 #include "daemon/node/snapshots/snapshot_context.hpp"
+#include "daemon/node/state/apply_queues.hpp"
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 namespace quorumd::etcd_files {
@@ -32,7 +34,7 @@ class snapshot_copies {
     coro::worker& worker;
     coro::task_group& tasks;
     coro::event& wake;
-    const applier& state;
+    const apply_queues& state;
     const std::string& corrupt; ///< why this node's state is corrupt; empty if it is not
     snapshot_pace& pace;
     snapshot_traffic& sent;
@@ -46,8 +48,9 @@ class snapshot_copies {
       , leftovers_{seams_.loop, seams_.worker, seams_.tasks} {}
 
   using format = snapshot_format;
-  /// Answers soon. If a snapshot has to be taken first, the client asks again.
-  void ask(const client::snapshot_request& r, receiver done, format f = format::own);
+  /// Answers soon. If a snapshot has to be taken first, the client asks again. Only etcd's format can hold
+  /// one keyspace alone.
+  void ask(const client::snapshot_request& r, receiver done, format f = format::own, kv::keyspace_id of = {});
   /// Closes snapshots that nobody copies any more; called a few times a second.
   void maintain();
   /// Answers every client: the node stops.
@@ -63,19 +66,20 @@ class snapshot_copies {
     coro::time_point asked; ///< for a piece
     bool busy = false;
     bool ended = false; ///< its end was read, so another copy may replace it
+    kv::keyspace_id of;
   };
-  [[nodiscard]] coro::task<void> open(std::uint64_t ticket, log_index wanted, format f);
+  [[nodiscard]] coro::task<void> open(std::uint64_t ticket, log_index wanted, format f, kv::keyspace_id of);
   [[nodiscard]] coro::task<void> convert(std::uint64_t ticket, std::uint64_t handle);
   void end_piece(std::uint64_t handle, bool good, bool last);
   [[nodiscard]] coro::task<void> read(std::uint64_t ticket, std::uint64_t handle, std::uint64_t offset);
   void answer(std::uint64_t ticket, const snapshot_answer& a);
-  [[nodiscard]] bool has_place();
+  [[nodiscard]] bool has_place(kv::keyspace_id of);
 
   const seams seams_;
   const disposal leftovers_;
   std::map<std::uint64_t, receiver> waiting_; ///< by ticket
   std::map<std::uint64_t, copy> copies_;      ///< by handle
-  std::size_t opening_ = 0;
+  std::multiset<kv::keyspace_id> opening_;
   std::uint64_t tickets_ = 0;
 };
 

@@ -19,7 +19,7 @@ snapshot_service::snapshot_service(const snapshot_policy& policy, const snapshot
                .worker = s.worker,
                .tasks = s.tasks,
                .wake = s.wake,
-               .state = s.state,
+               .state = s.queues,
                .corrupt = s.corrupt,
                .pace = pace_,
                .sent = s.sent,
@@ -48,7 +48,7 @@ std::optional<applier::state> snapshot_service::take_installed(std::uint64_t per
 void snapshot_service::replace(applier::state received) {
   taker_.forget(received.store->applied());
   context_.tasks.spawn(disposal::free(&context_.loop, &context_.worker,
-                                      std::make_shared<applier::state>(context_.state.replace(std::move(received)))));
+                                      std::make_shared<applier::state>(context_.queues.replace(std::move(received)))));
 }
 
 void snapshot_service::replaced() {

@@ -14,10 +14,10 @@ constexpr auto stuck_limit = std::chrono::seconds(1);
 
 void snapshot_taker::applied() {
   if (taking_ || too_early() || !context_.corrupt.empty()) return;
-  const log_index applied = context_.state.applied();
+  const log_index applied = context_.queues.reached();
   if (applied <= last_taken_) return;
   // At once while there is room, because the next entries may use it.
-  const bool fits_now = found_no_room_ != 0 && context_.state.store().stored_bytes() < found_no_room_ / 2;
+  const bool fits_now = found_no_room_ != 0 && context_.queues.stored_bytes() < found_no_room_ / 2;
   const bool many = applied - last_taken_ >= policy_.every_entries - earlier(policy_.every_entries);
   if (fits_now || (many && has_logged(bytes_for_state()))) due_.set();
 }
@@ -39,7 +39,7 @@ void snapshot_taker::maintain() {
   if (stuck || too_early() || !context_.corrupt.empty()) return;
   // If none was taken since the start, the log may still hold entries that the recovered snapshot covers.
   const bool trails = !newest_.index && context_.consensus.first_index() <= last_taken_;
-  const bool worth = context_.state.applied() > last_taken_ || (full && trails);
+  const bool worth = context_.queues.reached() > last_taken_ || (full && trails);
   if (worth && (full || has_logged(interval_bytes()))) due_.set();
 }
 
@@ -52,7 +52,7 @@ std::uint64_t snapshot_taker::interval_bytes() const {
 }
 
 std::uint64_t snapshot_taker::bytes_for_state() const {
-  const std::uint64_t state = context_.state.store().stored_bytes();
+  const std::uint64_t state = context_.queues.stored_bytes();
   return state > policy_.large_state_bytes ? state / 3 : 0;
 }
 
@@ -91,13 +91,14 @@ void snapshot_taker::shorten_log() {
 }
 
 void snapshot_taker::take_now() {
-  if (taking_ || too_early() || !context_.state.applied() || !context_.corrupt.empty()) return;
+  if (taking_ || too_early() || !context_.queues.reached() || !context_.corrupt.empty()) return;
   due_.set();
 }
 
 void snapshot_taker::forget(log_index installed) {
   forgotten_ = true;
   blocks_.reset();
+  ready_.set();
   last_taken_ = installed;
   newest_ = {};
   if (waits_for_log_) persisted_.set();
@@ -106,6 +107,7 @@ void snapshot_taker::forget(log_index installed) {
 void snapshot_taker::give_up(std::string why) {
   if (!taking_) return;
   given_up_ = std::move(why);
+  ready_.set();
   blocks_.reset();
   if (waits_for_log_) persisted_.set();
 }
@@ -143,9 +145,9 @@ coro::task<void> snapshot_taker::run() {
 }
 
 coro::task<storage::result<storage::snapshot_file>> snapshot_taker::take() {
-  const log_index at = context_.state.applied();
+  const log_index at = context_.queues.reached();
   mark_ = context_.consensus.mark_at(at);
-  blocks_.emplace(context_.state.store(), context_.state.members());
+  blocks_.emplace(context_.queues, [this] { ready_.set(); });
 
   const storage::snapshot_info info{.cluster = context_.place.cluster,
                                     .group = context_.place.group,
@@ -188,6 +190,10 @@ coro::task<storage::result<storage::snapshot_file>> snapshot_taker::take() {
 
 coro::task<storage::result<void>> snapshot_taker::write_blocks(storage::snapshot_writer& writer) {
   while (blocks_ && !blocks_->done()) {
+    if (blocks_->waits()) {
+      co_await ready_.wait();
+      continue;
+    }
     const coro::time_point slice_begun = context_.loop.now();
     blocks_->next(block_, policy_.slice_bytes);
     context_.slices.record(context_.loop.now() - slice_begun);
@@ -208,13 +214,13 @@ coro::task<storage::result<void>> snapshot_taker::write_blocks(storage::snapshot
 /// Whether the members are unknown yet, or the last one failed a moment ago. If the state has shrunk to half since,
 /// there may be room now.
 bool snapshot_taker::too_early() const {
-  if (!context_.consensus.knows_members_at(context_.state.applied())) return true;
-  return context_.loop.now() < not_before_ && context_.state.store().stored_bytes() >= found_no_room_ / 2;
+  if (!context_.consensus.knows_members_at(context_.queues.reached())) return true;
+  return context_.loop.now() < not_before_ && context_.queues.stored_bytes() >= found_no_room_ / 2;
 }
 
 void snapshot_taker::failed(const storage::error& e) {
   not_before_ = context_.loop.now() + policy_.retry_after;
-  found_no_room_ = e.code == storage::error_code::no_space ? context_.state.store().stored_bytes() : 0;
+  found_no_room_ = e.code == storage::error_code::no_space ? context_.queues.stored_bytes() : 0;
   last_failure_ = e.message();
   context_.observer.snapshot_failed(last_failure_);
   if (e.code == storage::error_code::no_space) context_.wal.report_no_space(e);

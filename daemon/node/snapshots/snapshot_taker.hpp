@@ -53,6 +53,7 @@ class snapshot_taker {
       , holders_(holders)
       , due_(context.loop)
       , persisted_(context.loop)
+      , ready_(context.loop)
       , last_taken_(context.state.applied()) {}
 
   /// Endless: takes a snapshot whenever one is due. Cancelled to end.
@@ -98,7 +99,8 @@ class snapshot_taker {
   snapshot_holders& holders_;
   coro::event due_;
   coro::event persisted_;
-  std::optional<state_blocks> blocks_; ///< the current snapshot's, until they are written
+  coro::event ready_;                  ///< a further keyspace has reached the snapshot's index
+  std::optional<group_blocks> blocks_; ///< the current snapshot's, until they are written
   wire::byte_buffer block_;
   snapshot_mark mark_;              ///< the current snapshot's
   snapshot_mark newest_;            ///< the last one since the start, unless one was installed since

@@ -1,5 +1,7 @@
 #include "daemon/node/snapshots/state_builder.hpp"
+#include "daemon/node/state/catalog.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorumd::node {
@@ -43,7 +45,7 @@ storage::result<void> state_builder::take(const kv::snapshot_section_view& secti
   case kv::snapshot_section::state: {
     const auto header = kv::decode_snapshot_header(section.body);
     if (!header || store_) return damaged(path_, header ? "the snapshot has two states" : header.error().what());
-    store_.emplace(options_, *header, how_);
+    store_.emplace(options_, *header, restoration_now());
     return {};
   }
   case kv::snapshot_section::members:
@@ -83,6 +85,8 @@ storage::result<void> state_builder::take(const kv::snapshot_section_view& secti
           "this snapshot is for the members of its HotStuff cluster alone: use a backup of 'quorumd snapshot save'");
     ledger_->insert(ledger_->end(), section.body.begin(), section.body.end());
     return {};
+  case kv::snapshot_section::keyspace:
+    return begin_keyspace(section.body);
   case kv::snapshot_section::records:
     return take_records(section.body);
   }
@@ -97,11 +101,52 @@ storage::result<void> state_builder::take_records(std::span<const std::byte> bod
   return {};
 }
 
-storage::result<applier::state> state_builder::finish() {
+/// A revision to go back to is one of `default`. The catalog's revisions are ids.
+kv::restoration state_builder::restoration_now() const {
+  if (state_.tenants.empty()) return how_;
+  const bool is_catalog = state_.tenants.back().id == kv::catalog_keyspace;
+  return {.as_of = {}, .raise = is_catalog ? 0 : how_.raise, .without_sessions = how_.without_sessions};
+}
+
+storage::result<void> state_builder::begin_keyspace(std::span<const std::byte> body) {
+  const auto head = kv::decode_snapshot_keyspace(body);
+  if (!head) return damaged(path_, head.error().what());
+  if (head->id <= (state_.tenants.empty() ? kv::keyspace_id() : state_.tenants.back().id))
+    return damaged(path_, "its keyspaces are not in order");
+  if (auto finished = finish_store(); !finished) return finished;
+  state_.tenants.push_back({.id = head->id, .index_offset = head->index_offset, .store = {}});
+  return {};
+}
+
+storage::result<void> state_builder::finish_store() {
   if (!store_ || !has_members_) return damaged(path_, "the snapshot ends before its state does");
   auto store = store_->finish();
+  store_.reset();
   if (!store) return damaged(path_, store.error().message());
-  state_.store = std::move(*store);
+  if (state_.tenants.empty()) {
+    state_.store = std::move(*store);
+    return {};
+  }
+  if ((*store)->applied() > state_.store->applied() + state_.tenants.back().index_offset)
+    return damaged(path_, "one of its keyspaces is ahead of the log");
+  state_.tenants.back().store = std::move(*store);
+  return {};
+}
+
+/// Whether the keyspaces are exactly those that the catalog lists.
+bool state_builder::fits_catalog() const {
+  if (state_.tenants.empty()) return true;
+  if (state_.tenants.front().id != kv::catalog_keyspace) return false;
+  auto listed = catalog(state_.tenants.front().store.get()).all();
+  if (!listed) return false;
+  std::ranges::sort(*listed, {}, &catalog::item::id);
+  return std::ranges::equal(*listed, std::span(state_.tenants).subspan(1), {}, &catalog::item::id,
+                            &applier::tenant_store::id);
+}
+
+storage::result<applier::state> state_builder::finish() {
+  if (auto finished = finish_store(); !finished) return finished.error();
+  if (!fits_catalog()) return damaged(path_, "its keyspaces differ from its catalog");
   return std::move(state_);
 }
 

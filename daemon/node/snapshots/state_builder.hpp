@@ -24,6 +24,8 @@ class state_builder {
 
   /// Reads the next blocks, about so many bytes. Whether there are more.
   [[nodiscard]] storage::result<bool> read_on(storage::snapshot_reader& reader, std::size_t bytes_max);
+  /// Takes the next block, which is 8-byte aligned.
+  [[nodiscard]] storage::result<void> take(std::span<const std::byte> block);
   /// Collects the ledger of a common snapshot there. Without this call, such a snapshot is refused.
   void keep_ledger(std::vector<std::byte>& into) { ledger_ = &into; }
   /// The members, which stand in the first block.
@@ -32,7 +34,10 @@ class state_builder {
   [[nodiscard]] storage::result<applier::state> finish();
 
  private:
-  [[nodiscard]] storage::result<void> take(std::span<const std::byte> block);
+  [[nodiscard]] storage::result<void> begin_keyspace(std::span<const std::byte> body);
+  [[nodiscard]] storage::result<void> finish_store();
+  [[nodiscard]] kv::restoration restoration_now() const;
+  [[nodiscard]] bool fits_catalog() const;
   [[nodiscard]] storage::result<void> take(const kv::snapshot_section_view& section);
   [[nodiscard]] storage::result<void> take_records(std::span<const std::byte> body);
 

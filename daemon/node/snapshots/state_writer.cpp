@@ -16,6 +16,10 @@ state_blocks::state_blocks(kv::store& store, const membership& members)
     : cursor_(store)
     , members_(members.encode()) {}
 
+state_blocks::state_blocks(kv::store& store, const kv::snapshot_keyspace& head)
+    : cursor_(store)
+    , head_(head) {}
+
 /// Once the cluster's level allows leases, every snapshot has a section for them, so that versions without leases
 /// refuse it.
 bool state_blocks::has_leases() {
@@ -48,8 +52,9 @@ void state_blocks::next(wire::byte_buffer& out, std::size_t bytes_max) {
   if (!begun_) {
     begun_ = true;
     visits_ = 1;
+    if (head_.id) kv::encode_snapshot_keyspace(out, head_);
     kv::encode_snapshot_header(out, header());
-    kv::encode_snapshot_section(out, kv::snapshot_section::members, members_);
+    if (!head_.id) kv::encode_snapshot_section(out, kv::snapshot_section::members, members_);
     return;
   }
   if (has_leases()) return next_leases(out, bytes_max);
@@ -69,12 +74,48 @@ void state_blocks::next(wire::byte_buffer& out, std::size_t bytes_max) {
   if (!records.empty()) kv::encode_snapshot_records(out, records);
 }
 
+group_blocks::group_blocks(apply_queues& state, std::function<void()> arrived) {
+  count_ = state.visit_all([all = std::weak_ptr(parts_), arrived = std::move(arrived)](
+                               std::size_t place, kv::keyspace_id id, applier& its, std::shared_ptr<void> holder) {
+    const auto wanted = all.lock();
+    if (!wanted) return;
+    auto blocks = id ? std::make_unique<state_blocks>(its.store(), kv::snapshot_keyspace{id, its.index_offset()})
+                     : std::make_unique<state_blocks>(its.store(), its.members());
+    wanted->emplace(place, part{std::move(holder), std::move(blocks)});
+    arrived();
+  });
+}
+
+group_blocks::group_blocks(applier::state& state) {
+  (*parts_)[count_++].blocks = std::make_unique<state_blocks>(*state.store, state.members);
+  for (applier::tenant_store& t : state.tenants)
+    (*parts_)[count_++].blocks = std::make_unique<state_blocks>(*t.store, kv::snapshot_keyspace{t.id, t.index_offset});
+}
+
+void group_blocks::advance(wire::byte_buffer& out, std::size_t bytes_max) {
+  state_blocks& blocks = *parts_->at(next_).blocks;
+  blocks.next(out, bytes_max);
+  visits_ += blocks.visits();
+  if (blocks.done()) parts_->erase(next_++);
+}
+
+void group_blocks::next(wire::byte_buffer& out, std::size_t bytes_max) {
+  constexpr std::size_t visit_bytes = 64;
+  visits_ = 0;
+  if (next_ == 0) return advance(out, bytes_max);
+  out.clear();
+  do {
+    advance(piece_, bytes_max);
+    out.append(piece_.bytes());
+  } while (!done() && !waits() && std::max(out.size(), visits_ * visit_bytes) < bytes_max / 8);
+}
+
 storage::result<storage::snapshot_file> write_state(storage::file_system& files, const std::string& directory,
                                                     const storage::snapshot_info& info, applier::state& state,
                                                     const storage::snapshot_progress& progress) {
   auto writer = storage::snapshot_writer::create(files, directory, info);
   if (!writer) return writer.error();
-  state_blocks blocks(*state.store, state.members);
+  group_blocks blocks(state);
   wire::byte_buffer block;
   for (std::uint64_t done = 0; !blocks.done();) {
     blocks.next(block, slice_bytes);

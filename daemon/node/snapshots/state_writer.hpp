@@ -1,11 +1,15 @@
 #pragma once
 
 #include "consensus/storage/snapshot_file.hpp"
+#include "daemon/kv/codec/snapshot_codec.hpp"
 #include "daemon/kv/snapshot.hpp"
-#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/apply_queues.hpp"
 #include "wire/byte_buffer.hpp"
 
 #include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -16,6 +20,8 @@ namespace quorumd::node {
 class state_blocks {
  public:
   state_blocks(kv::store& store, const membership& members);
+  /// For a keyspace other than `default`.
+  state_blocks(kv::store& store, const kv::snapshot_keyspace& head);
 
   [[nodiscard]] const kv::snapshot_header& header() const { return cursor_.header(); }
   [[nodiscard]] bool done() const { return begun_ && cursor_.done(); }
@@ -33,11 +39,44 @@ class state_blocks {
 
   kv::snapshot_cursor cursor_;
   const std::vector<std::byte> members_;
+  const kv::snapshot_keyspace head_{};
   bool begun_ = false;
   bool told_leases_ = false; ///< see has_leases()
   std::size_t next_account_ = 0;
   std::size_t next_session_ = 0;
   std::size_t visits_ = 0;
+};
+
+/// The blocks of all keyspaces in a group, at the index that the group has reached now. Small keyspaces share blocks.
+/// Belongs to the group's loop.
+class group_blocks {
+ public:
+  /// A keyspace with a queue of entries comes to that index later. `arrived` is called then.
+  group_blocks(apply_queues& state, std::function<void()> arrived);
+  /// For a state that nobody else uses.
+  explicit group_blocks(applier::state& state);
+
+  [[nodiscard]] bool done() const { return next_ == count_; }
+  /// Whether the next keyspace has yet to come to the index. Until then, next() must not be called.
+  [[nodiscard]] bool waits() const { return !parts_->contains(next_); }
+  /// See state_blocks.
+  void next(wire::byte_buffer& out, std::size_t bytes_max);
+  [[nodiscard]] std::size_t visits() const { return visits_; }
+
+ private:
+  struct part {
+    std::shared_ptr<void> holder;
+    std::unique_ptr<state_blocks> blocks; ///< ends before its holder
+  };
+  using parts = std::map<std::size_t, part>;
+
+  void advance(wire::byte_buffer& out, std::size_t bytes_max);
+
+  const std::shared_ptr<parts> parts_ = std::make_shared<parts>();
+  std::size_t count_ = 0;
+  std::size_t next_ = 0;
+  std::size_t visits_ = 0;
+  wire::byte_buffer piece_;
 };
 
 /// Writes a state that nobody else uses meanwhile, and publishes it. Blocking, until all of it is written.

@@ -14,13 +14,38 @@ void applier::take(std::vector<entry>& committed) {
   if (committed.empty()) return;
   const log_index last = waiting_.empty() ? applied() : waiting_.back().index();
   QUORUMD_INVARIANT(committed.front().index() == last.next(), "entries are applied in order, without gaps");
-  std::move(committed.begin(), committed.end(), std::back_inserter(waiting_));
+  for (entry& e : committed) take(std::move(e));
   committed.clear();
+}
+
+void applier::take(entry e) {
+  queued_bytes_ += e.payload().size();
+  waiting_.push_back(std::move(e));
+}
+
+log_index applier::applied_of_shared() const {
+  log_index next = reached_->next();
+  if (!waiting_.empty()) next = waiting_.front().index();
+  if (!steps_.empty()) next = std::min(next, steps_.front().first);
+  return next.prev();
+}
+
+void applier::at(log_index index, std::function<bool()> step) {
+  if (!drained() || !told_ || !step()) steps_.emplace_back(index, std::move(step));
+}
+
+/// Runs the steps that come before the next entry. False: one is not done.
+bool applier::run_steps() {
+  for (; !steps_.empty() && (waiting_.empty() || steps_.front().first < waiting_.front().index()); steps_.pop_front())
+    if (!steps_.front().second()) return false;
+  return true;
 }
 
 std::size_t applier::proceed(std::size_t cost_max) {
   std::size_t cost = told_ ? 0 : tell(cost_max, !waiting_.empty());
-  while (told_ && !waiting_.empty() && cost < cost_max && why_stopped_.empty()) {
+  while (told_ && !drained() && cost < cost_max && why_stopped_.empty()) {
+    if (!steps_.empty() && !run_steps()) return cost_max;
+    if (waiting_.empty()) break;
     const entry& e = waiting_.front();
     if (!state_.store->busy()) {
       cost += 1 + e.payload().size() / 1024;
@@ -34,7 +59,8 @@ std::size_t applier::proceed(std::size_t cost_max) {
       if (!done) break;
     }
     finish(e);
-    mark();
+    if (reached_ == nullptr) mark();
+    queued_bytes_ -= e.payload().size();
     waiting_.pop_front();
     cost += tell(std::max<std::size_t>(cost_max - std::min(cost, cost_max), 1), false);
   }
@@ -55,7 +81,7 @@ client::state_mark applier::mark_now() const {
 
 void applier::mark() {
   if (applied().value() % mark_interval != 0) return;
-  if (marks_.size() + 1 == client::state_marks_max) marks_.pop_front();
+  if (marks_.size() + 1 == client::state_marks_max) marks_.erase(marks_.begin());
   marks_.push_back(mark_now());
 }
 
@@ -111,7 +137,7 @@ bool applier::begin_command(const entry& e) {
   }
   audited_user_.reset();
   if (is_audited(command_->what)) audited_user_ = name_of_caller(store(), command_->by);
-  state_.store->begin(e.index(), command_->what, somebody_waits(e), command_->call, command_->by);
+  state_.store->begin(e.index() + index_offset_, command_->what, somebody_waits(e), command_->call, command_->by);
   return true;
 }
 
@@ -143,7 +169,7 @@ void applier::finish(const entry& e) {
     look_for_lost_rights();
     return;
   }
-  state_.store->skip(e.index());
+  state_.store->skip(e.index() + index_offset_);
   observer_.entry_applied(e);
   if (ruling_) return answer_by_ruling(e);
   // A later leader may have replaced this node's entry.
@@ -191,10 +217,20 @@ void applier::answer(const entry& e, const kv::result<kv::reply>& r) {
     sinks_.failed(waiting->to, request_errc::not_applied);
 }
 
+std::unique_ptr<kv::store> applier::continue_with(std::unique_ptr<kv::store> other, std::uint64_t index_offset) {
+  std::swap(state_.store, other);
+  index_offset_ = index_offset;
+  watches_.replace(store());
+  losses_seen_ = store().accounts().losses();
+  return other;
+}
+
 applier::state applier::replace(state s) {
-  QUORUMD_INVARIANT(waiting_.empty() || waiting_.back().index() <= s.store->applied(),
+  QUORUMD_INVARIANT(waiting_.empty() || waiting_.back().index() <= (reached_ ? *reached_ : s.store->applied()),
                     "a snapshot ends all work on the state that it replaces");
   waiting_.clear();
+  queued_bytes_ = 0;
+  steps_.clear();
   reader_.clear();
   marks_.clear();
   s.members.begin_with(state_.members.roster());

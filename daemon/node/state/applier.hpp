@@ -3,6 +3,7 @@
 #include "consensus/types/entry.hpp"
 #include "daemon/client/cluster_status.hpp"
 #include "daemon/kv/command.hpp"
+#include "daemon/kv/keyspace_id.hpp"
 #include "daemon/kv/store.hpp"
 #include "daemon/kv/watch_hub.hpp"
 #include "daemon/node/members/membership.hpp"
@@ -17,6 +18,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,14 +27,21 @@
 
 namespace quorumd::node {
 
-/// The replicated state of one group. Only committed entries, in index order, and snapshots change it. An entry whose
-/// work grows with the state is applied in slices, so that the group continues meanwhile. Watchers hear of each change
-/// before the next entry begins. Belongs to the group's loop.
+/// The replicated state of one keyspace. Only committed entries, in index order, and snapshots change it. An entry
+/// whose work grows with the state is applied in slices, so that the group continues meanwhile. Watchers hear of each
+/// change before the next entry begins. Belongs to the group's loop.
 class applier {
  public:
+  /// The store of a keyspace other than `default`.
+  struct tenant_store {
+    kv::keyspace_id id;
+    std::uint64_t index_offset = 0; ///< see index_offset()
+    std::unique_ptr<kv::store> store;
+  };
   struct state {
     std::unique_ptr<kv::store> store;
     membership members;
+    std::vector<tenant_store> tenants{}; ///< ascending. They only travel with the state: no applier holds any
   };
 
   applier(state s, bool witness, pending_table& pending, sink_set& sinks, observer& o, kv::watch_hub_options w = {})
@@ -45,8 +54,19 @@ class applier {
 
   /// Takes committed entries. They follow those that were taken before.
   void take(std::vector<entry>& committed);
+  void take(entry e);
+  /// From now on, other keyspaces get some of the log's entries. All entries up to `reached` were handed out.
+  void share_log(const log_index& reached) { reached_ = &reached; }
+  /// Runs the step when all entries up to the index are applied, and before any later one. The index is not below that
+  /// of a taken entry or of an earlier step. The step is repeated, once a slice, until it returns true.
+  void at(log_index index, std::function<bool()> step);
+  /// Whether no entry and no step waits.
+  [[nodiscard]] bool drained() const { return waiting_.empty() && steps_.empty(); }
+  /// Bytes of the entries that wait.
+  [[nodiscard]] std::size_t queued_bytes() const { return queued_bytes_; }
   /// Whether proceed() has nothing to do now.
-  [[nodiscard]] bool idle() const { return (waiting_.empty() || awaits_saved_commit()) && told_; }
+  [[nodiscard]] bool idle() const { return (drained() || awaits_saved_commit()) && told_; }
+  [[nodiscard]] log_index saved_commit() const { return saved_commit_.value_or(log_index()); }
   /// A restart applies the log at least up to this index. A change of rights beyond it waits, so that this member never
   /// goes back behind rights that it has enforced. Until the first call, nothing waits.
   void commit_saved(log_index index) { saved_commit_ = std::max(saved_commit_.value_or(index), index); }
@@ -61,6 +81,9 @@ class applier {
   /// A snapshot replaces the state, and every entry that was taken. Returns the old state, which may take long to free.
   /// Nothing may pin it any more.
   [[nodiscard]] state replace(state s);
+  /// Within a step: continues with another store, which has no watchers. Returns the old one.
+  [[nodiscard]] std::unique_ptr<kv::store> continue_with(std::unique_ptr<kv::store> other, std::uint64_t index_offset);
+
   /// Calls `tell` after each command that took rights from users, before watches get the changes of the next command.
   /// `tell` may change the watches.
   void on_lost_rights(std::function<void()> tell) { rights_lost_ = std::move(tell); }
@@ -74,7 +97,14 @@ class applier {
   /// Whether the members or their incarnations may have changed since the last call.
   [[nodiscard]] bool members_changed() { return std::exchange(members_changed_, false); }
 
-  [[nodiscard]] log_index applied() const { return state_.store->applied(); }
+  /// The state has the effects of all entries of the log up to this one.
+  [[nodiscard]] log_index applied() const {
+    return reached_ == nullptr ? state_.store->applied() : applied_of_shared();
+  }
+  /// The store knows each entry by an index that is so much higher than the log's. A store that was loaded from a
+  /// snapshot names users and leases by indexes of another log, which must not come again.
+  [[nodiscard]] std::uint64_t index_offset() const { return index_offset_; }
+  void set_index_offset(std::uint64_t offset) { index_offset_ = offset; }
   [[nodiscard]] kv::store& store() { return *state_.store; }
   [[nodiscard]] const kv::store& store() const { return *state_.store; }
   [[nodiscard]] kv::watch_hub& watches() { return watches_; }
@@ -87,6 +117,8 @@ class applier {
   static constexpr std::uint64_t mark_interval = 1024;
 
  private:
+  [[nodiscard]] log_index applied_of_shared() const;
+  [[nodiscard]] bool run_steps();
   [[nodiscard]] bool begin(const entry& e);
   [[nodiscard]] bool begin_command(const entry& e);
   [[nodiscard]] bool changes_rights(const kv::command& c) const;
@@ -108,7 +140,11 @@ class applier {
   pending_table& pending_;
   sink_set& sinks_;
   observer& observer_;
-  std::deque<entry> waiting_;                 ///< taken and not applied
+  std::deque<entry> waiting_; ///< taken and not applied
+  std::size_t queued_bytes_ = 0;
+  std::list<std::pair<log_index, std::function<bool()>>> steps_;
+  const log_index* reached_ = nullptr; ///< null: this applier gets all entries
+  std::uint64_t index_offset_ = 0;
   std::optional<kv::logged_command> command_; ///< the first one's, while it is being applied
   std::optional<std::string> audited_user_;   ///< its caller, if the audit log has it. The command may delete that user
   bool changes_rights_ = false;               ///< that command does
@@ -121,7 +157,7 @@ class applier {
   std::function<void()> rights_lost_;
   std::uint64_t losses_seen_ = 0; ///< see kv::accounts::losses()
   std::string why_stopped_;
-  std::deque<client::state_mark> marks_;
+  std::vector<client::state_mark> marks_;
 };
 
 } // namespace quorumd::node

@@ -15,10 +15,11 @@ class readiness {
  public:
   struct options {
     node_id self;
-    incarnation data;          ///< this member's data directory
-    log_index recovered;       ///< known committed at the start
-    bool joined = false;       ///< this member was added to a running cluster
-    bool trusts_backup = true; ///< a state without any record counts as that of a new cluster
+    incarnation data;                      ///< this member's data directory
+    log_index recovered;                   ///< known committed at the start
+    bool joined = false;                   ///< this member was added to a running cluster
+    bool trusts_backup = true;             ///< a state without any record counts as that of a new cluster
+    const readiness* of_default = nullptr; ///< another keyspace is ready when it has come as far as `default` had to
   };
   readiness(const options& o, const applier& state)
       : options_(o)
@@ -28,7 +29,11 @@ class readiness {
   /// Call it after entries were applied. True: the member has just become ready.
   bool look() {
     if (ready_ || state_.applied() < options_.recovered) return false;
-    ready_ = restored_ || state_.members().recorded(options_.self) == options_.data || planted(bug::ready_at_once);
+    if (const readiness* const first = options_.of_default)
+      ready_ = first->ready_ && state_.applied() >= first->since_;
+    else
+      ready_ = restored_ || state_.members().recorded(options_.self) == options_.data || planted(bug::ready_at_once);
+    since_ = state_.applied();
     return ready_;
   }
   /// Once true, it stays true.
@@ -43,6 +48,7 @@ class readiness {
   const applier& state_;
   const bool restored_; ///< the cluster began with this state, from a backup
   bool ready_ = false;
+  log_index since_; ///< the state was here when it became ready
 };
 
 } // namespace quorumd::node

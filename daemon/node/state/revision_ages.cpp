@@ -15,7 +15,7 @@ void revision_ages::note(coro::time_point now, revision current, coro::duration 
     return;
   }
   // Keep one sample that is old enough, and no older ones.
-  while (samples_.size() >= 2 && samples_[1].when <= now - keep) samples_.pop_front();
+  while (samples_.size() >= 2 && samples_[1].when <= now - keep) samples_.erase(samples_.begin());
   if (!samples_.empty() && now - samples_.back().when < keep / samples_in_keep) return;
   // `keep` was shorter before, so the samples are closer than needed.
   if (samples_.size() >= age_samples_max) {

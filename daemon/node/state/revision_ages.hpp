@@ -4,8 +4,8 @@
 #include "coro/clock.hpp"
 
 #include <cstddef>
-#include <deque>
 #include <optional>
+#include <vector>
 
 namespace quorumd::node {
 
@@ -27,7 +27,7 @@ class revision_ages {
     coro::time_point when;
     revision current;
   };
-  std::deque<sample> samples_; ///< in order of time
+  std::vector<sample> samples_; ///< in order of time
 };
 
 } // namespace quorumd::node

@@ -16,19 +16,26 @@ kv::quota_use use_of(const kv::store& store) {
 
 } // namespace
 
-std::string store_quota::objection_to(std::uint64_t request_bytes) const {
-  const kv::quota_use use = use_of(state_.store());
+std::string quota_objection(const kv::store& s, std::uint64_t request_bytes, kv::keyspace_id of) {
+  const kv::quota_use use = use_of(s);
+  const char* const limit = of ? "the keyspace's quota" : "storage.quota_bytes";
+  const char* const raise = of ? "have it raised with 'quorumd keyspace update NAME --quota …'"
+                               : "raise it with 'quorumd settings storage.quota_bytes=…'";
   if (use.is_full())
     return "the store holds " + std::to_string(use.stored_bytes) + " bytes of the " + std::to_string(use.quota_bytes) +
-           " that storage.quota_bytes allows; delete keys, or raise it with 'quorumd settings storage.quota_bytes=…'";
+           " that " + limit + " allows; delete keys, or " + raise;
   if (use.quota_bytes == 0 || request_bytes <= use.quota_bytes) return {};
-  return "the request alone has more than the " + std::to_string(use.quota_bytes) +
-         " bytes that storage.quota_bytes allows; raise it with 'quorumd settings storage.quota_bytes=…'";
+  return "the request alone has more than the " + std::to_string(use.quota_bytes) + " bytes that " + limit +
+         " allows; " + raise;
 }
 
-bool store_quota::may_fill_up(std::uint64_t growth_bytes) const {
-  const kv::quota_use use = use_of(state_.store());
+bool may_fill_up(const kv::store& s, std::uint64_t growth_bytes) {
+  const kv::quota_use use = use_of(s);
   return use.is_full(growth_bytes) && !use.is_full();
+}
+
+bool store_quota::is_full() const {
+  return use_of(state_.store()).is_full();
 }
 
 /// Two bounds, so that a store at one of them does not cause a stream of messages.

@@ -9,6 +9,12 @@
 
 namespace quorumd::node {
 
+/// Why the store takes no request of that size; empty if it does. A full store takes none, and any other store takes
+/// all that are smaller than the whole quota. So puts are refused exactly while the alarm stands.
+[[nodiscard]] std::string quota_objection(const kv::store& s, std::uint64_t request_bytes, kv::keyspace_id of = {});
+/// Whether the store has room now, but would be full after it grew by that much.
+[[nodiscard]] bool may_fill_up(const kv::store& s, std::uint64_t growth_bytes);
+
 /// The cluster's limit on the size of the store (storage.quota_bytes). Belongs to the group's loop.
 class store_quota {
  public:
@@ -16,11 +22,9 @@ class store_quota {
       : state_(state)
       , observer_(observer) {}
 
-  /// Why the store takes no request of that size; empty if it does. A full store takes none, and any other store takes
-  /// all that are smaller than the whole quota. So puts are refused exactly while the alarm stands.
-  [[nodiscard]] std::string objection_to(std::uint64_t request_bytes) const;
-  /// Whether the store has room now, but would be full after it grew by that much.
-  [[nodiscard]] bool may_fill_up(std::uint64_t growth_bytes) const;
+  /// Whether puts are refused.
+  [[nodiscard]] bool is_full() const;
+
   /// Tells the observer when the quota is nearly used, and when it is not any more; called a few times a second.
   void maintain();
   /// Whether the quota is nearly used, as the observer knows it.

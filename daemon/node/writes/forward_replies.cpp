@@ -13,6 +13,7 @@ namespace quorumd::node {
 std::optional<write_request> forwarded_write(wire::forward_request m, const reply_to& to, coro::time_point now) {
   const auto command = kv::decode_command(std::as_const(m.command).payload());
   if (!command || !kv::validate(command->what, kv::widest_limits) || !kv::validate(command->call)) return std::nullopt;
+  const kv::keyspace_id keyspace = kv::keyspace_of(std::as_const(m.command).payload());
   const bool answers = answers_much(command->what);
   return write_request{.to = to,
                        .deadline = now + m.remaining,
@@ -21,7 +22,8 @@ std::optional<write_request> forwarded_write(wire::forward_request m, const repl
                        .answers = answers,
                        .bulk = m.bulk,
                        .question = std::holds_alternative<kv::lease_question>(command->what),
-                       .level = kv::needed_level(command->what, command->call)};
+                       .level = keyspace ? kv::keyspace_level : kv::needed_level(command->what, command->call),
+                       .keyspace = keyspace};
 }
 
 reply_to forward_replies::answer_to(node_id peer, std::uint64_t id) {
@@ -80,7 +82,7 @@ std::size_t forward_replies::reserved_bytes() const {
 }
 
 void forward_replies::flush() {
-  const auto [applied, applied_term] = std::max(told_, std::pair(state_.applied(), core_.term_at(state_.applied())));
+  const auto [applied, applied_term] = std::max(told_, std::pair(state_.reached(), core_.term_at(state_.reached())));
   for (wire::peer_outgoing& m : outgoing_) {
     streams_[m.to].staged_bytes = 0;
     auto& reply = std::get<wire::forward_reply>(m.message);

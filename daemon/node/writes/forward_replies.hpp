@@ -2,7 +2,7 @@
 
 #include "consensus/raft/core.hpp"
 #include "daemon/node/requests/request.hpp"
-#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/apply_queues.hpp"
 #include "wire/peer_message.hpp"
 #include "wire/peer_sender.hpp"
 
@@ -24,7 +24,7 @@ namespace quorumd::node {
 /// only while the stream has room for it. Belongs to the group's loop.
 class forward_replies final : public reply_sink {
  public:
-  forward_replies(wire::peer_sender& t, const raft::core& core, const applier& state)
+  forward_replies(wire::peer_sender& t, const raft::core& core, const apply_queues& state)
       : transport_(t)
       , core_(core)
       , state_(state) {}
@@ -60,7 +60,7 @@ class forward_replies final : public reply_sink {
 
   wire::peer_sender& transport_;
   const raft::core& core_;
-  const applier& state_;
+  const apply_queues& state_;
   std::pair<log_index, term> told_; ///< the newest entry that a leader's answer named
   chunk_arena arena_;
   std::map<node_id, stream> streams_;

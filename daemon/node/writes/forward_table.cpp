@@ -5,8 +5,9 @@
 namespace quorumd::node {
 
 std::uint64_t forward_table::push(node_id leader, const reply_to& to, coro::time_point deadline, std::size_t bytes,
-                                  bool bulk) {
-  records_.push_back({leader, deadline, to, bytes, bulk});
+                                  bool bulk, kv::keyspace_id keyspace) {
+  records_.push_back({leader, deadline, to, bytes, bulk, keyspace});
+  by_keyspace_.add(keyspace, bytes);
   ++waiting_;
   bytes_ += bytes;
   if (bulk) bulk_bytes_ += bytes;
@@ -50,6 +51,7 @@ void forward_table::fail_record(record& r, request_errc why) {
 void forward_table::forget(const record& r) {
   --waiting_;
   bytes_ -= r.bytes;
+  by_keyspace_.remove(r.keyspace, r.bytes);
   if (r.bulk) bulk_bytes_ -= r.bytes;
 }
 

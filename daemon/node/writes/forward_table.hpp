@@ -2,6 +2,7 @@
 
 #include "consensus/types/ids.hpp"
 #include "coro/clock.hpp"
+#include "daemon/node/requests/keyspace_bytes.hpp"
 #include "daemon/node/requests/request.hpp"
 
 #include <cstddef>
@@ -22,6 +23,7 @@ class forward_table {
     reply_to to;
     std::size_t bytes = 0; ///< the command's
     bool bulk = false;
+    kv::keyspace_id keyspace{};
   };
   using fail = std::function<void(const record&, request_errc)>;
 
@@ -31,7 +33,7 @@ class forward_table {
 
   /// Registers a request and returns its id.
   [[nodiscard]] std::uint64_t push(node_id leader, const reply_to& to, coro::time_point deadline, std::size_t bytes = 0,
-                                   bool bulk = false);
+                                   bool bulk = false, kv::keyspace_id keyspace = {});
   /// The leader answered: removes and returns the request, unless it has ended before.
   [[nodiscard]] std::optional<record> take(node_id leader, std::uint64_t id);
   /// The stream to the leader broke.
@@ -41,6 +43,7 @@ class forward_table {
   [[nodiscard]] std::size_t size() const { return waiting_; }
   /// Bytes of the commands that wait.
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
+  [[nodiscard]] std::size_t bytes_of(kv::keyspace_id id) const { return by_keyspace_.of(id); }
   [[nodiscard]] std::size_t bulk_bytes() const { return bulk_bytes_; }
 
  private:
@@ -54,6 +57,7 @@ class forward_table {
   std::size_t waiting_ = 0;
   std::size_t bytes_ = 0;
   std::size_t bulk_bytes_ = 0; ///< the part of bulk
+  keyspace_bytes by_keyspace_;
 };
 
 } // namespace quorumd::node

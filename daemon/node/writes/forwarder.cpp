@@ -21,7 +21,8 @@ void forwarder::forward(node_id leader, write_request r) {
     seams_.failures.fail(r.to, request_errc::timeout);
     return;
   }
-  const std::uint64_t id = sent_.push(leader, r.to, r.deadline, std::as_const(r.command).payload().size(), r.bulk);
+  const std::uint64_t id =
+      sent_.push(leader, r.to, r.deadline, std::as_const(r.command).payload().size(), r.bulk, r.keyspace);
   seams_.stages.forwarded(id, r.arrival);
   seams_.transport.send(leader, wire::forward_request{.id = id,
                                                       .group = seams_.group,
@@ -30,11 +31,13 @@ void forwarder::forward(node_id leader, write_request r) {
                                                       .bulk = r.bulk});
 }
 
-void forwarder::answered(node_id leader, wire::forward_reply m, log_index applied) {
+void forwarder::answered(node_id leader, wire::forward_reply m, const apply_queues& state) {
   const auto waiting = sent_.take(leader, m.id);
   if (!waiting) return;
   seams_.stages.forward_answered(m.id);
-  if (m.error != request_errc::none || m.applied <= applied || planted(bug::answer_early)) return answer(*waiting, m);
+  if (m.error != request_errc::none || held_answers::has_applied(state, waiting->keyspace, m.applied) ||
+      planted(bug::answer_early))
+    return answer(*waiting, m);
   const coro::time_point until = std::min(waiting->deadline, seams_.loop.now() + held_max_);
   held_.hold(*waiting, std::move(m), until);
 }

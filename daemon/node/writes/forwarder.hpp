@@ -33,15 +33,16 @@ class forwarder final : public request_queue {
   forwarder(const seams& s, std::uint64_t first_id, coro::duration held_max);
 
   void forward(node_id leader, write_request r);
-  /// The leader answered. This node's state goes up to `applied`.
-  void answered(node_id leader, wire::forward_reply m, log_index applied);
+  /// The leader answered.
+  void answered(node_id leader, wire::forward_reply m, const apply_queues& state);
   /// The stream to the member broke.
   void peer_lost(node_id peer);
-  /// This node's state goes up to the index.
-  void applied(log_index index) { held_.applied(index); }
+  /// This node's state has moved.
+  void applied(const apply_queues& state) { held_.applied(state); }
 
   /// Bytes of the commands that wait for the leader.
   [[nodiscard]] std::size_t bytes() const { return sent_.bytes(); }
+  [[nodiscard]] std::size_t bytes_of(kv::keyspace_id id) const { return sent_.bytes_of(id); }
   [[nodiscard]] std::size_t bulk_bytes() const { return sent_.bulk_bytes(); }
 
   [[nodiscard]] std::size_t size() const override { return sent_.size() + held_.size(); }

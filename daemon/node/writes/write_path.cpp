@@ -54,7 +54,8 @@ coro::time_point write_path::gathers_until() const {
 /// Whether there were any.
 bool write_path::forget_applied() {
   const std::size_t before = proposed_.size();
-  while (!proposed_.empty() && proposed_.front().last <= seams_.state.applied()) {
+  while (!proposed_.empty() && proposed_.front().last <= seams_.state.released()) {
+    for (const auto& [id, bytes] : proposed_.front().by_keyspace) by_keyspace_.remove(id, bytes);
     proposed_bytes_.all -= proposed_.front().bytes.all;
     proposed_bytes_.bulk -= proposed_.front().bytes.bulk;
     merger_.took(seams_.loop.now() - proposed_.front().at);
@@ -64,6 +65,7 @@ bool write_path::forget_applied() {
 }
 
 void write_path::begin_turn() {
+  queued_before_ = seams_.state.queued_bytes();
   forget_applied();
   const coro::time_point now = seams_.loop.now();
   if (leads()) merger_.look(now, waiting_.size(), uncommitted_entries());
@@ -74,11 +76,21 @@ void write_path::begin_turn() {
   if (!gathering_) waiting_.unblock();
 }
 
+/// The keyspace's part of ahead(), and its queue. `state` is null if it was deleted.
+std::size_t write_path::ahead_of(kv::keyspace_id id, const applier* state) const {
+  if (!seams_.state.is_shared()) return ahead().all;
+  if (!leads()) return seams_.forwards.bytes_of(id);
+  return by_keyspace_.of(id) + (state != nullptr ? state->queued_bytes() : 0);
+}
+
 bool write_path::log_has_room(const write_request& r) const {
   const std::size_t uncommitted = seams_.core.uncommitted_bytes() + batch_bytes_.all;
   if (leads() && uncommitted != 0 && uncommitted + r.command.encoded_bytes() > uncommitted_bytes_max_) return false;
+  const applier* const state = seams_.state.find(r.keyspace);
+  const std::size_t own = ahead_of(r.keyspace, state);
+  if (seams_.state.is_shared() && own >= limits_.keyspace_ahead_bytes_max) return false;
   // Only their effect shows whether the commands ahead fill the store, because they may replace or delete keys.
-  if (leads() && r.grows && seams_.quota.may_fill_up(ahead().all)) return false;
+  if (leads() && r.grows && state != nullptr && may_fill_up(state->store(), own)) return false;
   return !r.bulk || ahead().bulk < limits_.bulk_ahead_bytes_max;
 }
 
@@ -108,7 +120,9 @@ bool write_path::reserve_reply(write_request& r) const {
   if (r.to.sink == nullptr || !r.answers) return true;
   if (!r.to.sink->has_room(r.to)) return false;
   const auto command = kv::decode_command(std::as_const(r.command).payload());
-  if (command) r.to.reserved = static_cast<std::uint32_t>(estimate_reply(seams_.state.store(), command->what));
+  const applier* const state = seams_.state.find(r.keyspace);
+  if (command && state != nullptr)
+    r.to.reserved = static_cast<std::uint32_t>(estimate_reply(state->store(), command->what));
   r.to.sink->reserve(r.to);
   return true;
 }
@@ -124,6 +138,10 @@ void write_path::take() {
     return;
   }
   batch_bytes_.add(r.command.encoded_bytes(), r.bulk);
+  if (seams_.state.is_shared()) {
+    by_keyspace_.add(r.keyspace, r.command.encoded_bytes());
+    batch_by_keyspace_.emplace_back(r.keyspace, r.command.encoded_bytes());
+  }
   batch_.push_back(std::move(r));
 }
 
@@ -131,8 +149,9 @@ void write_path::take() {
 void write_path::refuse_growth() {
   const std::string full = seams_.wal.accepting_puts() ? std::string() : seams_.wal.space().message;
   std::erase_if(batch_, [&](const write_request& r) {
-    if (!r.grows) return false;
-    const std::string why = full.empty() ? seams_.quota.objection_to(payload_bytes(r)) : full;
+    const applier* const state = seams_.state.find(r.keyspace);
+    if (!r.grows || state == nullptr) return false;
+    const std::string why = full.empty() ? quota_objection(state->store(), payload_bytes(r), r.keyspace) : full;
     if (why.empty()) return false;
     seams_.sinks.failed(r.to, request_errc::no_space, why);
     return true;
@@ -141,6 +160,12 @@ void write_path::refuse_growth() {
 
 void write_path::propose() {
   if (batch_.empty()) return;
+  append_batch();
+  for (const auto& [id, bytes] : batch_by_keyspace_) by_keyspace_.remove(id, bytes); // if nothing was appended
+  batch_by_keyspace_.clear();
+}
+
+void write_path::append_batch() {
   batch_bytes_ = {};
   refuse_growth();
   if (!seams_.wal.has_room()) {
@@ -165,7 +190,7 @@ void write_path::propose() {
       seams_.pending.push(index, placed->term, r.to, r.deadline);
       index = index.next();
     }
-    proposed_.push_back({seams_.core.last_index(), bytes, seams_.loop.now()});
+    proposed_.push_back({seams_.core.last_index(), bytes, seams_.loop.now(), std::exchange(batch_by_keyspace_, {})});
     proposed_bytes_.all += bytes.all;
     proposed_bytes_.bulk += bytes.bulk;
   } else {
@@ -191,7 +216,7 @@ void write_path::wait_again(write_request r) {
 }
 
 coro::time_point write_path::due() {
-  const bool less_ahead = forget_applied();
+  const bool less_ahead = forget_applied() || seams_.state.queued_bytes() < queued_before_;
   const coro::time_point until = gathers_until();
   if (!waiting_.empty() && seams_.loop.now() < until) return std::min(until, notices_due_);
   const bool may_unblock = (less_ahead || gathering_) && waiting_.has_blocked(); // a turn that gathers unblocks none
@@ -202,6 +227,7 @@ coro::time_point write_path::due() {
 void write_path::stop_leading() {
   proposed_.clear(); // whether they will be applied or not
   proposed_bytes_ = {};
+  by_keyspace_ = {};
 }
 
 void write_path::expire(coro::time_point now) {

@@ -4,13 +4,13 @@
 #include "consensus/storage/wal.hpp"
 #include "coro/loop.hpp"
 #include "daemon/node/measuring/stage_recorder.hpp"
-#include "daemon/node/requests/fair_queue.hpp"
+#include "daemon/node/requests/keyspace_queue.hpp"
 #include "daemon/node/requests/pending_table.hpp"
 #include "daemon/node/requests/request.hpp"
 #include "daemon/node/requests/request_queue.hpp"
 #include "daemon/node/requests/sink_set.hpp"
 #include "daemon/node/requests/write_failures.hpp"
-#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/apply_queues.hpp"
 #include "daemon/node/state/store_quota.hpp"
 #include "daemon/node/writes/batch_merger.hpp"
 #include "daemon/node/writes/batch_rhythm.hpp"
@@ -33,11 +33,13 @@ struct write_limits {
   /// to keep the disks busy; the others wait for their turn.
   std::size_t ahead_bytes_max = std::size_t{4} * 1024 * 1024;
   std::size_t bulk_ahead_bytes_max = std::size_t{1} * 1024 * 1024; ///< likewise, of bulk
+  /// Likewise, for each keyspace of a cluster that has several. It includes the keyspace's queue of committed entries.
+  std::size_t keyspace_ahead_bytes_max = std::size_t{1} * 1024 * 1024;
 };
 
-/// Writes of clients on their way into the log. They wait in a lane for each client until the log has room for them.
-/// The leader then appends the writes of a turn as one batch, and a follower forwards them. Belongs to the group's
-/// loop.
+/// Writes of clients on their way into the log. They wait in a lane for each keyspace and client until the log has room
+/// for them. The leader then appends the writes of a turn as one batch, and a follower forwards them. Belongs to the
+/// group's loop.
 ///
 /// Each turn the owner takes the writes whose turn it is:
 ///
@@ -52,8 +54,7 @@ class write_path final : public request_queue {
     const raft::soft_state& soft; ///< as it was announced last
     const storage::wal& wal;
     const wire::peer_sender& transport;
-    const applier& state;
-    const store_quota& quota;
+    const apply_queues& state;
     pending_table& pending; ///< gets the proposed requests
     forwarder& forwards;
     sink_set& sinks;
@@ -108,29 +109,35 @@ class write_path final : public request_queue {
     log_index last;
     command_bytes bytes;
     coro::time_point at;
+    std::vector<std::pair<kv::keyspace_id, std::size_t>> by_keyspace; ///< empty without a catalog
   };
   [[nodiscard]] bool leads() const { return seams_.soft.role == raft::role::leader; }
   [[nodiscard]] command_bytes ahead() const;
   [[nodiscard]] bool may_take() const;
   [[nodiscard]] bool log_has_room(const write_request& r) const;
+  [[nodiscard]] std::size_t ahead_of(kv::keyspace_id id, const applier* state) const;
   [[nodiscard]] bool reserve_reply(write_request& r) const;
   [[nodiscard]] std::uint64_t uncommitted_entries() const;
   [[nodiscard]] coro::time_point gathers_until() const;
   bool forget_applied();
   void refuse_growth();
+  void append_batch();
   void wait_again(write_request r);
 
   const seams seams_;
   const write_limits limits_;
   const std::size_t uncommitted_bytes_max_;
-  fair_queue<write_request> waiting_; ///< for their turn, or for a leader
-  std::vector<write_request> batch_;  ///< proposed at the end of this turn
+  keyspace_queue<write_request> waiting_; ///< for their turn, or for a leader
+  std::vector<write_request> batch_;      ///< proposed at the end of this turn
   command_bytes batch_bytes_;
   std::vector<proposal> commands_; ///< the batch's
   batch_merger merger_;
   batch_rhythm rhythm_;
   std::deque<proposed_batch> proposed_; ///< as leader, and not applied yet
   command_bytes proposed_bytes_;
+  keyspace_bytes by_keyspace_; ///< the batch and proposed_, once the cluster has a catalog
+  std::vector<std::pair<kv::keyspace_id, std::size_t>> batch_by_keyspace_;
+  std::size_t queued_before_ = 0;                          ///< apply_queues::queued_bytes() when the turn began
   coro::time_point notices_due_ = coro::time_point::max(); ///< the core holds them back until then; max: it does not
   bool refused_ = false;                                   ///< the core takes none now
   bool gathering_ = false;                                 ///< in this turn nothing is taken: see batch_merger

@@ -10,6 +10,7 @@
 #include "daemon/node/requests/pending_table.hpp"
 #include "daemon/node/requests/sink_set.hpp"
 #include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/apply_queues.hpp"
 #include "tests/coro/manual.hpp"
 #include "tests/support/planted_bug.hpp"
 #include "wire/peer_sender.hpp"
@@ -126,6 +127,7 @@ struct state_world : coro::test::manual, observer {
   pending_table pending{[this](const pending_table::record& r, request_errc why) { sinks.failed(r.to, why); }};
   chunk_arena arena;
   applier state;
+  apply_queues queues{state, pending, sinks};
   idle_log no_leader;
   admission admitted{false};
   /// Tests that need a member that is not ready make their own.

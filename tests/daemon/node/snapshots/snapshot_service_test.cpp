@@ -55,6 +55,7 @@ struct member {
                            .tasks = wal->tasks,
                            .consensus = consensus,
                            .state = world.state,
+                           .queues = world.queues,
                            .wal = **wal,
                            .transport = transport,
                            .observer = world,

@@ -30,10 +30,10 @@ struct quota_rig : state_world {
 
 TEST_CASE("store quota: without one everything fits; with one, what exceeds it does not") {
   quota_rig r;
-  CHECK(r.quota.objection_to(std::uint64_t{1} << 40).empty());
+  CHECK(quota_objection(r.state.store(), std::uint64_t{1} << 40).empty());
   r.set();
-  CHECK(r.quota.objection_to(quota_rig::limit / 2).empty());
-  CHECK(r.quota.objection_to(quota_rig::limit + 1).find("storage.quota_bytes") != std::string::npos);
+  CHECK(quota_objection(r.state.store(), quota_rig::limit / 2).empty());
+  CHECK(quota_objection(r.state.store(), quota_rig::limit + 1).find("storage.quota_bytes") != std::string::npos);
 }
 
 // Frequent changes around the limit must not fill the log of events.

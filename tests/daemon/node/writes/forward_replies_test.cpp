@@ -8,7 +8,7 @@ namespace quorumd::node::test {
 TEST_CASE("forward_replies: a former leader passes on the new leader's index, not its own") {
   core_world w;
   fake_transport transport;
-  forward_replies replies(transport, w.core, w.state);
+  forward_replies replies(transport, w.core, w.queues);
   const auto answer = [&] {
     replies.wrote(replies.answer_to(n3, 1), kv::reply{.revision = revision(1), .body = kv::put_reply{}});
     replies.flush();

@@ -27,6 +27,10 @@ struct forward_rig : state_world {
     const auto sent = transport.take<wire::forward_request>();
     return sent.empty() ? 0 : sent.front().id;
   }
+  const apply_queues& state_at(std::uint64_t index) {
+    if (state.applied() < log_index(index)) state.store().skip(log_index(index));
+    return queues;
+  }
   wire::forward_reply done(std::uint64_t id, std::uint64_t applied) {
     return {.id = id,
             .error = request_errc::none,
@@ -44,19 +48,19 @@ TEST_CASE("forwarder: an answer waits until this node has applied what it tells 
   forward_rig r;
   const std::uint64_t id = r.put(1);
   REQUIRE(id >= 100);
-  r.forwards.answered(n2, r.done(id, 7), log_index(5));
+  r.forwards.answered(n2, r.done(id, 7), r.state_at(5));
   CHECK(r.client.heard().empty());
   CHECK(r.forwards.size() == 1);
-  r.forwards.applied(log_index(6));
+  r.forwards.applied(r.state_at(6));
   CHECK(r.client.heard().empty());
-  r.forwards.applied(log_index(7));
+  r.forwards.applied(r.state_at(7));
   CHECK(r.client.heard() == answers{"wrote 1"});
   CHECK(r.forwards.size() == 0);
 }
 
 TEST_CASE("forwarder: an answer does not wait for ever for a node that lags") {
   forward_rig r;
-  r.forwards.answered(n2, r.done(r.put(1), 7), log_index(5));
+  r.forwards.answered(n2, r.done(r.put(1), 7), r.state_at(5));
   r.forwards.expire(r.time.now() + 499ms);
   CHECK(r.client.heard().empty());
   r.forwards.expire(r.time.now() + 500ms);
@@ -82,7 +86,7 @@ TEST_CASE("forwarder: refusals of the leader reach the client at once") {
   wire::forward_reply no = r.done(r.put(1), 9);
   no.error = request_errc::no_space;
   no.text = "full";
-  r.forwards.answered(n2, std::move(no), log_index(5));
+  r.forwards.answered(n2, std::move(no), r.state_at(5));
   CHECK(r.client.heard() == answers{failure(1, request_errc::no_space, "full")});
   CHECK(r.failures_counted == 0); // the client's own doing
 }
@@ -95,7 +99,7 @@ TEST_CASE("forwarder: a write whose time is up is not sent") {
 
 TEST_CASE("forwarder: everything is answered at the end") {
   forward_rig r;
-  r.forwards.answered(n2, r.done(r.put(1), 7), log_index(5));
+  r.forwards.answered(n2, r.done(r.put(1), 7), r.state_at(5));
   r.put(2);
   r.forwards.end();
   CHECK(r.client.heard() == answers{failure(2, request_errc::unknown), "wrote 1"});
@@ -106,7 +110,7 @@ TEST_CASE("forwarder: a leader's word that it stops does not make this node say 
   forward_rig r;
   wire::forward_reply no = r.done(r.put(1), 9);
   no.error = request_errc::shutting_down;
-  r.forwards.answered(n2, std::move(no), log_index(5));
+  r.forwards.answered(n2, std::move(no), r.state_at(5));
   CHECK(r.client.heard() == answers{failure(1, request_errc::not_applied)});
 }
 

@@ -33,8 +33,7 @@ struct write_rig : core_world {
                 .soft = soft,
                 .wal = **log,
                 .transport = transport,
-                .state = state,
-                .quota = quota,
+                .state = queues,
                 .pending = pending,
                 .forwards = forwards,
                 .sinks = sinks,
@@ -223,7 +222,7 @@ TEST_CASE("write path: writes beyond the store's quota are refused, and then the
   REQUIRE(all.size() == count);
   CHECK(std::ranges::count_if(
             all, [](const std::string& a) { return a.find("the store holds") != std::string::npos; }) >= 2);
-  CHECK_FALSE(r.quota.objection_to(1).empty()); // the alarm
+  CHECK(r.quota.is_full()); // the alarm
   CHECK(r.state.store().stored_bytes() < quota + quota / 20);
   CHECK(r.failures_counted == 0);
 }

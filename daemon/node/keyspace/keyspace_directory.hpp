@@ -1,0 +1,34 @@
+#pragma once
+
+#include "daemon/client/keyspaces.hpp"
+#include "daemon/node/keyspace/keyspace_host.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace quorumd::node {
+
+/// Finds the keyspaces besides `default` for connections. From any loop.
+class keyspace_directory {
+ public:
+  struct listing {
+    /// The keyspace stays in memory while somebody holds this. After its deletion it refuses every request.
+    std::shared_ptr<keyspace_host> host;
+    client::keyspace_settings settings;
+  };
+
+  virtual ~keyspace_directory() = default;
+
+  /// Only keyspaces that are ready. A witness, and a member that has not caught up, know none.
+  [[nodiscard]] virtual std::optional<listing> find(std::string_view name) const = 0;
+  /// The keyspace that the name of a client certificate selects. Nothing: no keyspace ever listed it. An empty text:
+  /// none lists it any more, so its client must be refused. It would otherwise continue in `default`.
+  [[nodiscard]] virtual std::optional<std::string> keyspace_of_certificate(std::string_view name) const = 0;
+  /// Grows with each change of the answers above. 0: the cluster never had a keyspace.
+  [[nodiscard]] virtual std::uint64_t changes() const = 0;
+};
+
+} // namespace quorumd::node

@@ -1,0 +1,30 @@
+#pragma once
+
+#include "daemon/kv/keyspace_id.hpp"
+
+#include <absl/container/flat_hash_map.h>
+
+#include <cstddef>
+
+namespace quorumd::node {
+
+/// Counts bytes for each keyspace. A keyspace without bytes takes no memory.
+class keyspace_bytes {
+ public:
+  void add(kv::keyspace_id id, std::size_t bytes) { (id ? others_[id] : default_) += bytes; }
+  /// The bytes were added before.
+  void remove(kv::keyspace_id id, std::size_t bytes) {
+    if (((id ? others_[id] : default_) -= bytes) == 0 && id) others_.erase(id);
+  }
+  [[nodiscard]] std::size_t of(kv::keyspace_id id) const {
+    if (!id) return default_;
+    const auto found = others_.find(id);
+    return found == others_.end() ? 0 : found->second;
+  }
+
+ private:
+  std::size_t default_ = 0;
+  absl::flat_hash_map<kv::keyspace_id, std::size_t> others_; ///< never iterated
+};
+
+} // namespace quorumd::node

@@ -1,0 +1,209 @@
+#include "daemon/node/state/apply_queues.hpp"
+
+#include "consensus/types/invariant.hpp"
+#include "consensus/types/planted.hpp"
+#include "daemon/kv/codec/command_codec.hpp"
+#include "daemon/kv/version.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace quorumd::node {
+namespace {
+
+kv::keyspace_id keyspace_of(const entry& e) {
+  return e.kind() == entry_kind::command ? kv::keyspace_of(e.payload()) : kv::keyspace_id();
+}
+
+/// The store learns that the entries up to the index were for other keyspaces.
+void skip_to(applier& state, log_index index) {
+  if (state.store().applied() < index) state.store().skip(index);
+}
+
+} // namespace
+
+// --- keyspaces ---
+
+void apply_queues::begin_sharing() {
+  if (std::exchange(shared_, true)) return;
+  default_.state->share_log(reached_);
+  make_busy(default_);
+}
+
+void apply_queues::add(kv::keyspace_id id, applier& state, std::uint64_t index_offset, std::weak_ptr<void> holder) {
+  begin_sharing();
+  state.share_log(reached_);
+  state.set_index_offset(index_offset);
+  make_busy(others_[id] = {.state = &state, .id = id, .holder = std::move(holder)});
+}
+
+void apply_queues::remove(kv::keyspace_id id) {
+  queue& q = others_.at(id);
+  if (q.busy) std::erase(busy_, &q);
+  idle_hash_ -= q.hash;
+  stored_bytes_ -= q.stored_bytes;
+  others_.erase(id);
+}
+
+const applier* apply_queues::find(kv::keyspace_id id) const {
+  if (!id) return default_.state;
+  const auto found = others_.find(id);
+  return found == others_.end() ? nullptr : found->second.state;
+}
+
+applier::state apply_queues::replace(applier::state s) {
+  reached_ = s.store->applied();
+  marks_.clear();
+  std::vector<applier::tenant_store> stores = std::exchange(s.tenants, {});
+  applier::state old = default_.state->replace(std::move(s));
+  if (stores.empty()) return old;
+  owner_->replace_stores(stores);
+  old.tenants = std::move(stores);
+  make_busy(default_);
+  for (auto& [id, q] : others_) make_busy(q);
+  look();
+  return old;
+}
+
+// --- entries ---
+
+void apply_queues::take(std::vector<entry>& committed) {
+  if (committed.empty()) return;
+  const auto is_default = [](const entry& e) { return !keyspace_of(e); };
+  if (default_.state->is_witness() || (!shared_ && std::ranges::all_of(committed, is_default))) {
+    reached_ = committed.back().index();
+    return default_.state->take(committed);
+  }
+  for (entry& e : committed) {
+    const log_index index = e.index();
+    QUORUMD_INVARIANT(index == reached_.next(), "entries are applied in order, without gaps");
+    if (e.kind() == entry_kind::leader_start) term_start_ = index;
+    route(std::move(e));
+    reached_ = index;
+    if (shared_ && index.value() % applier::mark_interval == 0) mark();
+  }
+  committed.clear();
+}
+
+void apply_queues::route(entry e) {
+  const kv::keyspace_id id = keyspace_of(e);
+  if (id == kv::catalog_keyspace) {
+    owner_->change_catalog(std::move(e));
+    return make_busy(others_.at(id));
+  }
+  const auto found = others_.find(id);
+  if (id && found == others_.end() && !planted(bug::deleted_goes_default)) {
+    const auto waiting = pending_.take(e.index());
+    if (waiting && waiting->term == e.term())
+      return sinks_.failed(waiting->to, request_errc::refused, keyspace_deleted);
+    if (waiting) sinks_.failed(waiting->to, request_errc::not_applied);
+    return;
+  }
+  queue& q = found != others_.end() ? found->second : default_;
+  if (shared_) {
+    queued_bytes_ += e.payload().size();
+    make_busy(q);
+  }
+  q.state->take(std::move(e));
+  if (q.id) owner_->work_came(id);
+}
+
+void apply_queues::at(kv::keyspace_id id, log_index index, std::function<bool()> step) {
+  queue& q = others_.at(id);
+  make_busy(q);
+  at(q, index, std::move(step));
+}
+
+void apply_queues::at(queue& q, log_index index, std::function<bool()> step) {
+  q.state->at(index, std::move(step));
+  if (q.state->drained()) return;
+  make_busy(q);
+  if (q.id) owner_->work_came(q.id);
+}
+
+void apply_queues::make_busy(queue& q) {
+  if (std::exchange(q.busy, true)) return;
+  idle_hash_ -= std::exchange(q.hash, 0);
+  busy_.push_back(&q);
+}
+
+void apply_queues::look() {
+  if (!shared_) return;
+  queued_bytes_ = 0;
+  for (queue* const q : busy_) count(*q);
+  std::erase_if(busy_, [](const queue* q) { return !q->busy; });
+  if (default_.state->drained()) skip_to(*default_.state, reached_);
+}
+
+void apply_queues::count(queue& q) {
+  queued_bytes_ += q.state->queued_bytes();
+  if (q.id) {
+    stored_bytes_ -= std::exchange(q.stored_bytes, q.state->store().stored_bytes());
+    stored_bytes_ += q.stored_bytes;
+  }
+  if (!q.state->drained()) return;
+  q.busy = false;
+  q.hash = hash_of(q.id, *q.state);
+  idle_hash_ += q.hash;
+}
+
+log_index apply_queues::applied() const {
+  log_index least = reached();
+  for (const queue* const q : busy_) least = std::min(least, q->state->applied());
+  return least;
+}
+
+// --- all keyspaces at one index ---
+
+std::uint64_t apply_queues::hash_of(kv::keyspace_id id, const applier& state) {
+  return kv::hash_of(std::array{id.value(), state.store().content_hash()});
+}
+
+void apply_queues::mark() {
+  if (marks_.size() + 1 == client::state_marks_max) marks_.pop_front();
+  const auto m = marks_.emplace_back(
+      std::make_shared<open_mark>(open_mark{{reached_, idle_hash_, default_.state->store().current()}, busy_.size()}));
+  for (queue* const q : busy_)
+    at(*q, reached_, [m, id = q->id, state = q->state] {
+      m->mark.hash += hash_of(id, *state);
+      if (!id) m->mark.revision = state->store().current();
+      --m->missing;
+      return true;
+    });
+}
+
+std::vector<client::state_mark> apply_queues::marks() const {
+  if (!shared_) return default_.state->marks();
+  std::vector<client::state_mark> all;
+  for (const auto& m : marks_)
+    if (m->missing == 0) all.push_back(m->mark);
+  if (busy_.empty() && (all.empty() || all.back().index != reached_))
+    all.push_back({reached_, idle_hash_, default_.state->store().current()});
+  return all;
+}
+
+std::size_t apply_queues::visit_all(const visitor& visit) {
+  if (!shared_) {
+    visit(0, {}, *default_.state, nullptr);
+    return 1;
+  }
+  std::vector<queue*> all{&default_};
+  for (auto& [id, q] : others_) all.push_back(&q);
+  std::ranges::sort(all, {}, &queue::id);
+  const auto shared = std::make_shared<const visitor>(visit);
+  for (std::size_t place = 0; place != all.size(); ++place) {
+    const auto step = [shared, place, q = *all[place], index = reached_] {
+      if (!q.id) skip_to(*q.state, index);
+      (*shared)(place, q.id, *q.state, q.holder.lock());
+      return true;
+    };
+    if (place != 0 && planted(bug::snapshot_passes_queue))
+      step();
+    else
+      at(*all[place], reached_, step);
+  }
+  return all.size();
+}
+
+} // namespace quorumd::node

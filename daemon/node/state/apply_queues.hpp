@@ -1,0 +1,122 @@
+#pragma once
+
+#include "daemon/node/state/applier.hpp"
+
+#include <absl/container/node_hash_map.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <vector>
+
+namespace quorumd::node {
+
+inline constexpr const char* keyspace_deleted = "the keyspace was deleted";
+
+/// The appliers of all keyspaces in a group. It hands each committed entry to the applier of its keyspace. Commands of
+/// different keyspaces commute, so each applier goes at its own pace, and a long command delays no other keyspace.
+///
+/// Until the first entry for the catalog, `default` gets everything. Belongs to the group's loop.
+class apply_queues {
+ public:
+  /// Owns the keyspaces besides `default`.
+  class owner {
+   public:
+    /// Applies the entry at once, because it may add or remove a keyspace for the next entries.
+    virtual void change_catalog(entry e) = 0;
+    /// The keyspace's applier has work.
+    virtual void work_came(kv::keyspace_id id) = 0;
+    /// Takes the stores of a snapshot, and gives the old ones back in their place.
+    virtual void replace_stores(std::vector<applier::tenant_store>& stores) = 0;
+
+   protected:
+    ~owner() = default;
+  };
+
+  apply_queues(applier& of_default, pending_table& pending, sink_set& sinks)
+      : default_{.state = &of_default}
+      , pending_(pending)
+      , sinks_(sinks)
+      , reached_(of_default.applied()) {}
+
+  // --- for the owner ---
+  void set_owner(owner& o) { owner_ = &o; }
+  /// The applier is idle. `holder` keeps it in memory.
+  void add(kv::keyspace_id id, applier& state, std::uint64_t index_offset, std::weak_ptr<void> holder);
+  /// Later entries for the keyspace are refused.
+  void remove(kv::keyspace_id id);
+  /// See applier::at().
+  void at(kv::keyspace_id id, log_index index, std::function<bool()> step);
+  /// The appliers have gone on.
+  void look();
+
+  // --- for the ordering ---
+  /// Takes committed entries. They follow those that were taken before.
+  void take(std::vector<entry>& committed);
+  /// See applier::replace().
+  [[nodiscard]] applier::state replace(applier::state s);
+  /// Whether the cluster has a catalog.
+  [[nodiscard]] bool is_shared() const { return shared_; }
+  /// Null if the group has no such keyspace.
+  [[nodiscard]] const applier* find(kv::keyspace_id id) const;
+  /// Every entry up to this one is applied, or waits in the queue of its keyspace. No later one was applied.
+  [[nodiscard]] log_index reached() const { return shared_ ? reached_ : default_.state->applied(); }
+  /// The first entry of the newest term, as far as the queues have come; 0 without a catalog.
+  [[nodiscard]] log_index term_start() const { return term_start_; }
+  /// All keyspaces have applied the log up to here.
+  [[nodiscard]] log_index applied() const;
+  /// The ordering may count the entries up to here as applied, and hand out further ones.
+  [[nodiscard]] log_index released() const { return queued_bytes_ < queued_bytes_max ? reached() : applied(); }
+  /// Bytes in all queues; 0 without a catalog.
+  [[nodiscard]] std::size_t queued_bytes() const { return queued_bytes_; }
+  [[nodiscard]] std::uint64_t stored_bytes() const { return default_.state->store().stored_bytes() + stored_bytes_; }
+  /// As applier::marks(), with the sum of all keyspaces' hashes.
+  [[nodiscard]] std::vector<client::state_mark> marks() const;
+
+  /// Calls `visit` for each keyspace when it is exactly at reached(), at once or later. `place` counts them by id, from
+  /// 0 for `default`. `holder` keeps the keyspace in memory, also after its deletion. Returns their number.
+  using visitor = std::function<void(std::size_t place, kv::keyspace_id, applier&, std::shared_ptr<void> holder)>;
+  std::size_t visit_all(const visitor& visit);
+
+  static constexpr std::size_t queued_bytes_max = std::size_t{64} * 1024 * 1024;
+
+ private:
+  struct queue {
+    applier* state = nullptr;
+    kv::keyspace_id id{};
+    std::weak_ptr<void> holder{};
+    bool busy = false;
+    std::uint64_t hash = 0; ///< its part of idle_hash_
+    std::uint64_t stored_bytes = 0;
+  };
+  struct open_mark {
+    client::state_mark mark;
+    std::size_t missing = 0; ///< keyspaces
+  };
+
+  void route(entry e);
+  void begin_sharing();
+  void make_busy(queue& q);
+  void count(queue& q);
+  void at(queue& q, log_index index, std::function<bool()> step);
+  void mark();
+  [[nodiscard]] static std::uint64_t hash_of(kv::keyspace_id id, const applier& state);
+
+  queue default_;
+  pending_table& pending_;
+  sink_set& sinks_;
+  owner* owner_ = nullptr;
+  bool shared_ = false;
+  log_index reached_;
+  log_index term_start_;
+  absl::node_hash_map<kv::keyspace_id, queue> others_;
+  std::vector<queue*> busy_;
+  std::size_t queued_bytes_ = 0;
+  std::uint64_t stored_bytes_ = 0; ///< without `default`
+  std::uint64_t idle_hash_ = 0;    ///< the sum over the queues that are not busy
+  std::deque<std::shared_ptr<open_mark>> marks_;
+};
+
+} // namespace quorumd::node
