@@ -186,8 +186,10 @@ struct profile_reply {
 /// Maximum size of a profile. A longer one is an error.
 inline constexpr std::size_t profile_bytes_max = std::size_t{3} * 1024 * 1024;
 
-/// Maximum bytes of a snapshot in one reply.
+/// Maximum bytes of a snapshot in the own format in one reply.
 inline constexpr std::size_t snapshot_piece_max = std::size_t{1} * 1024 * 1024;
+/// A piece in etcd's format ends with whole pages, which may hold two of the largest values.
+inline constexpr std::size_t etcd_snapshot_piece_max = 2 * (snapshot_piece_max + kv::widest_limits.bytes);
 struct snapshot_reply {
   std::uint64_t handle = 0; ///< 0: there is no snapshot yet
   log_index index;          ///< the last entry that the snapshot includes, or will include
@@ -269,7 +271,7 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const metrics_reply& m);
 /// The profile has at most profile_bytes_max.
 void encode_reply(byte_buffer& out, std::uint64_t id, const profile_reply& p);
 void encode_reply(byte_buffer& out, std::uint64_t id, const members_reply& m);
-/// The piece has at most snapshot_piece_max bytes.
+/// The piece has at most etcd_snapshot_piece_max bytes.
 void encode_reply(byte_buffer& out, std::uint64_t id, const snapshot_reply& s);
 /// The events are views of the store, as above.
 void encode_reply(byte_buffer& out, std::uint64_t id, kv::change_place next, std::span<const kv::event> events);

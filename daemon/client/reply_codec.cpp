@@ -154,7 +154,7 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const members_reply& m) {
 }
 
 void encode_reply(byte_buffer& out, std::uint64_t id, const snapshot_reply& s) {
-  QUORUMD_INVARIANT(s.bytes.size() <= snapshot_piece_max, "a piece of a snapshot fits into a reply");
+  QUORUMD_INVARIANT(s.bytes.size() <= etcd_snapshot_piece_max, "a piece of a snapshot fits into a reply");
   const std::size_t words =
       struct_words<schema::SnapshotReply> + text_words(s.note.size()) + data_words(s.bytes.size());
   append_reply(out, id, words, [&](schema::Reply::Builder to) {

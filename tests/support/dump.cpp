@@ -22,12 +22,16 @@ class out {
     return *this << std::string_view(reinterpret_cast<const char*>(v.data()), v.size());
   }
   template <class T>
-  requires std::is_arithmetic_v<T> out& operator<<(T v) {
+    requires std::is_arithmetic_v<T>
+  out& operator<<(T v) {
     s_ << +v << ' ';
     return *this;
   }
   template <class T>
-  requires std::is_enum_v<T> out& operator<<(T v) { return *this << static_cast<std::uint64_t>(v); }
+    requires std::is_enum_v<T>
+  out& operator<<(T v) {
+    return *this << static_cast<std::uint64_t>(v);
+  }
   template <class T>
   out& operator<<(const std::vector<T>& all) {
     return list(all);

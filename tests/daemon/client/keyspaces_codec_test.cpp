@@ -54,6 +54,13 @@ TEST_CASE("the decoder refuses a keyspace beyond its bounds") {
   CHECK(error_of({"a", {}, static_cast<keyspace_state>(3)}) == codec_errc::unknown_kind);
 }
 
+TEST_CASE("a piece of a keyspace's snapshot with two of the largest values fits into a reply") {
+  const std::string piece(etcd_snapshot_piece_max, 'p');
+  byte_buffer out;
+  encode_reply(out, 1, snapshot_reply{.handle = 1, .bytes = piece});
+  CHECK(out.size() <= client_reply_frame_max);
+}
+
 TEST_CASE("a reply with too many of the largest keyspace rows is cut and says so") {
   keyspaces_reply all;
   all.rows.assign(keyspace_rows_max + 1, {.record = {std::string(63, 'a'), with_certificates(16, 255)}});
