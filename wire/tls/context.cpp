@@ -5,6 +5,7 @@
 #include "wire/tls/error.hpp"
 #include "wire/tls/openssl.hpp"
 #include "wire/tls/pem.hpp"
+#include "wire/tls/server_name.hpp"
 #include "wire/tls/system_authorities.hpp"
 
 #include <arpa/inet.h>
@@ -118,6 +119,7 @@ std::string context::read_all() {
                        : SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
   apply_chain_rules(native_, mode);
   choose_protocols();
+  if (options_.server) read_server_names(native_);
   if (options_.own_key) return show_key();
   for (auto read :
        {&context::limit_ciphers, &context::read_identity, &context::read_authorities, &context::read_revocations})

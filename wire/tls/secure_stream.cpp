@@ -5,6 +5,7 @@
 #include "wire/tls/chain_rules.hpp"
 #include "wire/tls/error.hpp"
 #include "wire/tls/openssl.hpp"
+#include "wire/tls/server_name.hpp"
 
 #include <boost/asio/error.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -146,6 +147,7 @@ secure_stream::secure_stream(coro::loop& l, std::unique_ptr<coro::stream> below,
   SSL_set_bio(ssl_, through, through);
   if (context_->options().server) {
     SSL_set_accept_state(ssl_);
+    keep_server_name(ssl_, &server_name_);
     return;
   }
   SSL_set_connect_state(ssl_);

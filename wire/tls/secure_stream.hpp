@@ -42,6 +42,8 @@ class secure_stream final : public coro::stream, public coro::secured {
 
   /// Drives the handshake to its end; an error is why there is no connection. For those who dial.
   [[nodiscard]] coro::task<boost::system::error_code> shake_hands();
+  /// The host name that the client asked for in this handshake (SNI), unchecked. Empty if it named none.
+  [[nodiscard]] const std::string& server_name() const { return server_name_; }
 
   // coro::stream
   [[nodiscard]] boost::system::result<std::size_t> read_some(std::span<std::byte> into) override;
@@ -104,6 +106,7 @@ class secure_stream final : public coro::stream, public coro::secured {
   step* step_ = nullptr;           ///< the one at the worker
   boost::system::error_code why_;  ///< it failed
   std::optional<coro::certificate> certificate_;
+  std::string server_name_;
 
   wire::byte_buffer in_{0};           ///< read during the handshake, and not yet by OpenSSL
   wire::byte_buffer unsent_{0};       ///< records that the stream below did not take
