@@ -177,6 +177,13 @@ struct etcd_settings {
   friend bool operator==(const etcd_settings&, const etcd_settings&) = default;
 };
 
+/// The addresses that select a keyspace. The keyspaces themselves are in the cluster's state.
+struct keyspaces_settings {
+  std::vector<std::string> ports; ///< `NAME=URL`
+  std::vector<std::string> domains;
+  friend bool operator==(const keyspaces_settings&, const keyspaces_settings&) = default;
+};
+
 /// Settings of HTTP/1.1, and permissions of web pages there.
 struct http_settings {
   std::vector<std::string> cors_origins;   ///< web pages that may read answers; `*`: all
@@ -294,6 +301,7 @@ struct settings {
   requests_settings requests;
   etcd_settings etcd;
   http_settings http;
+  keyspaces_settings keyspaces;
   link_settings link;
   admin_settings admin;
   log_settings log;

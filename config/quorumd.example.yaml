@@ -358,6 +358,15 @@ http:
   # listen.metrics and the admin socket always serve them. (false, true)
   pprof: false
 
+# The addresses that select a keyspace.
+keyspaces:
+  # Further addresses for clients, each for one keyspace, as NAME=URL. Use the same port on every member.
+  # Those with `https://` follow tls.clients.
+  ports: []
+  # Host names under which the TLS server name selects a keyspace: with n1.example, blue.n1.example selects
+  # blue. List the advertised client hosts of all members.
+  domains: []
+
 # A site's link to its centre. Use the same on every member of the site. It can be reloaded.
 link:
   # The client ports of the centre. The site dials only these.

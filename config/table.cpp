@@ -19,7 +19,10 @@ constexpr milliseconds seconds(std::int64_t n) {
 }
 
 // NOLINTNEXTLINE: the shortest way to name a setting without a type of its own for each.
-#define AT(setting) [](settings& s) -> auto& { return s.setting; }
+#define AT(setting)                                                                                                    \
+  [](settings & s) -> auto& {                                                                                          \
+    return s.setting;                                                                                                  \
+  }
 
 const key_spec key_specs[] = {
     {"node.name", name_value{AT(node.name)},
@@ -330,6 +333,13 @@ const key_spec key_specs[] = {
      "Serves profiles of this process under /debug/pprof/ on the client port, to every client that reaches it. "
      "listen.metrics and the admin socket always serve them"},
 
+    {"keyspaces.ports", list_value{AT(keyspaces.ports), "NAME=URL", "[blue=http://127.0.0.1:2479]", true},
+     "Further addresses for clients, each for one keyspace, as NAME=URL. Use the same port on every member. Those with "
+     "`https://` follow tls.clients"},
+    {"keyspaces.domains", list_value{AT(keyspaces.domains), "a host name", "[n1.example, n2.example, n3.example]"},
+     "Host names under which the TLS server name selects a keyspace: with n1.example, blue.n1.example selects blue. "
+     "List the advertised client hosts of all members"},
+
     {"link.endpoints",
      list_value{AT(link.endpoints), "HOST:PORT", "[centre1.example:2379, centre2.example:2379]", true},
      "The client ports of the centre. The site dials only these"},
@@ -382,6 +392,7 @@ constexpr std::array sections{
     section_spec{"requests", "Deadlines"},
     section_spec{"etcd", "etcd's API"},
     section_spec{"http", "HTTP"},
+    section_spec{"keyspaces", "The addresses that select a keyspace"},
     section_spec{"link", "A site's link to its centre. Use the same on every member of the site. It can be reloaded"},
     section_spec{"admin", "Access to the admin socket"},
     section_spec{"log", "Logging"},

@@ -23,6 +23,12 @@ bool collide(const address& a, const address& b) {
   return a.port == b.port && a.port != 0 && (a.host == b.host || a.wildcard() || b.wildcard());
 }
 
+bool is_keyspace_name(std::string_view name) {
+  constexpr std::size_t label_max = 63;
+  return !name.empty() && name.size() <= label_max && name.front() != '-' && name.back() != '-' &&
+         name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string_view::npos;
+}
+
 /// Checks all rules once.
 class checker {
  public:
@@ -39,6 +45,7 @@ class checker {
     peer_address();
     tls();
     address_lists();
+    keyspaces();
     link();
     etcd_version();
     jwt_method();
@@ -86,7 +93,7 @@ class checker {
 
   /// A key of the other protocol would have no effect.
   void protocol() {
-    static constexpr std::array<std::pair<std::string_view, std::string_view>, 7> of_raft{{
+    static constexpr std::array<std::pair<std::string_view, std::string_view>, 8> of_raft{{
         {"cluster.name cluster.members cluster.join cluster.peer_urls advertise.peer advertise.more_peers",
          "the charter names the cluster and its members"},
         {"cluster.enforce_settings history.keep_revisions history.bytes_max storage.quota_bytes "
@@ -99,6 +106,7 @@ class checker {
          "members always use TLS, with the keys of the charter"},
         {"raft.", "see hotstuff.timeout"},
         {"auth.", "there are no users, and each member admits its clients by their certificates"},
+        {"keyspaces.", "a HotStuff cluster has only one keyspace"},
         {"link.", "a HotStuff cluster can be a centre, but not a site"},
     }};
     const bool by_charter = s_.cluster.by_charter();
@@ -199,6 +207,22 @@ class checker {
     if (!s_.listen.has_client_plain()) return;
     rule(t.clients != tls_use::off, {"listen.client_plain", "tls.clients"},
          "expected tls.clients beside it: without it listen.client is plain");
+  }
+
+  void keyspaces() {
+    for (const std::string& item : s_.keyspaces.ports) {
+      const std::size_t sign = item.find('=');
+      const bool has_name = sign != std::string::npos && is_keyspace_name(std::string_view(item).substr(0, sign));
+      rule(has_name, {"keyspaces.ports"},
+           "expected NAME=URL with a keyspace's name, which is a label of DNS in lower case, got " + in_quotes(item));
+      if (has_name) url_list("keyspaces.ports", {item.substr(sign + 1)}, "tls.clients", s_.tls.clients);
+    }
+    for (const std::string& item : s_.keyspaces.domains) {
+      const auto read = parse_address(item + ":1");
+      rule(read && !read->literal(), {"keyspaces.domains"}, "expected a host name, got " + in_quotes(item));
+    }
+    rule(s_.keyspaces.domains.empty() || s_.tls.clients != tls_use::off, {"keyspaces.domains", "tls.clients"},
+         "expected tls.clients beside it: only a connection with TLS has a server name");
   }
 
   void link() {
