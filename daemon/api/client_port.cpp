@@ -10,6 +10,7 @@
 #include "daemon/api/http/http_router.hpp"
 #include "daemon/api/native/native_session.hpp"
 #include "wire/tls/invitation.hpp"
+#include "wire/tls/secure_stream.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/error.hpp>
@@ -18,7 +19,6 @@
 #include <boost/system/system_error.hpp>
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <span>
 #include <string>
@@ -39,6 +39,9 @@ constexpr auto health_says_within = std::chrono::seconds(1);
 /// others out.
 constexpr auto handshake_while_scarce = std::chrono::seconds(1);
 
+/// A client whose keyspace refuses it keeps its place for so long, to read the reason.
+constexpr auto refusal_read_within = std::chrono::seconds(1);
+
 /// Places that only the admin socket may take, because guests on this machine can take the others.
 constexpr std::size_t admins_more = 4;
 
@@ -53,26 +56,20 @@ bool from_this_machine(const std::string& remote) {
   return address.is_loopback();
 }
 
-/// So many bytes tell the protocols apart.
-constexpr std::size_t first_bytes = 4;
-
-enum class spoken : std::uint8_t { native, http_2, http_1, invitation };
-
-/// Frames of quorumd's own protocol begin with a zero byte.
-spoken protocol_of(std::span<const std::byte> first) {
-  const std::string_view text(reinterpret_cast<const char*>(first.data()), first.size());
-  if (text == tls::invitation_greeting) return spoken::invitation;
-  if (text == "PRI ") return spoken::http_2;
-  for (const std::string_view method : {"GET ", "POST", "PUT ", "HEAD", "DELE", "OPTI", "PATC", "CONN", "TRAC"})
-    if (text == method) return spoken::http_1;
-  return spoken::native;
+keyspace_door::arrival arrival_of(const coro::stream& s) {
+  const auto* const secure = dynamic_cast<const tls::secure_stream*>(&s);
+  if (secure == nullptr || !secure->encrypted()) return {};
+  keyspace_door::arrival a{.encrypted = true, .server_name = secure->server_name()};
+  if (const coro::certificate* const c = secure->peer_certificate())
+    a.certificate = c->user.empty() ? c->common_name : c->user;
+  return a;
 }
 
 /// The caller of a connection's requests without a token: the user in its certificate, or nobody.
-node::credentials_ref owner_of(const coro::stream& s) {
+node::credentials_ref owner_of(const coro::stream& s, bool certificate_counts) {
   node::credentials own{.name = {}, .token_at = {}, .from = s.remote()};
   const coro::secured* const tls = coro::as_secured(s);
-  const coro::certificate* const c = tls != nullptr ? tls->peer_certificate() : nullptr;
+  const coro::certificate* const c = tls != nullptr && certificate_counts ? tls->peer_certificate() : nullptr;
   if (c != nullptr && !c->user.empty() && c->user.size() <= kv::auth_text_bytes_max) {
     own.how = kv::caller::kind::user;
     own.name = c->user;
@@ -96,6 +93,8 @@ client_port::client_port(coro::loop& home, std::vector<coro::loop*> loops, node:
     , observer_(watcher)
     , limiter_(o.inflight_max)
     , memory_(o.queues_bytes_max, o.watches_bytes_max)
+    , shares_({o.clients_max, o.inflight_max, o.queues_bytes_max, o.watches_bytes_max}, limiter_, memory_)
+    , door_(n, o.keyspace_domains, shares_)
     , events_(std::make_unique<etcd::event_encoder>())
     , paths_(std::make_unique<etcd::known_paths>(o.session.etcd))
     , accepting_(home) {
@@ -105,18 +104,24 @@ client_port::client_port(coro::loop& home, std::vector<coro::loop*> loops, node:
 client_port::~client_port() = default;
 
 void client_port::serve(std::unique_ptr<coro::acceptor> a, judge who) {
-  std::shared_ptr<coro::acceptor> shared = std::move(a);
-  acceptors_.push_back(shared);
-  accepting_.spawn(run_accepting(std::move(shared), std::move(who), false));
+  accept_at(std::move(a), {.who = std::move(who)});
+}
+
+void client_port::serve_keyspace(std::unique_ptr<coro::acceptor> a, std::string keyspace) {
+  const std::uint16_t port = a->local().port;
+  accept_at(std::move(a), {.keyspace = std::move(keyspace), .port = port});
 }
 
 void client_port::serve_watched(std::unique_ptr<coro::acceptor> a) {
-  std::shared_ptr<coro::acceptor> shared = std::move(a);
-  acceptors_.push_back(shared);
-  accepting_.spawn(run_accepting(std::move(shared), {}, true));
+  accept_at(std::move(a), {.watched = true});
 }
 
-coro::task<void> client_port::run_accepting(std::shared_ptr<coro::acceptor> a, judge who, bool watched) {
+void client_port::accept_at(std::unique_ptr<coro::acceptor> a, listener at) {
+  acceptors_.push_back(std::move(a));
+  accepting_.spawn(run_accepting(acceptors_.back(), &listeners_.emplace_back(std::move(at))));
+}
+
+coro::task<void> client_port::run_accepting(std::shared_ptr<coro::acceptor> a, const listener* at) {
   for (;;) {
     // Refused connections stay open until their loop closes them. Without this pause, a client that connects again and
     // again could use up all file descriptors.
@@ -124,13 +129,13 @@ coro::task<void> client_port::run_accepting(std::shared_ptr<coro::acceptor> a, j
     place& p = *places_[next_place_++ % places_.size()];
     auto accepted = co_await a->accept(p.loop);
     if (accepted) {
-      const bool waits = !watched && coro::as_secured(**accepted) != nullptr;
+      const bool waits = !at->watched && coro::as_secured(**accepted) != nullptr;
       // Further clients wait in the kernel's queue meanwhile, where they take no memory or time of this process.
       while (waits && handshakes_are_full()) co_await home_.timers().sleep_for(pause_while_leaving);
-      if (watched)
-        admit_watched(p, std::move(*accepted));
+      if (at->watched)
+        admit_watched(p, std::move(*accepted), *at);
       else
-        admit(p, std::move(*accepted), who);
+        admit(p, std::move(*accepted), *at);
       continue;
     }
     observer_.accept_failed(coro::to_string(a->local()), accepted.error().message());
@@ -138,7 +143,8 @@ coro::task<void> client_port::run_accepting(std::shared_ptr<coro::acceptor> a, j
   }
 }
 
-void client_port::admit(place& p, std::unique_ptr<coro::stream> s, const judge& who) {
+void client_port::admit(place& p, std::unique_ptr<coro::stream> s, const listener& at) {
+  const judge& who = at.who;
   std::optional<std::pair<wire::request_errc, std::string>> refusal;
   session_options o = options_.session;
   if (who) {
@@ -174,12 +180,12 @@ void client_port::admit(place& p, std::unique_ptr<coro::stream> s, const judge& 
     leaving_.fetch_add(1);
     one.emplace(leaving_);
   }
-  p.loop.post([this, &p, stream = std::move(s), refusal = std::move(refusal), one = std::move(one), o]() mutable {
+  p.loop.post([this, &p, &at, stream = std::move(s), refusal = std::move(refusal), one = std::move(one), o]() mutable {
     if (p.closing) return;
     if (refusal)
       p.sessions.spawn(turn_away(std::move(stream), refusal->first, refusal->second, std::move(*one)));
     else
-      p.sessions.spawn(serve_counted(&p, std::move(stream), o, std::move(*one)));
+      p.sessions.spawn(serve_counted(&p, std::move(stream), o, &at, std::move(*one)));
   });
 }
 
@@ -190,7 +196,7 @@ coro::task<void> client_port::turn_away(std::unique_ptr<coro::stream> s, wire::r
 }
 
 /// Monitoring has places of its own, so that it works while the client port is full.
-void client_port::admit_watched(place& p, std::unique_ptr<coro::stream> s) {
+void client_port::admit_watched(place& p, std::unique_ptr<coro::stream> s, const listener& at) {
   std::optional<counted> one = enter(watched_connections_, watched_max);
   if (!one) {
     observer_.too_many(s->remote());
@@ -201,8 +207,8 @@ void client_port::admit_watched(place& p, std::unique_ptr<coro::stream> s) {
   session_options o = options_.session;
   o.only_watched = true;
   o.profiles = true;
-  p.loop.post([this, &p, stream = std::move(s), one = std::move(one), o]() mutable {
-    if (!p.closing) p.sessions.spawn(serve_counted(&p, std::move(stream), o, std::move(*one)));
+  p.loop.post([this, &p, &at, stream = std::move(s), one = std::move(one), o]() mutable {
+    if (!p.closing) p.sessions.spawn(serve_counted(&p, std::move(stream), o, &at, std::move(*one)));
   });
 }
 
@@ -228,19 +234,21 @@ void client_port::look_after_all(place& p) {
   for (newcomer* n : p.arriving) {
     const bool in_the_way = scarce && now - n->since >= handshake_while_scarce && coro::as_secured(n->stream);
     if ((now < n->until && !in_the_way) || std::exchange(n->dismissed, true)) continue;
-    observer_.bad_client(n->stream.remote(),
-                         now < n->until
-                             ? "its TLS handshake and first request took over a second while places were scarce"
-                             : "it sent no complete request within limits.handshake_timeout");
+    if (!n->refused)
+      observer_.bad_client(n->stream.remote(),
+                           now < n->until
+                               ? "its TLS handshake and first request took over a second while places were scarce"
+                               : "it sent no complete request within limits.handshake_timeout");
     n->stream.close();
   }
   for (connection* c : p.open) c->look_after(now, places_are_scarce());
 }
 
-coro::task<void> client_port::serve_counted(place* p, std::unique_ptr<coro::stream> s, session_options o, counted one) {
+coro::task<void> client_port::serve_counted(place* p, std::unique_ptr<coro::stream> s, session_options o,
+                                            const listener* at, counted one) {
   const counted here = std::move(one);
   if (!std::exchange(p->looked_after, true)) p->looking.spawn(run_looking_after(p));
-  auto welcomed = welcome(p, std::move(s), o);
+  auto welcomed = welcome(p, std::move(s), o, at);
   const std::unique_ptr<connection> c = co_await std::move(welcomed);
   if (!c) co_return;
   const auto among = p->open.insert(p->open.end(), c.get());
@@ -267,58 +275,96 @@ coro::task<void> client_port::hand_out_invitation(place* p, coro::stream* s) {
 
 /// Nothing: the connection ended, or was refused.
 coro::task<std::unique_ptr<connection>> client_port::welcome(place* p, std::unique_ptr<coro::stream> s,
-                                                             session_options o) {
+                                                             session_options o, const listener* at) {
   const coro::time_point now = p->loop.now();
   newcomer here{.stream = *s, .since = now, .until = now + o.handshake_timeout};
-  std::array<std::byte, first_bytes> first{};
   const auto among = p->arriving.insert(p->arriving.end(), &here);
   const std::optional<counted> shaking = coro::as_secured(*s) != nullptr ? enter(handshakes_, SIZE_MAX) : std::nullopt;
-  auto reading = coro::transfer_all<std::byte>(s.get(), first);
-  const coro::transferred read = co_await std::move(reading);
-  const boost::system::error_code silent = read.error;
-  const spoken protocol = protocol_of(first);
-  if (!silent && protocol == spoken::invitation && !o.only_watched) co_await hand_out_invitation(p, s.get());
+  auto reading = read_opening(s.get());
+  const opening begun = co_await std::move(reading);
+  const boost::system::error_code silent = begun.error;
+  const bool invited = !silent && begun.protocol == spoken::invitation;
+  if (invited && !o.only_watched && at->keyspace.empty() && !begun.keyspace) co_await hand_out_invitation(p, s.get());
   p->arriving.erase(among);
   if (here.dismissed) co_return nullptr;
   if (silent && silent != boost::asio::error::eof && coro::as_secured(*s))
     observer_.bad_client(s->remote(), silent.message());
   if (silent || p->closing) co_return nullptr;
-  const service::parts parts{
-      .loop = p->loop, .node = node_, .limiter = limiter_, .memory = memory_, .measured = p->measured};
-  if (o.only_watched && protocol != spoken::http_1) {
+  if (o.only_watched && (begun.protocol != spoken::http_1 || begun.keyspace)) {
     observer_.bad_client(s->remote(), "only HTTP/1.1 is spoken at listen.metrics");
     co_return nullptr;
   }
+  if (invited) co_return nullptr;
   const coro::secured* const secured = coro::as_secured(*s);
-  if (secured != nullptr && secured->lacks_certificate() && protocol != spoken::invitation) {
+  if (secured != nullptr && secured->lacks_certificate()) {
     observer_.bad_client(s->remote(), "it has no certificate, and one is required");
     co_return nullptr;
   }
+  if (o.only_watched) co_return open_session(*p, std::move(s), std::move(o), begun, {});
+  keyspace_door::arrival a = arrival_of(*s);
+  a.listener = at->keyspace;
+  a.port = at->port;
+  a.greeting = begun.keyspace;
+  a.is_admin = o.admin.has_value();
+  const auto decided = door_.enter(a);
+  if (const auto* e = std::get_if<keyspace_door::entry>(&decided))
+    co_return open_session(*p, std::move(s), std::move(o), begun, *e);
+  auto refusing = refuse(p, s.get(), begun, std::get<keyspace_door::refusal>(decided));
+  co_await std::move(refusing);
+  co_return nullptr;
+}
+
+coro::task<void> client_port::refuse(place* p, coro::stream* s, opening begun, keyspace_door::refusal why) {
+  observer_.bad_client(s->remote(), why.text);
+  const coro::time_point now = p->loop.now();
+  newcomer here{.stream = *s, .since = now, .until = now + refusal_read_within, .refused = true};
+  const auto among = p->arriving.insert(p->arriving.end(), &here);
+  auto telling = refuse_opening(s, std::move(begun), why.code, std::move(why.text));
+  co_await std::move(telling);
+  p->arriving.erase(among);
+}
+
+std::unique_ptr<connection> client_port::open_session(place& p, std::unique_ptr<coro::stream> s, session_options o,
+                                                      const opening& begun, const keyspace_door::entry& e) {
+  node::keyspace_host* const tenant = e.pass ? e.pass->tenant() : nullptr;
+  tenant_shares::share* const share = e.pass ? e.pass->share() : nullptr;
+  const service::parts parts{.loop = p.loop,
+                             .node = tenant != nullptr ? *tenant : node_,
+                             .limiter = share != nullptr ? share->limiter : limiter_,
+                             .memory = share != nullptr ? share->memory : memory_,
+                             .measured = p.measured,
+                             .pass = e.pass};
+  const coro::secured* const secured = coro::as_secured(*s);
   if (secured != nullptr && secured->encrypted()) o.https_clients = true;
-  if (!o.own) o.own = owner_of(*s);
-  const http_router::helpers helpers{.reports = reporter_, .profiles = o.admin || o.profiles ? profiler_ : nullptr};
+  if (!o.own) o.own = owner_of(*s, !e.is_foreign);
+  o.route = e.route;
+  const bool sees_node = tenant == nullptr || o.admin; // metrics and profiles tell about all keyspaces
+  const http_router::helpers helpers{.reports = sees_node ? reporter_ : nullptr,
+                                     .profiles = sees_node && (o.admin || o.profiles) ? profiler_ : nullptr};
   const http_routes::factory make_routes = [this, helpers](service& of, http_routes::responder& client) {
     return std::make_unique<http_router>(of, client, *paths_, helpers);
   };
-  switch (protocol) {
+  switch (begun.protocol) {
   case spoken::invitation:
     break;
   case spoken::native:
-    co_return std::make_unique<native_session>(
-        parts, std::move(s), o, observer_,
-        native_session::helpers{.reports = reporter_, .profiles = o.admin ? profiler_ : nullptr, .invited = invited_},
-        first);
+    return std::make_unique<native_session>(parts, std::move(s), o, observer_,
+                                            native_session::helpers{.reports = helpers.reports,
+                                                                    .profiles = o.admin ? profiler_ : nullptr,
+                                                                    .invited = invited_},
+                                            begun.first);
   case spoken::http_2:
-    co_return std::make_unique<etcd::grpc_connection>(parts, std::move(s), o, observer_, make_routes, *events_, first);
+    return std::make_unique<etcd::grpc_connection>(parts, std::move(s), o, observer_, make_routes, *events_,
+                                                   begun.first);
   case spoken::http_1:
-    co_return std::make_unique<http_connection>(
+    return std::make_unique<http_connection>(
         parts, std::move(s), o, observer_, make_routes,
         [this](service& of, etcd_gateway::host& host) {
           return etcd::make_json_gateway(of, host, observer_, *events_);
         },
-        first);
+        begun.first);
   }
-  co_return nullptr;
+  return nullptr;
 }
 
 void client_port::add_to(session_metrics& sum) const {

@@ -6,11 +6,13 @@
 #include "coro/task_group.hpp"
 #include "daemon/api/auth/invitations.hpp"
 #include "daemon/api/connection.hpp"
+#include "daemon/api/opening.hpp"
 #include "daemon/api/port_observer.hpp"
 #include "daemon/api/profiler.hpp"
 #include "daemon/api/reporter.hpp"
 #include "daemon/api/request_limiter.hpp"
 #include "daemon/api/shared_memory.hpp"
+#include "daemon/api/tenants/keyspace_door.hpp"
 #include "daemon/node/keyspace/keyspace_host.hpp"
 
 #include <atomic>
@@ -45,6 +47,7 @@ class client_port {
     std::size_t inflight_max = 65'536;                              ///< requests of all clients
     std::size_t queues_bytes_max = std::size_t{256} * 1024 * 1024;  ///< for requests and replies of all clients
     std::size_t watches_bytes_max = std::size_t{256} * 1024 * 1024; ///< for watches and waiting calls of all clients
+    std::vector<std::string> keyspace_domains{};                    ///< see keyspace_in_host()
   };
   /// At most so many connections to listen.metrics.
   static constexpr std::size_t watched_max = 64;
@@ -60,6 +63,8 @@ class client_port {
   // On the home loop.
   /// Serves the acceptor's connections. It may be called for several acceptors.
   void serve(std::unique_ptr<coro::acceptor> a, judge who = {});
+  /// As serve(), but all connections belong to this keyspace, unless the name is empty.
+  void serve_keyspace(std::unique_ptr<coro::acceptor> a, std::string keyspace);
   /// As serve(), but for monitoring: only HTTP/1.1, and only health and metrics.
   void serve_watched(std::unique_ptr<coro::acceptor> a);
   /// Accepts no more connections and reads no more requests.
@@ -76,6 +81,8 @@ class client_port {
   [[nodiscard]] std::size_t watched_bytes() const { return memory_.watches.held(); }
   /// Sets the source of metrics. Call it before serve().
   void set_reporter(reporter& r) { reporter_ = &r; }
+  /// Sets the source of the keyspaces besides `default`. Call it before serve().
+  void set_directory(const node::keyspace_directory& d) { door_.set_directory(d); }
   /// Sets the source of profiles. Call it before serve(). Users of the admin socket may take them, and clients over
   /// HTTP with session_options::profiles.
   void set_profiler(profiler& p) { profiler_ = &p; }
@@ -86,12 +93,20 @@ class client_port {
   [[nodiscard]] std::size_t requests() const { return limiter_.count(); }
 
  private:
+  /// The rules of one acceptor.
+  struct listener {
+    judge who{};
+    bool watched = false;
+    std::string keyspace{}; ///< empty: its clients select one
+    std::uint16_t port = 0;
+  };
   /// A connection whose protocol is not known yet.
   struct newcomer {
     coro::stream& stream;
     coro::time_point since;
     coro::time_point until; ///< when it is closed if it stays silent
     bool dismissed = false; ///< it was closed and logged
+    bool refused = false;   ///< it was logged, and may still read the reason
   };
   /// The connections of one loop.
   struct place {
@@ -127,16 +142,21 @@ class client_port {
    private:
     std::atomic<std::size_t>* n_;
   };
-  coro::task<void> run_accepting(std::shared_ptr<coro::acceptor> a, judge who, bool watched);
-  void admit(place& p, std::unique_ptr<coro::stream> s, const judge& who);
-  void admit_watched(place& p, std::unique_ptr<coro::stream> s);
+  void accept_at(std::unique_ptr<coro::acceptor> a, listener at);
+  coro::task<void> run_accepting(std::shared_ptr<coro::acceptor> a, const listener* at);
+  void admit(place& p, std::unique_ptr<coro::stream> s, const listener& at);
+  void admit_watched(place& p, std::unique_ptr<coro::stream> s, const listener& at);
   coro::task<void> turn_away(std::unique_ptr<coro::stream> s, wire::request_errc why, std::string text, counted one);
   /// Takes one of `most` places, if one is free.
   [[nodiscard]] static std::optional<counted> enter(std::atomic<std::size_t>& places, std::size_t most);
   coro::task<void> run_looking_after(place* p);
-  coro::task<void> serve_counted(place* p, std::unique_ptr<coro::stream> s, session_options o, counted one);
+  coro::task<void> serve_counted(place* p, std::unique_ptr<coro::stream> s, session_options o, const listener* at,
+                                 counted one);
   [[nodiscard]] coro::task<std::unique_ptr<connection>> welcome(place* p, std::unique_ptr<coro::stream> s,
-                                                                session_options o);
+                                                                session_options o, const listener* at);
+  [[nodiscard]] coro::task<void> refuse(place* p, coro::stream* s, opening begun, keyspace_door::refusal why);
+  [[nodiscard]] std::unique_ptr<connection> open_session(place& p, std::unique_ptr<coro::stream> s, session_options o,
+                                                         const opening& begun, const keyspace_door::entry& e);
   [[nodiscard]] coro::task<void> hand_out_invitation(place* p, coro::stream* s);
   void look_after_all(place& p);
   [[nodiscard]] bool handshakes_are_full() const { return handshakes_.load() >= options_.handshakes_max; }
@@ -151,6 +171,8 @@ class client_port {
   observer& observer_;
   request_limiter limiter_;
   shared_memory memory_;
+  tenant_shares shares_;
+  keyspace_door door_;
   invitations invited_;
   reporter* reporter_ = nullptr;
   profiler* profiler_ = nullptr;
@@ -160,6 +182,7 @@ class client_port {
   std::size_t next_place_ = 0;
   coro::task_group accepting_;
   std::vector<std::shared_ptr<coro::acceptor>> acceptors_;
+  std::list<listener> listeners_; ///< the loops of the connections read its elements
   std::atomic<std::size_t> connections_{0};
   std::atomic<std::size_t> health_connections_{0};
   std::atomic<std::size_t> watched_connections_{0};

@@ -1,5 +1,6 @@
 #include "daemon/api/cluster_admin.hpp"
 
+#include "daemon/node/accounts/operators.hpp"
 #include "daemon/node/state/audit_events.hpp"
 
 #include <set>
@@ -104,6 +105,8 @@ client::watchers_reply cluster_admin::watchers(std::string_view key) const {
 
 void cluster_admin::read_snapshot(const client::snapshot_request& r, node::snapshot_format f,
                                   node::snapshot_receiver done) const {
+  if (f == node::snapshot_format::own && node::is_unproven_among_tenants(keyspace_.store(), by_))
+    return done({.error = wire::request_errc::refused, .text = node::only_for_operators, .reply = {}});
   const auto audited = [*this, opens = r.handle == 0, done = std::move(done)](const node::snapshot_answer& a) {
     if (opens && a.reply.handle != 0) keyspace_.accounts().guard().audit(by_, node::audit_of(kv::action::copy_state));
     done(a);

@@ -56,6 +56,10 @@ class cluster_admin {
   void ask_charter(const client::charter_request& r, coro::time_point deadline, node::charter_receiver done) const {
     keyspace_.cluster().ask_charter(r, by_, deadline, std::move(done));
   }
+  void ask_keyspaces(const client::keyspace_request& r, coro::time_point deadline,
+                     node::keyspaces_receiver done) const {
+    keyspace_.cluster().ask_keyspaces(r, by_, deadline, std::move(done));
+  }
   void ask_member(const client::member_question& q, coro::time_point deadline, node::relayed_receiver done) const;
 
   /// A status has hashes only if the caller may see them.

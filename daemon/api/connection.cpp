@@ -121,7 +121,15 @@ coro::task<void> connection::resumed() {
   co_await resume_.wait();
 }
 
+void connection::leave_if_evicted() {
+  const char* const why = broken_ ? nullptr : service_.eviction();
+  if (why == nullptr) return;
+  observer_.bad_client(stream_->remote(), why);
+  break_off();
+}
+
 void connection::replies_came() {
+  leave_if_evicted(); // the replies may have data that the client may no longer see
   if (replies_unwritten_ == 0) replies_since_ = service_.made_at();
   replies_unwritten_ += take_from(service_);
   resume_.set();
@@ -220,6 +228,7 @@ bool connection::is_in_the_way(coro::time_point now) const {
 }
 
 void connection::look_after(coro::time_point now, bool crowded) {
+  leave_if_evicted();
   if (broken_) return;
   // A watch sends nothing more, and this member may know its user by now. A node that stops may never answer.
   if (!stopped_) service_.meet(service_.guest().last_shown());

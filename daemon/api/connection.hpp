@@ -101,6 +101,7 @@ class connection : protected service::protocol {
   coro::task<void> run_taking();
   coro::task<void> write_out();
   void give_up_slow();
+  void leave_if_evicted();
   [[nodiscard]] bool too_slow() const;
   [[nodiscard]] bool is_in_the_way(coro::time_point now) const;
   [[nodiscard]] bool settled() const { return service_.idle() && out_.empty() && all_made(); }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "daemon/api/service.hpp"
+#include "daemon/api/tenants/keyspace_route.hpp"
 #include "daemon/node/requests/request.hpp"
 
 #include <cstdint>
@@ -20,6 +21,12 @@ class group_reply {
   [[nodiscard]] std::uint64_t id() const { return to_.id; }
   [[nodiscard]] node::keyspace_host& node() const { return service_.node(); }
   [[nodiscard]] const session_options& options() const { return service_.options(); }
+  /// The members, with the addresses that keep this client in its keyspace.
+  [[nodiscard]] client::members_reply as_reached(client::members_reply all) const {
+    if (const auto& route = options().route)
+      for (client::member_row& row : all.rows) route->redirect(row);
+    return all;
+  }
   /// Whether the client has room for a large reply.
   [[nodiscard]] bool has_room() const { return service_.has_room(to_); }
   /// `encode` appends the reply to a wire::byte_buffer, unless the client has left.

@@ -1,6 +1,7 @@
 #include "daemon/api/service.hpp"
 
 #include "consensus/types/planted.hpp"
+#include "daemon/api/tenants/keyspace_pass.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/validate_command.hpp"
 #include "daemon/kv/version.hpp"
@@ -46,7 +47,8 @@ lease_id draw_lease_id(boot_id boot, coro::time_point now, std::string_view clie
 } // namespace
 
 service::service(const parts& p, const session_options& o, protocol& by, std::string client)
-    : loop_(p.loop)
+    : pass_(p.pass)
+    , loop_(p.loop)
     , node_(p.node)
     , limiter_(p.limiter)
     , memory_(p.memory)
@@ -165,14 +167,16 @@ void service::password(std::uint64_t id, std::uint32_t slot, time_limits until, 
   const kv::command change = kv::auth_command{kv::set_password{.name = r.name, .password = {}}};
   if (r.what != node::password_request::kind::log_in && !is_within_level(id, &change)) return;
   const std::size_t held = r.name.size() + r.password.size();
-  call(id, slot, held, false, {by, kv::action::log_in},
-       [until, by, r = std::move(r)](node::keyspace& space, const node::reply_to& to) {
-         space.accounts().take_password(to, until.deadline, by, r);
+  // Anybody may open a stream, but only after this member has caught up.
+  call(id, slot, held, false, {by, is_early_ ? kv::action::open_stream : kv::action::log_in},
+       [this, until, by, r = std::move(r)](node::keyspace& space, const node::reply_to& to) {
+         if (is_in_its_keyspace(space, to)) space.accounts().take_password(to, until.deadline, by, r);
        });
 }
 
 void service::write_for_nobody(const node::credentials_ref& by, const kv::command& c) {
   if (options_.admin && !kv::decide(*options_.admin, &c)) return;
+  if (pass_ && (!node_.auth().known() || eviction() != nullptr)) return;
   submit(); // the earlier requests come first
   read_at_ = loop_.now();
   const time_limits until = limits({});
@@ -304,10 +308,13 @@ void service::leave_lasting_place(std::size_t held) {
 }
 
 bool service::admit_lasting(std::uint64_t id, std::size_t held) {
+  if (!is_welcome(id)) return false;
   if (held > left_in(memory_.watches)) {
     protocol_.refuse(
         id, node::request_errc::overloaded,
-        "the watches and waiting calls of all clients use all memory that limits.watches_bytes_max allows");
+        node_.keyspace_id()
+            ? "the watches and waiting calls of this keyspace use all memory that this member allows them"
+            : "the watches and waiting calls of all clients use all memory that limits.watches_bytes_max allows");
     return false;
   }
   memory_.watches.take(held);
@@ -335,9 +342,52 @@ void service::submit() {
   for (node::read_request& r : reads_) r.arrival = came;
   metrics_.receive.record(came.handed - came.received, batch);
   metrics_.batch.record(batch);
+  // Later writes must not pass those that still wait.
+  if (is_early_ && inflight_ == 0 && node_.auth().known() && !pass_->certificate_moved()) is_early_ = false;
   inflight_ += batch;
-  if (!writes_.empty()) node_.submit(writes_);
+  if (!writes_.empty()) submit_writes();
   if (!reads_.empty()) node_.submit(reads_);
+}
+
+void service::submit_writes() {
+  if (!is_early_) return node_.submit(writes_);
+  for (node::write_request& w : writes_) submit_when_ready(std::move(w));
+  writes_.clear();
+}
+
+/// Reads need no such step: they wait until the member has caught up, and an evicted connection drops their answers.
+void service::submit_when_ready(node::write_request w) {
+  const node::action_request ready{
+      .by = node::of_the_member(), .what = kv::action::open_stream, .deadline = w.leader_by, .to = w.to};
+  const auto batch = std::make_shared<std::vector<node::write_request>>();
+  batch->push_back(std::move(w));
+  node_.call([this, ready, batch](node::keyspace& space) {
+    space.accounts().gate().judge(ready, [this, &space, to = ready.to, batch](const node::verdict& v) {
+      if (!v) {
+        failed(to, node::request_errc::not_leader, "this member has not caught up with the cluster; ask another one");
+        return space.flush_later(*this);
+      }
+      if (is_in_its_keyspace(space, to)) node_.submit(*batch);
+    });
+  });
+}
+
+bool service::is_in_its_keyspace(node::keyspace& space, const node::reply_to& to) {
+  if (!pass_ || !pass_->certificate_moved()) return true;
+  failed(to, node::request_errc::refused, "the client's certificate selects another keyspace; connect again");
+  space.flush_later(*this);
+  return false;
+}
+
+const char* service::eviction() const {
+  return pass_ ? pass_->objection() : nullptr;
+}
+
+/// False: the request was refused.
+bool service::is_welcome(std::uint64_t id) {
+  const char* const why = eviction();
+  if (why != nullptr) protocol_.refuse(id, node::request_errc::refused, why);
+  return why == nullptr;
 }
 
 bool service::may_ask() const {
@@ -352,6 +402,7 @@ std::size_t service::share(const shared_pool& pool) const {
 }
 
 bool service::admit(std::uint64_t id, bool urgent) {
+  if (!is_welcome(id)) return false;
   const std::size_t own = inflight_ + writes_.size() + reads_.size();
   const bool within_share = own == 0 || !guest_.is_guest() || limiter_.has_place_for_guests();
   if (own < options_.inflight_max && within_share && limiter_.enter(urgent)) return true;

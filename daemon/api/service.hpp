@@ -32,6 +32,8 @@ inline constexpr std::chrono::milliseconds health_patience{1'000};
 /// The error for clients beyond limits.clients_max.
 inline constexpr const char* too_many_clients = "this node has as many clients as limits.clients_max allows";
 
+class keyspace_pass;
+class keyspace_route;
 struct web_rules;
 
 struct session_options {
@@ -58,9 +60,10 @@ struct session_options {
   node::credentials_ref own{};
   std::optional<kv::admin_level> admin{}; ///< set on the admin socket
   const live_jwt_keys* jwt = nullptr;
-  bool open_members_and_renewals = false; ///< etcd's MemberList and LeaseKeepAlive need no user
-  bool https_clients = false;             ///< the scheme of the members' client URLs
-  bool https_peers = false;               ///< the scheme of their peer URLs
+  bool open_members_and_renewals = false;        ///< etcd's MemberList and LeaseKeepAlive need no user
+  bool https_clients = false;                    ///< the scheme of the members' client URLs
+  bool https_peers = false;                      ///< the scheme of their peer URLs
+  std::shared_ptr<const keyspace_route> route{}; ///< set if an address selected the keyspace
 };
 
 /// Connects one client connection of any protocol with the group. It checks requests and their deadlines, limits their
@@ -104,6 +107,7 @@ class service final : public node::reply_sink {
     request_limiter& limiter;
     shared_memory& memory;
     session_metrics& measured;
+    std::shared_ptr<keyspace_pass> pass{}; ///< it owns the three parts of a keyspace other than `default`
   };
 
   /// `client` is the client's address, for people.
@@ -189,6 +193,8 @@ class service final : public node::reply_sink {
   void leave_place();
   /// Submits a command at once and ignores its answer.
   void write_for_nobody(const node::credentials_ref& by, const kv::command& c);
+  /// Why the connection may no longer use its keyspace; null if it may.
+  [[nodiscard]] const char* eviction() const;
   /// Passes the gathered requests to the group.
   void submit();
 
@@ -258,6 +264,11 @@ class service final : public node::reply_sink {
   /// The slot of held places. Protocols never give it to a request.
   static constexpr std::uint32_t lasting_slot = UINT32_MAX;
 
+  void submit_writes();
+  void submit_when_ready(node::write_request w);
+  /// On the group's loop. False: the request has failed, because it must not reach this keyspace.
+  [[nodiscard]] bool is_in_its_keyspace(node::keyspace& space, const node::reply_to& to);
+  [[nodiscard]] bool is_welcome(std::uint64_t id);
   [[nodiscard]] bool admit(std::uint64_t id, bool urgent = false);
   [[nodiscard]] bool admit_lasting(std::uint64_t id, std::size_t held);
   [[nodiscard]] node::reply_to answer(std::uint64_t id, std::uint32_t slot, std::size_t request_bytes);
@@ -267,6 +278,7 @@ class service final : public node::reply_sink {
   /// How much of the pool this client may hold now.
   [[nodiscard]] std::size_t share(const shared_pool& pool) const;
 
+  const std::shared_ptr<keyspace_pass> pass_;
   coro::loop& loop_;
   node::keyspace_host& node_;
   request_limiter& limiter_;
@@ -277,7 +289,7 @@ class service final : public node::reply_sink {
   const std::string client_;
 
   // The connection's loop.
-  token_reader tokens_{options_.jwt, client_};
+  token_reader tokens_{options_.jwt, client_, std::string(node_.keyspace_name())};
   coro::time_point read_at_; ///< when the socket was read last
   chunk_arena arena_;
   std::vector<node::write_request> writes_;
@@ -287,6 +299,9 @@ class service final : public node::reply_sink {
   std::size_t request_bytes_ = 0; ///< for requests under way
   bool bulk_ = false;
   bool borrowed_ = false; ///< see has_overdrawn()
+  /// The client has a certificate, and this member had not caught up when it connected. So the certificate may select
+  /// a keyspace that this member did not know.
+  bool is_early_ = pass_ && !node_.auth().known();
 
   // Either loop.
   guest_status guest_{node_.auth(), options_.admin.has_value() || options_.only_watched};

@@ -10,24 +10,43 @@ namespace quorumd::api {
 /// its own. So a few clients may hold much, and many clients leave some for the next one. Any loop may call it.
 class shared_pool {
  public:
-  explicit shared_pool(std::size_t bytes_max)
-      : max_(bytes_max) {}
+  /// A pool may be a part of a `whole`. Its bytes then count in both, and the smaller rest is left.
+  explicit shared_pool(std::size_t bytes_max, shared_pool* whole = nullptr)
+      : max_(bytes_max)
+      , whole_(whole) {}
+  void resize(std::size_t bytes_max) { max_.store(bytes_max, std::memory_order_relaxed); }
 
-  void take(std::size_t bytes) { held_.fetch_add(bytes, std::memory_order_relaxed); }
-  void give(std::size_t bytes) { held_.fetch_sub(bytes, std::memory_order_relaxed); }
+  void take(std::size_t bytes) {
+    held_.fetch_add(bytes, std::memory_order_relaxed);
+    if (whole_ != nullptr) whole_->take(bytes);
+  }
+  void give(std::size_t bytes) {
+    held_.fetch_sub(bytes, std::memory_order_relaxed);
+    if (whole_ != nullptr) whole_->give(bytes);
+  }
   [[nodiscard]] std::size_t held() const { return held_.load(std::memory_order_relaxed); }
-  [[nodiscard]] std::size_t left() const { return left_of(max_); }
+  [[nodiscard]] std::size_t left() const { return left_beside(0); }
   /// Guests (see guest_status) may take bytes only while half of the pool is free.
-  [[nodiscard]] std::size_t left_for_guests() const { return left_of(max_ / 2); }
+  [[nodiscard]] std::size_t left_for_guests() const { return left_beside(2); }
   /// Clients whose credentials are being examined must leave a quarter.
-  [[nodiscard]] std::size_t left_for_examined() const { return left_of(max_ - max_ / 4); }
+  [[nodiscard]] std::size_t left_for_examined() const { return left_beside(1); }
   /// Whether clients that hold memory and read nothing must be closed, because they are in the way of others.
-  [[nodiscard]] bool nearly_full() const { return held() > max_ - max_ / 8; }
+  [[nodiscard]] bool nearly_full() const {
+    return held() > most() - most() / 8 || (whole_ != nullptr && whole_->nearly_full());
+  }
 
  private:
-  [[nodiscard]] std::size_t left_of(std::size_t bytes) const { return bytes - std::min(held(), bytes); }
+  [[nodiscard]] std::size_t most() const { return max_.load(std::memory_order_relaxed); }
+  /// The bytes that are left if so many quarters of the pool must stay free.
+  [[nodiscard]] std::size_t left_beside(std::size_t quarters) const {
+    const std::size_t all = most();
+    const std::size_t usable = all - all / 4 * quarters;
+    const std::size_t own = usable - std::min(held(), usable);
+    return whole_ != nullptr ? std::min(own, whole_->left_beside(quarters)) : own;
+  }
 
-  const std::size_t max_;
+  std::atomic<std::size_t> max_;
+  shared_pool* const whole_;
   std::atomic<std::size_t> held_{0};
 };
 
@@ -39,6 +58,16 @@ struct shared_memory {
       : requests(bytes_max / 2)
       , replies(bytes_max - bytes_max / 2)
       , watches(watches_max) {}
+  /// A part of `whole`. It has no room before resize().
+  explicit shared_memory(shared_memory* whole)
+      : requests(0, &whole->requests)
+      , replies(0, &whole->replies)
+      , watches(0, &whole->watches) {}
+  void resize(std::size_t bytes_max, std::size_t watches_max) {
+    requests.resize(bytes_max / 2);
+    replies.resize(bytes_max - bytes_max / 2);
+    watches.resize(watches_max);
+  }
   [[nodiscard]] std::size_t held() const { return requests.held() + replies.held(); }
 
   shared_pool requests;

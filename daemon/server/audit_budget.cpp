@@ -23,13 +23,16 @@ audit_budget::audit_budget(std::uint64_t daily_bytes_max) {
 bool audit_budget::covers(const node::audit_record& r) {
   // Users who are no administrators may repeat these at will.
   const bool repeatable = r.action == "snapshot save" || (r.action == "user password" && r.user == r.object);
-  return !r.missing.empty() || r.action == log_in_action || repeatable;
+  // The root of a keyspace is no administrator of the node, and must not fill its disk.
+  return !r.keyspace.empty() || !r.missing.empty() || r.action == log_in_action || repeatable;
 }
 
-/// A caller is a user at a host. A client can choose its port, and the name in a log-in that fails.
+/// A caller is a user at a host. A client can choose its port, and the name in a log-in that fails. A keyspace
+/// chooses its users, so it counts as two callers: one for its refusals, and one for its other events.
 audit_budget::caller& audit_budget::caller_of(const node::audit_record& r) {
   std::string key = r.from.substr(0, r.from.rfind(':'));
   if (r.action != log_in_action || r.missing.empty()) key += " as " + r.user.substr(0, 256);
+  if (!r.keyspace.empty()) key = "in " + r.keyspace + (r.missing.empty() ? "" : " refused");
   if (callers_.size() >= callers_max && !callers_.contains(key)) return further_callers_;
   return callers_[std::move(key)];
 }

@@ -23,7 +23,7 @@ class audit_budget {
 
   explicit audit_budget(std::uint64_t daily_bytes_max);
 
-  /// Whether the budget applies to the event. It never applies to changes.
+  /// Whether the budget applies to the event. It never applies to changes of the cluster or of `default`.
   [[nodiscard]] static bool covers(const node::audit_record& r);
   /// Whether the event's line may be written. If so, its bytes count as used.
   [[nodiscard]] bool admits(const node::audit_record& r, std::size_t line_bytes,

@@ -60,6 +60,7 @@ std::string audit_log::line_of(const node::audit_record& r, system_clock::time_p
   std::string line = fmt::format(R"({{"time":"{:%Y-%m-%dT%H:%M:%S}.{:03}Z")", fmt::gmtime(system_clock::to_time_t(at)),
                                  at.time_since_epoch() / std::chrono::milliseconds(1) % 1000);
   add_field(line, "node", node_);
+  add_field(line, "keyspace", r.keyspace);
   add_field(line, "user", r.user);
   add_field(line, "from", r.from);
   add_field(line, "action", r.action);

@@ -195,6 +195,7 @@ class server {
     collector_ = std::make_unique<telemetry::collector>(*node_, *clients_, loops, clock_);
     collector_->set_certificate_days(security_.days_left());
     clients_->invited().set_terms(join_token::terms_of(settings_.tls));
+    clients_->set_directory(node_->keyspaces());
     clients_->set_reporter(*collector_);
     profiler_ = std::make_unique<profile::gperf_profiler>(home());
     clients_->set_profiler(*profiler_);
@@ -210,8 +211,9 @@ class server {
     }
     admin_socket_ = std::move(admin.socket);
     admin_acceptor_ = std::move(admin.acceptor);
-    for (const client_listener& l : client_listeners(settings_.listen)) {
-      auto& a = (l.only_metrics ? metrics_acceptors_ : client_acceptors_).emplace_back();
+    for (const client_listener& l : client_listeners(settings_)) {
+      auto& a = l.only_metrics ? metrics_acceptors_.emplace_back()
+                               : client_acceptors_.emplace_back(l.keyspace, nullptr).second;
       if (const ended_with failed = listen_for(a, l.key, l.at)) return failed;
       a = security_.secure(std::move(a), l);
       bound_.push_back(l);
@@ -328,7 +330,7 @@ class server {
   }
 
   coro::task<void> serve_clients() {
-    for (auto& a : client_acceptors_) clients_->serve(std::move(a));
+    for (auto& [keyspace, a] : client_acceptors_) clients_->serve_keyspace(std::move(a), keyspace);
     site_.links().start();
     co_return;
   }
@@ -440,7 +442,7 @@ class server {
   std::unique_ptr<admin::admin_socket> admin_socket_;
   std::unique_ptr<coro::acceptor> admin_acceptor_;
   std::vector<client_listener> bound_; ///< with the addresses that the system chose
-  std::vector<std::unique_ptr<coro::acceptor>> client_acceptors_;
+  std::vector<std::pair<std::string, std::unique_ptr<coro::acceptor>>> client_acceptors_; ///< with their keyspaces
   std::vector<std::unique_ptr<coro::acceptor>> metrics_acceptors_;
   std::unique_ptr<coro::task_group> tasks_;
   std::unique_ptr<telemetry::watchdog> watchdog_;

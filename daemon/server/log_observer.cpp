@@ -203,6 +203,14 @@ void log_observer::space_changed(bool accepting, const std::string& detail) {
     spdlog::error("puts are refused; deletes and compactions still work: {}", detail);
 }
 
+void log_observer::keyspace_nearly_full(const std::string& name, bool is) {
+  say(is ? spdlog::level::warn : spdlog::level::info, "keyspace", name + (is ? " full" : ""),
+      is ? fmt::format("the keyspace {0} uses at least four fifths of its quota. Above the quota, puts are refused. "
+                       "Delete keys, or raise it with 'quorumd keyspace update {0} --quota SIZE'",
+                       name)
+         : fmt::format("the keyspace {} uses less than three quarters of its quota again", name));
+}
+
 void log_observer::quota_nearly_used(bool is, std::uint64_t stored_bytes, std::uint64_t quota_bytes) {
   if (is)
     spdlog::warn("the store has {} bytes, at least four fifths of storage.quota_bytes={}. Above the quota, puts are "

@@ -54,6 +54,7 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
   void ordering_trouble(const std::string& what) override;
   void space_changed(bool accepting, const std::string& detail) override;
   void quota_nearly_used(bool is, std::uint64_t stored_bytes, std::uint64_t quota_bytes) override;
+  void keyspace_nearly_full(const std::string& name, bool is) override;
 
   void on_dial_failed(node_id id, const std::string& address, const std::string& reason) override;
   void on_handshake_refused(node_id id, const std::string& remote, const std::string& reason) override;

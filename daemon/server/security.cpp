@@ -262,7 +262,7 @@ std::vector<std::string> exposures(const config::settings& s) {
     out.push_back("LISTENING ON " + at.text() +
                   " WITHOUT TLS: others on the network can read and change its traffic. " + advice);
   };
-  for (const client_listener& l : client_listeners(s.listen)) {
+  for (const client_listener& l : client_listeners(s)) {
     if (l.only_metrics) continue;
     const bool plain = l.plain || l.or_plain;
     check(l.at, plain ? tls_use::off : s.tls.clients,

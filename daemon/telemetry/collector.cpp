@@ -78,6 +78,7 @@ void collector::look_at_loop(gathering& g, coro::loop& l) {
     r.full = keys.is_full();
     r.corrupt = !keys.corrupt().empty();
     r.nearly_full = keys.quota().is_nearly_used();
+    if (node_.keyspaces().changes() != 0) r.keyspaces = group.keyspace_totals();
     group.add_to(r.mailboxes);
   }
   if (&l == &node_.network_loop()) r.peers = node_.transport().counters();

@@ -141,6 +141,17 @@ void name_links(namer& n, const client::links_reply& links) {
   }
 }
 
+/// Sums over the keyspaces besides `default`. Series for each of thousands would overload a monitoring system.
+void name_keyspaces(namer& n, const node::keyspace_totals& all) {
+  n.now("keyspaces.count", all.count);
+  n.now("keyspaces.keys", all.keys);
+  n.now("keyspaces.bytes", all.stored_bytes);
+  n.now("keyspaces.leases", all.leases);
+  n.now("keyspaces.watches", all.watches);
+  n.now("keyspaces.full", all.full);
+  n.now("keyspaces.visits", all.visits);
+}
+
 void name_hotstuff(namer& n, const client::hotstuff_report& h, const node::group_metrics::hotstuff_stages& s) {
   n.time("hotstuff.sign", s.sign);
   n.time("hotstuff.verify", s.verify);
@@ -264,6 +275,7 @@ client::metrics_reply named(const raw_report& r, const wire::local_identity& sel
   name_machinery(n, r, self);
   if (r.row.hotstuff) name_hotstuff(n, *r.row.hotstuff, r.group.hotstuff);
   name_readings(n, r, self);
+  if (r.keyspaces) name_keyspaces(n, *r.keyspaces);
   name_links(n, r.links);
   return out;
 }

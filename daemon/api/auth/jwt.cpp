@@ -1,6 +1,7 @@
 #include "daemon/api/auth/jwt.hpp"
 
 #include "consensus/types/invariant.hpp"
+#include "daemon/client/keyspaces.hpp"
 #include "wire/tls/signature.hpp"
 
 #include <absl/strings/escaping.h>
@@ -91,6 +92,7 @@ std::string jwt_keys::sign(const jwt_claims& c) const {
   boost::json::object claims{{"username", c.user}, {"exp", c.expires}};
   if (c.auth_revision) claims["revision"] = *c.auth_revision;
   if (c.begins != 0) claims["nbf"] = c.begins;
+  if (!c.keyspace.empty()) claims["keyspace"] = c.keyspace;
   if (!c.log_in.empty()) claims[log_in_claim] = c.log_in;
   const std::string text = to_base64url(serialize(header)) + "." + to_base64url(serialize(claims));
   return text + "." + to_base64url(keys_.front().maths.sign(text));
@@ -128,7 +130,10 @@ std::optional<jwt_claims> parse_claims(std::string_view json) {
   jwt_claims c{.user = text_claim(o, "username"),
                .log_in = text_claim(o, log_in_claim),
                .audiences = audiences_in(o),
-               .issuer = text_claim(o, "iss")};
+               .issuer = text_claim(o, "iss"),
+               .keyspace = text_claim(o, "keyspace")};
+  if (c.keyspace.empty() && o.contains("keyspace")) return std::nullopt;
+  if (c.keyspace == client::default_keyspace) c.keyspace.clear();
   std::int64_t issued = 0;
   if (c.user.empty() || !number_claim(o, "nbf", c.begins) || !number_claim(o, "exp", c.expires) ||
       !number_claim(o, "iat", issued))

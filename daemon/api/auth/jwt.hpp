@@ -24,6 +24,7 @@ struct jwt_claims {
   std::string log_in{};
   std::optional<std::vector<std::string>> audiences{};
   std::string issuer{};
+  std::string keyspace{}; ///< empty: `default`
 };
 
 /// Signs and verifies JWTs (RFC 7519) with one method. A token's header cannot choose another one. It never changes, so

@@ -99,6 +99,8 @@ void token_reader::read_jwt(std::string_view text) {
   const auto claims = keys ? keys->verify(text) : std::nullopt;
   if (!claims) ++bad_signatures_;
   if (!claims || claims->user.size() > kv::auth_text_bytes_max) return;
+  // A member's own JWT needs no such claim: it names a log-in that only one keyspace knows.
+  if (claims->log_in.empty() && claims->keyspace != keyspace_) return;
   begins_ = claims->begins;
   expires_ = claims->expires;
   revision_ = keys->checks_revision() ? claims->auth_revision.value_or(UINT64_MAX) : UINT64_MAX;

@@ -26,10 +26,11 @@ class token_reader {
   /// A signature takes up to a millisecond of the loop. After so many bad ones in a second, no further one is verified.
   static constexpr unsigned bad_signatures_max = 4;
 
-  /// Without keys, no JWT is valid. `from` is the client's address.
-  token_reader(const live_jwt_keys* keys, std::string from)
+  /// Without keys, no JWT is valid. `from` is the client's address. `keyspace` is empty for `default`.
+  token_reader(const live_jwt_keys* keys, std::string from, std::string keyspace = {})
       : keys_(keys)
-      , from_(std::move(from)) {}
+      , from_(std::move(from))
+      , keyspace_(std::move(keyspace)) {}
 
   /// Takes a token with or without `Bearer ` before it. Any other text gives credentials that no state knows.
   /// `auth_revision` is this member's (kv::accounts::revision()).
@@ -48,6 +49,7 @@ class token_reader {
 
   const live_jwt_keys* const keys_;
   const std::string from_;
+  const std::string keyspace_;
   node::credentials_ref unknown_;
 
   // The last token.

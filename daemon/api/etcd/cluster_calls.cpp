@@ -43,7 +43,8 @@ template <class Response>
 Response members_response(const group_reply& reply, const client::members_reply& all) {
   auto r = response_for<Response>(reply);
   r.mutable_header()->set_revision(0); // as in etcd
-  for (const client::member_row& row : all.rows) fill_member(*r.add_members(), row, reply.options());
+  const client::members_reply reached = reply.as_reached(all);
+  for (const client::member_row& row : reached.rows) fill_member(*r.add_members(), row, reply.options());
   return r;
 }
 

@@ -5,6 +5,7 @@
 #include "wire/peer_message.hpp"
 #include "wire/tls/invitation.hpp"
 
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -20,6 +21,7 @@ constexpr std::size_t member_row_bytes = 1024;
 constexpr std::size_t watchers_bytes = 512;
 constexpr std::size_t charter_bytes = 8192;
 constexpr std::size_t links_bytes = client::link_rows_max * 256;
+constexpr std::size_t keyspace_row_bytes = 256;
 
 // --- on the group's loop ---
 template <class Body>
@@ -33,15 +35,18 @@ void send_error(const group_reply& reply, wire::request_errc why, std::string_vi
 
 node::member_receiver members_sender(const cluster_admin& admin, const group_reply& reply) {
   return [admin, reply](const node::member_answer& a) {
-    if (a.error == wire::request_errc::none) return send_body(reply, a.reply);
+    if (a.error == wire::request_errc::none) return send_body(reply, reply.as_reached(a.reply));
     const bool elsewhere = a.error == wire::request_errc::not_leader;
     send_error(reply, a.error, a.text, elsewhere ? admin.leader_address() : std::string_view());
   };
 }
 
 void send_status_rows(const cluster_admin& admin, const group_reply& reply, bool all) {
-  const auto send = [reply](const std::vector<client::status_row>& rows) {
-    send_body(reply, client::status_reply{.rows = rows});
+  const auto send = [reply](std::vector<client::status_row> rows) {
+    // The command line dials these addresses.
+    if (const auto& route = reply.options().route)
+      for (client::status_row& row : rows) row.address = route->address_for(row.address);
+    send_body(reply, client::status_reply{.rows = std::move(rows)});
   };
   if (all)
     admin.collect_status(send);
@@ -65,7 +70,9 @@ void send_snapshot_piece(const cluster_admin& admin, const group_reply& reply, c
   // A client that requests many pieces and reads none gets this error, and no memory for them.
   if (!reply.has_room())
     return send_error(reply, wire::request_errc::overloaded, "read the requested pieces before you ask for more");
-  admin.read_snapshot(r, node::snapshot_format::own, [reply](const node::snapshot_answer& a) {
+  // The own format holds all keyspaces.
+  const auto format = reply.node().keyspace_id() ? node::snapshot_format::etcd : node::snapshot_format::own;
+  admin.read_snapshot(r, format, [reply](const node::snapshot_answer& a) {
     if (a.error == wire::request_errc::none)
       send_body(reply, a.reply);
     else
@@ -87,7 +94,7 @@ void admin_requests::take(const request_head& h, const client::status_request& r
 
 void admin_requests::take(const request_head& h, const client::members_request& r) {
   ask_for_rows(h, required_right(r), member_row_bytes,
-               [](const auto& admin, const auto& reply) { send_body(reply, admin.members()); });
+               [](const auto& admin, const auto& reply) { send_body(reply, reply.as_reached(admin.members())); });
 }
 
 void admin_requests::take(const request_head& h, const client::member_change& r) {
@@ -111,6 +118,8 @@ void admin_requests::take(const request_head& h, const client::join_request& r) 
 }
 
 void admin_requests::take(const request_head& h, const client::invitation_request& r) {
+  if (service_.node().keyspace_id() && !service_.options().admin)
+    return replies_.refuse(h.id, wire::request_errc::refused, "only clients of the keyspace 'default' invite members");
   if (r.id.size() != tls::invitation_proof_bytes || r.sealed.size() > tls::invitation_bytes_max ||
       r.name.size() > client::member_name_max)
     return replies_.refuse(h.id, wire::request_errc::invalid,
@@ -159,6 +168,33 @@ void admin_requests::take(const request_head& h, const client::member_question& 
               if (auto* w = std::get_if<client::watchers_request>(&kept.what)) w->key = key; // the frame is gone
               admin.ask_member(kept, until, [reply](const node::relayed_reply& answer) {
                 std::visit([&](const auto& body) { send_body(reply, body); }, answer);
+              });
+            });
+}
+
+void admin_requests::take(const request_head& h, const client::keyspace_request& r) {
+  const kv::action right = required_right(r);
+  const bool changes = right == kv::action::change_cluster;
+  const session_options& o = service_.options();
+  // A change can delete keys, or admit clients to them.
+  if (changes && o.admin && *o.admin != kv::admin_level::all) {
+    service_.node().audit({.action = "change keyspaces",
+                           .object = r.name,
+                           .user = o.own->name,
+                           .from = o.own->from,
+                           .missing = "the level all"});
+    return replies_.refuse(h.id, wire::request_errc::refused,
+                           o.own->name + " needs the level all in admin.users or admin.groups for this");
+  }
+  const std::size_t rows = changes || r.action == client::keyspace_action::show ? 1 : client::keyspace_rows_max;
+  // The function is copied on its way, and a part of a snapshot is large.
+  ask_admin(service_, h.id, r.bytes.size() + rows * keyspace_row_bytes, false, {h.by, right},
+            [kept = std::make_shared<const client::keyspace_request>(r), until = h.deadline](const auto& admin,
+                                                                                             const auto& reply) {
+              admin.ask_keyspaces(*kept, until, [admin, reply](const node::keyspaces_answer& a) {
+                if (a.error == wire::request_errc::none) return send_body(reply, a.reply);
+                const bool elsewhere = a.error == wire::request_errc::not_leader;
+                send_error(reply, a.error, a.text, elsewhere ? admin.leader_address() : std::string_view());
               });
             });
 }

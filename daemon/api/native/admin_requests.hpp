@@ -37,6 +37,7 @@ class admin_requests {
   void take(const request_head& h, const client::links_request& r);
   void take(const request_head& h, const client::charter_request& r);
   void take(const request_head& h, const client::member_question& r);
+  void take(const request_head& h, const client::keyspace_request& r);
 
  private:
   /// The answer has a row of `row_bytes` for each member.

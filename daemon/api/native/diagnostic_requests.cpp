@@ -5,6 +5,9 @@
 namespace quorumd::api {
 
 void diagnostic_requests::take_metrics(std::uint64_t id) {
+  if (reports_ == nullptr && service_.node().keyspace_id())
+    return replies_.refuse(id, wire::request_errc::refused,
+                           "only clients of the keyspace 'default' get this node's measurements");
   if (reports_ == nullptr) return replies_.refuse(id, wire::request_errc::invalid, "this node has no measurements");
   if (!service_.take_place(id)) return;
   const bool begun = reports_->report(service_.loop(), [this, id](const client::metrics_reply& m) {

@@ -63,6 +63,12 @@ namespace quorumd::api {
 [[nodiscard]] inline kv::action required_right(const client::charter_request& r) {
   return r.approves.empty() ? kv::action::see_cluster : kv::action::change_cluster;
 }
+/// A change over the admin socket also needs the level `all`.
+[[nodiscard]] inline kv::action required_right(const client::keyspace_request& r) {
+  using enum client::keyspace_action;
+  const bool reads = r.action == list || r.action == show || r.action == largest || r.action == busiest;
+  return reads ? kv::action::inspect : kv::action::change_cluster;
+}
 /// The watch itself is a read of its keys.
 [[nodiscard]] constexpr kv::action required_right(const client::watch_request&) {
   return kv::action::open_stream;
@@ -80,7 +86,9 @@ struct all_decided<std::variant<Bodies...>> {
     if constexpr (std::is_same_v<Body, kv::command> || std::is_same_v<Body, client::range_read>)
       return true;
     else
-      return requires(const Body& b) { required_right(b); };
+      return requires(const Body& b) {
+        required_right(b);
+      };
   }
   static constexpr bool value = (decided<Bodies>() && ...);
 };

@@ -1,0 +1,67 @@
+#include "daemon/api/tenants/keyspace_route.hpp"
+#include "daemon/api/tenants/tenant_shares.hpp"
+
+#include <doctest/doctest.h>
+
+#include <string>
+#include <vector>
+
+namespace quorumd::api {
+
+TEST_CASE("a server name has a keyspace only under a listed domain") {
+  const std::vector<std::string> domains{"example", "N1.example"};
+  CHECK(keyspace_in_host("Blue.n1.example.", domains).value_or("") == "blue");
+  CHECK(keyspace_in_host("a.blue.n1.example", domains).value_or("") == "a.blue");
+  for (const char* host : {"", "n1.example", "anexample", "blue.n1.example.org"})
+    CHECK_FALSE(keyspace_in_host(host, domains).has_value());
+}
+
+TEST_CASE("a route gives a member only addresses that lead to the keyspace") {
+  const auto urls = [](const keyspace_route& route, const char* address, const char* listed) {
+    client::member_row row;
+    row.client_address = address;
+    row.client_urls = listed;
+    route.redirect(row);
+    return row.client_address + " " + row.client_urls;
+  };
+  const keyspace_route by_name("blue", {"n1.example"});
+  CHECK(urls(by_name, "n1.example:1", "") == "blue.n1.example:1 https://blue.n1.example:1");
+  CHECK(urls(by_name, "10.0.0.1:1", "http://n1.example:2,https://n1.example:3") == " https://blue.n1.example:3");
+  CHECK(urls(by_name, "n2.example:1", "") == " ");
+  CHECK(urls(keyspace_route(9, false), "[::1]:1", "https://[::1]:1,http://[::1]:2") == "[::1]:9 http://[::1]:9");
+  CHECK(urls(keyspace_route(0, false), "n1.example:1", "") == " ");
+}
+
+TEST_CASE("a keyspace gets at most a quarter of the node's limits, and only what the node has left") {
+  request_limiter requests(8);
+  shared_memory memory(1000, 4000);
+  tenant_shares shares({.connections_max = 8, .requests_max = 8, .queues_bytes_max = 1000, .watches_bytes_max = 4000},
+                       requests, memory);
+  const kv::keyspace_id blue(2);
+  tenant_shares::share* const one = shares.enter(blue, {.connections_max = 100});
+  REQUIRE(one != nullptr);
+  CHECK(shares.enter(blue, {}) == one);
+  CHECK(shares.enter(blue, {.connections_max = 100}) == nullptr);
+  CHECK(shares.enter(kv::keyspace_id(3), {}) != nullptr);
+
+  CHECK(one->limiter.enter());
+  CHECK(one->limiter.enter());
+  CHECK_FALSE(one->limiter.enter());
+  CHECK(requests.count() == 2);
+  one->limiter.leave(2);
+  CHECK(requests.count() == 0);
+
+  one->memory.watches.take(400);
+  CHECK(one->memory.watches.left() == 600);
+  memory.watches.take(3500);
+  CHECK(one->memory.watches.left() == 100);
+  shares.resize(*one, {.watches_bytes_max = 450});
+  CHECK(one->memory.watches.left() == 50);
+  one->memory.watches.give(400);
+  CHECK(memory.watches.held() == 3500);
+
+  shares.leave(blue);
+  CHECK(shares.enter(blue, {}) == one);
+}
+
+} // namespace quorumd::api
