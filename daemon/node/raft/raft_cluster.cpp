@@ -2,6 +2,7 @@
 
 #include "consensus/types/overloaded.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
+#include "daemon/node/accounts/operators.hpp"
 #include "daemon/node/state/audit_events.hpp"
 
 #include <memory>
@@ -206,6 +207,8 @@ void raft_cluster::change_here(const client::member_change& c, const credentials
   // The leader decides. Other members change nothing, and their answer says so.
   if (!leads()) return admin_.change(c, deadline, std::move(done));
   const auto decided = [this, c, by, deadline, done = std::move(done)](const verdict& v) {
+    if (v && is_unproven_among_tenants(context_.state.store(), by))
+      return done({.error = request_errc::refused, .text = only_for_operators, .reply = {}});
     if (v) return admin_.change(c, deadline, with_audit(by, audit_of(c), done));
     if (!v.refusal) return done({.error = v.undecided, .text = describe(v.undecided), .reply = {}});
     done({.error = request_errc::denied, .text = v.refusal->message(), .reply = {}});
@@ -217,6 +220,8 @@ void raft_cluster::change_here(const client::member_change& c, const credentials
 void raft_cluster::transfer_leadership(const client::leader_transfer& t, at_follower how, const credentials_ref& by,
                                        coro::time_point deadline, member_receiver done) {
   done = with_audit(by, {.action = "leader transfer", .object = t.to}, std::move(done));
+  if (is_unproven_among_tenants(context_.state.store(), by))
+    return done({.error = request_errc::refused, .text = only_for_operators, .reply = {}});
   const node_id leader = how == at_follower::forward ? relaying_leader() : node_id();
   if (!leader) return admin_.transfer(t, deadline, std::move(done));
   const auto answered = [this, t, deadline, done = std::move(done)](const member_answer& a) {

@@ -2,6 +2,7 @@
 
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/validate_command.hpp"
+#include "daemon/node/accounts/operators.hpp"
 #include "daemon/node/tenants/tenant_stores.hpp"
 
 #include <algorithm>
@@ -49,6 +50,7 @@ std::vector<client::keyspace_row> highest(const tenant_table::by_name& all, std:
 void catalog_desk::ask(const client::keyspace_request& r, const credentials_ref& by, coro::time_point deadline,
                        keyspaces_receiver done) {
   if (context_.of_default.is_witness()) return done({.error = request_errc::not_leader, .text = witness_refusal});
+  if (is_unproven(context_.of_default.store(), by)) return done(refusal(only_for_operators));
   if (r.action == keyspace_action::largest || r.action == keyspace_action::busiest) return done({.reply = rows_for(r)});
   const auto go_on = [this, j = job{r, by, deadline, std::move(done)}](request_errc why) {
     if (why != request_errc::none) return j.done({.error = why, .text = describe(why)});

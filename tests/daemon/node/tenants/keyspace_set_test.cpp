@@ -12,11 +12,18 @@ namespace {
 using client::keyspace_action;
 
 struct keyspaces_rig : group_rig {
-  keyspaces_answer ask(const client::keyspace_request& r) {
+  /// The log begins as Raft's does, with an entry of the leader and the level.
+  keyspaces_rig() {
+    write({}, 1, kv::pass_time{});
+    write({}, 2, kv::raise_level{kv::keyspace_level});
+    (void)client.heard();
+  }
+
+  keyspaces_answer ask(const client::keyspace_request& r, const credentials_ref& by = of_the_member()) {
     keyspaces_answer got{.error = request_errc::timeout};
     on_loop([&] {
       the_group.call(
-          [&] { order->machine().ask_keyspaces(r, {}, time.now() + 1s, [&](const keyspaces_answer& a) { got = a; }); });
+          [&] { order->machine().ask_keyspaces(r, by, time.now() + 1s, [&](const keyspaces_answer& a) { got = a; }); });
     });
     return got;
   }
@@ -110,6 +117,14 @@ TEST_CASE("keyspaces: a certificate belongs to one keyspace, and never falls bac
   CHECK(directory.keyspace_of_certificate("api") == "green");
 }
 
+TEST_CASE("keyspaces: a client of default without a user neither sees nor changes them") {
+  keyspaces_rig r;
+  r.create("blue");
+  CHECK(r.ask({.action = keyspace_action::list}, {}).error == request_errc::refused);
+  CHECK(r.ask({.action = keyspace_action::remove, .name = "blue"}, {}).error == request_errc::refused);
+  CHECK(r.ask({.action = keyspace_action::list}).reply.total == 1);
+}
+
 TEST_CASE("keyspaces: only the operator changes the quota") {
   keyspaces_rig r;
   const kv::keyspace_id blue = r.create("blue");
@@ -156,10 +171,10 @@ TEST_CASE("keyspaces: a snapshot has all of them as they were when it began") {
   r.ask({.action = keyspace_action::remove, .name = "green"});
   for (wire::byte_buffer block; !blocks.done();) {
     blocks.next(block, 4096);
-    REQUIRE(builder.take(block.bytes()));
+    REQUIRE(builder.take(block.bytes()).has_value());
   }
   const auto state = builder.finish();
-  REQUIRE(state);
+  REQUIRE(state.has_value());
   REQUIRE(state->tenants.size() == 3);
   CHECK(state->tenants[1].store->range({.key = "k"})->kvs.at(0).value == "before");
   CHECK(state->tenants[2].id == green);
