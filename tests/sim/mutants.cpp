@@ -52,7 +52,7 @@ constexpr std::array mutants{
     mutant{bug::yield_to_slow_disk, 4},
     mutant{bug::stand_again_soon, 28},
     mutant{bug::keep_backlog, 11},
-    mutant{bug::promise_from_before, 21},
+    mutant{bug::promise_from_before, 277, 400},
     mutant{bug::promote_by_last_look, 27},
     mutant{bug::lease_in_transfer, 0, 10000},
     mutant{bug::torn_anywhere, 1},
