@@ -23,6 +23,9 @@ quorumd_library(sim_cluster
   USES quorumd_sim_world quorumd_sim_etcd quorumd_types quorumd_coro quorumd_raft quorumd_storage quorumd_kv quorumd_kv_codec
        quorumd_client quorumd_api quorumd_wire quorumd_node quorumd_memory_files quorumd_bug_names quorumd_every_call)
 
+# The command line of the simulations of sites, HotStuff and keyspaces.
+quorumd_library(sim_program SOURCES seed_program.cpp USES quorumd_sim_cluster quorumd_types quorumd_bug_names)
+
 quorumd_test(sim
   SOURCES checkers/linearizability_test.cpp checkers/cluster_checkers_test.cpp checkers/watch_checker_test.cpp checkers/list_checker_test.cpp
           checkers/lease_checker_test.cpp checkers/service_checker_test.cpp checkers/members_checker_test.cpp
@@ -59,7 +62,7 @@ quorumd_precompile(quorumd_sim)
 # ./dev sim --sites: a centre and two sites.
 add_executable(quorumd_sites sites/copy_checker.cpp sites/machine.cpp sites/main.cpp sites/site_clients.cpp sites/sites_run.cpp
   sites/world.cpp)
-target_link_libraries(quorumd_sites PRIVATE quorumd_sim_cluster quorumd_link)
+target_link_libraries(quorumd_sites PRIVATE quorumd_sim_program quorumd_sim_cluster quorumd_link)
 quorumd_precompile(quorumd_sites)
 add_test(NAME sim/sites-short COMMAND quorumd_sites --seeds 1..8)
 set_tests_properties(sim/sites-short PROPERTIES LABELS sim TIMEOUT 900)
@@ -73,7 +76,7 @@ endif()
 add_executable(quorumd_hotstuff_sim hotstuff/agreement_checker.cpp hotstuff/chartered_machine.cpp hotstuff/false_batches.cpp hotstuff/false_snapshots.cpp
   hotstuff/hotstuff_plan.cpp hotstuff/hotstuff_run.cpp hotstuff/liar.cpp hotstuff/main.cpp hotstuff/member_clients.cpp
   hotstuff/rogue_leader.cpp hotstuff/service_record.cpp hotstuff/tapped_network.cpp hotstuff/vote_checker.cpp)
-target_link_libraries(quorumd_hotstuff_sim PRIVATE quorumd_sim_cluster quorumd_hotstuff quorumd_ledger quorumd_node_hotstuff)
+target_link_libraries(quorumd_hotstuff_sim PRIVATE quorumd_sim_program quorumd_sim_cluster quorumd_hotstuff quorumd_ledger quorumd_node_hotstuff)
 quorumd_precompile(quorumd_hotstuff_sim)
 add_test(NAME sim/hotstuff-short COMMAND quorumd_hotstuff_sim --seeds 1..8)
 set_tests_properties(sim/hotstuff-short PROPERTIES LABELS sim TIMEOUT 900)
@@ -81,6 +84,19 @@ if(NOT QUORUMD_SANITIZE)
   add_test(NAME sim/hotstuff COMMAND quorumd_hotstuff_sim --seeds 1..300)
   add_test(NAME sim/hotstuff-mutants COMMAND quorumd_hotstuff_sim --mutants 100)
   set_tests_properties(sim/hotstuff sim/hotstuff-mutants PROPERTIES LABELS "sim;long" TIMEOUT 1800)
+endif()
+
+# ./dev sim --keyspaces: a cluster with many keyspaces.
+add_executable(quorumd_keyspaces_sim keyspaces/client_host.cpp keyspaces/keyspace_history.cpp keyspaces/keyspace_operator.cpp
+  keyspaces/keyspace_user.cpp keyspaces/keyspaces_run.cpp keyspaces/main.cpp keyspaces/stream_watcher.cpp keyspaces/world.cpp)
+target_link_libraries(quorumd_keyspaces_sim PRIVATE quorumd_sim_program quorumd_sim_cluster)
+quorumd_precompile(quorumd_keyspaces_sim)
+add_test(NAME sim/keyspaces-short COMMAND quorumd_keyspaces_sim --seeds 1..8)
+set_tests_properties(sim/keyspaces-short PROPERTIES LABELS sim TIMEOUT 900)
+if(NOT QUORUMD_SANITIZE)
+  add_test(NAME sim/keyspaces COMMAND quorumd_keyspaces_sim --seeds 1..200)
+  add_test(NAME sim/keyspaces-mutants COMMAND quorumd_keyspaces_sim --mutants 200)
+  set_tests_properties(sim/keyspaces sim/keyspaces-mutants PROPERTIES LABELS "sim;long" TIMEOUT 1800)
 endif()
 
 # ./dev timing: figures and training for measured timeouts.

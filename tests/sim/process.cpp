@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::uint16_t peer_port = 2380;
 constexpr std::uint16_t client_port = 2379;
+constexpr std::uint16_t admin_port = 2378;
 constexpr std::size_t handlers_at_the_end_max = 1'000'000;
 
 prng draw(const scheduler& clock, node_id id, std::uint64_t start, std::uint64_t what) {
@@ -37,6 +38,10 @@ std::string address_of(node_id id) {
 
 coro::endpoint client_endpoint_of(node_id id) {
   return {name_of(id), client_port};
+}
+
+coro::endpoint admin_endpoint_of(node_id id) {
+  return {name_of(id), admin_port};
 }
 
 wire::local_identity identity_of(std::uint64_t nodes, node_id id) {
@@ -141,9 +146,13 @@ void process::serve_clients() {
   port_ = std::make_unique<api::client_port>(*network_loop_,
                                              std::vector<coro::loop*>{group_loop_.get(), network_loop_.get()}, host,
                                              plan_.port, seams_.clients);
+  port_->set_directory(node_->keyspaces());
   auto listening = network_->listen(*network_loop_, client_endpoint_of(id_));
   QUORUMD_INVARIANT(listening.has_value(), "a simulated node can always listen");
   port_->serve(std::move(*listening));
+  if (has_admin_socket_)
+    port_->serve(network_->listen(*network_loop_, admin_endpoint_of(id_)).value(),
+                 [](const coro::credentials&) { return kv::admin_level::all; });
 }
 
 std::string process::why_port_holds() const {

@@ -40,6 +40,8 @@ class process {
 
   /// Before open(): makes it a member of another cluster than identity_of() describes.
   void belong_to(wire::local_identity self) { identity_ = std::move(self); }
+  /// Before start(): it also listens at admin_endpoint_of(), which stands for the admin socket.
+  void offer_admin_socket() { has_admin_socket_ = true; }
   /// Recovers the node. Blocking, as in production.
   [[nodiscard]] storage::result<void> open();
   /// Starts the node's work.
@@ -92,6 +94,7 @@ class process {
   std::unique_ptr<coro::event> stop_;
   std::unique_ptr<coro::task_group> tasks_;
   coro::duration grace_{};
+  bool has_admin_socket_ = false;
   bool started_ = false;
   bool ended_ = false;
 };
@@ -101,5 +104,6 @@ class process {
 [[nodiscard]] std::string name_of(node_id id);
 [[nodiscard]] std::string address_of(node_id id);
 [[nodiscard]] coro::endpoint client_endpoint_of(node_id id);
+[[nodiscard]] coro::endpoint admin_endpoint_of(node_id id);
 
 } // namespace quorumd::sim

@@ -42,7 +42,7 @@ class sim_stream final : public coro::stream {
   void heed_abort() override {} // a reset always discards unread data
   void limit_unsent(std::size_t bytes) override { connection_->ends[side_].unsent_max = bytes; }
   const std::string& remote() const override { return remote_; }
-  std::optional<coro::credentials> peer_credentials() const override { return std::nullopt; }
+  std::optional<coro::credentials> peer_credentials() const override { return coro::credentials(); }
 
  private:
   static coro::task<void> wait(std::shared_ptr<connection> c, int side, bool reading) {

@@ -52,11 +52,14 @@ void catalog_desk::ask(const client::keyspace_request& r, const credentials_ref&
   if (context_.of_default.is_witness()) return done({.error = request_errc::not_leader, .text = witness_refusal});
   if (is_unproven(context_.of_default.store(), by)) return done(refusal(only_for_operators));
   if (r.action == keyspace_action::largest || r.action == keyspace_action::busiest) return done({.reply = rows_for(r)});
-  const auto go_on = [this, j = job{r, by, deadline, std::move(done)}](request_errc why) {
-    if (why != request_errc::none) return j.done({.error = why, .text = describe(why)});
+  const auto go_on = [this, j = job{r, by, deadline, std::move(done)}](const verdict& v) {
+    if (v.undecided != request_errc::none) return j.done({.error = v.undecided, .text = describe(v.undecided)});
     carry_out(j);
   };
-  context_.of_default.accounts().gate().when_current(go_on, deadline, {});
+  // A leader asks a majority too: it may have been replaced, and would then answer from a stale catalog.
+  action_request current{.by = of_the_member(), .what = kv::action::see_cluster, .deadline = deadline, .to = {}};
+  current.linearizable = true;
+  context_.of_default.accounts().gate().judge(std::move(current), go_on);
 }
 
 client::keyspaces_reply catalog_desk::rows_for(const client::keyspace_request& r) const {

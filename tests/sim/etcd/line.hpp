@@ -38,6 +38,8 @@ class line {
   /// Connects, and then reads and writes until one end closes. The writer runs in the group.
   static coro::task<void> run(std::shared_ptr<line> l, coro::task_group* group);
 
+  /// Before run(): the connection begins with these bytes.
+  void greet(std::string bytes) { out_ = std::move(bytes); }
   /// Starts a call, even before the connection exists. Returns its unique number.
   [[nodiscard]] virtual std::uint64_t begin(const request& r) = 0;
   /// Sends a further message of a call. Returns false if this protocol allows only one.
