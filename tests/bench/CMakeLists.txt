@@ -27,6 +27,9 @@ pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 add_executable(bench_watch_fan watch_fan.cpp)
 target_link_libraries(bench_watch_fan PRIVATE quorumd_flags quorumd_etcd_messages PkgConfig::NGHTTP2)
 
+add_executable(bench_keyspaces_load keyspaces_load.cpp)
+target_link_libraries(bench_keyspaces_load PRIVATE quorumd_flags quorumd_client quorumd_metrics)
+
 add_executable(bench_http2_share http2_share.cpp)
 target_link_libraries(bench_http2_share PRIVATE quorumd_flags quorumd_http2 PkgConfig::NGHTTP2)
 
