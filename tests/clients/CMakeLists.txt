@@ -2,8 +2,8 @@
 # is skipped (exit code 77). './dev setup clients' installs all clients.
 foreach(client advisories as_etcd certificates console differential etcd3gw etcd_answers etcd_snapshot etcdctl
                go_clientv3 grpcpp guards hotstuff http invitation jwt keyspaces mirror mirror_random mirror_switch
-               npm_etcd3 patroni prometheus python_etcd3 range_stream recipes routes second_year sites sites_line
-               situations system_calls takeover tls users)
+               npm_etcd3 patroni patroni_keyspaces prometheus python_etcd3 range_stream recipes routes second_year sites
+               sites_line situations system_calls takeover tls users)
   add_test(NAME clients/${client} COMMAND /usr/bin/python3 -W ignore -B ${CMAKE_CURRENT_SOURCE_DIR}/${client}_test.py)
   set_tests_properties(clients/${client} PROPERTIES
     LABELS "cluster;long" TIMEOUT 300 SKIP_RETURN_CODE 77
@@ -11,7 +11,8 @@ foreach(client advisories as_etcd certificates console differential etcd3gw etcd
 endforeach()
 # These need time on a busy machine.
 set_tests_properties(clients/as_etcd clients/console clients/hotstuff clients/mirror clients/mirror_random
-  clients/mirror_switch clients/recipes clients/sites_line clients/situations clients/takeover PROPERTIES TIMEOUT 900)
+  clients/mirror_switch clients/patroni_keyspaces clients/recipes clients/sites_line clients/situations clients/takeover
+  PROPERTIES TIMEOUT 900)
 
 # ./dev test runs single cases of these programs. ./dev test --all omits the label `part`.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ../quick_tests.txt)

@@ -13,6 +13,8 @@ import unittest
 
 QUORUMD = os.environ.get("QUORUMD_BIN") or os.path.join(os.path.dirname(__file__), "../../build/release/quorumd")
 PATIENCE = 30.0  # time limit in seconds for things that should happen soon
+# Every node gets these too, for example CLUSTER_SETTINGS="runtime.loops=2 log.level=debug". A test's own settings win.
+MORE_SETTINGS = os.environ.get("CLUSTER_SETTINGS", "").split()
 
 
 def eventually(holds, patience=PATIENCE, pause=0.1):
@@ -63,6 +65,14 @@ class Cluster:
     def prepare(self):
         """What the nodes need that is not in their settings."""
 
+    def program(self):
+        """The command that runs a node."""
+        return (QUORUMD,)
+
+    def settings_of(self, _i):
+        """The settings that only this node has."""
+        return ()
+
     def cli(self, i, *words, **how):
         """quorumd, asking that node."""
         return run([QUORUMD, "--endpoint", self.client(i), *self.options(), *words], **how)
@@ -91,8 +101,8 @@ class Cluster:
                       f"cluster:\n  name: {self.name}\n  members:\n{members}"
                       f"listen:\n  peer: {self.peer(i)}\n  client: {self.client(i)}\n"
                       f"  admin: {self.folder}/n{i + 1}.sock\n")
-        words = [QUORUMD, "serve", "--config", config]
-        for setting in self.settings:
+        words = [*self.program(), "serve", "--config", config]
+        for setting in (*MORE_SETTINGS, *self.settings, *self.settings_of(i)):
             words += ["--set", setting.replace("{node}", f"{self.folder}/n{i + 1}")]
         with open(os.path.join(self.folder, f"n{i + 1}.log"), "ab") as log:
             self.processes[i] = subprocess.Popen(words, stdout=log, stderr=log)
