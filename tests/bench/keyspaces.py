@@ -1,36 +1,19 @@
-"""Many keyspaces beside their goals, with three durable members: ./dev bench keyspaces [CASE ...]."""
+"""Many keyspaces beside their goals, with three durable members: ./dev bench keyspaces [OPTION ...] [CASE ...]."""
 
-import contextlib
+import argparse
 import pathlib
+import shutil
 import subprocess
 import sys
 import time
 
 from cluster import QUORUMD, Cluster, eventually, run
+from keyspaces_default import default
+from keyspaces_rig import LOAD, SECONDS, Options, Row, create, members, socket, thread_seconds, write
+from keyspaces_threads import threads
 from tables import print_table
 
-Row = tuple[str, str, str]
-LOAD = pathlib.Path(QUORUMD).parent / "tests/bench/bench_keyspaces_load"
 MANY = 10_000
-SECONDS = 5
-
-
-def members() -> contextlib.closing[Cluster]:
-    return contextlib.closing(Cluster("keyspaces", settings=("limits.clients_max=8000",)))
-
-
-def socket(c: Cluster, i: int) -> str:
-    return str(c.file(f"n{i + 1}.sock"))
-
-
-def create(c: Cluster, count: int) -> None:
-    run([LOAD, "create", socket(c, c.leader()), str(count)], timeout=300)
-
-
-def write(c: Cluster, writers: int, keyspaces: int) -> tuple[float, float]:
-    """Puts a second, and their p99 in ms."""
-    rate, p99 = run([LOAD, "write", c.client(c.leader()), str(writers), str(keyspaces), str(SECONDS)]).stdout.split()
-    return float(rate), float(p99)
 
 
 def memory_kib(pid: int) -> int:
@@ -39,13 +22,9 @@ def memory_kib(pid: int) -> int:
 
 
 def core_share(pid: int, seconds: float) -> float:
-    def used_s() -> float:
-        files = pathlib.Path(f"/proc/{pid}/task").glob("*/schedstat")
-        return sum(int(file.read_text("ascii").split()[0]) for file in files) / 1e9
-
-    before = used_s()
+    before = sum(thread_seconds(pid).values())
     time.sleep(seconds)
-    return (used_s() - before) / seconds
+    return (sum(thread_seconds(pid).values()) - before) / seconds
 
 
 def last_key(c: Cluster, i: int, *words: str) -> bool:
@@ -53,8 +32,8 @@ def last_key(c: Cluster, i: int, *words: str) -> bool:
     return bool(run([QUORUMD, "--endpoint", c.client(i), "--keyspace", f"k{MANY - 1}", *words], check=False).returncode == 0)
 
 
-def many() -> list[Row]:
-    with members() as c:
+def many(options: Options) -> list[Row]:
+    with members(options) as c:
         leader = c.leader()
         pid = c.processes[leader].pid
         alone, memory, begun = core_share(pid, SECONDS), memory_kib(pid), time.monotonic()
@@ -62,7 +41,7 @@ def many() -> list[Row]:
         created = time.monotonic() - begun
         time.sleep(2)
         idle, each = core_share(pid, 2 * SECONDS), (memory_kib(pid) - memory) / MANY
-        run([LOAD, "lease", socket(c, leader), str(MANY)], timeout=300)
+        run([str(LOAD), "lease", socket(c, leader), str(MANY)], timeout=300)
         time.sleep(2)
         with_leases = core_share(pid, 2 * SECONDS)
 
@@ -81,15 +60,15 @@ def many() -> list[Row]:
             ("restart with 10,000: until one serves a read", "2 s", f"{restart:.2f} s")]
 
 
-def spread() -> list[Row]:
-    with members() as c:
+def spread(options: Options) -> list[Row]:
+    with members(options) as c:
         create(c, 1000)
         (one, _), (each, _) = write(c, 1000, 1), write(c, 1000, 1000)
     return [("1,000 writers with a keyspace each, puts a second", "80% of one keyspace", f"{each:,.0f}, {each / one:.0%} of {one:,.0f}")]
 
 
-def neighbour() -> list[Row]:
-    with members() as c:
+def neighbour(options: Options) -> list[Row]:
+    with members(options) as c:
         create(c, 2)
         _, alone = write(c, 1, 1)
         words = [QUORUMD, "--endpoint", c.client(c.leader()), "--keyspace", "k1", "bench", "put", "--clients", "4096",
@@ -104,13 +83,30 @@ def neighbour() -> list[Row]:
     return [("a quiet tenant's p99 beside 4,096 writers", "50 ms", f"{beside:.1f} ms ({alone:.1f} ms alone)")]
 
 
+def tenants(options: Options) -> list[Row]:
+    import keyspaces_etcd  # pylint: disable=import-outside-toplevel  # the other cases need neither etcd nor gRPC
+    return keyspaces_etcd.tenants(options)
+
+
 def main() -> None:
-    cases = {"many": many, "spread": spread, "neighbour": neighbour}
-    if unknown := set(sys.argv[1:]) - set(cases):
-        sys.exit(f"keyspaces: no case {', '.join(unknown)}; the cases are {', '.join(cases)}")
-    rows = [row for name in sys.argv[1:] or cases for row in cases[name]()]
+    cases = {case.__name__: case for case in (many, spread, neighbour, tenants, default, threads)}
+    parser = argparse.ArgumentParser(prog="./dev bench keyspaces", description="Measures many keyspaces beside their goals.")
+    parser.add_argument("cases", nargs="*", metavar="CASE", help=f"{', '.join(cases)}; without any, all run")
+    parser.add_argument("--groups", type=int, default=1, metavar="N", help="keyspaces.groups")
+    parser.add_argument("--loops", type=int, default=0, metavar="N", help="runtime.loops; 'threads' takes at least 3 for one group")
+    parser.add_argument("--earlier", metavar="PROGRAM", help="the quorumd that the case 'default' compares with")
+    given = parser.parse_args()
+    if unknown := set(given.cases) - set(cases):
+        parser.error(f"no case {', '.join(unknown)}; the cases are {', '.join(cases)}")
+    if given.groups < 1 or given.loops < 0:
+        parser.error("--groups must be at least 1, and --loops at least 0")
+    if given.earlier is not None and not shutil.which(given.earlier):
+        parser.error(f"--earlier: {given.earlier} is not a program")
+    options = Options(given.groups, given.loops, given.earlier)
+    rows = [row for name in given.cases or cases for row in cases[name](options)]
     print_table("keyspaces", "Three durable members, puts of 256 bytes", ("case", "goal", "measured"), rows,
-                "All keyspaces are in one group, and clients use its leader.")
+                f"Groups: {options.groups}. Loops: {options.loops or 'the default'}. The small tenants use all members; "
+                "other clients use the leader of `default`.")
 
 
 if __name__ == "__main__":
