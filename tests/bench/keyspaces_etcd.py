@@ -15,7 +15,7 @@ from peers.processes import cpu_seconds
 from tenants_rig import ByPort
 
 TENANTS = 20
-PUTS_A_SECOND = 10  # of each tenant
+PUTS_A_SECOND = 10  # for each tenant
 WARM_UP_S = 5
 MEASURED_S = 20
 # The syncs for each count of a metric. etcd's database syncs its pages, and then its meta page.
