@@ -192,7 +192,15 @@ result<void> decide(admin_level level, const any_request& what) {
   return error(errc::permission_denied);
 }
 
+bool concerns_all_keyspaces(const any_request& what) {
+  const auto* c = std::get_if<const command*>(&what);
+  if (c == nullptr) return false;
+  if (const auto* s = std::get_if<configure>(*c)) return s->quota_bytes.has_value();
+  return std::holds_alternative<auth_command>(**c) && !is_members_own(**c);
+}
+
 std::string missing_right(const accounts& a, const leases& l, const caller& by, const any_request& what) {
+  if (!a.enabled()) return "the admin socket";
   const result<identity> who = a.recognise(by);
   const accounts::user* u = who ? a.user_of(*who) : nullptr;
   if (u == nullptr) return by.how == caller::kind::token ? "a valid token" : "a user";

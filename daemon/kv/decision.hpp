@@ -48,7 +48,7 @@ using any_request = std::variant<const command*, key_read, action>;
 
 /// Decides whether the caller may do this. Every protocol and every request comes here, and nothing else decides. A
 /// request that this function does not know needs root. A command in the log is decided when it is applied, so all
-/// members decide alike. While authentication is off, everything is allowed.
+/// members decide alike. While authentication is off, everything is allowed; but see store::allows().
 ///
 /// A command needs the rights to all that it could do: both lists of a transaction and of those nested in it, the
 /// previous values that it asks for, and the other keys of the leases that it names. So the answer does not depend on
@@ -61,6 +61,10 @@ using any_request = std::variant<const command*, key_read, action>;
 
 /// The same for a user of the admin socket. It holds whether authentication is on or off.
 [[nodiscard]] result<void> decide(admin_level level, const any_request& what);
+
+/// Whether the request in `default` leads to power over other keyspaces. Its users become the cluster's administrators,
+/// and its quota protects the memory of all.
+[[nodiscard]] bool concerns_all_keyspaces(const any_request& what);
 
 /// The first right that a refused caller lacks, for logs: `write on app/a`. It may contain any bytes.
 [[nodiscard]] std::string missing_right(const accounts& a, const leases& l, const caller& by, const any_request& what);

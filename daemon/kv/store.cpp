@@ -39,12 +39,10 @@ void store::begin(log_index index, const command& c, bool answered, const sessio
   outcome_.reset();
   if (state_) state_->visits = 0;
   asker_ = {};
-  if (accounts_.enabled()) {
-    if (const result<void> allowed = admit(c, by); !allowed) {
-      call_ = {}; // the session is not the caller's to spend
-      outcome_ = allowed.error();
-      return;
-    }
+  if (const result<void> allowed = accounts_.enabled() ? admit(c, by) : allows(by, &c); !allowed) {
+    call_ = {}; // the session is not the caller's to spend
+    outcome_ = allowed.error();
+    return;
   }
   if (call) {
     outcome_ = sessions_.known(call);

@@ -145,13 +145,19 @@ class store {
   [[nodiscard]] const std::optional<kv::settings>& settings() const { return settings_; }
   /// The protocol level that every member supports; 0 before the first raise_level.
   [[nodiscard]] std::uint16_t level() const { return level_; }
+  /// Makes a copy of `default` fit to be another keyspace.
+  void become_tenant() { level_ = link_level; }
   [[nodiscard]] const kv::sessions& sessions() const { return sessions_; }
   [[nodiscard]] const kv::leases& leases() const { return leases_; }
   [[nodiscard]] const kv::accounts& accounts() const { return accounts_; }
   /// The copies that the store protects. Below link_level there are none, because earlier versions protect nothing.
   [[nodiscard]] const kv::copies* copies() const { return level_ >= link_level ? &copies_ : nullptr; }
-  /// Whether the caller may do this now (decision.hpp).
+  /// Whether the caller may do this now (decision.hpp). Only `default` reaches keyspace_level. From then on, any tenant
+  /// can be its client, so a request that concerns all keyspaces needs a proven caller.
   [[nodiscard]] result<void> allows(const caller& by, const any_request& what) const {
+    if (level_ >= keyspace_level && !accounts_.enabled() && by.how != caller::kind::member &&
+        concerns_all_keyspaces(what))
+      return error(errc::permission_denied);
     return kv::decide(accounts_, leases_, by, what);
   }
   /// Reports all further changes of the leases to `l`; null: to nobody. There is one listener at a time. It must

@@ -192,6 +192,38 @@ class Tenants(Case):
             self.assertEqual(c.ask("blue", path)[0] == 200, served, path)
         self.assertIn("\nquorumd_keyspaces_count 2\n", c.ask("default", "/metrics")[1])
 
+    def test_a_stranger_cannot_make_itself_root_of_default(self):
+        c = self.begin(PortCluster("keyspaces", 3, ("audit.file={node}.audit",)))
+        c.etcdctl("default", "user", "add", "early:x")
+        c.create("blue", "--open")
+        c.admin("user", "add", "root:sesame")
+        c.admin("user", "grant", "root", "root")
+        for i in range(3):  # two of them forward
+            for line in ("user add eve:x", "user grant-role early root", "user delete root", "role add r",
+                         "auth enable"):
+                self.refused(c.etcdctl("default", *line.split(), node=i, check=False), "permission denied")
+            for line in ("user add eve:x", "auth enable", "settings storage.quota_bytes=1TiB"):
+                self.refused(c.cli(i, *line.split(), check=False), "permission denied")
+        for path, body in (("user/changepw", {"name": "root", "password": "x"}), ("enable", {}),
+                           ("user/add", {"name": "eve", "options": {"no_password": True}})):
+            self.assertIn("permission denied", c.ask("default", f"/v3/auth/{path}", body)[1])
+        eventually(lambda: '"missing":"the admin socket"' in pathlib.Path(c.file("n1.audit")).read_text())
+        self.assertNotIn("authentication", c.cli(0, "keyspace", "list", check=False).stderr)
+        c.etcdctl("default", "put", "k", "1")
+        self.assertEqual(c.etcdctl("default", "user", "list").stdout.split(), ["early", "root"])
+
+        # A copy of default is a keyspace like any other.
+        c.admin("snapshot", "save", c.file("all.snap"))
+        c.create("green", "--open", "--from", c.file("all.snap"))
+        for name in NAMES:
+            c.etcdctl(name, "user", "add", "own:x")
+
+        for i in range(3):
+            c.admin("role", "add", f"r{i}", node=i)
+        c.admin("auth", "enable")
+        c.etcdctl("default", "--user", "root:sesame", "user", "delete", "early")
+        self.assertIn("blue", c.cli(0, "--user", "root:sesame", "keyspace", "list").stdout)
+
     def test_limits_stop_only_their_keyspace(self):
         c = self.two()
         c.admin("keyspace", "update", "blue", "--quota", "2MiB")

@@ -6,8 +6,7 @@ namespace quorumd::node {
 
 kv::result<void> access_guard::check(const kv::caller& by, std::string_view from, const kv::any_request& what) {
   const kv::store& s = store();
-  if (!s.accounts().enabled()) return {};
-  if (by.how == kv::caller::kind::token) note_use(by.name);
+  if (s.accounts().enabled() && by.how == kv::caller::kind::token) note_use(by.name);
   kv::result<void> allowed = s.allows(by, what);
   if (!allowed) {
     audit_record r = audit_of_refusal(s, by, what);

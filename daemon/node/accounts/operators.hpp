@@ -4,11 +4,11 @@
 #include "daemon/node/requests/credentials.hpp"
 
 /// While the authentication of `default` is off, its clients may do anything there. But any tenant can be such a
-/// client, so they get no power over the other keyspaces.
+/// client, so they get no power over the other keyspaces. kv::store::allows() decides the same about commands.
 namespace quorumd::node {
 
 inline constexpr const char* only_for_operators =
-    "this request concerns all keyspaces. Use the admin socket, or turn authentication on in 'default' and ask as root";
+    "this request concerns all keyspaces, so only the cluster's operator may make it. Use the admin socket";
 
 /// Whether nothing proves who the caller is.
 [[nodiscard]] inline bool is_unproven(const kv::store& of_default, const credentials_ref& by) {

@@ -64,6 +64,7 @@ std::unique_ptr<kv::store> part_reader::finish() {
   if (!built || built->store->applied() > loaded_index_max) return nullptr;
   kv::store& s = *built->store;
   raise_level(s);
+  s.become_tenant();
   set_quota(s, s.applied().next(), quota_bytes_);
   return std::move(built->store);
 }
