@@ -338,6 +338,7 @@ std::unique_ptr<connection> client_port::open_session(place& p, std::unique_ptr<
   if (secured != nullptr && secured->encrypted()) o.https_clients = true;
   if (!o.own) o.own = owner_of(*s, !e.is_foreign);
   o.route = e.route;
+  o.hosts = e.hosts;
   const bool sees_node = tenant == nullptr || o.admin; // metrics and profiles tell about all keyspaces
   const http_router::helpers helpers{.reports = sees_node ? reporter_ : nullptr,
                                      .profiles = sees_node && (o.admin || o.profiles) ? profiler_ : nullptr};

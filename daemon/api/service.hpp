@@ -32,6 +32,7 @@ inline constexpr std::chrono::milliseconds health_patience{1'000};
 /// The error for clients beyond limits.clients_max.
 inline constexpr const char* too_many_clients = "this node has as many clients as limits.clients_max allows";
 
+class keyspace_hosts;
 class keyspace_pass;
 class keyspace_route;
 struct web_rules;
@@ -64,6 +65,7 @@ struct session_options {
   bool https_clients = false;                    ///< the scheme of the members' client URLs
   bool https_peers = false;                      ///< the scheme of their peer URLs
   std::shared_ptr<const keyspace_route> route{}; ///< set if an address selected the keyspace
+  std::shared_ptr<const keyspace_hosts> hosts{}; ///< set if a request's host can name a keyspace
 };
 
 /// Connects one client connection of any protocol with the group. It checks requests and their deadlines, limits their

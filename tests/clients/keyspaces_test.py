@@ -13,7 +13,7 @@ import unittest
 
 from cluster import QUORUMD, Cluster, SecureCluster, eventually, need, run
 
-need("etcdctl")
+need("curl", "etcdctl")
 ENV = {"ETCDCTL_API": "3"}
 UNKNOWN = "does not exist, or does not admit this client"
 INVALID = "etcdserver: invalid auth token"
@@ -335,6 +335,36 @@ class Selection(Case):
                 self.assertTrue(again.sock.session_reused or name != "blue")
                 self.assertIn(b64(name), self.post(again, "kv/range", key=b64("k")))
 
+    def test_a_host_of_another_keyspace_is_refused(self):
+        c = self.begin(TlsCluster("selection", 1, ("tls.clients=optional", "tls.client_certs=optional",
+                                                   "keyspaces.domains=n1.example")))
+        for name in NAMES:
+            c.create(name, "--open")
+        put = json.dumps({"key": b64("k"), "value": b64("1")})
+
+        def status(line, host):
+            line.request("POST", "/v3/kv/put", put, {"Host": host})
+            answer = line.getresponse()
+            answer.read()
+            line.close()
+            return answer.status
+
+        def over_http2(host, path, body, kind):
+            return run(["curl", "-sv", "--noproxy", "*", "--http2-prior-knowledge", "-H", f"Host: {host}", "-H",
+                        f"Content-Type: application/{kind}", "--data-binary", "@-", f"http://{c.client(0)}/{path}"],
+                       stdin=body, check=False).stderr
+
+        for host in ("green.n1.example:2379", "Nope.N1.example."):
+            self.assertEqual(status(http.client.HTTPConnection(c.client(0), timeout=20), host), 421)
+            self.assertEqual(status(self.dial(c, self.trust(c), "blue.n1.example"), host), 421)
+            self.assertIn("HTTP/2 421", over_http2(host, "v3/kv/put", put, "json"))
+            self.assertIn("names another keyspace",
+                          over_http2(host, "etcdserverpb.KV/Put", "\0\0\0\0\x06\x0a\x01k\x12\x011", "grpc"))
+        self.assertEqual([c.value(name, "k") for name in (*NAMES, "default")], ["", "", ""])
+        for host in ("n1.example:2379", "default.n1.example", "green.other.example"):
+            self.assertEqual(status(http.client.HTTPConnection(c.client(0), timeout=20), host), 200)
+        self.assertEqual(status(self.dial(c, self.trust(c), "blue.n1.example"), "blue.n1.example:2379"), 200)
+
     def test_a_certificate_selects(self):
         c = self.secure(settings=("keyspaces.domains=n1.example",))
         etcdctl = ["etcdctl", "--endpoints", f"https://{c.client(0)}", *c.options(), *c.ann()]
@@ -353,8 +383,13 @@ class Selection(Case):
         self.assertIn("user name is empty",
                       self.post(self.dial(c, self.trust(c, "ann"), "green.n1.example"), "kv/put", key=b64("k")))
 
+        def put_in_default():
+            return self.post(self.dial(c, self.trust(c, "ann"), "default.n1.example"), "kv/put", key=b64("k"))
+
+        self.assertIn("'default' does not admit it", put_in_default())
         c.admin("keyspace", "delete", "blue")
         self.refused(run([*etcdctl, "put", "k", "stray"], env=ENV, check=False), "no longer lists it")
+        self.assertIn("'default' does not admit it", put_in_default())
         self.assertEqual(c.value("default", "k"), "default")
 
     def test_a_member_that_has_not_caught_up_writes_nothing_to_default(self):

@@ -25,7 +25,8 @@ struct call_head {
   node::credentials_ref by{};           ///< the caller
   enum class shown : std::uint8_t { nothing, token, first_token };
   shown by_header = shown::nothing; ///< the header that `by` is from
-  bool needs_leader = false; ///< the call is refused without a leader. One that lasts ends if there is none for long
+  bool needs_leader = false;   ///< the call is refused without a leader. One that lasts ends if there is none for long
+  bool is_misdirected = false; ///< its host names another keyspace
   // For the carrier.
   std::size_t header_bytes = 0;
   bool is_grpc = false;

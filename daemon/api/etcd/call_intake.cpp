@@ -3,6 +3,7 @@
 #include "daemon/api/etcd/dispatch.hpp"
 #include "daemon/api/etcd/grpc_text.hpp"
 #include "daemon/api/etcd/kv_calls.hpp"
+#include "daemon/api/tenants/keyspace_route.hpp"
 
 #include <string>
 #include <string_view>
@@ -97,6 +98,7 @@ std::optional<grpc_status> call_intake::admit(call& c) {
     output_.no_place();
     return grpc_status{grpc_code::unavailable, std::string("etcdserver: ") + too_many_clients};
   }
+  if (head.is_misdirected) return grpc_status{grpc_code::failed_precondition, misdirected_request};
   if (!head.encoding.empty())
     return grpc_status{grpc_code::unimplemented,
                        "grpc: Decompressor is not installed for grpc-encoding \"" + head.encoding + "\""};

@@ -1,6 +1,7 @@
 #include "daemon/api/etcd/grpc_connection.hpp"
 
 #include "daemon/api/etcd/grpc_text.hpp"
+#include "daemon/api/tenants/keyspace_route.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -157,6 +158,9 @@ bool grpc_connection::header(std::int32_t id, std::string_view name, std::string
   if (name == ":path") {
     call->what = known_to(the_service().options().etcd, find_method(value));
     if (call->what == method::none) call->path = value.substr(0, kept_header_bytes_max);
+  } else if (name == ":authority" || name == "host") {
+    const auto& hosts = the_service().options().hosts;
+    if (hosts && hosts->names_another(value)) call->is_misdirected = true;
   } else if (name == "content-type") {
     call->is_grpc = value.starts_with("application/grpc");
   } else if (name == "grpc-timeout") {

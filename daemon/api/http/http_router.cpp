@@ -1,5 +1,6 @@
 #include "daemon/api/http/http_router.hpp"
 
+#include "daemon/api/tenants/keyspace_route.hpp"
 #include "daemon/api/web_rules.hpp"
 
 namespace quorumd::api {
@@ -19,8 +20,12 @@ const web_rules& http_router::rules() const {
   return options_.web ? *options_.web : none;
 }
 
+bool http_router::is_misdirected(const routed_request& r) const {
+  return options_.hosts && options_.hosts->names_another(r.host);
+}
+
 http_routes::verdict http_router::judge(const routed_request& r) const {
-  if (!rules().is_called(r.host)) return {};
+  if (!rules().is_called(r.host) || is_misdirected(r)) return {};
   return {.may_call = !options_.only_watched && rules().may_call(r.origin, r.host) && paths_.has_call(r.path),
           .shares_body = rules().reads(r.origin)};
 }
@@ -28,6 +33,7 @@ http_routes::verdict http_router::judge(const routed_request& r) const {
 void http_router::serve(std::int32_t id, const routed_request& r) {
   const auto say = [&](unsigned status, std::string_view text) { client_.respond(id, {status, "text/plain", text}); };
   if (!rules().is_called(r.host)) return say(421, "the request's host is not in http.host_whitelist\n");
+  if (is_misdirected(r)) return say(421, std::string(misdirected_request) + "\n");
   if (r.method == "OPTIONS" && rules().reads(r.origin)) return say(200, {});
   const bool foreign_origin = !rules().may_call(r.origin, r.host);
   if (const auto refusal = paths_.refusal_of(r.path)) {

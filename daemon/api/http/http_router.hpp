@@ -41,6 +41,7 @@ class http_router final : public http_routes {
 
  private:
   [[nodiscard]] const web_rules& rules() const;
+  [[nodiscard]] bool is_misdirected(const routed_request& r) const;
 
   const session_options& options_;
   responder& client_;

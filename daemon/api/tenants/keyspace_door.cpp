@@ -37,7 +37,11 @@ std::variant<keyspace_door::entry, keyspace_door::refusal> keyspace_door::enter(
                        "the port, the server name or the certificate selects another keyspace than the client names"};
   e.is_foreign = who.listed_by && *who.listed_by != name;
 
+  if (a.listener.empty() && !domains_.empty()) e.hosts = std::make_shared<const keyspace_hosts>(name, domains_);
+
   if (name == client::default_keyspace) {
+    if (who.listed_by)
+      return refusal{.text = "a keyspace has listed the client's certificate, so 'default' does not admit it"};
     if (may_be_listed) e.pass = std::make_shared<keyspace_pass>(*directory_, shares_, std::move(who), nullptr, nullptr);
     return e;
   }

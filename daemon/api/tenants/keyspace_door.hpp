@@ -33,6 +33,7 @@ class keyspace_door {
   struct entry {
     std::shared_ptr<keyspace_pass> pass{};         ///< null: `default`, and no change of the catalog concerns it
     std::shared_ptr<const keyspace_route> route{}; ///< null: the members' usual addresses lead to the keyspace
+    std::shared_ptr<const keyspace_hosts> hosts{}; ///< null: its requests may name any host
     /// The certificate belongs to another keyspace, so it names no user here. Keyspaces choose their users' names.
     bool is_foreign = false;
   };

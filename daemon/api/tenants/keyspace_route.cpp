@@ -31,6 +31,11 @@ std::optional<std::string> keyspace_in_host(std::string_view host, std::span<con
   return name;
 }
 
+bool keyspace_hosts::names_another(std::string_view host) const {
+  const auto named = keyspace_in_host(host.substr(0, host.find(':')), domains_);
+  return named && *named != selected_;
+}
+
 std::string keyspace_route::address_for(std::string_view address) const {
   const auto at = coro::parse_endpoint(address);
   if (!at || address.starts_with("unix://")) return {};

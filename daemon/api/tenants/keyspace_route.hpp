@@ -15,6 +15,27 @@ namespace quorumd::api {
 /// server name is one of the domains, or is under none. The result is in lower case, and may be no valid name.
 [[nodiscard]] std::optional<std::string> keyspace_in_host(std::string_view host, std::span<const std::string> domains);
 
+inline constexpr const char* misdirected_request = "the request's host names another keyspace than that of its "
+                                                   "connection. Connect with TLS, and send that host as the "
+                                                   "server name";
+
+/// Finds requests that are meant for another keyspace than that of their connection. A connection without TLS has no
+/// server name, and a client of HTTP/2 may use one connection for all hosts of a certificate.
+class keyspace_hosts {
+ public:
+  /// The domains must outlive this object.
+  keyspace_hosts(std::string selected, std::span<const std::string> domains)
+      : selected_(std::move(selected))
+      , domains_(domains) {}
+
+  /// `host` is the header Host or :authority, and may have a port.
+  [[nodiscard]] bool names_another(std::string_view host) const;
+
+ private:
+  std::string selected_;
+  std::span<const std::string> domains_;
+};
+
 /// The addresses at which a client finds its keyspace on the other members, if an address selected that keyspace.
 /// Clients replace their endpoints with the list of members, and the usual addresses would lead them to `default`.
 class keyspace_route {
