@@ -54,19 +54,22 @@ struct status_row {
   std::uint64_t store_bytes = 0;   ///< approximate memory of the state
   std::uint64_t history_bytes = 0; ///< the part of store_bytes that old revisions take
   std::optional<kv::settings> settings;
-  std::vector<state_mark> marks;         ///< hashes at some earlier indexes, ascending, and at `applied`
-  std::uint16_t speaks = 1;              ///< the protocol_level of its version
-  bool witness = false;                  ///< whether it is a witness, which holds no data
-  std::uint64_t keys_hash = 0;           ///< kv::store::keys_hash() at `revision` and `compacted`; 0: unknown
-  quorumd::revision compacted;           ///< the lowest readable revision
-  bool learner = false;                  ///< whether it has no vote, according to the node that collects the rows
-  bool open = false;                     ///< whether it knows that authentication is off
+  std::vector<state_mark> marks; ///< hashes at some earlier indexes, ascending, and at `applied`
+  std::uint16_t speaks = 1;      ///< the protocol_level of its version
+  bool witness = false;          ///< whether it is a witness, which holds no data
+  std::uint64_t keys_hash = 0;   ///< kv::store::keys_hash() at `revision` and `compacted`; 0: unknown
+  quorumd::revision compacted;   ///< the lowest readable revision
+  bool learner = false;          ///< whether it has no vote, according to the node that collects the rows
+  bool open = false;             ///< whether it knows that authentication is off
+  bool of_keyspace = false;      ///< the client's keyspace is not `default`: there are no disk_bytes, marks or timing
   std::int32_t certificate_days = -1;    ///< whole days until its certificate expires; -1: it has none, or does not say
   std::optional<timing_report> timing{}; ///< empty: its version does not say
   std::optional<hotstuff_report> hotstuff{}; ///< only in the row of the member that answers
   std::string corrupt;                       ///< why the node is corrupt; empty if it is not known to be
   std::string error;                         ///< why the node did not answer; then only id, name and address are known
 
+  /// Whether the row has the figures of the store. In a keyspace, only the row of the answering node has them.
+  [[nodiscard]] bool has_store() const { return error.empty() && (!of_keyspace || revision); }
   /// Whether the answering node left the hashes out, because the caller may not see them.
   [[nodiscard]] bool hides_hashes() const {
     return error.empty() && !witness && marks.empty() && speaks >= kv::auth_level;

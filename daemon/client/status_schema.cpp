@@ -91,6 +91,7 @@ void fill(schema::StatusRow::Builder to, const status_row& r) {
   to.setCompacted(r.compacted.value());
   to.setLearner(r.learner);
   to.setOpen(r.open);
+  to.setOfKeyspace(r.of_keyspace);
   to.setCertificateDays(r.certificate_days);
   if (r.settings) fill(to.initSettings(), *r.settings);
   if (r.hotstuff) fill(to.initHotstuff(), *r.hotstuff);
@@ -143,6 +144,7 @@ status_row read(schema::StatusRow::Reader from) {
           .compacted = number<revision>(from.getCompacted()),
           .learner = from.getLearner(),
           .open = from.getOpen(),
+          .of_keyspace = from.getOfKeyspace(),
           .certificate_days = from.getCertificateDays(),
           .timing = from.hasTiming() ? read_timing(from.getTiming()) : std::nullopt,
           .hotstuff = from.hasHotstuff() ? std::optional(read(from.getHotstuff())) : std::nullopt,

@@ -240,6 +240,26 @@ class Tenants(Case):
         line.close()
         eventually(lambda: c.ask("blue", "/version")[0] == 200)
 
+    def test_commands_in_a_keyspace_say_what_holds_there(self):
+        c = self.two(nodes=3)
+
+        def in_blue(*words):
+            return c.admin("--keyspace", "blue", *words, check=False)
+
+        lowered = c.admin("keyspace", "update", "blue", "--quota", "2MiB")
+        self.assertIn("discards its oldest revisions beyond 1MiB", lowered.stderr)
+        self.assertEqual(c.admin("keyspace", "update", "green", "--quota", "1GiB").stderr, "")
+        for i in range(7):
+            c.etcdctl("blue", "put", f"k{i}", stdin="x" * 500_000, check=False)
+        for done in (in_blue("status"), in_blue("alarm", "list")):
+            self.assertIn("quorumd keyspace update NAME --quota", done.stderr)
+            self.assertNotIn("storage.quota_bytes", done.stdout + done.stderr)
+        rows = json.loads(in_blue("status", "-w", "json").stdout)
+        self.assertEqual([row["keys"] is None for row in rows], [False, True, True])
+        self.assertEqual(in_blue("status").stdout.splitlines()[2].split()[7:11], ["-"] * 4)
+        for words in (("hash",), ("status", "--verify"), ("timing",)):
+            self.refused(in_blue(*words), "the keyspace 'default'")
+
     def test_a_snapshot_of_one_keyspace_keeps_its_revisions(self):
         c = self.two()
         for value in "123":

@@ -47,6 +47,7 @@ std::vector<std::string> cells_of(std::span<const client::status_row> rows, cons
     out.push_back(why);
     return out;
   }
+  const auto figure = [](bool is_known, std::uint64_t n) { return is_known ? std::to_string(n) : "-"; };
   std::vector<std::string> out{hex64(r.id.value()),
                                name,
                                client::role_of(r),
@@ -54,10 +55,10 @@ std::vector<std::string> cells_of(std::span<const client::status_row> rows, cons
                                std::to_string(r.term.value()),
                                std::to_string(r.commit.value()),
                                std::to_string(r.applied.value()),
-                               std::to_string(r.revision.value()),
-                               std::to_string(r.keys),
-                               std::to_string(r.store_bytes),
-                               std::to_string(r.disk_bytes),
+                               figure(r.has_store(), r.revision.value()),
+                               figure(r.has_store(), r.keys),
+                               figure(r.has_store(), r.store_bytes),
+                               figure(!r.of_keyspace, r.disk_bytes),
                                r.version,
                                std::to_string(r.lag)};
   if (r.corrupt.empty()) return out;
@@ -68,6 +69,12 @@ std::vector<std::string> cells_of(std::span<const client::status_row> rows, cons
 }
 
 void append_rows(json_writer& w, std::span<const client::status_row> rows) {
+  const auto figure = [&w](std::string_view key, bool is_known, std::uint64_t n) {
+    if (is_known)
+      w.key(key).number(n);
+    else
+      w.key(key).null();
+  };
   w.begin_array();
   for (const auto& r : rows) {
     w.begin_object().key("id").text(hex64(r.id.value())).key("name").text(r.name);
@@ -84,10 +91,17 @@ void append_rows(json_writer& w, std::span<const client::status_row> rows) {
     else
       w.null();
     w.key("term").number(r.term.value()).key("commit").number(r.commit.value());
-    w.key("applied").number(r.applied.value()).key("revision").number(r.revision.value());
-    w.key("keys").number(r.keys).key("store_bytes").number(r.store_bytes).key("disk_bytes").number(r.disk_bytes);
+    w.key("applied").number(r.applied.value());
+    figure("revision", r.has_store(), r.revision.value());
+    figure("keys", r.has_store(), r.keys);
+    figure("store_bytes", r.has_store(), r.store_bytes);
+    figure("disk_bytes", !r.of_keyspace, r.disk_bytes);
     w.key("version").text(r.version).key("lag").number(r.lag);
-    w.key("quota_bytes").number(quota_of(r)).key("nearly_full").boolean(is_nearly_full(r));
+    figure("quota_bytes", r.has_store(), quota_of(r));
+    if (r.has_store())
+      w.key("nearly_full").boolean(is_nearly_full(r));
+    else
+      w.key("nearly_full").null();
     w.key("speaks").number(std::uint64_t{r.speaks});
     if (r.certificate_days >= 0) w.key("certificate_days_left").number(static_cast<std::uint64_t>(r.certificate_days));
     if (r.timing) append_patience(w, *r.timing);
@@ -196,6 +210,11 @@ std::string status_json(std::span<const client::status_row> rows) {
 }
 
 std::optional<error> hidden_hashes(std::span<const client::status_row> rows) {
+  if (in_keyspace(rows))
+    return error(
+        config::exit_code::unavailable,
+        "members do not compare a single keyspace. Run 'quorumd status --verify' in the keyspace 'default': it "
+        "compares all of them");
   const auto shows = [](const client::status_row& r) { return !r.marks.empty(); };
   if (std::ranges::any_of(rows, shows) || std::ranges::none_of(rows, &client::status_row::hides_hashes))
     return std::nullopt;
@@ -235,6 +254,8 @@ command_spec status_command() {
               "Narrow terminals show fewer columns. Notes after the table name members that run an older version,\n"
               "stores that use four fifths of their quota, certificates that expire within 30 days, members whose\n"
               "patience a bad line has raised, and a node that answers beyond its machine without TLS.\n"
+              "\n"
+              "In a keyspace other than 'default', only the node that answers shows revision, keys and store_bytes.\n"
               "\n"
               "A HotStuff member adds its epoch, view, weights and approvals. There the term is the epoch, and\n"
               "the rows of the other members are only their word.\n"

@@ -69,8 +69,16 @@ void append_member(json_writer& w, const node_sight& n, const client::metrics_re
   }
   w.key("role").text(client::role_of(r)).key("learner").boolean(r.learner).key("corrupt").boolean(!r.corrupt.empty());
   w.key("version").text(r.version).key("term").number(r.term.value()).key("revision").number(r.revision.value());
-  w.key("lag").number(r.lag).key("keys").number(r.keys).key("disk_bytes").number(r.disk_bytes);
-  w.key("store_bytes").number(r.store_bytes).key("quota_bytes").number(r.settings ? r.settings->quota_bytes : 0);
+  w.key("lag").number(r.lag).key("keys").number(r.keys);
+  if (r.of_keyspace)
+    w.key("disk_bytes").null();
+  else
+    w.key("disk_bytes").number(r.disk_bytes);
+  if (r.has_store())
+    w.key("store_bytes").number(r.store_bytes);
+  else
+    w.key("store_bytes").null();
+  w.key("quota_bytes").number(r.settings ? r.settings->quota_bytes : 0);
   if (n.metrics) {
     const client::metrics_reply& m = *n.metrics;
     w.key("resident_bytes").number(reading_of(m, "process.resident_bytes"));

@@ -9,6 +9,14 @@
 
 namespace quorumd::cli {
 
+bool in_keyspace(std::span<const client::status_row> rows) {
+  return std::ranges::any_of(rows, &client::status_row::of_keyspace);
+}
+
+const char* quota_command(const client::status_row& r) {
+  return r.of_keyspace ? "quorumd keyspace update NAME --quota SIZE" : "quorumd settings storage.quota_bytes=SIZE";
+}
+
 std::uint64_t quota_of(const client::status_row& r) {
   return r.settings ? r.settings->quota_bytes : 0;
 }
@@ -27,7 +35,8 @@ bool has_reached_quota(const client::status_row& r) {
 std::optional<std::string> no_space(const client::status_row& r) {
   if (!r.error.empty()) return std::nullopt;
   if (has_reached_quota(r))
-    return "the store has " + std::to_string(r.store_bytes) + " bytes, and storage.quota_bytes is " +
+    return "the store has " + std::to_string(r.store_bytes) + " bytes, and " +
+           (r.of_keyspace ? "the keyspace's quota" : "storage.quota_bytes") + " is " +
            config::format_size(r.settings->quota_bytes) +
            ". Delete keys or raise the quota: until then, puts are refused";
   if (r.accepting) return std::nullopt;
@@ -47,6 +56,9 @@ std::string nearly_full(std::span<const client::status_row> rows) {
     members += " uses " + std::to_string(r.store_bytes * 100 / quota) + " % of it";
   }
   if (members.empty()) return {};
+  if (in_keyspace(rows))
+    return "the keyspace's quota of " + config::format_size(quota) + " is nearly used: " + members +
+           ". Above it, puts are refused. Delete keys, or have it raised with '" + quota_command(rows.front()) + "'";
   return "storage.quota_bytes=" + config::format_size(quota) + " is nearly used: " + members +
          ". Above it, puts are refused. Delete keys, or raise it with " +
          (hotstuff_in(rows) != nullptr ? "a new charter" : "'quorumd settings storage.quota_bytes=…'");

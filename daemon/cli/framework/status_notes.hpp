@@ -11,6 +11,10 @@
 /// Notes about the status of members that several commands and the console show.
 namespace quorumd::cli {
 
+/// Whether the rows are those of a keyspace other than `default`.
+[[nodiscard]] bool in_keyspace(std::span<const client::status_row> rows);
+/// The command that raises the quota of the row's store.
+[[nodiscard]] const char* quota_command(const client::status_row& r);
 /// storage.quota_bytes as the member reports it; 0: there is none.
 [[nodiscard]] std::uint64_t quota_of(const client::status_row& r);
 /// Whether the member's store uses four fifths of its quota.

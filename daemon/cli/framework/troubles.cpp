@@ -103,12 +103,13 @@ void add_member(std::vector<trouble>& all, const client::status_row& r, const qu
   const auto why = no_space(r);
   if (!why) return;
   const bool quota = has_reached_quota(r);
-  const bool leads = r.role == raft::role::leader;
-  all.push_back({.how = leads ? trouble::severity::stops : trouble::severity::threatens,
+  // The leader's row may lack a keyspace's figures, but its store is as full.
+  const bool stops = r.role == raft::role::leader || (quota && r.of_keyspace);
+  all.push_back({.how = stops ? trouble::severity::stops : trouble::severity::threatens,
                  .member = r.name,
                  .title = plain_name(r) + " has no space",
                  .text = static_cast<char>(std::toupper(why->front())) + why->substr(1) + ".",
-                 .commands = {quota ? "quorumd settings storage.quota_bytes=SIZE" : "df -h /var/lib/quorumd"}});
+                 .commands = {quota ? quota_command(r) : "df -h /var/lib/quorumd"}});
 }
 
 std::vector<trouble> raft_troubles(std::span<const client::status_row> rows, std::string_view asked) {

@@ -64,6 +64,9 @@ coro::task<int> update_keyspace(command_context* s, const invocation* in) {
                                   .settings = *settings,
                                   .before = old->record.settings};
   const keyspace_result row = co_await ask_keyspace(s, std::move(change));
+  if (row.has_value() && settings->quota_bytes < old->record.settings.quota_bytes)
+    remark("history may use half of the quota, so the keyspace discards its oldest revisions beyond " +
+           config::format_size(settings->quota_bytes / 2));
   co_return row.has_error() ? complain(row.error()) : print(keyspace_text(*row, s->json));
 }
 

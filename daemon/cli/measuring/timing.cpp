@@ -2,6 +2,7 @@
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/hotstuff_status.hpp"
+#include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/measuring/timing_table.hpp"
 
@@ -14,6 +15,10 @@ coro::task<int> show_timing(command_context* s) {
   if (hotstuff_in(*rows) != nullptr)
     co_return complain(client::call_error(
         wire::request_errc::refused, "", "a HotStuff cluster does not measure its timeout. 'quorumd status' shows it"));
+  if (in_keyspace(*rows))
+    co_return complain(
+        client::call_error(wire::request_errc::refused, "",
+                           "the timing is about the whole cluster, so only the keyspace 'default' shows it"));
   co_return print(s->json ? timing_json(*rows) : timing_text(*rows));
 }
 

@@ -69,8 +69,8 @@ std::array<std::string, frame_columns> row_of(const node_sight& n, const client:
   r[1] = n.row.error.empty() ? client::role_of(n.row) : "unreachable";
   if (n.row.error.empty()) {
     r[12] = short_number(static_cast<double>(n.row.lag));
-    r[16] = short_bytes(static_cast<double>(n.row.disk_bytes));
-    r[17] = short_number(static_cast<double>(n.row.keys));
+    if (!n.row.of_keyspace) r[16] = short_bytes(static_cast<double>(n.row.disk_bytes));
+    if (n.row.has_store()) r[17] = short_number(static_cast<double>(n.row.keys));
   }
   if (!n.metrics) return r;
   std::uint64_t queued = 0;

@@ -226,6 +226,7 @@ struct StatusRow {
   open @27 :Bool;  # whether it knows that authentication is off
   certificateDays @28 :Int32 = -1;  # whole days until its certificate expires; -1: it has none
   hotstuff @29 :Hotstuff;  # only in the row of a HotStuff member that answers
+  ofKeyspace @30 :Bool;  # the client's keyspace is not `default`. Only the member that answers has figures of the store
 }
 
 struct HelloReply {

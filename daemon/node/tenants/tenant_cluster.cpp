@@ -29,6 +29,7 @@ client::status_row without_store(const client::status_row& whole) {
   row.witness = whole.witness;
   row.learner = whole.learner;
   row.corrupt = whole.corrupt;
+  row.of_keyspace = true;
   return row;
 }
 

@@ -55,9 +55,9 @@ const columns = [
   ["Role", "role", (m) => (m.corrupt ? "corrupt" : m.learner ? "learner" : m.role)],
   ["Address", "roomy", (m) => m.address, "Where clients reach it"],
   ["Lag", "number", (m) => grouped(m.lag), "Entries that are committed and not yet applied there"],
-  ["Store", "number roomy", (m) => bytesText(m.store_bytes), "What keys and history take in memory"],
+  ["Store", "number roomy", (m) => (m.store_bytes === null ? "–" : bytesText(m.store_bytes)), "What keys and history take in memory"],
   ["Memory", "number", (m) => (m.resident_bytes ? bytesText(m.resident_bytes) : "–"), "Of the process"],
-  ["Disk", "number", (m) => bytesText(m.disk_bytes), "Of the log"],
+  ["Disk", "number", (m) => (m.disk_bytes === null ? "–" : bytesText(m.disk_bytes)), "Of the log"],
   [
     "Sync p99",
     "number wide",
