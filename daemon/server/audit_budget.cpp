@@ -30,11 +30,16 @@ bool audit_budget::covers(const node::audit_record& r) {
 /// A caller is a user at a host. A client can choose its port, and the name in a log-in that fails. A keyspace
 /// chooses its users, so it counts as two callers: one for its refusals, and one for its other events.
 audit_budget::caller& audit_budget::caller_of(const node::audit_record& r) {
+  if (!r.keyspace.empty()) return keyspaces_[{r.keyspace, !r.missing.empty()}]; // only the operator adds names
   std::string key = r.from.substr(0, r.from.rfind(':'));
   if (r.action != log_in_action || r.missing.empty()) key += " as " + r.user.substr(0, 256);
-  if (!r.keyspace.empty()) key = "in " + r.keyspace + (r.missing.empty() ? "" : " refused");
   if (callers_.size() >= callers_max && !callers_.contains(key)) return further_callers_;
   return callers_[std::move(key)];
+}
+
+/// Each of a keyspace's two callers has half of its quarter, so refusals hide none of its changes.
+bool audit_budget::fits_keyspace(const caller& c, std::size_t line_bytes) const {
+  return c.used_bytes + line_bytes <= hourly_bytes_ / 8 && keyspaces_bytes_ + line_bytes <= hourly_bytes_ / 4 * 3;
 }
 
 bool audit_budget::admits(const node::audit_record& r, std::size_t line_bytes,
@@ -44,7 +49,9 @@ bool audit_budget::admits(const node::audit_record& r, std::size_t line_bytes,
   if (hour > hour_ || now < hour_ - std::chrono::minutes(1)) {
     hour_ = hour;
     used_bytes_ = 0;
+    keyspaces_bytes_ = 0;
     callers_.clear();
+    keyspaces_.clear();
     further_callers_ = {};
   }
   caller& c = caller_of(r);
@@ -53,6 +60,10 @@ bool audit_budget::admits(const node::audit_record& r, std::size_t line_bytes,
   if (!r.missing.empty() && ++c.refusals > refusals_a_second_max) return false;
   const bool has_used_little = c.used_bytes < hourly_bytes_ / shares;
   if (used_bytes_ + line_bytes > (has_used_little ? hourly_bytes_ : hourly_bytes_ / 2)) return false;
+  if (!r.keyspace.empty()) {
+    if (!fits_keyspace(c, line_bytes)) return false;
+    keyspaces_bytes_ += line_bytes;
+  }
   used_bytes_ += line_bytes;
   c.used_bytes += line_bytes;
   return true;

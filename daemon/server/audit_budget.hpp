@@ -7,14 +7,16 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 
 namespace quorumd::daemon {
 
 /// Bounds the bytes of the audit events that callers can cause at will: refusals and log-ins.
 ///
 /// Each hour has its own part of the day's bytes, so a flood has no effect on later hours. Any caller may use the first
-/// half of that part. The second half is for callers that have used little, so one caller hides no others. The class
-/// has no clock and no lock.
+/// half of that part. The second half is for callers that have used little, so one caller hides no others. A keyspace
+/// other than `default` may use a quarter of the part, and all of them together three quarters. The class has no clock
+/// and no lock.
 class audit_budget {
  public:
   static constexpr std::uint64_t refusals_a_second_max = 100; ///< for each caller
@@ -38,12 +40,15 @@ class audit_budget {
     std::uint64_t refusals = 0; ///< in that second
   };
   [[nodiscard]] caller& caller_of(const node::audit_record& r);
+  [[nodiscard]] bool fits_keyspace(const caller& c, std::size_t line_bytes) const;
 
   std::uint64_t hourly_bytes_;
   std::chrono::seconds count_pause_;
   std::chrono::sys_time<std::chrono::hours> hour_;
-  std::uint64_t used_bytes_ = 0; ///< in that hour
-  std::map<std::string, caller> callers_;
+  std::uint64_t used_bytes_ = 0;                             ///< in that hour
+  std::uint64_t keyspaces_bytes_ = 0;                        ///< the part of used_bytes_ that is not of `default`
+  std::map<std::string, caller> callers_;                    ///< only those in `default`
+  std::map<std::pair<std::string, bool>, caller> keyspaces_; ///< by name, and whether for refusals
   caller further_callers_;
 };
 

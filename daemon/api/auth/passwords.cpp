@@ -128,14 +128,15 @@ passwords::passwords(const options& o)
   const std::string key = random_bytes(key_.size());
   std::copy(key.begin(), key.end(), key_.begin());
   for (std::size_t i = 0; i < std::max<std::size_t>(o.threads, 1); ++i)
-    threads_.push_back(
-        std::make_unique<coro::thread_worker>("password-" + std::to_string(i), coro::thread_worker::priority::humble));
+    lanes_.push_back({std::make_unique<coro::thread_worker>("password-" + std::to_string(i),
+                                                            coro::thread_worker::priority::humble)});
 }
 
 passwords::~passwords() = default;
 
 struct passwords::listed_job : coro::worker::job {
   passwords* of = nullptr;
+  lane* in = nullptr;
   std::list<std::unique_ptr<listed_job>>::iterator self;
 };
 
@@ -147,27 +148,38 @@ struct passwords::one_job final : listed_job {
 
   void run() override { result.emplace(work()); }
   void done() override {
+    std::unique_lock lock(of->mutex_);
     const std::unique_ptr<listed_job> me = std::move(*self);
     of->jobs_.erase(self);
+    --in->jobs;
+    lock.unlock();
     tell(std::move(*result));
   }
 };
 
+passwords::lane& passwords::lane_for(job_kind kind) {
+  if (kind == job_kind::password) return *std::ranges::min_element(lanes_, {}, &lane::jobs);
+  if (!signer_.thread) signer_.thread = std::make_unique<coro::thread_worker>("jwt");
+  return signer_;
+}
+
 template <class Result>
-void passwords::run(coro::worker& by, std::function<Result()> work, coro::loop& back,
-                    std::function<void(Result)> done) {
+void passwords::run(job_kind kind, std::function<Result()> work, coro::loop& back, std::function<void(Result)> done) {
   auto j = std::make_unique<one_job<Result>>();
   j->work = std::move(work);
   j->tell = std::move(done);
   j->of = this;
   one_job<Result>& submitted = *j;
+  const std::lock_guard lock(mutex_);
   submitted.self = jobs_.insert(jobs_.end(), std::move(j));
-  by.submit(submitted, back);
+  submitted.in = &lane_for(kind);
+  ++submitted.in->jobs;
+  submitted.in->thread->submit(submitted, back);
 }
 
 void passwords::hash(std::string password, coro::loop& back, std::function<void(std::string)> done) {
   run<std::string>(
-      next_thread(),
+      job_kind::password,
       [password = std::move(password), o = options_]() mutable {
         std::string hashed = new_hash(password, o);
         OPENSSL_cleanse(password.data(), password.size());
@@ -178,7 +190,7 @@ void passwords::hash(std::string password, coro::loop& back, std::function<void(
 
 void passwords::compare(std::string password, std::string hashed, coro::loop& back, std::function<void(bool)> done) {
   run<bool>(
-      next_thread(),
+      job_kind::password,
       [password = std::move(password), hashed = std::move(hashed), o = options_]() mutable {
         const bool matches = !hashed.empty() && matches_password(password, hashed);
         if (hashed.empty()) (void)new_hash("nobody", o); // takes as long as for a user who exists
@@ -191,9 +203,8 @@ void passwords::compare(std::string password, std::string hashed, coro::loop& ba
 void passwords::write_token(grant g, coro::loop& back, std::function<void(std::string)> done) {
   const auto keys = options_.jwt != nullptr ? options_.jwt->current() : nullptr;
   if (!keys || !keys->signs()) return done(token_text(g, nullptr));
-  if (!signer_) signer_ = std::make_unique<coro::thread_worker>("jwt");
   run<std::string>(
-      *signer_, [g = std::move(g), keys] { return token_text(g, keys.get()); }, back, std::move(done));
+      job_kind::signature, [g = std::move(g), keys] { return token_text(g, keys.get()); }, back, std::move(done));
 }
 
 std::string passwords::keyed_digest(std::string_view password) {

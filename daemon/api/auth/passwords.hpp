@@ -5,15 +5,17 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <list>
 #include <memory>
+#include <mutex>
 #include <vector>
 
 namespace quorumd::api {
 
 class live_jwt_keys;
 
-/// Hashes passwords with scrypt (RFC 7914), and also compares them with etcd's bcrypt hashes. Stop the callers' loop
+/// Hashes passwords with scrypt (RFC 7914), and also compares them with etcd's bcrypt hashes. Stop the callers' loops
 /// before this is destroyed.
 class passwords final : public node::password_hasher {
  public:
@@ -26,7 +28,7 @@ class passwords final : public node::password_hasher {
   explicit passwords(const options& o);
   ~passwords() override;
 
-  [[nodiscard]] std::size_t width() const override { return threads_.size(); }
+  [[nodiscard]] std::size_t width() const override { return lanes_.size(); }
   void hash(std::string password, coro::loop& back, std::function<void(std::string)> done) override;
   void compare(std::string password, std::string hashed, coro::loop& back, std::function<void(bool)> done) override;
   [[nodiscard]] std::string keyed_digest(std::string_view password) override;
@@ -38,17 +40,23 @@ class passwords final : public node::password_hasher {
   struct listed_job;
   template <class Result>
   struct one_job;
+  /// A thread, and the number of its jobs whose callers still wait.
+  struct lane {
+    std::unique_ptr<coro::thread_worker> thread;
+    std::size_t jobs = 0;
+  };
+  enum class job_kind : std::uint8_t { password, signature };
   template <class Result>
-  void run(coro::worker& by, std::function<Result()> work, coro::loop& back, std::function<void(Result)> done);
-  [[nodiscard]] coro::worker& next_thread() { return *threads_[next_++ % threads_.size()]; }
+  void run(job_kind kind, std::function<Result()> work, coro::loop& back, std::function<void(Result)> done);
+  /// The caller holds the mutex.
+  [[nodiscard]] lane& lane_for(job_kind kind);
 
   const options options_;
   std::array<unsigned char, 32> key_{};
-  // The group's loop.
+  std::mutex mutex_; ///< guards the jobs and the content of the lanes
   std::list<std::unique_ptr<listed_job>> jobs_;
-  std::size_t next_ = 0;
-  std::vector<std::unique_ptr<coro::thread_worker>> threads_; ///< they end first
-  std::unique_ptr<coro::thread_worker> signer_; ///< made for the first JWT. Signatures do not wait for passwords
+  std::vector<lane> lanes_; ///< their threads end first
+  lane signer_;             ///< made for the first JWT. Signatures do not wait for passwords
 };
 
 /// The same at once, for tests and the worker threads. The hash names its cost and its salt.

@@ -94,7 +94,7 @@ password_desk::lane_table::iterator password_desk::next_lane() {
 }
 
 void password_desk::work() {
-  while (hashing_ < std::min(hasher_->width(), lanes_.size())) {
+  while (hashing_ < std::min({hasher_->width(), options_.hashing_max, lanes_.size()})) {
     const auto at = next_lane();
     const job& j = at->second.jobs.front();
     at->second.hashing = true;

@@ -47,6 +47,15 @@ class password_desk final : public reply_sink {
     std::size_t waiting_max = 10'000; ///< one host may fill half of it, and so may all hosts with wrong passwords
     /// A user's share of the tokens. While half of the table is in use, the share is one token.
     std::size_t user_tokens_max = 1024;
+    std::size_t hashing_max = SIZE_MAX; ///< passwords that the hasher has from this desk at a time
+
+    /// The share of a keyspace other than `default`. The hasher works in order, so such keyspaces take turns.
+    [[nodiscard]] options for_tenant() const {
+      options share = *this;
+      share.waiting_max /= 4;
+      share.hashing_max = 1;
+      return share;
+    }
   };
   struct seams {
     coro::loop& loop;

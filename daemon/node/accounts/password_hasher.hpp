@@ -11,7 +11,7 @@
 namespace quorumd::node {
 
 /// The cryptography of passwords and tokens. Hashing a password takes a tenth of a second and 32 MiB on purpose, so it
-/// runs on threads of its own.
+/// runs on threads of its own. Any loop may call it.
 class password_hasher {
  public:
   struct token {
@@ -35,7 +35,7 @@ class password_hasher {
   virtual void hash(std::string password, coro::loop& back, std::function<void(std::string)> done) = 0;
   /// Calls `done` on the loop: whether the hash is of that password. An empty hash is of none, and takes as long.
   virtual void compare(std::string password, std::string hashed, coro::loop& back, std::function<void(bool)> done) = 0;
-  /// A digest that only this process can compute, at once. From the group's loop.
+  /// A digest that only this process can compute, at once.
   [[nodiscard]] virtual std::string keyed_digest(std::string_view password) = 0;
   [[nodiscard]] virtual token new_token() = 0;
   /// Calls `done` on the loop, perhaps at once, with the text that the client shows from now on.

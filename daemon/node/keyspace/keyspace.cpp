@@ -46,7 +46,7 @@ keyspace::keyspace(const keyspace_options& o, const turn_context& c, seams s, or
     , ready_(from.member, state_)
     , watches_(state_.watches())
     , quota_(state_, c.observer)
-    , accounts_(o.passwords, s.passwords,
+    , accounts_(id_ ? o.passwords.for_tenant() : o.passwords, s.passwords,
                 {.loop = c.loop,
                  .state = state_,
                  .ready = ready_,

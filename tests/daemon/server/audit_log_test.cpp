@@ -119,6 +119,23 @@ TEST_CASE("audit log: one caller's flood hides no refusal of others") {
   CHECK(hour.text.size() <= daily_bytes / 24);
 }
 
+TEST_CASE("audit log: a keyspace uses a quarter of the bytes, and all of them leave room for default") {
+  const auto flood = [](auto& log, const std::string& keyspace) {
+    for (int i = 0; i < 300; ++i) {
+      log.add({.action = "put", .missing = "a user", .keyspace = keyspace}, midnight + i * 1s);
+      log.add({.action = "role add", .keyspace = keyspace}, midnight + i * 1s);
+    }
+  };
+  const audited one([&](auto& log) { flood(log, "blue"); });
+  CHECK(one.text.size() <= daily_bytes / 24 / 4);
+  CHECK(one.count("role add") >= 20);
+  const audited many([&](auto& log) {
+    for (int i = 0; i < 40; ++i) flood(log, "k" + std::to_string(i));
+    for (int i = 0; i < 10; ++i) log.add({.action = "read", .missing = "read on z"}, midnight + 300s);
+  });
+  CHECK(many.count("read on z") == 10);
+}
+
 TEST_CASE("audit log: the counts of omitted events are no flood themselves") {
   const audited moment([](auto& log) {
     for (int i = 0; i < 100; ++i) log.add({.action = "put", .missing = "a user"}, midnight);

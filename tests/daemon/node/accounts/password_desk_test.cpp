@@ -13,11 +13,13 @@ struct desk_rig : state_world, password_hasher {
   client_sink client;
   std::deque<std::function<void()>> hashing;
   std::vector<audit_record> records;
-  password_desk desk{{.waiting_max = 40}, this, {loop, accounts.guard(), sinks, wake, [this](const write_request& r) {
-                                                   sinks.wrote(r.to, kv::reply{{}, kv::log_in_reply{}});
-                                                 }}};
+  std::size_t threads = 1;
+  password_desk desk;
 
-  desk_rig() {
+  explicit desk_rig(const password_desk::options& o = {.waiting_max = 40})
+      : desk(o, this, {loop, accounts.guard(), sinks, wake, [this](const write_request& r) {
+                         sinks.wrote(r.to, kv::reply{{}, kv::log_in_reply{}});
+                       }}) {
     apply(kv::auth_command{kv::add_user{"root", "right"}});
     apply(kv::auth_command{kv::grant_role{"root", "root"}});
     apply(kv::auth_command{kv::enable_auth{}});
@@ -40,7 +42,7 @@ struct desk_rig : state_world, password_hasher {
   }
 
   void audited(const audit_record& r) override { records.push_back(r); }
-  [[nodiscard]] std::size_t width() const override { return 1; }
+  [[nodiscard]] std::size_t width() const override { return threads; }
   void hash(std::string password, coro::loop&, std::function<void(std::string)> done) override {
     hashing.emplace_back([=] { done(password); });
   }
@@ -81,6 +83,17 @@ TEST_CASE("passwords: wrong ones are answered later and later, and the right one
   CHECK(r.records.back().user == (same_host ? "" : "root"));
   r.log_in(2, "host", "right");
   CHECK(r.hash_one() == answers{"wrote 2"});
+}
+
+TEST_CASE("passwords: a tenant has one thread and a quarter of the places, however many hosts it has") {
+  const password_desk::options whole{.waiting_max = 40};
+  for (const bool is_tenant : {false, true}) {
+    desk_rig r(is_tenant ? whole.for_tenant() : whole);
+    r.threads = 4;
+    for (int i = 0; i < 40; ++i) r.log_in(1, "host" + std::to_string(i), "wrong");
+    CHECK(r.hashing.size() == (is_tenant ? 1 : 4));
+    CHECK(r.client.heard() == answers(is_tenant ? 30 : 0, failure(1, request_errc::overloaded)));
+  }
 }
 
 TEST_CASE("passwords: a host that guesses neither holds up another one nor fills the queue") {
