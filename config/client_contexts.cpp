@@ -60,12 +60,13 @@ class contexts_reader {
       for (const yaml_node& item : n.children) o[name] += (&item == n.children.data() ? "" : ",") + item.text;
     } else if (n.is != yaml_node::kind::scalar) {
       wrong(n, "expected one value, got " + n.described());
-    } else if (name == "endpoint" || name == "user" || name == "password") {
+    } else if (name == "endpoint" || name == "user" || name == "password" || name == "keyspace") {
       o[name] = n.text;
     } else if (name == "socket" || name == "cacert" || name == "cert" || name == "key") {
       o[name] = n.text.starts_with("~/") ? home_ / n.text.substr(2) : folder_ / n.text;
     } else if (name != "insecure-skip-verify") {
-      wrong(n, "expected the key endpoint, socket, cacert, cert, key, insecure_skip_verify, user or password");
+      wrong(n,
+            "expected the key endpoint, socket, cacert, cert, key, insecure_skip_verify, user, password or keyspace");
     } else if (parse_switch(n.text) == true) {
       o[name] = "";
     } else if (!parse_switch(n.text)) {

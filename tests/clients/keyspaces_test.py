@@ -124,6 +124,17 @@ class Tenants(Case):
         c.create("blue", "--open")
         self.assertEqual(c.etcdctl("blue", "get", "k").stdout, "")
 
+    def test_a_context_selects(self):
+        c = self.two()
+        file = pathlib.Path(c.file("quorumd/client.yaml"))
+        file.parent.mkdir()
+        file.write_text(f"default: b\ncontexts:\n  b:\n    endpoint: {c.client(0)}\n    keyspace: blue\n")
+        env = {"XDG_CONFIG_HOME": str(file.parent.parent)}
+        run([QUORUMD, "put", "k", "blue"], env=env)
+        run([QUORUMD, "--keyspace", "default", "put", "k", "default"], env=env)
+        self.assertEqual([c.value(name, "k") for name in (*NAMES, "default")], ["blue", "", "default"])
+        self.refused(run([QUORUMD, "link", "status"], env=env, check=False), "only the keyspace 'default'")
+
     def test_an_unknown_name_never_reaches_default(self):
         c = self.begin(PortCluster("keyspaces", 1))
         self.refused(c.cli(0, "--keyspace", "red", "put", "k", "1", check=False), UNKNOWN)

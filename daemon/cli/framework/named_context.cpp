@@ -19,7 +19,7 @@ std::string variable_or_empty(const char* name) {
 
 } // namespace
 
-result<invocation> with_context(invocation in) {
+result<invocation> with_context(invocation in, remarks say) {
   namespace fs = std::filesystem;
   const fs::path home = variable_or_empty("HOME");
   const fs::path xdg = variable_or_empty("XDG_CONFIG_HOME");
@@ -41,7 +41,7 @@ result<invocation> with_context(invocation in) {
     return usage(file.string() + " has no context " + shown(name) + known);
   }
   config::client_contexts::options options = all->named.at(name);
-  if (options.contains("password") &&
+  if (say == remarks::all && options.contains("password") &&
       (fs::status(file, unreadable).permissions() & fs::perms::others_read) != fs::perms::none)
     remark("every user can read the password in " + file.string() + ". Run chmod 600 on it");
   if (in.has("user") || in.has("jwt"))

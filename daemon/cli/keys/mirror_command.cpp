@@ -36,9 +36,9 @@ result<way_to_cluster> way_to_target(invocation in) {
   if (way && !way->options.endpoints.front().socket_path.empty())
     return usage("mirror: it needs the target's client port. Add --to URL");
   if (way && !way->options.keyspace.empty())
-    return usage(
-        "mirror: it cannot select a keyspace with --keyspace or QUORUMD_KEYSPACE. Give --to the keyspace's own "
-        "port or TLS server name, or use a certificate that the keyspace lists");
+    return usage("mirror: it cannot select a keyspace with --keyspace, QUORUMD_KEYSPACE or a context. Give --to the "
+                 "keyspace's own "
+                 "port or TLS server name, or use a certificate that the keyspace lists");
   return way;
 }
 

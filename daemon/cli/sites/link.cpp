@@ -8,6 +8,7 @@
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/link_rows.hpp"
+#include "daemon/cli/framework/named_context.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/sites/site_accounts.hpp"
 #include "daemon/kv/copies.hpp"
@@ -168,8 +169,10 @@ coro::task<int> change_mark(command_context* s, std::string prefix, bool release
 }
 
 int run_link(const invocation& in) {
-  if (const auto keyspace = selected_keyspace(in); keyspace && !keyspace->empty())
-    return complain(usage("link: links copy only the keyspace 'default'. Leave out --keyspace and QUORUMD_KEYSPACE"));
+  const auto whole = with_context(in, remarks::none);
+  if (const auto keyspace = selected_keyspace(whole ? *whole : in); keyspace && !keyspace->empty())
+    return complain(usage("link: links copy only the keyspace 'default'. Leave out --keyspace and QUORUMD_KEYSPACE, "
+                          "and use a context without a keyspace"));
   const std::string& action = in.argument(0);
   const bool of_site = action == "allow" || action == "deny";
   if (!of_site && action != "status" && action != "release" && action != "reset")
