@@ -4,7 +4,7 @@ find_package(absl REQUIRED)
 set(page_source ${CMAKE_CURRENT_BINARY_DIR}/console/page_files.cpp)
 set(page ${CMAKE_CURRENT_SOURCE_DIR}/console/page)
 set(page_files index.html icon.svg console.css main.js dom.js cluster.js charts.js keys.js tree.js details.js values.js editor.js
-  route.js difference.js lists.js links.js)
+  route.js difference.js lists.js links.js keyspaces.js)
 list(TRANSFORM page_files PREPEND ${page}/ OUTPUT_VARIABLE page_paths)
 add_custom_command(OUTPUT ${page_source} VERBATIM
   COMMAND ${CMAKE_COMMAND} -D "files=${page_files}" -D folder=${page} -D to=${page_source} -P ${CMAKE_CURRENT_SOURCE_DIR}/console/embed.cmake

@@ -22,7 +22,8 @@ class Console:
     """The command, and the address that it printed."""
 
     def __init__(self, cluster, *options):
-        words = [QUORUMD, "console", "--endpoint", cluster.endpoints(), *options]
+        target = () if "--socket" in options else ("--endpoint", cluster.endpoints())
+        words = [QUORUMD, "console", *target, *options]
         self.process = subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
         self.url = self.process.stdout.readline().strip()
 
@@ -148,6 +149,25 @@ class ConsoleTest(unittest.TestCase):
         finally:
             if console.process.poll() is None:
                 console.end()
+
+    def test_6_keyspaces(self):
+        cluster = Cluster("console-keyspaces", 1, ip_offset=1)
+        self.addCleanup(cluster.close)
+        admin = [QUORUMD, "--socket", cluster.file("n1.sock")]
+        run([*admin, "put", "greeting", "hello"])
+
+        def tenants(_):
+            for name in (*(f"idle{i}" for i in range(12)), "large", "busy"):
+                run([*admin, "keyspace", "create", name])
+            run([*admin, "--keyspace", "large", "put", "k", "x" * 120_000])
+            writer = subprocess.Popen(["sh", "-c", 'while "$@"; do sleep 0.1; done', "sh", *admin, "--keyspace", "busy",
+                                       "put", "k", "v"], stdout=subprocess.DEVNULL)
+            self.addCleanup(writer.wait)
+            self.addCleanup(writer.kill)
+
+        console = Console(cluster, *admin[1:])
+        self.addCleanup(console.end)
+        self.see("keyspaces", console, tenants=tenants)
 
 
 if __name__ == "__main__":

@@ -142,6 +142,11 @@ coro::task<http_response> console_service::read(std::string path, url_query q) {
     const auto links = co_await ask_links(&fleet_);
     co_return links.has_error() ? failure(links.error()) : as_json(links_json(*links));
   }
+  if (path == "keyspaces") {
+    const keyspace_sight seen = co_await look_at_keyspaces(&session_, keyspaces_refused_);
+    if (seen.refused) keyspaces_refused_ = true;
+    co_return as_json(describe_keyspaces(seen));
+  }
   if (auto asking = ask_about_lists(&session_, path, q)) {
     json_result r = co_await std::move(*asking);
     co_return from(std::move(r));

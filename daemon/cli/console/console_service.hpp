@@ -35,6 +35,7 @@ class console_service final : public http_handler {
   const cluster_view& view_;
   const gate& gate_;
   const bool may_write_;
+  bool keyspaces_refused_ = false; ///< each further question would add a refusal to the audit log
 };
 
 } // namespace quorumd::cli

@@ -5,6 +5,7 @@
 #include "daemon/cli/framework/permission_text.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <span>
 #include <utility>
 #include <vector>
@@ -131,6 +132,23 @@ coro::task<json_result> describe_account(command_context* s, kv::auth_question::
   for (const kv::permission& p : a.permissions) w.text(std::string(name_of(p.type)) + ": " + range_text(p));
   w.end_array().end_object();
   co_return std::move(out);
+}
+
+std::string describe_keyspaces(const keyspace_sight& seen) {
+  std::string out;
+  json_writer w(out);
+  w.begin_object().key("total").number(seen.total).key("member").text(seen.member);
+  w.key("boot").text(hex64(seen.boot.value()));
+  w.key("at_ms").number(static_cast<std::uint64_t>(seen.at.time_since_epoch() / std::chrono::milliseconds(1)));
+  w.key("rows").begin_array();
+  for (const client::keyspace_row& row : seen.rows) {
+    w.begin_object().key("name").text(row.record.name).key("id").text(hex64(row.id.value()));
+    w.key("writes").number(row.writes).key("requests").number(row.requests).key("keys").number(row.keys);
+    w.key("stored_bytes").number(row.stored_bytes).key("quota_bytes").number(row.record.settings.quota_bytes);
+    w.key("watches").number(row.watches).end_object();
+  }
+  w.end_array().end_object();
+  return out;
 }
 
 } // namespace quorumd::cli

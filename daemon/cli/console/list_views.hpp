@@ -1,10 +1,11 @@
 #pragma once
 
 #include "daemon/cli/console/key_details.hpp"
+#include "daemon/cli/measuring/top_keyspaces.hpp"
 
 #include <string>
 
-/// Leases, users and roles, as JSON for the page.
+/// Leases, users, roles and keyspaces, as JSON for the page.
 namespace quorumd::cli {
 
 /// One page of the leases with higher ids.
@@ -16,5 +17,7 @@ namespace quorumd::cli {
 /// A user's roles, or a role's permissions.
 [[nodiscard]] coro::task<json_result> describe_account(command_context* s, kv::auth_question::kind what,
                                                        std::string name);
+/// The busiest and the largest keyspaces. The page derives rates from the counters of two answers.
+[[nodiscard]] std::string describe_keyspaces(const keyspace_sight& seen);
 
 } // namespace quorumd::cli

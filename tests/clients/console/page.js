@@ -246,7 +246,23 @@ async function links(page) {
   assert.strictEqual(await rows.count(), 1);
 }
 
-const parts = { addresses, ends, differences, watchers, markup, many, reading, writing, keyboard, links, leader };
+/** The panel appears with the first keyspace, and has the busiest and the largest of many. */
+async function keyspaces(page) {
+  const asked = page.waitForResponse(/api\/keyspaces/);
+  await view(page, 'Cluster');
+  await asked;
+  assert.ok(await page.locator('#keyspaces-panel').isHidden());
+  await have('tenants');
+  await page.locator('#keyspaces-summary', { hasText: 'of 14 keyspaces' }).waitFor();
+  const cell = (name, column) => page.locator('#keyspaces tr', { hasText: name }).locator(`td:nth-of-type(${column})`);
+  await cell('large', 4).filter({ hasText: /^\d{3}.KiB$/ }).waitFor();
+  await cell('busy', 1).filter({ hasText: /[1-9]/ }).waitFor();
+  assert.ok((await page.locator('#keyspaces tr').count()) <= 10);
+  await page.setViewportSize({ width: 375, height: 700 });
+  await page.waitForFunction(() => document.documentElement.scrollWidth <= 375);
+}
+
+const parts = { addresses, ends, differences, watchers, markup, many, reading, writing, keyboard, keyspaces, links, leader };
 
 (async () => {
   // Chromium's own sandbox does not run as root, nor in most containers. It shows only what this test wrote.

@@ -21,6 +21,19 @@ export function say(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
 
+/**
+ * Replaces the rows of a table. Unchanged cells stay, and so does a selection in them.
+ * @type {(body: HTMLElement, fresh: Node[]) => void}
+ */
+export function fillRows(body, fresh) {
+  while (body.childElementCount > fresh.length) body.lastChild?.remove();
+  for (const [i, tr] of fresh.entries()) {
+    const old = body.children[i];
+    if (!old) body.append(tr);
+    else [...tr.childNodes].forEach((td, j) => old.children[j].isEqualNode(td) || old.children[j].replaceWith(td));
+  }
+}
+
 /** Why a request has no answer. `gone`: the console itself does not answer. */
 export class Failure extends Error {
   constructor(message, status = 0) {

@@ -1,6 +1,6 @@
 // @ts-check
 // The view of links: a count for each mode, and a row for each prefix. The rows that need attention come first.
-import { $, ask, bytesText, grouped, h, say } from "./dom.js";
+import { $, ask, bytesText, fillRows, grouped, h, say } from "./dom.js";
 
 /**
  * @typedef {{ prefix?: string, prefix_base64?: string, here: string, other: string, mode: string, whole: boolean,
@@ -38,15 +38,7 @@ const row = (l) =>
 function draw() {
   const text = filter.value.toLowerCase();
   const shown = all.filter((l) => `${l.prefix} ${l.other} ${l.mode}`.toLowerCase().includes(text));
-  const body = /** @type {HTMLElement} */ ($("links"));
-  // Unchanged cells stay, and so does a selection in them.
-  const fresh = shown.map(row);
-  while (body.childElementCount > fresh.length) body.lastChild?.remove();
-  for (const [i, tr] of fresh.entries()) {
-    const old = body.children[i];
-    if (!old) body.append(tr);
-    else [...tr.childNodes].forEach((td, j) => old.children[j].isEqualNode(td) || old.children[j].replaceWith(td));
-  }
+  fillRows(/** @type {HTMLElement} */ ($("links")), shown.map(row));
   $("links-table")?.toggleAttribute("hidden", shown.length === 0);
   filter.hidden = all.length === 0;
 }

@@ -3,6 +3,7 @@ import { $, ask, grouped, h, say, spanText } from "./dom.js";
 import { showMembers, showPut, showTroubles } from "./cluster.js";
 import { Charts } from "./charts.js";
 import { Keys } from "./keys.js";
+import { showKeyspaces } from "./keyspaces.js";
 import { showLinks } from "./links.js";
 import { showList } from "./lists.js";
 import { route, views } from "./route.js";
@@ -68,7 +69,12 @@ function showView() {
   return refreshView();
 }
 
-const refreshView = () => (route().view === "links" ? showLinks() : showList(route()));
+/** @returns {Promise<void> | void} */
+function refreshView() {
+  const where = route();
+  if (where.view === "cluster") return showKeyspaces();
+  return where.view === "links" ? showLinks() : showList(where);
+}
 
 function showLost() {
   document.body.classList.add("lost");
