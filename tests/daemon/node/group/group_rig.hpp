@@ -52,7 +52,8 @@ class arrival_order final : public ordering {
   arrival_order(const turn_context& c, state_machine& m, const bool& stalled)
       : context_(c)
       , machine_(m)
-      , stalled_(stalled) {
+      , stalled_(stalled)
+      , last_(m.state_to_change().applied()) {
     c.queues.set(waits_for::leader, nothing_);
     c.queues.set(waits_for::proposal, nothing_);
   }
@@ -105,6 +106,7 @@ class arrival_order final : public ordering {
 };
 
 struct group_rig : coro::test::manual, observer, coro::fatal_hook {
+  std::unique_ptr<kv::store> first_store;
   bool stalled = false;
   client_sink client;
   chunk_arena arena;
@@ -112,7 +114,7 @@ struct group_rig : coro::test::manual, observer, coro::fatal_hook {
   group the_group{{.tick = 10ms, .election_timeout = 300ms, .turn_budget = 2ms},
                   {.loop = loop, .observer = *this, .fatal = *this},
                   {},
-                  {.state = {.store = std::make_unique<kv::store>(kv::options{}), .members = membership(roster())}},
+                  {.state = {.store = std::move(first_store), .members = membership(roster())}},
                   [this](const turn_context& c, state_machine& m) {
                     auto made = std::make_unique<arrival_order>(c, m, stalled);
                     order = made.get();
@@ -120,7 +122,8 @@ struct group_rig : coro::test::manual, observer, coro::fatal_hook {
                   }};
   coro::task_group tasks{loop};
 
-  group_rig() {
+  explicit group_rig(std::unique_ptr<kv::store> first = std::make_unique<kv::store>(kv::options{}))
+      : first_store(std::move(first)) {
     on_loop([this] { tasks.spawn(the_group.run()); });
   }
   ~group_rig() override {

@@ -11,10 +11,17 @@ namespace {
 
 using client::keyspace_action;
 
+/// A member that begins with a state is ready at once (see readiness), and the catalog answers only then.
+std::unique_ptr<kv::store> store_after_first_entry() {
+  auto s = std::make_unique<kv::store>(kv::options{});
+  s->skip(log_index(1));
+  return s;
+}
+
 struct keyspaces_rig : group_rig {
   /// The log begins as Raft's does, with an entry of the leader and the level.
-  keyspaces_rig() {
-    write({}, 1, kv::pass_time{});
+  keyspaces_rig()
+      : group_rig(store_after_first_entry()) {
     write({}, 2, kv::raise_level{kv::keyspace_level});
     (void)client.heard();
   }
