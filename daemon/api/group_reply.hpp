@@ -1,7 +1,7 @@
 #pragma once
 
+#include "daemon/api/keyspace_route.hpp"
 #include "daemon/api/service.hpp"
-#include "daemon/api/tenants/keyspace_route.hpp"
 #include "daemon/node/requests/request.hpp"
 
 #include <cstdint>

@@ -3,7 +3,7 @@
 #include "daemon/api/etcd/dispatch.hpp"
 #include "daemon/api/etcd/grpc_text.hpp"
 #include "daemon/api/etcd/kv_calls.hpp"
-#include "daemon/api/tenants/keyspace_route.hpp"
+#include "daemon/api/keyspace_route.hpp"
 
 #include <string>
 #include <string_view>

@@ -1,7 +1,7 @@
 #include "daemon/api/etcd/grpc_connection.hpp"
 
 #include "daemon/api/etcd/grpc_text.hpp"
-#include "daemon/api/tenants/keyspace_route.hpp"
+#include "daemon/api/keyspace_route.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "daemon/api/http/http_router.hpp"
 
-#include "daemon/api/tenants/keyspace_route.hpp"
+#include "daemon/api/keyspace_route.hpp"
 #include "daemon/api/web_rules.hpp"
 
 namespace quorumd::api {

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "daemon/api/keyspace_route.hpp"
 #include "daemon/api/tenants/keyspace_pass.hpp"
-#include "daemon/api/tenants/keyspace_route.hpp"
 #include "daemon/api/tenants/tenant_shares.hpp"
 #include "daemon/node/keyspace/keyspace_directory.hpp"
 #include "wire/request_error.hpp"
@@ -23,7 +23,7 @@ class keyspace_door {
   /// The facts about a new connection. Empty texts are absent.
   struct arrival {
     std::string listener{}; ///< the keyspace to which its listener belongs
-    std::uint16_t port = 0; ///< of that listener
+    std::uint16_t port = 0; ///< that listener's port
     bool encrypted = false;
     std::string server_name{};
     std::string certificate{}; ///< the name in its certificate

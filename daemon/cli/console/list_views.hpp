@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/cli/console/key_details.hpp"
-#include "daemon/cli/measuring/top_keyspaces.hpp"
+#include "daemon/cli/framework/keyspace_sight.hpp"
 
 #include <string>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/cli/keyspaces/keyspace_calls.hpp"
+#include "daemon/cli/framework/keyspace_calls.hpp"
 #include "daemon/kv/store.hpp"
 
 #include <string>

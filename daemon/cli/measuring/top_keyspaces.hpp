@@ -1,27 +1,12 @@
 #pragma once
 
-#include "coro/task.hpp"
-#include "daemon/cli/framework/command_context.hpp"
-#include "daemon/client/keyspaces.hpp"
+#include "daemon/cli/framework/keyspace_sight.hpp"
 
 #include <cstddef>
 #include <string>
 #include <vector>
 
 namespace quorumd::cli {
-
-/// The busiest and the largest keyspaces, as one member saw them.
-struct keyspace_sight {
-  std::vector<client::keyspace_row> rows{};
-  std::uint64_t total = 0;
-  std::string member{};
-  boot_id boot{}; ///< the counters of two sights are comparable if this is equal
-  coro::time_point at{};
-  bool refused = false; ///< the server knows no keyspaces, or the caller may not ask
-};
-
-/// Has no rows after any failure. Does not ask again after a refusal.
-[[nodiscard]] coro::task<keyspace_sight> look_at_keyspaces(command_context* s, bool refused);
 
 /// The lines of `quorumd top` about keyspaces; none if the cluster has only `default`.
 [[nodiscard]] std::vector<std::string> keyspace_frame(const keyspace_sight& now, const keyspace_sight& earlier,

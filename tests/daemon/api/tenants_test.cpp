@@ -1,4 +1,4 @@
-#include "daemon/api/tenants/keyspace_route.hpp"
+#include "daemon/api/keyspace_route.hpp"
 #include "daemon/api/tenants/tenant_shares.hpp"
 
 #include <doctest/doctest.h>

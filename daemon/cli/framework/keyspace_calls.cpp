@@ -1,4 +1,4 @@
-#include "daemon/cli/keyspaces/keyspace_calls.hpp"
+#include "daemon/cli/framework/keyspace_calls.hpp"
 
 #include "daemon/cli/framework/answers.hpp"
 

@@ -1,4 +1,4 @@
-#include "daemon/api/tenants/keyspace_route.hpp"
+#include "daemon/api/keyspace_route.hpp"
 
 #include "coro/net.hpp"
 
