@@ -13,7 +13,7 @@ import unittest
 
 from cluster import QUORUMD, Cluster, SecureCluster, eventually, need, run
 
-need("etcdctl")
+need("curl", "etcdctl")
 ENV = {"ETCDCTL_API": "3"}
 UNKNOWN = "does not exist, or does not admit this client"
 INVALID = "etcdserver: invalid auth token"
@@ -124,6 +124,17 @@ class Tenants(Case):
         c.create("blue", "--open")
         self.assertEqual(c.etcdctl("blue", "get", "k").stdout, "")
 
+    def test_a_context_selects(self):
+        c = self.two()
+        file = pathlib.Path(c.file("quorumd/client.yaml"))
+        file.parent.mkdir()
+        file.write_text(f"default: b\ncontexts:\n  b:\n    endpoint: {c.client(0)}\n    keyspace: blue\n")
+        env = {"XDG_CONFIG_HOME": str(file.parent.parent)}
+        run([QUORUMD, "put", "k", "blue"], env=env)
+        run([QUORUMD, "--keyspace", "default", "put", "k", "default"], env=env)
+        self.assertEqual([c.value(name, "k") for name in (*NAMES, "default")], ["blue", "", "default"])
+        self.refused(run([QUORUMD, "link", "status"], env=env, check=False), "only the keyspace 'default'")
+
     def test_an_unknown_name_never_reaches_default(self):
         c = self.begin(PortCluster("keyspaces", 1))
         self.refused(c.cli(0, "--keyspace", "red", "put", "k", "1", check=False), UNKNOWN)
@@ -192,6 +203,38 @@ class Tenants(Case):
             self.assertEqual(c.ask("blue", path)[0] == 200, served, path)
         self.assertIn("\nquorumd_keyspaces_count 2\n", c.ask("default", "/metrics")[1])
 
+    def test_a_stranger_cannot_make_itself_root_of_default(self):
+        c = self.begin(PortCluster("keyspaces", 3, ("audit.file={node}.audit",)))
+        c.etcdctl("default", "user", "add", "early:x")
+        c.create("blue", "--open")
+        c.admin("user", "add", "root:sesame")
+        c.admin("user", "grant", "root", "root")
+        for i in range(3):  # two of them forward
+            for line in ("user add eve:x", "user grant-role early root", "user delete root", "role add r",
+                         "auth enable"):
+                self.refused(c.etcdctl("default", *line.split(), node=i, check=False), "permission denied")
+            for line in ("user add eve:x", "auth enable", "settings storage.quota_bytes=1TiB"):
+                self.refused(c.cli(i, *line.split(), check=False), "permission denied")
+        for path, body in (("user/changepw", {"name": "root", "password": "x"}), ("enable", {}),
+                           ("user/add", {"name": "eve", "options": {"no_password": True}})):
+            self.assertIn("permission denied", c.ask("default", f"/v3/auth/{path}", body)[1])
+        eventually(lambda: '"missing":"the admin socket"' in pathlib.Path(c.file("n1.audit")).read_text())
+        self.assertNotIn("authentication", c.cli(0, "keyspace", "list", check=False).stderr)
+        c.etcdctl("default", "put", "k", "1")
+        self.assertEqual(c.etcdctl("default", "user", "list").stdout.split(), ["early", "root"])
+
+        # A copy of default is a keyspace like any other.
+        c.admin("snapshot", "save", c.file("all.snap"))
+        c.create("green", "--open", "--from", c.file("all.snap"))
+        for name in NAMES:
+            c.etcdctl(name, "user", "add", "own:x")
+
+        for i in range(3):
+            c.admin("role", "add", f"r{i}", node=i)
+        c.admin("auth", "enable")
+        c.etcdctl("default", "--user", "root:sesame", "user", "delete", "early")
+        self.assertIn("blue", c.cli(0, "--user", "root:sesame", "keyspace", "list").stdout)
+
     def test_limits_stop_only_their_keyspace(self):
         c = self.two()
         c.admin("keyspace", "update", "blue", "--quota", "2MiB")
@@ -207,6 +250,26 @@ class Tenants(Case):
         c.admin("--keyspace", "blue", "health")
         line.close()
         eventually(lambda: c.ask("blue", "/version")[0] == 200)
+
+    def test_commands_in_a_keyspace_say_what_holds_there(self):
+        c = self.two(nodes=3)
+
+        def in_blue(*words):
+            return c.admin("--keyspace", "blue", *words, check=False)
+
+        lowered = c.admin("keyspace", "update", "blue", "--quota", "2MiB")
+        self.assertIn("discards its oldest revisions beyond 1MiB", lowered.stderr)
+        self.assertEqual(c.admin("keyspace", "update", "green", "--quota", "1GiB").stderr, "")
+        for i in range(7):
+            c.etcdctl("blue", "put", f"k{i}", stdin="x" * 500_000, check=False)
+        for done in (in_blue("status"), in_blue("alarm", "list")):
+            self.assertIn("quorumd keyspace update NAME --quota", done.stderr)
+            self.assertNotIn("storage.quota_bytes", done.stdout + done.stderr)
+        rows = json.loads(in_blue("status", "-w", "json").stdout)
+        self.assertEqual([row["keys"] is None for row in rows], [False, True, True])
+        self.assertEqual(in_blue("status").stdout.splitlines()[2].split()[7:11], ["-"] * 4)
+        for words in (("hash",), ("status", "--verify"), ("timing",)):
+            self.refused(in_blue(*words), "the keyspace 'default'")
 
     def test_a_snapshot_of_one_keyspace_keeps_its_revisions(self):
         c = self.two()
@@ -303,6 +366,36 @@ class Selection(Case):
                 self.assertTrue(again.sock.session_reused or name != "blue")
                 self.assertIn(b64(name), self.post(again, "kv/range", key=b64("k")))
 
+    def test_a_host_of_another_keyspace_is_refused(self):
+        c = self.begin(TlsCluster("selection", 1, ("tls.clients=optional", "tls.client_certs=optional",
+                                                   "keyspaces.domains=n1.example")))
+        for name in NAMES:
+            c.create(name, "--open")
+        put = json.dumps({"key": b64("k"), "value": b64("1")})
+
+        def status(line, host):
+            line.request("POST", "/v3/kv/put", put, {"Host": host})
+            answer = line.getresponse()
+            answer.read()
+            line.close()
+            return answer.status
+
+        def over_http2(host, path, body, kind):
+            return run(["curl", "-sv", "--noproxy", "*", "--http2-prior-knowledge", "-H", f"Host: {host}", "-H",
+                        f"Content-Type: application/{kind}", "--data-binary", "@-", f"http://{c.client(0)}/{path}"],
+                       stdin=body, check=False).stderr
+
+        for host in ("green.n1.example:2379", "Nope.N1.example."):
+            self.assertEqual(status(http.client.HTTPConnection(c.client(0), timeout=20), host), 421)
+            self.assertEqual(status(self.dial(c, self.trust(c), "blue.n1.example"), host), 421)
+            self.assertIn("HTTP/2 421", over_http2(host, "v3/kv/put", put, "json"))
+            self.assertIn("names another keyspace",
+                          over_http2(host, "etcdserverpb.KV/Put", "\0\0\0\0\x06\x0a\x01k\x12\x011", "grpc"))
+        self.assertEqual([c.value(name, "k") for name in (*NAMES, "default")], ["", "", ""])
+        for host in ("n1.example:2379", "default.n1.example", "green.other.example"):
+            self.assertEqual(status(http.client.HTTPConnection(c.client(0), timeout=20), host), 200)
+        self.assertEqual(status(self.dial(c, self.trust(c), "blue.n1.example"), "blue.n1.example:2379"), 200)
+
     def test_a_certificate_selects(self):
         c = self.secure(settings=("keyspaces.domains=n1.example",))
         etcdctl = ["etcdctl", "--endpoints", f"https://{c.client(0)}", *c.options(), *c.ann()]
@@ -321,8 +414,13 @@ class Selection(Case):
         self.assertIn("user name is empty",
                       self.post(self.dial(c, self.trust(c, "ann"), "green.n1.example"), "kv/put", key=b64("k")))
 
+        def put_in_default():
+            return self.post(self.dial(c, self.trust(c, "ann"), "default.n1.example"), "kv/put", key=b64("k"))
+
+        self.assertIn("'default' does not admit it", put_in_default())
         c.admin("keyspace", "delete", "blue")
         self.refused(run([*etcdctl, "put", "k", "stray"], env=ENV, check=False), "no longer lists it")
+        self.assertIn("'default' does not admit it", put_in_default())
         self.assertEqual(c.value("default", "k"), "default")
 
     def test_a_member_that_has_not_caught_up_writes_nothing_to_default(self):

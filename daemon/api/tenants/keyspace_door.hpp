@@ -1,7 +1,7 @@
 #pragma once
 
+#include "daemon/api/keyspace_route.hpp"
 #include "daemon/api/tenants/keyspace_pass.hpp"
-#include "daemon/api/tenants/keyspace_route.hpp"
 #include "daemon/api/tenants/tenant_shares.hpp"
 #include "daemon/node/keyspace/keyspace_directory.hpp"
 #include "wire/request_error.hpp"
@@ -23,7 +23,7 @@ class keyspace_door {
   /// The facts about a new connection. Empty texts are absent.
   struct arrival {
     std::string listener{}; ///< the keyspace to which its listener belongs
-    std::uint16_t port = 0; ///< of that listener
+    std::uint16_t port = 0; ///< that listener's port
     bool encrypted = false;
     std::string server_name{};
     std::string certificate{}; ///< the name in its certificate
@@ -33,6 +33,7 @@ class keyspace_door {
   struct entry {
     std::shared_ptr<keyspace_pass> pass{};         ///< null: `default`, and no change of the catalog concerns it
     std::shared_ptr<const keyspace_route> route{}; ///< null: the members' usual addresses lead to the keyspace
+    std::shared_ptr<const keyspace_hosts> hosts{}; ///< null: its requests may name any host
     /// The certificate belongs to another keyspace, so it names no user here. Keyspaces choose their users' names.
     bool is_foreign = false;
   };

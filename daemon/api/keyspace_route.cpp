@@ -1,4 +1,4 @@
-#include "daemon/api/tenants/keyspace_route.hpp"
+#include "daemon/api/keyspace_route.hpp"
 
 #include "coro/net.hpp"
 
@@ -29,6 +29,11 @@ std::optional<std::string> keyspace_in_host(std::string_view host, std::span<con
     if (!name || length < name->size()) name = whole.substr(0, length); // the longest domain counts
   }
   return name;
+}
+
+bool keyspace_hosts::names_another(std::string_view host) const {
+  const auto named = keyspace_in_host(host.substr(0, host.find(':')), domains_);
+  return named && *named != selected_;
 }
 
 std::string keyspace_route::address_for(std::string_view address) const {
