@@ -366,6 +366,9 @@ keyspaces:
   # Host names under which the TLS server name selects a keyspace: with n1.example, blue.n1.example selects
   # blue. List the advertised client hosts of all members.
   domains: []
+  # The number of Raft groups that the keyspaces share. The member that takes the first `keyspace create` sets
+  # it for good. 0: one for each of its runtime.loops. (0 to 16)
+  groups: 0
 
 # A site's link to its centre. Use the same on every member of the site. It can be reloaded.
 link:

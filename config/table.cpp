@@ -19,10 +19,7 @@ constexpr milliseconds seconds(std::int64_t n) {
 }
 
 // NOLINTNEXTLINE: the shortest way to name a setting without a type of its own for each.
-#define AT(setting)                                                                                                    \
-  [](settings & s) -> auto& {                                                                                          \
-    return s.setting;                                                                                                  \
-  }
+#define AT(setting) [](settings& s) -> auto& { return s.setting; }
 
 const key_spec key_specs[] = {
     {"node.name", name_value{AT(node.name)},
@@ -339,6 +336,9 @@ const key_spec key_specs[] = {
     {"keyspaces.domains", list_value{AT(keyspaces.domains), "a host name", "[n1.example, n2.example, n3.example]"},
      "Host names under which the TLS server name selects a keyspace: with n1.example, blue.n1.example selects blue. "
      "List the advertised client hosts of all members"},
+    {"keyspaces.groups", count_value{AT(keyspaces.groups), 0, 16},
+     "The number of Raft groups that the keyspaces share. The member that takes the first `keyspace create` sets it "
+     "for good. 0: one for each of its runtime.loops"},
 
     {"link.endpoints",
      list_value{AT(link.endpoints), "HOST:PORT", "[centre1.example:2379, centre2.example:2379]", true},

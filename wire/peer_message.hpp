@@ -19,6 +19,16 @@
 
 namespace quorumd::wire {
 
+/// The group that holds the members, and the keyspace `default`.
+inline constexpr group_id first_group{1};
+inline constexpr std::size_t groups_max = 16;
+
+/// Some answers name no group. So each further group counts the ids of its questions from this one on, and may use 56
+/// bits. The first group has all ids below 2^63.
+[[nodiscard]] constexpr std::uint64_t first_id_of(group_id group) {
+  return group == first_group ? 0 : (std::uint64_t{128} + group.value()) << 56;
+}
+
 /// A message between the Raft cores of one group. Received entries refer to the chunk that they were read into.
 struct raft_message {
   group_id group;
@@ -180,5 +190,17 @@ struct hotstuff_message {
 using peer_message = std::variant<raft_message, forward_request, forward_reply, snapshot_chunk, snapshot_credit,
                                   status_query, status_answer, relay_request, relay_reply, snapshot_order,
                                   snapshot_report, entry_query, entry_answer, snapshot_known, hotstuff_message>;
+
+[[nodiscard]] inline group_id group_of(const peer_message& message) {
+  const auto of = [](const auto& m) {
+    if constexpr (requires { m.group; })
+      return m.group;
+    else if constexpr (requires { m.id; })
+      return m.id >> 63 == 0 ? first_group : group_id((m.id >> 56) - 128);
+    else
+      return first_group;
+  };
+  return std::visit(of, message);
+}
 
 } // namespace quorumd::wire

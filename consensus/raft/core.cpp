@@ -68,6 +68,9 @@ void core::set_clock(std::uint64_t us, std::uint32_t ticks_owed) {
   state_->ticks_owed = ticks_owed;
 }
 
+void core::align_heartbeats(std::uint64_t tick) {
+  state_->align_heartbeats(tick);
+}
 void core::set_timing(std::uint32_t patience_ticks, std::uint32_t heartbeat_ticks) {
   state_->set_timing(patience_ticks, heartbeat_ticks);
 }

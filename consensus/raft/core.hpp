@@ -145,6 +145,9 @@ class core {
   /// patience is never below the lease. From the first call on, each heartbeat promises when the next one leaves, and
   /// none is left out.
   void set_timing(std::uint32_t patience_ticks, std::uint32_t heartbeat_ticks);
+  /// As leader: brings the next heartbeat forward to a tick whose number is a multiple of the interval. So the
+  /// heartbeats of several groups leave together. `tick` is the number of the last one, on the groups' common clock.
+  void align_heartbeats(std::uint64_t tick);
   /// The number of coming ticks that only count, unless another input arrives. The owner need not wake for them.
   [[nodiscard]] std::uint32_t quiet_ticks() const;
   /// Handles a message of another node. The codec has checked that terms and indexes are at most number_max, and that

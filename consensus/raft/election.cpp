@@ -111,6 +111,12 @@ void core::state::tick_leader(leader_role& l) {
   }
 }
 
+void core::state::align_heartbeats(std::uint64_t tick) {
+  leader_role* l = leading();
+  if (l == nullptr || l->heartbeat_within < heartbeat_interval) return;
+  l->heartbeat_elapsed = std::max(l->heartbeat_elapsed, static_cast<std::uint32_t>(tick % heartbeat_interval));
+}
+
 void core::state::set_timing(std::uint32_t patience_ticks, std::uint32_t heartbeat_ticks) {
   QUORUMD_INVARIANT(patience_ticks > 0 && heartbeat_ticks > 0, "timers last at least a tick");
   const std::uint32_t before = std::exchange(patience, std::max(patience_ticks, opt.lease_ticks));

@@ -56,6 +56,7 @@ struct core::state {
   [[nodiscard]] node_id faster_disk() const;
   void reset_election_timer();
   void set_timing(std::uint32_t patience_ticks, std::uint32_t heartbeat_ticks);
+  void align_heartbeats(std::uint64_t tick);
   [[nodiscard]] std::uint32_t election_timeout() const;
   [[nodiscard]] std::uint32_t backoff() const;
   void forget_leader_soon(node_id peer);

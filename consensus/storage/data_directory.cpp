@@ -21,7 +21,7 @@ namespace {
 constexpr std::uint32_t directory_format_version = 1;
 constexpr const char* identity_name = "identity";
 constexpr const char* identity_temporary = "identity.tmp";
-constexpr const char* corruption_marker_name = "corrupt";
+
 constexpr std::size_t corruption_marker_bytes_max = 4096;
 constexpr const char* log_directory = "wal";
 constexpr std::size_t identity_bytes_max = std::size_t{256} * 1024;
@@ -281,8 +281,16 @@ bool has_member_key(file_system& fs, const std::string& path) {
   });
 }
 
-result<std::string> read_corruption_marker(file_system& fs, const std::string& path) {
-  const result<std::unique_ptr<file>> f = fs.open(join(path, corruption_marker_name), file_system::mode::read);
+namespace {
+
+std::string corruption_marker_name(group_id group) {
+  return group == group_id(1) ? "corrupt" : "corrupt-" + std::to_string(group.value());
+}
+
+} // namespace
+
+result<std::string> read_corruption_marker(file_system& fs, const std::string& path, group_id group) {
+  const result<std::unique_ptr<file>> f = fs.open(join(path, corruption_marker_name(group)), file_system::mode::read);
   if (!f && f.error().code == error_code::not_found) return std::string();
   if (!f) return f.error();
   const result<std::uint64_t> bytes = (*f)->size();
@@ -294,9 +302,10 @@ result<std::string> read_corruption_marker(file_system& fs, const std::string& p
   return text.empty() ? "it was noted earlier that this state is corrupt" : text;
 }
 
-result<void> write_corruption_marker(file_system& fs, const std::string& path, const std::string& why) {
-  if (!why.empty()) return write_whole(fs, path, corruption_marker_name, why.substr(0, corruption_marker_bytes_max));
-  const result<void> removed = fs.remove(join(path, corruption_marker_name));
+result<void> write_corruption_marker(file_system& fs, const std::string& path, const std::string& why, group_id group) {
+  if (!why.empty())
+    return write_whole(fs, path, corruption_marker_name(group), why.substr(0, corruption_marker_bytes_max));
+  const result<void> removed = fs.remove(join(path, corruption_marker_name(group)));
   if (!removed && removed.error().code != error_code::not_found) return removed;
   return fs.sync_directory(path);
 }

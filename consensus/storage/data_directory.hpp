@@ -79,8 +79,10 @@ inline constexpr const char* member_key_name = "member.key";
 [[nodiscard]] bool has_member_key(file_system& fs, const std::string& path);
 
 /// The content of the file `corrupt`: the reason why the state in the directory is corrupt. Empty if it is not.
-[[nodiscard]] result<std::string> read_corruption_marker(file_system& fs, const std::string& path);
+[[nodiscard]] result<std::string> read_corruption_marker(file_system& fs, const std::string& path,
+                                                         group_id group = group_id(1));
 /// Writes that file durably.
-[[nodiscard]] result<void> write_corruption_marker(file_system& fs, const std::string& path, const std::string& why);
+[[nodiscard]] result<void> write_corruption_marker(file_system& fs, const std::string& path, const std::string& why,
+                                                   group_id group = group_id(1));
 
 } // namespace quorumd::storage

@@ -1,5 +1,6 @@
 #include "consensus/storage/inspect.hpp"
 
+#include "consensus/storage/backup_file.hpp"
 #include "consensus/storage/segment_reader.hpp"
 #include "consensus/storage/snapshot_file.hpp"
 #include "consensus/storage/snapshot_format.hpp"
@@ -231,6 +232,30 @@ result<void> inspect_wal(file_system& fs, const std::string& given, const inspec
 
 namespace {
 
+result<void> inspect_blocks(snapshot_reader& reader, const std::string& path, const inspection_sink& sink) {
+  const snapshot_info& info = reader.info();
+  sink({inspected_kind::snapshot, path, 0, reader.bytes(),
+        "snapshot of cluster " + hex64(info.cluster.value()) + " group " + text(info.group) + ", " +
+            describe(info.mark) +
+            (info.created_unix_ms == 0 ? "" : ", created at " + coro::utc_text(info.created_unix_ms))});
+  std::vector<std::byte> block;
+  for (std::uint64_t n = 1;; ++n) {
+    const std::uint64_t at = reader.position();
+    const result<bool> more = reader.next(block);
+    if (!more) {
+      if (more.error().code != error_code::corrupt) return more.error();
+      sink({inspected_kind::problem, path, more.error().offset.value_or(at), 0,
+            more.error().detail + what_a_start_does});
+      return {};
+    }
+    if (!*more) {
+      sink({inspected_kind::end, path, at, reader.bytes() - at, "whole: " + text(n - 1) + " blocks"});
+      return {};
+    }
+    sink({inspected_kind::block, path, at, block.size(), "block " + text(n) + ", " + text(block.size()) + " bytes"});
+  }
+}
+
 /// Inspects each snapshot in a directory of snapshots or in a data directory.
 result<void> inspect_snapshots_in(file_system& fs, const std::string& path, const std::vector<std::string>& names,
                                   const inspection_sink& sink) {
@@ -250,36 +275,18 @@ result<void> inspect_snapshots_in(file_system& fs, const std::string& path, cons
 
 result<void> inspect_snapshot(file_system& fs, const std::string& path, const inspection_sink& sink) {
   if (const auto names = fs.list(path)) return inspect_snapshots_in(fs, path, *names, sink);
-  const result<std::unique_ptr<snapshot_reader>> reader = snapshot_reader::open(fs, path);
-  if (!reader) {
-    const error& e = reader.error();
+  const auto parts = open_backup(fs, path);
+  if (!parts) {
+    const error& e = parts.error();
     if (e.code != error_code::corrupt && e.code != error_code::version) return e;
     if (!parse_snapshot_name(std::string_view(path).substr(path.rfind('/') + 1), snapshot_published))
       return error(error_code::not_found, path, "this is not a snapshot: " + e.detail);
     sink({inspected_kind::problem, path, e.offset.value_or(0), 0, e.detail + what_a_start_does});
     return {};
   }
-  const snapshot_info& info = (*reader)->info();
-  sink({inspected_kind::snapshot, path, 0, (*reader)->bytes(),
-        "snapshot of cluster " + hex64(info.cluster.value()) + " group " + text(info.group) + ", " +
-            describe(info.mark) +
-            (info.created_unix_ms == 0 ? "" : ", created at " + coro::utc_text(info.created_unix_ms))});
-  std::vector<std::byte> block;
-  for (std::uint64_t n = 1;; ++n) {
-    const std::uint64_t at = (*reader)->position();
-    const result<bool> more = (*reader)->next(block);
-    if (!more) {
-      if (more.error().code != error_code::corrupt) return more.error();
-      sink({inspected_kind::problem, path, more.error().offset.value_or(at), 0,
-            more.error().detail + what_a_start_does});
-      return {};
-    }
-    if (!*more) {
-      sink({inspected_kind::end, path, at, (*reader)->bytes() - at, "whole: " + text(n - 1) + " blocks"});
-      return {};
-    }
-    sink({inspected_kind::block, path, at, block.size(), "block " + text(n) + ", " + text(block.size()) + " bytes"});
-  }
+  for (const auto& part : *parts)
+    if (auto read = inspect_blocks(*part, path, sink); !read) return read;
+  return {};
 }
 
 } // namespace quorumd::storage

@@ -10,8 +10,8 @@ namespace quorumd::storage {
 namespace {
 
 constexpr std::size_t heads_bytes_max = 128; // headers and fixed bodies of a write's records
-// Entries moved with one batch; a larger entry is moved alone.
-constexpr std::size_t moved_bytes_max = std::size_t{64} * 1024;
+// One batch moves so many bytes of entries, or half of what the last one wrote. A larger entry is moved alone.
+constexpr std::size_t moved_bytes_least = std::size_t{64} * 1024;
 constexpr std::uint64_t piece_span_max = std::uint64_t{1} << 20; // read at once from the segment for that
 
 } // namespace
@@ -210,6 +210,7 @@ result<void> log_engine::put(std::span<const std::byte> bytes, std::uint64_t off
     return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::nanoseconds>(d).count());
   };
   const std::lock_guard lock(mutex_);
+  last_batch_bytes_ = bytes.size();
   counters_.batches += 1;
   counters_.syncs += 1;
   counters_.bytes_written += bytes.size();
@@ -274,7 +275,7 @@ result<void> log_engine::read_piece(file_system& fs) {
     from = segments_[static_cast<std::size_t>(*groups_.uses.oldest() - segments_.front()->sequence)];
     p.group = groups_.uses.group_of_oldest();
     const group_log& log = groups_.by_id.at(p.group);
-    p.runs = log.runs_in(from->sequence, moved_bytes_max);
+    p.runs = log.runs_in(from->sequence, std::max(moved_bytes_least, last_batch_bytes_ / 2));
     p.first = std::max(p.runs.front().first, log.start().index.next());
   }
   const std::uint64_t begin = p.runs.front().offset;

@@ -114,6 +114,7 @@ class log_engine {
   group_logs groups_;
   std::deque<std::shared_ptr<segment>> segments_; ///< ascending; the last one is being written
   std::size_t freeable_ = 0;
+  std::size_t last_batch_bytes_ = 0;
   std::optional<piece> piece_; ///< read, but not written yet
   wal_stats counters_;
   log_metrics metrics_; ///< write, sync and batch_bytes

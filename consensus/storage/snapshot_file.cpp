@@ -179,18 +179,21 @@ result<std::optional<std::uint64_t>> end_of_snapshot(file& f, std::uint64_t size
 
 } // namespace
 
-result<std::unique_ptr<snapshot_reader>> snapshot_reader::open(file_system& fs, std::string path) {
-  return open(fs, std::move(path), snapshot_format_version);
+result<std::unique_ptr<snapshot_reader>> snapshot_reader::open(file_system& fs, const std::string& path) {
+  return open(fs.open(path, file_system::mode::read), snapshot_format_version);
 }
 
-result<std::unique_ptr<snapshot_reader>> snapshot_reader::open_first_version(file_system& fs, std::string path) {
-  return open(fs, std::move(path), 1);
+result<std::unique_ptr<snapshot_reader>> snapshot_reader::open(std::unique_ptr<file> f) {
+  return open(std::move(f), snapshot_format_version);
 }
 
-result<std::unique_ptr<snapshot_reader>> snapshot_reader::open(file_system& fs, std::string path,
-                                                               std::uint32_t version) {
-  result<std::unique_ptr<storage::file>> f = fs.open(path, file_system::mode::read);
+result<std::unique_ptr<snapshot_reader>> snapshot_reader::open_first_version(file_system& fs, const std::string& path) {
+  return open(fs.open(path, file_system::mode::read), 1);
+}
+
+result<std::unique_ptr<snapshot_reader>> snapshot_reader::open(result<std::unique_ptr<file>> f, std::uint32_t version) {
   if (!f) return f.error();
+  const std::string path = (*f)->path();
   const result<std::uint64_t> size = (*f)->size();
   if (!size) return size.error();
   std::vector<std::byte> header(snapshot_header_bytes_min);

@@ -68,9 +68,11 @@ class snapshot_writer {
 class snapshot_reader {
  public:
   /// Checks the header, and that there is a footer.
-  [[nodiscard]] static result<std::unique_ptr<snapshot_reader>> open(file_system& fs, std::string path);
+  [[nodiscard]] static result<std::unique_ptr<snapshot_reader>> open(file_system& fs, const std::string& path);
+  [[nodiscard]] static result<std::unique_ptr<snapshot_reader>> open(std::unique_ptr<file> f);
   /// The same for a snapshot of format version 1, whose blocks have no sections.
-  [[nodiscard]] static result<std::unique_ptr<snapshot_reader>> open_first_version(file_system& fs, std::string path);
+  [[nodiscard]] static result<std::unique_ptr<snapshot_reader>> open_first_version(file_system& fs,
+                                                                                   const std::string& path);
   ~snapshot_reader();
   [[nodiscard]] const std::string& path() const;
   [[nodiscard]] const snapshot_info& info() const;
@@ -95,7 +97,7 @@ class snapshot_reader {
  private:
   struct state;
   explicit snapshot_reader(std::unique_ptr<state> s);
-  [[nodiscard]] static result<std::unique_ptr<snapshot_reader>> open(file_system& fs, std::string path,
+  [[nodiscard]] static result<std::unique_ptr<snapshot_reader>> open(result<std::unique_ptr<file>> f,
                                                                      std::uint32_t version);
   std::unique_ptr<state> state_;
 };

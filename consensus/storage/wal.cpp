@@ -90,13 +90,14 @@ log_metrics wal::metrics() const {
 }
 
 result<void> append_to_log(file_system& fs, const std::string& directory, const wal_options& options,
-                           coro::entropy& random, std::span<const group_snapshot> snapshots, const write& last) {
+                           coro::entropy& random, std::span<const group_snapshot> snapshots,
+                           std::span<const write> last) {
   result<opened_log> opened = recover_log(fs, directory, options, random, snapshots, {}, {});
   if (!opened) return opened.error();
   segment_pool pool(fs, directory, options);
   log_engine engine(std::move(*opened), options, random, pool);
   std::vector<truncation> none;
-  const result<log_engine::outcome> written = engine.write(std::span(&last, 1), none);
+  const result<log_engine::outcome> written = engine.write(last, none);
   if (!written) return written.error();
   // The new segment has room for one small batch, unless the volume is full.
   if (*written != log_engine::outcome::written)

@@ -47,10 +47,10 @@ struct opened_log {
 /// Returns the result of recover_log() without writing anything. For tools.
 [[nodiscard]] result<std::vector<recovered_group>> read_log(file_system& fs, const std::string& directory,
                                                             std::span<const group_snapshot> snapshots);
-/// Recovers the log and durably appends one write. For tools, while no node runs. Blocks. Returns `no_space` if the
-/// volume is full.
+/// Recovers the log and durably appends one batch of writes. For tools, while no node runs. Blocks. Returns `no_space`
+/// if the volume is full.
 [[nodiscard]] result<void> append_to_log(file_system& fs, const std::string& directory, const wal_options& options,
                                          coro::entropy& random, std::span<const group_snapshot> snapshots,
-                                         const write& last);
+                                         std::span<const write> last);
 
 } // namespace quorumd::storage

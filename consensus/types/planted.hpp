@@ -157,6 +157,9 @@ enum class bug : std::uint8_t {
   install_skips_idle,    ///< a keyspace without work keeps its store when a snapshot is installed
   forget_idle_leases,    ///< a new leader does not visit idle keyspaces
   deleted_goes_default,  ///< a command for a deleted keyspace is applied to `default`
+  reply_to_first_group,  ///< answers that name no group all go to the first
+  remove_before_groups,  ///< a member is removed while further groups still count its vote
+  found_group_anew,      ///< a further group begins with today's voters, on a member that comes late
 };
 
 #ifdef QUORUMD_PLANTED_BUGS

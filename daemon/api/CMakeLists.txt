@@ -30,7 +30,7 @@ target_include_directories(quorumd_etcd_messages SYSTEM INTERFACE ${CMAKE_CURREN
 quorumd_library(api
   SOURCES client_port.cpp connection.cpp service.cpp auth/jwt.cpp auth/passwords.cpp auth/tokens.cpp
           cluster_admin.cpp keyspace_route.cpp opening.cpp
-          tenants/keyspace_door.cpp tenants/keyspace_pass.cpp tenants/tenant_shares.cpp
+          auth/early_writes.cpp auth/keyspace_door.cpp auth/keyspace_pass.cpp tenant_shares.cpp
           native/admin_requests.cpp native/diagnostic_requests.cpp native/native_session.cpp native/request_router.cpp
           native/watch_requests.cpp native/watch_waits.cpp
           http/call_transport.cpp http/etcd_metrics.cpp http/health_endpoint.cpp http/http_connection.cpp

@@ -9,6 +9,7 @@
 #include "daemon/api/http/http_connection.hpp"
 #include "daemon/api/http/http_router.hpp"
 #include "daemon/api/native/native_session.hpp"
+#include "wire/peer_message.hpp"
 #include "wire/tls/invitation.hpp"
 #include "wire/tls/secure_stream.hpp"
 
@@ -95,7 +96,7 @@ client_port::client_port(coro::loop& home, std::vector<coro::loop*> loops, node:
     , memory_(o.queues_bytes_max, o.watches_bytes_max)
     , shares_({o.clients_max, o.inflight_max, o.queues_bytes_max, o.watches_bytes_max}, limiter_, memory_)
     , door_(n, o.keyspace_domains, shares_)
-    , events_(std::make_unique<etcd::event_encoder>())
+    , events_(wire::groups_max + 1)
     , paths_(std::make_unique<etcd::known_paths>(o.session.etcd))
     , accepting_(home) {
   for (coro::loop* l : loops) places_.push_back(std::make_unique<place>(*l));
@@ -355,13 +356,13 @@ std::unique_ptr<connection> client_port::open_session(place& p, std::unique_ptr<
                                                                     .invited = invited_},
                                             begun.first);
   case spoken::http_2:
-    return std::make_unique<etcd::grpc_connection>(parts, std::move(s), o, observer_, make_routes, *events_,
-                                                   begun.first);
+    return std::make_unique<etcd::grpc_connection>(parts, std::move(s), o, observer_, make_routes,
+                                                   events_[parts.node.group_number().value()], begun.first);
   case spoken::http_1:
     return std::make_unique<http_connection>(
         parts, std::move(s), o, observer_, make_routes,
         [this](service& of, etcd_gateway::host& host) {
-          return etcd::make_json_gateway(of, host, observer_, *events_);
+          return etcd::make_json_gateway(of, host, observer_, events_[of.node().group_number().value()]);
         },
         begun.first);
   }

@@ -5,6 +5,7 @@
 #include "coro/task.hpp"
 #include "coro/task_group.hpp"
 #include "daemon/api/auth/invitations.hpp"
+#include "daemon/api/auth/keyspace_door.hpp"
 #include "daemon/api/connection.hpp"
 #include "daemon/api/opening.hpp"
 #include "daemon/api/port_observer.hpp"
@@ -12,7 +13,6 @@
 #include "daemon/api/reporter.hpp"
 #include "daemon/api/request_limiter.hpp"
 #include "daemon/api/shared_memory.hpp"
-#include "daemon/api/tenants/keyspace_door.hpp"
 #include "daemon/node/keyspace/keyspace_host.hpp"
 
 #include <atomic>
@@ -176,7 +176,7 @@ class client_port {
   invitations invited_;
   reporter* reporter_ = nullptr;
   profiler* profiler_ = nullptr;
-  std::unique_ptr<etcd::event_encoder> events_; ///< used on the group's loop
+  std::vector<etcd::event_encoder> events_; ///< one for each group, used on its loop
   std::unique_ptr<const etcd_paths> paths_;
   std::vector<std::unique_ptr<place>> places_;
   std::size_t next_place_ = 0;

@@ -78,6 +78,7 @@ void cluster_admin::hide_hashes(client::status_row& row) const {
   if (who.how == kv::caller::kind::member) return;
   if (keyspace_.accounts().view().known() ? bool(keyspace_.store().allows(who, kv::action::inspect)) : row.open) return;
   row.marks.clear();
+  for (client::group_report& g : row.further) g.marks.clear();
   row.keys_hash = 0;
 }
 

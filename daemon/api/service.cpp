@@ -1,7 +1,6 @@
 #include "daemon/api/service.hpp"
 
 #include "consensus/types/planted.hpp"
-#include "daemon/api/tenants/keyspace_pass.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/validate_command.hpp"
 #include "daemon/kv/version.hpp"
@@ -168,9 +167,9 @@ void service::password(std::uint64_t id, std::uint32_t slot, time_limits until, 
   if (r.what != node::password_request::kind::log_in && !is_within_level(id, &change)) return;
   const std::size_t held = r.name.size() + r.password.size();
   // Anybody may open a stream, but only after this member has caught up.
-  call(id, slot, held, false, {by, is_early_ ? kv::action::open_stream : kv::action::log_in},
+  call(id, slot, held, false, {by, early_.is_early() ? kv::action::open_stream : kv::action::log_in},
        [this, until, by, r = std::move(r)](node::keyspace& space, const node::reply_to& to) {
-         if (is_in_its_keyspace(space, to)) space.accounts().take_password(to, until.deadline, by, r);
+         if (early_.is_in_its_keyspace(space, to)) space.accounts().take_password(to, until.deadline, by, r);
        });
 }
 
@@ -342,41 +341,9 @@ void service::submit() {
   for (node::read_request& r : reads_) r.arrival = came;
   metrics_.receive.record(came.handed - came.received, batch);
   metrics_.batch.record(batch);
-  // Later writes must not pass those that still wait.
-  if (is_early_ && inflight_ == 0 && node_.auth().known() && !pass_->certificate_moved()) is_early_ = false;
   inflight_ += batch;
-  if (!writes_.empty()) submit_writes();
+  if (!writes_.empty()) early_.submit(writes_);
   if (!reads_.empty()) node_.submit(reads_);
-}
-
-void service::submit_writes() {
-  if (!is_early_) return node_.submit(writes_);
-  for (node::write_request& w : writes_) submit_when_ready(std::move(w));
-  writes_.clear();
-}
-
-/// Reads need no such step: they wait until the member has caught up, and an evicted connection drops their answers.
-void service::submit_when_ready(node::write_request w) {
-  const node::action_request ready{
-      .by = node::of_the_member(), .what = kv::action::open_stream, .deadline = w.leader_by, .to = w.to};
-  const auto batch = std::make_shared<std::vector<node::write_request>>();
-  batch->push_back(std::move(w));
-  node_.call([this, ready, batch](node::keyspace& space) {
-    space.accounts().gate().judge(ready, [this, &space, to = ready.to, batch](const node::verdict& v) {
-      if (!v) {
-        failed(to, node::request_errc::not_leader, "this member has not caught up with the cluster; ask another one");
-        return space.flush_later(*this);
-      }
-      if (is_in_its_keyspace(space, to)) node_.submit(*batch);
-    });
-  });
-}
-
-bool service::is_in_its_keyspace(node::keyspace& space, const node::reply_to& to) {
-  if (!pass_ || !pass_->certificate_moved()) return true;
-  failed(to, node::request_errc::refused, "the client's certificate selects another keyspace; connect again");
-  space.flush_later(*this);
-  return false;
 }
 
 const char* service::eviction() const {

@@ -2,6 +2,7 @@
 
 #include "consensus/types/chunk.hpp"
 #include "coro/loop.hpp"
+#include "daemon/api/auth/early_writes.hpp"
 #include "daemon/api/auth/tokens.hpp"
 #include "daemon/api/emulated.hpp"
 #include "daemon/api/guest_status.hpp"
@@ -33,7 +34,6 @@ inline constexpr std::chrono::milliseconds health_patience{1'000};
 inline constexpr const char* too_many_clients = "this node has as many clients as limits.clients_max allows";
 
 class keyspace_hosts;
-class keyspace_pass;
 class keyspace_route;
 struct web_rules;
 
@@ -266,10 +266,6 @@ class service final : public node::reply_sink {
   /// The slot of held places. Protocols never give it to a request.
   static constexpr std::uint32_t lasting_slot = UINT32_MAX;
 
-  void submit_writes();
-  void submit_when_ready(node::write_request w);
-  /// On the group's loop. False: the request has failed, because it must not reach this keyspace.
-  [[nodiscard]] bool is_in_its_keyspace(node::keyspace& space, const node::reply_to& to);
   [[nodiscard]] bool is_welcome(std::uint64_t id);
   [[nodiscard]] bool admit(std::uint64_t id, bool urgent = false);
   [[nodiscard]] bool admit_lasting(std::uint64_t id, std::size_t held);
@@ -301,9 +297,7 @@ class service final : public node::reply_sink {
   std::size_t request_bytes_ = 0; ///< for requests under way
   bool bulk_ = false;
   bool borrowed_ = false; ///< see has_overdrawn()
-  /// The client has a certificate, and this member had not caught up when it connected. So the certificate may select
-  /// a keyspace that this member did not know.
-  bool is_early_ = pass_ && !node_.auth().known();
+  early_writes early_{node_, pass_.get()};
 
   // Either loop.
   guest_status guest_{node_.auth(), options_.admin.has_value() || options_.only_watched};

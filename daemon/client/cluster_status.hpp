@@ -34,6 +34,19 @@ inline constexpr std::size_t state_marks_max = 64;
 /// (kv::link_level). Single features of a peer stream are negotiated in its handshake (handshake.hpp).
 inline constexpr std::uint16_t protocol_level = kv::level_max;
 
+/// A further Raft group, as one member's replica knows it.
+struct group_report {
+  node_id leader; ///< 0: unknown
+  quorumd::term term;
+  log_index commit;
+  log_index applied;
+  bool ready = false;              ///< the replica runs, has a leader, and keeps up with it
+  std::vector<state_mark> marks{}; ///< the last few of status_row::marks
+  std::string corrupt{};           ///< why the replica's state is corrupt; empty if it is not
+
+  friend bool operator==(const group_report&, const group_report&) = default;
+};
+
 /// The status of a node and one of its groups: a row of the status table.
 struct status_row {
   node_id id;
@@ -65,6 +78,7 @@ struct status_row {
   std::int32_t certificate_days = -1;    ///< whole days until its certificate expires; -1: it has none, or does not say
   std::optional<timing_report> timing{}; ///< empty: its version does not say
   std::optional<hotstuff_report> hotstuff{}; ///< only in the row of the member that answers
+  std::vector<group_report> further{};       ///< the groups from number 2 on
   std::string corrupt;                       ///< why the node is corrupt; empty if it is not known to be
   std::string error;                         ///< why the node did not answer; then only id, name and address are known
 

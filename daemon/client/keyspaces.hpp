@@ -61,9 +61,10 @@ struct keyspace_row {
   std::uint64_t stored_bytes = 0;
   std::uint64_t leases = 0;
   std::uint64_t watches = 0;
-  std::uint64_t requests = 0; ///< that this member let in since its start
-  std::uint64_t writes = 0;   ///< that this member applied since its start
-  bool has_users = false;     ///< its authentication is on
+  std::uint64_t requests = 0;    ///< that this member let in since its start
+  std::uint64_t writes = 0;      ///< that this member applied since its start
+  bool has_users = false;        ///< its authentication is on
+  std::uint64_t recent_work = 0; ///< orders the busiest keyspaces; stays inside the member
 };
 
 enum class keyspace_action : std::uint8_t {

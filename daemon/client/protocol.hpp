@@ -97,6 +97,11 @@ struct snapshot_request {
   std::uint64_t handle = 0;
   std::uint64_t offset = 0;
   log_index at_least;
+  /// Which group's snapshot; a cluster with one group ignores it. A further group first asks a majority, unless
+  /// `stale`.
+  group_id group{};
+  bool stale = false;
+  bool abandons = false; ///< the handle's client has left; stays inside the member
 };
 
 /// Asks for all changes of keys from a place in history on, in order. The answer comes as soon as there are changes, or
@@ -196,6 +201,7 @@ struct snapshot_reply {
   std::uint64_t total = 0;  ///< size of the file in bytes
   std::string_view bytes;   ///< bytes from the requested offset on; empty at the end, or if none were requested
   std::string_view note;    ///< without a handle: why the last snapshot failed; empty if one is being taken
+  std::uint16_t groups = 0; ///< their number, in the answer of a further group; otherwise 0
 };
 
 struct watch_reply {

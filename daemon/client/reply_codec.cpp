@@ -162,6 +162,7 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const snapshot_reply& s) {
     snapshot.setHandle(s.handle);
     snapshot.setIndex(s.index.value());
     snapshot.setTotal(s.total);
+    snapshot.setGroups(s.groups);
     snapshot.setBytes(data(s.bytes));
     copy_text(s.note, [&](unsigned n) { return snapshot.initNote(n); });
   });
@@ -274,7 +275,8 @@ decoded<client_reply> decode_reply(std::span<const std::byte> frame) {
                               .index = log_index(snapshot.getIndex()),
                               .total = snapshot.getTotal(),
                               .bytes = view(snapshot.getBytes()),
-                              .note = text(snapshot.getNote())};
+                              .note = text(snapshot.getNote()),
+                              .groups = snapshot.getGroups()};
       return r;
     }
     case schema::Reply::WATCH:

@@ -147,6 +147,8 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
     snapshot.setHandle(s.handle);
     snapshot.setOffset(s.offset);
     snapshot.setAtLeast(s.at_least.value());
+    snapshot.setGroup(static_cast<std::uint16_t>(s.group.value()));
+    snapshot.setStale(s.stale);
   });
 }
 
@@ -258,7 +260,9 @@ decoded<client_request> decode_request(std::span<const std::byte> frame) {
     case schema::Request::SNAPSHOT:
       r.body = snapshot_request{.handle = from.getSnapshot().getHandle(),
                                 .offset = from.getSnapshot().getOffset(),
-                                .at_least = log_index(from.getSnapshot().getAtLeast())};
+                                .at_least = log_index(from.getSnapshot().getAtLeast()),
+                                .group = group_id(from.getSnapshot().getGroup()),
+                                .stale = from.getSnapshot().getStale()};
       return r;
     case schema::Request::WATCH:
       r.body = read(from.getWatch());

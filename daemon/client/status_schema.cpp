@@ -55,10 +55,57 @@ std::optional<timing_report> read_timing(schema::Timing::Reader from) {
   return t;
 }
 
+template <class Builder>
+void fill_marks(Builder to, const std::vector<state_mark>& all) {
+  if (all.empty()) return;
+  auto marks = to.initMarks(static_cast<unsigned>(all.size()));
+  for (unsigned i = 0; i < marks.size(); ++i) {
+    marks[i].setIndex(all[i].index.value());
+    marks[i].setHash(all[i].hash);
+    marks[i].setRevision(all[i].revision.value());
+  }
+}
+
+std::vector<state_mark> read_marks(capnp::List<schema::StateMark>::Reader from) {
+  require(from.size() <= state_marks_max, codec_errc::count, "a status has more marks than a member sends");
+  std::vector<state_mark> marks;
+  marks.reserve(from.size());
+  for (const schema::StateMark::Reader m : from)
+    marks.push_back({number<log_index>(m.getIndex()), m.getHash(), number<revision>(m.getRevision())});
+  return marks;
+}
+
+void fill_group(schema::GroupReport::Builder to, const group_report& g) {
+  to.setLeader(g.leader.value());
+  to.setTerm(g.term.value());
+  to.setCommit(g.commit.value());
+  to.setApplied(g.applied.value());
+  to.setReady(g.ready);
+  fill_marks(to, g.marks);
+  copy_text(g.corrupt, [&](unsigned n) { return to.initCorrupt(n); });
+}
+
+std::vector<group_report> read_groups(capnp::List<schema::GroupReport>::Reader from) {
+  require(from.size() < wire::groups_max, codec_errc::count, "a status has more groups than a cluster");
+  std::vector<group_report> all;
+  for (const schema::GroupReport::Reader g : from)
+    all.push_back({.leader = node_id(g.getLeader()),
+                   .term = number<term>(g.getTerm()),
+                   .commit = number<log_index>(g.getCommit()),
+                   .applied = number<log_index>(g.getApplied()),
+                   .ready = g.getReady(),
+                   .marks = read_marks(g.getMarks()),
+                   .corrupt = std::string(text(g.getCorrupt()))});
+  return all;
+}
+
 } // namespace
 
 std::size_t words_behind(const status_row& r) {
-  return text_words(r.name.size()) + text_words(r.address.size()) + text_words(r.version.size()) +
+  std::size_t of_groups = list_words<schema::GroupReport>(r.further.size());
+  for (const group_report& g : r.further)
+    of_groups += list_words<schema::StateMark>(g.marks.size()) + text_words(g.corrupt.size());
+  return of_groups + text_words(r.name.size()) + text_words(r.address.size()) + text_words(r.version.size()) +
          text_words(r.error.size()) + text_words(r.corrupt.size()) + list_words<schema::StateMark>(r.marks.size()) +
          (r.hotstuff ? struct_words<schema::Hotstuff> + words_behind(*r.hotstuff) : 0) +
          (r.settings ? struct_words<kv::schema::Settings> : 0) +
@@ -96,27 +143,11 @@ void fill(schema::StatusRow::Builder to, const status_row& r) {
   if (r.settings) fill(to.initSettings(), *r.settings);
   if (r.hotstuff) fill(to.initHotstuff(), *r.hotstuff);
   if (r.timing) fill_timing(to.initTiming(), *r.timing);
-  if (r.marks.empty()) return;
-  auto marks = to.initMarks(static_cast<unsigned>(r.marks.size()));
-  for (unsigned i = 0; i < marks.size(); ++i) {
-    marks[i].setIndex(r.marks[i].index.value());
-    marks[i].setHash(r.marks[i].hash);
-    marks[i].setRevision(r.marks[i].revision.value());
-  }
+  fill_marks(to, r.marks);
+  if (r.further.empty()) return;
+  auto further = to.initFurther(static_cast<unsigned>(r.further.size()));
+  for (unsigned i = 0; i < further.size(); ++i) fill_group(further[i], r.further[i]);
 }
-
-namespace {
-
-std::vector<state_mark> read_marks(capnp::List<schema::StateMark>::Reader from) {
-  require(from.size() <= state_marks_max, codec_errc::count, "a status has more marks than a member sends");
-  std::vector<state_mark> marks;
-  marks.reserve(from.size());
-  for (const schema::StateMark::Reader m : from)
-    marks.push_back({number<log_index>(m.getIndex()), m.getHash(), number<revision>(m.getRevision())});
-  return marks;
-}
-
-} // namespace
 
 status_row read(schema::StatusRow::Reader from) {
   return {.id = node_id(from.getId()),
@@ -148,6 +179,7 @@ status_row read(schema::StatusRow::Reader from) {
           .certificate_days = from.getCertificateDays(),
           .timing = from.hasTiming() ? read_timing(from.getTiming()) : std::nullopt,
           .hotstuff = from.hasHotstuff() ? std::optional(read(from.getHotstuff())) : std::nullopt,
+          .further = read_groups(from.getFurther()),
           .corrupt = std::string(text(from.getCorrupt())),
           .error = std::string(text(from.getError()))};
 }

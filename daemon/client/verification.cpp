@@ -5,6 +5,8 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <tuple>
+#include <utility>
 
 namespace quorumd::client {
 namespace {
@@ -103,6 +105,27 @@ verification verify(std::span<const status_row> rows) {
   }
   if (!v.differ.empty()) find_where(answered, v);
   return v;
+}
+
+std::size_t groups_in(std::span<const status_row> rows) {
+  std::size_t further = 0;
+  for (const status_row& r : rows) further = std::max(further, r.further.size());
+  return further + 1;
+}
+
+verification verify_all_groups(std::span<const status_row> rows) {
+  const auto badness = [](const verification& v) { return std::tuple(!v.differ.empty(), !v.at, v.missing.size()); };
+  verification worst = verify(rows);
+  std::vector<status_row> of_group(rows.begin(), rows.end());
+  for (std::size_t n = 2; n <= groups_in(rows); ++n) {
+    worst.group = std::max<std::size_t>(worst.group, 1);
+    for (status_row& r : of_group)
+      r.marks = n - 2 < r.further.size() ? r.further[n - 2].marks : std::vector<state_mark>();
+    verification v = verify(of_group);
+    v.group = n;
+    if (badness(v) > badness(worst)) worst = std::move(v);
+  }
+  return worst;
 }
 
 } // namespace quorumd::client

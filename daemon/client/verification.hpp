@@ -22,6 +22,7 @@ struct verification {
   /// marks go. Index 0: none.
   state_mark equal;
   state_mark unequal;
+  std::size_t group = 0; ///< the Raft group that the rest is about; 0: the cluster has only one
 
   /// Whether all members were compared and are equal.
   [[nodiscard]] bool whole() const { return at && differ.empty() && missing.empty(); }
@@ -30,5 +31,9 @@ struct verification {
 /// Compares the rows of one answer. Ignores witnesses, which hold no data. Learners are judged by the voters and do not
 /// count for the majority, because one may never have started.
 [[nodiscard]] verification verify(std::span<const status_row> rows);
+/// Compares each Raft group, and returns the worst result.
+[[nodiscard]] verification verify_all_groups(std::span<const status_row> rows);
+/// The highest number of Raft groups that a row reports.
+[[nodiscard]] std::size_t groups_in(std::span<const status_row> rows);
 
 } // namespace quorumd::client

@@ -1,4 +1,4 @@
-# One folder for each job, from the bottom to the top. Only the node knows both the group and its ordering.
+# One folder for each job, from the bottom to the top. Only the node and `groups` know both the group and its ordering.
 add_subdirectory(members)
 add_subdirectory(requests)
 add_subdirectory(measuring)
@@ -19,8 +19,10 @@ add_subdirectory(tenants)
 add_subdirectory(raft)
 add_subdirectory(hotstuff)
 add_subdirectory(group)
+add_subdirectory(groups)
 
 quorumd_library(node
   SOURCES node.cpp
   USES quorumd_types quorumd_raft quorumd_storage quorumd_coro quorumd_wire quorumd_node_members quorumd_node_requests
-       quorumd_node_recovery quorumd_node_keyspace quorumd_node_raft quorumd_node_hotstuff quorumd_node_group)
+       quorumd_node_recovery quorumd_node_keyspace quorumd_node_raft quorumd_node_hotstuff quorumd_node_group
+       quorumd_node_groups)

@@ -119,11 +119,14 @@ storage::result<void> node::recover(const recovery_progress& progress, const rec
                                     .recovered = recovered->core.commit,
                                     .joined = bool(raft.joined_at)},
                          .witness = raft.witness};
-  make_group(std::move(state), [&](const turn_context& turn, state_machine& machine) {
-    auto made = std::make_unique<raft_ordering>(options_.group, seams_of_raft(), turn, machine, recovered->core);
-    raft_ = made.get();
-    return made;
-  });
+  make_groups(
+      std::move(state),
+      [&](const turn_context& turn, state_machine& machine) {
+        auto made = std::make_unique<raft_ordering>(options_.group, seams_of_raft(), turn, machine, recovered->core);
+        raft_ = made.get();
+        return made;
+      },
+      std::move(recovered->further));
   return {};
 }
 
@@ -145,7 +148,7 @@ storage::result<void> node::recover_hotstuff(const recovery_progress& progress) 
   keyspace::origin state{
       .state = std::move(recovered->state),
       .member = {.self = g.self.id, .data = recorded_for(g.self.id), .recovered = applied, .trusts_backup = false}};
-  make_group(std::move(state), [&](const turn_context& turn, state_machine& machine) {
+  make_groups(std::move(state), [&](const turn_context& turn, state_machine& machine) {
     hotstuff_options o{c,
                        g.self,
                        g.store,
@@ -169,6 +172,7 @@ storage::result<void> node::connect(wire::local_identity self) {
   wire::peer_handler& handler = *this;
   transport_ = std::make_unique<wire::transport>(seams_.network_loop, seams_.network, seams_.entropy,
                                                  options_.transport, handler, seams_.peer_observer);
+  line_ = std::make_unique<group_line>(*transport_, wire::first_group, groups_);
   auto marker = storage::read_corruption_marker(seams_.files, options_.data_dir);
   if (!marker) return marker.error();
   options_.group.corrupt = std::move(*marker);
@@ -209,7 +213,7 @@ raft_seams node::seams_of_raft() {
                     .directory = directory_->snapshot_directory(),
                     .cluster = options_.self.cluster,
                     .group = options_.group.raft.group},
-      .transport = *transport_,
+      .transport = *line_,
       .snapshot_worker = seams_.snapshot_worker,
       .refuse = std::bind_front(&node::refuse, this),
       .members_changed =
@@ -225,10 +229,13 @@ raft_seams node::seams_of_raft() {
             });
           },
       .corrupt = [this](const std::string& why) { group_tasks_.spawn(mark_corrupt(why)); },
+      .board = board_,
+      .groups_known = [this] { further_->start(); },
   };
 }
 
-void node::make_group(keyspace::origin from, const group::ordering_maker& make) {
+void node::make_groups(keyspace::origin from, const group::ordering_maker& make,
+                       std::map<group_id, recovered_replica> further) {
   const group_options& o = options_.group;
   const group::options pace{
       .tick = o.tick, .election_timeout = options_.transport.election_timeout, .turn_budget = o.turn_budget};
@@ -238,8 +245,34 @@ void node::make_group(keyspace::origin from, const group::ordering_maker& make) 
                             .passwords = seams_.passwords,
                             .worker = &seams_.snapshot_worker,
                             .host = this,
-                            .store = o.store};
+                            .store = o.store,
+                            .id = wire::first_group,
+                            .further =
+                                [this](group_id id, std::function<void(keyspace&)> f) {
+                                  further_group* const g = further_->running(id);
+                                  if (g != nullptr) g->call(std::move(f));
+                                  return g != nullptr;
+                                },
+                            .trouble_elsewhere = [this] { return further_->trouble(); }};
   group_ = std::make_unique<group>(pace, around, o, std::move(from), make);
+  peers_.attach(wire::first_group, [this](peer_event e) { group_->deliver(std::move(e)); });
+  const group_commons commons{.options = o,
+                              .node = *this,
+                              .wal = *wal_,
+                              .directory = *directory_,
+                              .files = seams_.files,
+                              .streams = *transport_,
+                              .snapshot_worker = seams_.snapshot_worker,
+                              .passwords = seams_.passwords,
+                              .fatal = seams_.fatal,
+                              .observer = seams_.observer,
+                              .board = board_,
+                              .groups = groups_};
+  std::vector<coro::loop*> loops = seams_.further_loops;
+  loops.insert(loops.begin(), &seams_.group_loop);
+  further_ = std::make_unique<group_set>(
+      commons, group_set::seams{std::move(loops), seams_.network_loop, peers_, group_->keyspaces(), groups_},
+      std::move(further));
 }
 
 coro::task<boost::system::result<void>> node::start() {
@@ -257,8 +290,26 @@ coro::task<void> node::run_group() {
   co_return;
 }
 
+coro::task<bool> node::catch_up(coro::duration at_most) {
+  if (!co_await group_->catch_up(at_most)) co_return false;
+  co_return co_await further_->catch_up(at_most);
+}
+
+bool node::is_joining() const {
+  return group_->the_keyspace().is_joining() || (options_.group.raft.joined_at && !further_->is_complete());
+}
+
+coro::task<void> node::drain_groups(coro::duration grace) {
+  coro::task<void> further = further_->drain(grace);
+  if (groups_ == 1) co_return co_await group_->drain(grace);
+  coro::task_group all(seams_.group_loop);
+  all.spawn(group_->drain(grace));
+  all.spawn(std::move(further));
+  co_await all.join();
+}
+
 coro::task<void> node::stop(coro::duration grace) {
-  auto drained = group_->drain(grace);
+  auto drained = drain_groups(grace);
   co_await boost::asio::co_spawn(seams_.group_loop.get_executor(), std::move(drained), coro::use_task);
   auto ended = end_group();
   co_await boost::asio::co_spawn(seams_.group_loop.get_executor(), std::move(ended), coro::use_task);
@@ -272,6 +323,7 @@ coro::task<void> node::mark_corrupt(std::string why) {
 }
 
 coro::task<void> node::end_group() {
+  if (groups_ != 1) co_await further_->end(); // first, because they answer requests of the first group
   group_tasks_.cancel();
   group_->fail_all(); // now, because a snapshot's job on a slow disk may take long
   co_await group_tasks_.join();
@@ -292,28 +344,28 @@ void node::on_peer_up(node_id id, const wire::peer_info& info) {
   e.name = info.name;
   e.client_address = info.client_address;
   e.client_urls = info.client_urls;
-  group_->deliver(std::move(e));
+  peers_.take(std::move(e));
 }
 
 void node::on_peer_down(node_id id, const std::string&) {
-  group_->deliver(event_of(id, peer_event::kind::down));
+  peers_.take(event_of(id, peer_event::kind::down));
 }
 
 void node::on_peer_messages(node_id from, std::vector<wire::peer_message>& batch, wire::inbound_hold hold) {
   peer_event e = event_of(from, peer_event::kind::messages);
   e.messages = std::move(batch);
   e.hold = std::move(hold);
-  group_->deliver(std::move(e));
+  peers_.take(std::move(e));
 }
 
 void node::on_peer_writable(node_id id, bool writable) {
-  group_->deliver(event_of(id, writable ? peer_event::kind::room : peer_event::kind::full));
+  peers_.take(event_of(id, writable ? peer_event::kind::room : peer_event::kind::full));
 }
 
 void node::on_removed(node_id by, log_index at) {
   peer_event e = event_of(by, peer_event::kind::removed);
   e.members_index = at;
-  group_->deliver(std::move(e));
+  peers_.take(std::move(e));
 }
 
 std::optional<std::string> node::check_incarnation(node_id id, incarnation seen, log_index members_index) {

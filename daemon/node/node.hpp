@@ -11,7 +11,8 @@
 #include "coro/task_group.hpp"
 #include "coro/worker.hpp"
 #include "daemon/node/group/group.hpp"
-#include "daemon/node/group_options.hpp"
+#include "daemon/node/groups/group_options.hpp"
+#include "daemon/node/groups/group_set.hpp"
 #include "daemon/node/hotstuff/hotstuff_ordering.hpp"
 #include "daemon/node/keyspace/keyspace_host.hpp"
 #include "daemon/node/members/node_observer.hpp"
@@ -44,7 +45,7 @@ struct node_options {
 
 /// The interfaces to the outside. The simulator has its own implementation of each.
 struct node_seams {
-  coro::loop& group_loop;   ///< for the group and the log
+  coro::loop& group_loop;   ///< for the first group and the log
   coro::loop& network_loop; ///< for the streams to the other members; may be the same
   const coro::clock& clock;
   coro::network& network;
@@ -57,9 +58,10 @@ struct node_seams {
   password_hasher* passwords = nullptr; ///< null: nobody can log in, or be given a password
   node::observer& observer;
   wire::peer_observer& peer_observer;
+  std::vector<coro::loop*> further_loops{}; ///< further groups take these in turn with group_loop
 };
 
-/// One member of a cluster: its data directory, log, group, and the streams to the other members.
+/// One member of a cluster: its data directory, log, groups, and the streams to the other members.
 ///
 /// Call open(), start(), and stop(). A node that was started must be stopped before it is destroyed.
 class node final : public keyspace_host, private wire::peer_handler {
@@ -86,15 +88,18 @@ class node final : public keyspace_host, private wire::peer_handler {
   void audit(const audit_record& r) const override { seams_.observer.audited(r); }
   [[nodiscard]] const wire::local_identity& self() const override { return options_.self; }
   [[nodiscard]] std::vector<wire::member> members() const override;
-  [[nodiscard]] const keyspace_directory& keyspaces() const { return group_->keyspaces(); }
+  [[nodiscard]] const keyspace_directory& keyspaces() const { return *further_; }
+  [[nodiscard]] const group_set& further_groups() const { return *further_; }
+  [[nodiscard]] const group_board& board() const { return board_; }
   /// See keyspace.
-  [[nodiscard]] bool is_joining() const { return group_->the_keyspace().is_joining(); }
+  [[nodiscard]] bool is_joining() const;
   /// How the members in the log differ from those of the configuration file, in words; empty if they do not.
   [[nodiscard]] const std::string& members_differ() const { return members_differ_; }
   [[nodiscard]] coro::endpoint peer_endpoint() const { return transport_->listening(); }
   [[nodiscard]] coro::loop& group_loop() const { return seams_.group_loop; }
   [[nodiscard]] coro::loop& network_loop() const { return seams_.network_loop; }
   /// On the group's loop.
+  [[nodiscard]] coro::task<bool> catch_up(coro::duration at_most); ///< see group::catch_up(), for all groups
   [[nodiscard]] group& the_group() { return *group_; }
   [[nodiscard]] keyspace& the_keyspace() override { return group_->the_keyspace(); }
   [[nodiscard]] raft_ordering& the_raft() { return *raft_; }
@@ -111,9 +116,11 @@ class node final : public keyspace_host, private wire::peer_handler {
   [[nodiscard]] storage::result<void> recover_hotstuff(const recovery_progress& progress);
   [[nodiscard]] hotstuff_seams seams_of_hotstuff();
   [[nodiscard]] storage::result<void> connect(wire::local_identity self);
-  void make_group(keyspace::origin from, const group::ordering_maker& make);
+  void make_groups(keyspace::origin from, const group::ordering_maker& make,
+                   std::map<group_id, recovered_replica> further = {});
   void refuse(node_id id, const std::string& reason);
   coro::task<void> run_group();
+  coro::task<void> drain_groups(coro::duration grace);
   coro::task<void> end_group();
   coro::task<void> mark_corrupt(std::string why);
 
@@ -134,7 +141,12 @@ class node final : public keyspace_host, private wire::peer_handler {
 
   std::unique_ptr<storage::wal> wal_;
   std::unique_ptr<wire::transport> transport_;
+  std::atomic<std::size_t> groups_{1};
+  std::unique_ptr<group_line> line_; ///< the first group's
+  group_board board_;
+  peer_switch peers_; ///< the network loop
   std::unique_ptr<group> group_;
+  std::unique_ptr<group_set> further_;
   raft_ordering* raft_ = nullptr; ///< the group owns one of these two
   hotstuff_ordering* hotstuff_ = nullptr;
   coro::task_group group_tasks_; ///< the group's loop

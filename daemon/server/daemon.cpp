@@ -153,6 +153,7 @@ class server {
                            .passwords = &passwords_,
                            .observer = observer_,
                            .peer_observer = observer_};
+    for (std::size_t i = 1; i < loops_.size(); ++i) seams.further_loops.push_back(loops_[i].get());
     recovery_aid aid(seams, manager_);
     if (auto upgraded = aid.upgrade_directory(s.node.data_dir.string()); !upgraded) return upgraded;
     node::node_options options = node_options_of(s);
@@ -311,7 +312,7 @@ class server {
   }
 
   coro::task<std::pair<bool, log_index>> catch_up_for(coro::duration at_most) {
-    const bool done = co_await node_->the_group().catch_up(at_most);
+    const bool done = co_await node_->catch_up(at_most);
     co_return std::pair(done, node_->the_keyspace().store().applied());
   }
 

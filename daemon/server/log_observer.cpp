@@ -140,6 +140,13 @@ void log_observer::ordering_changed(const std::string& what) {
 void log_observer::ordering_trouble(const std::string& what) {
   say(spdlog::level::err, "ordering", what, what);
 }
+void log_observer::group_changed(group_id group, const std::string& what) {
+  spdlog::info("group {}: {}", group.value(), what);
+}
+void log_observer::group_trouble(group_id group, const std::string& what) {
+  const std::string line = "group " + std::to_string(group.value()) + ": " + what;
+  say(spdlog::level::err, "group", line, line);
+}
 void log_observer::handing_over(node_id to, const std::string& why) {
   spdlog::warn("transferring the leadership to {}: {}", name(to), why);
 }

@@ -52,6 +52,8 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
   void corruption_marker_failed(const std::string& why) override;
   void ordering_changed(const std::string& what) override;
   void ordering_trouble(const std::string& what) override;
+  void group_changed(group_id group, const std::string& what) override;
+  void group_trouble(group_id group, const std::string& what) override;
   void space_changed(bool accepting, const std::string& detail) override;
   void quota_nearly_used(bool is, std::uint64_t stored_bytes, std::uint64_t quota_bytes) override;
   void keyspace_nearly_full(const std::string& name, bool is) override;

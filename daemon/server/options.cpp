@@ -80,6 +80,7 @@ node::node_options node_options_of(const config::settings& s) {
   node::node_options o;
   o.data_dir = s.node.data_dir.string();
   o.self = identity_of(s);
+  o.group.groups = s.keyspaces.groups != 0 ? s.keyspaces.groups : std::min(loops_of(s), wire::groups_max);
   o.transport.listen = endpoint_of(s.listen.peer);
   for (const std::string& more : s.listen.more_peers) o.transport.listen_also.push_back(endpoint_of(more));
   o.transport.heartbeat = s.raft.heartbeat;

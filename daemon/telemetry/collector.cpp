@@ -2,6 +2,7 @@
 
 #include "daemon/telemetry/report.hpp"
 
+#include <memory>
 #include <utility>
 
 namespace quorumd::telemetry {
@@ -14,6 +15,8 @@ struct collector::gathering {
   coro::loop& back;
   receiver done;
   raw_report raw{};
+  std::unique_ptr<node::group_metrics> further{}; ///< the sum of the further groups
+  node::queue_depths further_depths{};
 };
 
 collector::collector(node::node& n, const api::client_port& port, std::vector<coro::loop*> loops, const coro::clock& c)
@@ -43,6 +46,9 @@ void collector::visit(const std::shared_ptr<gathering>& g, std::size_t next) {
   }
   g->back.post([this, g] {
     raw_report& r = g->raw;
+    if (g->further) r.group.add(*g->further);
+    r.depths.add(g->further_depths);
+    for (const client::group_report& its : r.row.further) r.corrupt = r.corrupt || !its.corrupt.empty();
     r.log = node_.log().metrics();
     r.log_stats = node_.log().stats();
     r.connections = port_.connections();
@@ -56,6 +62,13 @@ void collector::visit(const std::shared_ptr<gathering>& g, std::size_t next) {
     under_way_.fetch_sub(1);
     g->done(named_report);
   });
+}
+
+void collector::add_keyspaces(gathering& g, const node::group& of) const {
+  raw_report& r = g.raw;
+  if (node_.keyspaces().changes() == 0) return;
+  if (!r.keyspaces) r.keyspaces.emplace();
+  *r.keyspaces += of.keyspace_totals();
 }
 
 void collector::look_at_loop(gathering& g, coro::loop& l) {
@@ -78,8 +91,15 @@ void collector::look_at_loop(gathering& g, coro::loop& l) {
     r.full = keys.is_full();
     r.corrupt = !keys.corrupt().empty();
     r.nearly_full = keys.quota().is_nearly_used();
-    if (node_.keyspaces().changes() != 0) r.keyspaces = group.keyspace_totals();
+    add_keyspaces(g, group);
     group.add_to(r.mailboxes);
+  }
+  for (node::group* const further : node_.further_groups().groups_on(l)) {
+    if (!g.further) g.further = std::make_unique<node::group_metrics>();
+    g.further->add(further->metrics());
+    g.further_depths.add(further->depths());
+    further->add_to(r.mailboxes);
+    add_keyspaces(g, *further);
   }
   if (&l == &node_.network_loop()) r.peers = node_.transport().counters();
 }

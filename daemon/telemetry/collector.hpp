@@ -31,6 +31,7 @@ class collector final : public api::reporter {
  private:
   struct gathering;
   void visit(const std::shared_ptr<gathering>& g, std::size_t next);
+  void add_keyspaces(gathering& g, const node::group& of) const;
   void look_at_loop(gathering& g, coro::loop& l);
 
   node::node& node_;

@@ -152,6 +152,16 @@ void name_keyspaces(namer& n, const node::keyspace_totals& all) {
   n.now("keyspaces.visits", all.visits);
 }
 
+void name_groups(namer& n, const client::status_row& row) {
+  const auto led_by = [&row](node_id id) {
+    return std::uint64_t{row.leader == id} +
+           static_cast<std::uint64_t>(std::ranges::count(row.further, id, &client::group_report::leader));
+  };
+  n.now("keyspaces.groups", row.further.size() + 1);
+  n.now("keyspaces.groups_led", led_by(row.id));
+  n.now("keyspaces.groups_leaderless", led_by(node_id()));
+}
+
 void name_hotstuff(namer& n, const client::hotstuff_report& h, const node::group_metrics::hotstuff_stages& s) {
   n.time("hotstuff.sign", s.sign);
   n.time("hotstuff.verify", s.verify);
@@ -276,6 +286,7 @@ client::metrics_reply named(const raw_report& r, const wire::local_identity& sel
   if (r.row.hotstuff) name_hotstuff(n, *r.row.hotstuff, r.group.hotstuff);
   name_readings(n, r, self);
   if (r.keyspaces) name_keyspaces(n, *r.keyspaces);
+  if (r.keyspaces) name_groups(n, r.row);
   name_links(n, r.links);
   return out;
 }

@@ -188,7 +188,7 @@ void write_logs(const std::filesystem::path& at) {
       for (int i = 0; i < 3; ++i, next = next.next())
         w.entries.push_back(
             entry::make(group_id(1), term(1), next, entry_kind::command, std::as_bytes(std::span("some bytes"))));
-      const auto written = storage::append_to_log(files, "/data/wal", options, entropy, {}, w);
+      const auto written = storage::append_to_log(files, "/data/wal", options, entropy, {}, {&w, 1});
       if (!written) throw std::runtime_error(written.error().message());
     }
     bytes b{std::byte{0}};

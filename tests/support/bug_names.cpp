@@ -140,10 +140,13 @@ constexpr std::array names{
     named_bug{bug::install_skips_idle, "install-skips-idle"},
     named_bug{bug::forget_idle_leases, "forget-idle-leases"},
     named_bug{bug::deleted_goes_default, "deleted-goes-default"},
+    named_bug{bug::reply_to_first_group, "reply-to-first-group"},
+    named_bug{bug::remove_before_groups, "remove-before-groups"},
+    named_bug{bug::found_group_anew, "found-group-anew"},
 };
 
 // Contains all enumerators, in order.
-static_assert(names.size() == static_cast<std::size_t>(bug::deleted_goes_default) + 1);
+static_assert(names.size() == static_cast<std::size_t>(bug::found_group_anew) + 1);
 
 } // namespace
 

@@ -85,7 +85,13 @@ class snapshot_call final : public multi_step_call {
     const bool is_current = co_await steps().answered();
     if (!is_current) co_return;
     const std::uint64_t handle = co_await open();
-    if (handle != 0) co_await copy(handle);
+    if (handle == 0) co_return;
+    co_await copy(handle);
+    // The member has few places for copies. An interrupted one shall not keep its place.
+    steps().the_service().node().call([handle](node::keyspace& k) {
+      k.cluster().copy_snapshot({.handle = handle, .at_least = {}, .abandons = true}, node::snapshot_format::etcd,
+                                [](const node::snapshot_answer&) {});
+    });
   }
 
   /// Returns the snapshot's handle. 0: the call is over.

@@ -86,9 +86,7 @@ struct all_decided<std::variant<Bodies...>> {
     if constexpr (std::is_same_v<Body, kv::command> || std::is_same_v<Body, client::range_read>)
       return true;
     else
-      return requires(const Body& b) {
-        required_right(b);
-      };
+      return requires(const Body& b) { required_right(b); };
   }
   static constexpr bool value = (decided<Bodies>() && ...);
 };

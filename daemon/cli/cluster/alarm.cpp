@@ -6,6 +6,7 @@
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/group_status.hpp"
 #include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/status_notes.hpp"
@@ -30,7 +31,7 @@ std::vector<alarm> alarms_of(const client::status_row& r, std::span<const client
   if (const client::hotstuff_report* h = hotstuff_in(rows); h != nullptr && std::ranges::any_of(h->seats, is_accused))
     all.push_back({"DOUBLEVOTE", "it has voted for two blocks in one round"});
   if (const auto why = no_space(r)) all.push_back({"NOSPACE", *why});
-  if (r.error.empty() && !r.corrupt.empty()) all.push_back({"CORRUPT", r.corrupt});
+  if (const std::string why = corruption_of(r); r.error.empty() && !why.empty()) all.push_back({"CORRUPT", why});
   return all;
 }
 

@@ -1,6 +1,7 @@
 #include "daemon/cli/cluster/snapshot_save.hpp"
 
 #include "config/exit_codes.hpp"
+#include "consensus/storage/backup_file.hpp"
 #include "consensus/storage/posix_files.hpp"
 #include "consensus/storage/snapshot_file.hpp"
 #include "daemon/cli/cluster/dated_backups.hpp"
@@ -41,13 +42,15 @@ struct destination {
   [[nodiscard]] std::string directory() const { return keep == 0 ? storage::parent_of(path) : path; }
 };
 
-/// Copies a snapshot from a node.
+/// Copies one group's snapshot from a node, to the end of the file.
 class saving {
  public:
-  saving(command_context& s, new_file& to, bool stale)
+  saving(command_context& s, new_file& to, bool stale, group_id group)
       : session_(s)
       , to_(to)
-      , stale_(stale) {}
+      , stale_(stale)
+      , group_(group)
+      , begin_(to.size()) {}
 
   /// Returns the exit code.
   coro::task<int> run() {
@@ -57,12 +60,16 @@ class saving {
       if (opened.handle == 0) continue; // another node answers now
       total_ = opened.total;
       index_ = opened.index;
+      groups_ = opened.groups;
       is_keyspace_ = total_ == 0 || !session_.options.keyspace.empty();
       failed = co_await copy(opened.handle);
       co_return failed.value_or(config::exit_code::ok);
     }
   }
   [[nodiscard]] std::uint64_t index() const { return index_.value(); }
+  /// 0 if the node has sent the first group, whichever was asked for.
+  [[nodiscard]] std::uint64_t groups() const { return groups_; }
+  [[nodiscard]] std::uint64_t copied() const { return to_.size() - begin_; }
   [[nodiscard]] const std::string& node() const { return node_; }
   /// Whether the node has sent one keyspace, in etcd's format. A port or a certificate may have selected it.
   [[nodiscard]] bool is_keyspace() const { return is_keyspace_; }
@@ -83,13 +90,19 @@ class saving {
     }
     std::optional<coro::time_point> failing;
     for (log_index wanted;;) {
-      client::client_body body = client::snapshot_request{.handle = 0, .offset = 0, .at_least = wanted};
+      client::client_body body =
+          client::snapshot_request{.handle = 0, .offset = 0, .at_least = wanted, .group = group_, .stale = stale_};
       const coro::time_point deadline = session_.deadline();
       const client::call_result answer = co_await session_.client.call(std::move(body), deadline);
       if (answer.has_error()) co_return complain(answer.error());
       const auto* reply = body_of<client::snapshot_reply>(answer);
       if (reply == nullptr) co_return complain(unexpected_answer(session_));
-      *opened = {.handle = reply->handle, .index = reply->index, .total = reply->total, .bytes = {}, .note = {}};
+      *opened = {.handle = reply->handle,
+                 .index = reply->index,
+                 .total = reply->total,
+                 .bytes = {},
+                 .note = {},
+                 .groups = reply->groups};
       if (std::exchange(node_, session_.client.endpoint()) != session_.client.endpoint() && !stale_) {
         opened->handle = 0;
         co_return std::nullopt;
@@ -110,8 +123,9 @@ class saving {
 
   coro::task<std::optional<int>> copy(std::uint64_t handle) {
     progress_bar bar("bytes", session_.loop.now());
-    while (total_ == 0 || to_.size() < total_) {
-      client::client_body body = client::snapshot_request{.handle = handle, .offset = to_.size(), .at_least = {}};
+    while (total_ == 0 || copied() < total_) {
+      client::client_body body =
+          client::snapshot_request{.handle = handle, .offset = copied(), .at_least = {}, .group = group_};
       const coro::time_point deadline = session_.deadline();
       const client::call_result answer = co_await session_.client.call(std::move(body), deadline);
       bar.clear();
@@ -122,10 +136,10 @@ class saving {
       if (is_keyspace_ && piece->bytes.empty()) continue; // the node still converts
       if (piece->bytes.empty() || piece->total != total_)
         co_return complain(error(config::exit_code::unavailable,
-                                 session_.client.endpoint() + ": the snapshot ends after " +
-                                     std::to_string(to_.size()) + " of " + std::to_string(total_) + " bytes"));
+                                 session_.client.endpoint() + ": the snapshot ends after " + std::to_string(copied()) +
+                                     " of " + std::to_string(total_) + " bytes"));
       if (auto written = to_.append(piece->bytes); !written) co_return complain(written.error());
-      bar.update(static_cast<double>(to_.size()) / static_cast<double>(total_), to_.size(), session_.loop.now());
+      bar.update(static_cast<double>(copied()) / static_cast<double>(total_), to_.size(), session_.loop.now());
     }
     bar.clear();
     co_return std::nullopt;
@@ -134,17 +148,38 @@ class saving {
   command_context& session_;
   new_file& to_;
   const bool stale_;
+  const group_id group_;
+  const std::uint64_t begin_;
+  std::uint64_t groups_ = 0;
   std::string node_; ///< the node that answers
   std::uint64_t total_ = 0;
   log_index index_;
   bool is_keyspace_ = false;
 };
 
+/// Copies all groups, and leaves the first group's copy in `last`. That group comes last, because it claims the
+/// certificate of a keyspace before the keyspace exists. Returns the exit code.
+coro::task<int> save_groups(command_context* s, new_file* to, bool stale, group_id next, std::optional<saving>* last) {
+  std::vector<std::uint64_t> sizes;
+  for (;;) {
+    saving& one = last->emplace(*s, *to, stale, next);
+    if (const int code = co_await one.run(); code != config::exit_code::ok) co_return code;
+    sizes.push_back(one.copied());
+    if (one.groups() == 0) break;
+    next = next.value() < one.groups() ? next.next() : group_id(1);
+  }
+  if (sizes.size() == 1) co_return config::exit_code::ok;
+  const auto written = to->append(storage::backup_index(sizes));
+  co_return written ? config::exit_code::ok : complain(written.error());
+}
+
 /// Reads the whole file again and compares its checksums.
-storage::result<void> verify(storage::file_system& files, const new_file& written) {
-  auto reader = storage::snapshot_reader::open(files, written.path());
-  if (!reader) return reader.error();
-  return (*reader)->verify();
+storage::result<void> verify(storage::file_system& files, const new_file& written, bool wants_all) {
+  const auto parts = storage::open_backup(files, written.path());
+  if (!parts) return parts.error();
+  for (const auto& part : *parts)
+    if (auto whole = part->verify(); !whole) return whole;
+  return wants_all ? node::check_all_groups(files, written.path()) : storage::result<void>();
 }
 
 storage::result<void> verify_keyspace(storage::file_system& files, const new_file& written) {
@@ -209,13 +244,16 @@ coro::task<int> save(command_context* s, storage::file_system* files, const dest
   }
   auto file = new_file::create(*files, to->directory());
   if (!file) co_return complain(file.error());
-  saving one(*s, **file, stale);
-  code = co_await one.run();
+  std::optional<saving> last;
+  code = co_await save_groups(s, file->get(), stale, group_id(to->for_etcd ? 1 : 2), &last);
   if (code != config::exit_code::ok) co_return code;
+  const saving& one = last.value();
   if (one.is_keyspace() && to->for_quorumd)
     co_return complain(usage("snapshot save: a keyspace is saved only in etcd's format. Leave out --format"));
-  const auto whole = one.is_keyspace() ? verify_keyspace(*files, **file) : verify(*files, **file);
+  const auto whole = one.is_keyspace() ? verify_keyspace(*files, **file) : verify(*files, **file, !to->for_etcd);
   if (!whole) co_return complain(whole.error());
+  if (to->for_etcd && !one.is_keyspace() && node::knows_keyspaces(*files, (*file)->path()))
+    remark("etcd's format holds only the keyspace 'default'. Leave out --format for a backup of all keyspaces");
   if (to->for_etcd && !one.is_keyspace()) file = in_etcd_format(*files, **file, to->directory());
   if (!file) co_return complain(file.error());
   if (auto published = (*file)->publish(name); !published) co_return complain(published.error());

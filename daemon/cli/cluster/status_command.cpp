@@ -6,6 +6,7 @@
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/group_status.hpp"
 #include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/node_metrics.hpp"
@@ -106,6 +107,7 @@ void append_rows(json_writer& w, std::span<const client::status_row> rows) {
     if (r.certificate_days >= 0) w.key("certificate_days_left").number(static_cast<std::uint64_t>(r.certificate_days));
     if (r.timing) append_patience(w, *r.timing);
     if (r.hotstuff) append_hotstuff(w, *r.hotstuff);
+    append_groups(w, r);
     if (!r.corrupt.empty()) w.key("corrupt").text(r.corrupt);
     w.end_object();
   }
@@ -156,11 +158,12 @@ coro::task<int> status(command_context* s, bool verified) {
       // Programs read each line of standard output as a member.
       if (const client::hotstuff_report* h = hotstuff_in(*rows); h != nullptr && !s->json)
         for (std::string& line : hotstuff_lines(*h)) write_message(std::move(line));
+      if (const std::string line = group_leaders(*rows); !line.empty() && !s->json) write_message(line);
       if (!s->json) write_message(telemetry::plain_line(verdict_of(*rows, s->client.node_name())));
       co_return code;
     }
     if (const auto hidden = hidden_hashes(*rows)) co_return complain(*hidden);
-    const client::verification v = client::verify(*rows);
+    const client::verification v = client::verify_all_groups(*rows);
     if (settled(*rows, v) || s->loop.now() >= until) co_return show_verified(*s, *rows, v);
     // No member reports when it has caught up, so ask again.
     co_await s->loop.timers().sleep_for(verify_interval);
@@ -233,6 +236,7 @@ std::string verified_json(std::span<const client::status_row> rows, const client
   w.begin_object().key("members");
   append_rows(w, rows);
   w.key("index").number(v.at.value());
+  if (v.group != 0) w.key("group").number(std::uint64_t{v.group});
   names("same", v.same);
   names("differ", v.differ);
   names("not_compared", v.missing);
@@ -256,6 +260,9 @@ command_spec status_command() {
               "patience a bad line has raised, and a node that answers beyond its machine without TLS.\n"
               "\n"
               "In a keyspace other than 'default', only the node that answers shows revision, keys and store_bytes.\n"
+              "\n"
+              "With several Raft groups, the table shows the keyspace's group. In 'default', a line names the leaders\n"
+              "of all groups, and JSON has each member's view of them.\n"
               "\n"
               "A HotStuff member adds its epoch, view, weights and approvals. There the term is the epoch, and\n"
               "the rows of the other members are only their word.\n"

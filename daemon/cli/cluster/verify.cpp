@@ -17,13 +17,15 @@ std::string where(const client::verification& v) {
 } // namespace
 
 std::string verification_text(const client::verification& v) {
-  const std::string at = " at index " + std::to_string(v.at.value());
+  const std::string at =
+      " at index " + std::to_string(v.at.value()) + (v.group == 0 ? "" : " of group " + std::to_string(v.group));
   if (!v.differ.empty() && v.same.empty()) return "the states of " + listed(v.differ) + " differ" + at + where(v);
   if (!v.differ.empty())
     return "the state of " + listed(v.differ) + " differs from that of " + listed(v.same) + at + where(v);
   if (!v.at) return "not compared: " + listed(v.missing) + " have no index in common yet";
   std::string out = v.same.size() == 1 ? listed(v.same) + " has nothing to compare with" + at
                                        : "the states of " + listed(v.same) + " are equal" + at;
+  if (v.group != 0) out += ", and in all other groups";
   if (!v.missing.empty()) out += "; not compared: " + listed(v.missing);
   return out;
 }

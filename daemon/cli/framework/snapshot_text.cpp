@@ -74,6 +74,10 @@ std::string snapshot_text(const std::string& path, const node::snapshot_contents
   lines.push_back({"keys", grouped(c.keys) + ", " + size_text(c.bytes) + " with their values"});
   lines.push_back({"history", size_text(c.history_bytes) + " in memory"});
   lines.push_back({"hash", hex64(c.hash)});
+  if (c.keyspaces.count != 0)
+    lines.push_back({"keyspaces", grouped(c.keyspaces.count) + " besides default, with " + grouped(c.keyspaces.keys) +
+                                      " keys and " + size_text(c.keyspaces.bytes)});
+  if (c.roster.groups.count > 1 && !c.etcd) lines.push_back({"groups", grouped(c.roster.groups.count)});
   lines.push_back({"file", size_text(c.file_bytes)});
   return path + ": whole\n" + in_columns(lines);
 }
@@ -88,6 +92,10 @@ std::string snapshot_json(const std::string& path, const node::snapshot_contents
   w.key("keys").number(c.keys).key("bytes").number(c.bytes).key("history_bytes").number(c.history_bytes);
   w.key("hash").text(hex64(c.hash)).key("file_bytes").number(c.file_bytes);
   append_members(w, c.roster);
+  if (c.keyspaces.count != 0) {
+    w.key("keyspaces").begin_object().key("count").number(c.keyspaces.count).key("keys").number(c.keyspaces.keys);
+    w.key("bytes").number(c.keyspaces.bytes).end_object();
+  }
   if (c.etcd) { // etcdctl's names
     w.key("etcd")
         .begin_object()

@@ -1,6 +1,7 @@
 #include "daemon/cli/framework/troubles.hpp"
 
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/group_status.hpp"
 #include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/cli/framework/status_notes.hpp"
 
@@ -39,7 +40,7 @@ quorum quorum_of(std::span<const client::status_row> rows) {
     ++q.voters;
     if (!r.error.empty()) continue;
     ++q.answer;
-    if (!r.corrupt.empty()) continue;
+    if (!r.corrupt.empty() || !serves_all_groups(r)) continue;
     ++q.sound;
     if (!r.witness) ++q.with_data;
   }
@@ -121,6 +122,7 @@ std::vector<trouble> raft_troubles(std::span<const client::status_row> rows, std
   };
   if (std::ranges::none_of(rows, leads)) all.push_back(no_leader(rows, q));
   for (const client::status_row& r : rows) add_member(all, r, q);
+  for (trouble& t : group_troubles(rows)) all.push_back(std::move(t));
   return all;
 }
 

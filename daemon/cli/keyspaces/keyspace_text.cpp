@@ -33,7 +33,8 @@ void write_keyspace(json_writer& w, const client::keyspace_row& row) {
   w.key("watches_bytes_max").number(s.watches_bytes_max).key("queues_bytes_max").number(s.queues_bytes_max);
   w.key("revision").number(row.revision.value()).key("keys").number(row.keys);
   w.key("stored_bytes").number(row.stored_bytes).key("leases").number(row.leases).key("watches").number(row.watches);
-  w.key("requests").number(row.requests).key("writes").number(row.writes).end_object();
+  w.key("requests").number(row.requests).key("writes").number(row.writes);
+  w.key("group").number(row.record.group.value()).end_object();
 }
 
 } // namespace
@@ -71,6 +72,7 @@ std::string keyspace_text(const client::keyspace_row& row, bool json) {
   const std::vector<std::vector<std::string>> lines{
       {"name", row.record.name},
       {"id", std::to_string(row.id.value())},
+      {"group", std::to_string(row.record.group.value())},
       {"state", keyspace_state_name(row.record.state)},
       {"open", s.open ? "yes" : "no"},
       {"certificates", s.certificates.empty() ? "none" : listed(s.certificates)},

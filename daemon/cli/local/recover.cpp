@@ -55,6 +55,10 @@ std::string described(const std::string& data_dir, const node::directory_content
   lines.push_back({"members", c.roster.index ? members_text(c.roster) : "as in the configuration files"});
   lines.push_back({"last entry", grouped(c.last.value()) + ", of term " + grouped(c.last_term.value())});
   lines.push_back({"committed", "up to " + grouped(c.commit.value()) + " at least"});
+  for (const node::log_end& g : c.further) {
+    lines.push_back({"group " + std::to_string(g.group.value()),
+                     "last entry " + grouped(g.last.value()) + ", of term " + grouped(g.last_term.value())});
+  }
   return data_dir + "\n" + in_columns(lines);
 }
 
@@ -64,6 +68,14 @@ std::string json_of(const node::directory_contents& c) {
   w.begin_object().key("member").text(c.identity.node_name).key("cluster").text(c.identity.cluster_name);
   w.key("cluster_id").text(hex64(c.identity.cluster.value())).key("last_index").number(c.last.value());
   w.key("last_term").number(c.last_term.value()).key("commit").number(c.commit.value());
+  if (!c.further.empty()) {
+    w.key("further_groups").begin_array();
+    for (const node::log_end& g : c.further) {
+      w.begin_object().key("group").number(g.group.value()).key("last_index").number(g.last.value());
+      w.key("last_term").number(g.last_term.value()).end_object();
+    }
+    w.end_array();
+  }
   append_members(w, c.roster);
   w.end_object();
   return out + "\n";
@@ -72,6 +84,9 @@ std::string json_of(const node::directory_contents& c) {
 int show(const invocation& in, const survivor& s, const node::directory_contents& c) {
   if (in.json()) return print(json_of(c));
   const int code = print(described(s.data_dir, c));
+  if (!c.further.empty())
+    remark("compare the last entry of every group. If survivors are ahead in different groups, choose by the keyspaces "
+           "that matter most: only one survivor's data is kept");
   remark("nothing was changed. If several members survive, use the one with the highest term of its last entry, or, if "
          "the terms are equal, with the highest last entry: quorumd recover --data-dir " +
          shell_word(s.data_dir) + " --force-new-cluster");
@@ -86,7 +101,8 @@ int tell_done(const invocation& in, const node::directory_contents& c) {
   if (in.json()) return print(json_of(c));
   const int code = print(c.identity.node_name + " is now the only member of cluster " + c.identity.cluster_name +
                          ", with the new number " + hex64(c.identity.cluster.value()) + "\n");
-  remark("its log is valid up to entry " + std::to_string(c.last.value()) + kept);
+  remark((c.further.empty() ? "its log is valid up to entry " : "all its entries are valid; in group 1 up to entry ") +
+         std::to_string(c.last.value()) + kept);
   remark("start it, then add the other members again, each with an empty data directory: 'quorumd member add "
          "NAME=HOST:PORT' here, and 'quorumd serve --join HOST:PORT' there");
   return code;

@@ -52,6 +52,8 @@ struct SnapshotRequest {
   handle @0 :UInt64;  # 0: open a snapshot
   offset @1 :UInt64;
   atLeast @2 :UInt64;  # a log index; 0: everything that the node has applied
+  group @3 :UInt16;  # a cluster with one group ignores it
+  stale @4 :Bool;  # a further group asks no majority first
 }
 
 struct WatchRequest {
@@ -227,6 +229,17 @@ struct StatusRow {
   certificateDays @28 :Int32 = -1;  # whole days until its certificate expires; -1: it has none
   hotstuff @29 :Hotstuff;  # only in the row of a HotStuff member that answers
   ofKeyspace @30 :Bool;  # the client's keyspace is not `default`. Only the member that answers has figures of the store
+  further @31 :List(GroupReport);  # the Raft groups from number 2 on
+}
+
+struct GroupReport {
+  leader @0 :UInt64;
+  term @1 :UInt64;
+  commit @2 :UInt64;
+  applied @3 :UInt64;
+  ready @4 :Bool;  # the replica runs, has a leader, and keeps up with it
+  marks @5 :List(StateMark);
+  corrupt @6 :Text;
 }
 
 struct HelloReply {
@@ -335,6 +348,7 @@ struct SnapshotReply {
   total @2 :UInt64;
   bytes @3 :Data;
   note @4 :Text;  # without a handle: why the last snapshot failed
+  groups @5 :UInt16;  # their number, in the answer of a further group
 }
 
 struct WatchEvent {

@@ -42,6 +42,7 @@ void account_service::applied() {
   const bool known = seams_.ready.holds() && !seams_.state.is_witness();
   // A witness, and a member that joins, cannot tell whether the cluster has users.
   view_.show(seams_.state.store(), known, !known && (seams_.ready.joined() || seams_.state.is_witness()));
+  view_.show_blindness(seams_.state.is_witness() && seams_.state.members().roster().groups.count != 0);
 }
 
 void account_service::take_password(const reply_to& to, coro::time_point deadline, const credentials_ref& by,

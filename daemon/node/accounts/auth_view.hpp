@@ -19,6 +19,10 @@ class auth_view {
     revision_.store(known ? s.accounts().revision() : UINT64_MAX, std::memory_order_relaxed);
   }
 
+  void show_blindness(bool is) { is_blind_.store(is, std::memory_order_relaxed); }
+
+  /// Whether this member is a witness in a cluster with keyspaces. It cannot tell which one a certificate selects.
+  [[nodiscard]] bool is_blind() const { return is_blind_.load(std::memory_order_relaxed); }
   /// Whether this member knows the users. If not, needs_users() may be false although authentication is on.
   [[nodiscard]] bool known() const { return known_.load(std::memory_order_relaxed); }
   /// Whether commands must name their callers.
@@ -30,6 +34,7 @@ class auth_view {
 
  private:
   std::atomic<bool> known_{false};
+  std::atomic<bool> is_blind_{false};
   std::atomic<bool> knows_users_{false};
   std::atomic<bool> needs_users_{false};
   std::atomic<std::uint64_t> revision_{UINT64_MAX};

@@ -48,7 +48,7 @@ std::string feature_levels::why_not_at_leader(std::uint16_t level) const {
 std::string feature_levels::raise(std::uint16_t level, std::uint64_t tick) {
   const bool proposed = proposed_in_ == seams_.soft.term && proposed_ >= level;
   if (proposed || !is_known()) return {};
-  const objection why = objection_to(level);
+  const objection why = seams_.is_further ? objection() : objection_to(level);
   if (why.unmet && tick - led_since_ < meeting_ticks) return {}; // it may be about to connect
   if (!why.text.empty()) return why.text;
   if (seams_.log.propose(kv::command(kv::raise_level{level}))) {

@@ -23,6 +23,7 @@ class feature_levels {
     const member_admin& members;
     const peer_map& peers;
     proposer& log;
+    bool is_further = false; ///< the first group has raised its level already
   };
   explicit feature_levels(const seams& s)
       : seams_(s) {}

@@ -2,7 +2,7 @@
 
 #include "consensus/raft/quorum.hpp"
 #include "consensus/types/planted.hpp"
-#include "coro/net.hpp"
+#include "daemon/node/administration/group_members.hpp"
 #include "daemon/node/administration/member_traits.hpp"
 
 #include <algorithm>
@@ -68,8 +68,12 @@ void member_admin::members_changed() {
 // --- questions ---
 
 /// Whether a change is not complete. It is when it is applied, because only then the data directories are recorded.
-bool member_admin::under_way() const {
+bool member_admin::step_under_way() const {
   return seams_.core.changing_members() || seams_.state.applied() < in_force_.index;
+}
+
+bool member_admin::under_way() const {
+  return step_under_way() || has_leaving(in_force_);
 }
 
 std::optional<raft::peer_progress> member_admin::progress_of(node_id id) const {
@@ -123,6 +127,12 @@ client::members_reply member_admin::listed(const roster& members) const {
   }
   std::sort(r.rows.begin(), r.rows.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
   return r;
+}
+
+client::members_reply member_admin::shown() const {
+  client::members_reply all = now();
+  if (has_groups()) show_steps(all, seams_.board->groups(), in_force_);
+  return all;
 }
 
 /// The learner's lag in words; empty if it is small enough for a voter.
@@ -183,23 +193,7 @@ std::string member_admin::add(const std::string& name, const std::string& addres
   next.records[id] = {
       .name = name, .address = {}, .promotes = promote, .begins_anew = true, .void_data = data_seen_of(id)};
   insert(next.members.learners, id);
-  return move(id, address, next);
-}
-
-std::string member_admin::move(node_id id, const std::string& address, roster& next) const {
-  member_record& r = next.records[id];
-  if (!coro::parse_peer_address(address))
-    return r.name + ": expected the address at which other members reach it, as HOST:PORT, got '" +
-           address.substr(0, 80) + "'";
-  if (r.unnamed() && address.size() > client::member_name_max)
-    return r.name + " is called by its address until it comes, which must be no longer than a name may be, " +
-           std::to_string(client::member_name_max) + " bytes";
-  for (const auto& [other, record] : next.records)
-    if (other != id && record.address == address && raft::is_member(next.members, other))
-      return r.name + ": " + record.name + " is at " + address + " already";
-  if (r.unnamed()) r.name = address;
-  if (std::exchange(r.address, address) != address) r.urls.clear();
-  return {};
+  return set_address(id, address, next);
 }
 
 /// Sets `id` to the new member's number.
@@ -213,14 +207,18 @@ std::string member_admin::replace(const client::member_change& c, const client::
   std::erase(next.members.voters, id);
   std::erase(next.members.learners, id);
   const std::string address = m.address.empty() ? next.records[id].address : m.address;
-  if (!m.new_name.empty() && m.new_name != m.name) {
+  // Further groups cannot tell two data directories of one number apart.
+  if (has_groups() || (!m.new_name.empty() && m.new_name != m.name)) {
     const member_record before = next.records[id];
-    if (std::string wrong = add(m.new_name, address, c.promote, next); !wrong.empty()) return wrong;
-    id = next.find(m.new_name);
+    const std::string& name = m.new_name.empty() ? m.name : m.new_name;
+    next.records[id].leaving = has_groups();
+    if (std::string wrong = add(name, address, c.promote, next); !wrong.empty()) return wrong;
+    id = next.find(name);
     member_record& record = next.records.at(id);
     record.priority = before.priority;
     record.timetable = before.timetable;
     record.witness = before.witness;
+    if (name == before.name && address == before.address) record.urls = before.urls;
     return {};
   }
   insert(next.members.learners, id);
@@ -228,7 +226,7 @@ std::string member_admin::replace(const client::member_change& c, const client::
   r.promotes = c.promote;
   r.begins_anew = true;
   r.void_data = data_seen_of(id);
-  return move(id, address, next);
+  return set_address(id, address, next);
 }
 
 /// Adds this part of the change to `next`, and sets `id` to its member. Why it is refused; empty if it is not.
@@ -263,7 +261,7 @@ std::string member_admin::plan_one(const client::member_change& c, const client:
     next.records[id].promotes = false;
     return {};
   case member_action::update:
-    return (m.priority || !m.timetable.empty()) && m.address.empty() ? std::string() : move(id, m.address, next);
+    return (m.priority || !m.timetable.empty()) && m.address.empty() ? std::string() : set_address(id, m.address, next);
   case member_action::replace:
     return replace(c, m, id, next);
   case member_action::add:
@@ -344,13 +342,19 @@ void member_admin::change(const client::member_change& c, coro::time_point deadl
   plan p = plan_of(c);
   if (!p.refusal.empty()) return done(refusal(p.error, p.refusal));
   seams_.incarnations.record(); // the recorded directory of a removed member becomes void
-  const auto placed = seams_.core.change_members(p.next.members, encode_details(p.next.records));
+  std::vector<node_id> promoted;
+  if (has_groups()) promoted = begin_in_steps(in_force_, p.next, c.force);
+  const auto placed = seams_.core.change_members(p.next.members, encode_details(p.next.records, p.next.groups));
   if (!placed) {
     const bool invalid = placed.error() == raft::change_error::invalid;
     return done(refusal(invalid ? request_errc::refused : request_errc::not_applied, describe(placed.error())));
   }
-  waiting_.push_back(
-      {.done = std::move(done), .deadline = deadline, .index = placed->first, .term = placed->term, .to = {}});
+  waiting_.push_back({.done = std::move(done),
+                      .deadline = deadline,
+                      .index = placed->first,
+                      .term = placed->term,
+                      .to = {},
+                      .promoted = std::move(promoted)});
   seams_.wake.set();
 }
 
@@ -390,13 +394,20 @@ std::optional<member_answer> member_admin::outcome(const waiter& w, coro::time_p
   const bool kept = w.index >= seams_.core.first_index();
   const bool own = kept ? seams_.core.term_at(w.index) == w.term : soft.term == w.term;
   const bool made = own && seams_.core.commit() >= w.index;
-  if (made && !under_way()) return member_answer{.error = request_errc::none, .text = {}, .reply = now()};
+  if (made && !under_way() && groups_are_done(w))
+    return member_answer{.error = request_errc::none, .text = {}, .reply = now()};
   if (!made && soft.term != w.term && !seams_.core.changing_members())
     return refusal(request_errc::unknown,
                    "the leader changed meanwhile: 'quorumd member list' shows whether the change was made");
   if (now_is < w.deadline) return std::nullopt;
   return refusal(request_errc::unknown,
                  "the change was begun and is not over in time: 'quorumd member list' shows when it is");
+}
+
+bool member_admin::groups_are_done(const waiter& w) const {
+  if (!has_groups() || !raft::is_member(in_force_.members, seams_.self.id)) return true;
+  return have_followed(seams_.board->groups(), in_force_, in_force_.index) &&
+         std::ranges::all_of(w.promoted, [this](node_id id) { return contains(in_force_.members.voters, id); });
 }
 
 void member_admin::maintain(coro::time_point now_is) {
@@ -410,7 +421,7 @@ void member_admin::maintain(coro::time_point now_is) {
     waiting_.erase(waiting_.begin() + static_cast<std::ptrdiff_t>(i));
     done(*over);
   }
-  promote_learners(now_is);
+  change_by_itself(now_is);
 }
 
 void member_admin::name_newcomers(roster& next) const {
@@ -440,21 +451,34 @@ std::vector<node_id> member_admin::caught_up(coro::time_point now) {
   return all;
 }
 
-void member_admin::promote_learners(coro::time_point now) {
+void member_admin::change_by_itself(coro::time_point now) {
   const std::vector<node_id> ready = caught_up(now);
-  if (!seams_.core.soft().serving || under_way()) return;
+  if (!seams_.core.soft().serving || step_under_way()) return;
+  const auto next = seams_.is_further ? following(*seams_.board->members(), in_force_) : next_step(ready);
+  if (next && seams_.core.change_members(next->members, encode_details(next->records, next->groups))) seams_.wake.set();
+}
+
+std::optional<roster> member_admin::next_step(const std::vector<node_id>& ready) const {
+  const group_board::standings groups = has_groups() ? seams_.board->groups() : group_board::standings();
   roster next = in_force_;
   for (const node_id id : ready) {
     const auto record = next.records.find(id);
     if (record == next.records.end() || !record->second.promotes || !seams_.state.members().recorded(id)) continue;
+    if (has_groups() && !contains(ready_in_groups_, id)) continue;
     std::erase(next.members.learners, id);
     insert(next.members.voters, id);
     record->second.promotes = false;
   }
+  if (have_followed(groups, in_force_, in_force_.index)) drop_leaving(next);
   name_newcomers(next);
-  if (next.members == in_force_.members && next.records == in_force_.records) return;
+  const std::size_t wanted = in_force_.groups.count != 0 || !seams_.groups_wanted ? 0 : seams_.groups_wanted();
+  // A witness has no catalog. It learns only here that the cluster has keyspaces.
+  const auto is_witness = [](const auto& each) { return each.second.witness; };
+  if (wanted > 1 || (wanted == 1 && std::ranges::any_of(next.records, is_witness)))
+    next.groups = {.count = static_cast<std::uint16_t>(wanted), .first_voters = next.members.voters};
+  if (next == in_force_) return std::nullopt;
   forget_former_change(next);
-  if (seams_.core.change_members(next.members, encode_details(next.records))) seams_.wake.set();
+  return next;
 }
 
 void member_admin::end() {

@@ -7,6 +7,7 @@
 #include "daemon/client/members.hpp"
 #include "daemon/node/administration/catch_up_rounds.hpp"
 #include "daemon/node/administration/incarnation_recorder.hpp"
+#include "daemon/node/members/group_board.hpp"
 #include "daemon/node/members/member_answer.hpp"
 #include "daemon/node/members/peer_map.hpp"
 #include "daemon/node/members/roster.hpp"
@@ -39,6 +40,9 @@ class member_admin {
     coro::event& wake; ///< the core has something to say
     incarnation_recorder& incarnations;
     std::function<std::uint64_t(log_index)> bytes_after{}; ///< in the log, after that entry
+    const group_board* board = nullptr;                    ///< null: there can be no further groups
+    bool is_further = false; ///< this group takes no requests, and follows the members of the first
+    std::function<std::size_t()> groups_wanted{}; ///< for the first group: the catalog's number; 0: it has none
   };
 
   explicit member_admin(seams s)
@@ -55,6 +59,10 @@ class member_admin {
   void members_changed();
 
   [[nodiscard]] client::members_reply now() const { return listed(newest()); }
+  /// The same for clients, with the changes that further groups have yet to follow.
+  [[nodiscard]] client::members_reply shown() const;
+  /// Names the members that keep up with all further groups, ascending.
+  void set_ready_in_groups(std::vector<node_id> ids) { ready_in_groups_ = std::move(ids); }
   /// The members without a change that may yet be undone.
   [[nodiscard]] client::members_reply applied() const { return listed(seams_.state.members().roster()); }
   /// Answers a node with an empty data directory that wants to join, as a learner.
@@ -75,9 +83,10 @@ class member_admin {
   struct waiter {
     receiver done;
     coro::time_point deadline;
-    log_index index;    ///< the change's first entry; 0: a transfer of the leadership
-    quorumd::term term; ///< the term of that entry
-    node_id to;         ///< the next leader, of a transfer
+    log_index index;                 ///< the change's first entry; 0: a transfer of the leadership
+    quorumd::term term;              ///< the term of that entry
+    node_id to;                      ///< the next leader, of a transfer
+    std::vector<node_id> promoted{}; ///< the change ends when these vote
   };
   /// The members after a requested change, or why it is refused.
   struct plan {
@@ -93,10 +102,10 @@ class member_admin {
   [[nodiscard]] std::string add(const std::string& name, const std::string& address, bool promote, roster& next) const;
   [[nodiscard]] std::string replace(const client::member_change& c, const client::member_spec& m, node_id& id,
                                     roster& next) const;
-  [[nodiscard]] std::string move(node_id id, const std::string& address, roster& next) const;
   [[nodiscard]] incarnation data_seen_of(node_id id) const;
   [[nodiscard]] std::string unsafe(const roster& next) const;
   [[nodiscard]] std::string too_old(const client::member_change& c, const roster& next) const;
+  [[nodiscard]] bool step_under_way() const;
   [[nodiscard]] bool under_way() const;
   [[nodiscard]] bool alive(node_id id) const;
   [[nodiscard]] std::optional<raft::peer_progress> progress_of(node_id id) const;
@@ -104,13 +113,17 @@ class member_admin {
   [[nodiscard]] std::optional<member_answer> outcome(const waiter& w, coro::time_point now) const;
   void name_newcomers(roster& next) const;
   [[nodiscard]] std::vector<node_id> caught_up(coro::time_point now);
-  void promote_learners(coro::time_point now);
+  void change_by_itself(coro::time_point now);
+  [[nodiscard]] std::optional<roster> next_step(const std::vector<node_id>& ready) const;
+  [[nodiscard]] bool groups_are_done(const waiter& w) const;
+  [[nodiscard]] bool has_groups() const { return in_force_.groups.count > 1; }
 
   const seams seams_;
   roster in_force_;
   roster introduced_;
   std::vector<waiter> waiting_;
   catch_up_rounds rounds_;
+  std::vector<node_id> ready_in_groups_;
   log_index last_before_; ///< the log's end at the last look at learners
 };
 

@@ -36,6 +36,7 @@ void member_tracker::tell() {
 }
 
 void member_tracker::check() {
+  if (options_.is_further) return;
   const membership& known = seams_.state.members();
   // A removed member leaves by itself: see maintain().
   if (known.is_void(seams_.self.incarnation) && raft::is_member(known.roster().members, seams_.self.id))
@@ -60,6 +61,7 @@ void member_tracker::told_removed(log_index by) {
 bool member_tracker::maintain(std::uint64_t tick) {
   if (std::erase_if(reachable_, [tick](const auto& r) { return r.second.until != 0 && r.second.until <= tick; }) != 0)
     tell();
+  if (options_.is_further) return false;
   // If the log could not tell this node in time, the members that refuse its streams do.
   const bool told = removed_by_ && !seams_.soft.leader;
   if (!told && !applied_removal()) {

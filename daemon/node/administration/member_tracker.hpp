@@ -38,6 +38,7 @@ class member_tracker {
     log_index joined_at;              ///< see raft::options::joined_at
     log_index recovered;              ///< known committed at the start
     std::uint64_t goodbye_ticks = 60; ///< for a removed member to learn of its removal
+    bool is_further = false;          ///< the first group judges data directories and removals for this one
   };
   member_tracker(options o, seams s)
       : options_(o)

@@ -1,8 +1,11 @@
 #include "daemon/node/administration/member_traits.hpp"
 
+#include "consensus/raft/quorum.hpp"
+#include "coro/net.hpp"
 #include "daemon/client/timetable.hpp"
 #include "wire/handshake.hpp"
 
+#include <utility>
 #include <variant>
 
 namespace quorumd::node {
@@ -50,6 +53,22 @@ std::string set_traits(client::member_action action, const client::member_spec& 
   if (asked.priority) record.priority = *asked.priority;
   if (asked.witness) record.witness = true; // this never changes
   return asked.timetable.empty() ? std::string() : set_timetable(asked, versions, record);
+}
+
+std::string set_address(node_id id, const std::string& address, roster& next) {
+  member_record& r = next.records[id];
+  if (!coro::parse_peer_address(address))
+    return r.name + ": expected the address at which other members reach it, as HOST:PORT, got '" +
+           address.substr(0, 80) + "'";
+  if (r.unnamed() && address.size() > client::member_name_max)
+    return r.name + " is called by its address until it comes, which must be no longer than a name may be, " +
+           std::to_string(client::member_name_max) + " bytes";
+  for (const auto& [other, record] : next.records)
+    if (other != id && record.address == address && raft::is_member(next.members, other))
+      return r.name + ": " + record.name + " is at " + address + " already";
+  if (r.unnamed()) r.name = address;
+  if (std::exchange(r.address, address) != address) r.urls.clear();
+  return {};
 }
 
 } // namespace quorumd::node

@@ -19,5 +19,7 @@ struct known_versions {
 /// must support them, because leaders of earlier versions would drop them. Returns why it refuses, or an empty text.
 [[nodiscard]] std::string set_traits(client::member_action action, const client::member_spec& asked,
                                      const known_versions& versions, member_record& record);
+/// Gives the member its address for the others. Why that is refused; empty if it is not.
+[[nodiscard]] std::string set_address(node_id id, const std::string& address, roster& next);
 
 } // namespace quorumd::node

@@ -1,6 +1,7 @@
 #include "daemon/node/administration/succession.hpp"
 
 #include "consensus/raft/quorum.hpp"
+#include "daemon/node/administration/group_members.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -8,7 +9,6 @@
 namespace quorumd::node {
 namespace {
 
-constexpr std::uint64_t room_query = 0; // no collection of the status has this id
 constexpr std::uint64_t query_ticks = 50;
 constexpr std::uint64_t hand_over_ticks = 100;     // until the next try
 constexpr std::uint64_t well_ticks = 500;          // a preferred member has to keep up for so long before it leads
@@ -41,7 +41,9 @@ void succession::seek_room() {
 }
 
 void succession::seek_preferred() {
-  const node_id best = preferred();
+  node_id best = preferred();
+  candidate_is_equal_ = !best;
+  if (!best) best = equal_with_fewer_groups();
   if (best != candidate_) {
     candidate_ = best;
     candidate_since_ = now_;
@@ -74,6 +76,18 @@ node_id succession::preferred() const {
   return best;
 }
 
+node_id succession::equal_with_fewer_groups() const {
+  if (seams_.group == wire::first_group) return {};
+  const roster& members = seams_.admin.in_force();
+  const std::chrono::milliseconds time(seams_.clock.calendar_ms());
+  std::vector<node_id> willing;
+  for (const auto& [id, record] : members.records)
+    if (!record.witness && raft::is_voter(members.members, id) && keeps_up(id) &&
+        priorities_.of(id, time) == priorities_.of(seams_.self, time))
+      willing.push_back(id);
+  return less_burdened(seams_.board->groups(), seams_.group, seams_.self, willing);
+}
+
 bool succession::keeps_up(node_id id) const {
   for (const raft::peer_progress& p : seams_.core.progress())
     if (p.id == id)
@@ -85,18 +99,18 @@ bool succession::keeps_up(node_id id) const {
 void succession::ask(node_id id) {
   const auto p = seams_.peers.find(id);
   if (p == seams_.peers.end() || !p->second.up || p->second.refused) return;
-  seams_.transport.send(id, wire::status_query{.id = room_query, .group = seams_.group});
+  seams_.transport.send(id, wire::status_query{.id = room_query(), .group = seams_.group});
 }
 
 bool succession::answered(std::uint64_t query, node_id member, const client::status_row& its) {
-  if (query != room_query) return false;
+  if (query != room_query()) return false;
   if (!leads() || !its.corrupt.empty() || !keeps_up(member)) return true;
   if (!its.accepting && seams_.corrupt.empty())
     return true; // a corrupt leader refuses even deletes, so a full member is better
   if (const std::string why = why_not(); !why.empty())
     hand_over_to(member, why);
   else if (member == candidate_ && now_ - candidate_since_ >= well_ticks)
-    hand_over_to(member, "its priority is higher");
+    hand_over_to(member, candidate_is_equal_ ? "it leads fewer groups" : "its priority is higher");
   return true;
 }
 

@@ -19,7 +19,8 @@ namespace quorumd::node {
 /// Hands leadership over when another member should lead (thesis §3.10). If this leader's state is corrupt, it chooses
 /// the first member whose state is not. If its volume is full, it chooses the first one that also has room. Otherwise
 /// it chooses the voter with the highest priority above its own, once that one has kept up with the log for some
-/// seconds and has room. It asks each candidate for its status first. Belongs to the group's loop.
+/// seconds and has room. Among equal priorities, it spreads the leaders of the groups. It asks each candidate for its
+/// status first. Belongs to the group's loop.
 class succession {
  public:
   struct seams {
@@ -34,6 +35,7 @@ class succession {
     node::observer& observer;
     coro::event& wake;          ///< the core has something to say
     const std::string& corrupt; ///< why this node's state is corrupt; empty if it is not
+    const group_board* board = nullptr;
   };
   explicit succession(seams s)
       : seams_(s)
@@ -51,6 +53,10 @@ class succession {
   void seek_room();
   void seek_preferred();
   [[nodiscard]] node_id preferred() const;
+  [[nodiscard]] node_id equal_with_fewer_groups() const;
+  [[nodiscard]] std::uint64_t room_query() const {
+    return wire::first_id_of(seams_.group);
+  } // no collection of the status has this id
   [[nodiscard]] bool keeps_up(node_id id) const;
   void ask(node_id id);
   void hand_over_to(node_id to, const std::string& why);
@@ -62,6 +68,7 @@ class succession {
   std::uint64_t handed_over_at_ = 0;
   node_id candidate_; ///< the preferred one
   std::uint64_t candidate_since_ = 0;
+  bool candidate_is_equal_ = false;
 };
 
 } // namespace quorumd::node

@@ -45,7 +45,10 @@ group::group(const options& o, const seams& s, const keyspace_options& keys, key
                   .discard =
                       [this, worker = s.worker](std::shared_ptr<void> what) {
                         if (worker != nullptr) disposal{loop_, *worker, tasks_}.discard(std::move(what));
-                      }},
+                      },
+                  .group = s.id,
+                  .further = s.further,
+                  .trouble_elsewhere = s.trouble_elsewhere},
                  std::move(from))
     , ordering_(make(context_, keyspaces_)) {
   keyspaces_.connect(*ordering_, ordering_->cluster());
@@ -188,6 +191,7 @@ void group::fail_all() {
   (void)take_inboxes();
   queues_.end();
   ordering_->end();
+  keyspaces_.end();
   calls_inbox_.take([](const std::function<void()>& f) { f(); }); // answers that the steps above left for later
   sinks_.flush();
 }

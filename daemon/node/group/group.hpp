@@ -41,6 +41,9 @@ class group {
     coro::worker* worker = nullptr;       ///< frees the stores of deleted keyspaces; null: the loop does
     keyspace_host* host = nullptr;        ///< the way to this group, for connections to its other keyspaces
     kv::options store{};                  ///< for new keyspaces
+    group_id id = wire::first_group;
+    group_caller further{};                           ///< for the first group
+    std::function<std::string()> trouble_elsewhere{}; ///< for the first group: why a further one fails the health check
   };
   using ordering_maker = std::function<std::unique_ptr<ordering>(const turn_context&, state_machine&)>;
 

@@ -29,6 +29,7 @@ class keyspace_host {
   /// Only on the group's loop.
   [[nodiscard]] virtual keyspace& the_keyspace() = 0;
 
+  [[nodiscard]] virtual group_id group_number() const { return group_id(1); }
   /// 0 and an empty name for `default`.
   [[nodiscard]] virtual kv::keyspace_id keyspace_id() const { return {}; }
   [[nodiscard]] virtual std::string_view keyspace_name() const { return {}; }

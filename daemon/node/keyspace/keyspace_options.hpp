@@ -17,6 +17,7 @@ struct keyspace_options {
   kv::settings initial;           ///< the cluster's settings, if this node leads before there are any
   bool enforces_settings = false; ///< they replace the cluster's whenever this node begins to lead
   coro::duration compact_every{}; ///< as leader: the interval at which keep_revisions applies; 0: all the time
+  std::size_t groups = 1;         ///< the cluster's number, if this member is asked for the first keyspace
   revision_pin_options pins;
   password_desk::options passwords;
   lease_keeper::options leases;

@@ -73,6 +73,9 @@ struct group_metrics {
   /// Writes of this node's clients that ended without a result: at their deadline, without a leader, or when the
   /// connection to the leader broke.
   std::uint64_t writes_failed = 0;
+
+  /// Adds the measurements of a further Raft group. Its changes of leaders do not count.
+  void add(const group_metrics& other);
 };
 
 /// The waits in the mailboxes of a group.
@@ -91,6 +94,8 @@ struct queue_depths {
   std::uint64_t reads = 0;          ///< for their index, or to be served
   std::uint64_t sessions = 0;       ///< open sessions of clients
   std::uint64_t reserved_bytes = 0; ///< on the streams to members, for answers to forwarded writes
+
+  void add(const queue_depths& other);
 };
 
 } // namespace quorumd::node

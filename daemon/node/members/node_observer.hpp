@@ -56,6 +56,9 @@ class observer {
   virtual void ordering_changed(const std::string& /*what*/) {}
   /// Another member has lied, or this one cannot do its part.
   virtual void ordering_trouble(const std::string& /*what*/) {}
+  /// Something has happened in a group other than the first. The text is for operators.
+  virtual void group_changed(group_id, const std::string& /*what*/) {}
+  virtual void group_trouble(group_id, const std::string& /*what*/) {}
   virtual void space_changed(bool /*accepting*/, const std::string& /*detail*/) {}
   /// The store uses four fifths of storage.quota_bytes, or less than three quarters again. A quota of 0 means no limit.
   virtual void quota_nearly_used(bool /*is*/, std::uint64_t /*stored_bytes*/, std::uint64_t /*quota_bytes*/) {}

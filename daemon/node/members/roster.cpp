@@ -6,6 +6,7 @@
 #include "consensus/types/little_endian.hpp"
 #include "daemon/client/timetable.hpp"
 #include "wire/member_endpoints.hpp"
+#include "wire/peer_message.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -21,6 +22,8 @@ constexpr std::size_t roster_record_bytes = 8 + 8 + 1 + 1 + 2; // without the te
 constexpr std::uint8_t promotes_flag = 1;
 constexpr std::uint8_t anew_flag = 2;
 constexpr std::uint8_t witness_flag = 4;
+constexpr std::uint8_t leaving_flag = 8;
+constexpr std::size_t group_facts_bytes = 2 + 8; // without the voters
 
 /// Aborts if a text is too long for its length field, because every member would misread it.
 template <class T>
@@ -48,10 +51,25 @@ std::optional<std::string> take_text(std::span<const std::byte>& from, std::size
   return text;
 }
 
+/// The bytes after the last record. Nothing: their form is unknown.
+std::optional<group_facts> decode_group_facts(std::span<const std::byte> bytes) {
+  if (bytes.empty()) return group_facts();
+  if (bytes.size() < group_facts_bytes || (bytes.size() - group_facts_bytes) % 8 != 0) return std::nullopt;
+  group_facts facts{.count = load_le<std::uint16_t>(bytes.data()),
+                    .follows = log_index(load_le<std::uint64_t>(bytes.data() + 2))};
+  for (std::size_t at = group_facts_bytes; at != bytes.size(); at += 8)
+    facts.first_voters.emplace_back(load_le<std::uint64_t>(bytes.data() + at));
+  const bool is_first = facts.count != 0 && facts.count <= wire::groups_max &&
+                        !validate(configuration{.voters = facts.first_voters, .outgoing = {}, .learners = {}});
+  const bool is_further = facts.count == 0 && facts.follows && facts.first_voters.empty();
+  return is_first || is_further ? std::optional(facts) : std::nullopt;
+}
+
 } // namespace
 
 node_id roster::find(std::string_view name) const {
-  const auto found = std::find_if(records.begin(), records.end(), [&](const auto& r) { return r.second.name == name; });
+  const auto found = std::find_if(records.begin(), records.end(),
+                                  [&](const auto& r) { return r.second.name == name && !r.second.leaving; });
   return found == records.end() ? node_id() : found->first;
 }
 
@@ -122,7 +140,7 @@ introduction introduction_from(const client::members_reply& told) {
   return {std::move(r), told.term};
 }
 
-std::vector<std::byte> encode_details(const member_records& records) {
+std::vector<std::byte> encode_details(const member_records& records, const group_facts& groups) {
   std::vector<std::byte> out;
   append_le(out, format);
   append_length<std::uint16_t>(out, records.size());
@@ -133,7 +151,7 @@ std::vector<std::byte> encode_details(const member_records& records) {
     append_le(out, id.value());
     append_le(out, r.void_data.value());
     append_le(out, static_cast<std::uint8_t>((r.promotes ? promotes_flag : 0) | (r.begins_anew ? anew_flag : 0) |
-                                             (r.witness ? witness_flag : 0)));
+                                             (r.witness ? witness_flag : 0) | (r.leaving ? leaving_flag : 0)));
     append_length<std::uint8_t>(out, r.name.size());
     append_length<std::uint16_t>(out, r.address.size());
     append_text(out, r.name);
@@ -146,10 +164,14 @@ std::vector<std::byte> encode_details(const member_records& records) {
     append_length<std::uint16_t>(out, r.urls.size());
     append_text(out, r.urls);
   }
+  if (groups == group_facts()) return out;
+  append_le(out, groups.count);
+  append_le(out, groups.follows.value());
+  for (const node_id id : groups.first_voters) append_le(out, id.value());
   return out;
 }
 
-std::optional<member_records> decode_details(std::span<const std::byte> details) {
+std::optional<member_records> decode_details(std::span<const std::byte> details, group_facts* groups) {
   if (details.size() < roster_header_bytes || load_le<std::uint16_t>(details.data()) != format) return std::nullopt;
   member_records all;
   const auto count = load_le<std::uint16_t>(details.data() + 2);
@@ -178,17 +200,20 @@ std::optional<member_records> decode_details(std::span<const std::byte> details)
         .priority = bytes > texts_end ? load_le<std::uint8_t>(at + texts_end) : client::priority_default,
         .timetable = std::move(*timetable),
         .urls = std::move(*urls),
+        .leaving = (load_le<std::uint8_t>(at + 16) & leaving_flag) != 0,
     };
     rest = rest.subspan(bytes);
   }
-  if (!rest.empty()) return std::nullopt;
+  auto facts = decode_group_facts(rest);
+  if (!facts) return std::nullopt;
+  if (groups != nullptr) *groups = std::move(*facts);
   return all;
 }
 
 std::vector<std::byte> encode_roster(const roster& r) {
   std::vector<std::byte> out;
   append_le(out, r.index.value());
-  const auto payload = encode_configuration(r.members, encode_details(r.records));
+  const auto payload = encode_configuration(r.members, encode_details(r.records, r.groups));
   out.insert(out.end(), payload.begin(), payload.end());
   return out;
 }
@@ -198,9 +223,13 @@ std::optional<roster> decode_roster(std::span<const std::byte> bytes) {
   const auto index = load_le<std::uint64_t>(bytes.data());
   auto read = decode_configuration(bytes.subspan(8));
   if (!read || index > number_max) return std::nullopt;
-  auto records = decode_details(read->details);
+  group_facts groups;
+  auto records = decode_details(read->details, &groups);
   if (!records) return std::nullopt;
-  return roster{.index = log_index(index), .members = std::move(read->members), .records = std::move(*records)};
+  return roster{.index = log_index(index),
+                .members = std::move(read->members),
+                .records = std::move(*records),
+                .groups = std::move(groups)};
 }
 
 std::string joined(const std::vector<std::string>& names) {
@@ -233,10 +262,14 @@ std::string difference(const std::vector<wire::member>& configured, const roster
 std::optional<roster> follow(const roster& before, const entry& e) {
   auto change = decode_configuration(e.payload());
   if (!change) return std::nullopt;
-  auto records = change->details.empty() ? std::optional(before.records) : decode_details(change->details);
+  group_facts groups = before.groups;
+  auto records = change->details.empty() ? std::optional(before.records) : decode_details(change->details, &groups);
   if (!records) return std::nullopt;
   std::erase_if(*records, [&](const auto& r) { return !raft::is_member(change->members, r.first); });
-  return roster{.index = e.index(), .members = std::move(change->members), .records = std::move(*records)};
+  return roster{.index = e.index(),
+                .members = std::move(change->members),
+                .records = std::move(*records),
+                .groups = std::move(groups)};
 }
 
 } // namespace quorumd::node

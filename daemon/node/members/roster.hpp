@@ -31,17 +31,31 @@ struct member_record {
   std::string timetable{};                          ///< other priorities by the clock (client::timetable); empty: none
   std::string urls{}; ///< the peer URLs of etcd's API, with commas between them; empty: none
 
+  bool leaving = false; ///< a learner that is removed as soon as no further group counts its vote
+
   [[nodiscard]] bool unnamed() const { return name == address; }
   friend bool operator==(const member_record&, const member_record&) = default;
 };
 
 using member_records = std::map<node_id, member_record>;
 
+/// The part of a roster that a cluster with several groups needs.
+struct group_facts {
+  // In the first group. Neither changes once it is set.
+  std::uint16_t count = 0;             ///< 0: the cluster has no keyspaces, or one group and no witness
+  std::vector<node_id> first_voters{}; ///< the log of each further group begins with these
+
+  log_index follows{}; ///< in a further group: the first group's roster that this one was made from
+
+  friend bool operator==(const group_facts&, const group_facts&) = default;
+};
+
 /// The members, and what is known about each.
 struct roster {
   log_index index; ///< the entry that this is from; 0: the configuration file
   configuration members;
   member_records records;
+  group_facts groups{};
 
   /// The member of that name; 0 for none.
   [[nodiscard]] node_id find(std::string_view name) const;
@@ -80,13 +94,16 @@ struct introduction {
 [[nodiscard]] std::string difference(const std::vector<wire::member>& configured, const roster& r);
 
 /// The details of an entry of kind `members`, little-endian: version u16 | count u16, then for each member: bytes of
-/// what follows u16 | id u64 | incarnation that is void u64 | flags u8 (1: promotes, 2: begins anew, 4: witness) |
-/// bytes of the name u8 | bytes of the address u16 | name | address | priority u8 | bytes of the timetable u16 |
-/// timetable | bytes of the URLs u16 | URLs. A member may end before the priority or before one of the last two
+/// what follows u16 | id u64 | incarnation that is void u64 | flags u8 (1: promotes, 2: begins anew, 4: witness, 8:
+/// leaving) | bytes of the name u8 | bytes of the address u16 | name | address | priority u8 | bytes of the timetable
+/// u16 | timetable | bytes of the URLs u16 | URLs. A member may end before the priority or before one of the last two
 /// lengths, and a later version may add to its end. A text that its length has no room for aborts: it would be read as
 /// something else.
-[[nodiscard]] std::vector<std::byte> encode_details(const member_records& records);
-[[nodiscard]] std::optional<member_records> decode_details(std::span<const std::byte> details);
+///
+/// With several groups, this follows: their count u16 | follows u64 | first voters u64 each.
+[[nodiscard]] std::vector<std::byte> encode_details(const member_records& records, const group_facts& groups = {});
+[[nodiscard]] std::optional<member_records> decode_details(std::span<const std::byte> details,
+                                                           group_facts* groups = nullptr);
 
 /// The roster after the entry; nothing if the entry's form is unknown. An entry without details leaves the records as
 /// they are.

@@ -2,6 +2,7 @@
 
 #include "daemon/kv/watch.hpp"
 #include "daemon/node/accounts/account_service.hpp"
+#include "daemon/node/members/cluster_view.hpp"
 #include "daemon/node/members/member_answer.hpp"
 #include "daemon/node/requests/pending_table.hpp"
 #include "daemon/node/requests/request.hpp"
@@ -37,6 +38,11 @@ class state_machine {
   /// See cluster_view.
   virtual void ask_keyspaces(const client::keyspace_request& r, const credentials_ref& by, coro::time_point deadline,
                              keyspaces_receiver done) = 0;
+
+  /// The number of groups that the catalog names; 0: none yet.
+  [[nodiscard]] virtual std::size_t groups_wanted() const = 0;
+  /// Passes the request on to the group that it names.
+  virtual void copy_further_group(const client::snapshot_request& r, snapshot_receiver done) = 0;
 
   /// Takes a write that another member forwarded.
   virtual void admit(write_request r) = 0;

@@ -35,6 +35,13 @@ class turn_clock {
   /// The ticks that ended since the last call. After a pause of the process, the missed ticks count as one. A delay is
   /// a pause if it exceeds a quarter of the patience, or eight ticks.
   [[nodiscard]] std::uint32_t count(std::uint32_t patience_ticks = UINT32_MAX);
+  /// Delays the next tick to the moment at which those of all aligned clocks end. Returns the number of the last one,
+  /// which is also the same for all.
+  [[nodiscard]] std::uint64_t align() {
+    const auto number = (counted_to_.time_since_epoch() + tick_ - coro::duration(1)) / tick_;
+    counted_to_ = coro::time_point(tick_ * number);
+    return static_cast<std::uint64_t>(number);
+  }
   /// Adds them to ticks(), once the core has counted them.
   void add(std::uint32_t count) { ticks_ += count; }
   /// Ticks since the start.

@@ -5,11 +5,15 @@
 #include "daemon/node/accounts/operators.hpp"
 #include "daemon/node/state/audit_events.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
 namespace quorumd::node {
 namespace {
+// These keep a status with all groups within its bound.
+constexpr std::size_t posted_marks = 8;
+constexpr std::size_t corruption_text_max = 512;
 constexpr std::uint64_t goodbye_timeouts = 2; // election timeouts for a removed member to learn of its removal
 } // namespace
 
@@ -31,10 +35,14 @@ raft_cluster::raft_cluster(const raft_context& c, seams s, const std::vector<ent
               .wake = c.wake,
               .incarnations = incarnations_,
               .bytes_after = [&wal = c.outside.wal,
-                              group = c.options.raft.group](log_index i) { return wal.logged_since(group, i); }})
+                              group = c.options.raft.group](log_index i) { return wal.logged_since(group, i); },
+              .board = &c.outside.board,
+              .is_further = c.is_further(),
+              .groups_wanted = [&machine = c.machine] { return machine.groups_wanted(); }})
     , tracker_({.joined_at = c.options.raft.joined_at,
                 .recovered = c.machine.ready().recovered(),
-                .goodbye_ticks = goodbye_timeouts * c.options.raft.election_ticks},
+                .goodbye_ticks = goodbye_timeouts * c.options.raft.election_ticks,
+                .is_further = c.is_further()},
                {.self = c.options.self,
                 .core = c.core,
                 .soft = c.soft,
@@ -56,7 +64,8 @@ raft_cluster::raft_cluster(const raft_context& c, seams s, const std::vector<ent
                    .transport = c.outside.transport,
                    .observer = c.observer,
                    .wake = c.wake,
-                   .corrupt = c.admitted.corrupt()})
+                   .corrupt = c.admitted.corrupt(),
+                   .board = &c.outside.board})
     , status_({.self = c.options.self.id,
                .group = c.options.raft.group,
                .transport = c.outside.transport,
@@ -89,12 +98,53 @@ void raft_cluster::maintain_requests() {
 }
 
 void raft_cluster::maintain_members() {
+  if (context_.has_siblings()) post_standing();
   if (!context_.admitted.is_closed()) {
     succession_.maintain(context_.clock.ticks());
     if (!context_.options.raft.witness) consistency_.maintain(context_.loop.now());
   }
+  if (context_.has_siblings() && !context_.is_further()) look_at_learners();
   context_.core.set_corrupt(consistency_.corrupt_ids());
   if (context_.soft.serving) incarnations_.maintain(context_.clock.ticks());
+}
+
+/// Only a learner knows how far it is in the further groups.
+void raft_cluster::look_at_learners() {
+  const auto promotes = [](const auto& each) { return each.second.promotes; };
+  if (!context_.soft.serving || std::ranges::none_of(admin_.in_force().records, promotes))
+    return admin_.set_ready_in_groups({});
+  if (status_.asked() || context_.admitted.is_closed()) return;
+  status_.collect(context_.loop.now(), [this](const std::vector<client::status_row>& rows) {
+    std::vector<node_id> ready;
+    for (const client::status_row& r : rows)
+      if (!r.further.empty() && std::ranges::all_of(r.further, &client::group_report::ready)) ready.push_back(r.id);
+    std::ranges::sort(ready);
+    admin_.set_ready_in_groups(std::move(ready));
+  });
+}
+
+void raft_cluster::post_members() {
+  const roster& applied = context_.state.members().roster();
+  if (applied.groups.count <= 1 || applied.index == posted_members_ || !context_.machine.ready().holds()) return;
+  context_.outside.board.post(applied);
+  if (!std::exchange(posted_members_, applied.index)) context_.outside.groups_known();
+}
+
+void raft_cluster::post_standing() {
+  if (const roster& applied = context_.state.members().roster(); !applied.members.joint()) {
+    standing_.follows = applied.groups.follows;
+    standing_.voters = applied.members.voters;
+  }
+  standing_.leader = context_.soft.leader;
+  standing_.term = context_.soft.term;
+  standing_.commit = context_.core.commit();
+  standing_.applied = context_.machine.queues().applied();
+  standing_.ready = context_.machine.ready().holds() && (!context_.is_further() || context_.outside.is_current());
+  standing_.corrupt = context_.admitted.corrupt().substr(0, corruption_text_max);
+  standing_.marks = marks();
+  if (standing_.marks.size() > posted_marks)
+    standing_.marks.erase(standing_.marks.begin(), standing_.marks.end() - posted_marks);
+  context_.outside.board.post(context_.options.raft.group, standing_);
 }
 
 /// Stops serving a state that turned out to be corrupt, or serves it again. The first reason stays.
@@ -162,11 +212,20 @@ node_id raft_cluster::relaying_leader() const {
 
 // --- clients ---
 
+std::vector<client::state_mark> raft_cluster::marks() const {
+  const apply_queues& all = context_.machine.queues();
+  return all.is_shared() ? all.marks() : context_.state.marks();
+}
+
 client::status_row raft_cluster::own_status() const {
   client::status_row row =
       row_of_state(context_.options.self, context_.state, context_.machine.ready(), context_.outside.wal);
   const raft::soft_state soft = context_.core.soft();
-  if (const apply_queues& all = context_.machine.queues(); all.is_shared()) row.marks = all.marks();
+  row.marks = marks();
+  if (const std::size_t count = context_.state.members().roster().groups.count; count != 0) {
+    group_board::standings all = context_.outside.board.groups();
+    for (std::size_t n = 2; n <= count; ++n) row.further.push_back(all[group_id(n)]);
+  }
   row.group = context_.options.raft.group;
   row.role = soft.role;
   row.leader = soft.leader;

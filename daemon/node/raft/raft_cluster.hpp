@@ -39,6 +39,8 @@ class raft_cluster final : public cluster_view {
   void maintain_requests();
   /// Periodic work: hands the leadership over, compares the states, and records data directories.
   void maintain_members();
+  /// For the first group: tells the further groups of a change of the members. Call it once a turn.
+  void post_members();
   /// Whether a request about the cluster waits for its answer.
   [[nodiscard]] bool asked() const { return status_.asked() || admin_.asked() || relay_.asked(); }
   /// Answers every such request: the node stops.
@@ -66,7 +68,7 @@ class raft_cluster final : public cluster_view {
   }
   [[nodiscard]] client::links_reply links() const override { return context_.options.links(); }
   [[nodiscard]] bool has_space() const override { return context_.outside.wal.accepting_puts(); }
-  [[nodiscard]] client::members_reply members() const override { return admin_.now(); }
+  [[nodiscard]] client::members_reply members() const override { return admin_.shown(); }
   [[nodiscard]] client::members_reply applied_members() const override { return admin_.applied(); }
   [[nodiscard]] member_answer join(const client::join_request& r) const override { return admin_.join(r); }
   void join_at_leader(const client::join_request& r, coro::time_point deadline, member_receiver done) override;
@@ -78,6 +80,8 @@ class raft_cluster final : public cluster_view {
                            coro::time_point deadline, member_receiver done) override;
   void ask_member(const client::member_question& q, coro::time_point deadline, relayed_receiver done) override;
   void copy_snapshot(const client::snapshot_request& r, snapshot_format f, snapshot_receiver done) override {
+    if (f == snapshot_format::own && context_.state.members().roster().groups.count > 1 && r.group != wire::first_group)
+      return context_.machine.copy_further_group(r, std::move(done));
     seams_.copies().ask(r, std::move(done), f);
   }
   void copy_keyspace(kv::keyspace_id id, const client::snapshot_request& r, snapshot_receiver done) override {
@@ -94,6 +98,9 @@ class raft_cluster final : public cluster_view {
   void serve_relayed(const relayed_request& r, coro::time_point deadline, const relayed_receiver& done);
   [[nodiscard]] member_receiver with_audit(const credentials_ref& by, audit_record r, member_receiver done);
   void judged(const std::string& why);
+  void post_standing();
+  void look_at_learners();
+  [[nodiscard]] std::vector<client::state_mark> marks() const;
 
   const raft_context context_;
   const seams seams_;
@@ -104,6 +111,8 @@ class raft_cluster final : public cluster_view {
   succession succession_;
   status_collector status_;
   consistency consistency_;
+  group_standing standing_;
+  log_index posted_members_;
 };
 
 } // namespace quorumd::node

@@ -2,6 +2,7 @@
 
 #include "consensus/raft/core.hpp"
 #include "consensus/storage/wal.hpp"
+#include "daemon/node/members/group_board.hpp"
 #include "daemon/node/members/member_answer.hpp"
 #include "daemon/node/members/peer_map.hpp"
 #include "daemon/node/members/roster.hpp"
@@ -56,6 +57,11 @@ struct raft_seams {
   std::function<void(const membership&, const std::vector<wire::member>& reachable)> members_changed;
   /// Reports that the state is corrupt (why), or sound again (empty). Must survive a restart.
   std::function<void(const std::string& why)> corrupt;
+  group_board& board;
+  /// For the first group: the board has the members, and this data directory is on record. Further groups may start.
+  std::function<void()> groups_known{};
+  /// For a further group: whether this replica keeps up with it.
+  std::function<bool()> is_current{};
 };
 
 /// A raft_ordering lends this to its parts.
@@ -71,7 +77,11 @@ struct raft_context : turn_context {
 
   [[nodiscard]] bool leads() const { return soft.role == raft::role::leader; }
   /// A late answer to this node's earlier life must name none of the requests of this one.
-  [[nodiscard]] std::uint64_t first_id() const { return options.self.boot.value() >> 1 | 1; }
+  [[nodiscard]] std::uint64_t first_id() const {
+    return wire::first_id_of(options.raft.group) | options.self.boot.value() >> (is_further() ? 9 : 1) | 1;
+  }
+  [[nodiscard]] bool is_further() const { return options.raft.group != wire::first_group; }
+  [[nodiscard]] bool has_siblings() const { return is_further() || state.members().roster().groups.count > 1; }
 };
 
 } // namespace quorumd::node

@@ -40,7 +40,8 @@ raft_ordering::raft_ordering(const raft_ordering_options& o, raft_seams s, const
                .state = state_,
                .members = cluster_.admin(),
                .peers = peers_,
-               .log = proposer_})
+               .log = proposer_,
+               .is_further = context_.is_further()})
     , writes_(context_, levels_)
     , snapshots_(options_.snapshots, {.place = outside_.snapshots,
                                       .loop = turn.loop,
@@ -100,6 +101,7 @@ void raft_ordering::end_input(bool asked) {
   if (asked) timing_.asked();
   timing_.apply();
   for (; ticks_owed_ != 0; --ticks_owed_) core_.tick();
+  if (context_.has_siblings()) core_.align_heartbeats(context_.clock.align());
 }
 
 void raft_ordering::maintain() {

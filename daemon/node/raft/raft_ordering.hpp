@@ -40,7 +40,10 @@ class raft_ordering final : public ordering, private storage::completion {
   void maintain() override;
   void propose_writes() override { writes_.propose(); }
   bool proceed() override;
-  void end_output() override { snapshots_.drop_unwanted(); }
+  void end_output() override {
+    snapshots_.drop_unwanted();
+    cluster_.post_members();
+  }
   coro::time_point writes_due() override { return writes_.due(); }
   [[nodiscard]] std::uint32_t idle_ticks() const override;
   departure depart() override;

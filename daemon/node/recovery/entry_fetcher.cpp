@@ -90,7 +90,8 @@ class entry_fetcher final : public wire::peer_handler {
   }
 
   [[nodiscard]] bool answered(node_id from, const entry_header& h) const {
-    return answer_ && answer_->first == from && answer_->second.term == h.term && answer_->second.index == h.index;
+    return answer_ && answer_->first == from && answer_->second.group == h.group && answer_->second.term == h.term &&
+           answer_->second.index == h.index;
   }
 
   /// Whether the entry is restored. If not, its sender is not asked for it again.

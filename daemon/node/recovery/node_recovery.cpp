@@ -17,13 +17,33 @@ storage::error with_damaged(storage::error e, const std::vector<storage::error>&
   return e;
 }
 
+raft::initial_state initial_of(const storage::wal& log, group_id group,
+                               std::span<const storage::group_snapshot> snapshots) {
+  raft::initial_state initial;
+  for (const storage::recovered_group& g : log.recovered()) {
+    if (g.group != group) continue;
+    initial.hard = g.hard;
+    if (g.start.index) initial.start = g.start;
+    initial.runs = g.runs;
+    initial.configurations = g.configurations;
+    initial.last = g.last;
+    initial.commit = g.commit;
+  }
+  const auto snapshot = std::ranges::find(snapshots, group, &storage::group_snapshot::group);
+  const log_index covered = snapshot != snapshots.end() ? snapshot->mark.index : log_index();
+  QUORUMD_INVARIANT(initial.start.index <= covered, "the log's recovery refuses a log without its snapshot");
+  initial.applied = covered;
+  initial.commit = std::max(initial.commit, covered);
+  return initial;
+}
+
 } // namespace
 
 storage::result<recovered_node> node_recovery::run(const recovery_progress& progress, const recovery_repair& repair) {
   out_.self = configured();
   if (auto opened = open_directory(); !opened) return opened.error();
   auto initial = recover_data(progress, repair);
-  if (!initial && initial.error().code == storage::error_code::corrupt && damaged_index_)
+  if (!initial && initial.error().code == storage::error_code::corrupt && !damaged_.empty())
     initial = recover_with_snapshot(initial.error(), progress, repair);
   if (!initial) return initial.error();
   out_.state.members.begin_with(out_.first);
@@ -31,8 +51,22 @@ storage::result<recovered_node> node_recovery::run(const recovery_progress& prog
   out_.state.members.begin_with(out_.first);
   if (const auto wrong = raft::validate(*initial))
     return storage::error(storage::error_code::corrupt, out_.directory->wal_directory(), *wrong);
+  if (auto settled = settle_further(); !settled) return settled.error();
   out_.core = std::move(*initial);
   return std::move(out_);
+}
+
+storage::result<void> node_recovery::settle_further() {
+  for (auto& [group, replica] : out_.further) {
+    if (!replica.core.start.index) replica.core.start.members = out_.first.members; // only for the check
+    if (const auto wrong = raft::validate(replica.core))
+      return storage::error(storage::error_code::corrupt, out_.directory->wal_directory(),
+                            "group " + std::to_string(group.value()) + ": " + *wrong);
+    auto marker = storage::read_corruption_marker(seams_.files, options_.data_dir, group);
+    if (!marker) return marker.error();
+    replica.corrupt = std::move(*marker);
+  }
+  return {};
 }
 
 /// The directory says which cluster it belongs to, once it exists: the configuration file only begins one.
@@ -114,16 +148,19 @@ storage::result<void> node_recovery::check_beginning() const {
 /// Tries again with a snapshot of the other members. Without others, the error is `why`.
 node_recovery::start node_recovery::recover_with_snapshot(storage::error why, const recovery_progress& progress,
                                                           const recovery_repair& repair) {
-  const wanted_snapshot wanted{.directory = out_.directory->snapshot_directory(),
-                               .cluster = out_.self.cluster,
-                               .group = options_.group,
-                               .at_least = damaged_index_,
-                               .transport = reaching_others()};
-  if (!repair.snapshot || wanted.transport.self.members.size() < 2) return why;
-  const storage::result<void> repaired = repair.snapshot(wanted, why.message());
-  if (repaired) return recover_data(progress, repair);
-  why.detail += ". The other members could not repair it: " + repaired.error().message();
-  return why;
+  if (!repair.snapshot || reaching_others().self.members.size() < 2) return why;
+  for (const auto& [group, index] : damaged_) {
+    const wanted_snapshot wanted{.directory = out_.directory->snapshot_directory(),
+                                 .cluster = out_.self.cluster,
+                                 .group = group,
+                                 .at_least = index,
+                                 .transport = reaching_others()};
+    const storage::result<void> repaired = repair.snapshot(wanted, why.message());
+    if (repaired) continue;
+    why.detail += ". The other members could not repair it: " + repaired.error().message();
+    return why;
+  }
+  return recover_data(progress, repair);
 }
 
 /// How to reach the other members before the log is readable: by the snapshot, or by the cluster's beginning.
@@ -144,30 +181,43 @@ storage::entry_repair node_recovery::repair_with(const recovery_repair& repair) 
     const wanted_entries wanted{.lost = {lost.begin(), lost.end()}, .transport = reaching_others()};
     storage::result<void> restored = repair.entries(wanted, why.message());
     if (!restored && restored.error().code == storage::error_code::not_found)
-      for (const storage::lost_entry& l : lost) damaged_index_ = std::max(damaged_index_, l.header.index);
+      for (const storage::lost_entry& l : lost)
+        damaged_[l.header.group] = std::max(damaged_[l.header.group], l.header.index);
     return restored;
   };
 }
 
 node_recovery::start node_recovery::recover_data(const recovery_progress& progress, const recovery_repair& repair) {
-  auto snapshot = recover_snapshot(progress.snapshot);
-  if (!snapshot) return snapshot.error();
-  return recover_log(*snapshot, progress.log, repair_with(repair));
+  const std::string place = out_.directory->snapshot_directory();
+  if (auto cleaned = storage::remove_unfinished_snapshots(seams_.files, place); !cleaned) return cleaned.error();
+  auto groups = storage::snapshot_groups(seams_.files, place);
+  if (!groups) return groups.error();
+  damaged_snapshots_.clear();
+  damaged_.clear();
+  out_.state.store = std::make_unique<kv::store>(options_.store);
+  std::vector<storage::group_snapshot> snapshots;
+  for (const group_id group : *groups) {
+    auto snapshot =
+        recover_snapshot(group, group == options_.group ? out_.state : out_.further[group].state, progress.snapshot);
+    if (!snapshot) return snapshot.error();
+    if (*snapshot) snapshots.push_back(std::move(**snapshot));
+  }
+  // Until a restored member has started, only its snapshots tell that the further groups are not empty.
+  for (std::uint64_t n = 2; n <= out_.state.members.roster().groups.count && !out_.state.members.has_records(); ++n)
+    if (std::ranges::count(snapshots, group_id(n), &storage::group_snapshot::group) == 0)
+      return with_damaged(storage::error(storage::error_code::corrupt, place,
+                                         "the snapshot of group " + std::to_string(n) + " is damaged or missing"),
+                          damaged_snapshots_);
+  return recover_log(snapshots, progress.log, repair_with(repair));
 }
 
 storage::result<std::optional<storage::group_snapshot>>
-node_recovery::recover_snapshot(const storage::recovery_progress& progress) {
-  const std::string place = out_.directory->snapshot_directory();
-  const group_id group = options_.group;
-  if (auto cleaned = storage::remove_unfinished_snapshots(seams_.files, place); !cleaned) return cleaned.error();
-  auto found = storage::newest_snapshot(seams_.files, place, group, progress);
+node_recovery::recover_snapshot(group_id group, applier::state& into, const storage::recovery_progress& progress) {
+  auto found = storage::newest_snapshot(seams_.files, out_.directory->snapshot_directory(), group, progress);
   if (!found) return found.error();
-  damaged_snapshots_ = std::move(found->damaged);
-  damaged_index_ = found->damaged_index;
-  if (!found->newest) {
-    out_.state.store = std::make_unique<kv::store>(options_.store);
-    return std::nullopt;
-  }
+  damaged_snapshots_.insert(damaged_snapshots_.end(), found->damaged.begin(), found->damaged.end());
+  if (found->damaged_index) damaged_[group] = found->damaged_index;
+  if (!found->newest) return std::nullopt;
   auto reader = storage::snapshot_reader::open(seams_.files, found->newest->path);
   if (!reader) return reader.error();
   state_builder builder({}, options_.store);
@@ -179,15 +229,14 @@ node_recovery::recover_snapshot(const storage::recovery_progress& progress) {
   }
   auto built = builder.finish();
   if (!built) return built.error();
-  out_.state = std::move(*built);
+  into = std::move(*built);
   return storage::group_snapshot{.group = group, .mark = found->newest->info.mark};
 }
 
-node_recovery::start node_recovery::recover_log(const std::optional<storage::group_snapshot>& snapshot,
+node_recovery::start node_recovery::recover_log(const std::vector<storage::group_snapshot>& snapshots,
                                                 const storage::recovery_progress& progress,
                                                 const storage::entry_repair& repair) {
-  std::vector<storage::group_snapshot> snapshots;
-  if (snapshot) snapshots.push_back(*snapshot);
+
   auto opened = storage::wal::open(seams_.files, out_.directory->wal_directory(), options_.wal, seams_.entropy,
                                    snapshots, progress, repair);
   if (!opened) return with_damaged(opened.error(), damaged_snapshots_);
@@ -197,22 +246,10 @@ node_recovery::start node_recovery::recover_log(const std::optional<storage::gro
                                                   "back behind it. The next snapshot takes its place");
   for (const storage::error& d : out_.wal->damage()) seams_.observer.log_damaged(d.message());
 
-  const group_id group = options_.group;
-  raft::initial_state initial;
-  initial.start.members = out_.first.members;
-  for (const storage::recovered_group& g : out_.wal->recovered()) {
-    if (g.group != group) continue;
-    initial.hard = g.hard;
-    if (g.start.index) initial.start = g.start;
-    initial.runs = g.runs;
-    initial.configurations = g.configurations;
-    initial.last = g.last;
-    initial.commit = g.commit;
-  }
-  const log_index covered = snapshot ? snapshot->mark.index : log_index();
-  QUORUMD_INVARIANT(initial.start.index <= covered, "the log's recovery refuses a log without its snapshot");
-  initial.applied = covered;
-  initial.commit = std::max(initial.commit, covered);
+  for (const storage::recovered_group& g : out_.wal->recovered())
+    if (g.group != options_.group) out_.further[g.group].core = initial_of(*out_.wal, g.group, snapshots);
+  raft::initial_state initial = initial_of(*out_.wal, options_.group, snapshots);
+  if (!initial.start.index) initial.start.members = out_.first.members;
   return initial;
 }
 

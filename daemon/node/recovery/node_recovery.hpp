@@ -16,6 +16,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -48,12 +49,20 @@ struct recovery_options {
   std::uint32_t promise_us = 0; ///< how long this node will promise not to vote: see storage::data_directory::promise
 };
 
+/// The disk's content for a group other than the first. Its first members are missing: the first group knows them.
+struct recovered_replica {
+  applier::state state; ///< without a store, if there is no snapshot
+  raft::initial_state core;
+  std::string corrupt; ///< see storage::read_corruption_marker()
+};
+
 /// The content of a data directory, ready to run.
 struct recovered_node {
   std::unique_ptr<storage::data_directory> directory;
   std::unique_ptr<storage::wal> wal;
   applier::state state;
   raft::initial_state core;
+  std::map<group_id, recovered_replica> further;
   roster first;                  ///< the members when this directory became theirs
   wire::local_identity self;     ///< with the directory's cluster and incarnation, and the newest members
   std::uint32_t promised_us = 0; ///< this node may have promised so much before; 0: nothing
@@ -89,9 +98,10 @@ class node_recovery {
   [[nodiscard]] start recover_with_snapshot(storage::error why, const recovery_progress& progress,
                                             const recovery_repair& repair);
   [[nodiscard]] storage::result<std::optional<storage::group_snapshot>>
-  recover_snapshot(const storage::recovery_progress& progress);
-  [[nodiscard]] start recover_log(const std::optional<storage::group_snapshot>& snapshot,
+  recover_snapshot(group_id group, applier::state& into, const storage::recovery_progress& progress);
+  [[nodiscard]] start recover_log(const std::vector<storage::group_snapshot>& snapshots,
                                   const storage::recovery_progress& progress, const storage::entry_repair& repair);
+  [[nodiscard]] storage::result<void> settle_further();
   [[nodiscard]] wire::transport_options reaching_others() const;
   [[nodiscard]] storage::entry_repair repair_with(const recovery_repair& repair);
 
@@ -99,7 +109,8 @@ class node_recovery {
   const seams seams_;
   recovered_node out_;
   std::vector<storage::error> damaged_snapshots_; ///< that the recovery skipped
-  log_index damaged_index_;                       ///< index of the newest of them, or of an entry that no member has
+  /// For each group: the index of the newest of them, or of an entry that no member has.
+  std::map<group_id, log_index> damaged_;
 };
 
 } // namespace quorumd::node

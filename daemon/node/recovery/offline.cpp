@@ -2,6 +2,7 @@
 
 #include "consensus/raft/core.hpp"
 #include "consensus/raft/quorum.hpp"
+#include "consensus/storage/backup_file.hpp"
 #include "consensus/storage/wal_recovery.hpp"
 #include "daemon/etcd_files/bolt_reader.hpp"
 #include "daemon/kv/record.hpp"
@@ -11,6 +12,8 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -33,9 +36,9 @@ group_id the_group() {
 struct opened_directory {
   std::unique_ptr<storage::data_directory> directory;
   std::vector<storage::group_snapshot> snapshots;
-  std::optional<storage::snapshot_file> newest;
+  std::map<group_id, storage::snapshot_file> newest;
   directory_contents contents;
-  quorumd::term term; ///< the newest that the member has seen
+  std::map<group_id, term> terms; ///< the newest that the member has seen
 };
 
 result<std::unique_ptr<storage::data_directory>> hold(storage::file_system& files, coro::entropy& entropy,
@@ -63,8 +66,8 @@ result<membership> members_in(storage::file_system& files, const std::string& pa
 
 result<roster> first_roster(storage::file_system& files, const opened_directory& o) {
   roster r;
-  if (o.newest) {
-    auto members = members_in(files, o.newest->path);
+  if (const auto newest = o.newest.find(the_group()); newest != o.newest.end()) {
+    auto members = members_in(files, newest->second.path);
     if (!members) return members.error();
     r = members->roster();
   }
@@ -81,24 +84,36 @@ result<opened_directory> open_directory(storage::file_system& files, coro::entro
   o.directory = std::move(*held);
   directory_contents& c = o.contents;
   c.identity = o.directory->identity();
-  auto found = storage::newest_snapshot(files, o.directory->snapshot_directory(), the_group());
-  if (!found) return found.error();
-  o.newest = found->newest;
-  if (o.newest) o.snapshots.push_back({the_group(), o.newest->info.mark});
+  const auto groups = storage::snapshot_groups(files, o.directory->snapshot_directory());
+  if (!groups) return groups.error();
+  for (const group_id group : *groups) {
+    auto found = storage::newest_snapshot(files, o.directory->snapshot_directory(), group);
+    if (!found) return found.error();
+    if (!found->newest) continue;
+    o.snapshots.push_back({group, found->newest->info.mark});
+    o.newest[group] = std::move(*found->newest);
+  }
   auto newest = first_roster(files, o);
   if (!newest) return newest.error();
   c.roster = std::move(*newest);
   auto logs = storage::read_log(files, o.directory->wal_directory(), o.snapshots);
   if (!logs) return logs.error();
   for (const storage::recovered_group& g : *logs) {
-    if (g.group != the_group()) continue;
-    o.term = g.hard.term;
-    c.last = g.last;
-    c.last_term = g.runs.empty() ? g.start.term : g.runs.back().term;
+    o.terms[g.group] = g.hard.term;
+    const log_end end{g.group, g.last, g.runs.empty() ? g.start.term : g.runs.back().term};
+    if (g.group != the_group()) {
+      c.further.push_back(end);
+      continue;
+    }
+    c.last = end.last;
+    c.last_term = end.last_term;
     c.commit = g.commit;
     for (const entry& e : g.configurations)
       if (auto next = follow(c.roster, e)) c.roster = std::move(*next);
   }
+  for (std::uint64_t n = 2; n <= c.roster.groups.count; ++n) // this member may not have started them yet
+    if (!o.terms.contains(group_id(n))) c.further.push_back({group_id(n), {}, {}});
+  std::ranges::sort(c.further, {}, &log_end::group);
   return o;
 }
 
@@ -110,7 +125,8 @@ result<void> check_member(const opened_directory& o) {
     return error(error_code::foreign, o.directory->path(),
                  c.identity.node_name + " is a witness, which holds no data: go on from another member's directory");
   if (!c.roster.index) return {};
-  if (mine != c.roster.records.end() && mine->second.void_data != c.identity.incarnation) return {};
+  if (mine != c.roster.records.end() && mine->second.void_data != c.identity.incarnation && !mine->second.leaving)
+    return {};
   return error(error_code::foreign, o.directory->path(),
                "by its own log " + c.identity.node_name +
                    " was removed or replaced, and may lack what the cluster has acknowledged since: go on from another "
@@ -118,14 +134,16 @@ result<void> check_member(const opened_directory& o) {
 }
 
 /// The configuration of a single member, with its address.
-std::vector<std::byte> alone(const directory_contents& c, const std::string& address) {
+std::vector<std::byte> alone(const directory_contents& c, const std::string& address, group_id group) {
   member_records records{
       {c.identity.node,
        {.name = c.identity.node_name, .address = address, .promotes = false, .begins_anew = false, .void_data = {}}}};
   if (const auto mine = c.roster.records.find(c.identity.node);
       mine != c.roster.records.end() && mine->second.address == address)
     records.begin()->second.urls = mine->second.urls;
-  return encode_configuration({.voters = {c.identity.node}, .outgoing = {}, .learners = {}}, encode_details(records));
+  const group_facts groups = group == the_group() ? c.roster.groups : group_facts{.follows = c.last.next()};
+  return encode_configuration({.voters = {c.identity.node}, .outgoing = {}, .learners = {}},
+                              encode_details(records, groups));
 }
 
 result<std::string> address_of(const opened_directory& o, const std::string& given) {
@@ -137,6 +155,16 @@ result<std::string> address_of(const opened_directory& o, const std::string& giv
                "the log does not say where other members dial " + c.identity.node_name +
                    ", since the members were never changed: add --peer HOST:PORT, or give its configuration "
                    "with --config");
+}
+
+void add_keyspaces(saved_keyspaces& sum, const applier::state& s) {
+  for (const applier::tenant_store& t : s.tenants) {
+    if (t.id == kv::catalog_keyspace) continue;
+    ++sum.count;
+    sum.keys += t.store->keys();
+    sum.bytes += t.store->bytes();
+    sum.hash += t.store->content_hash();
+  }
 }
 
 snapshot_contents contents_of(const applier::state& s, const storage::snapshot_info& info, std::uint64_t file_bytes) {
@@ -171,24 +199,53 @@ result<built_state> build_from_etcd(storage::file& file, const kv::restoration& 
   return b;
 }
 
-/// Reads the whole file into a state.
+result<applier::state> build_part(storage::snapshot_reader& reader, const kv::restoration& how,
+                                  const storage::snapshot_progress& progress) {
+  state_builder builder(how);
+  for (bool more = true; more;) {
+    auto read = builder.read_on(reader, slice_bytes);
+    if (!read) return read.error();
+    more = *read;
+    if (progress) progress(reader.position(), reader.bytes());
+  }
+  return builder.finish();
+}
+
+bool has_etcd_format(storage::file_system& files, const std::string& path) {
+  const auto file = files.open(path, storage::file_system::mode::read);
+  return file && etcd_files::is_bolt(**file);
+}
+
+/// Reads the first group into a state.
 result<built_state> build(storage::file_system& files, const std::string& path, const kv::restoration& how,
                           const storage::snapshot_progress& progress) {
   if (const auto file = files.open(path, storage::file_system::mode::read); file && etcd_files::is_bolt(**file))
     return build_from_etcd(**file, how, progress);
-  auto reader = storage::snapshot_reader::open(files, path);
-  if (!reader) return reader.error();
-  state_builder builder(how);
-  for (bool more = true; more;) {
-    auto read = builder.read_on(**reader, slice_bytes);
-    if (!read) return read.error();
-    more = *read;
-    if (progress) progress((*reader)->position(), (*reader)->bytes());
-  }
-  auto state = builder.finish();
+  const auto parts = storage::open_backup(files, path);
+  if (!parts) return parts.error();
+  auto state = build_part(*parts->front(), how, progress);
   if (!state) return state.error();
-  snapshot_contents contents = contents_of(*state, (*reader)->info(), (*reader)->bytes());
+  snapshot_contents contents = contents_of(*state, parts->front()->info(), parts->front()->bytes());
+  add_keyspaces(contents.keyspaces, *state);
   return built_state{std::move(*state), std::move(contents)};
+}
+
+using group_visitor = std::function<result<void>(const storage::snapshot_reader&, applier::state&)>;
+
+/// Builds the other groups of a backup, one at a time.
+result<void> each_further(storage::file_system& files, const std::string& path, kv::restoration how,
+                          const storage::snapshot_progress& progress, const group_visitor& visit) {
+  if (has_etcd_format(files, path)) return {};
+  if (auto all = check_all_groups(files, path); !all) return all;
+  const auto parts = storage::open_backup(files, path);
+  if (!parts) return parts.error();
+  how.as_of = {}; // a revision of `default`
+  for (const auto& part : std::span(*parts).subspan(1)) {
+    auto state = build_part(*part, how, progress);
+    if (!state) return state.error();
+    if (auto visited = visit(*part, *state); !visited) return visited;
+  }
+  return {};
 }
 
 result<void> check_revision(const std::string& path, const snapshot_contents& c, const kv::restoration& how) {
@@ -207,6 +264,8 @@ result<void> check_revision(const std::string& path, const snapshot_contents& c,
 cluster_id number_of(const snapshot_contents& c, const restore_plan& plan) {
   std::vector<std::uint64_t> of{c.info.cluster.value(),   c.info.mark.index.value(), c.info.mark.term.value(),  c.hash,
                                 plan.state.as_of.value(), plan.state.raise,          plan.compact ? 1ull : 0ull};
+  if (c.keyspaces.count != 0) of.push_back(c.keyspaces.hash);
+  if (c.keyspaces.ends != 0) of.push_back(c.keyspaces.ends);
   std::vector<std::uint64_t> members;
   for (const wire::member& m : plan.self.members) members.push_back(m.id.value());
   std::sort(members.begin(), members.end());
@@ -215,18 +274,48 @@ cluster_id number_of(const snapshot_contents& c, const restore_plan& plan) {
   return cluster_id(kv::hash_of(of) | 1);
 }
 
-/// The state that the new cluster begins with, at the mark's index.
-void begin_with(applier::state& s, const restore_plan& plan, const snapshot_mark& mark) {
+void drop_history(kv::store& s, log_index index) {
+  (void)s.apply(index, kv::compact{.revision = s.current()}, {}, kv::the_member_itself);
+  while (s.compact_step(1000)) {
+  }
+}
+
+/// Makes the state the one that a group of the new cluster begins with, and returns the place of its snapshot.
+storage::snapshot_info begin_with(applier::state& s, const restore_plan& plan, storage::snapshot_info info,
+                                  const group_facts& groups) {
+  const roster first = roster_of(plan.self.members);
+  info.mark = {.index = info.mark.index.next(), .term = info.mark.term.next(), .members = first.members};
+  const log_index index = info.mark.index;
   if (plan.compact)
-    (void)s.store->apply(mark.index, kv::compact{.revision = s.store->current()}, {}, kv::the_member_itself);
+    drop_history(*s.store, index);
   else
-    s.store->skip(mark.index);
+    s.store->skip(index);
   while (s.store->compact_step(1000)) {
   }
-  const roster first = roster_of(plan.self.members);
+  for (applier::tenant_store& t : s.tenants)
+    if (plan.compact && t.id != kv::catalog_keyspace) drop_history(*t.store, index + t.index_offset);
   s.members = membership();
-  const auto payload = encode_configuration(first.members, encode_details(first.records));
-  (void)s.members.change(entry::make(the_group(), mark.term, mark.index, entry_kind::members, payload));
+  const auto payload = encode_configuration(first.members, encode_details(first.records, groups));
+  (void)s.members.change(entry::make(info.group, info.mark.term, index, entry_kind::members, payload));
+  if (const auto own = first.records.find(plan.self.id); own != first.records.end() && own->second.witness) {
+    s.store = empty_store(index);
+    s.tenants.clear();
+  }
+  return info;
+}
+
+/// Assigns the group's snapshots to the cluster.
+result<void> move_snapshots(storage::file_system& files, const opened_directory& o, group_id group,
+                            cluster_id cluster) {
+  const std::string place = o.directory->snapshot_directory();
+  if (const auto newest = o.newest.find(group); newest != o.newest.end()) {
+    if (auto moved = storage::move_snapshot(files, place, newest->second, cluster); !moved) return moved;
+    auto removed = storage::remove_snapshots_below(files, place, group, newest->second.info.mark.index);
+    if (!removed) return removed.error();
+  }
+  auto removed = storage::remove_received(files, place, group, log_index(number_max));
+  if (!removed) return removed.error();
+  return {};
 }
 
 } // namespace
@@ -251,22 +340,20 @@ result<directory_contents> force_new_cluster(storage::file_system& files, coro::
   const cluster_id cluster(entropy.next() | 1);
   if (auto moved = d.move_to(files, cluster); !moved) return moved.error();
   c.identity = d.identity();
-  const std::string snapshots = d.snapshot_directory();
-  if (opened->newest) {
-    if (auto moved = storage::move_snapshot(files, snapshots, *opened->newest, cluster); !moved) return moved.error();
-    auto removed = storage::remove_snapshots_below(files, snapshots, the_group(), opened->newest->info.mark.index);
-    if (!removed) return removed.error();
+  std::vector<log_end> ends = c.further;
+  ends.insert(ends.begin(), {the_group(), c.last, c.last_term});
+  std::vector<storage::write> last;
+  for (const log_end& end : ends) {
+    if (auto moved = move_snapshots(files, *opened, end.group, cluster); !moved) return moved.error();
+    const quorumd::term term = std::max(opened->terms[end.group], end.last_term).next();
+    last.push_back(
+        {.group = end.group,
+         .number = {},
+         .hard = hard_state{term, node_id()},
+         .install = {},
+         .entries = {entry::make(end.group, term, end.last.next(), entry_kind::members, alone(c, *place, end.group))},
+         .commit = end.last});
   }
-  auto removed = storage::remove_received(files, snapshots, the_group(), log_index(number_max));
-  if (!removed) return removed.error();
-
-  const quorumd::term term = std::max(opened->term, c.last_term).next();
-  storage::write last{.group = the_group(),
-                      .number = {},
-                      .hard = hard_state{term, node_id()},
-                      .install = {},
-                      .entries = {entry::make(the_group(), term, c.last.next(), entry_kind::members, alone(c, *place))},
-                      .commit = c.last};
   auto written = storage::append_to_log(files, d.wal_directory(), {}, entropy, opened->snapshots, last);
   if (!written) return written.error();
   return std::move(c);
@@ -276,7 +363,35 @@ result<snapshot_contents> examine_snapshot(storage::file_system& files, const st
                                            const storage::snapshot_progress& progress) {
   auto built = build(files, path, {}, progress);
   if (!built) return built.error();
-  return std::move(built->contents);
+  snapshot_contents c = std::move(built->contents);
+  built->state = {};
+  const auto add = [&c](const storage::snapshot_reader& part, applier::state& s) {
+    add_keyspaces(c.keyspaces, s);
+    c.file_bytes += part.bytes();
+    c.keyspaces.ends =
+        kv::hash_of(std::array{c.keyspaces.ends, part.info().mark.index.value(), part.info().mark.term.value()});
+    return result<void>();
+  };
+  if (auto rest = each_further(files, path, {}, progress, add); !rest) return rest.error();
+  return c;
+}
+
+bool knows_keyspaces(storage::file_system& files, const std::string& path) {
+  const auto reader = storage::snapshot_reader::open(files, path);
+  state_builder head;
+  return reader && head.read_on(**reader, 1) && head.level() >= kv::keyspace_level;
+}
+
+result<void> check_all_groups(storage::file_system& files, const std::string& path) {
+  const auto parts = storage::open_backup(files, path);
+  if (!parts) return parts.error();
+  state_builder head; // the members stand in the first block
+  if (auto read = head.read_on(*parts->front(), 1); !read) return read.error();
+  const roster& members = head.members().roster();
+  const bool is_first = parts->front()->info().group == the_group();
+  if (is_first && parts->size() == std::max<std::size_t>(members.groups.count, 1)) return {};
+  return error(error_code::foreign, path,
+               "it holds only some of its cluster's groups: make a backup with 'quorumd snapshot save'");
 }
 
 result<std::unique_ptr<kv::store>> read_backup(storage::file_system& files, const std::string& path,
@@ -296,7 +411,6 @@ result<snapshot_contents> restore_snapshot(storage::file_system& files, coro::en
   auto whole = examine_snapshot(files, path, progress);
   if (!whole) return whole.error();
   if (auto there = check_revision(path, *whole, plan.state); !there) return there.error();
-  storage::snapshot_info info = whole->info;
   std::uint64_t bytes = 0;
   kv::restoration how = plan.state;
   how.without_sessions = true;
@@ -304,18 +418,23 @@ result<snapshot_contents> restore_snapshot(storage::file_system& files, coro::en
   if (!built) return built.error();
   applier::state* const state = &built->state;
 
+  group_facts groups = whole->etcd ? group_facts() : whole->roster.groups; // etcd's format has only `default`
+  if (groups.count != 0) groups.first_voters = roster_of(plan.self.members).members.voters;
+  storage::snapshot_info info = begin_with(*state, plan, whole->info, groups);
   info.cluster = number_of(*whole, plan);
-  info.mark = {
-      .index = info.mark.index.next(), .term = info.mark.term.next(), .members = roster_of(plan.self.members).members};
-  begin_with(*state, plan, info.mark);
-  if (roster_of(plan.self.members).records[plan.self.id].witness) {
-    state->store = empty_store(info.mark.index);
-    state->tenants.clear();
-  }
-  const auto fill = [&]() -> result<void> {
-    auto written = write_state(files, storage::join(plan.data_dir, "snapshots"), info, *state, progress);
+  const auto write = [&](storage::snapshot_info at, applier::state& s) -> result<void> {
+    at.cluster = info.cluster;
+    auto written = write_state(files, storage::join(plan.data_dir, "snapshots"), at, s, progress);
     if (!written) return written.error();
-    bytes = written->bytes;
+    bytes += written->bytes;
+    return {};
+  };
+  const auto write_further = [&](const storage::snapshot_reader& part, applier::state& s) {
+    return write(begin_with(s, plan, part.info(), {.follows = info.mark.index}), s);
+  };
+  const auto fill = [&]() -> result<void> {
+    if (auto written = write(info, *state); !written) return written;
+    if (auto written = each_further(files, path, how, progress, write_further); !written) return written;
     return files.sync_directory(plan.data_dir);
   };
   const storage::identity mine{.cluster = info.cluster,
@@ -327,7 +446,9 @@ result<snapshot_contents> restore_snapshot(storage::file_system& files, coro::en
                                .beginning = encode_roster(roster_of(plan.self.members))};
   auto directory = storage::data_directory::open(files, plan.data_dir, mine, entropy, fill);
   if (!directory) return directory.error();
-  return contents_of(*state, info, bytes);
+  snapshot_contents restored = contents_of(*state, info, bytes);
+  restored.keyspaces = whole->keyspaces;
+  return restored;
 }
 
 } // namespace quorumd::node

@@ -17,6 +17,13 @@
 /// members. Everything here blocks, and the errors say what to do.
 namespace quorumd::node {
 
+/// The end of a further group's log.
+struct log_end {
+  group_id group;
+  log_index last;
+  quorumd::term last_term;
+};
+
 /// The content of a data directory. The survivor with the highest last term has the most data; if the
 /// terms are equal, the one with the highest last index (paper §5.4.1).
 struct directory_contents {
@@ -26,6 +33,7 @@ struct directory_contents {
   log_index last;
   quorumd::term last_term;
   log_index commit; ///< the entries up to here are known to be committed
+  std::vector<log_end> further{};
 };
 /// Reads a data directory without changing it. Fails if a node could not start from it, or if it is in use.
 [[nodiscard]] storage::result<directory_contents> examine(storage::file_system& files, coro::entropy& entropy,
@@ -41,7 +49,16 @@ struct directory_contents {
                                                                     const std::string& data_dir,
                                                                     const std::string& address);
 
-/// The content of a snapshot file.
+/// Sums over the keyspaces besides `default`.
+struct saved_keyspaces {
+  std::uint64_t count = 0;
+  std::uint64_t keys = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t hash = 0;
+  std::uint64_t ends = 0; ///< a hash of the last entries of the further groups
+};
+
+/// The content of a backup. The figures are those of `default`.
 struct snapshot_contents {
   storage::snapshot_info info;
   std::uint64_t file_bytes = 0;
@@ -53,10 +70,16 @@ struct snapshot_contents {
   std::uint64_t hash = 0; ///< hash of everything that can be read, as `quorumd status --verify` compares it
   quorumd::node::roster roster;
   std::optional<etcd_files::etcd_summary> etcd{}; ///< if the file has etcd's format
+  saved_keyspaces keyspaces{};
 };
 /// Reads the whole file, quorumd's or etcd's, and builds its state in memory, so that every checksum is compared.
 [[nodiscard]] storage::result<snapshot_contents> examine_snapshot(storage::file_system& files, const std::string& path,
                                                                   const storage::snapshot_progress& progress);
+
+/// Whether a snapshot in quorumd's format is of a cluster that has had keyspaces. Reads little of it.
+[[nodiscard]] bool knows_keyspaces(storage::file_system& files, const std::string& path);
+/// Whether a backup in quorumd's format has every group of its cluster. Reads little of it.
+[[nodiscard]] storage::result<void> check_all_groups(storage::file_system& files, const std::string& path);
 
 /// The store in a snapshot of either format, without its sessions.
 [[nodiscard]] storage::result<std::unique_ptr<kv::store>>

@@ -81,7 +81,7 @@ class fetcher final : public wire::peer_handler {
   }
   void on_peer_messages(node_id from, std::vector<wire::peer_message>& batch, wire::inbound_hold) override {
     for (wire::peer_message& m : batch)
-      if (auto* c = std::get_if<wire::snapshot_chunk>(&m)) take(from, *c);
+      if (auto* c = std::get_if<wire::snapshot_chunk>(&m); c != nullptr && c->group == wanted_.group) take(from, *c);
   }
   void on_peer_writable(node_id, bool) override {}
   std::optional<std::string> check_incarnation(node_id, incarnation, log_index) override { return std::nullopt; }

@@ -49,6 +49,10 @@ void snapshot_copies::ask(const client::snapshot_request& r, receiver done, form
       return done(refused(wire::request_errc::refused,
                           "the snapshot is not open any more: nothing of it was asked for in 30 s, or the node was "
                           "started anew. Begin again"));
+    if (r.abandons) {
+      copies_.erase(found);
+      return done({});
+    }
     if (std::exchange(found->second.busy, true))
       return done(refused(wire::request_errc::overloaded, "one piece of a snapshot is read at a time"));
     waiting_.emplace(ticket, std::move(done));

@@ -45,6 +45,7 @@ storage::result<void> state_builder::take(const kv::snapshot_section_view& secti
   case kv::snapshot_section::state: {
     const auto header = kv::decode_snapshot_header(section.body);
     if (!header || store_) return damaged(path_, header ? "the snapshot has two states" : header.error().what());
+    level_ = std::max(level_, header->level);
     store_.emplace(options_, *header, restoration_now());
     return {};
   }

@@ -30,6 +30,8 @@ class state_builder {
   void keep_ledger(std::vector<std::byte>& into) { ledger_ = &into; }
   /// The members, which stand in the first block.
   [[nodiscard]] const membership& members() const { return state_.members; }
+  /// The feature level, which stands in the first block too.
+  [[nodiscard]] std::uint16_t level() const { return level_; }
   /// Returns the state. Call this once, after the last block.
   [[nodiscard]] storage::result<applier::state> finish();
 
@@ -48,6 +50,7 @@ class state_builder {
   std::vector<kv::record_view> records_;
   std::optional<kv::store_builder> store_; ///< from the first section on
   bool has_members_ = false;
+  std::uint16_t level_ = 0;
   std::vector<std::byte>* ledger_ = nullptr;
   applier::state state_;
 };

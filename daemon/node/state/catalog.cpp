@@ -1,9 +1,14 @@
 #include "daemon/node/state/catalog.hpp"
 
+#include "consensus/types/crc32c.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
+#include "wire/peer_message.hpp"
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <variant>
 
 namespace quorumd::node {
@@ -11,6 +16,7 @@ namespace {
 
 constexpr std::string_view names = "name/";
 constexpr std::string_view certificate_names = "certificate/";
+constexpr std::string_view groups_key = "groups";
 
 std::string key_of(std::string_view prefix, std::string_view name) {
   return std::string(prefix).append(name);
@@ -19,10 +25,17 @@ std::string key_of(std::string_view prefix, std::string_view name) {
 std::optional<catalog::item> item_of(const kv::key_value_view& stored) {
   auto record = client::decode_keyspace(stored.value);
   if (!record || record->name != stored.key.substr(names.size())) return std::nullopt;
-  return catalog::item{kv::keyspace_id(stored.create_revision.value()), std::move(*record), stored.mod_revision};
+  if (!record->group || record->group.value() > wire::groups_max) return std::nullopt;
+  const kv::keyspace_id id(stored.create_revision.value() * wire::groups_max + record->group.value() - 1);
+  return catalog::item{id, std::move(*record), stored.mod_revision};
 }
 
 } // namespace
+
+group_id group_of_name(std::string_view name, std::size_t groups) {
+  const std::uint64_t mixed = kv::hash_of(std::array<std::uint64_t, 1>{crc32c(std::as_bytes(std::span(name)))});
+  return group_id(1 + mixed % std::max<std::size_t>(groups, 1));
+}
 
 std::optional<kv::key_value_view> catalog::get(std::string_view key) const {
   if (store_ == nullptr) return std::nullopt;
@@ -69,40 +82,59 @@ std::vector<std::string> catalog::certificates() const {
   return all;
 }
 
-proposal catalog::change(chunk_arena& arena, std::string_view name,
-                         const std::optional<client::keyspace_record>& to) const {
-  std::map<std::string, std::string_view> owners;
-  if (const auto before = find(name))
-    for (const std::string& c : before->record.settings.certificates) owners[key_of(certificate_names, c)] = {};
-  if (to)
-    for (const std::string& c : to->settings.certificates) owners[key_of(certificate_names, c)] = name;
+std::size_t catalog::groups() const {
+  const auto stored = get(groups_key);
+  if (!stored || stored->value.size() != 1) return 0;
+  return std::min<std::size_t>(static_cast<unsigned char>(stored->value.front()), wire::groups_max);
+}
 
+bool catalog::has_created(kv::keyspace_id id) const {
+  return store_ != nullptr && id.value() / wire::groups_max <= store_->current().value();
+}
+
+proposal catalog::write(chunk_arena& arena, std::span<const std::string> keys,
+                        std::optional<std::string_view> value) const {
   kv::txn t;
-  const auto unless_changed = [&](std::string_view key) {
+  for (const std::string& key : keys) {
     const revision changed = get(key).value_or(kv::key_value_view()).mod_revision;
     t.compares.push_back(
         {.key = key, .target = kv::compare_target::mod, .number = static_cast<std::int64_t>(changed.value())});
-  };
-  const std::string key = key_of(names, name);
-  const std::string value = to ? client::encode_keyspace(*to) : std::string();
-  unless_changed(key);
-  if (to)
-    t.success.push_back({kv::put{.key = key, .value = value}});
-  else
-    t.success.push_back({kv::delete_range{.key = key}});
-  for (const auto& [certificate, owner] : owners) {
-    unless_changed(certificate);
-    t.success.push_back({kv::put{.key = certificate, .value = owner}});
+    if (value)
+      t.success.push_back({kv::put{.key = key, .value = *value}});
+    else
+      t.success.push_back({kv::delete_range{.key = key}});
   }
   const proposal plain = kv::encode_command(arena, kv::command(std::move(t)));
   return kv::for_keyspace(arena, plain.payload(), kv::catalog_keyspace);
 }
 
-std::string catalog::name_in(std::span<const std::byte> payload) {
+proposal catalog::change(chunk_arena& arena, std::string_view name,
+                         const std::optional<client::keyspace_record>& to) const {
+  const std::array keys{key_of(names, name)};
+  return to ? write(arena, keys, client::encode_keyspace(*to)) : write(arena, keys, std::nullopt);
+}
+
+proposal catalog::claim(chunk_arena& arena, std::optional<std::string_view> name,
+                        std::span<const std::string> certificates) const {
+  std::set<std::string> keys;
+  for (const std::string& c : certificates) keys.insert(key_of(certificate_names, c));
+  return write(arena, std::vector(keys.begin(), keys.end()), name);
+}
+
+proposal catalog::decide_groups(chunk_arena& arena, std::size_t count) const {
+  return write(arena, std::array{std::string(groups_key)}, std::string(1, static_cast<char>(count)));
+}
+
+catalog::subjects catalog::subjects_of(std::span<const std::byte> payload) {
+  subjects all;
   const auto command = kv::decode_command(payload);
   const auto* const t = command ? std::get_if<kv::txn>(&command->what) : nullptr;
-  if (t == nullptr || t->compares.empty() || !t->compares.front().key.starts_with(names)) return {};
-  return std::string(t->compares.front().key.substr(names.size()));
+  if (t == nullptr) return all;
+  for (const kv::compare& c : t->compares) {
+    if (c.key.starts_with(names)) all.keyspace = c.key.substr(names.size());
+    if (c.key.starts_with(certificate_names)) all.certificates.emplace_back(c.key.substr(certificate_names.size()));
+  }
+  return all;
 }
 
 } // namespace quorumd::node

@@ -15,10 +15,10 @@ class readiness {
  public:
   struct options {
     node_id self;
-    incarnation data;                      ///< this member's data directory
-    log_index recovered;                   ///< known committed at the start
-    bool joined = false;                   ///< this member was added to a running cluster
-    bool trusts_backup = true;             ///< a state without any record counts as that of a new cluster
+    incarnation data;          ///< this member's data directory; 0: any, because the first group has checked it
+    log_index recovered;       ///< known committed at the start
+    bool joined = false;       ///< this member was added to a running cluster
+    bool trusts_backup = true; ///< a state without any record counts as that of a new cluster
     const readiness* of_default = nullptr; ///< another keyspace is ready when it has come as far as `default` had to
   };
   readiness(const options& o, const applier& state)
@@ -32,7 +32,7 @@ class readiness {
     if (const readiness* const first = options_.of_default)
       ready_ = first->ready_ && state_.applied() >= first->since_;
     else
-      ready_ = restored_ || state_.members().recorded(options_.self) == options_.data || planted(bug::ready_at_once);
+      ready_ = restored_ || is_on_record() || planted(bug::ready_at_once);
     since_ = state_.applied();
     return ready_;
   }
@@ -44,6 +44,11 @@ class readiness {
   [[nodiscard]] bool is_new_founder() const { return !options_.joined && !options_.recovered; }
 
  private:
+  [[nodiscard]] bool is_on_record() const {
+    const auto recorded = state_.members().recorded(options_.self);
+    return recorded && (!options_.data || recorded == options_.data);
+  }
+
   const options options_;
   const applier& state_;
   const bool restored_; ///< the cluster began with this state, from a backup

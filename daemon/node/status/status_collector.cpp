@@ -3,11 +3,23 @@
 #include "consensus/raft/quorum.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace quorumd::node {
 namespace {
 constexpr auto patience = std::chrono::milliseconds(500);
+
+/// The figures of a further group are a moment old, so only those of a replica that does not keep up count.
+void add_lag_of_groups(std::vector<client::status_row>& rows) {
+  std::array<log_index, wire::groups_max> commit{};
+  for (const client::status_row& r : rows)
+    for (std::size_t i = 0; i != r.further.size(); ++i) commit[i] = std::max(commit[i], r.further[i].commit);
+  for (client::status_row& r : rows)
+    for (std::size_t i = 0; i != r.further.size(); ++i)
+      if (!r.further[i].ready) r.lag += commit[i] - std::min(commit[i], r.further[i].applied);
+}
+
 } // namespace
 
 client::status_row row_of_state(const wire::local_identity& self, const applier& state, const readiness& ready,
@@ -107,6 +119,7 @@ void status_collector::finish(coro::time_point now) {
   for (const client::status_row& r : rows) commit = std::max(commit, r.commit);
   for (client::status_row& r : rows)
     if (r.error.empty()) r.lag = commit - std::min(commit, r.applied);
+  add_lag_of_groups(rows);
   std::vector<receiver> asked;
   asked.swap(asking_);
   for (const receiver& r : asked) r(rows);

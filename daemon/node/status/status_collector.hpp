@@ -62,7 +62,7 @@ class status_collector {
   bool is_open_ = false;
   std::vector<receiver> asking_;  ///< for the open round
   std::vector<receiver> waiting_; ///< for the next one
-  std::uint64_t next_id_ = 1;
+  std::uint64_t next_id_ = wire::first_id_of(seams_.group) + 1;
 };
 
 } // namespace quorumd::node

@@ -17,18 +17,8 @@ namespace {
 using client::keyspace_action;
 using client::keyspace_state;
 
-constexpr const char* changed_meanwhile =
-    "somebody else has changed the keyspace meanwhile. Nothing was changed: try again";
-
 keyspaces_answer refusal(std::string why) {
   return {.error = request_errc::refused, .text = std::move(why)};
-}
-
-/// The action in the audit log; null for those that it does not have.
-const char* audited_as(keyspace_action a) {
-  if (a == keyspace_action::create || a == keyspace_action::reserve) return "keyspace create";
-  if (a == keyspace_action::update) return "keyspace update";
-  return a == keyspace_action::remove ? "keyspace delete" : nullptr;
 }
 
 template <class Measure>
@@ -47,19 +37,19 @@ std::vector<client::keyspace_row> highest(const tenant_table::by_name& all, std:
 
 } // namespace
 
-void catalog_desk::ask(const client::keyspace_request& r, const credentials_ref& by, coro::time_point deadline,
-                       keyspaces_receiver done) {
-  if (context_.of_default.is_witness()) return done({.error = request_errc::not_leader, .text = witness_refusal});
-  if (is_unproven(context_.of_default.store(), by)) return done(refusal(only_for_operators));
-  if (r.action == keyspace_action::largest || r.action == keyspace_action::busiest) return done({.reply = rows_for(r)});
-  const auto go_on = [this, j = job{r, by, deadline, std::move(done)}](const verdict& v) {
-    if (v.undecided != request_errc::none) return j.done({.error = v.undecided, .text = describe(v.undecided)});
-    carry_out(j);
-  };
-  // A leader asks a majority too: it may have been replaced, and would then answer from a stale catalog.
+void when_current(keyspace& of_default, coro::time_point deadline, std::function<void(request_errc)> then) {
   action_request current{.by = of_the_member(), .what = kv::action::see_cluster, .deadline = deadline, .to = {}};
   current.linearizable = true;
-  context_.of_default.accounts().gate().judge(std::move(current), go_on);
+  of_default.accounts().gate().judge(std::move(current),
+                                     [then = std::move(then)](const verdict& v) { then(v.undecided); });
+}
+
+void catalog_desk::ask(const client::keyspace_request& r, coro::time_point deadline, keyspaces_receiver done) {
+  if (r.action == keyspace_action::largest || r.action == keyspace_action::busiest) return done({.reply = rows_for(r)});
+  when_current(context_.of_default, deadline, [this, j = job{r, deadline, std::move(done)}](request_errc failure) {
+    if (failure != request_errc::none) return j.done({.error = failure, .text = describe(failure)});
+    carry_out(j);
+  });
 }
 
 client::keyspaces_reply catalog_desk::rows_for(const client::keyspace_request& r) const {
@@ -83,32 +73,23 @@ client::keyspaces_reply catalog_desk::rows_for(const client::keyspace_request& r
 void catalog_desk::carry_out(job j) {
   const client::keyspace_request& r = j.what;
   if (r.action == keyspace_action::list) return j.done({.reply = rows_for(r)});
-  if (const std::string why = client::objection_to_keyspace_name(r.name); !why.empty()) return j.done(refusal(why));
+
   if (r.action == keyspace_action::create || r.action == keyspace_action::reserve) return create(std::move(j));
   const auto found = table_.listed().find(r.name);
-  if (!found) return j.done(refusal("there is no keyspace " + r.name + ": 'quorumd keyspace list' shows all"));
+  if (!found) return j.done(refusal(no_such_keyspace(r.name)));
   if (r.action == keyspace_action::show) return j.done({.reply = rows_for(r)});
   if (r.id != found->id && (r.id || r.action != keyspace_action::remove))
     return j.done(refusal("the keyspace " + r.name + " was deleted and created again meanwhile. Nothing was changed"));
   change(std::move(j), *found);
 }
 
-std::string catalog_desk::objection_to(const client::keyspace_request& r) const {
-  if (std::string why = client::objection_to(r.settings); !why.empty()) return why;
-  for (const std::string& name : r.settings.certificates)
-    if (const std::string_view owner = table_.listed().owner_of(name); !owner.empty() && owner != r.name)
-      return "the certificate " + name + " selects the keyspace " + std::string(owner) + " already";
-  return {};
-}
-
 void catalog_desk::create(job j) {
   const client::keyspace_request& r = j.what;
-  if (table_.all().contains(r.name)) return j.done(refusal("the keyspace " + r.name + " exists already"));
-  if (table_.all().size() + writing_.size() >= client::keyspaces_max)
-    return j.done(refusal("a cluster has at most " + std::to_string(client::keyspaces_max) + " keyspaces"));
-  if (std::string why = objection_to(r); !why.empty()) return j.done(refusal(std::move(why)));
+  if (table_.all().contains(r.name)) return j.done(refusal(keyspace_exists(r.name)));
+  if (table_.all().size() + writer_.under_way() >= client::keyspaces_max)
+    return j.done(refusal("a group has at most " + std::to_string(client::keyspaces_max) + " keyspaces"));
   const keyspace_state state = r.action == keyspace_action::create ? keyspace_state::ready : keyspace_state::loading;
-  const client::keyspace_record record{.name = r.name, .settings = r.settings, .state = state};
+  const client::keyspace_record record{.name = r.name, .settings = r.settings, .state = state, .group = context_.group};
   store(std::move(j), record);
 }
 
@@ -124,7 +105,7 @@ void catalog_desk::update(job j, const item& found) {
     return j.done(
         refusal("the keyspace " + j.what.name + " is not loaded yet. If nobody loads it any more, delete it"));
   if (found.record.settings != j.what.before) return j.done(refusal(changed_meanwhile));
-  if (std::string why = objection_to(j.what); !why.empty()) return j.done(refusal(std::move(why)));
+
   client::keyspace_record record = found.record;
   record.settings = j.what.settings;
   store(std::move(j), record);
@@ -137,7 +118,8 @@ void catalog_desk::load(job j, const item& found) {
   const kv::command part = kv::put{.key = key, .value = bytes};
   if (!kv::validate(part, kv::widest_limits) || !kv::check_encodable(part))
     return j.done(refusal("the part is too large"));
-  write_request w = write_for(std::move(j), kv::encode_command(context_.arena, part));
+  const coro::time_point deadline = j.deadline;
+  write_request w = writer_.write_for(kv::encode_command(context_.arena, part), deadline, answer_of(std::move(j)));
   w.bulk = true;
   tenant& t = *table_.get(found.id);
   context_.wake(t);
@@ -157,44 +139,16 @@ void catalog_desk::finish(job j, const item& found) {
   store(std::move(j), record);
 }
 
-// --- the way through the log ---
-
-write_request catalog_desk::write_for(job j, proposal command) {
-  const coro::time_point deadline = j.deadline;
-  writing_.emplace(++last_id_, std::move(j));
-  return {.to = {.sink = this, .id = last_id_},
-          .deadline = deadline,
-          .command = std::move(command),
-          .level = kv::keyspace_level};
-}
-
 void catalog_desk::store(job j, const std::optional<client::keyspace_record>& to) {
   proposal command = table_.listed().change(context_.arena, j.what.name, to);
-  write_request w = write_for(std::move(j), std::move(command));
-  w.keyspace = kv::catalog_keyspace;
-  w.grows = to.has_value();
-  if (const auto no = context_.turn.admitted.objection_to(w)) return failed(w.to, no.why, no.detail);
-  context_.turn.queues.expect(w.deadline);
-  context_.log->submit(std::move(w));
+  const coro::time_point deadline = j.deadline;
+  writer_.store(std::move(command), to.has_value(), deadline, answer_of(std::move(j)));
 }
 
-void catalog_desk::wrote(const reply_to& to, const kv::result<kv::reply>& r) {
-  if (!r) return ended(to.id, request_errc::refused, r.error().message());
-  const auto* const t = std::get_if<kv::txn_reply>(&r->body);
-  if (t != nullptr && !t->succeeded) return ended(to.id, request_errc::refused, changed_meanwhile);
-  // The keyspaces follow the catalog after this call.
-  context_.later([this, id = to.id] { ended(id, request_errc::none, {}); });
-}
-
-void catalog_desk::failed(const reply_to& to, request_errc why, std::string_view detail) {
-  ended(to.id, why, detail.empty() ? describe(why) : std::string(detail));
-}
-
-void catalog_desk::ended(std::uint64_t id, request_errc why, std::string text) {
-  const job j = std::move(writing_.extract(id).mapped());
-  if (const char* const action = audited_as(j.what.action))
-    context_.of_default.accounts().guard().audit(j.by, {.action = action, .object = j.what.name, .error = text});
-  j.done({.error = why, .text = std::move(text), .reply = rows_for(j.what)});
+catalog_writer::receiver catalog_desk::answer_of(job j) const {
+  return [this, j = std::move(j)](request_errc why, std::string text) {
+    j.done({.error = why, .text = std::move(text), .reply = rows_for(j.what)});
+  };
 }
 
 } // namespace quorumd::node

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/node/tenants/catalog_writer.hpp"
 #include "daemon/node/tenants/tenant_table.hpp"
 
 #include <cstdint>
@@ -10,22 +11,33 @@
 
 namespace quorumd::node {
 
-/// Carries out the operator's requests about keyspaces. It checks each against the current catalog, and makes one
-/// transaction of it. So a crash leaves a keyspace whole or absent. Belongs to the group's loop.
-class catalog_desk final : private reply_sink {
+[[nodiscard]] inline std::string no_such_keyspace(const std::string& name) {
+  return "there is no keyspace " + name + ": 'quorumd keyspace list' shows all";
+}
+[[nodiscard]] inline std::string keyspace_exists(const std::string& name) {
+  return "the keyspace " + name + " exists already";
+}
+
+/// Calls `then` when the group's catalog has everything that was committed before this call. A leader asks a majority
+/// too, because it may have been replaced.
+void when_current(keyspace& of_default, coro::time_point deadline, std::function<void(request_errc)> then);
+
+/// Carries out the operator's requests about the keyspaces of one group. It checks each against the current catalog,
+/// and makes one transaction of it. So a crash leaves a keyspace whole or absent. Belongs to the group's loop.
+class catalog_desk {
  public:
   catalog_desk(tenant_context& c, tenant_table& table)
       : context_(c)
-      , table_(table) {}
+      , table_(table)
+      , writer_(c) {}
 
-  /// The caller has the right.
-  void ask(const client::keyspace_request& r, const credentials_ref& by, coro::time_point deadline,
-           keyspaces_receiver done);
+  /// The catalog_office has checked the caller, the name and the settings.
+  void ask(const client::keyspace_request& r, coro::time_point deadline, keyspaces_receiver done);
 
  private:
   struct job {
     client::keyspace_request what;
-    credentials_ref by;
+
     coro::time_point deadline;
     keyspaces_receiver done;
   };
@@ -39,21 +51,12 @@ class catalog_desk final : private reply_sink {
   void finish(job j, const item& found);
   /// Without a record, the keyspace is deleted.
   void store(job j, const std::optional<client::keyspace_record>& to);
-  [[nodiscard]] write_request write_for(job j, proposal command);
-  [[nodiscard]] std::string objection_to(const client::keyspace_request& r) const;
+  [[nodiscard]] catalog_writer::receiver answer_of(job j) const;
   [[nodiscard]] client::keyspaces_reply rows_for(const client::keyspace_request& r) const;
-  void ended(std::uint64_t id, request_errc why, std::string text);
-
-  // reply_sink
-  void wrote(const reply_to& to, const kv::result<kv::reply>& r) override;
-  void ranged(const reply_to&, const kv::result<kv::range_reply>&) override {}
-  void failed(const reply_to& to, request_errc why, std::string_view detail) override;
-  void flush() override {}
 
   tenant_context& context_;
   tenant_table& table_;
-  std::map<std::uint64_t, job> writing_;
-  std::uint64_t last_id_ = 0;
+  catalog_writer writer_;
 };
 
 } // namespace quorumd::node

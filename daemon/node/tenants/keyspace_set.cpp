@@ -1,5 +1,6 @@
 #include "daemon/node/tenants/keyspace_set.hpp"
 #include "consensus/types/planted.hpp"
+#include "daemon/node/tenants/further_copies.hpp"
 
 namespace quorumd::node {
 
@@ -19,10 +20,14 @@ keyspace_set::keyspace_set(const keyspace_options& o, const turn_context& c, sea
                .host = s.host,
                .later = std::move(s.later),
                .discard = std::move(s.discard),
-               .wake = [this](tenant& t) { turns_.wake(t); }}
+               .wake = [this](tenant& t) { turns_.wake(t); },
+               .group = s.group}
     , turns_(context_)
     , table_(context_, turns_)
-    , desk_(context_, table_) {
+    , desk_(context_, table_)
+    , further_(std::move(s.further))
+    , trouble_elsewhere_(std::move(s.trouble_elsewhere))
+    , office_(context_, table_, desk_, further_) {
   context_.options.compact_every = {};
   queues_.set_owner(table_);
   default_.list_queues();
@@ -42,6 +47,7 @@ void keyspace_set::connect(command_log& log, cluster_view& cluster) {
   if (!recovered_.empty()) table_.replace_stores(recovered_);
   recovered_.clear();
   queues_.look();
+  open_when_ready();
 }
 
 keyspace_totals keyspace_set::totals() const {
@@ -67,8 +73,7 @@ keyspace* keyspace_set::keyspace_for(kv::keyspace_id id, const reply_to& to) {
     return &t->the_keyspace();
   }
   // A new leader may have yet to apply the creation, which the member that asks knows of.
-  const tenant* const list = table_.get(kv::catalog_keyspace);
-  if (list != nullptr && id.value() <= queues_.find(kv::catalog_keyspace)->store().current().value())
+  if (table_.listed().has_created(id))
     context_.turn.sinks.failed(to, request_errc::refused, keyspace_deleted);
   else
     context_.turn.sinks.failed(to, request_errc::not_applied);
@@ -88,11 +93,19 @@ void keyspace_set::admit(write_request r) {
 }
 
 void keyspace_set::admit(read_request r) {
+  // The health of `default` stands for the whole member.
+  if (!r.needs_data && !r.stale && !r.keyspace && trouble_elsewhere_)
+    if (const std::string why = trouble_elsewhere_(); !why.empty())
+      return context_.turn.sinks.failed(r.to, request_errc::no_quorum, why);
   if (keyspace* const k = keyspace_for(r.keyspace, r.to)) k->admit(std::move(r));
 }
 
 void keyspace_set::answer_question(write_request r) {
   if (keyspace* const k = keyspace_for(r.keyspace, r.to)) k->answer_question(std::move(r));
+}
+
+void keyspace_set::copy_further_group(const client::snapshot_request& r, snapshot_receiver done) {
+  copy_from_group(context_, further_, r, std::move(done));
 }
 
 void keyspace_set::room_returned() {
@@ -121,6 +134,7 @@ void keyspace_set::reads_confirmed(std::uint64_t number, std::optional<log_index
 void keyspace_set::maintain() {
   default_.maintain();
   table_.maintain();
+  office_.maintain();
   std::erase_if(rounds_, [this](const auto& round) { // the question or its answer was lost
     return std::ranges::none_of(round.second, [this](const auto& asked) {
       tenant* const t = table_.get(asked.first);
@@ -129,13 +143,17 @@ void keyspace_set::maintain() {
   });
 }
 
+void keyspace_set::open_when_ready() {
+  if (!table_.is_complete() && default_.ready().holds()) table_.open();
+}
+
 void keyspace_set::follow_standing() {
   const command_log& log = *context_.log;
   const standing now{.leads_in = log.leads_and_is_current() ? log.serving_term() : term(),
                      .leaderless = context_.turn.leader.missed(default_.now()),
                      .ready = default_.ready().holds()};
   if (now == standing_) return;
-  if (now.ready && !standing_.ready) table_.open();
+  open_when_ready();
   const bool was_ready = std::exchange(standing_, now).ready;
   if (was_ready && planted(bug::forget_idle_leases)) return;
   table_.each([this](tenant& t) { turns_.wake(t); });
@@ -167,7 +185,10 @@ bool keyspace_set::apply_some() {
 }
 
 void keyspace_set::serve(coro::duration budget) {
-  if (!queues_.is_shared()) return default_.serve(budget);
+  if (!queues_.is_shared()) {
+    open_when_ready();
+    return default_.serve(budget);
+  }
   default_.serve(budget / 2);
   turns_.serve(budget / 2);
 }

@@ -2,6 +2,7 @@
 
 #include "daemon/node/ordering/state_machine.hpp"
 #include "daemon/node/tenants/catalog_desk.hpp"
+#include "daemon/node/tenants/catalog_office.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -25,6 +26,17 @@ struct keyspace_totals {
   std::uint64_t watches = 0;
   std::uint64_t full = 0;   ///< keyspaces at their quota
   std::uint64_t visits = 0; ///< see tenant_turns
+
+  keyspace_totals& operator+=(const keyspace_totals& other) {
+    count += other.count;
+    keys += other.keys;
+    stored_bytes += other.stored_bytes;
+    leases += other.leases;
+    watches += other.watches;
+    full += other.full;
+    visits += other.visits;
+    return *this;
+  }
 };
 
 /// All keyspaces of a group. It passes each request and each word of the ordering to the keyspace that it is for.
@@ -37,6 +49,9 @@ class keyspace_set final : public state_machine {
     kv::options store{};
     std::function<void(std::function<void()>)> later{};
     std::function<void(std::shared_ptr<void>)> discard{};
+    group_id group = wire::first_group;
+    group_caller further{};
+    std::function<std::string()> trouble_elsewhere{};
   };
 
   keyspace_set(const keyspace_options& o, const turn_context& c, seams s, keyspace::origin from);
@@ -53,6 +68,8 @@ class keyspace_set final : public state_machine {
   void admit(read_request r);
   void room_returned();
   void maintain();
+  /// Answers the requests that wait for another group. The admission is closed.
+  void end() { office_.maintain(); }
   void maintain_as_leader() { default_.maintain_as_leader(context_.turn.clock.tick() * turn_clock::maintenance_ticks); }
   void ask_ordering();
   [[nodiscard]] bool apply_some();
@@ -78,8 +95,13 @@ class keyspace_set final : public state_machine {
   }
   void ask_keyspaces(const client::keyspace_request& r, const credentials_ref& by, coro::time_point deadline,
                      keyspaces_receiver done) override {
-    desk_.ask(r, by, deadline, std::move(done));
+    if (context_.group == wire::first_group)
+      office_.ask(r, by, deadline, std::move(done));
+    else
+      desk_.ask(r, deadline, std::move(done));
   }
+  [[nodiscard]] std::size_t groups_wanted() const override { return table_.listed().groups(); }
+  void copy_further_group(const client::snapshot_request& r, snapshot_receiver done) override;
   void answer_question(write_request r) override;
   void reads_confirmed(std::uint64_t number, std::optional<log_index> index) override;
   void retry_reads() override;
@@ -89,6 +111,7 @@ class keyspace_set final : public state_machine {
 
   /// Wakes the request's keyspace. Null: there is none, and the request has failed.
   [[nodiscard]] keyspace* keyspace_for(kv::keyspace_id id, const reply_to& to);
+  void open_when_ready();
   void follow_standing();
   [[nodiscard]] keyspace_options with_one_counter(keyspace_options o);
 
@@ -101,6 +124,9 @@ class keyspace_set final : public state_machine {
   tenant_turns turns_;
   tenant_table table_;
   catalog_desk desk_;
+  const group_caller further_;
+  const std::function<std::string()> trouble_elsewhere_;
+  catalog_office office_; ///< only the first group uses it
   standing standing_;
   log_index measured_; ///< the stage_recorder and the ordering know that the queues have come so far
   std::map<std::uint64_t, read_round> rounds_;

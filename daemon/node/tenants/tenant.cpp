@@ -77,13 +77,14 @@ client::keyspace_row tenant::row() {
   return {.record = record_,
           .id = id_,
           .revision = s.current(),
-          .keys = s.keys(),
+          .keys = record_.state == client::keyspace_state::ready ? s.keys() : 0, // before, it holds parts
           .stored_bytes = s.stored_bytes(),
           .leases = s.leases().size(),
           .watches = keyspace_->watching().count(keyspace_->now()),
           .requests = keyspace_->requests(),
           .writes = writes_,
-          .has_users = s.accounts().enabled()};
+          .has_users = s.accounts().enabled(),
+          .recent_work = recent_work_};
 }
 
 std::uint64_t tenant::recent_work() {

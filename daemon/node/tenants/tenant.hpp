@@ -45,6 +45,7 @@ class tenant final : public keyspace_host, public std::enable_shared_from_this<t
   void room_returned() override { context_.host->room_returned(); }
   void call(std::function<void(keyspace&)> f) override;
   [[nodiscard]] keyspace& the_keyspace() override { return *keyspace_; }
+  [[nodiscard]] group_id group_number() const override { return context_.group; }
   [[nodiscard]] kv::keyspace_id keyspace_id() const override { return id_; }
   [[nodiscard]] std::string_view keyspace_name() const override { return record_.name; }
   [[nodiscard]] const leader_presence& leader() const override { return context_.turn.leader; }

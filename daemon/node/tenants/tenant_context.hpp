@@ -2,6 +2,7 @@
 
 #include "daemon/node/keyspace/keyspace_host.hpp"
 #include "daemon/node/state/apply_queues.hpp"
+#include "wire/peer_message.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -15,6 +16,9 @@ class tenant;
 
 /// The keyspaces that ask for one index for their reads, each with its own number for the question.
 using read_round = std::vector<std::pair<kv::keyspace_id, std::uint64_t>>;
+
+/// Runs the function on the loop of a further group, with its `default`. False: that group does not run here yet.
+using group_caller = std::function<bool(group_id, std::function<void(keyspace&)>)>;
 
 /// A group lends this to all its keyspaces besides `default`. It belongs to the group's loop.
 struct tenant_context {
@@ -32,6 +36,7 @@ struct tenant_context {
   std::function<void(std::shared_ptr<void>)> discard;
   /// The tenant has something to do in this turn.
   std::function<void(tenant&)> wake;
+  group_id group = wire::first_group;
   command_log* log = nullptr; ///< set before the first turn
 
   chunk_arena arena{};

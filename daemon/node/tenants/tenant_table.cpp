@@ -69,7 +69,7 @@ void tenant_table::change_catalog(entry e) {
   tenant* list = get(kv::catalog_keyspace);
   if (list == nullptr) list = &add({}, {.id = kv::catalog_keyspace, .store = new_catalog_store(context_.store)});
   const log_index index = e.index();
-  const std::string name = catalog::name_in(e.payload());
+  const catalog::subjects changed = catalog::subjects_of(e.payload());
   keyspace& k = list->the_keyspace();
   const revision before = k.store().current();
   k.state_to_change().take(std::move(e));
@@ -77,15 +77,14 @@ void tenant_table::change_catalog(entry e) {
   }
   turns_.wake(*list);
   if (k.store().current() == before) return;
-  follow(name, index);
+  list_certificates(changed.certificates);
+  follow(changed.keyspace, index);
   context_.log->save_commit(); // a restart shall not open a keyspace again that was closed
 }
 
 void tenant_table::follow(const std::string& name, log_index index) {
   const auto known = names_.find(name);
   const auto wanted = listed().find(name);
-  if (known != names_.end()) list_certificates(known->second->record().settings.certificates);
-  if (wanted) list_certificates(wanted->record.settings.certificates);
   if (known == names_.end() && wanted)
     publish(add(wanted->record, {.id = wanted->id, .store = new_tenant_store(context_.store, wanted->record)}));
   else if (wanted)
@@ -140,7 +139,9 @@ void tenant_table::replace_stores(std::vector<applier::tenant_store>& stores) {
   std::vector<tenant*> gone;
   for (const auto& [name, t] : names_)
     if (!std::ranges::binary_search(*wanted, t->keyspace_id(), {}, &catalog::item::id)) gone.push_back(t);
-  list_certificates(listed().certificates());
+  std::vector<std::string> claimed = listed().certificates();
+  for (const auto& [name, owner] : certificates_) claimed.push_back(name); // only this loop changes the directory
+  list_certificates(claimed);
   for (tenant* const t : gone) remove(*t);
   for (std::size_t i = 0; i != wanted->size(); ++i) {
     const catalog::item& item = (*wanted)[i];
@@ -175,7 +176,12 @@ void tenant_table::publish(tenant& t) {
 
 void tenant_table::list_certificates(const std::vector<std::string>& names) {
   const std::lock_guard lock(mutex_);
-  for (const std::string& name : names) certificates_[name] = listed().owner_of(name);
+  for (const std::string& name : names) {
+    if (const std::string_view owner = listed().owner_of(name); owner.empty())
+      certificates_.erase(name);
+    else
+      certificates_[name] = owner;
+  }
   ++changes_;
 }
 

@@ -49,7 +49,9 @@ class tenant_table final : public keyspace_directory, public apply_queues::owner
 
   // keyspace_directory
   [[nodiscard]] std::optional<listing> find(std::string_view name) const override;
+  /// Only the claim: see catalog.
   [[nodiscard]] std::optional<std::string> keyspace_of_certificate(std::string_view name) const override;
+  [[nodiscard]] bool is_complete() const override { return is_open_.load(); }
   [[nodiscard]] std::uint64_t changes() const override { return changes_.load(); }
 
  private:
@@ -73,7 +75,7 @@ class tenant_table final : public keyspace_directory, public apply_queues::owner
   mutable std::mutex mutex_; ///< held for one look-up, when a client connects or the catalog has changed
   std::map<std::string, listing, std::less<>> published_;
   std::map<std::string, std::string, std::less<>> certificates_;
-  bool is_open_ = false;
+  std::atomic<bool> is_open_{false};
   std::atomic<std::uint64_t> changes_{0};
 };
 

@@ -1,5 +1,5 @@
 #include "daemon/api/keyspace_route.hpp"
-#include "daemon/api/tenants/tenant_shares.hpp"
+#include "daemon/api/tenant_shares.hpp"
 
 #include <doctest/doctest.h>
 

@@ -130,7 +130,7 @@ void make_log(memory_files& files, std::uint64_t entries, std::uint64_t committe
   for (std::uint64_t i = 1; i <= entries; ++i)
     w.entries.push_back(entry::make(g1, term(3), log_index(i), entry_kind::leader_start, {}));
   w.entries.insert(w.entries.end(), more.begin(), more.end());
-  REQUIRE(storage::append_to_log(files, (*directory)->wal_directory(), small_log(), entropy, {}, w).has_value());
+  REQUIRE(storage::append_to_log(files, (*directory)->wal_directory(), small_log(), entropy, {}, {&w, 1}).has_value());
 }
 
 directory_contents look(memory_files& files) {
@@ -375,7 +375,7 @@ TEST_CASE("a member that was removed or replaced cannot start a new cluster") {
       .entries = {members_entry(4, {.voters = {node_id(n2), node_id(n3)}, .outgoing = {}, .learners = {node_id(n1)}},
                                 mine)},
       .commit = {}};
-  REQUIRE(storage::append_to_log(replaced, data + "/wal", small_log(), entropy, {}, w).has_value());
+  REQUIRE(storage::append_to_log(replaced, data + "/wal", small_log(), entropy, {}, {&w, 1}).has_value());
   CHECK(force(replaced).find("removed or replaced") != std::string::npos);
 }
 

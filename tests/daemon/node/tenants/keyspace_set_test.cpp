@@ -119,7 +119,8 @@ TEST_CASE("keyspaces: a certificate belongs to one keyspace, and never falls bac
   CHECK(r.ask({.action = keyspace_action::create, .name = "green", .settings = {.certificates = {"api"}}}).error ==
         request_errc::refused);
   r.ask({.action = keyspace_action::remove, .name = "blue"});
-  CHECK(directory.keyspace_of_certificate("api") == "");
+  CHECK(directory.keyspace_of_certificate("api") ==
+        "blue"); // the claim stays, and group_set compares it with the record
   r.create("green", {.certificates = {"api"}});
   CHECK(directory.keyspace_of_certificate("api") == "green");
 }

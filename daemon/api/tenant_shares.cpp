@@ -1,4 +1,4 @@
-#include "daemon/api/tenants/tenant_shares.hpp"
+#include "daemon/api/tenant_shares.hpp"
 
 #include <algorithm>
 #include <cstdint>

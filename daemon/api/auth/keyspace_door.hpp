@@ -1,8 +1,8 @@
 #pragma once
 
 #include "daemon/api/keyspace_route.hpp"
-#include "daemon/api/tenants/keyspace_pass.hpp"
-#include "daemon/api/tenants/tenant_shares.hpp"
+#include "daemon/api/auth/keyspace_pass.hpp"
+#include "daemon/api/tenant_shares.hpp"
 #include "daemon/node/keyspace/keyspace_directory.hpp"
 #include "wire/request_error.hpp"
 
@@ -12,6 +12,7 @@
 #include <string>
 #include <variant>
 #include <vector>
+#include <atomic>
 
 namespace quorumd::api {
 
@@ -34,7 +35,7 @@ class keyspace_door {
     std::shared_ptr<keyspace_pass> pass{};         ///< null: `default`, and no change of the catalog concerns it
     std::shared_ptr<const keyspace_route> route{}; ///< null: the members' usual addresses lead to the keyspace
     std::shared_ptr<const keyspace_hosts> hosts{}; ///< null: its requests may name any host
-    /// The certificate belongs to another keyspace, so it names no user here. Keyspaces choose their users' names.
+    /// The certificate may belong to another keyspace, so it names no user here. Keyspaces choose their users' names.
     bool is_foreign = false;
   };
   struct refusal {
@@ -58,6 +59,7 @@ class keyspace_door {
   const std::vector<std::string> domains_;
   tenant_shares& shares_;
   const node::keyspace_directory* directory_ = nullptr;
+  mutable std::atomic<bool> was_current_{false}; ///< see keyspace_pass
 };
 
 } // namespace quorumd::api

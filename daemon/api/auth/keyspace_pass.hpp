@@ -1,12 +1,13 @@
 #pragma once
 
-#include "daemon/api/tenants/tenant_shares.hpp"
+#include "daemon/api/tenant_shares.hpp"
 #include "daemon/node/keyspace/keyspace_directory.hpp"
 
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <atomic>
 
 namespace quorumd::api {
 
@@ -26,12 +27,13 @@ class keyspace_pass {
 
   /// A null `tenant` means `default`. The pass leaves the `share` at its end.
   keyspace_pass(const node::keyspace_directory& directory, tenant_shares& shares, holder who,
-                std::shared_ptr<node::keyspace_host> tenant, tenant_shares::share* share)
+                std::shared_ptr<node::keyspace_host> tenant, tenant_shares::share* share, std::atomic<bool>& was_current)
       : directory_(directory)
       , shares_(shares)
       , holder_(std::move(who))
       , tenant_(std::move(tenant))
-      , share_(share) {}
+      , share_(share)
+      , was_current_(was_current) {}
   ~keyspace_pass();
   keyspace_pass(const keyspace_pass&) = delete;
   keyspace_pass& operator=(const keyspace_pass&) = delete;
@@ -45,6 +47,12 @@ class keyspace_pass {
   /// Whether the certificate belongs to another keyspace than at the selection. From any loop.
   [[nodiscard]] bool certificate_moved() const;
 
+  /// Whether the connection may be in `default` only because this member lags: the cluster has keyspaces, or may have
+  /// got its first while this member was down.
+  [[nodiscard]] bool needs_current_member() const { return !tenant_ && (directory_.changes() != 0 || !was_current_); }
+  /// A majority has confirmed this member's state. From any loop.
+  void member_is_current() const { was_current_ = true; }
+
   [[nodiscard]] node::keyspace_host* tenant() const { return tenant_.get(); }
   /// Null: only the node's limits apply.
   [[nodiscard]] tenant_shares::share* share() const { return share_; }
@@ -57,6 +65,7 @@ class keyspace_pass {
   const holder holder_;
   const std::shared_ptr<node::keyspace_host> tenant_;
   tenant_shares::share* const share_;
+  std::atomic<bool>& was_current_; ///< since this member's start; all passes share it
   std::uint64_t seen_ = 0; ///< the directory's changes at the last judgement
   bool by_users_ = false;  ///< only the keyspace's authentication admits the client
   const char* ended_ = nullptr;

@@ -1,4 +1,4 @@
-#include "daemon/api/tenants/keyspace_door.hpp"
+#include "daemon/api/auth/keyspace_door.hpp"
 
 namespace quorumd::api {
 
@@ -7,7 +7,7 @@ keyspace_door::refusal keyspace_door::unknown(const std::string& name) const {
   if (default_.self().by_charter) return {.text = "a HotStuff cluster has only one keyspace, 'default'"};
   if (!client::objection_to_keyspace_name(name).empty())
     return {.text = "the keyspace's name is invalid: it must be one label of DNS in lower case"};
-  if (!default_.auth().known())
+  if (!default_.auth().known() || (directory_ != nullptr && !directory_->is_complete()))
     return {wire::request_errc::overloaded,
             "this member is a witness or is still catching up, so it serves no keyspace; ask another member"};
   return {.text = "the keyspace '" + name + "' does not exist, or does not admit this client"};
@@ -28,6 +28,7 @@ std::variant<keyspace_door::entry, keyspace_door::refusal> keyspace_door::enter(
     e.route = std::make_shared<const keyspace_route>(name, domains_);
   } else if (who.listed_by) {
     name = *who.listed_by;
+    if (name.empty() && !directory_->is_complete()) return unknown("any");
     if (name.empty()) return refusal{.text = "the client's certificate belonged to a keyspace that no longer lists it"};
   } else if (a.greeting) {
     name = *a.greeting;
@@ -35,14 +36,15 @@ std::variant<keyspace_door::entry, keyspace_door::refusal> keyspace_door::enter(
   if (a.greeting && *a.greeting != name)
     return refusal{.text =
                        "the port, the server name or the certificate selects another keyspace than the client names"};
-  e.is_foreign = who.listed_by && *who.listed_by != name;
+  const bool is_unlisted = !who.listed_by || (who.listed_by->empty() && directory_->is_complete());
+  e.is_foreign = may_be_listed && (default_.auth().is_blind() || (!is_unlisted && *who.listed_by != name));
 
   if (a.listener.empty() && !domains_.empty()) e.hosts = std::make_shared<const keyspace_hosts>(name, domains_);
 
   if (name == client::default_keyspace) {
     if (who.listed_by)
       return refusal{.text = "a keyspace has listed the client's certificate, so 'default' does not admit it"};
-    if (may_be_listed) e.pass = std::make_shared<keyspace_pass>(*directory_, shares_, std::move(who), nullptr, nullptr);
+    if (may_be_listed) e.pass = std::make_shared<keyspace_pass>(*directory_, shares_, std::move(who), nullptr, nullptr, was_current_);
     return e;
   }
   const auto found = directory_ != nullptr ? directory_->find(name) : std::nullopt;
@@ -51,7 +53,7 @@ std::variant<keyspace_door::entry, keyspace_door::refusal> keyspace_door::enter(
   if (!a.is_admin && share == nullptr)
     return refusal{wire::request_errc::overloaded,
                    "the keyspace '" + name + "' has as many connections to this member as its settings allow"};
-  e.pass = std::make_shared<keyspace_pass>(*directory_, shares_, std::move(who), found->host, share);
+  e.pass = std::make_shared<keyspace_pass>(*directory_, shares_, std::move(who), found->host, share, was_current_);
   return e;
 }
 

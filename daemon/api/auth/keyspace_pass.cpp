@@ -1,4 +1,4 @@
-#include "daemon/api/tenants/keyspace_pass.hpp"
+#include "daemon/api/auth/keyspace_pass.hpp"
 
 #include <algorithm>
 

@@ -1,0 +1,40 @@
+#pragma once
+
+#include "wire/peer_sender.hpp"
+
+#include <atomic>
+#include <cstddef>
+#include <utility>
+#include <vector>
+
+namespace quorumd::node {
+
+/// One group's share of the streams to the other members. From any loop.
+class group_line final : public wire::peer_sender {
+ public:
+  /// `groups` counts those that share the streams.
+  group_line(wire::peer_sender& streams, group_id group, const std::atomic<std::size_t>& groups)
+      : streams_(streams)
+      , group_(group)
+      , groups_(groups) {}
+
+  void send(node_id to, wire::peer_message m) override { streams_.send(to, std::move(m)); }
+  void send(group_id group, std::vector<raft::outgoing>& messages) override { streams_.send(group, messages); }
+  void send(std::vector<wire::peer_outgoing>& messages) override { streams_.send(messages); }
+  /// Only the first group closes streams. The others notice a silent leader by their own timers.
+  void set_patience(node_id leader, coro::duration patience) override {
+    if (group_ == wire::first_group) streams_.set_patience(leader, patience);
+  }
+  [[nodiscard]] bool connected(node_id id) const override { return streams_.connected(id); }
+  [[nodiscard]] bool writable(node_id id) const override { return streams_.writable(id); }
+  [[nodiscard]] std::size_t room(node_id id) const override {
+    return streams_.room(id) / groups_.load(std::memory_order_relaxed);
+  }
+
+ private:
+  wire::peer_sender& streams_;
+  const group_id group_;
+  const std::atomic<std::size_t>& groups_;
+};
+
+} // namespace quorumd::node

@@ -1,0 +1,55 @@
+#pragma once
+
+#include "daemon/client/cluster_status.hpp"
+#include "daemon/node/members/roster.hpp"
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorumd::node {
+
+/// A group as this member's replica knows it.
+struct group_standing : client::group_report {
+  // By the last applied change of its members that is complete.
+  log_index follows; ///< see group_facts
+  std::vector<node_id> voters;
+};
+
+/// The groups of a node tell each other here how they stand. A cluster with one group posts nothing. From any loop.
+class group_board {
+ public:
+  using standings = std::map<group_id, group_standing>;
+
+  /// The first group's applied roster.
+  void post(const roster& members) {
+    auto copy = std::make_shared<const roster>(members);
+    const std::lock_guard lock(mutex_);
+    members_ = std::move(copy);
+  }
+  void post(group_id group, group_standing now) {
+    const std::lock_guard lock(mutex_);
+    standings_[group] = std::move(now);
+  }
+
+  /// Never null.
+  [[nodiscard]] std::shared_ptr<const roster> members() const {
+    const std::lock_guard lock(mutex_);
+    return members_;
+  }
+  /// Without the groups that have not started here.
+  [[nodiscard]] standings groups() const {
+    const std::lock_guard lock(mutex_);
+    return standings_;
+  }
+
+ private:
+  mutable std::mutex mutex_; ///< held to copy a few numbers, in the groups' periodic work
+  std::shared_ptr<const roster> members_ = std::make_shared<const roster>();
+  standings standings_;
+};
+
+} // namespace quorumd::node
