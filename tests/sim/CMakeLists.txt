@@ -88,7 +88,8 @@ endif()
 
 # ./dev sim --keyspaces: a cluster with many keyspaces.
 add_executable(quorumd_keyspaces_sim keyspaces/client_host.cpp keyspaces/keyspace_history.cpp keyspaces/keyspace_operator.cpp
-  keyspaces/keyspace_user.cpp keyspaces/keyspaces_run.cpp keyspaces/main.cpp keyspaces/stream_watcher.cpp keyspaces/world.cpp)
+  keyspaces/keyspace_user.cpp keyspaces/keyspaces_run.cpp keyspaces/main.cpp keyspaces/member_operator.cpp
+  keyspaces/stream_watcher.cpp keyspaces/world.cpp)
 target_link_libraries(quorumd_keyspaces_sim PRIVATE quorumd_sim_program quorumd_sim_cluster)
 quorumd_precompile(quorumd_keyspaces_sim)
 add_test(NAME sim/keyspaces-short COMMAND quorumd_keyspaces_sim --seeds 1..8)

@@ -7,6 +7,7 @@
 #include <bit>
 #include <cstdint>
 #include <span>
+#include <vector>
 
 namespace quorumd::sim {
 
@@ -52,6 +53,10 @@ class prng {
   template <class T, std::size_t N>
   const T& pick(const std::array<T, N>& from) {
     return from[below(N)];
+  }
+  template <class T>
+  T pick(const std::vector<T>& from) {
+    return from[below(from.size())];
   }
 
  private:

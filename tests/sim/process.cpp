@@ -115,7 +115,8 @@ storage::result<void> process::open() {
                                                 .prepare_worker = prepare_worker_,
                                                 .snapshot_worker = snapshot_worker_,
                                                 .observer = seams_.observer,
-                                                .peer_observer = seams_.peers});
+                                                .peer_observer = seams_.peers,
+                                                .further_loops = {network_loop_.get()}});
   if (!opened) return opened.error();
   node_ = std::move(*opened);
   return {};

@@ -10,7 +10,7 @@ namespace quorumd::sim {
 /// The machine of all clients. It owns their tasks and connections, and ends them in its destructor.
 class client_host {
  public:
-  static constexpr host_id host = 9;
+  static constexpr host_id host = 20;
 
   client_host(keyspaces_world& w, prng p);
   ~client_host();

@@ -39,7 +39,7 @@ std::vector<std::string> parts_for(const client::keyspace_row& row, keyspace_his
 } // namespace
 
 coro::task<keyspace_operator::rows> keyspace_operator::ask(client::keyspace_request r) {
-  client::client& c = host_.open("", admin_endpoint_of(node_id(1 + random_.below(world_.with_data()))));
+  client::client& c = host_.open("", admin_endpoint_of(random_.pick(world_.with_data())));
   const client::call_result answer = co_await c.call(r, world_.clock().now() + 1s);
   co_await host_.close(&c);
   if (r.action != keyspace_action::list)

@@ -22,9 +22,9 @@ std::uint64_t draw_keyspace(prng& p, std::uint64_t count) {
   return 1 + p.below(p.coin() ? count : std::min<std::uint64_t>(count, 2));
 }
 
-void keyspace_user::enter(std::string keyspace, std::uint64_t member) {
+void keyspace_user::enter(std::string keyspace, node_id member) {
   keyspace_ = std::move(keyspace);
-  client_ = &host_.open(keyspace_, client_endpoint_of(node_id(member)));
+  client_ = &host_.open(keyspace_, client_endpoint_of(member));
   connections_ = 0;
 }
 
@@ -32,7 +32,7 @@ coro::task<void> keyspace_user::wander(std::uint64_t keyspaces, coro::time_point
   const coro::duration think_most = random_.pick(std::array<coro::duration, 3>{10ms, 40ms, 200ms});
   while (now() < until) {
     const std::uint64_t number = random_.below(8) == 0 ? 0 : draw_keyspace(random_, keyspaces);
-    enter(keyspace_name(number), 1 + random_.below(world_.with_data()));
+    enter(keyspace_name(number), random_.pick(world_.with_data()));
     for (std::uint64_t left = random_.between(1, 40); left != 0 && now() < until; --left) {
       co_await step();
       co_await host_.loop().timers().sleep_for(random_.between(coro::duration(100us), think_most));
@@ -43,15 +43,16 @@ coro::task<void> keyspace_user::wander(std::uint64_t keyspaces, coro::time_point
 }
 
 coro::task<void> keyspace_user::flood(std::string keyspace, coro::time_point until) {
-  enter(std::move(keyspace), 1 + random_.below(world_.with_data()));
+  enter(std::move(keyspace), random_.pick(world_.with_data()));
   while (now() < until) co_await fill_and_delete(30);
   co_await host_.close(client_);
 }
 
 coro::task<void> keyspace_user::probe(std::string keyspace, coro::duration bound, coro::time_point until) {
   bound_ = bound;
-  for (std::uint64_t n = 0; n < world_.with_data() || now() < until; ++n) {
-    enter(keyspace, 1 + n % world_.with_data());
+  const std::vector<node_id> members = world_.with_data();
+  for (std::uint64_t n = 0; n < members.size() || now() < until; ++n) {
+    enter(keyspace, members[n % members.size()]);
     co_await write(false);
     co_await read(false);
     co_await host_.close(client_);

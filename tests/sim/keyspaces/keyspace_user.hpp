@@ -32,7 +32,7 @@ class keyspace_user {
   [[nodiscard]] coro::task<void> watch();
   [[nodiscard]] coro::task<void> lease();
   [[nodiscard]] coro::task<void> fill_and_delete(std::uint64_t hundreds);
-  void enter(std::string keyspace, std::uint64_t member);
+  void enter(std::string keyspace, node_id member);
   void check(const kv::key_value_view& v);
   void complain(const std::string& what) { world_.complain(keyspace_ + " at " + client_->node_name(), what); }
   [[nodiscard]] keyspace_history& history() { return world_.history_of(client_->server().cluster); }
@@ -50,7 +50,7 @@ class keyspace_user {
   std::uint64_t connections_ = 0; ///< the three below hold only for one connection
   revision own_write_;
   kv::change_place watched_;
-  std::map<std::string, revision> versions_; ///< of the registers, by the last read
+  std::map<std::string, revision> versions_; ///< the registers' versions, by the last read
 };
 
 } // namespace quorumd::sim

@@ -2,11 +2,15 @@
 
 #include "tests/sim/keyspaces/keyspace_operator.hpp"
 #include "tests/sim/keyspaces/keyspace_user.hpp"
+#include "tests/sim/keyspaces/member_operator.hpp"
 #include "tests/sim/keyspaces/stream_watcher.hpp"
 
 #include <algorithm>
 #include <array>
+#include <map>
+#include <ranges>
 #include <set>
+#include <vector>
 
 namespace quorumd::sim {
 namespace {
@@ -22,6 +26,7 @@ plan plan_of_keyspaces(prng p, bool calm) {
   plan o;
   o.nodes = p.pick(std::array<std::uint64_t, 6>{1, 3, 3, 3, 3, 5});
   o.first_witness = o.nodes != 1 && p.below(5) == 0;
+  o.group.groups = p.fork(1).between(1, 4);
   o.wal.segment_bytes = 131'072;
   o.wal.reserve_bytes = 65'536;
   o.visit_cost = 100us;
@@ -41,6 +46,8 @@ plan plan_of_keyspaces(prng p, bool calm) {
   o.group.snapshots.trailing_entries = p.below(40);
   o.group.snapshots.trailing_bytes = 0;
   o.group.snapshots.slice_bytes = p.pick(std::array<std::size_t, 2>{4096, 65'536});
+  // A further group shares its loop with the streams, and a large slice of slow visits would silence them.
+  if (o.group.groups != 1 && o.visit_cost > 1us) o.group.snapshots.slice_bytes = 4096;
   o.group.snapshots.retry_after = 100ms;
   o.group.transfers.delegate = p.coin();
   return o;
@@ -48,7 +55,7 @@ plan plan_of_keyspaces(prng p, bool calm) {
 
 void boot_later(keyspaces_world& w, keyspaces_member& m, coro::duration after) {
   w.clock().after(after, [&w, &m] {
-    if (!w.complaint().empty() || m.is_up()) return;
+    if (!w.complaint().empty() || m.is_up() || m.is_retired()) return;
     if (m.is_down()) return m.boot();
     boot_later(w, m, 10ms);
   });
@@ -57,8 +64,10 @@ void boot_later(keyspaces_world& w, keyspaces_member& m, coro::duration after) {
 /// Hits the leader or a random member, or cuts the power of all.
 void strike(keyspaces_world& w, prng& random) {
   const auto leader = std::ranges::find_if(w.members(), &keyspaces_member::leads);
-  keyspaces_member& m =
-      leader != w.members().end() && random.coin() ? *leader : w.members()[random.below(w.members().size())];
+  std::vector<keyspaces_member*> present;
+  for (keyspaces_member& each : w.members())
+    if (!each.is_retired()) present.push_back(&each);
+  keyspaces_member& m = leader != w.members().end() && random.coin() ? *leader : *random.pick(present);
   const coro::duration length = random.between(coro::duration(50ms), fault_most);
   const std::uint64_t drawn = random.below(100);
   const char* const what = drawn < 10   ? " and all others crash"
@@ -106,7 +115,8 @@ void expect_rest(keyspaces_world& w, std::uint64_t keyspaces) {
   if (!w.until(have_ended, 30s)) return w.complain("the cluster", "a lease or a session does not end");
   const auto visits = [&] {
     std::uint64_t sum = 0;
-    for (keyspaces_member& m : w.members()) sum += m.the_node().the_group().keyspace_totals().visits;
+    for (const node_id id : w.with_data())
+      for (const auto& [number, group] : w.member(id).groups()) sum += group->keyspace_totals().visits;
     return sum;
   };
   w.wait(6s); // the last alarms
@@ -116,11 +126,29 @@ void expect_rest(keyspaces_world& w, std::uint64_t keyspaces) {
   if (visits() != before) w.complain("the cluster", "members visit idle keyspaces");
 }
 
+/// All groups have the first group's voters, and no member leads two more than another.
+void expect_even_groups(keyspaces_world& w) {
+  const auto are_even = [&] {
+    const node::group_board::standings groups = w.member(w.with_data().front()).the_node().board().groups();
+    if (groups.size() != w.the_plan().group.groups) return false;
+    std::map<node_id, int> led;
+    for (const node_id id : w.with_data()) led[id] = 0;
+    for (const auto& [id, s] : groups) {
+      if (s.voters != groups.begin()->second.voters || !s.leader) return false;
+      ++led[s.leader];
+    }
+    const auto [least, most] = std::ranges::minmax(led | std::views::values);
+    return most - least <= 1;
+  };
+  if (w.the_plan().group.groups != 1 && !w.until(are_even, 30s))
+    w.complain("the cluster", "its groups have different voters, or their leaders are not spread");
+}
+
 void expect_equal_stores(keyspaces_world& w, std::uint64_t keyspaces) {
   for (std::uint64_t n = 0; n <= keyspaces && w.complaint().empty(); ++n) {
     std::set<std::uint64_t> hashes;
-    for (std::uint64_t i = 0; i != w.with_data(); ++i) {
-      const kv::store* const s = store_at(w.members()[i], n);
+    for (const node_id id : w.with_data()) {
+      const kv::store* const s = store_at(w.member(id), n);
       if (s == nullptr) return w.complain(keyspace_name(n), "a member lacks it");
       hashes.insert(s->content_hash());
       if (!s->range({.key = "0", .range_end = ":"})->kvs.empty())
@@ -137,12 +165,15 @@ std::string run_keyspaces(std::uint64_t seed, bool print) {
   const bool calm = seed % 8 == 0;
   const std::uint64_t keyspaces = random.between(calm ? 2 : 1, random.pick(std::array<std::uint64_t, 3>{3, 8, 50}));
   keyspaces_world w(seed, plan_of_keyspaces(random.fork(1), calm), print);
-  w.note(std::to_string(w.members().size()) + " members, " + std::to_string(keyspaces) + " keyspaces");
-  // The host ends first, because its tasks use these three.
+  w.note(std::to_string(w.members().size()) + " members, " + std::to_string(keyspaces) + " keyspaces, " +
+         std::to_string(w.the_plan().group.groups) + " groups");
+  // The host ends first, because its tasks use these four.
   std::deque<stream_watcher> watchers;
   std::deque<keyspace_user> users;
   std::optional<keyspace_operator> admin;
+  std::optional<member_operator> changes;
   client_host host(w, random.fork(2));
+  changes.emplace(w, host, random.fork(4));
   admin.emplace(w, host, random.fork(3), keyspaces);
   const auto new_user = [&]() -> keyspace_user& { return users.emplace_back(w, host, random.fork(10 + users.size())); };
   const auto finish = [&](const std::string& what) {
@@ -159,6 +190,7 @@ std::string run_keyspaces(std::uint64_t seed, bool print) {
       host.spawn([&] { return new_user().probe(keyspace_name(n), quiet_answer_most, until); });
   } else {
     host.spawn([&] { return admin->work(until); });
+    if (random.fork(5).coin()) host.spawn([&] { return changes->work(until); });
     for (std::uint64_t n = random.between(3, 10); n != 0; --n)
       host.spawn([&] { return new_user().wander(keyspaces, until); });
     for (std::uint64_t n = 0; n <= std::min<std::uint64_t>(keyspaces, 4); ++n)
@@ -172,14 +204,21 @@ std::string run_keyspaces(std::uint64_t seed, bool print) {
     w.wait(fault_most + 5s);
   }
   finish("a request");
+  if (!w.complaint().empty()) return w.complaint();
+  if (!w.member(w.with_data().front()).the_node().board().groups().empty()) expect_even_groups(w);
   expect_rest(w, keyspaces);
 
   host.spawn([&] { return admin->create_all(); });
   finish("the last creation");
+  if (!w.complaint().empty()) return w.complaint();
   w.wait(4s); // the loaded leases end
-  for (std::uint64_t n = 0; n <= keyspaces; ++n) host.spawn([&] { return new_user().probe(keyspace_name(n), 3s, {}); });
+  for (std::uint64_t n = 0; n <= keyspaces; ++n) {
+    host.spawn([&] { return new_user().probe(keyspace_name(n), 3s, {}); });
+    w.wait(5ms); // a listener's backlog is short
+  }
   finish("a last request");
   w.wait(1s);
+  expect_even_groups(w);
   expect_equal_stores(w, keyspaces);
   w.check_reads();
   return w.complaint();

@@ -6,8 +6,8 @@ coro::task<void> stream_watcher::watch(coro::time_point until) {
   const std::string zero(1, '\0');
   const etcd::watch_request all{.key = zero, .end = zero};
   while (world_.clock().now() < until) {
-    const auto line =
-        etcd::make_grpc_line(host_.loop(), host_.network(), client_endpoint_of(node_id(1)), *this, 65'535);
+    const auto line = etcd::make_grpc_line(host_.loop(), host_.network(),
+                                           client_endpoint_of(world_.with_data().front()), *this, 65'535);
     line->greet(client::greeting_for_keyspace(keyspace_));
     (void)line->begin({.of = &etcd::watch_call, .message = etcd::message_of(all)});
     last_ = 0;

@@ -6,7 +6,10 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 namespace quorumd::sim {
 
@@ -18,6 +21,12 @@ class keyspaces_member final : coro::fatal_hook, node::observer, wire::peer_obse
   keyspaces_member(keyspaces_world& w, node_id id);
 
   void boot();
+  /// The first start of a member that was added.
+  void join(node::introduction told);
+  /// Destroys the machine for good.
+  void retire();
+  /// It may now stop by itself.
+  void expect_removal() { leaves_ = true; }
   /// Cuts the power. The member is down after some calls of after_step().
   void crash(bool quietly);
   void after_step();
@@ -25,12 +34,19 @@ class keyspaces_member final : coro::fatal_hook, node::observer, wire::peer_obse
   [[nodiscard]] host_id host() const { return id_.value(); }
   [[nodiscard]] bool is_up() const { return process_ && !crashed_; }
   [[nodiscard]] bool is_down() const { return !process_; }
+  [[nodiscard]] bool is_retired() const { return retired_; }
+  [[nodiscard]] bool is_witness() const;
   [[nodiscard]] bool leads() const { return is_up() && leads_; }
   [[nodiscard]] node::node& the_node() { return process_->the_node(); }
+  /// The groups that run here, by number.
+  [[nodiscard]] std::map<group_id, node::group*> groups();
 
  private:
   void fatal(coro::fatal_cause, const std::string& reason) override;
   void corrupt(const std::string& why) override;
+  void group_changed(group_id group, const std::string& what) override;
+  void group_trouble(group_id group, const std::string& what) override;
+  void on_stream_ended(node_id with, const std::string&, const std::string& reason) override;
   void role_changed(const raft::soft_state& s) override;
   void snapshot_installed(log_index index) override;
 
@@ -38,6 +54,9 @@ class keyspaces_member final : coro::fatal_hook, node::observer, wire::peer_obse
   const node_id id_;
   sim_disk disk_;
   std::uint64_t starts_ = 0;
+  std::optional<node::introduction> told_;
+  bool retired_ = false;
+  bool leaves_ = false;
   bool crashed_ = false;
   bool leads_ = false;
   std::unique_ptr<process> process_;
@@ -63,8 +82,11 @@ class keyspaces_world {
   [[nodiscard]] scheduler& clock() { return clock_; }
   [[nodiscard]] fabric& network() { return fabric_; }
   [[nodiscard]] std::deque<keyspaces_member>& members() { return members_; }
-  /// The number of members that are no witness. They come first.
-  [[nodiscard]] std::uint64_t with_data() const { return plan_.nodes - (plan_.first_witness ? 1 : 0); }
+  /// A machine with a number that no member has had.
+  [[nodiscard]] keyspaces_member& new_member() { return members_.emplace_back(*this, node_id(members_.size() + 1)); }
+  /// The members that are no witness, and not retired.
+  [[nodiscard]] std::vector<node_id> with_data() const;
+  [[nodiscard]] keyspaces_member& member(node_id id) { return members_[id.value() - 1]; }
 
   /// Clients tell two keyspaces of one name apart by the cluster id in the hello.
   [[nodiscard]] keyspace_history& history_of(cluster_id seen) { return histories_[seen]; }
@@ -84,7 +106,7 @@ class keyspaces_world {
   fabric fabric_;
   std::deque<keyspaces_member> members_;
   std::map<cluster_id, keyspace_history> histories_;
-  std::map<log_index, std::uint64_t> marks_;
+  std::map<std::pair<group_id, log_index>, std::uint64_t> marks_;
   std::uint64_t values_ = 0;
   std::map<std::uint64_t, std::string> owners_;
   std::string complaint_;
