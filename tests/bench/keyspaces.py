@@ -92,7 +92,7 @@ def main() -> None:
     cases = {case.__name__: case for case in (many, spread, neighbour, tenants, default, threads)}
     parser = argparse.ArgumentParser(prog="./dev bench keyspaces", description="Measures many keyspaces beside their goals.")
     parser.add_argument("cases", nargs="*", metavar="CASE", help=f"{', '.join(cases)}; without any, all run")
-    parser.add_argument("--groups", type=int, default=1, metavar="N", help="keyspaces.groups")
+    parser.add_argument("--groups", type=int, default=4, metavar="N", help="keyspaces.groups; default: 4")
     parser.add_argument("--loops", type=int, default=0, metavar="N", help="runtime.loops; 'threads' takes at least 3 for one group")
     parser.add_argument("--earlier", metavar="PROGRAM", help="the quorumd that the case 'default' compares with")
     given = parser.parse_args()

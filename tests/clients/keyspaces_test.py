@@ -1,6 +1,7 @@
 """Many keyspaces in one cluster: how clients select one, and that nothing crosses between them."""
 
 import base64
+import concurrent.futures
 import hmac
 import http.client
 import json
@@ -422,6 +423,47 @@ class Selection(Case):
         self.refused(run([*etcdctl, "put", "k", "stray"], env=ENV, check=False), "no longer lists it")
         self.assertIn("'default' does not admit it", put_in_default())
         self.assertEqual(c.value("default", "k"), "default")
+        self.assertIn('"revision"', self.post(self.dial(c, self.trust(c, "ann"), "green.n1.example"), "kv/put", key=b64("k")))
+
+    def test_rivals_for_a_certificate_leave_one_owner(self):
+        c = self.secure(settings=("keyspaces.groups=4",))
+        c.create("blue", "--open")
+
+        def at_once(*commands):
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                return [done.returncode for done in pool.map(lambda w: c.admin("keyspace", *w, check=False), commands)]
+
+        for n in range(30):
+            codes = at_once(*(("create", f"{name}{n}", "--certificate", f"c{n}") for name in "abc"))
+            self.assertEqual(codes.count(0), 1)
+        rows = json.loads(c.admin("keyspace", "list", "-w", "json").stdout)
+        self.assertEqual(sorted(name for row in rows for name in row["certificates"]), sorted(f"c{n}" for n in range(30)))
+
+        # A refused update leaves the certificate to `default`.
+        for n in range(10):
+            names = (f"u{n}", f"v{n}")
+            for name, code in zip(names, at_once(*(("update", "blue", "--certificate", name) for name in names))):
+                if code == 0:
+                    c.admin("keyspace", "update", "blue", "--remove-certificate", name)
+                else:
+                    c.cert("issue", name)
+                    self.assertIn('"revision"', self.post(self.dial(c, self.trust(c, name)), "kv/put", key=b64("k")))
+
+    def test_a_witness_writes_nothing_for_a_certificate(self):
+        c = self.secure(settings=("keyspaces.groups=1",))
+        c.cert("issue", "n2", "--host", c.ip)
+        c.admin("member", "add", f"n2={c.peer(1)}", "--witness", "--no-wait")
+        c.join()
+
+        def put():
+            return self.post(self.dial(c, self.trust(c, "ann"), node=1), "kv/put", key=b64("k"))
+
+        eventually(lambda: '"revision"' in put())
+        c.admin("keyspace", "create", "blue", "--certificate", "ann")
+        eventually(lambda: '"revision"' not in put())
+        c.admin("del", "k")
+        self.assertNotIn('"revision"', put())
+        self.assertEqual(c.admin("get", "k", check=False).returncode, 1)
 
     def test_a_member_that_has_not_caught_up_writes_nothing_to_default(self):
         c = self.secure(settings=("requests.timeout_default=30s",))
