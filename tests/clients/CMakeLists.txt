@@ -13,6 +13,11 @@ endforeach()
 set_tests_properties(clients/as_etcd clients/console clients/hotstuff clients/mirror clients/mirror_random
   clients/mirror_switch clients/patroni_keyspaces clients/recipes clients/sites_line clients/situations clients/takeover
   PROPERTIES TIMEOUT 900)
+# Its members have several loops, so it also runs under ThreadSanitizer.
+if(QUORUMD_SANITIZE STREQUAL "tsan")
+  set_tests_properties(clients/groups PROPERTIES LABELS "pool;cluster;long" TIMEOUT 1800)
+  add_dependencies(pool_tests quorumd)
+endif()
 
 # ./dev test runs single cases of these programs. ./dev test --all omits the label `part`.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ../quick_tests.txt)

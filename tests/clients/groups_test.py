@@ -2,11 +2,13 @@
 
 import concurrent.futures
 import glob
+import itertools
 import json
 import os
 import random
 import shutil
 import subprocess
+import tarfile
 import time
 import unittest
 
@@ -86,6 +88,7 @@ class Groups(unittest.TestCase):
     def begin(self, nodes=3, settings=()):
         c = GroupCluster(nodes, settings)
         self.addCleanup(lambda: c.close(failed=not self._outcome.success))
+        self.addCleanup(lambda: [self.assertNotIn("Sanitizer", c.log(i)) for i, p in enumerate(c.processes) if p])
         return c
 
     def test_the_leaders_spread_and_the_status_shows_them(self):
@@ -198,6 +201,25 @@ class Groups(unittest.TestCase):
             c.admin("keyspace", "create", name, "--open")
         c.write("2")
         self.assertEqual(c.leaders(), ["n1"] * 3)
+
+    def test_the_data_of_earlier_versions_opens(self):
+        fixtures = glob.glob(os.path.join(os.path.dirname(__file__), "../cluster/fixtures/*-keyspaces.tgz"))
+        self.assertTrue(fixtures)
+        c = self.begin(nodes=1)
+        for fixture, suffix in itertools.product(fixtures, ("2", "")):
+            c.kill(0)
+            shutil.rmtree(c.file("n1"))
+            with tarfile.open(fixture) as packed:
+                packed.extractall(c.folder)
+            if not suffix:
+                shutil.rmtree(c.file("n1"))
+                run([QUORUMD, "snapshot", "restore", c.file("backup.snap"), "--config", c.file("n1.yaml")])
+            c.start(0)
+            c.expect(suffix)
+            rows = json.loads(c.admin("keyspace", "list", "-w", "json").stdout)
+            self.assertEqual({row["name"]: row["certificates"] for row in rows},
+                             {"closed": ["ann"], **{name: [] for name in NAMES}})
+            self.assertEqual(sum(row["leases"] for row in rows), 1)
 
     def test_acknowledged_writes_survive_random_kills(self):
         c = self.begin()

@@ -1,18 +1,18 @@
 #pragma once
 
-#include "daemon/api/keyspace_route.hpp"
 #include "daemon/api/auth/keyspace_pass.hpp"
+#include "daemon/api/keyspace_route.hpp"
 #include "daemon/api/tenant_shares.hpp"
 #include "daemon/node/keyspace/keyspace_directory.hpp"
 #include "wire/request_error.hpp"
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 #include <variant>
 #include <vector>
-#include <atomic>
 
 namespace quorumd::api {
 

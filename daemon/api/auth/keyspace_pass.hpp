@@ -3,11 +3,11 @@
 #include "daemon/api/tenant_shares.hpp"
 #include "daemon/node/keyspace/keyspace_directory.hpp"
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
-#include <atomic>
 
 namespace quorumd::api {
 
@@ -27,7 +27,8 @@ class keyspace_pass {
 
   /// A null `tenant` means `default`. The pass leaves the `share` at its end.
   keyspace_pass(const node::keyspace_directory& directory, tenant_shares& shares, holder who,
-                std::shared_ptr<node::keyspace_host> tenant, tenant_shares::share* share, std::atomic<bool>& was_current)
+                std::shared_ptr<node::keyspace_host> tenant, tenant_shares::share* share,
+                std::atomic<bool>& was_current)
       : directory_(directory)
       , shares_(shares)
       , holder_(std::move(who))
@@ -66,8 +67,8 @@ class keyspace_pass {
   const std::shared_ptr<node::keyspace_host> tenant_;
   tenant_shares::share* const share_;
   std::atomic<bool>& was_current_; ///< since this member's start; all passes share it
-  std::uint64_t seen_ = 0; ///< the directory's changes at the last judgement
-  bool by_users_ = false;  ///< only the keyspace's authentication admits the client
+  std::uint64_t seen_ = 0;         ///< the directory's changes at the last judgement
+  bool by_users_ = false;          ///< only the keyspace's authentication admits the client
   const char* ended_ = nullptr;
 };
 

@@ -146,6 +146,9 @@ void keyspaces_world::check_state(keyspaces_member& m) {
     if (id != wire::first_group && group->the_keyspace().store().keys() != 0)
       complain(name, "a further group has keys outside its keyspaces");
   }
+  for (const auto& [id, s] : m.the_node().board().groups())
+    if (id != wire::first_group && !s.follows && founders_.try_emplace(id, s.voters).first->second != s.voters)
+      complain(name, "its log of group " + std::to_string(id.value()) + " begins with other voters");
   const std::string end = kv::prefix_end(register_prefix);
   const auto registers = m.the_node().the_keyspace().store().range({.key = register_prefix, .range_end = end});
   for (const kv::key_value_view& v : registers->kvs)

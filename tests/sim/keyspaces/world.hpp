@@ -107,6 +107,7 @@ class keyspaces_world {
   std::deque<keyspaces_member> members_;
   std::map<cluster_id, keyspace_history> histories_;
   std::map<std::pair<group_id, log_index>, std::uint64_t> marks_;
+  std::map<group_id, std::vector<node_id>> founders_;
   std::uint64_t values_ = 0;
   std::map<std::uint64_t, std::string> owners_;
   std::string complaint_;
