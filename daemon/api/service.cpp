@@ -167,15 +167,15 @@ void service::password(std::uint64_t id, std::uint32_t slot, time_limits until, 
   if (r.what != node::password_request::kind::log_in && !is_within_level(id, &change)) return;
   const std::size_t held = r.name.size() + r.password.size();
   // Anybody may open a stream, but only after this member has caught up.
-  call(id, slot, held, false, {by, early_.is_early() ? kv::action::open_stream : kv::action::log_in},
+  call(id, slot, held, false, {by, early_ ? kv::action::open_stream : kv::action::log_in},
        [this, until, by, r = std::move(r)](node::keyspace& space, const node::reply_to& to) {
-         if (early_.is_in_its_keyspace(space, to)) space.accounts().take_password(to, until.deadline, by, r);
+         if (!pass_ || is_in_its_keyspace(space, *pass_, to)) space.accounts().take_password(to, until.deadline, by, r);
        });
 }
 
 void service::write_for_nobody(const node::credentials_ref& by, const kv::command& c) {
   if (options_.admin && !kv::decide(*options_.admin, &c)) return;
-  if (pass_ && (!node_.auth().known() || eviction() != nullptr)) return;
+  if (eviction() != nullptr) return;
   submit(); // the earlier requests come first
   read_at_ = loop_.now();
   const time_limits until = limits({});
@@ -186,7 +186,7 @@ void service::write_for_nobody(const node::credentials_ref& by, const kv::comman
                      .grows = node::may_grow(c),
                      .level = kv::needed_level(c, {}, named(by))});
   for (node::write_request& w : writes_) w.arrival = {.received = read_at_, .handed = read_at_};
-  node_.submit(writes_);
+  submit_writes();
 }
 
 /// The transaction never enters the log. Any node answers it from its own state, which is at least as new as the
@@ -342,8 +342,14 @@ void service::submit() {
   metrics_.receive.record(came.handed - came.received, batch);
   metrics_.batch.record(batch);
   inflight_ += batch;
-  if (!writes_.empty()) early_.submit(writes_);
+  if (!writes_.empty()) submit_writes();
   if (!reads_.empty()) node_.submit(reads_);
+}
+
+void service::submit_writes() {
+  if (early_ && early_->is_over()) early_.reset();
+  if (early_) return early_->submit(writes_);
+  node_.submit(writes_);
 }
 
 const char* service::eviction() const {

@@ -266,6 +266,7 @@ class service final : public node::reply_sink {
   /// The slot of held places. Protocols never give it to a request.
   static constexpr std::uint32_t lasting_slot = UINT32_MAX;
 
+  void submit_writes();
   [[nodiscard]] bool is_welcome(std::uint64_t id);
   [[nodiscard]] bool admit(std::uint64_t id, bool urgent = false);
   [[nodiscard]] bool admit_lasting(std::uint64_t id, std::size_t held);
@@ -296,8 +297,8 @@ class service final : public node::reply_sink {
   std::size_t lasting_ = 0;       ///< calls that last
   std::size_t request_bytes_ = 0; ///< for requests under way
   bool bulk_ = false;
-  bool borrowed_ = false; ///< see has_overdrawn()
-  early_writes early_{node_, pass_.get()};
+  bool borrowed_ = false;                                                            ///< see has_overdrawn()
+  std::shared_ptr<early_writes> early_ = early_writes::for_connection(node_, pass_); ///< null: no write waits
 
   // Either loop.
   guest_status guest_{node_.auth(), options_.admin.has_value() || options_.only_watched};

@@ -124,8 +124,10 @@ class Groups(unittest.TestCase):
         eventually(lambda: "is catching up with group 4" in c.cli(1, "health", check=False).stderr)
         time.sleep(1)  # the small groups have caught up
         self.assertEqual(c.role(1), "learner")
+        self.assertIn("lags in a further group", c.admin("member", "promote", "n2", check=False).stderr)
         self.assertIn("n2 lags in a group", c.admin("status").stderr)
         c.kill(1)
+        self.assertIn("nothing of group 4", run([QUORUMD, "recover", "--data-dir", c.file("n2")]).stderr)
         c.write("2")
         c.admin("member", "remove", "n2")
 

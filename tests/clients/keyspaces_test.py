@@ -449,6 +449,17 @@ class Selection(Case):
                     c.cert("issue", name)
                     self.assertIn('"revision"', self.post(self.dial(c, self.trust(c, name)), "kv/put", key=b64("k")))
 
+    def test_a_cancelled_lock_leaves_no_key(self):
+        c = self.secure()
+        c.create("blue")
+        self.post(self.dial(c, self.trust(c)), "lease/grant", ID=7, TTL=600)
+        for n in range(40):
+            line = self.dial(c, self.trust(c, "ann"))
+            self.post(self.dial(c, self.trust(c)), "kv/put", key=b64(f"l{n}/holder"))
+            line.request("POST", "/v3/lock/lock", json.dumps({"name": b64(f"l{n}"), "lease": 7}))
+            line.close()
+        eventually(lambda: "/7" not in c.admin("get", "l", "--prefix").stdout)
+
     def test_a_witness_writes_nothing_for_a_certificate(self):
         c = self.secure(settings=("keyspaces.groups=1",))
         c.cert("issue", "n2", "--host", c.ip)
@@ -459,9 +470,11 @@ class Selection(Case):
             return self.post(self.dial(c, self.trust(c, "ann"), node=1), "kv/put", key=b64("k"))
 
         eventually(lambda: '"revision"' in put())
-        c.admin("keyspace", "create", "blue", "--certificate", "ann")
-        eventually(lambda: '"revision"' not in put())
         c.admin("del", "k")
+        c.kill(1)
+        self.assertNotEqual(c.admin("keyspace", "create", "blue", "--certificate", "ann", "--timeout", "1s", check=False).returncode, 0)
+        c.join()
+        eventually(lambda: c.admin("keyspace", "create", "blue", "--certificate", "ann"))
         self.assertNotIn('"revision"', put())
         self.assertEqual(c.admin("get", "k", check=False).returncode, 1)
 

@@ -3,67 +3,70 @@
 #include "daemon/node/keyspace/keyspace.hpp"
 
 #include <algorithm>
-#include <memory>
-#include <utility>
 
 namespace quorumd::api {
 namespace {
 
 void fail_early(node::keyspace& space, const node::reply_to& to, node::request_errc why, const char* text) {
+  if (to.sink == nullptr) return;
   to.sink->failed(to, why, text);
   space.flush_later(*to.sink);
 }
 
 } // namespace
 
-void early_writes::submit(std::vector<node::write_request>& writes) {
-  // Later writes must not pass those that still wait.
-  if (is_early_ && is_confirmed_ && under_way_ == 0) is_early_ = false;
-  if (!is_early_) return host_.submit(writes);
-  under_way_ += writes.size();
-  const auto batch = std::make_shared<std::vector<node::write_request>>(std::exchange(writes, {}));
-  host_.call([this, batch](node::keyspace& space) { wait(space, *batch); });
+std::shared_ptr<early_writes> early_writes::for_connection(node::keyspace_host& host,
+                                                           std::shared_ptr<const keyspace_pass> pass) {
+  if (!pass || pass->tenant() != nullptr || (host.auth().known() && !pass->may_be_listed())) return nullptr;
+  return std::make_shared<early_writes>(host, std::move(pass));
 }
 
-void early_writes::wait(node::keyspace& space, std::vector<node::write_request>& writes) {
-  const bool has_asked = !waiting_.empty();
-  for (node::write_request& w : writes) waiting_.push_back(std::move(w));
-  if (has_asked) return;
+void early_writes::submit(std::vector<node::write_request>& writes) {
+  under_way_ += writes.size();
+  const auto batch = std::make_shared<std::vector<node::write_request>>(std::exchange(writes, {}));
+  host_.call([self = shared_from_this(), batch](node::keyspace& space) {
+    const bool has_asked = !self->waiting_.empty();
+    for (node::write_request& w : *batch) self->waiting_.push_back(std::move(w));
+    if (!has_asked) self->ask(space);
+  });
+}
+
+void early_writes::ask(node::keyspace& space) {
   if (is_confirmed_) return decide(space, node::request_errc::none);
   const node::write_request& first = waiting_.front();
   node::action_request current{.by = node::of_the_member(),
                                .what = kv::action::open_stream,
                                .deadline = std::min(first.deadline, first.leader_by),
                                .to = first.to};
-  current.linearizable = !space.is_witness();
-  space.accounts().gate().judge(std::move(current),
-                                [this, &space](const node::verdict& v) { decide(space, v.undecided); });
+  current.linearizable = pass_->may_be_listed();
+  space.accounts().gate().judge(std::move(current), [self = shared_from_this(), &space](const node::verdict& v) {
+    self->decide(space, v.undecided);
+  });
 }
 
 void early_writes::decide(node::keyspace& space, node::request_errc failure) {
-  std::vector<node::write_request> writes = std::exchange(waiting_, {});
-  const std::size_t count = writes.size();
-  std::erase_if(writes, [&](const node::write_request& w) {
-    if (failure == node::request_errc::none) return !is_in_its_keyspace(space, w.to);
-    fail_early(space, w.to, failure, "");
-    return true;
-  });
-  if (!writes.empty()) {
-    if (!space.is_witness()) { // a witness checks each write, because the cluster may get its first keyspace later
-      pass_->member_is_current();
-      is_confirmed_ = true;
-    }
-    host_.submit(writes);
+  if (failure != node::request_errc::none) { // the other writes have deadlines of their own
+    fail_early(space, waiting_.front().to, failure, "");
+    waiting_.pop_front();
+    --under_way_;
+    if (!waiting_.empty()) ask(space);
+    return;
   }
+  const std::size_t count = waiting_.size();
+  std::vector<node::write_request> writes;
+  for (node::write_request& w : std::exchange(waiting_, {}))
+    if (is_in_its_keyspace(space, *pass_, w.to)) writes.push_back(std::move(w));
+  // A witness checks each write, because the cluster may get its first keyspace later.
+  is_confirmed_ = writes.size() == count && !space.is_witness();
+  host_.submit(writes);
   under_way_ -= count;
 }
 
-bool early_writes::is_in_its_keyspace(node::keyspace& space, const node::reply_to& to) const {
-  if (pass_ == nullptr) return true;
-  if (host_.auth().is_blind())
+bool is_in_its_keyspace(node::keyspace& space, const keyspace_pass& pass, const node::reply_to& to) {
+  if (space.accounts().view().is_blind())
     fail_early(space, to, node::request_errc::not_leader,
                "a witness does not know the keyspace of a certificate; ask another member");
-  else if (pass_->certificate_moved())
+  else if (pass.certificate_moved())
     fail_early(space, to, node::request_errc::refused,
                "the client's certificate selects another keyspace; connect again");
   else

@@ -44,8 +44,7 @@ std::variant<keyspace_door::entry, keyspace_door::refusal> keyspace_door::enter(
   if (name == client::default_keyspace) {
     if (who.listed_by)
       return refusal{.text = "a keyspace has listed the client's certificate, so 'default' does not admit it"};
-    if (may_be_listed)
-      e.pass = std::make_shared<keyspace_pass>(*directory_, shares_, std::move(who), nullptr, nullptr, was_current_);
+    if (may_be_listed) e.pass = std::make_shared<keyspace_pass>(*directory_, shares_, std::move(who), nullptr, nullptr);
     return e;
   }
   const auto found = directory_ != nullptr ? directory_->find(name) : std::nullopt;
@@ -54,7 +53,7 @@ std::variant<keyspace_door::entry, keyspace_door::refusal> keyspace_door::enter(
   if (!a.is_admin && share == nullptr)
     return refusal{wire::request_errc::overloaded,
                    "the keyspace '" + name + "' has as many connections to this member as its settings allow"};
-  e.pass = std::make_shared<keyspace_pass>(*directory_, shares_, std::move(who), found->host, share, was_current_);
+  e.pass = std::make_shared<keyspace_pass>(*directory_, shares_, std::move(who), found->host, share);
   return e;
 }
 

@@ -6,7 +6,6 @@
 #include "daemon/node/keyspace/keyspace_directory.hpp"
 #include "wire/request_error.hpp"
 
-#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -59,7 +58,6 @@ class keyspace_door {
   const std::vector<std::string> domains_;
   tenant_shares& shares_;
   const node::keyspace_directory* directory_ = nullptr;
-  mutable std::atomic<bool> was_current_{false}; ///< see keyspace_pass
 };
 
 } // namespace quorumd::api

@@ -3,7 +3,6 @@
 #include "daemon/api/tenant_shares.hpp"
 #include "daemon/node/keyspace/keyspace_directory.hpp"
 
-#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -27,14 +26,12 @@ class keyspace_pass {
 
   /// A null `tenant` means `default`. The pass leaves the `share` at its end.
   keyspace_pass(const node::keyspace_directory& directory, tenant_shares& shares, holder who,
-                std::shared_ptr<node::keyspace_host> tenant, tenant_shares::share* share,
-                std::atomic<bool>& was_current)
+                std::shared_ptr<node::keyspace_host> tenant, tenant_shares::share* share)
       : directory_(directory)
       , shares_(shares)
       , holder_(std::move(who))
       , tenant_(std::move(tenant))
-      , share_(share)
-      , was_current_(was_current) {}
+      , share_(share) {}
   ~keyspace_pass();
   keyspace_pass(const keyspace_pass&) = delete;
   keyspace_pass& operator=(const keyspace_pass&) = delete;
@@ -48,11 +45,9 @@ class keyspace_pass {
   /// Whether the certificate belongs to another keyspace than at the selection. From any loop.
   [[nodiscard]] bool certificate_moved() const;
 
-  /// Whether the connection may be in `default` only because this member lags: the cluster has keyspaces, or may have
-  /// got its first while this member was down.
-  [[nodiscard]] bool needs_current_member() const { return !tenant_ && (directory_.changes() != 0 || !was_current_); }
-  /// A majority has confirmed this member's state. From any loop.
-  void member_is_current() const { was_current_ = true; }
+  /// Whether a keyspace may list the certificate without this member's knowledge. No keyspace lists one before all
+  /// members know that there are keyspaces (node::certificate_claims).
+  [[nodiscard]] bool may_be_listed() const { return directory_.changes() != 0; }
 
   [[nodiscard]] node::keyspace_host* tenant() const { return tenant_.get(); }
   /// Null: only the node's limits apply.
@@ -66,9 +61,8 @@ class keyspace_pass {
   const holder holder_;
   const std::shared_ptr<node::keyspace_host> tenant_;
   tenant_shares::share* const share_;
-  std::atomic<bool>& was_current_; ///< since this member's start; all passes share it
-  std::uint64_t seen_ = 0;         ///< the directory's changes at the last judgement
-  bool by_users_ = false;          ///< only the keyspace's authentication admits the client
+  std::uint64_t seen_ = 0; ///< the directory's changes at the last judgement
+  bool by_users_ = false;  ///< only the keyspace's authentication admits the client
   const char* ended_ = nullptr;
 };
 

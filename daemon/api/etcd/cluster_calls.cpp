@@ -4,6 +4,7 @@
 #include "daemon/api/etcd/admin_call.hpp"
 #include "wire/member_endpoints.hpp"
 
+#include "daemon/node/accounts/operators.hpp"
 #include "rpc.pb.h"
 
 #include <absl/strings/str_join.h>
@@ -72,7 +73,7 @@ bool has_lost_urls(const group_reply& reply, const client::member_spec& asked, c
 
 void send_changed(const group_reply& reply, const client::member_change& c, const node::member_answer& a) {
   const bool unfit = a.error == wire::request_errc::refused || a.error == wire::request_errc::invalid;
-  if (unfit && c.action == client::member_action::promote)
+  if (unfit && c.action == client::member_action::promote && a.text != node::only_for_operators)
     return send_status(reply, {grpc_code::failed_precondition,
                                "etcdserver: can only promote a learner member which is in sync with leader"});
   if (a.error == wire::request_errc::refused) // etcd's clients have no --force

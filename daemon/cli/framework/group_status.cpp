@@ -48,8 +48,9 @@ std::string group_leaders(std::span<const client::status_row> rows) {
   return std::to_string(groups) + " groups: " + line;
 }
 
-bool serves_all_groups(const client::status_row& r) {
-  return std::ranges::all_of(r.further, [](const client::group_report& g) { return g.ready && g.corrupt.empty(); });
+bool serves_all_groups(const client::status_row& r, std::span<const client::status_row> rows) {
+  return r.further.size() + 1 == client::groups_in(rows) &&
+         std::ranges::all_of(r.further, [](const client::group_report& g) { return g.ready && g.corrupt.empty(); });
 }
 
 std::string corruption_of(const client::status_row& r) {
@@ -80,7 +81,7 @@ std::vector<trouble> group_troubles(std::span<const client::status_row> rows) {
                      .text = "It serves only the other groups: " + why + ".",
                      .advice = "Stop it. Keep its data directory to find the cause, and replace it with an empty one.",
                      .commands = {"quorumd member replace " + shell_word(r.name)}});
-    else if (leaderless.empty() && r.corrupt.empty() && !serves_all_groups(r))
+    else if (leaderless.empty() && r.error.empty() && r.corrupt.empty() && !serves_all_groups(r, rows))
       all.push_back({.how = trouble::severity::threatens,
                      .member = r.name,
                      .title = escaped_name(r) + " lags in a group",

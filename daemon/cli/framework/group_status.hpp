@@ -16,7 +16,7 @@ namespace quorumd::cli {
 /// Further groups without a leader, and their replicas that are corrupt or lag.
 [[nodiscard]] std::vector<trouble> group_troubles(std::span<const client::status_row> rows);
 /// Whether the member serves all further groups.
-[[nodiscard]] bool serves_all_groups(const client::status_row& r);
+[[nodiscard]] bool serves_all_groups(const client::status_row& r, std::span<const client::status_row> rows);
 /// Why the member's state is corrupt in any group; empty if it is not.
 [[nodiscard]] std::string corruption_of(const client::status_row& r);
 /// Writes the member `further_groups` into an open object.

@@ -40,7 +40,7 @@ quorum quorum_of(std::span<const client::status_row> rows) {
     ++q.voters;
     if (!r.error.empty()) continue;
     ++q.answer;
-    if (!r.corrupt.empty() || !serves_all_groups(r)) continue;
+    if (!r.corrupt.empty() || !serves_all_groups(r, rows)) continue;
     ++q.sound;
     if (!r.witness) ++q.with_data;
   }

@@ -117,6 +117,10 @@ int run_recover(const invocation& in) {
   const auto done = forced ? node::force_new_cluster(files, entropy, s->data_dir, s->address)
                            : node::examine(files, entropy, s->data_dir);
   if (!done) return complain(done.error());
+  for (const node::log_end& g : done->further)
+    if (!g.last)
+      remark("this member has nothing of group " + std::to_string(g.group.value()) +
+             ". A new cluster from it lacks that group's keyspaces");
   if (!forced) return show(in, *s, *done);
   const int code = tell_done(in, *done);
   if (daemon::invited_files(s->data_dir).exist())

@@ -16,11 +16,6 @@ bool has(std::span<const node_id> ids, node_id id) {
   return std::ranges::count(ids, id) != 0;
 }
 
-void make_learner(configuration& c, node_id id) {
-  std::erase(c.voters, id);
-  c.learners.insert(std::ranges::lower_bound(c.learners, id), id);
-}
-
 } // namespace
 
 roster beginning_of_further(const roster& first) {
@@ -62,20 +57,13 @@ void show_steps(client::members_reply& all, const group_board::standings& groups
   }
 }
 
-std::vector<node_id> begin_in_steps(const roster& before, roster& next, bool force) {
-  std::vector<node_id> promoted;
+void begin_in_steps(roster& next) {
   for (auto& [id, record] : next.records) {
-    if (!raft::is_member(next.members, id)) {
-      record.leaving = true;
-      record.promotes = false;
-      make_learner(next.members, id);
-    } else if (!force && has(next.members.voters, id) && !has(before.members.voters, id)) {
-      record.promotes = true;
-      make_learner(next.members, id);
-      promoted.push_back(id);
-    }
+    if (raft::is_member(next.members, id)) continue;
+    record.leaving = true;
+    record.promotes = false;
+    next.members.learners.insert(std::ranges::lower_bound(next.members.learners, id), id);
   }
-  return promoted;
 }
 
 bool has_leaving(const roster& r) {

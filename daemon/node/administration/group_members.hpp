@@ -25,8 +25,8 @@ namespace quorumd::node {
 /// Shows a member as joining or leaving until all further groups have followed the first.
 void show_steps(client::members_reply& all, const group_board::standings& groups, const roster& first);
 
-/// Turns a change of the first group into its first step. Returns the learners whose promotion must wait.
-[[nodiscard]] std::vector<node_id> begin_in_steps(const roster& before, roster& next, bool force);
+/// Turns a removal in the first group into its first step.
+void begin_in_steps(roster& next);
 [[nodiscard]] bool has_leaving(const roster& r);
 void drop_leaving(roster& r);
 

@@ -131,7 +131,11 @@ client::members_reply member_admin::listed(const roster& members) const {
 
 client::members_reply member_admin::shown() const {
   client::members_reply all = now();
-  if (has_groups()) show_steps(all, seams_.board->groups(), in_force_);
+  if (!has_groups()) return all;
+  show_steps(all, seams_.board->groups(), in_force_);
+  for (client::member_row& row : all.rows)
+    if (all.from_leader && row.role == client::member_role::learner && !contains(ready_in_groups_, row.id))
+      ++row.behind;
   return all;
 }
 
@@ -141,6 +145,7 @@ std::string member_admin::lag_of(node_id learner) const {
   const log_index match = p ? std::min(p->match, seams_.core.last_index()) : log_index();
   if (match.next() < seams_.core.first_index() || (p && p->state == raft::peer_progress::state::snapshot))
     return "has yet to receive a snapshot of all data";
+  if (has_groups() && !contains(ready_in_groups_, learner)) return "lags in a further group";
   const std::uint64_t entries = seams_.core.last_index() - match;
   if (!match || entries > caught_up_entries) return "is " + std::to_string(entries) + " entries behind";
   const std::uint64_t bytes = seams_.bytes_after(match);
@@ -342,19 +347,14 @@ void member_admin::change(const client::member_change& c, coro::time_point deadl
   plan p = plan_of(c);
   if (!p.refusal.empty()) return done(refusal(p.error, p.refusal));
   seams_.incarnations.record(); // the recorded directory of a removed member becomes void
-  std::vector<node_id> promoted;
-  if (has_groups()) promoted = begin_in_steps(in_force_, p.next, c.force);
+  if (has_groups()) begin_in_steps(p.next);
   const auto placed = seams_.core.change_members(p.next.members, encode_details(p.next.records, p.next.groups));
   if (!placed) {
     const bool invalid = placed.error() == raft::change_error::invalid;
     return done(refusal(invalid ? request_errc::refused : request_errc::not_applied, describe(placed.error())));
   }
-  waiting_.push_back({.done = std::move(done),
-                      .deadline = deadline,
-                      .index = placed->first,
-                      .term = placed->term,
-                      .to = {},
-                      .promoted = std::move(promoted)});
+  waiting_.push_back(
+      {.done = std::move(done), .deadline = deadline, .index = placed->first, .term = placed->term, .to = {}});
   seams_.wake.set();
 }
 
@@ -394,7 +394,7 @@ std::optional<member_answer> member_admin::outcome(const waiter& w, coro::time_p
   const bool kept = w.index >= seams_.core.first_index();
   const bool own = kept ? seams_.core.term_at(w.index) == w.term : soft.term == w.term;
   const bool made = own && seams_.core.commit() >= w.index;
-  if (made && !under_way() && groups_are_done(w))
+  if (made && !under_way() && groups_are_done())
     return member_answer{.error = request_errc::none, .text = {}, .reply = now()};
   if (!made && soft.term != w.term && !seams_.core.changing_members())
     return refusal(request_errc::unknown,
@@ -404,10 +404,9 @@ std::optional<member_answer> member_admin::outcome(const waiter& w, coro::time_p
                  "the change was begun and is not over in time: 'quorumd member list' shows when it is");
 }
 
-bool member_admin::groups_are_done(const waiter& w) const {
+bool member_admin::groups_are_done() const {
   if (!has_groups() || !raft::is_member(in_force_.members, seams_.self.id)) return true;
-  return have_followed(seams_.board->groups(), in_force_, in_force_.index) &&
-         std::ranges::all_of(w.promoted, [this](node_id id) { return contains(in_force_.members.voters, id); });
+  return have_followed(seams_.board->groups(), in_force_, in_force_.index);
 }
 
 void member_admin::maintain(coro::time_point now_is) {

@@ -83,10 +83,9 @@ class member_admin {
   struct waiter {
     receiver done;
     coro::time_point deadline;
-    log_index index;                 ///< the change's first entry; 0: a transfer of the leadership
-    quorumd::term term;              ///< the term of that entry
-    node_id to;                      ///< the next leader, of a transfer
-    std::vector<node_id> promoted{}; ///< the change ends when these vote
+    log_index index;    ///< the change's first entry; 0: a transfer of the leadership
+    quorumd::term term; ///< the term of that entry
+    node_id to;         ///< the next leader, of a transfer
   };
   /// The members after a requested change, or why it is refused.
   struct plan {
@@ -115,7 +114,7 @@ class member_admin {
   [[nodiscard]] std::vector<node_id> caught_up(coro::time_point now);
   void change_by_itself(coro::time_point now);
   [[nodiscard]] std::optional<roster> next_step(const std::vector<node_id>& ready) const;
-  [[nodiscard]] bool groups_are_done(const waiter& w) const;
+  [[nodiscard]] bool groups_are_done() const;
   [[nodiscard]] bool has_groups() const { return in_force_.groups.count > 1; }
 
   const seams seams_;

@@ -6,11 +6,13 @@
 #include "daemon/node/state/audit_events.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
 #include <utility>
 
 namespace quorumd::node {
 namespace {
+constexpr auto learner_look_interval = std::chrono::milliseconds(250);
 // These keep a status with all groups within its bound.
 constexpr std::size_t posted_marks = 8;
 constexpr std::size_t corruption_text_max = 512;
@@ -110,10 +112,9 @@ void raft_cluster::maintain_members() {
 
 /// Only a learner knows how far it is in the further groups.
 void raft_cluster::look_at_learners() {
-  const auto promotes = [](const auto& each) { return each.second.promotes; };
-  if (!context_.soft.serving || std::ranges::none_of(admin_.in_force().records, promotes))
-    return admin_.set_ready_in_groups({});
-  if (status_.asked() || context_.admitted.is_closed()) return;
+  if (!context_.soft.serving || admin_.in_force().members.learners.empty()) return admin_.set_ready_in_groups({});
+  if (status_.asked() || context_.admitted.is_closed() || context_.loop.now() < next_look_) return;
+  next_look_ = context_.loop.now() + learner_look_interval;
   status_.collect(context_.loop.now(), [this](const std::vector<client::status_row>& rows) {
     std::vector<node_id> ready;
     for (const client::status_row& r : rows)

@@ -113,6 +113,7 @@ class raft_cluster final : public cluster_view {
   consistency consistency_;
   group_standing standing_;
   log_index posted_members_;
+  coro::time_point next_look_; ///< at the learners
 };
 
 } // namespace quorumd::node

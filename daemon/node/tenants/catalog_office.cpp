@@ -133,6 +133,7 @@ void catalog_office::pass_to(group_id group, job j) {
 }
 
 void catalog_office::maintain() {
+  claims_.maintain();
   for (parked& p : std::exchange(parked_, {})) pass_to(p.group, std::move(p.its));
 }
 

@@ -1,6 +1,7 @@
 #include "daemon/node/tenants/certificate_claims.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
 #include <string_view>
 
@@ -8,6 +9,8 @@ namespace quorumd::node {
 namespace {
 
 using client::keyspace_action;
+
+constexpr auto release_time = std::chrono::seconds(2); // the request's own time may be up
 
 bool lists_certificate(const client::keyspace_settings& s, const std::string& certificate) {
   return std::ranges::count(s.certificates, certificate) != 0;
@@ -28,15 +31,41 @@ void certificate_claims::change(const client::keyspace_request& r, coro::time_po
     if (owner.empty()) j->unclaimed.push_back(c);
   }
   if (j->added.empty()) return send_(r, deadline, std::move(j->done));
-  look_up(r.name, j, [this, j, updates](const keyspaces_answer& found) {
+  if (table_.has_claims()) return begin(j);
+  await_members(j);
+}
+
+void certificate_claims::maintain() {
+  for (const job& j : std::exchange(parked_, {})) await_members(j);
+}
+
+void certificate_claims::await_members(const job& j) {
+  if (context_.turn.admitted.is_closed() || j->deadline <= context_.turn.loop.now())
+    return j->done({.error = request_errc::not_applied, .text = "a member has not caught up"});
+  const roster& members = context_.of_default.state().members().roster();
+  const bool witnesses_can_know = members.groups.count != 0 || members.witnesses().empty();
+  if (!j->known_from && witnesses_can_know) j->known_from = context_.queues.reached();
+  context_.of_default.cluster().collect_status([this, j](const std::vector<client::status_row>& rows) {
+    for (const client::status_row& r : rows)
+      if (!r.error.empty())
+        return j->done(
+            {.error = request_errc::refused,
+             .text = r.name + " does not answer. All members must run when a keyspace lists the first certificate"});
+    const auto knows = [&j](const client::status_row& r) { return r.applied >= j->known_from; };
+    if (j->known_from && std::ranges::all_of(rows, knows)) return begin(j);
+    parked_.push_back(j);
+  });
+}
+
+void certificate_claims::begin(const job& j) {
+  const bool updates = j->what.action == keyspace_action::update;
+  look_up(j->what.name, j, [this, j, updates](const keyspaces_answer& found) {
     if (found.error != request_errc::none) return j->done(found);
     if (found.reply.rows.empty() == updates)
       return j->done({.error = request_errc::refused,
                       .text = updates ? no_such_keyspace(j->what.name) : keyspace_exists(j->what.name)});
-    claim(j, [this, j](keyspaces_answer claimed) {
+    claim(j, [this, j](const keyspaces_answer& claimed) {
       if (claimed.error == request_errc::none) return store_record(j);
-      if (claimed.error == request_errc::unknown)
-        claimed = {.error = request_errc::not_applied, .text = describe(request_errc::not_applied)};
       j->done(claimed);
     });
   });
@@ -78,7 +107,7 @@ void certificate_claims::check(const job& j, std::vector<std::string> unchecked,
 
 void certificate_claims::store_record(const job& j) {
   send_(j->what, j->deadline, [this, j](const keyspaces_answer& stored) {
-    if (stored.error == request_errc::refused) return release(j, stored);
+    if (stored.error != request_errc::none && stored.error != request_errc::unknown) return release(j, stored);
     if (stored.error != request_errc::none || stored.reply.rows.empty()) return j->done(stored);
     claim(j, [this, j, stored](const keyspaces_answer& again) {
       if (again.error == request_errc::refused) return undo(j, stored.reply.rows.front(), again);
@@ -92,6 +121,7 @@ void certificate_claims::store_record(const job& j) {
 void certificate_claims::release(const job& j, const keyspaces_answer& refusal) {
   std::erase_if(j->unclaimed, [&](const std::string& c) { return table_.listed().owner_of(c) != j->what.name; });
   if (j->unclaimed.empty()) return j->done(refusal);
+  j->deadline = context_.turn.loop.now() + release_time;
   const auto claims = std::make_shared<proposal>(table_.listed().claim(context_.arena, std::nullopt, j->unclaimed));
   look_up(j->what.name, j, [this, j, claims, refusal](const keyspaces_answer& found) {
     const auto by_another_request = [&](const std::string& c) { return is_listed(found, c); };

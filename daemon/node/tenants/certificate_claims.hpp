@@ -16,6 +16,7 @@ namespace quorumd::node {
 /// - Before, so that a crash cannot leave a listed certificate to `default`.
 /// - After, because a rival may take over a claim that the keyspace does not list yet. The loser undoes its change.
 ///
+/// The first claim waits until all members know that there are keyspaces, because only then they look for claims.
 /// Belongs to the first group's loop.
 class certificate_claims {
  public:
@@ -30,6 +31,8 @@ class certificate_claims {
 
   /// Carries out a creation or an update.
   void change(const client::keyspace_request& r, coro::time_point deadline, keyspaces_receiver done);
+  /// Called a few times a second, and at the end.
+  void maintain();
 
  private:
   struct order {
@@ -38,11 +41,14 @@ class certificate_claims {
     keyspaces_receiver done;
     std::vector<std::string> added{};     ///< the certificates that the keyspace did not list before
     std::vector<std::string> unclaimed{}; ///< those of them that never had a claim
+    log_index known_from{};               ///< a member that has applied this knows that there are keyspaces
   };
   using job = std::shared_ptr<order>;
 
   /// The receiver gets the keyspace's row or none, or an error.
   void look_up(const std::string& name, const job& j, keyspaces_receiver then);
+  void await_members(const job& j);
+  void begin(const job& j);
   void claim(const job& j, const keyspaces_receiver& then);
   void check(const job& j, std::vector<std::string> unchecked, std::shared_ptr<proposal> claims,
              const keyspaces_receiver& then);
@@ -54,6 +60,7 @@ class certificate_claims {
   const tenant_table& table_;
   catalog_writer& writer_;
   const sender send_;
+  std::vector<job> parked_; ///< they wait for members; their sessions bound them
 };
 
 } // namespace quorumd::node

@@ -31,6 +31,7 @@ class tenant_table final : public keyspace_directory, public apply_queues::owner
   /// Without the catalog.
   [[nodiscard]] const by_name& all() const { return names_; }
   [[nodiscard]] catalog listed() const;
+  [[nodiscard]] bool has_claims() const { return !certificates_.empty(); }
   /// Calls f with the catalog and each other tenant, by id.
   template <class F>
   void each(F f) const {

@@ -49,7 +49,7 @@ TEST_CASE("groups: a member leaves the first group last") {
   roster next = before;
   next.index = log_index(11);
   next.members.voters = ids_of({1, 2});
-  CHECK(begin_in_steps(before, next, false).empty());
+  begin_in_steps(next);
   CHECK(next.members.learners == ids_of({3}));
   CHECK(has_leaving(next));
 
@@ -71,11 +71,8 @@ TEST_CASE("groups: a learner votes in no group, and is joining until it votes in
   before.members.voters = ids_of({1, 2});
   before.members.learners = ids_of({3});
   before.groups.first_voters = before.members.voters;
-  roster next = first_of_three();
-  CHECK(begin_in_steps(before, next, false) == ids_of({3}));
-  CHECK(next.members == before.members);
   const roster own = beginning_of_further(before);
-  CHECK(following(next, own).value().members.learners == ids_of({3}));
+  CHECK(following(before, own).value().members.learners == ids_of({3}));
   CHECK(following(first_of_three(), own).value().members.voters == ids_of({1, 2, 3}));
 
   client::members_reply all;
