@@ -450,7 +450,7 @@ class Selection(Case):
                     self.assertIn('"revision"', self.post(self.dial(c, self.trust(c, name)), "kv/put", key=b64("k")))
 
     def test_a_cancelled_lock_leaves_no_key(self):
-        c = self.secure()
+        c = self.secure(settings=())
         c.create("blue")
         self.post(self.dial(c, self.trust(c)), "lease/grant", ID=7, TTL=600)
         for n in range(40):
