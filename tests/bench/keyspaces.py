@@ -1,6 +1,8 @@
 """Many keyspaces beside their goals, with three durable members: ./dev bench keyspaces [OPTION ...] [CASE ...]."""
 
 import argparse
+import functools
+import json
 import pathlib
 import shutil
 import subprocess
@@ -27,9 +29,8 @@ def core_share(pid: int, seconds: float) -> float:
     return (sum(thread_seconds(pid).values()) - before) / seconds
 
 
-def last_key(c: Cluster, i: int, *words: str) -> bool:
-    """Whether a command works in the last keyspace."""
-    return bool(run([QUORUMD, "--endpoint", c.client(i), "--keyspace", f"k{MANY - 1}", *words], check=False).returncode == 0)
+def works(c: Cluster, i: int, keyspace: str, *words: str) -> bool:
+    return bool(run([QUORUMD, "--endpoint", c.client(i), "--keyspace", keyspace, *words], check=False).returncode == 0)
 
 
 def many(options: Options) -> list[Row]:
@@ -45,19 +46,23 @@ def many(options: Options) -> list[Row]:
         time.sleep(2)
         with_leases = core_share(pid, 2 * SECONDS)
 
+        rows = json.loads(run([QUORUMD, "--socket", socket(c, leader), "keyspace", "list", "-w", "json"]).stdout)
+        one_of_each_group = {row["group"]: row["name"] for row in rows}.values()
         c.kill(leader)
         begun = time.monotonic()
-        eventually(lambda: last_key(c, (leader + 1) % 3, "put", "a", "1"), pause=0.01)
+        for name in one_of_each_group:
+            eventually(functools.partial(works, c, (leader + 1) % 3, name, "put", "a", "1"), pause=0.01)
         failover, begun = time.monotonic() - begun, time.monotonic()
         c.start(leader)
-        eventually(lambda: last_key(c, leader, "get", "a"), pause=0.01)
+        for name in one_of_each_group:
+            eventually(functools.partial(works, c, leader, name, "get", "a"), pause=0.01)
         restart = time.monotonic() - begun
     return [("create 10,000", "30 s", f"{created:.1f} s"),
             ("10,000 idle: the leader's share of a core", "1%", f"{idle:.2%} ({alone:.2%} without any)"),
             ("10,000 idle: memory of each", "16 KiB", f"{each:.1f} KiB"),
             ("the same with a lease in each: share of a core", "", f"{with_leases:.2%}"),
-            ("leader killed: until a keyspace writes", "1 s", f"{failover:.2f} s"),
-            ("restart with 10,000: until one serves a read", "2 s", f"{restart:.2f} s")]
+            ("leader killed: until all groups write", "1 s", f"{failover:.2f} s"),
+            ("restart with 10,000: until all groups serve", "2 s", f"{restart:.2f} s")]
 
 
 def spread(options: Options) -> list[Row]:
