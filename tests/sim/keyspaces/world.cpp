@@ -147,7 +147,8 @@ void keyspaces_world::check_state(keyspaces_member& m) {
       complain(name, "a further group has keys outside its keyspaces");
   }
   for (const auto& [id, s] : m.the_node().board().groups())
-    if (id != wire::first_group && !s.follows && founders_.try_emplace(id, s.voters).first->second != s.voters)
+    if (id != wire::first_group && !s.follows && !s.voters.empty() &&
+        founders_.try_emplace(id, s.voters).first->second != s.voters)
       complain(name, "its log of group " + std::to_string(id.value()) + " begins with other voters");
   const std::string end = kv::prefix_end(register_prefix);
   const auto registers = m.the_node().the_keyspace().store().range({.key = register_prefix, .range_end = end});
