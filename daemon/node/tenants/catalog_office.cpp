@@ -83,8 +83,14 @@ void catalog_office::carry_out(job j) {
     return j.done(refused(std::move(why)));
   if (!creates(r.action) && r.action != keyspace_action::update) return pass_on(std::move(j));
   if (std::string why = client::objection_to(r.settings); !why.empty()) return j.done(refused(std::move(why)));
-  if (creates(r.action) && table_.listed().groups() == 0) return decide_groups(std::move(j));
-  claims_.change(r, j.deadline, std::move(j.done));
+  if (!creates(r.action) || table_.listed().groups() != 0) return claims_.change(r, j.deadline, std::move(j.done));
+  if (r.settings.certificates.empty()) return decide_groups(std::move(j));
+  // The groups cannot be taken back, so a refusal must come first.
+  claims_.check_members([this, j = std::move(j)](const keyspaces_answer& a) {
+    if (a.error != request_errc::none) return j.done(a);
+    if (context_.turn.admitted.is_closed()) return j.done(failed(request_errc::shutting_down));
+    table_.listed().groups() == 0 ? decide_groups(j) : carry_out(j);
+  });
 }
 
 void catalog_office::decide_groups(job j) {

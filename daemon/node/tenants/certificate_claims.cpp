@@ -20,6 +20,14 @@ bool is_listed(const keyspaces_answer& found, const std::string& certificate) {
   return !found.reply.rows.empty() && lists_certificate(found.reply.rows.front().record.settings, certificate);
 }
 
+keyspaces_answer objection_to(const std::vector<client::status_row>& members) {
+  for (const client::status_row& r : members)
+    if (!r.error.empty())
+      return {.error = request_errc::refused,
+              .text = r.name + " does not answer. All members must run when a keyspace lists the first certificate"};
+  return {};
+}
+
 } // namespace
 
 void certificate_claims::change(const client::keyspace_request& r, coro::time_point deadline, keyspaces_receiver done) {
@@ -35,6 +43,11 @@ void certificate_claims::change(const client::keyspace_request& r, coro::time_po
   await_members(j);
 }
 
+void certificate_claims::check_members(keyspaces_receiver then) {
+  context_.of_default.cluster().collect_status(
+      [then = std::move(then)](const std::vector<client::status_row>& rows) { then(objection_to(rows)); });
+}
+
 void certificate_claims::maintain() {
   for (const job& j : std::exchange(parked_, {})) await_members(j);
 }
@@ -46,11 +59,7 @@ void certificate_claims::await_members(const job& j) {
   const bool witnesses_can_know = members.groups.count != 0 || members.witnesses().empty();
   if (!j->known_from && witnesses_can_know) j->known_from = context_.queues.reached();
   context_.of_default.cluster().collect_status([this, j](const std::vector<client::status_row>& rows) {
-    for (const client::status_row& r : rows)
-      if (!r.error.empty())
-        return j->done(
-            {.error = request_errc::refused,
-             .text = r.name + " does not answer. All members must run when a keyspace lists the first certificate"});
+    if (const keyspaces_answer a = objection_to(rows); a.error != request_errc::none) return j->done(a);
     const auto knows = [&j](const client::status_row& r) { return r.applied >= j->known_from; };
     if (j->known_from && std::ranges::all_of(rows, knows)) return begin(j);
     parked_.push_back(j);

@@ -31,6 +31,8 @@ class certificate_claims {
 
   /// Carries out a creation or an update.
   void change(const client::keyspace_request& r, coro::time_point deadline, keyspaces_receiver done);
+  /// Asks all members. The receiver gets the refusal that change() would give for a first claim, or no error.
+  void check_members(keyspaces_receiver then);
   /// Called a few times a second, and at the end.
   void maintain();
 
