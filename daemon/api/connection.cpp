@@ -211,6 +211,15 @@ bool connection::too_slow() const {
   return held > 2 * most || (held > most && loop_.now() - stalled_since_ >= stall_max);
 }
 
+/// Whether the client does not read, and other clients need the memory.
+bool connection::blocks_replies(coro::time_point now) {
+  if (!service_.memory().replies.nearly_full()) return false;
+  if (stalled_ && now - stalled_since_ >= reply_patience) return true;
+  if (now - asked_if_held_up_ < reply_patience) return false;
+  asked_if_held_up_ = now;
+  return is_held_up();
+}
+
 void connection::give_up_slow() {
   observer_.slow_client(stream_->remote(), service_.reply_bytes());
   break_off();
@@ -235,9 +244,8 @@ void connection::look_after(coro::time_point now, bool crowded) {
   if (const std::string why = complaint(now); !why.empty()) {
     observer_.bad_client(stream_->remote(), why);
     break_off();
-  } else if (too_slow() ||
-             (stalled_ && service_.memory().replies.nearly_full() && now - stalled_since_ >= reply_patience)) {
-    give_up_slow(); // other clients need the memory
+  } else if (too_slow() || blocks_replies(now)) {
+    give_up_slow();
   } else if (service_.options().only_health && now - since_ >= health_only_for) {
     break_off();
   } else if (service_.has_overdrawn() || (crowded && is_in_the_way(now))) {
@@ -248,7 +256,9 @@ void connection::look_after(coro::time_point now, bool crowded) {
     observer_.bad_client(stream_->remote(), "its certificate was revoked");
     break_off();
   }
-  resume_.set(); // other clients may have returned memory
+  // Other clients may have returned memory.
+  service_.offer_room();
+  resume_.set();
 }
 
 void connection::break_off() {

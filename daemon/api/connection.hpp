@@ -63,6 +63,8 @@ class connection : protected service::protocol {
   [[nodiscard]] virtual bool reads_always() const { return false; }
   /// The reader has ended. The protocol ends the client's calls that the group does not end itself.
   virtual void reading_ended() {}
+  /// Whether the client's flow control has held an answer back since the previous call. The socket does not show that.
+  [[nodiscard]] virtual bool is_held_up() { return false; }
   /// The reason to close the connection now; empty if there is none.
   [[nodiscard]] virtual std::string complaint(coro::time_point now);
 
@@ -103,6 +105,7 @@ class connection : protected service::protocol {
   void give_up_slow();
   void leave_if_evicted();
   [[nodiscard]] bool too_slow() const;
+  [[nodiscard]] bool blocks_replies(coro::time_point now);
   [[nodiscard]] bool is_in_the_way(coro::time_point now) const;
   [[nodiscard]] bool settled() const { return service_.idle() && out_.empty() && all_made(); }
 
@@ -122,6 +125,7 @@ class connection : protected service::protocol {
   std::size_t replies_unwritten_ = 0;
   std::size_t held_ = 0; ///< bytes that the service counts for this connection
   coro::time_point stalled_since_;
+  coro::time_point asked_if_held_up_;
   bool heard_ = false;
   bool stopped_ = false;  ///< stop_reading() was called
   bool all_read_ = false; ///< the last read emptied the socket

@@ -408,13 +408,17 @@ void service::holds(std::size_t reply_bytes) {
 
 void service::left(std::size_t reply_bytes) {
   memory_.replies.give(reply_bytes);
-  const std::size_t held = reply_bytes_.fetch_sub(reply_bytes) - reply_bytes;
-  // Waits until half of the memory is free, so that the reply is large enough for a wake-up.
-  if (room_wanted_.load() && held <= share(memory_.replies) / 2 && room_wanted_.exchange(false)) {
-    node_.room_returned();
-    protocol_.reply_room_came();
-  }
+  reply_bytes_ -= reply_bytes;
+  offer_room();
   protocol_.room_came();
+}
+
+/// Waits until half of the memory is free, so that the reply is large enough for a wake-up.
+void service::offer_room() {
+  if (!room_wanted_.load() || 2 * reply_bytes_.load() >= share(memory_.replies)) return;
+  if (!room_wanted_.exchange(false)) return;
+  node_.room_returned();
+  protocol_.reply_room_came();
 }
 
 /// The group keeps the revision of a list for its later pages. A client that has left asks for none.
@@ -461,6 +465,7 @@ void service::answer_made(const node::reply_to& to) {
 void service::flush() {
   reply_bytes_ += staged_.size();
   memory_.replies.take(staged_.size());
+  expected_.release();
   channel_.push(staged_, std::exchange(staged_answers_, {}));
 }
 

@@ -217,6 +217,8 @@ class service final : public node::reply_sink {
   /// dropped.
   void holds(std::size_t reply_bytes);
   void left(std::size_t reply_bytes);
+  /// Lets the group go on with replies that has_room() denied, if there is room now.
+  void offer_room();
   [[nodiscard]] std::size_t reply_bytes() const { return reply_bytes_.load(); }
   /// The client has left: no more answers are encoded.
   void client_gone() { gone_ = true; }
@@ -241,6 +243,8 @@ class service final : public node::reply_sink {
     if (!gone_) encode(staged_);
     space.flush_later(*this);
   }
+  /// A message of about that size follows in this turn. It counts at once, because one event can go to all clients.
+  void expect(std::size_t bytes) { expected_.add(bytes); }
   /// Returns a held place.
   void release(node::keyspace& space, const node::reply_to& place) {
     reply(space, place, [](wire::byte_buffer&) {});
@@ -310,6 +314,7 @@ class service final : public node::reply_sink {
   // The group's loop.
   wire::byte_buffer staged_;
   answered staged_answers_;
+  early_charge expected_{memory_.replies};
   std::size_t reserved_bytes_ = 0; ///< for replies to commands that are under way
 };
 

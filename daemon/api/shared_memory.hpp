@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstddef>
+#include <utility>
 
 namespace quorumd::api {
 
@@ -48,6 +49,31 @@ class shared_pool {
   std::atomic<std::size_t> max_;
   shared_pool* const whole_;
   std::atomic<std::size_t> held_{0};
+};
+
+/// Takes bytes of a pool before they are made, until release(). It leaves the pool alone for small sums.
+class early_charge {
+ public:
+  explicit early_charge(shared_pool& pool)
+      : pool_(pool) {}
+
+  void add(std::size_t bytes) {
+    untaken_ += bytes;
+    if (untaken_ < step) return;
+    pool_.take(untaken_);
+    taken_ += std::exchange(untaken_, 0);
+  }
+  void release() {
+    untaken_ = 0;
+    if (taken_ != 0) pool_.give(std::exchange(taken_, 0));
+  }
+
+ private:
+  static constexpr std::size_t step = 4096;
+
+  shared_pool& pool_;
+  std::size_t untaken_ = 0;
+  std::size_t taken_ = 0;
 };
 
 /// The memory for requests under way and for replies that clients have not read. Each gets half, so that waiting

@@ -46,6 +46,11 @@ std::uint64_t memory_bytes() {
   return std::min(pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)), cgroup_limit());
 }
 
+/// `remote` is an address, or words such as "a local socket".
+std::string client_at(const std::string& remote) {
+  return (remote.starts_with("a ") ? "the client on " : "the client ") + remote;
+}
+
 } // namespace
 
 std::string log_observer::name(node_id id) const {
@@ -275,11 +280,11 @@ void log_observer::on_accept_failed(const std::string& reason) {
 }
 
 void log_observer::bad_client(const std::string& remote, const std::string& why) {
-  say(spdlog::level::warn, "client", why, fmt::format("closed the client {}: {}", remote, why));
+  say(spdlog::level::warn, "client", why, fmt::format("closed {}: {}", client_at(remote), why));
 }
 void log_observer::slow_client(const std::string& remote, std::size_t queued_bytes) {
   say(spdlog::level::warn, "slow", {},
-      fmt::format("closed the client {}: it does not read its replies, and {} bytes wait", remote, queued_bytes));
+      fmt::format("closed {}: it does not read its replies, and {} bytes wait", client_at(remote), queued_bytes));
 }
 void log_observer::denied(const std::string& who) {
   audit_.add({.action = "connect", .from = "admin socket", .missing = "a place in admin.users", .error = who});

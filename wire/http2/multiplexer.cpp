@@ -392,7 +392,7 @@ void multiplexer::close(stream& s) {
   was->body.clear();
   was->head.clear();
   was->trailers.clear();
-  was->answered = was->ended = was->end_sent = was->request_ended = was->deaf = was->cut = false;
+  was->answered = was->ended = was->end_sent = was->request_ended = was->stands = was->deaf = was->cut = false;
   was->why = error_code::no_error;
   was->rules = {};
   spare_.give(std::move(was));

@@ -99,6 +99,8 @@ class multiplexer {
   void trim() { spare_.trim(); }
   /// Bytes of bodies that were not sent yet.
   [[nodiscard]] std::size_t unsent() const { return unsent_; }
+  /// Whether a body has waited for the other end's window since the previous call, and none of it has left.
+  [[nodiscard]] bool is_held_up();
 
  private:
   /// Stores headers until they are sent.
@@ -136,8 +138,9 @@ class multiplexer {
     bool ended = false;    ///< the body is complete
     bool end_sent = false; ///< the last frame with the end flag was sent
     bool request_ended = false;
-    bool deaf = false; ///< ignores further input
-    bool cut = false;  ///< ends with a reset and the code `why`
+    bool stands = false; ///< its body has not moved since is_held_up()
+    bool deaf = false;   ///< ignores further input
+    bool cut = false;    ///< ends with a reset and the code `why`
     error_code why = error_code::no_error;
     request_rules rules;
   };
@@ -197,6 +200,7 @@ class multiplexer {
   wire::byte_buffer said_;                    ///< control frames, which are sent first
   wire::byte_buffer block_out_;               ///< buffer for a header block
   std::size_t unsent_ = 0;
+  bool all_stand_ = false; ///< no body has moved since is_held_up()
 
   coro::time_point now_{};
   std::size_t preface_ = 0;            ///< bytes of the preface that have arrived

@@ -3,6 +3,7 @@
 #include "wire/http2/multiplexer.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorumd::http2 {
 
@@ -119,6 +120,7 @@ bool multiplexer::send_body(stream& s, wire::byte_buffer& out) {
   s.window -= static_cast<std::int64_t>(n);
   window_ -= static_cast<std::int64_t>(n);
   unsent_ -= n;
+  s.stands = all_stand_ = false;
   handler_.body_left(s.id, n);
   return true;
 }
@@ -181,6 +183,16 @@ void multiplexer::go_away() {
   leaving_ = true;
   say(frame_type::goaway, 0, 0,
       {static_cast<std::uint32_t>(last_id_), static_cast<std::uint32_t>(error_code::no_error)});
+}
+
+/// A stream may wait long for its turn at the connection's window, so that window counts only if no stream moves.
+bool multiplexer::is_held_up() {
+  bool held_up = std::exchange(all_stand_, unsent_ != 0 && window_ <= 0) && unsent_ != 0;
+  for (auto& [id, s] : streams_) {
+    const bool waits = !s->body.empty() && s->window <= 0;
+    held_up |= std::exchange(s->stands, waits) && waits;
+  }
+  return held_up;
 }
 
 void multiplexer::drop(std::int32_t id) {

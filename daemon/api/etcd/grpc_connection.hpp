@@ -50,6 +50,7 @@ class grpc_connection final : public connection, private http2::multiplexer::han
   void sent(std::size_t bytes) override;
   void drop_replies() override;
   void reading_ended() override;
+  [[nodiscard]] bool is_held_up() override { return http2_.is_held_up(); }
   [[nodiscard]] std::string complaint(coro::time_point now) override;
 
   // http2::multiplexer::handler

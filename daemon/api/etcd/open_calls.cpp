@@ -150,7 +150,6 @@ void open_calls::look_after_long_calls(coro::time_point now) {
     return known->second;
   };
   const bool leaderless = service_.node().leader().missed(now);
-  const bool all_sent = service_.reply_bytes() == 0;
   // Strangers may have opened their calls before this member knew that it needs users.
   const bool sheds =
       service_.node().auth().needs_users() && service_.memory().watches.nearly_full() && service_.guest().is_guest();
@@ -159,8 +158,6 @@ void open_calls::look_after_long_calls(coro::time_point now) {
     if (sheds && c.lasts() && !node::caller_of(c.head.by)) c.handler->fail(no_room_for_guests());
     if (new_keys && c.lasts() && c.head.by && !is_signed(*c.head.by)) c.handler->fail(token_is_over());
     c.handler->tick(now);
-    // If other clients' replies took the memory, no event of this connection tells when it is free again.
-    if (all_sent) c.handler->room_came();
     if (leaderless && c.head.needs_leader && c.lasts()) c.handler->leader_lost();
   }
 }

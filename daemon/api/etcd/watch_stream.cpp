@@ -158,15 +158,23 @@ void watch_stream::respond(const notice& n) {
 }
 
 bool watch_stream::has_room(std::uint64_t tag, std::size_t bytes) {
-  if (!turn_.admits(static_cast<std::int64_t>(tag)) || large_ || starved_) return false;
-  if (!call_stream::has_room(bytes + response_overhead)) return false;
-  if (bytes != 0) promised(bytes + response_overhead);
-  return true;
+  const auto id = static_cast<std::int64_t>(tag);
+  return promise(id, bytes, turn_.is_of(id));
 }
 
 bool watch_stream::has_room_for_part(std::uint64_t tag, std::size_t bytes) {
-  if (!has_room(tag, bytes)) return false;
-  turn_.begin(static_cast<std::int64_t>(tag));
+  const auto id = static_cast<std::int64_t>(tag);
+  if (!promise(id, bytes, true)) return false;
+  turn_.begin(id);
+  return true;
+}
+
+bool watch_stream::promise(std::int64_t id, std::size_t bytes, bool in_parts) {
+  if (!turn_.admits(id) || large_ || starved_ || !call_stream::has_room(bytes + response_overhead)) return false;
+  if (bytes == 0) return true;
+  promised(bytes + response_overhead);
+  const bool is_joined = in_parts && !watches_.find(id)->second.fragment; // join() takes the memory
+  if (!is_joined) the_service().expect(bytes);
   return true;
 }
 

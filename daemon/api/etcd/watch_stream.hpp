@@ -105,6 +105,8 @@ class watch_stream final : public call_stream, private node::watch_client {
   [[nodiscard]] kv::result<void> allows(std::string_view key, std::string_view range_end);
   void end_watch(std::int64_t id, const std::string& reason);
   [[nodiscard]] std::int64_t name_for(std::int64_t asked);
+  /// False: there is no room for so many bytes of events.
+  [[nodiscard]] bool promise(std::int64_t id, std::size_t bytes, bool in_parts);
   void deliver_to(std::int64_t id, watch& w, const kv::delivery& d, std::span<const std::byte> events);
   [[nodiscard]] bool join(std::span<const std::byte> events, revision of);
   void drop_joined();

@@ -50,8 +50,10 @@ class watch_waits::wait final : public node::watch_client {
     all->waits_.erase(self);
   }
 
-  [[nodiscard]] bool has_room(std::uint64_t, std::size_t) override {
-    return !answered_ && all_->service_.has_room(to_);
+  [[nodiscard]] bool has_room(std::uint64_t, std::size_t bytes) override {
+    if (answered_ || !all_->service_.has_room(to_)) return false;
+    all_->service_.expect(bytes);
+    return true;
   }
   void deliver(const kv::delivery& d, std::span<const std::uint64_t>) override {
     if (answered_) return;
