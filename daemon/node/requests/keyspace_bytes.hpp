@@ -14,7 +14,9 @@ class keyspace_bytes {
   void add(kv::keyspace_id id, std::size_t bytes) { (id ? others_[id] : default_) += bytes; }
   /// The bytes were added before.
   void remove(kv::keyspace_id id, std::size_t bytes) {
-    if (((id ? others_[id] : default_) -= bytes) == 0 && id) others_.erase(id);
+    std::size_t& held = id ? others_[id] : default_;
+    held -= bytes;
+    if (held == 0 && id) others_.erase(id);
   }
   [[nodiscard]] std::size_t of(kv::keyspace_id id) const {
     if (!id) return default_;

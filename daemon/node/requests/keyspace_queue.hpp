@@ -19,7 +19,10 @@ class keyspace_queue {
  public:
   static constexpr std::int64_t quantum = 4096;
 
-  void add(Request r) { queue_of(r.keyspace).add(std::move(r)); }
+  void add(Request r) {
+    auto& its = queue_of(r.keyspace);
+    its.add(std::move(r));
+  }
   void add_again(Request r) { queue_of(r.keyspace).add_again(std::move(r)); }
 
   [[nodiscard]] Request* next() {

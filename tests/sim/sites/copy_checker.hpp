@@ -1,5 +1,6 @@
 #pragma once
 
+#include "coro/clock.hpp"
 #include "daemon/kv/store.hpp"
 #include "daemon/link/marks/mark.hpp"
 
