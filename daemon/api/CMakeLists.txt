@@ -28,7 +28,7 @@ endif()
 target_include_directories(quorumd_etcd_messages SYSTEM INTERFACE ${CMAKE_CURRENT_BINARY_DIR}/proto)
 
 quorumd_library(api
-  SOURCES client_port.cpp connection.cpp service.cpp auth/jwt.cpp auth/passwords.cpp auth/tokens.cpp
+  SOURCES client_port.cpp connection.cpp reply_account.cpp service.cpp auth/jwt.cpp auth/passwords.cpp auth/tokens.cpp
           cluster_admin.cpp keyspace_route.cpp opening.cpp
           auth/early_writes.cpp auth/keyspace_door.cpp auth/keyspace_pass.cpp tenant_shares.cpp
           native/admin_requests.cpp native/diagnostic_requests.cpp native/native_session.cpp native/request_router.cpp

@@ -19,6 +19,9 @@ constexpr std::size_t unsent_bytes_max = std::size_t{64} * 1024;
 constexpr std::size_t reply_slack = 2 * kv::reply_bytes_max;
 /// How long a client may read nothing while the memory of all clients is nearly full.
 constexpr auto reply_patience = std::chrono::seconds(1);
+/// A client that only pauses a call gets more time the less it holds: reply_patience for so many bytes, up to a limit.
+constexpr std::size_t paused_bytes = std::size_t{1} << 20;
+constexpr std::size_t paused_patience_factor_max = 30;
 /// The time for which a client with too many unsent replies may take nothing.
 constexpr auto stall_max = std::chrono::milliseconds(200);
 /// How long a node that stops waits for the kernel to deliver a connection's last bytes.
@@ -216,8 +219,11 @@ bool connection::blocks_replies(coro::time_point now) {
   if (!service_.memory().replies.nearly_full()) return false;
   if (stalled_ && now - stalled_since_ >= reply_patience) return true;
   if (now - asked_if_held_up_ < reply_patience) return false;
-  asked_if_held_up_ = now;
-  return is_held_up();
+  const bool was_short_before = now - std::exchange(asked_if_held_up_, now) < 3 * reply_patience;
+  if (!is_held_up() || !was_short_before) held_up_since_ = now;
+  const std::size_t factor =
+      std::clamp<std::size_t>(paused_bytes / (service_.reply_bytes() + 1), 1, paused_patience_factor_max);
+  return now - held_up_since_ >= reply_patience * static_cast<int>(factor);
 }
 
 void connection::give_up_slow() {

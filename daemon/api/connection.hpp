@@ -126,6 +126,7 @@ class connection : protected service::protocol {
   std::size_t held_ = 0; ///< bytes that the service counts for this connection
   coro::time_point stalled_since_;
   coro::time_point asked_if_held_up_;
+  coro::time_point held_up_since_;
   bool heard_ = false;
   bool stopped_ = false;  ///< stop_reading() was called
   bool all_read_ = false; ///< the last read emptied the socket

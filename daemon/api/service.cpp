@@ -365,13 +365,9 @@ bool service::is_welcome(std::uint64_t id) {
 
 bool service::may_ask() const {
   const auto own = [this](const shared_pool& pool) {
-    return std::max(std::min(share(pool), left_in(pool)), least_asked);
+    return std::max(std::min(options_.queue_bytes_max / 2, left_in(pool)), least_asked);
   };
-  return request_bytes_ < own(memory_.requests) && reply_bytes_.load() < own(memory_.replies);
-}
-
-std::size_t service::share(const shared_pool& pool) const {
-  return std::min(options_.queue_bytes_max / 2, pool.left());
+  return request_bytes_ < own(memory_.requests) && replies_.held() < own(memory_.replies);
 }
 
 bool service::admit(std::uint64_t id, bool urgent) {
@@ -401,22 +397,14 @@ std::size_t service::take(wire::byte_buffer& out) {
   return came.requests;
 }
 
-void service::holds(std::size_t reply_bytes) {
-  reply_bytes_ += reply_bytes;
-  memory_.replies.take(reply_bytes);
-}
-
 void service::left(std::size_t reply_bytes) {
-  memory_.replies.give(reply_bytes);
-  reply_bytes_ -= reply_bytes;
+  replies_.give(reply_bytes);
   offer_room();
   protocol_.room_came();
 }
 
-/// Waits until half of the memory is free, so that the reply is large enough for a wake-up.
 void service::offer_room() {
-  if (!room_wanted_.load() || 2 * reply_bytes_.load() >= share(memory_.replies)) return;
-  if (!room_wanted_.exchange(false)) return;
+  if (!replies_.take_wish()) return;
   node_.room_returned();
   protocol_.reply_room_came();
 }
@@ -457,33 +445,20 @@ void service::answer_made(const node::reply_to& to) {
     ++staged_answers_.lasting;
     return;
   }
-  reserved_bytes_ -= to.reserved;
+  replies_.unreserve(to.reserved);
   ++staged_answers_.requests;
   staged_answers_.request_bytes += to.held_bytes;
 }
 
 void service::flush() {
-  reply_bytes_ += staged_.size();
-  memory_.replies.take(staged_.size());
-  expected_.release();
+  replies_.settle(staged_.size());
   channel_.push(staged_, std::exchange(staged_answers_, {}));
 }
 
 bool service::has_room(const node::reply_to& to) const {
   if (to.continues)
     return memory_.replies.left() != 0; // this client's own memory may be held by replies that follow this one
-  const auto room = [this] { return reply_bytes_.load() + staged_.size() + reserved_bytes_ < share(memory_.replies); };
-  if (room()) return true;
-  room_wanted_ = true;
-  return room(); // left() may have run between the first check and the flag
-}
-
-void service::reserve(const node::reply_to& to) {
-  reserved_bytes_ += to.reserved;
-}
-
-void service::unreserve(const node::reply_to& to) {
-  reserved_bytes_ -= to.reserved;
+  return replies_.has_room(staged_.size());
 }
 
 bool service::gone(const node::reply_to&) const {

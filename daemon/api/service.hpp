@@ -6,6 +6,7 @@
 #include "daemon/api/auth/tokens.hpp"
 #include "daemon/api/emulated.hpp"
 #include "daemon/api/guest_status.hpp"
+#include "daemon/api/reply_account.hpp"
 #include "daemon/api/reply_channel.hpp"
 #include "daemon/api/request_limiter.hpp"
 #include "daemon/api/session_metrics.hpp"
@@ -215,11 +216,11 @@ class service final : public node::reply_sink {
   [[nodiscard]] coro::time_point made_at() { return channel_.since(); }
   /// Counts bytes of replies: holds() when this loop makes them, left() when the socket has taken them or they are
   /// dropped.
-  void holds(std::size_t reply_bytes);
+  void holds(std::size_t reply_bytes) { replies_.take(reply_bytes); }
   void left(std::size_t reply_bytes);
   /// Lets the group go on with replies that has_room() denied, if there is room now.
   void offer_room();
-  [[nodiscard]] std::size_t reply_bytes() const { return reply_bytes_.load(); }
+  [[nodiscard]] std::size_t reply_bytes() const { return replies_.held(); }
   /// The client has left: no more answers are encoded.
   void client_gone() { gone_ = true; }
   [[nodiscard]] const session_options& options() const { return options_; }
@@ -243,8 +244,8 @@ class service final : public node::reply_sink {
     if (!gone_) encode(staged_);
     space.flush_later(*this);
   }
-  /// A message of about that size follows in this turn. It counts at once, because one event can go to all clients.
-  void expect(std::size_t bytes) { expected_.add(bytes); }
+  /// For messages that answer no request.
+  [[nodiscard]] reply_account& replies() { return replies_; }
   /// Returns a held place.
   void release(node::keyspace& space, const node::reply_to& place) {
     reply(space, place, [](wire::byte_buffer&) {});
@@ -254,8 +255,9 @@ class service final : public node::reply_sink {
   void failed(const node::reply_to& to, node::request_errc why, std::string_view detail) override;
   void flush() override;
   [[nodiscard]] bool has_room(const node::reply_to& to) const override;
-  void reserve(const node::reply_to& to) override;
-  void unreserve(const node::reply_to& to) override;
+  [[nodiscard]] bool can_reserve(std::size_t bytes) const override { return replies_.can_reserve(bytes); }
+  void reserve(const node::reply_to& to) override { replies_.reserve(to.reserved); }
+  void unreserve(const node::reply_to& to) override { replies_.unreserve(to.reserved); }
   [[nodiscard]] bool gone(const node::reply_to& to) const override;
 
  private:
@@ -278,8 +280,6 @@ class service final : public node::reply_sink {
   template <class Reply>
   void encode_or_drop(const node::reply_to& to, const Reply& r);
   void answer_made(const node::reply_to& to);
-  /// How much of the pool this client may hold now.
-  [[nodiscard]] std::size_t share(const shared_pool& pool) const;
 
   const std::shared_ptr<keyspace_pass> pass_;
   coro::loop& loop_;
@@ -307,15 +307,12 @@ class service final : public node::reply_sink {
   // Either loop.
   guest_status guest_{node_.auth(), options_.admin.has_value() || options_.only_watched};
   reply_channel channel_;
-  std::atomic<std::size_t> reply_bytes_{0}; ///< made, and not yet taken by the socket
+  reply_account replies_{memory_.replies, options_.queue_bytes_max / 2};
   std::atomic<bool> gone_{false};
-  mutable std::atomic<bool> room_wanted_{false}; ///< a reply waits until reply_bytes_ falls
 
   // The group's loop.
   wire::byte_buffer staged_;
   answered staged_answers_;
-  early_charge expected_{memory_.replies};
-  std::size_t reserved_bytes_ = 0; ///< for replies to commands that are under way
 };
 
 } // namespace quorumd::api

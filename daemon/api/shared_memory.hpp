@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <atomic>
 #include <cstddef>
-#include <utility>
 
 namespace quorumd::api {
 
@@ -24,6 +23,18 @@ class shared_pool {
   void give(std::size_t bytes) {
     held_.fetch_sub(bytes, std::memory_order_relaxed);
     if (whole_ != nullptr) whole_->give(bytes);
+  }
+  /// Reserved bytes are an estimate, often far too high. So they hold back only further reservations.
+  void reserve(std::size_t bytes) {
+    reserved_.fetch_add(bytes, std::memory_order_relaxed);
+    if (whole_ != nullptr) whole_->reserve(bytes);
+  }
+  void unreserve(std::size_t bytes) {
+    reserved_.fetch_sub(bytes, std::memory_order_relaxed);
+    if (whole_ != nullptr) whole_->unreserve(bytes);
+  }
+  [[nodiscard]] bool can_reserve() const {
+    return held() + reserved_.load(std::memory_order_relaxed) < most() && (whole_ == nullptr || whole_->can_reserve());
   }
   [[nodiscard]] std::size_t held() const { return held_.load(std::memory_order_relaxed); }
   [[nodiscard]] std::size_t left() const { return left_beside(0); }
@@ -49,31 +60,7 @@ class shared_pool {
   std::atomic<std::size_t> max_;
   shared_pool* const whole_;
   std::atomic<std::size_t> held_{0};
-};
-
-/// Takes bytes of a pool before they are made, until release(). It leaves the pool alone for small sums.
-class early_charge {
- public:
-  explicit early_charge(shared_pool& pool)
-      : pool_(pool) {}
-
-  void add(std::size_t bytes) {
-    untaken_ += bytes;
-    if (untaken_ < step) return;
-    pool_.take(untaken_);
-    taken_ += std::exchange(untaken_, 0);
-  }
-  void release() {
-    untaken_ = 0;
-    if (taken_ != 0) pool_.give(std::exchange(taken_, 0));
-  }
-
- private:
-  static constexpr std::size_t step = 4096;
-
-  shared_pool& pool_;
-  std::size_t untaken_ = 0;
-  std::size_t taken_ = 0;
+  std::atomic<std::size_t> reserved_{0};
 };
 
 /// The memory for requests under way and for replies that clients have not read. Each gets half, so that waiting

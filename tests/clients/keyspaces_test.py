@@ -1,12 +1,15 @@
 """Many keyspaces in one cluster: how clients select one, and that nothing crosses between them."""
 
 import base64
+import contextlib
 import hmac
 import http.client
+import itertools
 import json
 import os
 import pathlib
 import select
+import signal
 import socket
 import subprocess
 import unittest
@@ -250,23 +253,37 @@ class Tenants(Case):
         line.close()
         eventually(lambda: c.ask("blue", "/version")[0] == 200)
 
-    def test_unread_watches_hold_only_their_keyspaces_share(self):
-        c = self.two(settings=("limits.client_queues_bytes_max=32MiB",))
-        host, port = c.at("blue").split(":")
-        watch = json.dumps({"create_request": {"key": b64("k")}}).encode()
-        deaf = [socket.socket() for _ in range(200)]
-        for line in deaf:
-            self.addCleanup(line.close)
-            line.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-            line.connect((host, int(port)))
-            line.sendall(b"POST /v3/watch HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s" % (len(watch), watch))
-            while b"created" not in line.recv(1000):
-                pass
-        c.etcdctl("blue", "put", "k", stdin="x" * 500_000)
-        self.assertEqual(c.ask("green", "/v3/kv/range", {"key": b64("k")})[0], 200)
-        eventually(lambda: "it does not read its replies" in c.log(0))
-        # The share holds the event for eight clients. Further ones get it as those are closed.
-        self.assertLess(len(select.select(deaf, [], [], 0)[0]), 100)
+    def test_unread_answers_hold_only_their_keyspaces_share(self):
+        c = self.two(3, ("limits.client_queues_bytes_max=32MiB", "keyspaces.groups=1"))
+        large, value = {"key": b64("large")}, b64("x" * 500_000)
+        c.ask("blue", "/v3/kv/put", {**large, "value": value})
+        c.ask("blue", "/v3/lease/grant", {"ID": 7, "TTL": 600})
+        c.ask("blue", "/v3/kv/txn", {"success": [{"request_put": {"key": b64(f"{i}" + "k" * 5000), "lease": 7}} for i in range(100)]})
+        routes = {"kv/range": large,
+                  "kv/txn": {"success": [{"request_put": {"key": b64("a")}}, {"request_range": large}]},
+                  "lease/timetolive": {"ID": 7, "keys": True},
+                  "watch": {"create_request": large}}
+        for (path, body), node in itertools.product(routes.items(), range(2)):  # one at least is a follower
+            with self.subTest(path=path, node=node), contextlib.ExitStack() as stack:
+                host, port = c.at("blue", node).split(":")
+                text = json.dumps(body)
+                deaf = [stack.enter_context(socket.socket()) for _ in range(200)]
+                for line in deaf:
+                    line.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+                    line.connect((host, int(port)))
+                c.processes[node].send_signal(signal.SIGSTOP)  # so that the requests arrive together
+                for line in deaf:
+                    line.sendall(f"POST /v3/{path} HTTP/1.1\r\nHost: x\r\nContent-Length: {len(text)}\r\n\r\n{text}".encode())
+                c.processes[node].send_signal(signal.SIGCONT)
+                if path == "watch":
+                    for line in deaf:
+                        while b"created" not in line.recv(1000):
+                            pass
+                    c.ask("blue", "/v3/kv/put", {**large, "value": value})
+                eventually(lambda: select.select(deaf, [], [], 0)[0])
+                c.etcdctl("green", "get", "k", node=node)
+                # The share holds the answer for eight clients. Further ones get it as those are closed.
+                self.assertLess(len(select.select(deaf, [], [], 0)[0]), 100)
 
     def test_a_refused_first_keyspace_changes_nothing(self):
         c = self.begin(PortCluster("keyspaces", 3))

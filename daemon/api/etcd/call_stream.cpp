@@ -34,4 +34,11 @@ bool call_stream::has_room(std::size_t bytes) {
   return room(); // bytes may have left between the first check and the flag
 }
 
+bool call_stream::reserve(std::size_t bytes) {
+  window_.want_room(); // first, because the other loop may act on a refusal at once
+  if (!service_.replies().can_reserve(bytes)) return false;
+  service_.replies().reserve(bytes);
+  return true;
+}
+
 } // namespace quorumd::api::etcd

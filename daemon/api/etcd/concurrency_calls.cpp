@@ -63,6 +63,7 @@ class queueing_call final : public multi_step_call {
   }
   void refused(const grpc_status& s) override { fail(concurrency_error(s.text)); }
   void take_watch_response(const staged& s) override { watch_.take(s); }
+  void room_came() override { watch_.room_came(); }
 
   const coroutine acquire_;
   key_watch watch_;
@@ -189,6 +190,7 @@ class observe_call final : public multi_step_call {
   }
   void refused(const grpc_status& s) override { fail(concurrency_error(s.text)); }
   void take_watch_response(const staged& s) override { watch_.take(s); }
+  void room_came() override { watch_.room_came(); }
 
   /// Waits for news of the watch, and then for room to send it. False: the call is over.
   coro::task<bool> news() {

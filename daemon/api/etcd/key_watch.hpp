@@ -40,6 +40,10 @@ class key_watch {
   void stop();
   /// Takes a response from the group.
   void take(const staged& s);
+  /// There may be room for responses again.
+  void room_came() {
+    if (stream_) stream_->room_came();
+  }
 
   /// Whether events came, or the watch ended by itself so that the keys must be read again.
   [[nodiscard]] bool has_news() const { return !responses_.empty() || ended_; }

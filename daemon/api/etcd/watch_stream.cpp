@@ -170,11 +170,17 @@ bool watch_stream::has_room_for_part(std::uint64_t tag, std::size_t bytes) {
 }
 
 bool watch_stream::promise(std::int64_t id, std::size_t bytes, bool in_parts) {
-  if (!turn_.admits(id) || large_ || starved_ || !call_stream::has_room(bytes + response_overhead)) return false;
+  if (!turn_.admits(id) || large_) return false;
+  if (joins_) return true;
+  if (!call_stream::has_room(bytes + response_overhead)) return false;
+  // A response that has begun must not wait for memory, because such responses could hold all of it.
+  if (in_parts && !watches_.find(id)->second.fragment) {
+    joins_ = reserve(options_.joined_bytes_max);
+    return joins_;
+  }
   if (bytes == 0) return true;
   promised(bytes + response_overhead);
-  const bool is_joined = in_parts && !watches_.find(id)->second.fragment; // join() takes the memory
-  if (!is_joined) the_service().expect(bytes);
+  the_service().replies().expect(bytes);
   return true;
 }
 
@@ -195,6 +201,7 @@ void watch_stream::deliver_to(std::int64_t id, watch& w, const kv::delivery& d, 
     if (!join(events, d.events.front().kv.mod_revision)) return wake_again();
     if (d.more) return;
     events = joined_.bytes();
+    the_service().replies().expect(events.size());
   }
   respond({.revision = last.value(), .id = id, .fragment = d.more, .events = events});
   if (in_parts && !d.more) end_turn();
@@ -202,25 +209,19 @@ void watch_stream::deliver_to(std::int64_t id, watch& w, const kv::delivery& d, 
 
 /// False: there are too many events, and no more are taken.
 bool watch_stream::join(std::span<const std::byte> events, revision of) {
-  if (joined_.size() + events.size() > options_.joined_bytes_max)
-    large_ = of;
-  else
-    starved_ = events.size() > the_service().memory().replies.left();
-  if (large_ || starved_) return false;
-  joined_.append(events);
-  the_service().memory().replies.take(events.size());
-  return true;
+  if (joined_.size() + events.size() > options_.joined_bytes_max) large_ = of;
+  if (!large_) joined_.append(events);
+  return !large_;
 }
 
 void watch_stream::drop_joined() {
-  the_service().memory().replies.give(joined_.size());
+  if (std::exchange(joins_, false)) the_service().replies().unreserve(options_.joined_bytes_max);
   joined_.clear();
 }
 
 void watch_stream::end_turn() {
   drop_joined();
   large_.reset();
-  starved_ = false;
   turn_.end();
   wake_again();
 }
@@ -272,9 +273,6 @@ void watch_stream::ask_progress() {
 }
 
 void watch_stream::time_came(coro::time_point now) {
-  if (starved_)
-    return end(
-        {grpc_code::unavailable, "etcdserver: the answers of other clients use the memory that this response needs"});
   cancel_too_large();
   if (turn_.is_over()) {
     turn_.go_on();
@@ -334,7 +332,7 @@ coro::duration watch_stream::interval() {
 
 void watch_stream::wake_again() {
   if (ended()) return;
-  const bool now = large_ || starved_ || turn_.is_over();
+  const bool now = large_ || turn_.is_over();
   const coro::time_point due = now ? the_keyspace().now() : std::min(ask_again_, next_progress_);
   the_keyspace().watching().wake_at(*this, due);
 }

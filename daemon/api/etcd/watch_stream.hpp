@@ -128,7 +128,7 @@ class watch_stream final : public call_stream, private node::watch_client {
   response_turn turn_;
   wire::byte_buffer joined_{0};   ///< events that are being joined for the current watch
   std::optional<revision> large_; ///< a revision with too many events for the current watch, which must be cancelled
-  bool starved_ = false;          ///< other clients' replies take the memory, so the stream must end
+  bool joins_ = false;            ///< the memory for joined_ is reserved
   bool progress_asked_ = false;
   coro::time_point ask_again_ = coro::time_point::max();
   coro::time_point next_progress_ = coro::time_point::max();

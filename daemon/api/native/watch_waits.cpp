@@ -52,7 +52,7 @@ class watch_waits::wait final : public node::watch_client {
 
   [[nodiscard]] bool has_room(std::uint64_t, std::size_t bytes) override {
     if (answered_ || !all_->service_.has_room(to_)) return false;
-    all_->service_.expect(bytes);
+    all_->service_.replies().expect(bytes);
     return true;
   }
   void deliver(const kv::delivery& d, std::span<const std::uint64_t>) override {

@@ -65,7 +65,7 @@ write_request* own_writes::next_with_room() {
     if (r->to.sink->gone(r->to)) {
       fail(*r, request_errc::timeout); // nobody hears it
       waiting_.spent(0, true);
-    } else if (r->answers && !r->to.sink->has_room(r->to)) {
+    } else if (r->answers && !room_for_reply(r->to, &context_.state.store(), command_in(*r))) {
       waiting_.block();
     } else {
       return r;

@@ -21,6 +21,7 @@ read_request lease_service::as_read(write_request question) {
   read.arrival = question.arrival;
   read.bulk = question.bulk;
   read.question = true;
+  read.answers = question.answers;
   return read;
 }
 
@@ -33,6 +34,7 @@ std::optional<write_request> lease_service::as_write(const read_request& questio
                        .command = kv::encode_command(arena_, command->what, {}, command->by),
                        .arrival = question.arrival,
                        .grows = false,
+                       .answers = question.answers,
                        .bulk = question.bulk,
                        .question = true,
                        .level = kv::lease_level};

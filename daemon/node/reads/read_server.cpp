@@ -9,8 +9,8 @@ bool read_server::step() {
     if (r == nullptr) return false;
     const bool gone = r->to.sink != nullptr && r->to.sink->gone(r->to);
     if (!r->begun && !gone) {
-      // Counts and health checks have small replies, which need no room.
-      const bool room = r->range.count_only || r->to.sink == nullptr || r->to.sink->has_room(r->to);
+      // Counts, renewals and health checks have small replies, which need no room.
+      const bool room = r->range.count_only || !r->answers || r->to.sink == nullptr || r->to.sink->has_room(r->to);
       const bool one_key = r->transaction.empty() && r->range.range_end.empty(); // done at once
       if (!room || (!one_key && begun_ >= begun_max)) {
         queue_.block();

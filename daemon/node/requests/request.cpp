@@ -43,6 +43,7 @@ struct much {
   bool operator()(const kv::put& p) const { return p.prev_kv; }
   bool operator()(const kv::delete_range& d) const { return d.prev_kv; }
   bool operator()(const kv::range_request& r) const { return !r.count_only; }
+  bool operator()(const kv::lease_question& q) const { return q.keys || q.what == kv::lease_question::kind::list; }
   bool operator()(const kv::txn& t) const { return answers_much(t.success) || answers_much(t.failure); }
   template <class Other>
   bool operator()(const Other&) const {

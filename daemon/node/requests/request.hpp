@@ -58,6 +58,8 @@ class reply_sink {
   virtual void flush() = 0;
   /// Whether the client has room for a large reply now. If not, the request waits until keyspace_host::room_returned().
   [[nodiscard]] virtual bool has_room(const reply_to& /*to*/) const { return true; }
+  /// Whether all clients together leave room for reserve().
+  [[nodiscard]] virtual bool can_reserve(std::size_t /*bytes*/) const { return true; }
   /// Reserves to.reserved bytes until wrote() or failed(). The reply of an applied command cannot wait for room.
   virtual void reserve(const reply_to& /*to*/) {}
   virtual void unreserve(const reply_to& /*to*/) {}
@@ -125,6 +127,7 @@ struct read_request {
   bool bulk = false;                    ///< its client yields to others
   bool needs_data = true;               ///< no: the client only checks that this node answers
   bool question = false;                ///< `transaction` is a lease_question
+  bool answers = true;                  ///< false: the question has a small answer, which needs no room
   bool about_auth = false;              ///< `transaction` is an auth_question
   credentials_ref by{};                 ///< the caller
   kv::keyspace_id keyspace{};

@@ -1,4 +1,5 @@
 #include "daemon/node/writes/reply_estimate.hpp"
+#include "daemon/kv/codec/command_codec.hpp"
 
 #include <algorithm>
 #include <string_view>
@@ -42,6 +43,7 @@ struct estimate {
     failure.all(t.failure);
     bytes += std::max(success.bytes, failure.bytes);
   }
+  void operator()(const kv::lease_question&) { bytes += kv::reply_bytes_max; }
   template <class Other> // has nothing of the store in its answer
   void operator()(const Other&) {}
 };
@@ -52,6 +54,14 @@ std::size_t estimate_reply(const kv::store& s, const kv::command& c) {
   estimate e{s};
   std::visit([&](const auto& body) { e(body); }, c);
   return std::min(e.bytes, s.level() >= kv::large_level ? kv::widest_limits.bytes : kv::request_bytes_max);
+}
+
+std::optional<std::uint32_t> room_for_reply(const reply_to& to, const kv::store* s,
+                                            std::span<const std::byte> command) {
+  if (!to.sink->has_room(to)) return std::nullopt;
+  const auto decoded = kv::decode_command(command);
+  const std::size_t bytes = decoded && s != nullptr ? estimate_reply(*s, decoded->what) : 0;
+  return to.sink->can_reserve(bytes) ? std::optional(static_cast<std::uint32_t>(bytes)) : std::nullopt;
 }
 
 } // namespace quorumd::node

@@ -118,11 +118,11 @@ write_request write_path::remove() {
 /// An applied command must be answered, so that its reply has room from the beginning.
 bool write_path::reserve_reply(write_request& r) const {
   if (r.to.sink == nullptr || !r.answers) return true;
-  if (!r.to.sink->has_room(r.to)) return false;
-  const auto command = kv::decode_command(std::as_const(r.command).payload());
   const applier* const state = seams_.state.find(r.keyspace);
-  if (command && state != nullptr)
-    r.to.reserved = static_cast<std::uint32_t>(estimate_reply(state->store(), command->what));
+  const auto room =
+      room_for_reply(r.to, state != nullptr ? &state->store() : nullptr, std::as_const(r.command).payload());
+  if (!room) return false;
+  r.to.reserved = *room;
   r.to.sink->reserve(r.to);
   return true;
 }
