@@ -68,7 +68,7 @@ export class Keys {
     this.details.tick();
     if (c.error && !this.loaded) this.note("The keys appear when a member answers.");
     const seen = `${c.revision} ${c.leader}`; // without a leader, other answers come
-    if (c.error || (seen === this.seen && this.loaded)) return;
+    if (c.error || this.busy || (seen === this.seen && this.loaded)) return;
     this.seen = seen;
     this.refresh();
   }
@@ -85,6 +85,7 @@ export class Keys {
       await this.details.refresh();
     } catch (why) {
       this.note(why.message);
+      this.seen = ""; // try again
     } finally {
       this.busy = false;
     }
