@@ -21,7 +21,7 @@ constexpr std::size_t reply_slack = 2 * kv::reply_bytes_max;
 constexpr auto reply_patience = std::chrono::seconds(1);
 /// A client that only pauses a call gets more time the less it holds: reply_patience for so many bytes, up to a limit.
 constexpr std::size_t paused_bytes = std::size_t{1} << 20;
-constexpr std::size_t paused_patience_factor_max = 30;
+constexpr std::size_t paused_patience_factor_max = 5;
 /// The time for which a client with too many unsent replies may take nothing.
 constexpr auto stall_max = std::chrono::milliseconds(200);
 /// How long a node that stops waits for the kernel to deliver a connection's last bytes.

@@ -119,7 +119,7 @@ class connection : protected service::protocol {
   coro::event wake_;
   coro::event settled_; ///< everything is answered and written
   coro::event resume_;  ///< the reader may have room again
-  wire::byte_buffer out_;
+  wire::byte_buffer out_{idle_buffer_bytes};
   const coro::time_point since_;
   coro::time_point replies_since_; ///< when the oldest unwritten reply was made
   std::size_t replies_unwritten_ = 0;

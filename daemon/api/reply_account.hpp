@@ -23,6 +23,8 @@ class reply_account {
   /// Made, and not yet taken by the socket.
   [[nodiscard]] std::size_t held() const { return held_.load(); }
   [[nodiscard]] std::size_t share() const { return std::min(own_max_, pool_.left()); }
+  /// Something else has refused a reply.
+  void wish() { wish_ = true; }
   /// Whether a reply was refused and may have room now. Only one caller gets true.
   [[nodiscard]] bool take_wish();
 

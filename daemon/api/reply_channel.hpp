@@ -1,6 +1,7 @@
 #pragma once
 
 #include "coro/loop.hpp"
+#include "daemon/api/shared_memory.hpp"
 #include "wire/byte_buffer.hpp"
 
 #include <cstddef>
@@ -75,7 +76,7 @@ class reply_channel {
   coro::loop& loop_;
   const std::function<void()> notice_;
   std::mutex mutex_; // held for an append or a swap
-  wire::byte_buffer bytes_;
+  wire::byte_buffer bytes_{idle_buffer_bytes};
   answered answered_;
   bool notified_ = false;
   coro::time_point since_;

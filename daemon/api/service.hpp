@@ -311,7 +311,7 @@ class service final : public node::reply_sink {
   std::atomic<bool> gone_{false};
 
   // The group's loop.
-  wire::byte_buffer staged_;
+  wire::byte_buffer staged_{idle_buffer_bytes};
   answered staged_answers_;
 };
 

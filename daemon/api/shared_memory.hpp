@@ -6,6 +6,9 @@
 
 namespace quorumd::api {
 
+/// No pool counts an empty buffer of a connection, so it keeps only this much memory.
+inline constexpr std::size_t idle_buffer_bytes = std::size_t{16} * 1024;
+
 /// Counts the bytes of one kind that all clients hold. Each client may hold as many bytes as are left, up to a limit of
 /// its own. So a few clients may hold much, and many clients leave some for the next one. Any loop may call it.
 class shared_pool {
@@ -46,6 +49,11 @@ class shared_pool {
   [[nodiscard]] bool nearly_full() const {
     return held() > most() - most() / 8 || (whole_ != nullptr && whole_->nearly_full());
   }
+  /// Whether the pool holds far more than it may, because estimates were too low.
+  [[nodiscard]] bool is_overdrawn() const {
+    constexpr std::size_t least_excess = std::size_t{8} << 20; // a small pool is passed by a few replies
+    return held() > most() + std::max(most() / 2, least_excess) || (whole_ != nullptr && whole_->is_overdrawn());
+  }
 
  private:
   [[nodiscard]] std::size_t most() const { return max_.load(std::memory_order_relaxed); }
@@ -70,21 +78,25 @@ struct shared_memory {
   shared_memory(std::size_t bytes_max, std::size_t watches_max)
       : requests(bytes_max / 2)
       , replies(bytes_max - bytes_max / 2)
+      , joins(bytes_max - bytes_max / 2)
       , watches(watches_max) {}
   /// A part of `whole`. It has no room before resize().
   explicit shared_memory(shared_memory* whole)
       : requests(0, &whole->requests)
       , replies(0, &whole->replies)
+      , joins(0, &whole->joins)
       , watches(0, &whole->watches) {}
   void resize(std::size_t bytes_max, std::size_t watches_max) {
     requests.resize(bytes_max / 2);
     replies.resize(bytes_max - bytes_max / 2);
+    joins.resize(bytes_max - bytes_max / 2);
     watches.resize(watches_max);
   }
   [[nodiscard]] std::size_t held() const { return requests.held() + replies.held(); }
 
   shared_pool requests;
   shared_pool replies;
+  shared_pool joins; ///< the most that the large watch responses in the making can take; each needs a few turns
   shared_pool watches;
 };
 

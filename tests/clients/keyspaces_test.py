@@ -259,11 +259,11 @@ class Tenants(Case):
         c.ask("blue", "/v3/kv/put", {**large, "value": value})
         c.ask("blue", "/v3/lease/grant", {"ID": 7, "TTL": 600})
         c.ask("blue", "/v3/kv/txn", {"success": [{"request_put": {"key": b64(f"{i}" + "k" * 5000), "lease": 7}} for i in range(100)]})
-        routes = {"kv/range": large,
-                  "kv/txn": {"success": [{"request_put": {"key": b64("a")}}, {"request_range": large}]},
-                  "lease/timetolive": {"ID": 7, "keys": True},
-                  "watch": {"create_request": large}}
-        for (path, body), node in itertools.product(routes.items(), range(2)):  # one at least is a follower
+        routes = [("kv/range", large),
+                  ("kv/txn", {"success": [{"request_put": {"key": b64("a")}}, {"request_range": large}]}),
+                  ("lease/timetolive", {"ID": 7, "keys": True}),
+                  ("watch", {"create_request": large})]
+        for (path, body), node in itertools.product(routes, range(2)):  # one at least is a follower
             with self.subTest(path=path, node=node), contextlib.ExitStack() as stack:
                 host, port = c.at("blue", node).split(":")
                 text = json.dumps(body)
@@ -284,6 +284,22 @@ class Tenants(Case):
                 c.etcdctl("green", "get", "k", node=node)
                 # The share holds the answer for eight clients. Further ones get it as those are closed.
                 self.assertLess(len(select.select(deaf, [], [], 0)[0]), 100)
+
+    def test_idle_connections_keep_no_large_buffers(self):
+        c = self.two()
+        c.ask("blue", "/v3/kv/put", {"key": b64("k"), "value": b64("x" * 400_000)})
+
+        def read_once(connections):
+            """Returns the member's memory afterwards."""
+            for _ in range(connections):
+                line = http.client.HTTPConnection(c.at("blue"), timeout=20)
+                self.addCleanup(line.close)
+                line.request("POST", "/v3/kv/range", json.dumps({"key": b64("k")}))
+                self.assertGreater(len(line.getresponse().read()), 400_000)
+            return int(pathlib.Path(f"/proc/{c.processes[0].pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGESIZE")
+
+        before = read_once(20)
+        self.assertLess(read_once(300) - before, 300 * 200_000)
 
     def test_a_refused_first_keyspace_changes_nothing(self):
         c = self.begin(PortCluster("keyspaces", 3))

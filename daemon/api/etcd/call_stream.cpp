@@ -35,9 +35,12 @@ bool call_stream::has_room(std::size_t bytes) {
 }
 
 bool call_stream::reserve(std::size_t bytes) {
-  window_.want_room(); // first, because the other loop may act on a refusal at once
-  if (!service_.replies().can_reserve(bytes)) return false;
-  service_.replies().reserve(bytes);
+  if (service_.memory().joins.left() == 0) {
+    window_.want_room();
+    service_.replies().wish();
+    return false;
+  }
+  service_.memory().joins.take(bytes);
   return true;
 }
 

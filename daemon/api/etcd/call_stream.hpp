@@ -39,7 +39,7 @@ class call_stream {
   [[nodiscard]] node::keyspace& the_keyspace() const { return service_.node().the_keyspace(); }
   /// Whether so many more bytes may be made. Promised bytes count until said().
   [[nodiscard]] bool has_room(std::size_t bytes);
-  /// Reserves memory for a message that takes several turns to make. False: there is no room now.
+  /// Takes from shared_memory::joins for a message that takes several turns to make. False: there is no room now.
   [[nodiscard]] bool reserve(std::size_t bytes);
   void promised(std::size_t bytes) { promised_ += bytes; }
   void said() { promised_ = 0; }

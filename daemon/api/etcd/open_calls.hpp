@@ -100,8 +100,8 @@ class open_calls {
   call_output output_;
   call_intake intake_;
   page_sender pages_;
-  wire::byte_buffer came_;     ///< records that the group staged
-  coro::time_point looked_at_; ///< when look() last checked all calls
+  wire::byte_buffer came_{idle_buffer_bytes}; ///< records that the group staged
+  coro::time_point looked_at_;                ///< when look() last checked all calls
 
   // The group's loop.
   answer_encoder encoder_;

@@ -215,7 +215,7 @@ bool watch_stream::join(std::span<const std::byte> events, revision of) {
 }
 
 void watch_stream::drop_joined() {
-  if (std::exchange(joins_, false)) the_service().replies().unreserve(options_.joined_bytes_max);
+  if (std::exchange(joins_, false)) the_service().memory().joins.give(options_.joined_bytes_max);
   joined_.clear();
 }
 

@@ -2,6 +2,7 @@
 
 #include "coro/loop.hpp"
 #include "daemon/api/http/http_text.hpp"
+#include "daemon/api/shared_memory.hpp"
 #include "wire/byte_buffer.hpp"
 
 #include <boost/beast/http/parser.hpp>
@@ -62,7 +63,7 @@ class request_reader {
   coro::loop& loop_;
   const std::size_t body_bytes_max_;
   std::optional<boost::beast::http::request_parser<boost::beast::http::string_body>> parser_;
-  wire::byte_buffer input_;
+  wire::byte_buffer input_{idle_buffer_bytes};
   coro::time_point since_;
   bool begun_ = false;
   bool has_head_ = false;

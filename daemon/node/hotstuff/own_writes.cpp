@@ -93,15 +93,14 @@ std::pair<hotstuff::bytes, batch_riders> own_writes::take() {
     const std::span<const std::byte> command = command_in(*r);
     if (bytes != 0 && bytes + command.size() > usual_batch_bytes) break;
     if (r->answers && r->to.sink != nullptr) {
-      r->to.reserved =
-          static_cast<std::uint32_t>(estimate_reply(context_.state.store(), kv::decode_command(command)->what));
+      r->to.reserved = room_to_reserve(&context_.state.store(), command);
       r->to.sink->reserve(r->to);
     }
     bytes += command.size();
     body.commands.push_back(command);
     riders.writes.push_back({r->to, r->deadline, r->arrival.received});
     kept.push_back(std::move(r->command));
-    waiting_.spent(command.size() + queueing_cost, true);
+    waiting_.spent(command.size() + queueing_cost + cost_of_room(r->to), true);
   }
   waiting_bytes_ -= bytes;
   return {ledger::encode(body), std::move(riders)};

@@ -81,13 +81,16 @@ class fair_queue {
     blocked_.push_back(l);
     l->set_aside = true;
   }
-  /// The lanes that were set aside take turns again.
+  /// The lanes that were set aside take turns again. They come next, so that room goes to those that waited longest.
   void unblock() {
-    for (lane* const l : blocked_) {
-      ring_of(l->bulk).push_back(l);
+    if (blocked_.empty()) return;
+    if (chosen_ != nullptr) ring_of(chosen_->bulk).pop_front();
+    for (; !blocked_.empty(); blocked_.pop_back()) {
+      lane* const l = blocked_.back();
+      ring_of(l->bulk).push_front(l);
       l->set_aside = false;
     }
-    blocked_.clear();
+    if (chosen_ != nullptr) ring_of(chosen_->bulk).push_front(chosen_);
   }
   [[nodiscard]] bool has_blocked() const { return !blocked_.empty(); }
 

@@ -55,6 +55,27 @@ bool answers_much(const std::vector<kv::operation>& list) {
   return std::any_of(list.begin(), list.end(), [](const kv::operation& o) { return std::visit(much(), o.what); });
 }
 
+/// The bytes of the keys and values in a reply.
+struct weight {
+  std::size_t operator()(const kv::key_values& all) const {
+    std::size_t sum = 0;
+    for (const kv::key_value_view& v : all) sum += kv::item_bytes(v);
+    return sum;
+  }
+  std::size_t operator()(const kv::put_reply& p) const { return p.prev ? kv::item_bytes(*p.prev) : 0; }
+  std::size_t operator()(const kv::delete_range_reply& d) const { return (*this)(d.prev); }
+  std::size_t operator()(const kv::range_reply& r) const { return (*this)(r.kvs); }
+  std::size_t operator()(const kv::txn_reply& t) const {
+    std::size_t sum = 0;
+    for (const kv::operation_reply& o : t.responses) sum += std::visit(*this, o.what);
+    return sum;
+  }
+  template <class Other>
+  std::size_t operator()(const Other&) const {
+    return 0;
+  }
+};
+
 } // namespace
 
 read_under_way::read_under_way(kv::store& s, const read_request& r)
@@ -72,6 +93,12 @@ read_under_way::read_under_way(kv::store& s, const read_request& r)
 
 bool answers_much(const kv::command& c) {
   return std::visit(much(), c);
+}
+
+std::size_t unreserved_bytes(const reply_to& to, const kv::result<kv::reply>& r) {
+  constexpr std::size_t little = 4096;
+  const std::size_t bytes = to.reserved != 0 && r ? std::visit(weight(), r->body) : 0;
+  return bytes > to.reserved + little ? bytes - to.reserved : 0;
 }
 
 bool may_grow(const kv::command& c) {

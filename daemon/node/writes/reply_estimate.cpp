@@ -13,13 +13,13 @@ struct estimate {
   const kv::store& store;
   std::size_t bytes = 0;
 
-  void one(std::string_view key) {
-    const auto found = store.range({.key = key});
+  void one(std::string_view key, revision at = {}) {
+    const auto found = store.range({.key = key, .revision = at});
     if (found && !found->kvs.empty()) bytes += kv::item_bytes(found->kvs.front());
   }
-  void some(std::string_view key, std::string_view range_end) {
+  void some(std::string_view key, std::string_view range_end, revision at = {}) {
     if (range_end.empty())
-      one(key);
+      one(key, at);
     else
       bytes += kv::reply_bytes_max;
   }
@@ -34,7 +34,7 @@ struct estimate {
     if (d.prev_kv) some(d.key, d.range_end);
   }
   void operator()(const kv::range_request& r) {
-    if (!r.count_only) some(r.key, r.range_end);
+    if (!r.count_only) some(r.key, r.range_end, r.revision);
   }
   void operator()(const kv::txn& t) { // one of the two runs
     estimate success{store};
@@ -56,12 +56,16 @@ std::size_t estimate_reply(const kv::store& s, const kv::command& c) {
   return std::min(e.bytes, s.level() >= kv::large_level ? kv::widest_limits.bytes : kv::request_bytes_max);
 }
 
+std::uint32_t room_to_reserve(const kv::store* s, std::span<const std::byte> command) {
+  const auto decoded = kv::decode_command(command);
+  return 1 + static_cast<std::uint32_t>(decoded && s != nullptr ? estimate_reply(*s, decoded->what) : 0);
+}
+
 std::optional<std::uint32_t> room_for_reply(const reply_to& to, const kv::store* s,
                                             std::span<const std::byte> command) {
   if (!to.sink->has_room(to)) return std::nullopt;
-  const auto decoded = kv::decode_command(command);
-  const std::size_t bytes = decoded && s != nullptr ? estimate_reply(*s, decoded->what) : 0;
-  return to.sink->can_reserve(bytes) ? std::optional(static_cast<std::uint32_t>(bytes)) : std::nullopt;
+  const std::uint32_t bytes = room_to_reserve(s, command);
+  return to.sink->can_reserve(bytes) ? std::optional(bytes) : std::nullopt;
 }
 
 } // namespace quorumd::node

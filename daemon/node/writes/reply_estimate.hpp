@@ -2,8 +2,10 @@
 
 #include "daemon/kv/command.hpp"
 #include "daemon/kv/store.hpp"
+#include "daemon/node/requests/fair_queue.hpp"
 #include "daemon/node/requests/request.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -14,9 +16,14 @@ namespace quorumd::node {
 /// Bytes of keys and values in the command's reply if it were applied now. Single keys count with their size, and
 /// ranges with the largest reply. Commands that are applied earlier may change the result.
 [[nodiscard]] std::size_t estimate_reply(const kv::store& s, const kv::command& c);
-/// The bytes to reserve for the reply to that encoded command. Nothing: its client has no room now. `s` is null if the
-/// keyspace was deleted.
+/// The bytes to reserve for the reply to that encoded command; never 0. `s` is null if the keyspace was deleted.
+[[nodiscard]] std::uint32_t room_to_reserve(const kv::store* s, std::span<const std::byte> command);
+/// The same, but nothing if its client has no room now.
 [[nodiscard]] std::optional<std::uint32_t> room_for_reply(const reply_to& to, const kv::store* s,
                                                           std::span<const std::byte> command);
+/// What a reservation costs in a fair_queue. A large one ends its client's turn, so that scarce room goes round.
+[[nodiscard]] inline std::size_t cost_of_room(const reply_to& to) {
+  return std::min<std::size_t>(to.reserved, fair_queue<write_request>::quantum);
+}
 
 } // namespace quorumd::node

@@ -111,7 +111,7 @@ write_request* write_path::next() {
 
 write_request write_path::remove() {
   write_request r = std::move(*waiting_.next());
-  waiting_.spent(payload_bytes(r) + write_cost, true);
+  waiting_.spent(payload_bytes(r) + write_cost + cost_of_room(r.to), true);
   return r;
 }
 

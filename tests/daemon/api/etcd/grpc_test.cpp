@@ -339,6 +339,26 @@ TEST_CASE("grpc: a client that does not read") {
   for (const std::int32_t id : streams) CHECK(slow.wait(id, 30s).body.size() > 1 << 20);
 }
 
+// Each transaction reads what it has put, so no estimate foresees its answer.
+TEST_CASE("grpc: answers to writes that are larger than foreseen take bounded memory") {
+  served_rig s({.loops = 1, .clients = {.queues_bytes_max = std::size_t{4} << 20}});
+  grpc_client slow(at(s.rig), 1000);
+  for (int i = 0; i < 100; ++i) {
+    const std::string key = "k" + std::to_string(i);
+    pb::TxnRequest t;
+    *t.add_success()->mutable_request_put() = put_request(key, std::string(5000, 'v'));
+    for (int n = 0; n < 100; ++n) *t.add_success()->mutable_request_range() = range_request(key);
+    slow.begin("/etcdserverpb.KV/Txn", grpc_client::framed(t));
+  }
+  std::size_t most = 0;
+  for (int i = 0; i < 100; ++i) {
+    slow.turn(2ms);
+    most = std::max(most, s.rig.held_bytes());
+  }
+  CHECK(most > 2U << 20);
+  CHECK(most < 16U << 20);
+}
+
 // The client leaves while answers wait for it and calls wait for room. Nothing of it stays.
 TEST_CASE("grpc: a client that goes away in the middle") {
   served_rig s(with(1, {.queue_bytes_max = 4 << 20}));

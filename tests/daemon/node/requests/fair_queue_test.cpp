@@ -177,6 +177,21 @@ TEST_CASE("a client without room is set aside") {
   CHECK(q.empty());
 }
 
+TEST_CASE("room for one request at a time goes round, also while new clients come") {
+  queue q;
+  for (std::uint64_t id = 1; id <= 10; ++id)
+    for (std::uint32_t client = 1; client <= 3; ++client) q.add(from(client, id));
+  std::vector<std::uint32_t> served;
+  for (std::uint32_t turn = 0; turn < 4; ++turn) {
+    q.add(from(100 + turn, 1));
+    q.unblock();
+    served.push_back(q.next()->to.slot);
+    q.spent(queue::quantum, true);
+    while (q.next() != nullptr) q.block();
+  }
+  CHECK(served == std::vector<std::uint32_t>{1, 2, 3, 100});
+}
+
 // Requests can be removed from lanes that are active, chosen or set aside. The others continue, and an empty lane can
 // be used again.
 TEST_CASE("cancelled requests are removed wherever they wait") {

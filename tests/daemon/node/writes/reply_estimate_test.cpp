@@ -36,6 +36,14 @@ TEST_CASE("a reply is estimated from the current size of the keys") {
   CHECK(of(kv::compact{revision(1)}) == 0);
 }
 
+TEST_CASE("a read of an earlier revision is estimated from the size at that revision") {
+  store_with_keys k;
+  kv::txn t;
+  t.success = {kv::operation{kv::range_request{.key = "large", .revision = k.s.current()}}};
+  REQUIRE(k.s.apply(log_index(3), kv::command(kv::put{.key = "large", .value = ""})).has_value());
+  CHECK(estimate_reply(k.s, kv::command(t)) == 100'005 + kv::reply_item_bytes);
+}
+
 // The more expensive list of a transaction counts, also for nested ones, and never more than the limit of an answer.
 TEST_CASE("a transaction's reply is estimated from its more expensive list") {
   const store_with_keys k;
