@@ -206,7 +206,7 @@ class Player:
             if kind in WATCHING:
                 answer = {"watch": self.watch, "cancel": self.cancel, "close": self.close_stream}[kind](step)
             else:
-                if step.get("serializable"):
+                if "serializable" in repr(step):  # also within a transaction
                     self.catch_up(step["at"])
                 message = MESSAGES[kind]()
                 self.fill(message, {k: v for k, v in step.items() if k not in NO_FIELDS})
