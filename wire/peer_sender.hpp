@@ -36,6 +36,8 @@ class peer_sender {
   /// How many bytes can be queued until the member is not writable, counting those on their way to the queue. 0 without
   /// a stream.
   [[nodiscard]] virtual std::size_t room(node_id id) const = 0;
+  /// Whether the stream would end if so many more bytes came, besides those that room() has allowed.
+  [[nodiscard]] virtual bool would_overflow(node_id /*id*/, std::size_t /*bytes*/) const { return false; }
 };
 
 } // namespace quorumd::wire

@@ -55,4 +55,7 @@ inline constexpr std::uint8_t request_errc_last = 15;
   return std::max(milliseconds(1), remaining - std::min(margin, remaining / 2));
 }
 
+/// A text that comes with `unknown`.
+inline constexpr const char* reply_dropped = "the command was applied, but there was no memory for its large answer";
+
 } // namespace quorumd::wire

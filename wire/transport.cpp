@@ -159,6 +159,11 @@ std::size_t transport::impl::room(const transport_peer& p) const {
   return queued < options_.queue_pause_bytes ? options_.queue_pause_bytes - queued : 0;
 }
 
+bool transport::impl::would_overflow(const transport_peer& p, std::size_t bytes) const {
+  const std::size_t allowed = options_.queue_pause_bytes / 2; // replies that were promised, and may still come
+  return p.queued_bytes.load() + p.inbox_bytes.load() + allowed + bytes > options_.queue_bytes_max;
+}
+
 void transport::impl::deliver(transport_peer* p, const peer_message& m) {
   if (p == nullptr) return;
   if (p->current && !p->current->ended())
@@ -292,6 +297,11 @@ bool transport::writable(node_id id) const {
 std::size_t transport::room(node_id id) const {
   const transport_peer* p = impl_->find(id);
   return p != nullptr && p->connected.load(std::memory_order_acquire) ? impl_->room(*p) : 0;
+}
+
+bool transport::would_overflow(node_id id, std::size_t bytes) const {
+  const transport_peer* p = impl_->find(id);
+  return p != nullptr && impl_->would_overflow(*p, bytes);
 }
 
 std::optional<peer_info> transport::info(node_id id) const {

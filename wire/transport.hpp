@@ -149,6 +149,7 @@ class transport final : public peer_sender {
   [[nodiscard]] bool connected(node_id id) const override;
   [[nodiscard]] bool writable(node_id id) const override;
   [[nodiscard]] std::size_t room(node_id id) const override;
+  [[nodiscard]] bool would_overflow(node_id id, std::size_t bytes) const override;
 
   // Only on the loop:
   /// Sets the members as of the change at that index. The transport dials the `reachable` ones, and closes streams to

@@ -89,6 +89,7 @@ class transport::impl {
   void set_members(log_index index, std::vector<member> members, const std::vector<member>& reachable);
   /// Bytes until its queue is full.
   [[nodiscard]] std::size_t room(const transport_peer& p) const;
+  [[nodiscard]] bool would_overflow(const transport_peer& p, std::size_t bytes) const;
   void deliver(transport_peer* p, const peer_message& m);
   void deliver(transport_peer* p, group_id group, const raft::message& m);
   /// Whether a new stream may replace the current one, or the reason why not.

@@ -424,7 +424,7 @@ void service::wrote(const node::reply_to& to, const kv::result<kv::reply>& r) {
   if (const std::size_t more = node::unreserved_bytes(to, r); more != 0) {
     if (memory_.replies.is_overdrawn()) {
       node_.the_keyspace().answer_ended(to);
-      return failed(to, node::request_errc::unknown, node::reply_dropped);
+      return failed(to, node::request_errc::unknown, wire::reply_dropped);
     }
     replies_.expect(more);
   }

@@ -285,6 +285,16 @@ class Tenants(Case):
                 # The share holds the answer for eight clients. Further ones get it as those are closed.
                 self.assertLess(len(select.select(deaf, [], [], 0)[0]), 100)
 
+    def test_large_answers_that_nobody_foresaw_pass_through_a_follower(self):
+        c = self.two(3, ("keyspaces.groups=16",))
+        for node in range(3):
+            key, value = b64(f"k{node}"), b64("x" * 1_400_000)
+            line = http.client.HTTPConnection(c.at("blue", node), timeout=20)
+            self.addCleanup(line.close)
+            line.request("POST", "/v3/kv/txn", json.dumps(
+                {"success": [{"request_put": {"key": key, "value": value}}, {"request_range": {"key": key}}]}))
+            self.assertTrue(value in line.getresponse().read().decode())
+
     def test_idle_connections_keep_no_large_buffers(self):
         c = self.two()
         c.ask("blue", "/v3/kv/put", {"key": b64("k"), "value": b64("x" * 400_000)})

@@ -99,6 +99,7 @@ grpc_status status_of(wire::request_errc why, std::string_view text) {
   case request_errc::overloaded:
     return says(grpc_code::unknown, "too many requests");
   case request_errc::unknown:
+    if (text == wire::reply_dropped) return says(grpc_code::unavailable, wire::reply_dropped);
     return says(grpc_code::unavailable, "request timed out, possibly due to previous leader failure");
   case request_errc::timeout:
   case request_errc::no_quorum:

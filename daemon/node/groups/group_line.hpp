@@ -30,6 +30,9 @@ class group_line final : public wire::peer_sender {
   [[nodiscard]] std::size_t room(node_id id) const override {
     return streams_.room(id) / groups_.load(std::memory_order_relaxed);
   }
+  [[nodiscard]] bool would_overflow(node_id id, std::size_t bytes) const override {
+    return streams_.would_overflow(id, bytes);
+  }
 
  private:
   wire::peer_sender& streams_;

@@ -47,9 +47,8 @@ struct reply_to {
 };
 
 /// By how much the reply to a write is larger than the room that was reserved for it; 0 if by little. An earlier
-/// command may have made a key large since. If memory is short, the client gets reply_dropped instead.
+/// command may have made a key large since. If memory is short, the client gets wire::reply_dropped instead.
 [[nodiscard]] std::size_t unreserved_bytes(const reply_to& to, const kv::result<kv::reply>& r);
-inline constexpr const char* reply_dropped = "the command was applied, but there was no memory for its large answer";
 
 /// Takes answers, on the group's loop. The views in an answer are valid only during the call.
 class reply_sink {

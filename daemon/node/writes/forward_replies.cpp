@@ -36,11 +36,10 @@ reply_to forward_replies::answer_to(node_id peer, std::uint64_t id) {
 }
 
 void forward_replies::wrote(const reply_to& to, const kv::result<kv::reply>& r) {
-  // The stream would end if its queue overflowed.
   if (const std::size_t more = unreserved_bytes(to, r); more != 0) {
     const node_id peer = peers_[to.slot - 1];
-    if (streams_.at(peer).staged_bytes + more > transport_.room(peer) / 2)
-      return failed(to, request_errc::unknown, reply_dropped);
+    if (transport_.would_overflow(peer, streams_.at(peer).staged_bytes + more))
+      return failed(to, request_errc::unknown, wire::reply_dropped);
   }
   queue(to, {.id = to.id,
              .error = request_errc::none,

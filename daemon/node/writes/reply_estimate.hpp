@@ -5,7 +5,6 @@
 #include "daemon/node/requests/fair_queue.hpp"
 #include "daemon/node/requests/request.hpp"
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -21,9 +20,10 @@ namespace quorumd::node {
 /// The same, but nothing if its client has no room now.
 [[nodiscard]] std::optional<std::uint32_t> room_for_reply(const reply_to& to, const kv::store* s,
                                                           std::span<const std::byte> command);
-/// What a reservation costs in a fair_queue. A large one ends its client's turn, so that scarce room goes round.
+/// What a reservation costs in a fair_queue. One that took the last room ends its client's turn, so that room goes
+/// round.
 [[nodiscard]] inline std::size_t cost_of_room(const reply_to& to) {
-  return std::min<std::size_t>(to.reserved, fair_queue<write_request>::quantum);
+  return to.reserved == 0 || to.sink->can_reserve(to.reserved) ? 0 : fair_queue<write_request>::quantum;
 }
 
 } // namespace quorumd::node
