@@ -20,8 +20,7 @@ namespace quorumd::node {
 /// The same, but nothing if its client has no room now.
 [[nodiscard]] std::optional<std::uint32_t> room_for_reply(const reply_to& to, const kv::store* s,
                                                           std::span<const std::byte> command);
-/// What a reservation costs in a fair_queue. One that took the last room ends its client's turn, so that room goes
-/// round.
+/// The cost of a reservation in a fair_queue. One that took the last room ends its client's turn, so room goes round.
 [[nodiscard]] inline std::size_t cost_of_room(const reply_to& to) {
   return to.reserved == 0 || to.sink->can_reserve(to.reserved) ? 0 : fair_queue<write_request>::quantum;
 }
