@@ -46,6 +46,8 @@ class etcd_pairs {
     origin_.set_index(info.mark.index.value());
     origin_.set_cluster(info.cluster.value());
     origin_.set_created_unix_ms(info.created_unix_ms);
+    origin_.set_has_floor_deletions(!header_.lacks_floor_deletions);
+    origin_.set_strict(!header_.is_lenient);
     put("quorumd", "origin", origin_.SerializeAsString());
   }
 

@@ -124,6 +124,7 @@ class importer {
     if (!has_keys_) return unusable(file_, "this bbolt database is not etcd's");
     if (std::max({compacted_, summary_.revision, index_, term_}) >= number_max / 2)
       return unusable(file_, "a revision or index is too large");
+    is_lenient_ = !origin_.strict(); // etcd's restore changes the index
     if (origin_.index() != index_) origin_.Clear();
     sort_versions();
     const kv::snapshot_header h = header();
@@ -176,6 +177,7 @@ class importer {
       accounts_.status.revision = std::clamp<std::uint64_t>(number, 1, number_max / 2);
     if (p.bucket == "meta" && p.key.ends_with("CompactRev")) compacted_ = std::max(compacted_, number);
     if (p.bucket == "meta" && p.key == "consistent_index") index_ = number;
+    if (p.bucket == "meta" && p.key == "storageVersion") is_since_3_6_ = !p.value.starts_with("3.5.");
     if (p.bucket == "meta" && p.key == "term") term_ = number;
     return true;
   }
@@ -210,6 +212,11 @@ class importer {
     h.compacted = revision(compacted_);
     h.current = revision(std::max<std::uint64_t>({summary_.revision, compacted_, 1}));
     h.level = has_marks_ ? kv::link_level : is_large_ ? kv::large_level : kv::auth_level;
+    h.is_lenient = is_lenient_;
+    // Older releases of etcd 3.4 and 3.5 drop the tombstones of the compacted revision.
+    h.lacks_floor_deletions =
+        !is_since_3_6_ && !origin_.has_floor_deletions() &&
+        std::ranges::none_of(versions_, [&](const version_place& v) { return v.main == compacted_ && v.bytes == 0; });
     const auto section = std::as_bytes(std::span(origin_.settings()));
     const std::vector<std::byte> aligned(section.begin(), section.end());
     if (const auto settings = kv::decode_snapshot_settings(aligned); settings && kv::sound(*settings))
@@ -221,7 +228,7 @@ class importer {
     const version_place& v = versions_.front();
     const bool newest = versions_.size() == 1 || versions_[1].key != v.key;
     // etcd may not have finished its last compaction.
-    if (v.main <= compacted_ && (v.bytes == 0 || (!newest && versions_[1].main <= compacted_))) return {};
+    if ((v.main < compacted_ && v.bytes == 0) || (!newest && versions_[1].main <= compacted_)) return {};
     encoded_.resize(v.bytes);
     if (auto read = storage::read_exactly(file_, v.at, room_in(encoded_)); !read) return read;
     if (!parse_stored(version_, encoded_)) return unusable(file_, "the file changed while it was read");
@@ -244,6 +251,8 @@ class importer {
   bool has_keys_ = false;
   bool is_large_ = false;
   bool has_marks_ = false;
+  bool is_lenient_ = true;
+  bool is_since_3_6_ = false;
   std::uint64_t compacted_ = 0;
   std::uint64_t index_ = 0;
   std::uint64_t term_ = 0;

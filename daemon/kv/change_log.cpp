@@ -66,10 +66,22 @@ std::size_t change_log::reaching(std::uint64_t bytes) const {
   return i;
 }
 
-void change_log::push_back(revision when, record& r, superseded s) {
+std::uint64_t change_log::written_by(std::size_t i) const {
+  const record& r = of(i);
+  return r[r.up_to(at(i)) - 1].hash(r.key());
+}
+
+std::uint64_t change_log::written_from(std::size_t i) const {
+  const std::size_t number = (removed_ + i) / run_changes;
+  std::uint64_t sum = number + 1 < runs_.size() ? written_ - runs_[number + 1].written_before : 0;
+  for (const std::size_t end = end_of(number); i < end; ++i) sum += written_by(i);
+  return sum;
+}
+
+void change_log::push_back(revision when, record& r, superseded s, std::uint64_t hash) {
   const std::size_t slot = (removed_ + size()) % run_changes;
   if (slot == 0) {
-    runs_.push_back({.first = when, .before = total_, .gaps = {}});
+    runs_.push_back({.first = when, .before = total_, .written_before = written_, .gaps = {}});
   } else if (const revision last = at(size() - 1); when != last) {
     QUORUMD_INVARIANT(last < when, "changes come in the order of their revisions");
     runs_.back().steps |= std::uint64_t{1} << slot;
@@ -77,10 +89,12 @@ void change_log::push_back(revision when, record& r, superseded s) {
   }
   records_.push_back(&r);
   total_ = total_ + s;
+  written_ += hash;
 }
 
 void change_log::pop_back() {
   total_ = total_ - own(size() - 1);
+  written_ -= written_by(size() - 1);
   records_.pop_back();
   const std::size_t slot = (removed_ + size()) % run_changes;
   run& r = runs_.back();

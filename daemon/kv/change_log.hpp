@@ -50,9 +50,11 @@ class change_log {
   [[nodiscard]] superseded total_before(std::size_t i) const;
   /// The change with which the total reached so many bytes. It must be in the log.
   [[nodiscard]] std::size_t reaching(std::uint64_t bytes) const;
+  /// The sum of the hashes of the versions that the changes from `i` on wrote.
+  [[nodiscard]] std::uint64_t written_from(std::size_t i) const;
 
-  /// Notes a change of the record. Its revision must not be below the last one's.
-  void push_back(revision when, record& r, superseded s);
+  /// Notes a change of the record, which wrote a version with that hash. Its revision must not be below the last one's.
+  void push_back(revision when, record& r, superseded s, std::uint64_t hash);
   /// Call it before the record loses the change's version.
   void pop_back();
   void pop_front();
@@ -70,10 +72,12 @@ class change_log {
     revision first;
     std::uint64_t steps = 0; ///< one bit for each slot: its revision is above that of the slot before
     superseded before;
+    std::uint64_t written_before = 0;
     std::vector<gap> gaps;
   };
 
   [[nodiscard]] superseded own(std::size_t i) const;
+  [[nodiscard]] std::uint64_t written_by(std::size_t i) const;
   /// The first change after the run.
   [[nodiscard]] std::size_t end_of(std::size_t number) const;
 
@@ -81,6 +85,7 @@ class change_log {
   std::deque<run> runs_;
   std::size_t removed_ = 0; ///< slots at the beginning of the first run
   superseded total_;
+  std::uint64_t written_ = 0; ///< the sum of the hashes of all versions that were written
 };
 
 } // namespace quorumd::kv

@@ -167,6 +167,7 @@ struct configure {
   std::optional<std::uint64_t> quota_bytes;
   std::optional<std::uint64_t> keep_for_ms{};
   bool initial = false; ///< apply only if the cluster has no settings yet; otherwise no effect
+  bool strict = false;  ///< the first settings of earlier versions lack this; see store::is_lenient()
 };
 
 /// Begins a client's session. The answer has its id.

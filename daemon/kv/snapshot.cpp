@@ -34,7 +34,7 @@ record_view view_of_record(const record& r, const version& v) {
 
 } // namespace
 
-snapshot_cursor::snapshot_cursor(store& s)
+snapshot_cursor::snapshot_cursor(store& s, snapshot_scope scope)
     : store_(s)
     , header_{.applied = s.applied_,
               .current = s.current_,
@@ -43,7 +43,9 @@ snapshot_cursor::snapshot_cursor(store& s)
               .level = s.level_,
               .time_ms = s.sessions_.now_ms(),
               .content_hash = s.content_hash(),
-              .compacted_unasked = s.compacted_ - s.compacted_by_clients_}
+              .compacted_unasked = s.compacted_ - s.compacted_by_clients_,
+              .lacks_floor_deletions = scope == snapshot_scope::comparable || s.history_floor() != s.compacted_,
+              .is_lenient = scope == snapshot_scope::comparable || s.is_lenient_}
     , sessions_(s.sessions_.capture())
     , leases_(s.leases_, s.applied_)
     , accounts_(s.accounts_.capture()) {
@@ -52,6 +54,11 @@ snapshot_cursor::snapshot_cursor(store& s)
 
 snapshot_cursor::~snapshot_cursor() {
   store_.pinned_floors_.erase(store_.pinned_floors_.find(header_.compacted));
+}
+
+std::size_t snapshot_cursor::first_version(const record& r) const {
+  const std::size_t n = r.first_readable(header_.compacted);
+  return n != 0 && !header_.lacks_floor_deletions && r[n - 1].mod == header_.compacted ? n - 1 : n;
 }
 
 std::span<const record_view> snapshot_cursor::next(std::size_t bytes_max) {
@@ -76,7 +83,7 @@ std::span<const record_view> snapshot_cursor::next(std::size_t bytes_max) {
     r.prefetch_oldest(prefetched_versions);
     const std::size_t yielded = slice_.size();
     const std::size_t last = r.up_to(header_.current);
-    for (std::size_t i = std::max(r.first_readable(header_.compacted), r.up_to(after_)); i < last; ++i) {
+    for (std::size_t i = std::max(first_version(r), r.up_to(after_)); i < last; ++i) {
       if (stop(r, after_)) return slice_;
       if (i + prefetched_versions < last) r[i + prefetched_versions].prefetch();
       r[i].prefetch_value(); // for the encoder
@@ -104,7 +111,7 @@ store_builder::store_builder(const options& o, const snapshot_header& header, co
   store_->current_ = header.current;
   store_->compacted_ = header.compacted;
   store_->compacted_by_clients_ = header.compacted - std::min(header.compacted_unasked, header.compacted.value());
-  if (header.compacted) store_->history_from_ = header.compacted.next();
+  store_->is_lenient_ = header.is_lenient;
   store_->settings_ = header.settings;
   store_->level_ = header.level;
   store_->sessions_.restore_time(header.time_ms);
@@ -114,7 +121,7 @@ store_builder::~store_builder() = default;
 
 /// Whether the record can be the first of its key, because all older versions were compacted or never existed.
 bool store_builder::opens(const record_view& r) const {
-  if (r.tombstone()) return false;
+  if (r.tombstone()) return r.mod_revision == header_.compacted;
   return r.mod_revision <= header_.compacted || r.version == 1;
 }
 
@@ -169,10 +176,12 @@ result<void> store_builder::add(const record_view& r) {
                             .lease = how_.as_of && !store_->leases_.contains(r.lease) ? lease_id() : r.lease};
   const std::uint64_t hash = version_hash(r.key, parts);
   version::owner v = version::make(parts, hash);
-  store_->now_.versions_hash += hash;
+  if (parts.mod > header_.compacted || !r.tombstone()) store_->now_.versions_hash += hash;
   store_->held_bytes_ += r.value.size();
   if (parts.mod > header_.compacted)
-    changes_.push_back({parts.mod, parts.sub, last_, superseded::by(r.key, last_->newest(), *v)});
+    changes_.push_back({parts.mod, parts.sub, last_, superseded::by(r.key, last_->newest(), *v), hash});
+  else if (parts.mod == header_.compacted)
+    changes_.push_back({parts.mod, parts.sub, last_, {}, hash});
   last_->push(std::move(v));
   return {};
 }
@@ -191,6 +200,13 @@ result<void> store_builder::close_record() {
   return {};
 }
 
+/// Whether the sorted changes begin with all those of the compacted revision.
+bool store_builder::has_floor_changes() const {
+  for (std::size_t i = 0; i < changes_.size() && changes_[i].at == header_.compacted; ++i)
+    if (changes_[i].sub != i) return false;
+  return !header_.lacks_floor_deletions;
+}
+
 result<std::unique_ptr<store>> store_builder::finish() {
   QUORUMD_INVARIANT(store_ != nullptr, "a store is built once");
   if (const result<void> closed = close_record(); !closed) return closed.error();
@@ -202,9 +218,10 @@ result<std::unique_ptr<store>> store_builder::finish() {
   boost::sort::pdqsort(changes_.begin(), changes_.end(), [](const read_change& a, const read_change& b) {
     return std::tie(a.at, a.sub) < std::tie(b.at, b.sub);
   });
+  if (header_.compacted && !has_floor_changes()) store_->history_from_ = header_.compacted.next();
   for (; !changes_.empty(); changes_.pop_front()) { // the store's list takes the memory that this one frees
     const read_change& c = changes_.front();
-    store_->changes_.push_back(c.at, *c.of, c.left_behind);
+    store_->changes_.push_back(c.at, *c.of, c.left_behind, c.hash);
   }
   store_->changed_ = store_->now_;
   if (how_.without_sessions) {

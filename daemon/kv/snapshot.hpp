@@ -27,6 +27,9 @@ struct snapshot_header {
   std::uint64_t content_hash = 0; ///< store::content_hash(), with which the builder proves that nothing is missing
   /// So many of the revisions up to `compacted` are above the last compaction of a client.
   std::uint64_t compacted_unasked = 0;
+  /// The records may lack tombstones of the revision `compacted`, so no watch can begin there.
+  bool lacks_floor_deletions = false;
+  bool is_lenient = false; ///< store::is_lenient()
 
   friend bool operator==(const snapshot_header&, const snapshot_header&) = default;
 };
@@ -45,12 +48,18 @@ struct record_view {
   friend bool operator==(const record_view&, const record_view&) = default;
 };
 
+enum class snapshot_scope : std::uint8_t {
+  all,
+  /// Omits the parts that depend on a member's version or past, so that members can compare their snapshots.
+  comparable,
+};
+
 /// Takes a snapshot of the store as it is when the cursor is made. Meanwhile the store can be written and compacted:
 /// physical compaction spares what the cursor has yet to yield. Several cursors may run at once. Belongs to the store's
 /// loop; must be destroyed before the store.
 class snapshot_cursor {
  public:
-  explicit snapshot_cursor(store& s);
+  explicit snapshot_cursor(store& s, snapshot_scope scope = snapshot_scope::all);
   snapshot_cursor(const snapshot_cursor&) = delete;
   snapshot_cursor& operator=(const snapshot_cursor&) = delete;
   ~snapshot_cursor();
@@ -65,7 +74,7 @@ class snapshot_cursor {
   /// Whether all records were yielded.
   [[nodiscard]] bool done() const { return done_; }
   /// The next records, ordered by key and then by revision: everything that can be read at the revisions from
-  /// header().compacted to header().current, and the tombstones in between. A slice visits at most about bytes_max. It
+  /// header().compacted to header().current, and their tombstones. A slice visits at most about bytes_max. It
   /// usually ends earlier, but not below an eighth of that, at a place that the records themselves determine. It may be
   /// empty before done() if the store has gained many keys since. The views are valid until the store's next apply or
   /// compact_step, the span until the next call.
@@ -74,6 +83,8 @@ class snapshot_cursor {
   [[nodiscard]] std::size_t visits() const { return visits_; }
 
  private:
+  [[nodiscard]] std::size_t first_version(const record& r) const;
+
   store& store_;
   snapshot_header header_;
   std::vector<std::shared_ptr<const session_record>> sessions_;
@@ -122,10 +133,12 @@ class store_builder {
     std::uint32_t sub;
     record* of;
     superseded left_behind;
+    std::uint64_t hash;
   };
   [[nodiscard]] bool sound(const record_view& r) const;
   [[nodiscard]] bool opens(const record_view& r) const;
   [[nodiscard]] bool follows(const version& before, const record_view& r) const;
+  [[nodiscard]] bool has_floor_changes() const;
   [[nodiscard]] result<void> close_record();
 
   snapshot_header header_;

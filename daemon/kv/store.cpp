@@ -170,6 +170,7 @@ void store::start(const configure& c) {
     outcome_ = error(errc::settings_conflict);
     return;
   }
+  if (!settings_ && !c.strict) is_lenient_ = true;
   settings_ = next;
   outcome_ = reply{current_, configure_reply{next}};
 }
@@ -348,7 +349,7 @@ void store::write(record& r, version_parts parts, change& c, std::optional<key_t
   const bool lives = !next->tombstone();
   const lease_id from = before.lease();
   const lease_id to = parts.lease;
-  changes_.push_back(parts.mod, r, superseded::by(r.key(), before, *next));
+  changes_.push_back(parts.mod, r, superseded::by(r.key(), before, *next), hash);
   if (was_live) {
     --changed_.keys;
     changed_.bytes -= r.key().size() + before.value().size();
@@ -466,8 +467,10 @@ std::uint64_t store::content_hash(std::uint64_t versions, std::uint64_t sessions
   return hash_of(std::span(parts).first(known));
 }
 
-std::uint64_t store::keys_hash() const {
-  const std::uint64_t parts[] = {now_.versions_hash, current_.value(), compacted_.value()};
+std::uint64_t store::keys_hash(revision at) const {
+  QUORUMD_INVARIANT(compacted_ <= at && at <= current_, "only a readable revision has a hash");
+  const auto after = [this](revision r) { return changes_.written_from(changes_.first_from(r.next())); };
+  const std::uint64_t parts[] = {now_.versions_hash - (after(at) - after(current_)), at.value(), compacted_.value()};
   return hash_of(parts);
 }
 

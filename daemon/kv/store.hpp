@@ -101,9 +101,8 @@ class store {
   [[nodiscard]] revision current() const { return current_; }
   /// The lowest revision that can be read; 0 before the first compaction.
   [[nodiscard]] revision compacted() const { return compacted_; }
-  /// The lowest revision from which on `history` knows all changes. Usually compacted(). After a restore from a
-  /// snapshot it is the revision after that, until the next compaction, because the snapshot lacks the tombstones of
-  /// compacted() itself.
+  /// The lowest revision from which on `history` knows all changes. Usually compacted(). If the store was built
+  /// from a snapshot without the deletions of that revision, it is the next one until the next compaction.
   [[nodiscard]] revision history_floor() const { return compacted_ < history_from_ ? history_from_ : compacted_; }
   /// The number of keys that exist now.
   [[nodiscard]] std::uint64_t keys() const { return now_.keys; }
@@ -125,9 +124,10 @@ class store {
   /// compacted(), both revisions, the settings, the level, the sessions and the leases. Equal on two nodes at the same
   /// applied index, regardless of their physical compaction. O(1).
   [[nodiscard]] std::uint64_t content_hash() const;
-  /// A hash of only the versions that can be read, from compacted() on. Equal on two nodes with the same current() and
-  /// compacted(). O(1).
-  [[nodiscard]] std::uint64_t keys_hash() const;
+  /// A hash of only the versions that can be read, from compacted() up to `at`. Equal on two nodes with the same
+  /// compacted(), however far they are beyond `at`. O(log n).
+  [[nodiscard]] std::uint64_t keys_hash(revision at) const;
+  [[nodiscard]] std::uint64_t keys_hash() const { return keys_hash(current_); }
   /// content_hash(), computed anew from all versions. For tests.
   [[nodiscard]] std::uint64_t recompute_content_hash() const;
 
@@ -145,6 +145,9 @@ class store {
   [[nodiscard]] const std::optional<kv::settings>& settings() const { return settings_; }
   /// The protocol level that every member supports; 0 before the first raise_level.
   [[nodiscard]] std::uint16_t level() const { return level_; }
+  /// Whether the data began in etcd or in a version before 0.6.0, whose clients may list members and renew leases
+  /// without a user. It decides no command, and is in no hash.
+  [[nodiscard]] bool is_lenient() const { return is_lenient_; }
   /// Makes a copy of `default` fit to be another keyspace.
   void become_tenant() { level_ = link_level; }
   [[nodiscard]] const kv::sessions& sessions() const { return sessions_; }
@@ -335,6 +338,7 @@ class store {
   revision compacted_by_clients_;
   std::optional<kv::settings> settings_;
   std::uint16_t level_ = 0;
+  bool is_lenient_ = false;
   kv::sessions sessions_;
   kv::leases leases_;
   kv::accounts accounts_;

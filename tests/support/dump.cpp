@@ -162,7 +162,7 @@ class out {
   }
   out& operator<<(const kv::compact& c) { return *this << "compact" << c.revision << c.automatic; }
   out& operator<<(const kv::configure& c) {
-    *this << "configure" << c.initial;
+    *this << "configure" << c.initial << c.strict;
     for (const auto& value : {c.keep_revisions, c.history_bytes_max, c.quota_bytes, c.keep_for_ms})
       *this << value.has_value() << value.value_or(0);
     return *this;

@@ -106,6 +106,7 @@ void fill_configure(schema::Configure::Builder to, const configure& c) {
                                  .keep_for_ms = c.keep_for_ms.value_or(0)});
   to.setGiven(given);
   to.setInitial(c.initial);
+  to.setStrict(c.strict);
 }
 
 // --- reading ---
@@ -114,7 +115,7 @@ configure read_configure(schema::Configure::Reader from) {
   const std::uint8_t given = from.getGiven();
   require(given <= given_all, codec_errc::unknown_kind, "a change of the settings has some that are unknown");
   const settings values = codec::read(from.getValues());
-  configure c{.initial = from.getInitial()};
+  configure c{.initial = from.getInitial(), .strict = from.getStrict()};
   if ((given & given_revisions) != 0) c.keep_revisions = values.keep_revisions;
   if ((given & given_history) != 0) c.history_bytes_max = values.history_bytes_max;
   if ((given & given_quota) != 0) c.quota_bytes = values.quota_bytes;

@@ -236,6 +236,8 @@ void encode_snapshot_header(byte_buffer& out, const snapshot_header& header) {
         to.setLevel(header.level);
         to.setTimeMs(header.time_ms);
         to.setCompactedUnasked(header.compacted_unasked);
+        to.setHasFloorDeletions(!header.lacks_floor_deletions);
+        to.setStrict(!header.is_lenient);
       },
       header.level >= link_level ? snapshot_state_version : snapshot_section_version);
   if (!header.settings) return;
@@ -274,7 +276,9 @@ decoded<snapshot_header> decode_snapshot_header(std::span<const std::byte> body)
                            .level = from.getLevel(),
                            .time_ms = from.getTimeMs(),
                            .content_hash = from.getContentHash(),
-                           .compacted_unasked = from.getCompactedUnasked()};
+                           .compacted_unasked = from.getCompactedUnasked(),
+                           .lacks_floor_deletions = !from.getHasFloorDeletions(),
+                           .is_lenient = !from.getStrict()};
   });
 }
 
@@ -360,13 +364,24 @@ decoded<std::vector<account_item>> decode_snapshot_accounts(std::span<const std:
   });
 }
 
-void encode_snapshot_records(byte_buffer& out, std::span<const record_view> records) {
-  std::size_t words = root_words<schema::SnapshotRecords> + list_words<schema::SnapshotRecord>(records.size());
+void encode_snapshot_records(byte_buffer& out, std::span<const record_view> records, revision compacted) {
+  const auto is_floor_deletion = [&](const record_view& r) {
+    return compacted && r.tombstone() && r.mod_revision == compacted;
+  };
+  const auto deletions = static_cast<unsigned>(std::ranges::count_if(records, is_floor_deletion));
+  const auto others = static_cast<unsigned>(records.size()) - deletions;
+  std::size_t words = root_words<schema::SnapshotRecords> + list_words<schema::SnapshotRecord>(others) +
+                      list_words<schema::SnapshotRecord>(deletions);
   for (const record_view& r : records) words += data_words(r.key.size()) + data_words(r.value.size());
+  const auto fill_list = [&](auto list, bool with_deletions) {
+    unsigned i = 0;
+    for (const record_view& r : records)
+      if (is_floor_deletion(r) == with_deletions) fill_record(list[i++], r);
+  };
   append_message<schema::SnapshotRecords>(out, snapshot_section::records, words,
                                           [&](schema::SnapshotRecords::Builder to) {
-                                            auto list = to.initRecords(static_cast<unsigned>(records.size()));
-                                            for (unsigned i = 0; i < list.size(); ++i) fill_record(list[i], records[i]);
+                                            fill_list(to.initRecords(others), false);
+                                            if (deletions != 0) fill_list(to.initFloorDeletions(deletions), true);
                                           });
 }
 
@@ -374,9 +389,19 @@ decoded<void> decode_snapshot_records(std::span<const std::byte> body, std::vect
   out.clear();
   return decode_segment<schema::SnapshotRecords>(body, nesting_max, [&](schema::SnapshotRecords::Reader from) {
     const auto list = from.getRecords();
-    require(list.size() <= body.size() / word_bytes, codec_errc::count, "a block has more records than fit it");
-    out.reserve(list.size());
-    for (const schema::SnapshotRecord::Reader r : list) out.push_back(read_record(r));
+    const auto floor = from.getFloorDeletions();
+    const std::size_t count = std::size_t{list.size()} + floor.size();
+    require(count <= body.size() / word_bytes, codec_errc::count, "a block has more records than fit it");
+    std::vector<record_view> deletions;
+    for (const schema::SnapshotRecord::Reader r : floor) deletions.push_back(read_record(r));
+    out.reserve(count);
+    auto deletion = deletions.begin(); // each is the first version of its key
+    for (const schema::SnapshotRecord::Reader r : list) {
+      const record_view next = read_record(r);
+      while (deletion != deletions.end() && deletion->key <= next.key) out.push_back(*deletion++);
+      out.push_back(next);
+    }
+    out.insert(out.end(), deletion, deletions.end());
   });
 }
 

@@ -50,7 +50,8 @@ void encode_snapshot_section(wire::byte_buffer& out, snapshot_section kind, std:
 /// Includes the settings, in a section after the header.
 void encode_snapshot_header(wire::byte_buffer& out, const snapshot_header& header);
 void encode_snapshot_keyspace(wire::byte_buffer& out, const snapshot_keyspace& k);
-void encode_snapshot_records(wire::byte_buffer& out, std::span<const record_view> records);
+/// Versions before 0.6.0 refuse tombstones of the revision `compacted`, so those go into a list that they ignore.
+void encode_snapshot_records(wire::byte_buffer& out, std::span<const record_view> records, revision compacted = {});
 
 void encode_snapshot_session(wire::byte_buffer& out, const session_record& s);
 void encode_snapshot_leases(wire::byte_buffer& out, std::span<const lease_record> leases);

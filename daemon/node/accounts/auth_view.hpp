@@ -16,6 +16,7 @@ class auth_view {
     known_.store(known, std::memory_order_relaxed);
     knows_users_.store(may_have_users || s.level() >= kv::auth_level, std::memory_order_relaxed);
     needs_users_.store(s.accounts().enabled(), std::memory_order_relaxed);
+    is_lenient_.store(known && s.is_lenient(), std::memory_order_relaxed);
     revision_.store(known ? s.accounts().revision() : UINT64_MAX, std::memory_order_relaxed);
   }
 
@@ -29,6 +30,8 @@ class auth_view {
   [[nodiscard]] bool knows_users() const { return knows_users_.load(std::memory_order_relaxed); }
   /// Whether requests need a user, as far as this member has applied the log.
   [[nodiscard]] bool needs_users() const { return needs_users_.load(std::memory_order_relaxed); }
+  /// See kv::store::is_lenient(). False while it is not known.
+  [[nodiscard]] bool is_lenient() const { return is_lenient_.load(std::memory_order_relaxed); }
   /// See kv::accounts::revision(). The highest number while it is not known.
   [[nodiscard]] std::uint64_t revision() const { return revision_.load(std::memory_order_relaxed); }
 
@@ -37,6 +40,7 @@ class auth_view {
   std::atomic<bool> is_blind_{false};
   std::atomic<bool> knows_users_{false};
   std::atomic<bool> needs_users_{false};
+  std::atomic<bool> is_lenient_{false};
   std::atomic<std::uint64_t> revision_{UINT64_MAX};
 };
 

@@ -86,7 +86,8 @@ snapshot_summary content_digest::finish(const snapshot_mark& at) {
 }
 
 snapshot_source::snapshot_source(applier& state, const ledger_state* ledger)
-    : store_(state.store(), state.members()) {
+    : store_(state.store(), state.members(),
+             ledger != nullptr ? kv::snapshot_scope::comparable : kv::snapshot_scope::all) {
   if (ledger == nullptr) return;
   hotstuff::byte_writer w;
   ledger->book.write(w.put(ledger_version));

@@ -12,8 +12,8 @@ constexpr std::size_t lease_bytes = 32;                                  // an e
 constexpr std::size_t account_bytes = 3 * kv::auth_text_bytes_max + 128; // the largest item, a permission
 } // namespace
 
-state_blocks::state_blocks(kv::store& store, const membership& members)
-    : cursor_(store)
+state_blocks::state_blocks(kv::store& store, const membership& members, kv::snapshot_scope scope)
+    : cursor_(store, scope)
     , members_(members.encode()) {}
 
 state_blocks::state_blocks(kv::store& store, const kv::snapshot_keyspace& head)
@@ -71,7 +71,7 @@ void state_blocks::next(wire::byte_buffer& out, std::size_t bytes_max) {
   }
   const auto records = cursor_.next(bytes_max);
   visits_ = cursor_.visits();
-  if (!records.empty()) kv::encode_snapshot_records(out, records);
+  if (!records.empty()) kv::encode_snapshot_records(out, records, header().compacted);
 }
 
 group_blocks::group_blocks(apply_queues& state, std::function<void()> arrived) {

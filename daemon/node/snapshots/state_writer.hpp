@@ -19,7 +19,7 @@ namespace quorumd::node {
 /// Belongs to the store's loop, and must end before the store.
 class state_blocks {
  public:
-  state_blocks(kv::store& store, const membership& members);
+  state_blocks(kv::store& store, const membership& members, kv::snapshot_scope scope = kv::snapshot_scope::all);
   /// For a keyspace other than `default`.
   state_blocks(kv::store& store, const kv::snapshot_keyspace& head);
 

@@ -15,7 +15,8 @@ void cluster_settings::begin(term leads_in) {
   kv::configure c{.keep_revisions = initial_.keep_revisions,
                   .history_bytes_max = initial_.history_bytes_max,
                   .quota_bytes = initial_.quota_bytes,
-                  .initial = !enforced_};
+                  .initial = !enforced_,
+                  .strict = !in_force};
   if (initial_.keep_for_ms != 0 || (in_force && in_force->keep_for_ms != 0)) {
     if (state_.store().level() >= kv::age_level)
       c.keep_for_ms = initial_.keep_for_ms;

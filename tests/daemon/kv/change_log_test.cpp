@@ -69,7 +69,7 @@ class log_and_list {
     if (r.live() && random_.below(4) == 0) parts = {.mod = now_};
     version::owner next = version::make(parts, version_hash(r.key(), parts));
     const superseded own = superseded::by(r.key(), before, *next);
-    log_.push_back(now_, r, own);
+    log_.push_back(now_, r, own, next->hash(r.key()));
     list_.push_back({now_, &r, total() + own});
     r.push(std::move(next));
   }

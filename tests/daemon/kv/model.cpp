@@ -285,7 +285,7 @@ std::vector<record_view> model::records() const {
     for (std::size_t i = 0; i < versions.size(); ++i) {
       const entry& e = versions[i];
       const bool hidden = i + 1 < versions.size() && versions[i + 1].mod <= compacted_;
-      if (hidden || (e.version == 0 && e.mod <= compacted_)) continue;
+      if (hidden || (e.version == 0 && e.mod < compacted_)) continue;
       out.push_back({k, e.value, revision(e.version == 0 ? 0 : e.create), revision(e.mod), e.sub, e.version, e.lease});
     }
   return out;

@@ -344,7 +344,17 @@ class run {
     REQUIRE_FALSE(s.leases().next(last));
   }
 
+  /// A revision keeps the hash that it had as the current one, until the next compaction.
+  void compare_past_hashes() {
+    if (std::exchange(hashed_from_, a_->compacted()) != a_->compacted()) hashes_.clear();
+    hashes_.emplace(a_->current(), a_->keys_hash());
+    const auto& [oldest, hash] = *hashes_.begin();
+    REQUIRE(a_->keys_hash(oldest) == hash);
+    REQUIRE(a_->keys_hash(hashed_from_) == b_->keys_hash(hashed_from_));
+  }
+
   void between() {
+    compare_past_hashes();
     read();
     go_on_reading();
     if (random_.one_in(4)) freed_ += compact();
@@ -403,6 +413,8 @@ class run {
 
   generator random_;
   model model_;
+  revision hashed_from_;
+  std::map<revision, std::uint64_t> hashes_;
   told_of_leases told_;
   std::unique_ptr<store> a_ = std::make_unique<store>(options{});
   std::unique_ptr<store> b_ = std::make_unique<store>(options{});

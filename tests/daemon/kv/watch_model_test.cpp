@@ -313,8 +313,9 @@ class watching : public watch_sink {
   /// Replaces the store by one from a snapshot.
   void reload() {
     std::unique_ptr<store> built;
+    const bool is_whole = reloads % 4 != 0;
     {
-      snapshot_cursor c(*store_);
+      snapshot_cursor c(*store_, is_whole ? snapshot_scope::all : snapshot_scope::comparable);
       store_builder b(options{}, c.header());
       while (!c.done())
         for (const record_view& r : c.next(10'000)) REQUIRE(b.add(r).has_value());
@@ -323,6 +324,7 @@ class watching : public watch_sink {
       built = std::move(*done);
     }
     REQUIRE(built->content_hash() == store_->content_hash());
+    if (is_whole) REQUIRE(built->history_floor() == store_->history_floor());
     hub_->replace(*built);
     store_ = std::move(built);
     ++reloads;

@@ -12,7 +12,7 @@ namespace quorumd::kv::test {
 namespace {
 
 std::unique_ptr<store> reloaded(store& s) {
-  snapshot_cursor c(s);
+  snapshot_cursor c(s, snapshot_scope::comparable);
   store_builder b(options{}, c.header());
   while (!c.done())
     for (const record_view& r : c.next(1000)) REQUIRE(b.add(r).has_value());
@@ -220,7 +220,7 @@ TEST_CASE("watch from the compacted revision") {
   }
 }
 
-// A snapshot has no deletions of the compacted revision. So a watch must start after it, as the error says.
+// This snapshot has no deletions of the compacted revision. So a watch must start after it, as the error says.
 TEST_CASE("watch a store that was reloaded") {
   std::unique_ptr<store> copied; // must outlive the hub
   watched m;

@@ -107,6 +107,7 @@ struct Configure {
   values @0 :Settings;
   given @1 :UInt8;    # bits of the fields that are set: 1 keepRevisions, 2 historyBytesMax, 4 quotaBytes, 8 keepForMs
   initial @2 :Bool;   # apply only if there are no settings yet
+  strict @3 :Bool;    # in the first settings of a cluster that began with 0.6.0 or later
 }
 
 struct Permission {

@@ -12,6 +12,8 @@ struct SnapshotHeader {
   level @4 :UInt16;
   timeMs @5 :UInt64;
   compactedUnasked @6 :UInt64;  # `compacted` minus the last revision that a client has compacted
+  hasFloorDeletions @7 :Bool;   # the records have all tombstones of the revision `compacted`
+  strict @8 :Bool;              # see Configure
 }
 
 struct SnapshotAnswer {
@@ -94,4 +96,5 @@ struct SnapshotRecord {
 
 struct SnapshotRecords {
   records @0 :List(SnapshotRecord);
+  floorDeletions @1 :List(SnapshotRecord);  # tombstones of the compacted revision, which earlier versions must not see
 }
