@@ -19,6 +19,7 @@ constexpr std::string_view timing_words[]{"fixed", "advise", "measured"};
 constexpr std::string_view timing_policy_words[]{"constant", "learned"};
 constexpr std::string_view protocol_words[]{"raft", "hotstuff"};
 constexpr std::string_view switch_words[]{"false", "true"};
+constexpr std::string_view auto_switch_words[]{"false", "true", "auto"};
 constexpr std::string_view tls_use_words[]{"off", "optional", "required"};
 constexpr std::string_view tls_user_words[]{"common_name", "alternative_name", "none"};
 constexpr std::string_view tls_checks_words[]{"all", "given_names", "issuer", "dialed", "none"};
@@ -37,6 +38,9 @@ words words_of(const timing_policy_value&) {
 }
 words words_of(const switch_value&) {
   return switch_words;
+}
+words words_of(const auto_switch_value&) {
+  return auto_switch_words;
 }
 words words_of(const tls_use_value&) {
   return tls_use_words;
@@ -211,6 +215,7 @@ std::string type_name(const value_spec& value) {
                         [](const timing_value&) { return "mode"; },
                         [](const timing_policy_value&) { return "policy"; },
                         [](const switch_value&) { return "switch"; },
+                        [](const auto_switch_value&) { return "switch"; },
                         [](const tls_use_value&) { return "switch"; },
                         [](const tls_user_value&) { return "name"; },
                         [](const tls_checks_value&) { return "level"; },

@@ -193,6 +193,8 @@ struct http_settings {
   friend bool operator==(const http_settings&, const http_settings&) = default;
 };
 
+enum class auto_switch : std::uint8_t { off, on, automatic };
+
 /// How strictly a port asks for TLS or for a certificate.
 enum class tls_use : std::uint8_t { off, optional, required };
 /// Which name in a client's certificate is its user.
@@ -240,7 +242,7 @@ struct auth_settings {
   std::vector<std::string> jwt_audiences;
   std::vector<std::string> jwt_issuers;
   bool jwt_check_revision = false;
-  bool open_members_and_renewals = false;
+  auto_switch open_members_and_renewals = auto_switch::off;
   std::uint64_t bcrypt_cost = 0; ///< 0: scrypt
   [[nodiscard]] bool has_jwt() const { return !jwt_signing_key.empty() || !jwt_keys.empty(); }
   friend bool operator==(const auth_settings&, const auth_settings&) = default;

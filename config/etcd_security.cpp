@@ -122,7 +122,7 @@ void json_web_tokens(translation& t) {
 }
 
 void tokens(translation& t) {
-  t.set("auth.open_members_and_renewals", "auth-token", "true");
+  t.set("auth.open_members_and_renewals", "auth-token", "auto");
   const std::uint64_t cost = t.number("bcrypt-cost");
   const bool is_bcrypts = cost >= 4 && cost <= 31; // etcd replaces any other
   t.set("auth.bcrypt_cost", "bcrypt-cost", std::to_string(is_bcrypts ? t.within("bcrypt-cost", cost, 4, 14) : 10));

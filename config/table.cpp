@@ -163,8 +163,9 @@ const key_spec key_specs[] = {
      "If set, a JWT of another issuer must have one of these as its claim `iss`"},
     {"auth.jwt_check_revision", switch_value{AT(auth.jwt_check_revision)},
      "Refuses a JWT whose claim `revision` is older than the last change of users or roles, as etcd does"},
-    {"auth.open_members_and_renewals", switch_value{AT(auth.open_members_and_renewals)},
-     "Lets clients of etcd's API list the members and renew leases without a user. Patroni before 4.1.1 needs it"},
+    {"auth.open_members_and_renewals", auto_switch_value{AT(auth.open_members_and_renewals)},
+     "Lets clients of etcd's API list the members and renew leases without a user. Patroni before 4.1.1 needs it. With "
+     "`auto`, only if the data began in etcd or before quorumd 0.6.0"},
     {"auth.bcrypt_cost", count_value{AT(auth.bcrypt_cost), 0, 14},
      "From 4 on, new passwords are hashed with bcrypt at this cost, so that they also work in etcd. 0: with scrypt"},
 

@@ -53,6 +53,7 @@ using protocol_value = choice_value<protocol>;
 using timing_value = choice_value<timing_use>;
 using timing_policy_value = choice_value<timing_policy>;
 using switch_value = choice_value<bool>;
+using auto_switch_value = choice_value<auto_switch>;
 using tls_use_value = choice_value<tls_use>;
 using tls_user_value = choice_value<tls_user>;
 using tls_checks_value = choice_value<tls_checks>;
@@ -61,8 +62,8 @@ struct members_value {};
 
 using value_spec =
     std::variant<duration_value, size_value, count_value, name_value, path_value, address_value, list_value,
-                 level_value, compression_value, timing_value, timing_policy_value, switch_value, tls_use_value,
-                 tls_user_value, tls_checks_value, protocol_value, members_value>;
+                 level_value, compression_value, timing_value, timing_policy_value, switch_value, auto_switch_value,
+                 tls_use_value, tls_user_value, tls_checks_value, protocol_value, members_value>;
 
 /// One key. The table of keys drives the parser, the overrides, the suggestions for unknown keys, and the
 /// documentation. The defaults come from the structs.

@@ -62,11 +62,16 @@ struct session_options {
   node::credentials_ref own{};
   std::optional<kv::admin_level> admin{}; ///< set on the admin socket
   const live_jwt_keys* jwt = nullptr;
-  bool open_members_and_renewals = false;        ///< etcd's MemberList and LeaseKeepAlive need no user
-  bool https_clients = false;                    ///< the scheme of the members' client URLs
-  bool https_peers = false;                      ///< the scheme of their peer URLs
-  std::shared_ptr<const keyspace_route> route{}; ///< set if an address selected the keyspace
-  std::shared_ptr<const keyspace_hosts> hosts{}; ///< set if a request's host can name a keyspace
+  bool open_members_and_renewals = false;           ///< etcd's MemberList and LeaseKeepAlive need no user
+  const node::auth_view* open_if_lenient = nullptr; ///< likewise, if this store is lenient
+  bool https_clients = false;                       ///< the scheme of the members' client URLs
+  bool https_peers = false;                         ///< the scheme of their peer URLs
+  std::shared_ptr<const keyspace_route> route{};    ///< set if an address selected the keyspace
+  std::shared_ptr<const keyspace_hosts> hosts{};    ///< set if a request's host can name a keyspace
+
+  [[nodiscard]] bool opens_members_and_renewals() const {
+    return open_members_and_renewals || (open_if_lenient != nullptr && open_if_lenient->is_lenient());
+  }
 };
 
 /// Connects one client connection of any protocol with the group. It checks requests and their deadlines, limits their

@@ -190,6 +190,8 @@ class server {
     for (auto& l : loops_) loops.push_back(l.get());
     api::client_port::options port = client_options_of(settings_);
     if (began_plain(settings_, files_)) port.session.https_peers = false;
+    if (settings_.auth.open_members_and_renewals == config::auto_switch::automatic)
+      port.session.open_if_lenient = &node_->auth();
     port.session.jwt = &jwt_.keys();
     port.clients_max = open_files_.clients;
     clients_ = std::make_unique<api::client_port>(home(), loops, *node_, std::move(port), observer_);
@@ -308,6 +310,10 @@ class server {
       }
       if (const int signal = wait_for_signal(std::chrono::milliseconds(10)); signal != 0) return signal;
     }
+    if (settings_.auth.open_members_and_renewals == config::auto_switch::automatic && node_->auth().is_lenient())
+      spdlog::warn("this data began in etcd or an earlier quorumd, so clients without a user may list the members and "
+                   "renew leases, also with authentication on. Set auth.open_members_and_renewals=false unless Patroni "
+                   "before 4.1.1 needs that");
     return 0;
   }
 

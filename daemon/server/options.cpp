@@ -139,7 +139,7 @@ api::client_port::options client_options_of(const config::settings& s) {
                       .web = std::make_shared<const api::web_rules>(
                           api::web_rules{.origins = s.http.cors_origins, .hosts = s.http.host_whitelist}),
                       .profiles = s.http.pprof,
-                      .open_members_and_renewals = s.auth.open_members_and_renewals,
+                      .open_members_and_renewals = s.auth.open_members_and_renewals == config::auto_switch::on,
                       .https_clients = s.tls.clients == config::tls_use::required,
                       .https_peers = s.tls.members == config::tls_use::required},
           .clients_max = {}, // depends on the open files: see share_files

@@ -32,12 +32,14 @@ std::string urls_or(const std::string& urls, const std::string& address, bool tl
 
 void fill_member(pb::Member& m, const client::member_row& row, const session_options& o) {
   m.set_id(row.id.value());
-  if (row.name != row.address) m.set_name(row.name); // a member without a name has not started yet
+  const bool has_started = row.name != row.address;
+  if (has_started) m.set_name(row.name);
   const std::string peer_urls = urls_or(row.urls, row.address, o.https_peers);
   for (const auto url : absl::StrSplit(peer_urls, ',', absl::SkipEmpty())) m.add_peerurls(std::string(url));
   const std::string client_urls = urls_or(row.client_urls, row.client_address, o.https_clients);
   for (const auto url : absl::StrSplit(client_urls, ',', absl::SkipEmpty())) m.add_clienturls(std::string(url));
-  m.set_islearner(row.role == client::member_role::learner);
+  // A member that was added as a voter shows as a learner only while it catches up.
+  m.set_islearner(row.role == client::member_role::learner && (has_started || !row.promotes));
 }
 
 template <class Response>
@@ -158,7 +160,7 @@ void change_member(const call_request& r, client::member_action what, std::uint6
 
 void list_members(const call_request& r, bool linearizable) {
   service::access a = access_of(r);
-  if (r.the_service().options().open_members_and_renewals) a.by = node::of_the_member();
+  if (r.the_service().options().opens_members_and_renewals()) a.by = node::of_the_member();
   a.linearizable = linearizable;
   answer_in_group(r, a, [linearizable](const cluster_admin& admin, const group_reply& reply) {
     const client::members_reply all = linearizable ? admin.applied_members() : admin.members();
