@@ -3,6 +3,7 @@
 #include "daemon/node/accounts/operators.hpp"
 #include "daemon/node/state/audit_events.hpp"
 
+#include <algorithm>
 #include <set>
 
 namespace quorumd::api {
@@ -93,11 +94,13 @@ std::vector<cluster_admin::alarm> cluster_admin::alarms() const {
   return all;
 }
 
-std::optional<cluster_admin::state_hashes> cluster_admin::hashes() const {
+std::optional<cluster_admin::state_hashes> cluster_admin::hashes(std::optional<revision> at) const {
   if (keyspace_.is_witness()) return std::nullopt;
   const kv::store& s = keyspace_.store();
-  return state_hashes{
-      .content = s.content_hash(), .keys = s.keys_hash(), .current = s.current(), .compacted = s.compacted()};
+  return state_hashes{.content = s.content_hash(),
+                      .keys = s.keys_hash(std::clamp(at.value_or(s.current()), s.compacted(), s.current())),
+                      .current = s.current(),
+                      .compacted = s.compacted()};
 }
 
 client::watchers_reply cluster_admin::watchers(std::string_view key) const {

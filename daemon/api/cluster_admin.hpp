@@ -67,8 +67,8 @@ class cluster_admin {
   void collect_status(node::status_receiver done) const;
   /// This member's lack of space comes first, then the corrupt members by id.
   [[nodiscard]] std::vector<alarm> alarms() const;
-  /// Nothing: this member is a witness.
-  [[nodiscard]] std::optional<state_hashes> hashes() const;
+  /// Nothing: this member is a witness. The keys are hashed at the readable revision that is nearest to `at`.
+  [[nodiscard]] std::optional<state_hashes> hashes(std::optional<revision> at = {}) const;
   [[nodiscard]] client::watchers_reply watchers(std::string_view key) const;
   [[nodiscard]] client::links_reply links() const { return keyspace_.cluster().links(); }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 namespace quorumd::api {
@@ -16,6 +17,8 @@ struct emulated_etcd {
   [[nodiscard]] bool before_3_5() const { return version.starts_with("3.4."); }
   /// Status and /version name no version of the storage, and Status no quota.
   [[nodiscard]] bool before_3_6() const { return before_3_5() || version.starts_with("3.5."); }
+  /// etcd's database is never empty, and its tools divide by its size.
+  [[nodiscard]] static std::uint64_t db_size(std::uint64_t store_bytes) { return store_bytes == 0 ? 1 : store_bytes; }
 };
 
 } // namespace quorumd::api

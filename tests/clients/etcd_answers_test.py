@@ -80,6 +80,48 @@ class Compaction(Answers):
         self.assertIn(COMPACTED, self.ctl("compact", 3))
         self.assertEqual(self.ctl("compact", 4), "compacted revision 4\n")
 
+    def test_a_watch_from_the_compacted_revision_survives_restarts_and_copies(self):
+        c = self.start()
+        for key in "abd":
+            self.ctl("put", key, "1")
+        self.post("kv/txn", {"success": [{"request_put": {"key": b64("c")}},
+                                         {"request_delete_range": {"key": b64("a"), "range_end": b64("c")}},
+                                         {"request_delete_range": {"key": b64("d")}}]})
+        self.ctl("put", "b", "2")
+        self.ctl("compact", 5)
+
+        def events(*keyspace):
+            words = [QUORUMD, "--endpoint", c.client(0), *keyspace, "watch", "", "--prefix", "--rev", "5", "-w", "json"]
+            with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as watch:
+                lines = [watch.stdout.readline() for _ in range(5)]
+                watch.kill()
+            return lines
+        before = events()
+        self.assertEqual(["delete" in line.lower() for line in before], [False, True, True, True, False])
+        c.cli(0, "snapshot", "save", f"{c.folder}/own")
+        self.ctl("snapshot", "save", f"{c.folder}/etcds")
+        c.stop(0)
+        c.start(0)
+        eventually(lambda: c.healthy(0))
+        self.assertEqual(events(), before)
+        for name in ("own", "etcds"):
+            run([QUORUMD, "--socket", f"{c.folder}/n1.sock", "keyspace", "create", name, "--open", "--from", f"{c.folder}/{name}"])
+            self.assertEqual(events("--keyspace", name), before)
+
+    def test_a_past_revision_keeps_its_hash(self):
+        self.start()
+
+        def hash_at(revision):
+            answer = self.post("maintenance/hashkv", {"revision": revision})
+            return answer.get("error") or (answer["hash"], int(answer["hash_revision"]))
+        seen = []
+        for n in range(150):
+            self.post("kv/deleterange" if n % 5 == 4 else "kv/put", {"key": b64(f"k{n % 3}")})
+            seen.append(hash_at(0))
+        self.assertEqual([hash_at(revision) for _, revision in seen], seen)
+        self.ctl("compact", 70)
+        self.assertEqual((hash_at(69), hash_at(70)[1]), (COMPACTED, 70))
+
     def test_the_recipe_for_a_full_store(self):
         self.start("history.bytes_max=1MiB", "storage.quota_bytes=2MiB")
         keys = 0
@@ -104,6 +146,21 @@ class Versions(Answers):
         self.assertEqual((status["storageVersion"], status["dbSizeQuota"], status["downgradeInfo"]), ("3.7.0", str(2 ** 30), {}))
         self.assertEqual(self.metric('etcd_cluster_version{cluster_version="3.7"}'), 1)
 
+    def test_an_empty_store_has_a_size(self):
+        """etcdctl divides by it from 3.6 on."""
+        self.start()
+        status = self.post("maintenance/status", {})
+        self.assertEqual((status["dbSize"], status["dbSizeInUse"]), ("1", "1"))
+        self.assertEqual(self.metric("etcd_mvcc_db_total_size_in_bytes"), 1)
+
+    def test_debug_vars(self):
+        self.start()
+        variables, status = json.loads(self.get("/debug/vars")), self.post("maintenance/status", {})
+        self.assertEqual(variables["cmdline"], [QUORUMD])
+        self.assertEqual(variables["file_descriptor_limit"], self.metric("os_fd_limit"))
+        raft = variables["raft.status"]
+        self.assertEqual((int(raft["id"], 16), raft["raftState"]), (int(status["leader"]), "StateLeader"))
+
     def test_as_3_5(self):
         self.start()
         self.assertNotIn("storageVersion", self.post("maintenance/status", {}))
@@ -117,6 +174,12 @@ class Versions(Answers):
 
 
 class Members(Answers):
+    def test_a_new_voter_is_no_learner(self):
+        c = self.start()
+        added = self.post("cluster/member/add", {"peerURLs": [f"http://{c.peer(1)}"]})
+        self.assertEqual(len(added["members"]), 2)
+        self.assertNotIn("isLearner", json.dumps([added, self.post("cluster/member/list", {})]))
+
     def test_a_learner_stays_one_after_an_update(self):
         c = self.start()
         added = self.post("cluster/member/add", {"peerURLs": [f"http://{c.peer(1)}"], "isLearner": True})["member"]

@@ -6,6 +6,7 @@
 #include "rpc.pb.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace quorumd::api::etcd {
@@ -22,8 +23,8 @@ void report_status(const cluster_admin& admin, const group_reply& reply) {
   auto r = response_for<pb::StatusResponse>(reply);
   const client::status_row row = admin.own_status();
   r.set_version(reply.options().etcd.version);
-  r.set_dbsize(static_cast<std::int64_t>(row.store_bytes));
-  r.set_dbsizeinuse(static_cast<std::int64_t>(row.store_bytes - row.history_bytes));
+  r.set_dbsize(static_cast<std::int64_t>(emulated_etcd::db_size(row.store_bytes)));
+  r.set_dbsizeinuse(static_cast<std::int64_t>(emulated_etcd::db_size(row.store_bytes - row.history_bytes)));
   r.set_leader(row.leader.value());
   r.set_raftindex(row.commit.value());
   r.set_raftterm(row.term.value());
@@ -68,18 +69,20 @@ void report_hash(const cluster_admin& admin, const group_reply& reply) {
   send_response(reply, r);
 }
 
-/// The hash of the keys at the current revision. Members at the same revision have the same hash.
+/// The hash of the keys up to a revision; 0: the current one. Members with the same compacted revision have the same
+/// hash.
 void report_keys_hash(const cluster_admin& admin, const group_reply& reply, std::int64_t at) {
-  const auto hashes = admin.hashes();
+  const auto wanted = at > 0 ? std::optional(revision(static_cast<std::uint64_t>(at))) : std::nullopt;
+  const auto hashes = admin.hashes(wanted);
   if (!hashes) return send_status(reply, witness_has_no_hash());
   const auto now = static_cast<std::int64_t>(hashes->current.value());
   if (at > now) return send_status(reply, status_of(kv::error(kv::errc::future_revision, hashes->current)));
-  if (at > 0 && at < now)
-    return send_status(reply, {grpc_code::out_of_range, "etcdserver: only the current revision has a hash"});
+  if (wanted && *wanted < hashes->compacted)
+    return send_status(reply, status_of(kv::error(kv::errc::compacted, hashes->compacted)));
   auto r = response_for<pb::HashKVResponse>(reply);
   r.set_hash(short_hash(hashes->keys));
   r.set_compact_revision(hashes->compacted ? static_cast<std::int64_t>(hashes->compacted.value()) : -1);
-  r.set_hash_revision(now);
+  r.set_hash_revision(wanted ? at : now);
   send_response(reply, r);
 }
 

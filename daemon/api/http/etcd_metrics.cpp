@@ -3,8 +3,11 @@
 #include "consensus/types/hex.hpp"
 #include "daemon/api/http/prometheus.hpp"
 
+#include <boost/json/serialize.hpp>
+
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -61,6 +64,19 @@ class page {
     process();
     return std::move(out_);
   }
+  /// The arguments are no part of `cmdline`, because they may hold secrets.
+  [[nodiscard]] std::string variables() const {
+    const auto number = [this](std::string_view name) { return value(name).value_or(0); };
+    const boost::json::object status{{"id", short_hex(m_.id.value())},
+                                     {"term", number("raft.term")},
+                                     {"commit", number("raft.commit")},
+                                     {"applied", number("raft.applied")},
+                                     {"raftState", number("raft.leads") != 0 ? "StateLeader" : "StateFollower"}};
+    return boost::json::serialize(boost::json::object{{"cmdline", boost::json::array(1, program_invocation_name)},
+                                                      {"file_descriptor_limit", number("process.files_max")},
+                                                      {"raft.status", status}}) +
+           '\n';
+  }
 
  private:
   void raft() {
@@ -81,11 +97,12 @@ class page {
   }
 
   void store() {
-    const auto bytes = value("store.bytes");
+    auto bytes = value("store.bytes");
+    if (bytes) bytes = emulated_etcd::db_size(*bytes);
     gauge("etcd_mvcc_db_total_size_in_bytes", "Memory of the store, which the quota limits.", bytes);
     if (bytes)
       gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Memory of the store without its history.",
-            *bytes - std::min(*bytes, value("store.history_bytes").value_or(0)));
+            emulated_etcd::db_size(*bytes - std::min(*bytes, value("store.history_bytes").value_or(0))));
     // Without a quota the metric is missing: 0 would look like a full store.
     if (const auto quota = value("store.quota_bytes"); quota.value_or(0) != 0)
       gauge("etcd_server_quota_backend_bytes", "Memory that the store may take. Puts beyond it are refused.", quota);
@@ -265,6 +282,10 @@ class page {
 
 std::string process_metrics_text(const client::metrics_reply& m) {
   return page(m).take_process();
+}
+
+std::string etcd_variables_text(const client::metrics_reply& m) {
+  return page(m).variables();
 }
 
 std::string etcd_metrics_text(const client::metrics_reply& m, const emulated_etcd& as,

@@ -18,5 +18,7 @@ using grpc_type_lookup = std::function<std::string_view(std::string_view)>;
                                             const grpc_type_lookup& type_of);
 /// The metrics that every Prometheus client has of its process.
 [[nodiscard]] std::string process_metrics_text(const client::metrics_reply& m);
+/// etcd's /debug/vars, in JSON.
+[[nodiscard]] std::string etcd_variables_text(const client::metrics_reply& m);
 
 } // namespace quorumd::api

@@ -41,12 +41,13 @@ void http_router::serve(std::int32_t id, const routed_request& r) {
     if (!options_.only_watched) return client_.respond(id, {refusal->status, "application/json", refusal->json});
   }
   if (pprof_endpoint::has_path(r.path)) return pprof_.serve({.id = id, .asked = r, .foreign_origin = foreign_origin});
-  if (!health_endpoint::has_path(r.path) && r.path != "/version" && r.path != "/metrics")
+  if (!health_endpoint::has_path(r.path) && r.path != "/version" && r.path != "/metrics" && r.path != "/debug/vars")
     return say(404, std::string("unknown path; this port serves ") + (options_.only_watched ? "" : "/v3, ") +
-                        "/health, /livez, /readyz, /version, /metrics and /debug/pprof\n");
+                        "/health, /livez, /readyz, /version, /metrics, /debug/vars and /debug/pprof\n");
   if (!r.is_read()) return say(405, "this path accepts only GET\n");
   if (r.path == "/version") return client_.respond(id, {200, "application/json", version_text(options_.etcd)});
-  if (r.path == "/metrics") return metrics_.serve(id);
+  if (r.path == "/metrics") return metrics_.serve(id, metrics_endpoint::form::prometheus);
+  if (r.path == "/debug/vars") return metrics_.serve(id, metrics_endpoint::form::variables);
   health_.serve(id, r.path, r.query);
 }
 

@@ -8,21 +8,23 @@
 
 namespace quorumd::api {
 
-void metrics_endpoint::serve(std::int32_t id) {
+void metrics_endpoint::serve(std::int32_t id, form f) {
   if (reporter_ == nullptr || service_.options().only_health)
     return client_.respond(id, {503, "text/plain", "this node cannot serve metrics on this connection\n"});
   if (!service_.take_place(http_routes::number_of(id))) return;
-  const bool begun = reporter_->report(service_.loop(), [this, id](const client::metrics_reply& m) {
+  const bool begun = reporter_->report(service_.loop(), [this, id, f](const client::metrics_reply& m) {
     service_.leave_place();
-    respond(id, m);
+    respond(id, f, m);
   });
   if (begun) return;
   service_.leave_place();
   client_.respond(id, {503, "text/plain", "too many requests for metrics are under way; try again\n"});
 }
 
-void metrics_endpoint::respond(std::int32_t id, const client::metrics_reply& m) {
+void metrics_endpoint::respond(std::int32_t id, form f, const client::metrics_reply& m) {
   if (!client_.is_awaited(id)) return client_.respond(id, {});
+  if (f == form::variables)
+    return client_.respond(id, {200, "application/json; charset=utf-8", etcd_variables_text(m)});
   const std::string as_etcd = etcd_metrics_text(m, service_.options().etcd,
                                                 [this](std::string_view path) { return paths_.grpc_type_of(path); });
   client_.respond(

@@ -9,7 +9,7 @@
 
 namespace quorumd::api {
 
-/// Serves /metrics. Belongs to the connection's loop.
+/// Serves /metrics and /debug/vars. Belongs to the connection's loop.
 class metrics_endpoint {
  public:
   /// `source` is null if there are no metrics.
@@ -19,10 +19,11 @@ class metrics_endpoint {
       , paths_(paths)
       , reporter_(source) {}
 
-  void serve(std::int32_t id);
+  enum class form : std::uint8_t { prometheus, variables };
+  void serve(std::int32_t id, form f);
 
  private:
-  void respond(std::int32_t id, const client::metrics_reply& m);
+  void respond(std::int32_t id, form f, const client::metrics_reply& m);
 
   service& service_;
   http_routes::responder& client_;

@@ -115,7 +115,7 @@ TEST_CASE("grpc: hashes, and requests about the members") {
   lease.set_ttl(100);
   REQUIRE(s.client.call("/etcdserverpb.Lease/LeaseGrant", lease).ok());
   CHECK(hash(0).as<pb::HashKVResponse>().hash() == one.hash());
-  CHECK(hash(1).code == "11");
+  CHECK(hash(1).as<pb::HashKVResponse>().hash() == empty.hash());
   CHECK(hash(9).text == "etcdserver: mvcc: required revision is a future revision");
   CHECK(s.client.call("/etcdserverpb.Maintenance/Hash", pb::AlarmRequest{}).as<pb::HashResponse>().hash() != 0);
 
