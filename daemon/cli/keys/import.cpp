@@ -211,7 +211,7 @@ class importer {
     bar_.clear();
     if (bad_input_) complain(bad_input_->message());
     if (!failure_.empty()) complain(failure_);
-    for (const std::string& note : lines_.doubts().notes()) remark(note);
+    for (const std::string& note : lines_.notes()) remark(note);
     repeated_ += session_.client.counters().repeats;
     if (repeated_ != 0)
       remark(counted(repeated_, "put") + " without an answer " + (repeated_ == 1 ? "was" : "were") +
@@ -261,7 +261,10 @@ int run_import(const invocation& in) {
   const input_file file(in.argument(0));
   if (!file.open()) return complain(usage(in.argument(0) + ": " + std::strerror(errno)));
   const std::string name = in.text("format");
-  const auto format = name == "jsonl" ? pair_format::jsonl : name == "csv" ? pair_format::csv : pair_format::lines;
+  const auto format = name == "jsonl"  ? pair_format::jsonl
+                      : name == "json" ? pair_format::json
+                      : name == "csv"  ? pair_format::csv
+                                       : pair_format::lines;
   const pair_options options{.format = format,
                              .without_tab = in.has("format") ? format : format_of_name(in.argument(0)),
                              .has_title = in.has("title")};
@@ -276,14 +279,16 @@ command_spec import_command() {
   return {.name = "import",
           .summary = "put every line of a file",
           .arguments = {{"FILE"}},
-          .options = {{"format", "lines|jsonl|csv", option_kind::choice,
-                       "key<TAB>value, a JSON object in each line, or a spreadsheet"},
+          .options = {{"format", "lines|jsonl|csv|json", option_kind::choice,
+                       "key<TAB>value, JSON lines, a spreadsheet, or a dump"},
                       {"title", "", option_kind::flag, "leave out the first line, which names the columns"}},
           .details =
               "FILE '-' is standard input. 'export' writes the first two formats.\n"
               "  lines  key<TAB>value, with the escapes \\t \\n \\\\ \\xHH\n"
               "  jsonl  {\"key\": …, \"value\": …} in each line, or key_base64 and value_base64\n"
               "  csv    two columns of a spreadsheet, separated by comma, semicolon or tab\n"
+              "  json   the output of 'etcdctl get -w json', 'consul kv export' or 'quorumd get -w json'. It needs\n"
+              "         no --format. Entries that name a lease are left out, with a note\n"
               "Without --format, a file named *.csv, *.jsonl or *.ndjson has that format, unless its first line has\n"
               "a tab. In csv, the titles 'key' and 'value' need no --title.\n"
               "\n"

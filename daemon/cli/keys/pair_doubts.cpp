@@ -23,6 +23,11 @@ bool is_quoted(std::string_view field) {
   return any;
 }
 
+/// Some programs put every text into quotes. That shows at the key, because a value in quotes may be JSON.
+bool is_in_quotes(std::string_view key) {
+  return key.size() >= 2 && key.starts_with('"') && key.ends_with('"');
+}
+
 bool is_words(std::string_view field) {
   constexpr std::size_t title_bytes_max = 40;
   const auto fits = [](unsigned char c) { return absl::ascii_isalpha(c) || c == ' ' || c == '_' || c >= 0x80; };
@@ -50,7 +55,7 @@ void pair_doubts::look(std::uint64_t number, std::string_view line) {
   if (tab == std::string_view::npos) return;
   const std::string_view value = line.substr(tab + 1);
   look_at_pair(number, line.substr(0, tab), value);
-  if (is_quoted(line.substr(0, tab)) || is_quoted(value)) quoted_.add(number);
+  if (is_in_quotes(line.substr(0, tab)) || is_quoted(value)) quoted_.add(number);
   if (!is_utf8(line)) other_encoding_.add(number);
 }
 

@@ -201,11 +201,36 @@ result<std::optional<key_value>> pair_lines::next_row() {
   return pair_of(line, std::move(row));
 }
 
+bool pair_lines::begins_dump(std::string_view line) const {
+  return !table_begun_ && !title_comes_ && format_ == pair_format::lines && without_tab_ != pair_format::csv &&
+         json_dump::begins_with(line);
+}
+
+result<std::optional<key_value>> pair_lines::next_entry() {
+  if (title_comes_) return usage("--title is for tables, and JSON objects have none");
+  std::string_view rest = std::string_view(buffer_).substr(begin_);
+  auto entry = dump_.next(rest, finished_);
+  searched_ = buffer_.size() - rest.size();
+  taken_bytes_ += searched_ - std::exchange(begin_, searched_);
+  if (entry && !*entry) return std::optional<key_value>();
+  auto pair = entry ? checked({std::move((*entry)->key), std::move((*entry)->value)}) : entry.error();
+  if (!pair) return usage(dump_.place(line_ends_) + ": " + pair.error().message());
+  return std::optional(std::move(*pair));
+}
+
 result<std::optional<key_value>> pair_lines::next() {
+  if (format_ == pair_format::json) return next_entry();
   if (format_ == pair_format::csv) return next_row();
   for (;;) {
     const std::size_t line_begin = begin_;
     const auto line = next_line();
+    // etcdctl writes one line, which may be longer than any other.
+    if (begins_dump(line ? line->value_or("") : std::string_view(buffer_).substr(line_begin))) {
+      format_ = pair_format::json;
+      taken_bytes_ -= std::exchange(begin_, line_begin) - line_begin;
+      line_ends_ = line ? line_number_ - 1 : line_number_;
+      return next_entry();
+    }
     if (line.has_error()) return line.error();
     if (!*line) return std::optional<key_value>();
     if ((*line)->find_first_not_of(' ') == std::string_view::npos) continue;

@@ -3,6 +3,7 @@
 #include "config/utf8.hpp"
 #include "daemon/cli/framework/command_error.hpp"
 #include "daemon/cli/keys/csv_records.hpp"
+#include "daemon/cli/keys/json_dump.hpp"
 #include "daemon/cli/keys/pair_doubts.hpp"
 
 #include <cstdint>
@@ -19,6 +20,7 @@ enum class pair_format : std::uint8_t {
   lines, ///< key<TAB>value, escaped
   jsonl, ///< a JSON object in each line
   csv,   ///< two columns of a spreadsheet, only for import
+  json,  ///< see json_dump, only for import
 };
 
 struct key_value {
@@ -62,7 +64,10 @@ class pair_lines {
 
   /// The part of the input that was returned so far, in bytes of the file.
   [[nodiscard]] std::uint64_t taken_bytes() const { return taken_bytes_ * (text_.is_utf16() ? 2 : 1); }
-  [[nodiscard]] const pair_doubts& doubts() const { return doubts_; }
+  /// Tells the user of input that may not be stored as intended.
+  [[nodiscard]] std::vector<std::string> notes() const {
+    return format_ == pair_format::json ? dump_.notes() : doubts_.notes();
+  }
 
  private:
   /// Empty if there is no complete line yet.
@@ -72,18 +77,22 @@ class pair_lines {
   [[nodiscard]] result<std::optional<std::vector<std::string>>> next_record();
   [[nodiscard]] result<std::optional<key_value>> next_row();
   [[nodiscard]] result<std::optional<key_value>> pair_of(std::uint64_t line, std::vector<std::string> row);
+  [[nodiscard]] result<std::optional<key_value>> next_entry();
+  /// Whether the file is a JSON document, if this is its first line.
+  [[nodiscard]] bool begins_dump(std::string_view line) const;
 
   pair_format format_;
   const pair_format without_tab_;
   bool title_comes_;
   config::utf8_converter text_;
   csv_records records_;
+  json_dump dump_;
   pair_doubts doubts_;
   std::string buffer_;
   std::size_t begin_ = 0;
   std::size_t searched_ = 0;      ///< no line end before this
   std::uint64_t line_number_ = 0; ///< the line that was returned last
-  std::uint64_t line_ends_ = 0;   ///< in the records of a spreadsheet so far
+  std::uint64_t line_ends_ = 0;   ///< in the records of a spreadsheet so far, or before a JSON document
   /// Rows of a table that were read and not returned: the first ones may turn out to stand above its titles.
   std::deque<std::pair<std::uint64_t, std::vector<std::string>>> rows_;
   bool table_begun_ = false; ///< or, without a table: the first line was read

@@ -79,7 +79,7 @@ TEST_CASE("a title is left out on request, and noted otherwise") {
     lines.feed(text);
     lines.finish();
     while (lines.next().value().has_value()) continue;
-    return !lines.doubts().notes().empty();
+    return !lines.notes().empty();
   };
   for (const char* text : {"Name,Setting\na,b\n", "Host,Port\na,1\nb,2\n", "Pfad;Größe\n/a;x\n/b;y\n"})
     CHECK(is_noted(text));
@@ -173,12 +173,44 @@ TEST_CASE("doubts about lines") {
   };
   CHECK(notes("a\t1\nb\t\"text\"\nc\t\"\"\nd\t{\"x\": \"\"}\ne\tä").empty());
   CHECK(notes("key\tvalue").empty());
+  CHECK(notes("\"a\"\t\"x\"\n\"b\"\t2").at(0).find("added quotes (2 lines") != std::string::npos);
   REQUIRE(notes("Key\tValue\na\t1").size() == 1);
   CHECK(notes("Key\tValue\na\t1")[0].starts_with("line 1 looks like a title"));
   REQUIRE(notes("a\t\"{\"\"x\"\":1}\"\nb\t\"\"\"q\"\"\"\n").size() == 1);
   CHECK(notes("a\t\"{\"\"x\"\":1}\"\nb\t\"\"\"q\"\"\"\n")[0].find("(2 lines, the first is 1)") != std::string::npos);
   REQUIRE(notes("a\t1\nb\tM\xfcller").size() == 1);
   CHECK(notes("a\t1\nb\tM\xfcller")[0].starts_with("the file is not UTF-8 (line 2)"));
+}
+
+TEST_CASE("the JSON of etcdctl, Consul and get is recognised") {
+  using pairs = std::vector<std::string>;
+  const std::string etcd = R"({"header":{"revision":3},"kvs":[{"key":"YQ==","value":"dHJ1ZQ=="},{"key":"Yn0="}]})";
+  const std::string consul = "\n[\r\n\t"
+                             R"({"key":"a","flags":0,"value":"dHJ1ZQ=="},{"Key":"b}","Flags":0,"Value":null}])";
+  const std::string own = R"({"revision":3,"kvs":[{"key":"a","value":"true"},{"key_base64":"Yn0=","value":""}]})";
+  for (const std::size_t piece : {1U, 7U, 1000U}) {
+    for (const std::string& text : {etcd, consul, own})
+      CHECK(read_all(pair_format::lines, text + "\n\n", piece) == pairs{"a=true", "b}="});
+    CHECK(read_all(pair_format::lines, etcd + "\n" + etcd, piece) == pairs{"a=true", "b}=", "a=true", "b}="});
+    CHECK(read_all(pair_format::lines, consul.substr(0, 60), piece) ==
+          pairs{"a=true", "line 3, entry 2: the file ends in the middle of its JSON"});
+    CHECK(read_all(pair_format::lines, "[{\t1\n", piece) == pairs{"[{=1"});
+  }
+  const std::string wide = std::string(etcd).insert(etcd.size() - 1, pair_lines::line_bytes_max + (2 << 20), ' ');
+  CHECK(read_all(pair_format::lines, wide, 1 << 20) == pairs{"a=true", "b}="});
+}
+
+TEST_CASE("JSON that could be misread is refused, and losses are noted") {
+  for (const char* text : {R"([{"key":"a","value":"true"}])", R"({"kvs":[{"key":"YQ=="}]})", R"({"a":"b"})", "[1]",
+                           R"({"header":{},"members":[]})", R"({"header":{},"kvs":[{"key":"a!"}]})",
+                           R"({"revision":1,"kvs":[{"key":"a"}]})", R"([{"key":"a","flags":0,"value":{}}])"})
+    CHECK(read_all(pair_format::json, text, 5).at(0).starts_with("line 1"));
+  pair_lines lines(pair_format::json);
+  lines.feed(R"({"header":{},"kvs":[{"key":"YQ==","lease":7},{"key":"Yg=="}],"more":true})");
+  lines.finish();
+  CHECK(lines.next().value().value().key == "b");
+  CHECK_FALSE(lines.next().value().has_value());
+  CHECK(lines.notes().size() == 3);
 }
 
 // A pair at the limit of a request is accepted, and one byte more is refused. A line without an end is refused too.

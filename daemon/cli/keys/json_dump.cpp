@@ -1,0 +1,239 @@
+#include "daemon/cli/keys/json_dump.hpp"
+
+#include "daemon/cli/framework/escapes.hpp"
+
+#include <absl/strings/ascii.h>
+#include <boost/json/basic_parser_impl.hpp>
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <utility>
+
+namespace quorumd::cli {
+namespace {
+
+constexpr const char* known_dumps =
+    "expected the JSON of 'etcdctl get -w json', 'consul kv export' or 'quorumd get -w json'";
+
+/// Decides which fields are base64. The text cannot, because a word such as `true` is valid base64.
+enum class dump_source : std::uint8_t { unknown, etcd, consul, quorumd };
+
+/// Makes pairs of the entries of a dump, and counts what gets lost.
+class dump_entries {
+ public:
+  /// Takes a member of the current entry. Returns an objection, or an empty text.
+  std::string add(const std::string& name, std::string text, bool is_string) {
+    static constexpr std::array data{"key", "value", "key_base64", "value_base64"};
+    static constexpr std::array others{"lease", "flags", "session", "namespace", "partition"};
+    const bool is_data = std::ranges::count(data, name) != 0;
+    if (!is_data && std::ranges::count(others, name) == 0) return {};
+    if (is_data && !is_string) return "the " + name + " must be a string";
+    return fields_.emplace(name, std::move(text)).second ? "" : "the " + name + " is given twice";
+  }
+
+  /// Ends the entry. Returns nothing if it is left out.
+  result<std::optional<json_pair>> finish(dump_source from) {
+    auto fields = std::exchange(fields_, {});
+    const auto is_set = [&](const char* name) { return !fields[name].empty() && fields[name] != "0"; };
+    if (from == dump_source::consul && !fields.contains("flags"))
+      return usage(std::string(known_dumps) + ". For other pairs, put one object in each line and add --format jsonl");
+    const std::string space = fields["partition"] + "/" + fields["namespace"];
+    if (std::exchange(space_, space).value_or(space) != space)
+      return usage("the keys are from several namespaces, and could overwrite each other. Export each by itself");
+    if (from == dump_source::etcd && fields["value"].empty()) ++empty_; // etcdctl leaves an empty value out
+    auto key = bytes_of(fields, "key", from == dump_source::etcd);
+    if (!key) return key.error();
+    auto value = bytes_of(fields, "value", from != dump_source::quorumd);
+    if (!value) return value.error();
+    ++all_;
+    if (is_set("lease") || is_set("session")) {
+      if (leased_++ == 0) first_leased_ = shown(*key);
+      return std::optional<json_pair>();
+    }
+    if (is_set("flags")) ++flagged_;
+    return std::optional(json_pair{std::move(*key), std::move(*value)});
+  }
+
+  [[nodiscard]] std::vector<std::string> notes() const {
+    std::vector<std::string> out;
+    if (leased_ != 0)
+      out.push_back("keys with a lease or a session were left out, because they would never end (" +
+                    counted(leased_, "key") + ", the first is " + first_leased_ +
+                    "). To store them for good, remove that member from their entries");
+    if (flagged_ != 0) out.push_back("Consul's flags were not stored (" + counted(flagged_, "key") + ")");
+    if (empty_ != 0 && empty_ == all_) out.emplace_back("all values are empty. Was the file written with --keys-only?");
+    return out;
+  }
+
+ private:
+  using field_map = std::map<std::string, std::string>;
+
+  static result<std::string> bytes_of(const field_map& fields, const std::string& name, bool is_base64) {
+    const auto found = fields.find(fields.contains(name) ? name : name + "_base64");
+    if (found == fields.end()) return usage("the member \"" + name + "\" is missing");
+    if (!is_base64 && found->first == name) return found->second;
+    auto bytes = decode_base64(found->second);
+    if (!bytes) return usage("the " + name + " " + shown(found->second) + " is not base64");
+    return std::move(*bytes);
+  }
+
+  field_map fields_;
+  std::optional<std::string> space_;
+  std::string first_leased_;
+  std::uint64_t all_ = 0;
+  std::uint64_t empty_ = 0;
+  std::uint64_t leased_ = 0;
+  std::uint64_t flagged_ = 0;
+};
+
+/// Finds the entries among the events of Boost's parser.
+class dump_handler {
+ public:
+  using code = boost::json::error_code;
+  using text = boost::json::string_view;
+  static constexpr std::size_t max_object_size = SIZE_MAX;
+  static constexpr std::size_t max_array_size = SIZE_MAX;
+  static constexpr std::size_t max_key_size = 1024;
+  static constexpr std::size_t max_string_size = std::size_t{16} * 1024 * 1024;
+
+  bool on_document_begin(code&) {
+    source_ = dump_source::unknown;
+    return true;
+  }
+  bool on_document_end(code& ec) { return source_ != dump_source::unknown || check(known_dumps, ec); }
+  bool on_object_begin(code& ec) {
+    if (in_list())
+      ++number;
+    else if (!take("", false, ec))
+      return false;
+    ++depth_;
+    return true;
+  }
+  bool on_object_end(std::size_t, code& ec) {
+    --depth_;
+    if (!in_list()) return true;
+    auto made = entries.finish(source_);
+    if (!made) return check(made.error().message(), ec);
+    pair = std::move(*made);
+    return true;
+  }
+  bool on_array_begin(code& ec) {
+    if (depth_ == 0) source_ = dump_source::consul;
+    if (depth_ == 0 || (at_top() && name_ == "kvs" && source_ != dump_source::unknown))
+      list_depth_ = depth_ + 1;
+    else if (at_top())
+      return check(known_dumps, ec); // such as the members, or the events of a watch
+    else if (!take("", false, ec))
+      return false;
+    ++depth_;
+    return true;
+  }
+  bool on_array_end(std::size_t, code&) {
+    if (in_list()) list_depth_ = 0;
+    --depth_;
+    return true;
+  }
+  bool on_key_part(text s, std::size_t n, code& ec) { return on_string_part(s, n, ec); }
+  bool on_key(text s, std::size_t, code&) {
+    name_ = absl::AsciiStrToLower(whole(s)); // Consul's HTTP API has capitals
+    if (at_top() && name_ == "header") source_ = dump_source::etcd;
+    if (at_top() && name_ == "revision") source_ = dump_source::quorumd;
+    return true;
+  }
+  bool on_string_part(text s, std::size_t, code&) {
+    part_.append(s.data(), s.size());
+    return true;
+  }
+  bool on_string(text s, std::size_t, code& ec) { return take(whole(s), true, ec); }
+  bool on_number_part(text, code&) { return true; }
+  bool on_int64(std::int64_t n, text, code& ec) { return take(std::to_string(n), false, ec); }
+  bool on_uint64(std::uint64_t n, text, code& ec) { return take(std::to_string(n), false, ec); }
+  bool on_double(double n, text, code& ec) { return take(n == 0 ? "0" : std::to_string(n), false, ec); }
+  bool on_bool(bool is_true, code& ec) {
+    is_partial |= is_true && at_top() && name_ == "more";
+    return take("", false, ec);
+  }
+  bool on_null(code& ec) { return take("", true, ec); }
+  bool on_comment_part(text, code&) { return true; }
+  bool on_comment(text, code&) { return true; }
+
+  dump_entries entries;
+  std::optional<json_pair> pair; ///< from the entry that has just ended
+  std::uint64_t number = 0;      ///< counts the entries that have begun
+  std::string objection;
+  bool is_partial = false;
+
+ private:
+  [[nodiscard]] bool at_top() const { return list_depth_ == 0 && depth_ == 1; }
+  [[nodiscard]] bool in_list() const { return list_depth_ != 0 && depth_ == list_depth_; }
+  std::string whole(text last) { return std::exchange(part_, {}).append(last.data(), last.size()); }
+
+  bool take(std::string value, bool is_string, code& ec) {
+    if (in_list() || (at_top() && name_ == "kvs" && !is_string)) return check(known_dumps, ec);
+    return list_depth_ == 0 || depth_ != list_depth_ + 1 || check(entries.add(name_, std::move(value), is_string), ec);
+  }
+  bool check(std::string why_not, code& ec) {
+    objection = std::move(why_not);
+    if (!objection.empty()) ec = boost::json::error::syntax;
+    return objection.empty();
+  }
+
+  dump_source source_ = dump_source::unknown;
+  std::size_t depth_ = 0;
+  std::size_t list_depth_ = 0; ///< 0: outside the list of entries
+  std::string name_;
+  std::string part_;
+};
+
+} // namespace
+
+struct json_dump::parser {
+  boost::json::basic_parser<dump_handler> events{boost::json::parse_options{}};
+};
+
+json_dump::json_dump()
+    : parser_(std::make_unique<parser>()) {}
+
+json_dump::~json_dump() = default;
+
+bool json_dump::begins_with(std::string_view line) {
+  static constexpr std::array beginnings{"[{", "[]", "{\"header\"", "{\"count\"", "{\"kvs\"", "{\"revision\""};
+  if (line.find('\t') != std::string_view::npos) return false; // a pair, whatever its key is
+  std::string front(line.substr(0, 64));
+  std::erase_if(front, [](char c) { return c == ' ' || c == '\r'; });
+  return front == "[" || front == "{" ||
+         std::ranges::any_of(beginnings, [&](const char* b) { return front.starts_with(b); });
+}
+
+result<std::optional<json_pair>> json_dump::next(std::string_view& input, bool is_last) {
+  auto& events = parser_->events;
+  while (!input.empty()) {
+    const std::string_view piece =
+        input.substr(0, std::min(input.find('}'), input.size()) + 1); // ends one entry at most
+    boost::json::error_code ec;
+    const std::string_view taken = piece.substr(0, events.write_some(true, piece.data(), piece.size(), ec));
+    line_ += static_cast<std::uint64_t>(std::ranges::count(taken, '\n'));
+    input.remove_prefix(taken.size());
+    const std::string& objection = events.handler().objection;
+    if (ec) return usage(objection.empty() ? "this is not JSON: " + ec.message() : objection);
+    in_document_ = !events.done() && (in_document_ || taken.find_first_not_of(" \t\r\n") != std::string_view::npos);
+    if (events.done()) events.reset();
+    if (events.handler().pair) return std::exchange(events.handler().pair, std::nullopt);
+  }
+  if (is_last && in_document_) return usage("the file ends in the middle of its JSON");
+  return std::optional<json_pair>();
+}
+
+std::string json_dump::place(std::uint64_t lines_before) const {
+  const std::uint64_t entry = parser_->events.handler().number;
+  return "line " + std::to_string(lines_before + line_) + (entry == 0 ? "" : ", entry " + std::to_string(entry));
+}
+
+std::vector<std::string> json_dump::notes() const {
+  std::vector<std::string> out = parser_->events.handler().entries.notes();
+  if (parser_->events.handler().is_partial) out.emplace_back("the file says that --limit left keys out");
+  return out;
+}
+
+} // namespace quorumd::cli
