@@ -8,9 +8,11 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstring>
 #include <map>
 #include <mutex>
+#include <random>
 #include <system_error>
 #include <thread>
 #include <utility>
@@ -110,6 +112,18 @@ name_lookups::name_lookups(std::size_t names_max)
 }
 
 name_lookups::~name_lookups() = default;
+
+void name_lookups::vary_order() {
+  const std::lock_guard lock(shared_->mutex);
+  shared_->resolve = [ask = shared_->resolve, asked = std::make_shared<std::atomic<bool>>()](const std::string& host) {
+    outcome o = ask(host);
+    if (!asked->exchange(true) || o.found.size() < 2) return o;
+    const auto is_preferred = [v4 = o.found.front().is_v4()](const auto& a) { return a.is_v4() == v4; };
+    const auto others = std::stable_partition(o.found.begin(), o.found.end(), is_preferred);
+    std::shuffle(o.found.begin(), others, std::random_device());
+    return o;
+  };
+}
 
 void name_lookups::replace_resolver(resolver r) {
   const std::lock_guard lock(shared_->mutex);

@@ -27,6 +27,8 @@ milliseconds least_for_another(milliseconds total) {
 /// Additional time for an answer, after the time that the server has to find a leader.
 constexpr milliseconds silence_margin{250};
 constexpr milliseconds share_min{50};
+constexpr milliseconds probe_limit{500};
+constexpr unsigned witness_redials_max = 4;
 
 /// Whether the error proves that nothing was changed.
 bool says_why(const call_error& e) {
@@ -140,6 +142,7 @@ coro::task<call_result> client::call(client_body body, coro::time_point deadline
   call_error learned; // the last answer with a reason, or that the outcome is unknown
   for (unsigned attempt = 0;; ++attempt) {
     if (!connected()) co_await wait_for_connection(c);
+    const std::uint64_t token_used = token_changes_;
     if (c->end == call_end::none) {
       encode(*c, body, as);
       co_await c->done.wait(loop_);
@@ -152,7 +155,7 @@ coro::task<call_result> client::call(client_body body, coro::time_point deadline
     const kv::errc said = v.error.store().code();
     if (said == kv::errc::answer_not_kept) co_return std::move(v.error); // the outcome is known after all
     if (std::holds_alternative<watch_request>(body) && v.error.code() == request_errc::refused)
-      v.again = options_.endpoints.size() > 1; // a witness
+      v.again = options_.endpoints.size() > 1 || (redials() && attempt < witness_redials_max); // a witness
     // A later attempt without an answer must not hide an earlier reason. An unknown outcome of an earlier attempt stays
     // unknown.
     const bool unknown = v.error.code() == request_errc::unknown;
@@ -166,6 +169,11 @@ coro::task<call_result> client::call(client_body body, coro::time_point deadline
         move_on();
     }
     if (needs_log_in(said) && v.again) log_in_again();
+    if (needs_log_in(said) && options_.user.empty()) {
+      refresh_token();
+      v.again = token_changes_ != token_used;
+    }
+    if (options_.lasting && c->end == call_end::expired && c->sent) move_on();
     if (!v.again) co_return std::move(v.error);
     co_await back_off(attempt, deadline);
     if (loop_.now() >= deadline || until(deadline, loop_.now()) < least) co_return std::move(v.error);
@@ -268,10 +276,12 @@ void client::encode(client_call& c, const client_body& body, const kv::session_c
   const coro::time_point now = loop_.now();
   c.time_limit = c.deadline - now;
   request_limits limits(wire::remaining_behind(until(c.deadline, now)));
-  if (!c.direct && !options_.far && options_.endpoints.size() > 1) {
+  if (!c.direct && !options_.far && has_alternative()) {
     limits.leader_wait = share_of(until(c.deadline, now));
     c.sent_at = now;
-    c.leave_at = now + (limits.leader_wait + silence_margin) * patience();
+    const auto* watch = options_.lasting ? std::get_if<watch_request>(&body) : nullptr;
+    const milliseconds held = watch == nullptr ? limits.leader_wait : std::max(limits.leader_wait, watch->wait);
+    c.leave_at = now + (held + silence_margin) * patience();
   }
   if (const auto* command = std::get_if<kv::command>(&body))
     encode_request(out_, c.id, limits, *command, as);
@@ -346,8 +356,7 @@ void client::sweep() {
     } else if (half_written) { // the rest must not follow, because the caller was told that the request had no effect
       leave("the server accepted only a part of a request before the deadline");
     } else if (up_ && is_silent(now)) {
-      ++silences_;
-      leave("the server did not answer, so the client moved to another endpoint");
+      end_silence(now);
     }
   }
   wake_ready();
@@ -377,7 +386,7 @@ unsigned client::patience() const {
 /// Whether the server has been silent for so long that the client must leave it. In that time, a working server would
 /// have answered that it finds no leader. False while a command is in flight that must not be sent twice.
 bool client::is_silent(coro::time_point now) {
-  if (in_flight_ == 0 || options_.endpoints.size() < 2) return false;
+  if (in_flight_ == 0 || !has_alternative()) return false;
   bool due = false;
   bool held = false;
   calls_.for_each_open([&](client_call& c) {
@@ -386,6 +395,21 @@ bool client::is_silent(coro::time_point now) {
     due = due || (c.leave_at <= now && (moving_ || heard_at_ + (c.leave_at - c.sent_at) <= now));
   });
   return due && !held;
+}
+
+/// The only endpoint may be one slow server, and leaving it would waste its work. So the client first repeats the
+/// hello, which a server answers at once unless it is frozen.
+void client::end_silence(coro::time_point now) {
+  if (redials() && !moving_) {
+    if (!probe_deadline_) {
+      repeat_hello();
+      probe_deadline_ = now + probe_limit * patience();
+    }
+    if (now < *probe_deadline_) return;
+  }
+  ++silences_;
+  leave(redials() ? "the server did not answer, so the client dialed again"
+                  : "the server did not answer, so the client moved to another endpoint");
 }
 
 void client::hang_up() {
@@ -408,7 +432,8 @@ void client::close_stream() {
 
 /// How much of the remaining time one endpoint gets. The others share the rest.
 milliseconds client::share_of(milliseconds left) const {
-  const auto parts = static_cast<milliseconds::rep>(options_.endpoints.size() + 1);
+  constexpr std::size_t usual_members = 3;
+  const auto parts = static_cast<milliseconds::rep>((redials() ? usual_members : options_.endpoints.size()) + 1);
   return std::min(std::max(left / parts, share_min), options_.connect_timeout);
 }
 

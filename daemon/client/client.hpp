@@ -14,6 +14,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -38,7 +39,9 @@ struct client_options {
   bool bulk = false;  ///< let other clients go first
   std::string user{}; ///< logs in on every connection, if authentication is on; empty: does not
   std::string password{};
-  std::string token{}; ///< shown instead of a log-in
+  /// Returns the newest token, which is shown instead of a log-in. The client asks for each connection, and after a
+  /// refusal.
+  std::function<std::string()> token{};
   /// Every connection selects this keyspace. Empty or `default`: the port, the TLS server name or the certificate
   /// decides.
   std::string keyspace{};
@@ -48,6 +51,9 @@ struct client_options {
   /// silent server only on hang_up(). While bytes cross the line, the time limit of a request that was sent begins
   /// anew. It looks at deadlines only ten times a second.
   bool far = false;
+  /// For a client that outlives members. It leaves a server that lets a call expire. A single endpoint may stand for
+  /// several members, so the client dials it again if the server is frozen or finds no leader.
+  bool lasting = false;
   std::chrono::milliseconds connect_timeout{2000}; ///< maximum for dialing one endpoint, and for its hello
   std::chrono::milliseconds backoff_min{20};       ///< between rounds of dialing, and between attempts of a call
   std::chrono::milliseconds backoff_max{500};
@@ -169,6 +175,8 @@ class client {
   [[nodiscard]] const server_identity& server() const { return server_; }
   [[nodiscard]] const client_counters& counters() const { return counters_; }
 
+  /// Shows the newest token to the server, if it has changed. It counts for all later requests.
+  void refresh_token();
   /// Resets the connection, so that the next call dials the next endpoint. A dial under way continues.
   void hang_up();
   /// Ends the connection. Waiting calls fail.
@@ -186,6 +194,7 @@ class client {
   coro::task<std::string> await_hello();
   coro::task<std::string> log_in(std::chrono::milliseconds limit);
   void log_in_again();
+  void repeat_hello();
   coro::task<std::string> read_replies();
   coro::task<bool> wait_readable(std::shared_ptr<coro::stream> s);
   coro::task<void> wait_for_connection(client_call* c);
@@ -204,6 +213,12 @@ class client {
   bool take_back(const client_call& c);
   [[nodiscard]] unsigned patience() const;
   [[nodiscard]] bool is_silent(coro::time_point now);
+  void end_silence(coro::time_point now);
+  /// Whether another dial of the only endpoint may reach another member.
+  [[nodiscard]] bool redials() const {
+    return options_.lasting && options_.endpoints.size() == 1 && options_.endpoints.front().socket_path.empty();
+  }
+  [[nodiscard]] bool has_alternative() const { return options_.endpoints.size() > 1 || redials(); }
   void leave(const std::string& why);
   void close_stream();
   [[nodiscard]] std::chrono::milliseconds share_of(std::chrono::milliseconds left) const;
@@ -249,9 +264,11 @@ class client {
   bool up_ = false;           ///< connected, and the hello is complete
   bool moving_ = false;       ///< to another endpoint, after everything in flight has ended
   std::optional<coro::time_point> hello_deadline_;
+  std::optional<coro::time_point> probe_deadline_; ///< see end_silence()
   std::string endpoint_name_;
   server_identity server_;
-  std::string token_; ///< from the last log-in; empty: none is needed
+  std::string token_; ///< from the options or the last log-in; empty: none is needed
+  std::uint64_t token_changes_ = 0;
   client_endpoint current_;
 
   // Where to dial next.

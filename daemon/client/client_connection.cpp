@@ -66,14 +66,17 @@ coro::task<void> client::run_connection() {
 
 /// Time limit for dialing. If there is another endpoint, the earliest deadline determines it.
 std::chrono::milliseconds client::dial_limit() {
-  if (options_.endpoints.size() < 2 || options_.far) return options_.connect_timeout;
+  if (!has_alternative() || options_.far) return options_.connect_timeout;
   coro::time_point first = coro::time_point::max();
   calls_.for_each_open([&](const client_call& c) {
     if (c.end == call_end::none) first = std::min(first, c.deadline);
   });
   if (first == coro::time_point::max()) return options_.connect_timeout;
   const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(first - loop_.now());
-  return share_of(left);
+  if (!redials()) return share_of(left);
+  // The only server may be far or slow. So the first dial has the whole time, and each further round has more.
+  if (counters_.connections == 0) return options_.connect_timeout;
+  return std::min(share_of(left) * (1 << std::min(rounds_, 6U)), options_.connect_timeout);
 }
 
 /// Returns an empty text, or why there is no connection.
@@ -97,9 +100,10 @@ coro::task<std::string> client::establish(client_endpoint to) {
   endpoint_name_ = to.name();
   hello_deadline_ = loop_.now() + limit;
   sweep_wanted_.set();
+  token_ = options_.token ? options_.token() : std::string();
   greet_keyspace(out_, options_.keyspace);
   encode_request(out_, hello_id, limit,
-                 client_hello{.software = options_.software, .bulk = options_.bulk, .token = options_.token});
+                 client_hello{.software = options_.software, .bulk = options_.bulk, .token = token_});
   enqueued_bytes_ = out_.size();
   if (!flush(*stream_)) output_.set();
   std::string failure = co_await await_hello();
@@ -108,6 +112,7 @@ coro::task<std::string> client::establish(client_endpoint to) {
   if (!failure.empty()) co_return failure;
 
   up_ = true;
+  refresh_token(); // it may have changed during the hello
   redirect_.reset();
   rounds_ = 0;
   failed_in_round_ = 0;
@@ -122,7 +127,8 @@ coro::task<std::string> client::establish(client_endpoint to) {
 
 coro::task<std::string> client::log_in(std::chrono::milliseconds limit) {
   // A member that is cut off or frozen must leave time for the others. Each further round waits longer for a busy one.
-  const bool has_others = options_.patient && options_.endpoints.size() > 1;
+  const bool has_others = (options_.patient && options_.endpoints.size() > 1) ||
+                          (options_.lasting && has_alternative() && counters_.connections != 0);
   const std::chrono::milliseconds patience =
       has_others
           ? std::min<std::chrono::milliseconds>((limit + log_in_margin) * (1 << std::min(rounds_, 5U)), log_in_limit)
@@ -149,6 +155,24 @@ void client::log_in_again() {
   if (moving_ || !up_) return;
   moving_ = true;
   finish_move();
+}
+
+void client::refresh_token() {
+  if (!up_ || !options_.token) return;
+  std::string newest = options_.token();
+  if (newest == token_) return;
+  token_ = std::move(newest);
+  ++token_changes_;
+  repeat_hello();
+}
+
+/// No call waits for the answer.
+void client::repeat_hello() {
+  const std::size_t before = out_.size();
+  encode_request(out_, hello_id, options_.connect_timeout,
+                 client_hello{.software = options_.software, .bulk = options_.bulk, .token = token_});
+  enqueued_bytes_ += out_.size() - before;
+  output_.set();
 }
 
 /// The answer to a hello, or to a log-in.
@@ -228,6 +252,7 @@ std::string client::take_bytes() {
     counters_.bytes += *n;
     owes_answer_ = false;
     heard_at_ = loop_.now();
+    probe_deadline_.reset();
     return {};
   }
   if (n.error() == boost::asio::error::would_block) return {};
@@ -356,9 +381,9 @@ void client::follow(std::string_view leader) {
 /// Moves to the next endpoint, when no request is in flight.
 void client::move_on() {
   const auto& all = options_.endpoints;
-  if (moving_ || !up_ || all.size() < 2) return;
+  if (moving_ || !up_ || !has_alternative()) return;
   if (all[next_] == current_) next_ = (next_ + 1) % all.size();
-  if (all[next_] == current_) return;
+  if (all[next_] == current_ && !redials()) return;
   moving_ = true;
   finish_move();
 }

@@ -79,6 +79,14 @@ queue_place::standing queue_place::looked(revision at, const std::optional<named
   return standing::waits;
 }
 
+kv::command queue_place::announce_release() const {
+  kv::txn t;
+  t.compares.push_back(created_at(queue_.prefix(), created_));
+  t.compares.back().range_end = queue_.end();
+  t.failure.push_back({kv::put{.key = key_, .value = {}, .lease = lease_, .ignore_value = true}});
+  return t;
+}
+
 std::optional<queue_place::named_key> first_key(const kv::txn_reply& r, std::size_t response) {
   const auto* range =
       response < r.responses.size() ? std::get_if<kv::range_reply>(&r.responses[response].what) : nullptr;

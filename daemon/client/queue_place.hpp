@@ -68,6 +68,9 @@ class queue_place {
   [[nodiscard]] const std::string& before() const { return before_; }
   [[nodiscard]] revision watch_from() const { return watch_from_; }
 
+  /// If others wait, puts the key again unchanged. The next one can then tell a release from a lease that was revoked.
+  [[nodiscard]] kv::command announce_release() const;
+
  private:
   name_queue queue_;
   std::string key_;

@@ -13,7 +13,7 @@ range prefix(const std::string& text) {
 }
 
 std::int64_t lease::id() const {
-  return state_ ? static_cast<std::int64_t>(state_->id.value()) : 0;
+  return state_ ? static_cast<std::int64_t>(state_->life->id().value()) : 0;
 }
 
 bool lease::is_alive() const {
@@ -28,6 +28,10 @@ client::client(const options& o, const std::string& keyspace)
     : engine_(std::make_unique<detail::engine>(o, keyspace)) {}
 
 client::~client() = default;
+
+void client::set_jwt(std::string jwt) {
+  engine_->set_jwt(std::move(jwt));
+}
 
 std::shared_ptr<detail::call_state> client::new_call() {
   return engine_->new_call();

@@ -12,8 +12,8 @@ void cancel(const std::shared_ptr<call_state>& c) {
 }
 
 engine::parts::parts(engine& e)
-    : line(e.loop_, e.network_, e.entropy_, e.way_.options, e.way_.timeout)
-    , watching(e.loop_, e.network_, e.entropy_, e.way_.options, e.way_.timeout)
+    : line(e.loop_, e.network_, e.entropy_, e.way_.options, e.way_.timeout, history)
+    , watching(e.loop_, e.network_, e.entropy_, e.way_.options, e.way_.timeout, history)
     , leases(line,
              [&e, way_in = e.door_](lease_id id) {
                way_in->post([&e, id] {
@@ -24,6 +24,7 @@ engine::parts::parts(engine& e)
 
 engine::engine(const options& o, const std::string& keyspace)
     : way_(library::way_of(o, keyspace)) {
+  plain_.names().vary_order();
   sigset_t all;
   sigset_t before;
   ::sigfillset(&all);
@@ -47,6 +48,15 @@ engine::~engine() {
   ended.get_future().wait();
   door_->close();
   loop_.stop();
+}
+
+void engine::set_jwt(std::string jwt) {
+  library::check_jwt(jwt, way_.options.user);
+  loop_.post([this, newest = std::move(jwt)] {
+    *way_.jwt = newest;
+    parts_->line.connection().refresh_token();
+    parts_->watching.connection().refresh_token();
+  });
 }
 
 coro::task<void> engine::stop() {

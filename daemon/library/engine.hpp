@@ -5,7 +5,7 @@
 #include "daemon/library/lease_keeper.hpp"
 #include "daemon/library/line.hpp"
 #include "daemon/library/way.hpp"
-#include "wire/tls/network.hpp"
+#include "wire/tls/client_network.hpp"
 
 #include <quorumd/v1/client.hpp>
 
@@ -56,6 +56,7 @@ class engine {
   struct parts {
     explicit parts(engine& e);
 
+    library::known_history history;
     library::line line;
     library::line watching; ///< a line moves to another member only when no request waits, so watches have their own
     library::lease_keeper leases;
@@ -69,6 +70,7 @@ class engine {
   engine& operator=(const engine&) = delete;
   ~engine();
 
+  void set_jwt(std::string jwt);
   [[nodiscard]] std::shared_ptr<call_state> new_call() const { return std::make_shared<call_state>(call_state{door_}); }
   /// Only for making the task of begin(). Tasks do nothing until they run on the loop.
   [[nodiscard]] parts& on_loop() const { return *parts_; }
@@ -115,7 +117,7 @@ class engine {
   const coro::steady_clock clock_{};
   coro::loop loop_{"quorumd", clock_};
   coro::asio_network plain_;
-  tls::secure_network network_{plain_, {.client = way_.tls}};
+  tls::client_network network_{plain_, way_.tls};
   coro::system_entropy entropy_;
   const std::shared_ptr<door> door_ = std::make_shared<door>(loop_);
   std::unique_ptr<parts> parts_;

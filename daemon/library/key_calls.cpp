@@ -68,8 +68,7 @@ kv::txn view_of(const v1::transaction& t) {
 
 /// Only a member that reaches a majority answers, so the line also leaves one that is cut off.
 coro::task<revision> current_revision(line* l, const v1::range* keys) {
-  client::client_body body = client::range_read{
-      .request = {.key = keys->key, .range_end = keys->end, .limit = 1, .keys_only = true, .skip_count = true}};
+  client::client_body body = client::revision_probe(keys->key, keys->end);
   const client::client_answer answer = co_await l->ask(std::move(body));
   co_return expect<kv::range_reply>(answer.reply.body).revision;
 }
@@ -97,7 +96,7 @@ coro::task<std::optional<v1::key_value>> holder(line* l, std::string name) {
 /// Most lists have one page, so the first page keeps its revision only on request.
 static coro::task<v1::listing> read_pages(line* l, v1::range keys, v1::list_options o, bool keeps) {
   v1::listing all{.revision = o.revision, .pairs = {}};
-  for (;;) {
+  for (std::uint64_t restores = 0;;) {
     client::client_body body = client::range_read{.request = {.key = keys.key,
                                                               .range_end = keys.end,
                                                               .limit = o.limit == 0 ? 0 : o.limit - all.pairs.size(),
@@ -109,6 +108,9 @@ static coro::task<v1::listing> read_pages(line* l, v1::range keys, v1::list_opti
                                                   .keep = keeps || all.more ? page_patience : milliseconds(0)};
     const client::client_answer answer = co_await l->ask(std::move(body));
     const auto& page = expect<kv::range_reply>(answer.reply.body);
+    if (std::exchange(restores, l->restores()) != l->restores() && all.more)
+      throw v1::error(v1::errc::compacted,
+                      "a restore or a recovery replaced the cluster between two pages of the list");
     if (all.revision == 0) all.revision = number_of(page.revision);
     for (const kv::key_value_view& v : page.kvs) all.pairs.push_back(copy_of(v));
     all.more = page.more && !page.kvs.empty() && !keys.end.empty();
@@ -121,6 +123,7 @@ coro::task<v1::listing> list(line* l, v1::range keys, v1::list_options o) {
   for (bool keeps = false;; keeps = true) {
     try {
       v1::listing all = co_await read_pages(l, keys, o, keeps);
+      l->positions().listed(keys, all.revision + 1);
       co_return all;
     } catch (const v1::error& e) {
       if (e.code() != v1::errc::compacted || o.revision != 0 || keeps) throw;
@@ -163,6 +166,12 @@ coro::task<v1::changes> watch(line* l, v1::range keys, v1::position from, millis
     const revision now = co_await current_revision(l, &keys);
     next = {now.next()};
   }
+  const std::uint64_t restores = l->restores();
+  const auto refuse_if_restored = [&] {
+    if (l->positions().take_stale(keys, from.revision) || l->restores() != restores)
+      throw v1::error(v1::errc::compacted, std::string(client::restored_text) + ". Read the keys again");
+  };
+  refuse_if_restored();
   v1::changes out;
   for (;;) {
     const auto left = std::chrono::ceil<milliseconds>(until - l->loop().now());
@@ -175,9 +184,11 @@ coro::task<v1::changes> watch(line* l, v1::range keys, v1::position from, millis
     next = found.next;
     out.next = {number_of(next.at), next.sub};
     for (const kv::event& e : found.events) out.list.push_back({copy_of(e.kv), e.deletion()});
-    if (!out.list.empty()) co_return out;
-    co_await current_revision(l, &keys); // a member that is cut off sees no changes
-    if (l->loop().now() >= until) co_return out;
+    if (out.list.empty()) co_await current_revision(l, &keys); // a member that is cut off sees no changes
+    if (l->restores() != restores) refuse_if_restored();
+    if (out.list.empty() && l->loop().now() < until) continue;
+    l->positions().moved(keys, from.revision, out.next.revision);
+    co_return out;
   }
 }
 

@@ -1,9 +1,10 @@
 #pragma once
 
 #include "coro/task_group.hpp"
+#include "daemon/client/lease_life.hpp"
+#include "daemon/client/queue_place.hpp"
 #include "daemon/library/line.hpp"
 
-#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -12,22 +13,20 @@
 /// Any thread may use it.
 struct quorumd::v1::lease::state {
   state(lease_id its, std::function<void()> release_it)
-      : id(its)
+      : life(std::make_shared<quorumd::client::lease_life>(its))
       , release(std::move(release_it)) {}
   state(const state&) = delete;
   state& operator=(const state&) = delete;
   ~state() { release(); }
 
   /// Never true again after it was false.
-  [[nodiscard]] bool is_alive() {
-    if (std::chrono::steady_clock::now() >= good_until.load()) ended = true;
-    return !ended;
+  [[nodiscard]] bool is_alive() const {
+    if (life->left().count() <= 0) life->end();
+    return !life->has_ended();
   }
 
-  const lease_id id;
+  const std::shared_ptr<quorumd::client::lease_life> life;
   const std::function<void()> release;
-  std::atomic<std::chrono::steady_clock::time_point> good_until{};
-  std::atomic<bool> ended = false;
 };
 
 namespace quorumd::library {
@@ -46,22 +45,21 @@ class lease_keeper {
   [[nodiscard]] coro::task<v1::lease> grant(std::chrono::seconds ttl);
   [[nodiscard]] coro::task<std::int64_t> revoke(v1::lease l);
   void release(lease_id id);
+  /// Ends the lease once its key no longer has the lock: somebody deleted the key, or a restore changed the queue.
+  void tie(lease_id id, const client::queue_place& place);
   /// Waits for the revocations under way. The other leases expire, because their users may still rely on their time.
   [[nodiscard]] coro::task<void> stop();
 
  private:
-  using weak_lease = std::weak_ptr<v1::lease::state>;
+  using shared_life = std::shared_ptr<client::lease_life>;
 
-  [[nodiscard]] coro::task<void> renew(lease_id id, coro::time_point until);
-  [[nodiscard]] coro::task<void> run_renewing(lease_id id, coro::duration life);
+  [[nodiscard]] coro::task<void> check_lock(shared_life life, client::queue_place place);
   [[nodiscard]] coro::task<void> try_to_revoke(lease_id id);
-  /// Null once the lease has ended, or the user has dropped it.
-  [[nodiscard]] std::shared_ptr<v1::lease::state> living(lease_id id) const;
   void forget(lease_id id);
 
   line& line_;
   const std::function<void(lease_id)> released_;
-  std::map<lease_id, weak_lease> leases_; ///< those that are not revoked
+  std::map<lease_id, shared_life> leases_; ///< those that are not revoked
   coro::task_group renewing_;
   coro::task_group revoking_;
 };

@@ -78,18 +78,28 @@ void check(const client::client_body& body) {
 
 } // namespace
 
+v1::error error_of(const client::call_error& e) {
+  return {meaning_of(e), e.message()};
+}
+
 line::line(coro::loop& l, coro::network& n, coro::entropy& e, const client::client_options& o,
-           std::chrono::milliseconds timeout)
+           std::chrono::milliseconds timeout, known_history& history)
     : loop_(l)
     , entropy_(e)
     , timeout_(timeout)
     , hold_max_(std::clamp(timeout / static_cast<int>(o.endpoints.size() + 1), 1ms, 1000ms))
+    , history_(history)
     , client_(l, n, e, o) {}
+
+watch_positions& line::positions() {
+  history_.positions.follow(restores(), static_cast<std::int64_t>(history_.detector.highest_replaced().value()));
+  return history_.positions;
+}
 
 coro::task<client::client_answer> line::ask(client::client_body body, coro::time_point until) {
   check(body);
-  client::call_result answer = co_await client_.call(std::move(body), until, client::client::repeat::idempotent);
-  if (!answer) throw v1::error(meaning_of(answer.error()), answer.error().message());
+  client::call_result answer = co_await history_.detector.call(&client_, std::move(body), until);
+  if (!answer) throw error_of(answer.error());
   co_return std::move(*answer);
 }
 
@@ -125,12 +135,11 @@ coro::task<client::client_answer> line::write(kv::command c) {
     if (!session->has_room()) continue;                       // another call came first
     const absl::Cleanup room_came = [this] { wake_first(); }; // after the turn has ended
     const client::client_session::turn turn = session->begin();
-    client::call_result answer = co_await client_.call(body, until, client::client::repeat::idempotent, turn.call());
+    client::call_result answer = co_await history_.detector.call(&client_, body, until, turn.call());
     if (answer) co_return std::move(*answer);
     const client::call_error& e = answer.error();
     if (e.code() == request_errc::unknown) throw v1::error(v1::errc::outcome_unknown, e.message());
-    if (e.code() != request_errc::store || e.store().code() != kv::errc::session_unknown)
-      throw v1::error(meaning_of(e), e.message());
+    if (e.code() != request_errc::store || e.store().code() != kv::errc::session_unknown) throw error_of(e);
     if (session_ == session) session_.reset(); // it was idle for too long, and the command had no effect
   }
 }

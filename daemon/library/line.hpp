@@ -3,6 +3,8 @@
 #include "coro/event.hpp"
 #include "daemon/client/client.hpp"
 #include "daemon/client/client_session.hpp"
+#include "daemon/client/restore_detector.hpp"
+#include "daemon/library/watch_positions.hpp"
 
 #include <quorumd/v1/types.hpp>
 
@@ -13,15 +15,25 @@
 
 namespace quorumd::library {
 
+/// The lines of one client share it.
+struct known_history {
+  client::restore_detector detector;
+  watch_positions positions;
+};
+
 /// A connection to the cluster whose failures are v1::error. The bytes that a request refers to must live until its
 /// answer. Belongs to the library's loop. Call stop() before destroying it.
 class line {
  public:
   line(coro::loop& l, coro::network& n, coro::entropy& e, const client::client_options& o,
-       std::chrono::milliseconds timeout);
+       std::chrono::milliseconds timeout, known_history& history);
 
   [[nodiscard]] coro::loop& loop() const { return loop_; }
   [[nodiscard]] coro::time_point deadline() const { return loop_.now() + timeout_; }
+  [[nodiscard]] std::chrono::milliseconds timeout() const { return timeout_; }
+  [[nodiscard]] client::client& connection() { return client_; }
+  [[nodiscard]] std::uint64_t restores() const { return history_.detector.restores(); }
+  [[nodiscard]] watch_positions& positions();
   /// How long a member may hold a request back, without being left as silent.
   [[nodiscard]] std::chrono::milliseconds hold_max() const { return hold_max_; }
 
@@ -43,10 +55,13 @@ class line {
   coro::entropy& entropy_;
   const std::chrono::milliseconds timeout_;
   const std::chrono::milliseconds hold_max_;
+  known_history& history_;
   client::client client_;
   std::shared_ptr<client::client_session> session_;
   std::list<coro::event> waiting_; ///< one for each call in find_session()
 };
+
+[[nodiscard]] v1::error error_of(const client::call_error& e);
 
 /// The alternative that the request asks for. Fails if the server sent another.
 template <class Body, class... Bodies>

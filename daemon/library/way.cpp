@@ -3,6 +3,7 @@
 #include "daemon/client/endpoint_list.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 namespace quorumd::library {
@@ -30,6 +31,11 @@ std::shared_ptr<const tls::live_context> tls_of(const v1::options& o) {
 
 } // namespace
 
+void check_jwt(const std::string& jwt, const std::string& user) {
+  demand(user.empty(), "set either a user or a JWT");
+  demand(!jwt.empty() && jwt.size() <= wire::text_bytes_max, "a JWT has 1 to 4,096 bytes");
+}
+
 way way_of(const v1::options& o, const std::string& keyspace) {
   const std::string objection = client::objection_to_selecting(keyspace);
   demand(objection.empty(), objection);
@@ -37,18 +43,23 @@ way way_of(const v1::options& o, const std::string& keyspace) {
   demand(!list.wrong,
          "expected the endpoints as HOST:PORT, with commas between, and got '" + list.wrong.value_or("") + "'");
   demand(o.timeout.count() > 0, "the timeout must be positive");
-  demand(o.user.empty() || o.jwt.empty(), "set either a user or a JWT");
-  demand(std::max({o.jwt.size(), o.user.size(), o.password.size()}) <= 4096, "a user, a password or a JWT is too long");
+  if (!o.jwt.empty()) check_jwt(o.jwt, o.user);
+  demand(std::max(o.user.size(), o.password.size()) <= 4096, "a user or a password is too long");
   demand(o.password.empty() || !o.user.empty(), "a password needs a user");
+  const auto jwt = std::make_shared<std::string>(o.jwt);
+  std::function<std::string()> token;
+  if (o.user.empty()) token = [jwt] { return *jwt; };
   return {.options = {.endpoints = std::move(list.endpoints),
                       .software = "libquorumd " QUORUMD_VERSION,
                       .user = o.user,
                       .password = o.password,
-                      .token = o.jwt,
+                      .token = std::move(token),
                       .keyspace = keyspace,
-                      .patient = true},
+                      .patient = true,
+                      .lasting = true},
           .tls = tls_of(o),
-          .timeout = std::min<std::chrono::milliseconds>(o.timeout, std::chrono::days(30))};
+          .timeout = std::min<std::chrono::milliseconds>(o.timeout, std::chrono::days(30)),
+          .jwt = jwt};
 }
 
 } // namespace quorumd::library

@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <memory>
+#include <string>
 
 namespace quorumd::library {
 
@@ -15,9 +16,11 @@ struct way {
   client::client_options options;
   std::shared_ptr<const tls::live_context> tls; ///< null: plain
   std::chrono::milliseconds timeout;
+  std::shared_ptr<std::string> jwt; ///< `options` reads it, on the library's loop
 };
 
-/// Fails with v1::errc::invalid.
+// Both fail with v1::errc::invalid.
+void check_jwt(const std::string& jwt, const std::string& user);
 [[nodiscard]] way way_of(const v1::options& o, const std::string& keyspace);
 
 } // namespace quorumd::library

@@ -22,7 +22,7 @@ struct side {
   bool tls = false;
   std::string user;
   std::string password;
-  std::string token; ///< instead of a user
+  std::function<std::string()> token; ///< returns the newest one, instead of a user; may be null
   std::string prefix;
   coro::duration timeout{};
   std::function<void(const std::string&)> tell; ///< prints a note

@@ -36,7 +36,7 @@ grpc_status remote::parse(const grpc_reply& reply, MessageLite& answer) {
 
 grpc_status remote::connect() {
   line_ = dial();
-  token_ = side_.token;
+  token_ = side_.token ? side_.token() : std::string();
   if (side_.user.empty()) return {};
   pb::AuthenticateRequest request;
   request.set_name(side_.user);
@@ -51,7 +51,7 @@ bool remote::may_pass(const grpc_status& s) const {
   using enum grpc_code;
   if (s.code == ok) return false;
   if (s.code == unauthenticated || mentions(s, "auth store is old") || mentions(s, "user name is empty"))
-    return !side_.user.empty();
+    return !side_.user.empty() || (side_.token && side_.token() != token_);
   return s.code == unavailable || s.code == deadline_exceeded || s.code == canceled || s.code == unknown ||
          s.code == internal || mentions(s, "too many requests") || mentions(s, "corrupt cluster") ||
          mentions(s, "for learner");

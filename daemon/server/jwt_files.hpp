@@ -3,7 +3,7 @@
 #include "config/config.hpp"
 #include "daemon/api/auth/jwt.hpp"
 #include "daemon/server/reload.hpp"
-#include "daemon/server/watched_files.hpp"
+#include "wire/tls/watched_files.hpp"
 
 #include <string>
 #include <vector>
@@ -42,7 +42,7 @@ class jwt_files {
   [[nodiscard]] const api::live_jwt_keys& keys() const { return keys_; }
 
  private:
-  watched_files files_;
+  tls::watched_files files_;
   api::live_jwt_keys keys_;
 };
 

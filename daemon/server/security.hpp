@@ -4,9 +4,9 @@
 #include "coro/net.hpp"
 #include "daemon/server/listeners.hpp"
 #include "daemon/server/reload.hpp"
-#include "daemon/server/watched_files.hpp"
 #include "wire/tls/context.hpp"
 #include "wire/tls/network.hpp"
+#include "wire/tls/watched_files.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -72,7 +72,7 @@ class security {
   std::shared_ptr<const tls::live_context> metrics_port_;
   std::unique_ptr<coro::network> members_;
   std::unique_ptr<coro::network> clients_;
-  watched_files files_;
+  tls::watched_files files_;
   std::chrono::steady_clock::time_point warned_{};
   std::atomic<std::int64_t> days_left_{-1};
 };

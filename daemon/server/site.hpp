@@ -3,8 +3,8 @@
 #include "config/config.hpp"
 #include "daemon/link/links.hpp"
 #include "daemon/server/reload.hpp"
-#include "daemon/server/watched_files.hpp"
 #include "wire/tls/network.hpp"
+#include "wire/tls/watched_files.hpp"
 
 #include <chrono>
 #include <memory>
@@ -43,7 +43,7 @@ class site final : private link::observer {
   coro::loop* loop_ = nullptr;
   std::string socket_;
   config::link_settings settings_;
-  watched_files files_;
+  tls::watched_files files_;
   bool files_are_read_ = false;
   bool is_cut_off_ = false;        ///< by a file that cannot be used
   std::uint64_t certificates_ = 0; ///< see link::way

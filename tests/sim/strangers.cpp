@@ -219,7 +219,8 @@ void strangers::ask(node_id of, bool as_user, std::uint64_t one_in) {
   if (!line)
     line = std::make_unique<client::client>(
         dialer_.loop(), dialer_.host(0), entropy_,
-        client::client_options{.endpoints = {{client_endpoint_of(of), {}}}, .token = token});
+        client::client_options{.endpoints = {{client_endpoint_of(of), {}}},
+                               .token = [shown = std::string(token)] { return shown; }});
   for (client::client_body& body : native_questions())
     if (random_.below(one_in) == 0) tasks_->spawn(ask_natively(line.get(), std::move(body), as_user));
 }

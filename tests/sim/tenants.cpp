@@ -93,7 +93,7 @@ coro::task<void> tenants::move_in(tenant* t) {
   const std::vector<node_id> ids = cluster_.ids();
   for (std::size_t i = 0; i < ids.size(); ++i)
     o.endpoints.push_back({client_endpoint_of(ids[(all_.size() + i) % ids.size()]), {}});
-  o.token = name + "." + std::to_string(logged_in_at_.value());
+  o.token = [shown = name + "." + std::to_string(logged_in_at_.value())] { return shown; };
   t->line = std::make_unique<client::client>(*loop_, *network_, entropy_, o);
   for (int i = 0; i < 2; ++i) tasks_->spawn(use_keys(t));
   tasks_->spawn(watch(t));

@@ -18,7 +18,7 @@ namespace po = boost::program_options;
 
 namespace {
 
-const std::array<option_spec, 14> globals{{
+const std::array<option_spec, 15> globals{{
     {.name = "endpoint",
      .value = "HOST[:PORT][,…]",
      .kind = option_kind::text,
@@ -41,6 +41,7 @@ const std::array<option_spec, 14> globals{{
      .kind = option_kind::text,
      .help = "show this JWT instead of a user; or QUORUMD_JWT",
      .also = "auth-jwt-token"},
+    {"jwt-file", "FILE", option_kind::text, "the same from a file, which may be renewed"},
     {.name = "timeout",
      .value = "5s",
      .kind = option_kind::duration,
@@ -57,7 +58,7 @@ const std::array<option_spec, 14> globals{{
 
 bool applies(const option_spec& o, const common_options& wanted) {
   for (const std::string_view name : {"endpoint", "socket", "cacert", "cert", "key", "insecure-skip-verify", "user",
-                                      "password", "jwt", "context", "keyspace"})
+                                      "password", "jwt", "jwt-file", "context", "keyspace"})
     if (o.name == name) return wanted.endpoints;
   if (o.name == "timeout") return wanted.timeout;
   return o.name != "output" || wanted.output;

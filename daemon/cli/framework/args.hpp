@@ -57,7 +57,8 @@ struct command_spec {
   std::vector<std::string_view> examples;
   int (*run)(const invocation&) = nullptr;
   common_options common = {};
-  bool bulk = false; ///< let the requests of other clients go first
+  bool bulk = false;    ///< let the requests of other clients go first
+  bool lasting = false; ///< see client::client_options::lasting
   /// If set, all words are arguments, even if they look like options. The function describes them for --help.
   std::string (*own_grammar)() = nullptr;
   std::string_view group{}; ///< its heading in the list of commands

@@ -12,8 +12,9 @@
 #include "daemon/cli/framework/target.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/framework/tls_target.hpp"
-#include "wire/tls/network.hpp"
+#include "wire/tls/client_network.hpp"
 
+#include <absl/strings/ascii.h>
 #include <boost/asio/co_spawn.hpp>
 
 #include <unistd.h>
@@ -21,6 +22,8 @@
 #include <algorithm>
 #include <cstdlib>
 #include <exception>
+#include <filesystem>
+#include <fstream>
 #include <future>
 #include <memory>
 #include <utility>
@@ -74,12 +77,43 @@ std::string advice_for(const client::call_error& e) {
   return {};
 }
 
+result<std::string> read_jwt(const std::string& path) {
+  constexpr std::size_t bytes_max = wire::text_bytes_max;
+  std::ifstream file(path);
+  if (!file) return usage("--jwt-file: " + shown(path) + " cannot be read");
+  std::string text(2 * bytes_max, '\0');
+  file.read(text.data(), static_cast<std::streamsize>(text.size()));
+  text.resize(static_cast<std::size_t>(file.gcount()));
+  absl::StripAsciiWhitespace(&text);
+  if (text.empty() || text.size() > bytes_max)
+    return usage("--jwt-file: " + shown(path) + " must hold one JWT of at most 4 KiB");
+  return text;
+}
+
+/// A pipe is read once. While a file is missing or empty, its first JWT stands in.
+result<void> follow_jwt_file(const std::string& path, client::client_options& options) {
+  auto first = read_jwt(path);
+  if (!first) return first.error();
+  options.token = [path, at_start = std::move(*first)] {
+    std::error_code missing;
+    const auto newest = std::filesystem::is_regular_file(path, missing) ? read_jwt(path) : at_start;
+    return newest ? *newest : at_start;
+  };
+  return {};
+}
+
 /// --user and --password, or else their variables. The admin socket needs no user, so there the variables do not count.
 result<void> find_user(const invocation& in, client::client_options& options, const variable_reader& variable) {
+  if (in.has("jwt-file")) {
+    if (in.has("user") || in.has("jwt")) return usage("use only one of --user, --jwt and --jwt-file");
+    return follow_jwt_file(in.text("jwt-file"), options);
+  }
   const bool local = !options.endpoints.front().socket_path.empty();
   const char* const jwt = local || in.has("user") ? nullptr : variable("QUORUMD_JWT");
-  options.token = in.text("jwt", jwt == nullptr ? "" : jwt);
-  if (!options.token.empty()) return in.has("user") ? usage("use either --user or --jwt") : result<void>();
+  if (const std::string token = in.text("jwt", jwt == nullptr ? "" : jwt); !token.empty()) {
+    options.token = [token] { return token; };
+    return in.has("user") ? usage("use either --user or --jwt") : result<void>();
+  }
   const char* const from_variable = local ? nullptr : variable("QUORUMD_USER");
   if (!in.has("user") && (from_variable == nullptr || *from_variable == '\0')) {
     if (in.has("password")) return usage("--password is for --user NAME");
@@ -144,11 +178,13 @@ int run_client(const invocation& given, const std::function<coro::task<int>(comm
   client::client_options& options = way->options;
   options.patient = patient;
   options.bulk = in.command().bulk;
+  options.lasting = in.command().lasting;
 
   const coro::steady_clock clock;
   coro::loop loop("client", clock);
   coro::asio_network plain;
-  tls::secure_network network(plain, {.client = way->tls});
+  if (options.lasting) plain.names().vary_order();
+  tls::client_network network(plain, way->tls);
   coro::system_entropy entropy;
   const room r{loop, network, entropy, options, in.duration("timeout", default_timeout), in.json(), body};
   std::promise<int> ended;

@@ -44,7 +44,7 @@ result<invocation> with_context(invocation in, remarks say) {
   if (say == remarks::all && options.contains("password") &&
       (fs::status(file, unreadable).permissions() & fs::perms::others_read) != fs::perms::none)
     remark("every user can read the password in " + file.string() + ". Run chmod 600 on it");
-  if (in.has("user") || in.has("jwt"))
+  if (in.has("user") || in.has("jwt") || in.has("jwt-file"))
     std::erase_if(options, [](const auto& o) { return o.first == "user" || o.first == "password"; });
   if (has_target) std::erase_if(options, [](const auto& o) { return o.first == "endpoint" || o.first == "socket"; });
   for (const auto& [option, value] : options) in.add_default(option, value);

@@ -9,6 +9,7 @@
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/keys/lease_name.hpp"
+#include "daemon/client/lease_life.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -19,10 +20,6 @@
 
 namespace quorumd::cli {
 namespace {
-
-/// Pause after a failure, so that a cluster that is down is not asked without end. Also the shortest pause between two
-/// renewals.
-constexpr std::chrono::milliseconds renews_least{500};
 
 int print_json(const std::function<void(json_writer&)>& fill) {
   std::string out;
@@ -126,30 +123,29 @@ coro::task<int> list(command_context* s) {
   co_return print(s->json ? json + "\n" : text);
 }
 
-/// Renews the lease after every third of its time, or once.
+/// Renews the lease until it ends, or once.
 coro::task<int> keep_alive(command_context* s, lease_id id, bool once) {
+  client::lease_life life(id);
   for (bool lost = false;;) {
-    const client::call_result answer = co_await ask(s, {.what = kv::lease_question::kind::renew, .id = id});
+    const auto answer = co_await client::renew(&s->loop, &s->client, &life, s->timeout);
+    const coro::duration pause = life.pause();
     if (answer.has_error()) {
       if (once || answer.error().refuses_log_in()) co_return complain(answer.error());
       if (!std::exchange(lost, true)) remark(answer.error().message() + ". Trying again");
-      co_await s->loop.timers().sleep_for(renews_least);
+      co_await s->loop.timers().sleep_for(pause);
       continue;
     }
     lost = false;
-    const auto* a = lease_answer_in(answer);
-    if (a == nullptr) co_return complain(unexpected_answer(*s));
-    if (a->ttl_s < 0) co_return no_such_lease(id);
-    const auto ttl = std::chrono::seconds(a->ttl_s);
-    std::string line = "renewed for " + std::to_string(a->ttl_s) + " s\n";
+    if (life.has_ended()) co_return no_such_lease(id);
+    std::string line = "renewed for " + std::to_string(*answer) + " s\n";
     if (s->json) {
       line.clear();
-      json_writer(line).begin_object().key("ttl_s").number(static_cast<std::uint64_t>(a->ttl_s)).end_object();
+      json_writer(line).begin_object().key("ttl_s").number(static_cast<std::uint64_t>(*answer)).end_object();
       line += '\n';
     }
     int code = config::exit_code::ok;
     if (!print_part(line, code) || once) co_return code;
-    co_await s->loop.timers().sleep_for(std::clamp<coro::duration>(ttl / 3, renews_least, std::chrono::hours(1)));
+    co_await s->loop.timers().sleep_for(pause);
   }
 }
 
@@ -224,7 +220,8 @@ command_spec lease_command() {
           "are hexadecimal. ttl and keep-alive exit with 1 if the lease does not exist.",
       .examples = {"quorumd lease grant 60", "quorumd put worker/7 busy --lease 326963a02758b527",
                    "quorumd lease keep-alive 326963a02758b527", "quorumd lease ttl 326963a02758b527 --keys"},
-      .run = run_lease};
+      .run = run_lease,
+      .lasting = true};
 }
 
 } // namespace quorumd::cli

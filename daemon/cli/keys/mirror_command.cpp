@@ -7,7 +7,7 @@
 #include "daemon/cli/framework/named_context.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/mirror/mirror.hpp"
-#include "wire/tls/network.hpp"
+#include "wire/tls/client_network.hpp"
 
 #include <cmath>
 #include <cstdlib>
@@ -118,8 +118,9 @@ int run_mirror(const invocation& in) {
   const coro::steady_clock clock;
   coro::loop loop("mirror", clock);
   coro::asio_network plain;
-  tls::secure_network to_source(plain, {.client = from->tls});
-  tls::secure_network to_target(plain, {.client = to->tls});
+  plain.names().vary_order();
+  tls::client_network to_source(plain, from->tls);
+  tls::client_network to_target(plain, to->tls);
   const auto side_of = [&](const way_to_cluster& way, coro::network& network, const std::string& prefix) {
     const client::client_options& o = way.options;
     mirror::side s{loop,

@@ -230,7 +230,53 @@ coro::task<void> never_written(test_loop* t) {
   co_await frozen.stop();
 }
 
+/// Answers its first request only after a repeated hello.
+coro::task<void> is_slow_but_awake(script_connection* c, script_server* s) {
+  co_await c->greet();
+  const request r = co_await c->read();
+  co_await c->greet();
+  answer(c, r);
+  co_await c->send();
+  co_await is_frozen(c, s);
+}
+
+coro::task<void> behind_one_address(test_loop* t) {
+  script_server all(t->loop, t->network, {freezes_after_the_hello, finds_no_leader, is_slow_but_awake});
+  client::client c(t->loop, t->network, t->entropy,
+                   {.endpoints = {all.endpoint()}, .patient = true, .lasting = true, .connect_timeout = 200ms});
+  const auto put = co_await c.call(put_of("3"), t->in(20s), client::client::repeat::idempotent);
+  CHECK(revision_of(put) == 3);
+  co_await c.stop();
+  co_await all.stop();
+}
+
+coro::task<void> behind_one_name(test_loop* t) {
+  script_server awake(t->loop, t->network, {answers});
+  const std::uint16_t port = awake.endpoint().tcp.port;
+  const auto frozen = t->network.listen(t->loop, {"127.0.0.2", port});
+  REQUIRE(frozen.has_value());
+  t->network.names().replace_resolver([](const std::string&) {
+    using boost::asio::ip::make_address;
+    return coro::name_lookups::outcome{.error = {}, .found = {make_address("127.0.0.2"), make_address("127.0.0.1")}};
+  });
+  t->network.names().vary_order();
+  client::client c(t->loop, t->network, t->entropy,
+                   {.endpoints = {{{"members.test", port}, {}}}, .patient = true, .connect_timeout = 200ms});
+  const auto put = co_await c.call(put_of("3"), t->in(20s));
+  CHECK(revision_of(put) == 3);
+  co_await c.stop();
+  co_await awake.stop();
+}
+
 } // namespace
+
+TEST_CASE("a client gets past the frozen first address of a name") {
+  on_a_loop(behind_one_name);
+}
+
+TEST_CASE("behind one address, a lasting client leaves frozen and cut-off members, and waits for a slow one") {
+  on_a_loop(behind_one_address);
+}
 
 // A server without a quorum answers at the end of its time. The client reports that answer. It does not repeat the
 // request in the few milliseconds that are left, because its outcome could become unknown.

@@ -47,6 +47,10 @@ class client {
   /// Cancels the calls under way, and stops renewing leases. Waits a few seconds at most for the cluster.
   ~client();
 
+  /// Replaces options::jwt for all later requests, also those that renew leases and continue watches. Call it before
+  /// the old JWT expires. Fails with `invalid` if the client has a user, or the JWT is empty or too long.
+  void set_jwt(std::string jwt);
+
   /// For `max_age`, see list_options.
   std::optional<key_value> get(std::string key, std::chrono::milliseconds max_age = {});
   listing list(range keys, list_options o = {});
@@ -56,7 +60,8 @@ class client {
   std::int64_t erase(range keys);
   outcome commit(transaction t);
   /// Returns the changes from that position on, as soon as there are any. After `wait`, the list is empty. Without
-  /// a majority, it fails after options::timeout, however short `wait` is.
+  /// a majority, it fails after options::timeout, however short `wait` is. After a restore of the cluster, it fails
+  /// with `compacted`.
   changes watch(range keys, position from, std::chrono::milliseconds wait = forever);
 
   /// The least time to live is two seconds.

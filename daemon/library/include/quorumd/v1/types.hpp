@@ -16,7 +16,7 @@ enum class errc {
   unavailable = 1, ///< no member could serve the call within options::timeout
   outcome_unknown, ///< the write may have taken effect, or may still do so
   answer_lost,     ///< the transaction ran, but its answer was lost and too large to be kept
-  compacted,       ///< history no longer has the revision
+  compacted,       ///< history no longer has the revision, or a restore has replaced it
   lease_ended,     ///< the lease has expired, or was revoked
   denied,          ///< the log-in failed, or the user lacks a right
   no_space,        ///< the cluster has reached its quota, or another limit
@@ -45,7 +45,7 @@ struct options {
   std::string key_file{};
   std::string user{};
   std::string password{};
-  std::string jwt{};                         ///< instead of a user
+  std::string jwt{};                         ///< instead of a user; see client::set_jwt()
   std::chrono::milliseconds timeout{10'000}; ///< how long a call keeps trying
 };
 
@@ -115,7 +115,8 @@ class lease {
       : state_(std::move(s)) {}
 
   [[nodiscard]] std::int64_t id() const;
-  /// False for good once the cluster may have let it expire. A revocation by others shows at the next renewal.
+  /// False for good once the cluster may have let it expire. A revocation by others, or the deletion of a lock's key,
+  /// shows within a third of the time to live.
   [[nodiscard]] bool is_alive() const;
 
  private:

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace quorumd::daemon {
+namespace quorumd::tls {
 
 /// Notices changes of files that belong together, such as a certificate and its key.
 class watched_files {
@@ -44,4 +44,4 @@ class watched_files {
   std::vector<std::int64_t> last_;
 };
 
-} // namespace quorumd::daemon
+} // namespace quorumd::tls
