@@ -39,11 +39,13 @@ async function acquire(db, queue, lease, value) {
 async function campaign(db, name) {
   const lease = db.lease(5, { autoKeepAlive: false });
   await acquire(db, "elections/web/", lease, name);
+  let renewed = performance.now(); // the lease's time counts from the request, however late the answer comes
+  await lease.keepaliveOnce({ deadline: Date.now() + 1000 });
   console.log(name, "leads");
-  for (let renewed = Date.now(); Date.now() - renewed < 3500; ) {
+  while (!lease.revoked() && performance.now() - renewed < 3500) {
     await sleep(300); // a leader does its work here, and writes under a condition as lock.js does
-    const asked = Date.now();
-    await lease.keepaliveOnce({ deadline: asked + 1000 }).then(() => (renewed = asked), console.error);
+    const asked = performance.now();
+    await lease.keepaliveOnce({ deadline: Date.now() + 1000 }).then(() => (renewed = asked), console.error);
   }
   console.log(name, "no longer leads");
 }

@@ -43,7 +43,8 @@ def campaign(db: etcd3.Etcd3Client, name: str) -> None:
 for endpoint in itertools.cycle(sys.argv[1].split(",")):
     host, _, port = endpoint.rpartition(":")
     try:
-        with etcd3.client(host, int(port), timeout=2) as client:
+        # Three calls must take less than the lease's time, so that a leader that is cut off stops first.
+        with etcd3.client(host, int(port), timeout=1.5) as client:
             campaign(client, sys.argv[2])
     except (etcd3.Etcd3Exception, grpc.RpcError) as why:
         print(endpoint, repr(why), file=sys.stderr)

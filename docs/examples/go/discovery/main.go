@@ -42,6 +42,7 @@ func register(db *clientv3.Client, address string) error {
 			if !open || news.Err() != nil {
 				return news.Err()
 			}
+		case <-time.After(10 * time.Second): // after a restore, the watch may stay silent
 		case <-session.Done():
 			return nil
 		}

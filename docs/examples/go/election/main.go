@@ -3,6 +3,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log"
 	"os"
@@ -12,6 +13,31 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
 )
+
+// lead returns before the lease can end. Session.Done comes too late for that if this program is cut off.
+func lead(session *concurrency.Session, name string) error {
+	leads := false
+	for renewed := time.Now(); time.Since(renewed) < 3800*time.Millisecond; {
+		asked := time.Now()
+		ctx, cancel := context.WithTimeout(context.Background(), 700*time.Millisecond)
+		_, err := session.Client().KeepAliveOnce(ctx, session.Lease())
+		cancel()
+		if err == nil {
+			renewed = asked
+		}
+		if err == nil && !leads {
+			leads = true
+			fmt.Println(name, "leads")
+			defer fmt.Println(name, "no longer leads")
+		}
+		select {
+		case <-session.Done():
+			return errors.New("the lease has ended")
+		case <-time.After(200 * time.Millisecond): // a leader does its work here
+		}
+	}
+	return errors.New("the lease was not renewed in time")
+}
 
 func campaign(db *clientv3.Client, name string) error {
 	session, err := concurrency.NewSession(db, concurrency.WithTTL(5))
@@ -28,10 +54,7 @@ func campaign(db *clientv3.Client, name string) error {
 	if err := election.Proclaim(ctx, name); err != nil {
 		return err
 	}
-	fmt.Println(name, "leads")
-	<-session.Done() // a leader does its work until then
-	fmt.Println(name, "no longer leads")
-	return nil
+	return lead(session, name)
 }
 
 func main() {

@@ -22,6 +22,18 @@ func show(settings map[string]string) {
 	fmt.Println(strings.Join(lines, " "))
 }
 
+// awaitRestore returns when a restore has replaced the cluster. The client would resume its watch without an error.
+func awaitRestore(ctx context.Context, db *clientv3.Client, last *clientv3.GetResponse) {
+	for {
+		time.Sleep(5 * time.Second)
+		now, err := db.Get(ctx, "settings/")
+		if err != nil || now.Header.ClusterId != last.Header.ClusterId || now.Header.Revision < last.Header.Revision {
+			return
+		}
+		last = now
+	}
+}
+
 // follow returns when changes may have been missed, for example after a compaction.
 func follow(db *clientv3.Client) error {
 	// A member without a leader ends the watch, instead of staying silent.
@@ -36,6 +48,10 @@ func follow(db *clientv3.Client) error {
 		settings[string(pair.Key)] = string(pair.Value)
 	}
 	show(settings)
+	go func() {
+		awaitRestore(ctx, db, all)
+		cancel()
+	}()
 	for news := range db.Watch(ctx, "settings/", clientv3.WithPrefix(), clientv3.WithRev(all.Header.Revision+1)) {
 		if news.Err() != nil {
 			return news.Err()
