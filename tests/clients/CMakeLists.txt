@@ -2,6 +2,7 @@
 # is skipped (exit code 77). './dev setup clients' installs all clients.
 foreach(client advisories as_etcd certificates console differential etcd3gw etcd_answers etcd_snapshot etcdctl
                go_clientv3 groups grpcpp guards hotstuff http invitation jwt keyspace_selection keyspaces mirror
+               lock long_life
                mirror_random mirror_switch npm_etcd3 patroni patroni_keyspaces prometheus python_etcd3 range_stream recipes routes
                second_year sites sites_line situations strangers system_calls takeover tls users)
   add_test(NAME clients/${client} COMMAND /usr/bin/python3 -W ignore -B ${CMAKE_CURRENT_SOURCE_DIR}/${client}_test.py)
@@ -38,6 +39,10 @@ foreach(name settings lock election discovery unknown)
   target_link_libraries(recipe_${name} PRIVATE quorumd::client)
   add_dependencies(long_tests recipe_${name})
 endforeach()
+add_executable(library_shell EXCLUDE_FROM_ALL library_shell.cpp)
+set_target_properties(library_shell PROPERTIES RUNTIME_OUTPUT_DIRECTORY recipes)
+target_link_libraries(library_shell PRIVATE quorumd::client)
+add_dependencies(long_tests library_shell)
 foreach(way package fetched)
   add_test(NAME clients/library_${way}
     COMMAND ${PROJECT_SOURCE_DIR}/packaging/library/outside_test ${way} ${PROJECT_BINARY_DIR} ${CMAKE_CXX_COMPILER})

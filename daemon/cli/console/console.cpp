@@ -38,7 +38,7 @@ client::client_options with_members(client::client_options o, const client::memb
 void open_browser(const std::string& address) {
   const char* const wanted = std::getenv("BROWSER");
   const std::string program = wanted == nullptr || *wanted == '\0' ? "xdg-open" : wanted;
-  const auto started = start_other({program, address}, {});
+  const auto started = start_other({program, address});
   if (started.has_error())
     remark("no browser was started: " + started.error().message() + ". Open the address yourself");
 }
@@ -125,7 +125,8 @@ command_spec console_command() {
                      "and open the\n"
                      "address with port 8080. Without --write, every change is refused.",
           .examples = {"quorumd console", "quorumd console --open", "quorumd console --write --port 8080"},
-          .run = run_console};
+          .run = run_console,
+          .lasting = true};
 }
 
 } // namespace quorumd::cli

@@ -17,7 +17,6 @@ constexpr std::chrono::milliseconds try_every{300};
 /// How long a member waits for a change before it answers. Shorter than the time after which a client leaves a silent
 /// member.
 constexpr std::chrono::milliseconds change_wait{1000};
-constexpr const char* ended_text = "the lease has ended, so somebody else may have the name";
 
 volatile std::sig_atomic_t signal_came = 0;
 
@@ -42,7 +41,7 @@ claim::claim(command_context& s, std::string name, std::string value, std::chron
     , name_(std::move(name))
     , value_(std::move(value))
     , ttl_(ttl)
-    , renewing_(s.loop) {}
+    , keeping_(s.loop) {}
 
 claim::~claim() = default;
 
@@ -62,12 +61,16 @@ coro::task<std::optional<int>> claim::stand() {
   // With an id of its own, the grant can be repeated when a leader is lost. If its outcome stays unknown, the next step
   // shows whether the lease exists.
   const lease_id id(session_.entropy.next() >> 1 | 1);
+  const coro::duration asked = client::uptime();
   client::client_body grant = kv::command(kv::grant_lease{.id = id, .ttl_s = ttl_.count()});
   const client::call_result granted = co_await ask(std::move(grant));
   if (granted.has_error() && granted.error().code() != wire::request_errc::unknown) co_return complain(granted.error());
-  lease_ = id;
-  place_.emplace(name_, value_, lease_);
-  renewing_.spawn(renew());
+  const auto* done = granted.has_error() ? nullptr : body_of<kv::reply>(granted);
+  const auto* made = done == nullptr ? nullptr : std::get_if<kv::grant_lease_reply>(&done->body);
+  life_ = std::make_shared<client::lease_life>(id);
+  life_->confirm(asked, made == nullptr ? ttl_ : std::chrono::seconds(made->ttl_s));
+  place_.emplace(name_, value_, id);
+  keeping_.spawn(client::keep_renewing(&session_.loop, &session_.client, life_, session_.timeout));
 
   client::client_body body = place_->enter();
   const client::call_result stood = co_await ask(std::move(body));
@@ -91,13 +94,38 @@ coro::task<std::string> claim::holder() {
   co_return out;
 }
 
+guard_order claim::limit() const {
+  using namespace std::chrono_literals;
+  return {.terminate_at = life_->good_until() - std::clamp<coro::duration>(life_->ttl() / 5, 400ms, 10s),
+          .kill_at = life_->good_until() - std::clamp<coro::duration>(life_->ttl() / 20, 200ms, 2s)};
+}
+
+error claim::loss() const {
+  return {config::exit_code::unavailable,
+          lost() ? "the lease has ended or its key is gone, so somebody else may have the name"
+                 : "no member renewed the lease in time, so somebody else may have the name"};
+}
+
+coro::task<boost::system::result<claim::standing, client::call_error>> claim::look(coro::time_point latest) {
+  client::client_body body = place_->look();
+  const client::call_result answer = co_await ask(std::move(body), latest);
+  if (answer.has_error()) co_return answer.error();
+  const auto* reply = body_of<kv::reply>(answer);
+  const auto* found = reply == nullptr ? nullptr : std::get_if<kv::txn_reply>(&reply->body);
+  if (found == nullptr) co_return unexpected_answer(session_);
+  looked_at_ = reply->revision;
+  looked_on_ = session_.client.counters().connections;
+  co_return place_->looked(reply->revision, client::first_key(*found, 0), client::first_key(*found, 1));
+}
+
 coro::task<std::optional<int>> claim::wait(bool (*over)()) {
   bool told = false;
+  bool may_still_work = false; // the claim before this one
   while (!over()) {
-    if (lost_) co_return complain(error(config::exit_code::unavailable, why_));
-    client::client_body body = place_->look();
+    // A claim that only waits does no harm, so a late renewal may still save it.
+    if (lost() || life_->left() < -session_.timeout) co_return complain(loss());
     const coro::time_point latest = told ? last_answer_at() : coro::time_point::max();
-    const client::call_result answer = co_await ask(std::move(body), latest);
+    const auto answer = co_await look(latest);
     if (answer.has_error()) {
       // A witness takes the claim's writes, but cannot tell whether it holds the name. After a first answer, an outage
       // is more likely.
@@ -108,14 +136,16 @@ coro::task<std::optional<int>> claim::wait(bool (*over)()) {
       co_await session_.loop.timers().sleep_for(try_every);
       continue;
     }
-    const auto* reply = body_of<kv::reply>(answer);
-    const auto* found = reply == nullptr ? nullptr : std::get_if<kv::txn_reply>(&reply->body);
-    if (found == nullptr) co_return complain(unexpected_answer(session_));
-    const auto standing = place_->looked(reply->revision, client::first_key(*found, 0), client::first_key(*found, 1));
-    if (standing == client::queue_place::standing::has_name) co_return std::nullopt;
-    if (standing == client::queue_place::standing::lost) {
-      why_ = ended_text;
-      lost_ = true;
+    if (*answer == standing::lost) life_->end();
+    if (lost()) continue;
+    if (*answer == standing::has_name) {
+      if (!may_still_work && !is_running_out()) {
+        gives_up_at_ = coro::time_point::max();
+        keeping_.spawn(watch_own_key());
+        co_return std::nullopt;
+      }
+      const coro::duration pause = std::exchange(may_still_work, false) ? takeover_pause : try_every;
+      co_await session_.loop.timers().sleep_for(pause);
       continue;
     }
     if (!told || late()) {
@@ -124,67 +154,71 @@ coro::task<std::optional<int>> claim::wait(bool (*over)()) {
       if (late()) co_return complain(error(config::exit_code::not_yet, what));
       if (!std::exchange(told, true)) remark(what + ". Waiting for it");
     }
-    while (!over() && !lost_ && !late()) {
-      const bool is_gone = co_await gone(place_->before(), place_->watch_from(), over);
-      if (is_gone) break;
-    }
+    const bool announced = co_await await_deletion(place_->before(), over);
+    may_still_work = !announced;
   }
   co_return std::nullopt;
 }
 
-/// Waits until the key is deleted. Also returns true if the caller must look again.
-coro::task<bool> claim::gone(std::string key, revision from, bool (*over)()) {
-  kv::change_place next{from};
-  while (!over() && !lost_ && !late()) {
-    const coro::duration left = gives_up_at_ - session_.loop.now();
+/// Waits until the key is deleted, or the caller must look again for another reason. Returns whether the key's owner
+/// has announced its release.
+coro::task<bool> claim::await_deletion(std::string key, bool (*over)()) {
+  kv::change_place next{looked_at_.next()};
+  bool announced = false;
+  // Another connection may lead to a restored cluster, with other revisions.
+  while (!over() && !lost() && !late() && session_.client.counters().connections == looked_on_) {
+    // A renewal cannot move to another member while this request waits.
+    const auto wait = std::min<coro::duration>(
+        {change_wait, session_.timeout / 2, life_->ttl() / 10, gives_up_at_ - session_.loop.now()});
     client::client_body body = client::watch_request{
-        .key = key,
-        .range_end = {},
-        .start = next,
-        .no_put = true,
-        .wait = std::min({change_wait, session_.timeout / 2, std::chrono::ceil<std::chrono::milliseconds>(left)})};
+        .key = key, .range_end = {}, .start = next, .wait = std::chrono::ceil<std::chrono::milliseconds>(wait)};
     const client::call_result answer = co_await ask(std::move(body), last_answer_at());
-    if (answer.has_error()) {
+    const auto* changes = answer.has_error() ? nullptr : body_of<client::watch_reply>(answer);
+    if (changes == nullptr) {
       co_await session_.loop.timers().sleep_for(try_every);
-      co_return true;
+      break;
     }
-    const auto* changes = body_of<client::watch_reply>(answer);
-    if (changes == nullptr || !changes->events.empty()) co_return true;
+    for (const kv::event& e : changes->events) {
+      if (!e.deletion()) {
+        announced = true;
+        continue;
+      }
+      if (key == place_->key()) life_->end();
+      co_return announced;
+    }
     next = changes->next;
   }
   co_return false;
 }
 
-coro::task<void> claim::renew() {
-  const auto usual = std::clamp<coro::duration>(coro::duration(ttl_) / 3, try_every, std::chrono::minutes(1));
-  coro::time_point good_until = session_.loop.now() + ttl_;
-  coro::duration pause = usual;
-  while (!lost_) {
-    co_await session_.loop.timers().sleep_for(pause);
-    pause = try_every;
-    const coro::time_point asked = session_.loop.now();
-    client::client_body body = kv::command(kv::lease_question{.what = kv::lease_question::kind::renew, .id = lease_});
-    const client::call_result answer = co_await ask(std::move(body));
-    const auto* reply = answer.has_error() ? nullptr : body_of<kv::reply>(answer);
-    const auto* lease = reply == nullptr ? nullptr : std::get_if<kv::lease_answer>(&reply->body);
-    if (lease != nullptr && lease->ttl_s >= 0) {
-      good_until = asked + std::chrono::seconds(lease->ttl_s);
-      pause = usual;
-      continue;
-    }
-    const bool ended = lease != nullptr;
-    if (!ended && session_.loop.now() < good_until) continue;
-    why_ = ended ? ended_text : "no member renewed the lease in time, so somebody else may have the name";
-    lost_ = true;
+coro::task<void> claim::watch_own_key() {
+  bool (*const never)() = [] { return false; };
+  while (!lost()) {
+    co_await await_deletion(place_->key(), never);
+    const auto now = co_await look(coro::time_point::max());
+    if (now.has_error())
+      co_await session_.loop.timers().sleep_for(try_every);
+    else if (*now != standing::has_name)
+      life_->end();
   }
 }
 
+coro::task<void> claim::announce_release() {
+  if (lost() || is_running_out()) co_return;
+  client::client_body body = place_->announce_release();
+  const coro::time_point latest = session_.loop.now() + takeover_pause; // any longer would save no time
+  const client::call_result ignored = co_await ask(std::move(body), latest);
+}
+
 coro::task<void> claim::leave() {
-  renewing_.cancel();
-  co_await renewing_.join();
-  if (!lease_) co_return;
-  client::client_body body = kv::command(kv::revoke_lease{lease_});
-  const client::call_result answer = co_await ask(std::move(body)); // if this fails, the lease expires by itself
+  keeping_.cancel();
+  co_await keeping_.join();
+  // Others may take this process for the holder while it lives, so it must not wait for members beyond the lease.
+  if (!life_ || is_running_out()) co_return;
+  client::client_body body = kv::command(kv::revoke_lease{life_->id()});
+  const coro::time_point latest = session_.loop.now() + (limit().kill_at - client::uptime());
+  const client::call_result answer =
+      co_await ask(std::move(body), latest); // if this fails, the lease expires by itself
 }
 
 } // namespace quorumd::cli

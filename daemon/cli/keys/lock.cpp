@@ -5,16 +5,15 @@
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/run_other.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/keys/claim.hpp"
+#include "daemon/cli/keys/guarded_command.hpp"
 #include "daemon/cli/keys/kv_output.hpp"
 
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
-#include <csignal>
 #include <ctime>
 #include <optional>
 #include <string>
@@ -25,9 +24,10 @@ namespace quorumd::cli {
 namespace {
 
 /// How often to check for a signal, a lost lease, and the end of the command.
-constexpr std::chrono::milliseconds looks_every{100};
+constexpr std::chrono::milliseconds looks_every{20};
 /// Pause after a failure, so that a cluster that is down is not asked without end.
 constexpr std::chrono::milliseconds listens_again{500};
+constexpr std::chrono::seconds reads_again{5};
 
 struct claim_wanted {
   std::string name;
@@ -35,28 +35,35 @@ struct claim_wanted {
   std::chrono::seconds ttl{60};
   std::vector<std::string> command; ///< runs while the claim is held; empty: the claim is held until a signal comes
   std::optional<std::chrono::milliseconds> patience; ///< maximum wait for the name; empty: no limit
+  std::optional<std::chrono::milliseconds> kill_after{};
 };
 
-constexpr const char* lost_text = "the lease has ended, so somebody else may have the name";
-
-/// Runs the command while the name is held. Sends it SIGTERM if the name is lost, or if this process gets a signal.
+/// Runs the command while the name is held. Ends its processes if the name is lost or about to be, or if this process
+/// gets a signal.
 coro::task<int> run_held(command_context* s, claim* held, const claim_wanted* w) {
-  const auto pid = start_other(w->command, {{"QUORUMD_LOCK_KEY", held->key()}});
-  if (pid.has_error()) co_return complain(pid.error());
-  bool told = false;
-  for (;;) {
-    if (const auto code = end_of_other(*pid)) {
-      if (!held->lost()) co_return *code;
-      co_return complain(error(config::exit_code::unavailable, lost_text));
-    }
-    if ((held->lost() || asked_to_end()) && !std::exchange(told, true)) ::kill(*pid, SIGTERM);
+  back_up_guard();
+  guarded_command command(
+      w->command, {{"QUORUMD_LOCK_KEY", held->key()}, {"QUORUMD_LOCK_REVISION", std::to_string(held->fence().value())}},
+      held->limit());
+  bool ran_out = false;
+  do {
     co_await s->loop.timers().sleep_for(looks_every);
-  }
+    ran_out = ran_out || held->is_running_out();
+    if (!ran_out) command.limit_to(held->limit());
+    if (held->lost()) command.terminate(revoked_grace);
+    if (asked_to_end()) command.terminate(w->kill_after);
+  } while (!command.has_ended());
+  if (held->lost() || (ran_out && command.was_terminated()) || command.reached_limit())
+    co_return complain(held->loss());
+  if (command.left_processes())
+    remark("the command has left processes in the background. They run on without " + shown(w->name));
+  const auto code = command.outcome();
+  co_return code ? *code : complain(code.error());
 }
 
 coro::task<int> hold(command_context* s, claim* held) {
   while (!asked_to_end()) {
-    if (held->lost()) co_return complain(error(config::exit_code::unavailable, lost_text));
+    if (held->lost() || held->is_running_out()) co_return complain(held->loss());
     co_await s->loop.timers().sleep_for(looks_every);
   }
   co_return config::exit_code::ok;
@@ -68,7 +75,7 @@ int say_held(const command_context& s, const claim& held, const claim_wanted& w,
     json_writer j(out);
     j.begin_object().bytes("key", held.key());
     if (elected) j.bytes("value", w.value);
-    j.end_object();
+    j.key("revision").number(held.fence().value()).end_object();
   } else {
     append_escaped(out, held.key());
     if (elected) {
@@ -83,9 +90,12 @@ coro::task<int> with_claim(command_context* s, claim* mine, const claim_wanted* 
   if (const auto refused = co_await mine->stand()) co_return *refused;
   if (const auto refused = co_await mine->wait(asked_to_end)) co_return *refused;
   if (asked_to_end()) co_return config::exit_code::unavailable; // interrupted before it got the name
-  if (!w->command.empty()) co_return co_await run_held(s, mine, w);
-  if (const int code = say_held(*s, *mine, *w, elected); code != config::exit_code::ok) co_return code;
-  co_return co_await hold(s, mine);
+  if (w->command.empty())
+    if (const int code = say_held(*s, *mine, *w, elected); code != config::exit_code::ok) co_return code;
+  auto holding = w->command.empty() ? hold(s, mine) : run_held(s, mine, w);
+  const int code = co_await std::move(holding);
+  if (!elected) co_await mine->announce_release(); // observers of an election would take the put for a proclamation
+  co_return code;
 }
 
 coro::task<int> run_claim(command_context* s, const claim_wanted* w, bool elected) {
@@ -126,7 +136,9 @@ coro::task<int> listen(command_context* s, std::string name) {
       int code = config::exit_code::ok;
       if (!print_part(out, code)) co_return code;
     }
-    for (kv::change_place next{oldest->revision.next()};;) { // until something changes
+    // A member that is cut off sees no changes, and a restored cluster has other revisions. So it reads again in time.
+    const coro::time_point until = s->loop.now() + reads_again;
+    for (kv::change_place next{oldest->revision.next()}; s->loop.now() < until;) {
       client::client_body changes =
           client::watch_request{.key = all.prefix(),
                                 .range_end = all.end(),
@@ -149,7 +161,7 @@ std::string this_holder() {
   return std::string(host) + ", process " + std::to_string(::getpid()) + ", since " + since;
 }
 
-result<claim_wanted> claim_of(const invocation& in) {
+result<claim_wanted> claim_of(const invocation& in, std::size_t command_from) {
   claim_wanted w{.name = in.argument(0), .value = {}, .ttl = std::chrono::seconds(60), .command = {}};
   if (w.name.empty()) return usage(std::string(in.command().name) + ": the name is empty");
   const auto ttl = in.duration("ttl", std::chrono::seconds(60));
@@ -158,19 +170,27 @@ result<claim_wanted> claim_of(const invocation& in) {
     return usage(std::string(in.command().name) + ": --try does not wait. Use either --try or --wait");
   if (in.has("wait") || in.has("timeout")) w.patience = in.duration(in.has("wait") ? "wait" : "timeout", {});
   if (in.has("try")) w.patience = std::chrono::milliseconds(0);
+  for (std::size_t i = command_from; i < in.argument_count(); ++i) w.command.push_back(in.argument(i));
+  if (in.has("kill-after")) {
+    if (w.command.empty()) return usage(std::string(in.command().name) + ": --kill-after needs a COMMAND");
+    w.kill_after = std::min<std::chrono::milliseconds>(in.duration("kill-after", {}), std::chrono::years(1));
+  }
   return w;
 }
 
+option_spec kill_after_option() {
+  return {"kill-after", "30s", option_kind::duration, "after a signal, give the command this long before SIGKILL"};
+}
+
 int run_lock(const invocation& in) {
-  auto w = claim_of(in);
+  auto w = claim_of(in, 1);
   if (w.has_error()) return complain(w.error());
   w->value = this_holder();
-  for (std::size_t i = 1; i < in.argument_count(); ++i) w->command.push_back(in.argument(i));
   return run_client(in, [&](command_context& s) { return run_claim(&s, &*w, false); });
 }
 
 int run_elect(const invocation& in) {
-  auto w = claim_of(in);
+  auto w = claim_of(in, 2);
   if (w.has_error()) return complain(w.error());
   const bool listens = in.has("listen");
   if (listens && (in.argument_count() > 1 || in.has("ttl") || in.has("wait") || in.has("try")))
@@ -178,7 +198,6 @@ int run_elect(const invocation& in) {
   if (listens) return run_client(in, [&](command_context& s) { return listen(&s, w->name); });
   if (in.argument_count() < 2) return complain(usage("elect: VALUE is missing. To see who is elected, use --listen"));
   w->value = in.argument(1);
-  for (std::size_t i = 2; i < in.argument_count(); ++i) w->command.push_back(in.argument(i));
   return run_client(in, [&](command_context& s) { return run_claim(&s, &*w, true); });
 }
 
@@ -191,19 +210,25 @@ command_spec lock_command() {
       .arguments = {{"NAME"}, {"COMMAND", true, true}},
       .options = {{"ttl", "60s", option_kind::duration, "how long a silent holder keeps the lock"},
                   {"wait", "30s", option_kind::duration, "give up after this time, with exit code 75"},
-                  {"try", "", option_kind::flag, "give up at once if the lock is held, with exit code 75"}},
+                  {"try", "", option_kind::flag, "give up at once if the lock is held, with exit code 75"},
+                  kill_after_option()},
       .details = "Waits until all earlier claims to NAME have ended, then runs the COMMAND after -- and returns its\n"
                  "exit code. Without COMMAND, it prints the lock's key and holds the lock until it is interrupted.\n"
                  "\n"
                  "The lock is the key NAME/LEASE, which etcd's clients use too. It ends with the command, or --ttl\n"
-                 "after the holder's last sign of life. If it ends earlier, the command gets SIGTERM, and the exit\n"
-                 "code is 2.\n"
+                 "after the holder's last sign of life. The command gets the key in QUORUMD_LOCK_KEY, and a fencing\n"
+                 "number that rises with every holder in QUORUMD_LOCK_REVISION.\n"
+                 "\n"
+                 "If the lock is lost or cannot be renewed, the command and all its processes get SIGTERM and then\n"
+                 "SIGKILL, and the exit code is 2. They also end if quorumd is killed or stopped. After a signal to\n"
+                 "quorumd they get SIGTERM, and the lock is held until all have ended.\n"
                  "\n"
                  "While it waits, it prints who holds the lock: host, process and start time. --wait, --try and\n"
                  "--timeout limit the wait.",
       .examples = {"quorumd lock nightly -- /usr/local/bin/backup", "quorumd lock migration --ttl 10s -- make migrate",
                    "quorumd lock nightly --try -- /usr/local/bin/backup"},
-      .run = run_lock};
+      .run = run_lock,
+      .lasting = true};
 }
 
 command_spec elect_command() {
@@ -213,14 +238,16 @@ command_spec elect_command() {
           .options = {{"listen", "", option_kind::flag, "print who is elected, now and after each change"},
                       {"ttl", "60s", option_kind::duration, "how long a silent winner stays elected"},
                       {"wait", "30s", option_kind::duration, "give up after this time, with exit code 75"},
-                      {"try", "", option_kind::flag, "give up at once if somebody is elected, with exit code 75"}},
+                      {"try", "", option_kind::flag, "give up at once if somebody is elected, with exit code 75"},
+                      kill_after_option()},
           .details =
               "Waits until all earlier candidates have left. Then it prints its key and VALUE and stays elected\n"
               "until it is interrupted. With a COMMAND after --, it runs that instead, as 'lock' does. etcd's\n"
               "clients take part in the same election.",
           .examples = {"quorumd elect scheduler host7", "quorumd elect scheduler host7 -- /usr/bin/scheduler",
                        "quorumd elect scheduler --listen"},
-          .run = run_elect};
+          .run = run_elect,
+          .lasting = true};
 }
 
 } // namespace quorumd::cli

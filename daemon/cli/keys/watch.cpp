@@ -4,10 +4,11 @@
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/run_other.hpp"
 #include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/keys/guarded_command.hpp"
 #include "daemon/cli/keys/key_range.hpp"
 #include "daemon/cli/keys/kv_output.hpp"
+#include "daemon/client/restore_detector.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -22,6 +23,8 @@ namespace {
 /// client leaves a silent member.
 constexpr std::chrono::milliseconds asks_every{1000};
 constexpr std::chrono::milliseconds tries_every{500};
+/// See client::revision_probe().
+constexpr std::chrono::seconds probes_every{5};
 
 struct watch_wanted {
   key_range range;
@@ -109,12 +112,13 @@ class watch_output {
 
  private:
   bool run(const kv::event& e) {
-    const auto ended =
-        run_other(wanted_.command, {{"QUORUMD_WATCH_REVISION", std::to_string(e.kv.mod_revision.value())},
-                                    {"QUORUMD_WATCH_EVENT", std::string(kind_of(e))},
-                                    {"QUORUMD_WATCH_KEY", std::string(e.kv.key)},
-                                    {"QUORUMD_WATCH_VALUE", std::string(e.kv.value)},
-                                    {"QUORUMD_WATCH_PREV", std::string(e.prev ? e.prev->value : "")}});
+    guarded_command command(wanted_.command, {{"QUORUMD_WATCH_REVISION", std::to_string(e.kv.mod_revision.value())},
+                                              {"QUORUMD_WATCH_EVENT", std::string(kind_of(e))},
+                                              {"QUORUMD_WATCH_KEY", std::string(e.kv.key)},
+                                              {"QUORUMD_WATCH_VALUE", std::string(e.kv.value)},
+                                              {"QUORUMD_WATCH_PREV", std::string(e.prev ? e.prev->value : "")}});
+    command.wait();
+    const auto ended = command.outcome();
     if (ended.has_error()) {
       code_ = complain(ended.error());
       return false;
@@ -157,37 +161,11 @@ int complain_of_end(const client::call_error& e, const watch_wanted& w) {
                             " on were compacted. Read the keys, then continue with --revision " + floor));
 }
 
-/// Notices that a restore or a recovery replaced the cluster. The new cluster has other revisions, so a watch that
-/// waits for the next one could wait for ever.
-class same_cluster {
- public:
-  explicit same_cluster(command_context& s)
-      : session_(s) {}
-
-  /// Asks the cluster for its id after each new connection. Returns whether the id has changed.
-  coro::task<bool> has_changed() {
-    const std::uint64_t connections = session_.client.counters().connections;
-    if (connections == asked_at_) co_return false;
-    client::client_body body = client::members_request{};
-    const coro::time_point deadline = session_.deadline();
-    const client::call_result answer = co_await session_.client.call(std::move(body), deadline);
-    const auto* m = answer.has_value() ? body_of<client::members_reply>(answer) : nullptr;
-    if (m == nullptr) co_return false; // asks again after the next connection or round
-    asked_at_ = connections;
-    const cluster_id before = std::exchange(cluster_, m->cluster);
-    const bool another = before && before != m->cluster;
-    co_return another;
-  }
-
- private:
-  command_context& session_;
-  cluster_id cluster_;
-  std::uint64_t asked_at_ = 0; ///< the number of connections at the last answer
-};
-
 coro::task<int> watch(command_context* s, watch_wanted* w) {
   watch_output output(*w, s->json);
-  same_cluster cluster(*s);
+  client::restore_detector history;
+  coro::time_point probed_at = s->loop.now();
+  std::uint64_t probed_connection = 1;
   kv::change_place next{w->start};
   coro::time_point told = s->loop.now();
   bool begun = false;
@@ -201,12 +179,20 @@ coro::task<int> watch(command_context* s, watch_wanted* w) {
                                                      .prev_kv = w->prev_kv,
                                                      .wait = std::min(asks_every, s->timeout / 2)};
     const coro::time_point deadline = s->deadline();
-    const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-    bool replaced = false;
-    if (answer.has_value() || is_compacted(answer.error())) replaced = co_await cluster.has_changed();
-    if (replaced) {
-      const std::string what =
-          "a restore or a recovery replaced the cluster, so its revisions differ from those that this watch has seen";
+    const std::uint64_t restores = history.restores();
+    const client::call_result answer = co_await history.call(&s->client, std::move(body), deadline);
+    const auto* found = answer.has_value() ? body_of<client::watch_reply>(answer) : nullptr;
+    const bool is_due =
+        s->client.counters().connections != probed_connection || s->loop.now() - probed_at >= probes_every;
+    if (found != nullptr && found->events.empty() && is_due) {
+      client::client_body probe = client::revision_probe(w->range.key, w->range.range_end);
+      const coro::time_point by = s->loop.now() + std::min(s->timeout, default_timeout);
+      const client::call_result ignored = co_await history.call(&s->client, std::move(probe), by);
+      probed_connection = s->client.counters().connections;
+      probed_at = s->loop.now();
+    }
+    if (history.restores() != restores) {
+      const std::string what = client::restored_text;
       if (!w->follow_restore)
         co_return complain(error(config::exit_code::unavailable,
                                  what + ". Read the keys and start a new watch, or use --follow-restore"));
@@ -221,7 +207,6 @@ coro::task<int> watch(command_context* s, watch_wanted* w) {
       co_await s->loop.timers().sleep_for(tries_every);
       continue;
     }
-    const auto* found = body_of<client::watch_reply>(answer);
     if (found == nullptr) co_return complain(unexpected_answer(*s));
     begun = true;
     lost = false;
@@ -288,14 +273,15 @@ command_spec watch_command() {
               "\n"
               "A COMMAND after -- runs once for each change instead. Its environment has QUORUMD_WATCH_EVENT (put\n"
               "or delete), QUORUMD_WATCH_KEY, _VALUE, _PREV and _REVISION. If it fails, the watch ends with its\n"
-              "exit code.\n"
+              "exit code. If the watch is ended, so are a running command and its processes.\n"
               "\n"
               "The watch runs until it is interrupted. It ends with exit code 2 if the changes that it needs were\n"
               "compacted, or if a restored or recovered cluster replaces this one (unless --follow-restore is set).",
           .examples = {"quorumd watch config", "quorumd watch /jobs/ --prefix --revision 42 --prev-kv",
                        "quorumd watch /jobs/ --prefix --only delete --progress 10s",
                        "quorumd watch config -- systemctl reload myservice"},
-          .run = run_watch};
+          .run = run_watch,
+          .lasting = true};
 }
 
 } // namespace quorumd::cli
