@@ -46,6 +46,10 @@ constexpr auto refusal_read_within = std::chrono::seconds(1);
 /// Places that only the admin socket may take, because guests on this machine can take the others.
 constexpr std::size_t admins_more = 4;
 
+std::size_t arrivals_max(const client_port::options& o) {
+  return std::max<std::size_t>(std::min(o.handshakes_max, o.clients_max / 2), 4);
+}
+
 bool from_this_machine(const std::string& remote) {
   const auto at = coro::parse_endpoint(remote);
   if (!at) return false;
@@ -93,6 +97,7 @@ client_port::client_port(coro::loop& home, std::vector<coro::loop*> loops, node:
     , options_(o)
     , observer_(watcher)
     , limiter_(o.inflight_max)
+    , arrivals_(arrivals_max(o))
     , memory_(o.queues_bytes_max, o.watches_bytes_max)
     , shares_({o.clients_max, o.inflight_max, o.queues_bytes_max, o.watches_bytes_max}, limiter_, memory_)
     , door_(n, o.keyspace_domains, shares_)
@@ -118,6 +123,8 @@ void client_port::serve_watched(std::unique_ptr<coro::acceptor> a) {
 }
 
 void client_port::accept_at(std::unique_ptr<coro::acceptor> a, listener at) {
+  if (!at.keyspace.empty() && at.keyspace != client::default_keyspace)
+    at.arrivals = std::make_unique<request_limiter>(arrivals_max(options_) / 4, &arrivals_);
   acceptors_.push_back(std::move(a));
   accepting_.spawn(run_accepting(acceptors_.back(), &listeners_.emplace_back(std::move(at))));
 }
@@ -133,6 +140,7 @@ coro::task<void> client_port::run_accepting(std::shared_ptr<coro::acceptor> a, c
       const bool waits = !at->watched && coro::as_secured(**accepted) != nullptr;
       // Further clients wait in the kernel's queue meanwhile, where they take no memory or time of this process.
       while (waits && handshakes_are_full()) co_await home_.timers().sleep_for(pause_while_leaving);
+      while (at->arrivals && !at->arrivals->enter()) co_await home_.timers().sleep_for(pause_while_leaving);
       if (at->watched)
         admit_watched(p, std::move(*accepted), *at);
       else
@@ -180,6 +188,7 @@ void client_port::admit(place& p, std::unique_ptr<coro::stream> s, const listene
   if (refusal) {
     leaving_.fetch_add(1);
     one.emplace(leaving_);
+    if (at.arrivals) at.arrivals->leave(1);
   }
   p.loop.post([this, &p, &at, stream = std::move(s), refusal = std::move(refusal), one = std::move(one), o]() mutable {
     if (p.closing) return;
@@ -233,12 +242,13 @@ void client_port::look_after_all(place& p) {
   const coro::time_point now = p.loop.now();
   const bool scarce = !p.arriving.empty() && places_are_scarce();
   for (newcomer* n : p.arriving) {
-    const bool in_the_way = scarce && now - n->since >= handshake_while_scarce && coro::as_secured(n->stream);
+    const bool crowded = (scarce && coro::as_secured(n->stream)) || (n->share != nullptr && n->share->is_full());
+    const bool in_the_way = crowded && now - n->since >= handshake_while_scarce;
     if ((now < n->until && !in_the_way) || std::exchange(n->dismissed, true)) continue;
     if (!n->refused)
       observer_.bad_client(n->stream.remote(),
                            now < n->until
-                               ? "its TLS handshake and first request took over a second while places were scarce"
+                               ? "its handshake and first request took over a second while places were scarce"
                                : "it sent no complete request within limits.handshake_timeout");
     n->stream.close();
   }
@@ -251,6 +261,7 @@ coro::task<void> client_port::serve_counted(place* p, std::unique_ptr<coro::stre
   if (!std::exchange(p->looked_after, true)) p->looking.spawn(run_looking_after(p));
   auto welcomed = welcome(p, std::move(s), o, at);
   const std::unique_ptr<connection> c = co_await std::move(welcomed);
+  if (at->arrivals) at->arrivals->leave(1);
   if (!c) co_return;
   const auto among = p->open.insert(p->open.end(), c.get());
   auto served = c->serve();
@@ -278,7 +289,7 @@ coro::task<void> client_port::hand_out_invitation(place* p, coro::stream* s) {
 coro::task<std::unique_ptr<connection>> client_port::welcome(place* p, std::unique_ptr<coro::stream> s,
                                                              session_options o, const listener* at) {
   const coro::time_point now = p->loop.now();
-  newcomer here{.stream = *s, .since = now, .until = now + o.handshake_timeout};
+  newcomer here{.stream = *s, .since = now, .until = now + o.handshake_timeout, .share = at->arrivals.get()};
   const auto among = p->arriving.insert(p->arriving.end(), &here);
   const std::optional<counted> shaking = coro::as_secured(*s) != nullptr ? enter(handshakes_, SIZE_MAX) : std::nullopt;
   auto reading = read_opening(s.get());

@@ -99,14 +99,17 @@ class client_port {
     bool watched = false;
     std::string keyspace{}; ///< empty: its clients select one
     std::uint16_t port = 0;
+    /// The keyspace's share of the connections that have sent no request yet. Null without a keyspace.
+    std::unique_ptr<request_limiter> arrivals{};
   };
   /// A connection whose protocol is not known yet.
   struct newcomer {
     coro::stream& stream;
     coro::time_point since;
-    coro::time_point until; ///< when it is closed if it stays silent
-    bool dismissed = false; ///< it was closed and logged
-    bool refused = false;   ///< it was logged, and may still read the reason
+    coro::time_point until;                 ///< when it is closed if it stays silent
+    bool dismissed = false;                 ///< it was closed and logged
+    bool refused = false;                   ///< it was logged, and may still read the reason
+    const request_limiter* share = nullptr; ///< listener::arrivals
   };
   /// The connections of one loop.
   struct place {
@@ -170,6 +173,7 @@ class client_port {
   const options options_;
   observer& observer_;
   request_limiter limiter_;
+  request_limiter arrivals_; ///< the whole of all listener::arrivals
   shared_memory memory_;
   tenant_shares shares_;
   keyspace_door door_;

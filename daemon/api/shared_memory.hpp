@@ -1,5 +1,7 @@
 #pragma once
 
+#include "daemon/api/part_limit.hpp"
+
 #include <algorithm>
 #include <atomic>
 #include <cstddef>
@@ -13,7 +15,8 @@ inline constexpr std::size_t idle_buffer_bytes = std::size_t{16} * 1024;
 /// its own. So a few clients may hold much, and many clients leave some for the next one. Any loop may call it.
 class shared_pool {
  public:
-  /// A pool may be a part of a `whole`. Its bytes then count in both, and the smaller rest is left.
+  /// A pool may be a part of a `whole`. Its bytes then count in both, and the smaller rest is left. See
+  /// part_limit().
   explicit shared_pool(std::size_t bytes_max, shared_pool* whole = nullptr)
       : max_(bytes_max)
       , whole_(whole) {}
@@ -21,11 +24,15 @@ class shared_pool {
 
   void take(std::size_t bytes) {
     held_.fetch_add(bytes, std::memory_order_relaxed);
-    if (whole_ != nullptr) whole_->take(bytes);
+    if (whole_ == nullptr) return;
+    whole_->in_parts_.fetch_add(bytes, std::memory_order_relaxed);
+    whole_->take(bytes);
   }
   void give(std::size_t bytes) {
     held_.fetch_sub(bytes, std::memory_order_relaxed);
-    if (whole_ != nullptr) whole_->give(bytes);
+    if (whole_ == nullptr) return;
+    whole_->in_parts_.fetch_sub(bytes, std::memory_order_relaxed);
+    whole_->give(bytes);
   }
   /// Reserved bytes are an estimate, often far too high. So they hold back only further reservations.
   void reserve(std::size_t bytes) {
@@ -49,14 +56,24 @@ class shared_pool {
   [[nodiscard]] bool nearly_full() const {
     return held() > most() - most() / 8 || (whole_ != nullptr && whole_->nearly_full());
   }
+  /// Whether small replies may still be made. They may exceed the pool by an eighth.
+  [[nodiscard]] bool has_headroom() const {
+    const std::size_t all = most();
+    return held() < all + all / 8 && (whole_ == nullptr || whole_->has_headroom());
+  }
   /// Whether the pool holds far more than it may, because estimates were too low.
   [[nodiscard]] bool is_overdrawn() const {
     constexpr std::size_t least_excess = std::size_t{8} << 20; // a small pool is passed by a few replies
-    return held() > most() + std::max(most() / 2, least_excess) || (whole_ != nullptr && whole_->is_overdrawn());
+    const std::size_t all = max_.load(std::memory_order_relaxed);
+    return held() > all + std::max(all / 2, least_excess) || (whole_ != nullptr && whole_->is_overdrawn());
   }
 
  private:
-  [[nodiscard]] std::size_t most() const { return max_.load(std::memory_order_relaxed); }
+  [[nodiscard]] std::size_t most() const {
+    const std::size_t own_max = max_.load(std::memory_order_relaxed);
+    if (whole_ == nullptr) return own_max;
+    return part_limit(held(), own_max, whole_->in_parts_.load(std::memory_order_relaxed), whole_->most());
+  }
   /// The bytes that are left if so many quarters of the pool must stay free.
   [[nodiscard]] std::size_t left_beside(std::size_t quarters) const {
     const std::size_t all = most();
@@ -68,6 +85,7 @@ class shared_pool {
   std::atomic<std::size_t> max_;
   shared_pool* const whole_;
   std::atomic<std::size_t> held_{0};
+  std::atomic<std::size_t> in_parts_{0}; ///< the bytes of held_ that parts hold
   std::atomic<std::size_t> reserved_{0};
 };
 

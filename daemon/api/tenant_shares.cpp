@@ -1,5 +1,7 @@
 #include "daemon/api/tenant_shares.hpp"
 
+#include "daemon/api/part_limit.hpp"
+
 #include <algorithm>
 #include <cstdint>
 
@@ -17,14 +19,20 @@ tenant_shares::share* tenant_shares::enter(kv::keyspace_id id, const client::key
   const std::lock_guard lock(mutex_);
   const auto [at, is_new] = shares_.try_emplace(id, tenant_limit(0, limits_.requests_max), requests_, memory_);
   share& one = at->second;
-  if (one.connections >= tenant_limit(s.connections_max, limits_.connections_max)) return nullptr;
+  const std::size_t own_max = tenant_limit(s.connections_max, limits_.connections_max);
+  if (one.connections >= part_limit(one.connections, own_max, connections_, limits_.connections_max)) {
+    if (is_new) shares_.erase(at);
+    return nullptr;
+  }
   if (is_new) resize(one, s);
   ++one.connections;
+  ++connections_;
   return &one;
 }
 
 void tenant_shares::leave(kv::keyspace_id id) {
   const std::lock_guard lock(mutex_);
+  --connections_;
   if (--shares_.at(id).connections == 0) shares_.erase(id);
 }
 

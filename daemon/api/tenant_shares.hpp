@@ -36,7 +36,8 @@ class tenant_shares {
       , requests_(requests)
       , memory_(memory) {}
 
-  /// Counts one more connection, until leave(). Null: the keyspace has as many as its settings allow.
+  /// Counts one more connection, until leave(). Null: the keyspace has as many as its settings and part_limit()
+  /// allow.
   [[nodiscard]] share* enter(kv::keyspace_id id, const client::keyspace_settings& s);
   void leave(kv::keyspace_id id);
   /// Applies changed settings. Connections beyond a lower limit stay.
@@ -48,6 +49,7 @@ class tenant_shares {
   shared_memory& memory_;
   std::mutex mutex_; // taken when a connection begins or ends
   std::map<kv::keyspace_id, share> shares_;
+  std::size_t connections_ = 0; ///< the sum over shares_
 };
 
 } // namespace quorumd::api

@@ -51,8 +51,10 @@ std::variant<keyspace_door::entry, keyspace_door::refusal> keyspace_door::enter(
   if (!found || !keyspace_pass::admits(*found, who)) return unknown(name);
   tenant_shares::share* const share = a.is_admin ? nullptr : shares_.enter(found->host->keyspace_id(), found->settings);
   if (!a.is_admin && share == nullptr)
-    return refusal{wire::request_errc::overloaded,
-                   "the keyspace '" + name + "' has as many connections to this member as its settings allow"};
+    return refusal{
+        wire::request_errc::overloaded,
+        "the keyspace '" + name +
+            "' has as many connections to this member as its settings allow, or as other keyspaces leave to it"};
   e.pass = std::make_shared<keyspace_pass>(*directory_, shares_, std::move(who), found->host, share);
   return e;
 }

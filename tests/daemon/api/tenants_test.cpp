@@ -64,4 +64,31 @@ TEST_CASE("a keyspace gets at most a quarter of the node's limits, and only what
   CHECK(shares.enter(blue, {}) == one);
 }
 
+TEST_CASE("keyspaces at their bounds leave capacity to the next one, and an eighth to default") {
+  constexpr std::size_t all = 8000;
+  request_limiter requests(all);
+  shared_memory memory(all, all);
+  tenant_shares shares({.connections_max = all, .requests_max = all, .queues_bytes_max = all, .watches_bytes_max = all},
+                       requests, memory);
+  std::size_t connections = 0;
+  for (std::uint32_t n = 1; n <= 100; ++n) {
+    tenant_shares::share* const one = shares.enter(kv::keyspace_id(n), {});
+    if (n > 10 && one == nullptr) continue;
+    REQUIRE(one != nullptr);
+    while (shares.enter(kv::keyspace_id(n), {}) != nullptr) {
+    }
+    while (one->limiter.enter()) {
+    }
+    one->memory.watches.take(one->memory.watches.left());
+    connections += one->connections;
+    CHECK(one->limiter.count() == one->connections);
+    CHECK(one->memory.watches.held() == one->connections);
+    if (n == 1) CHECK(one->connections == all / 4);
+    if (n == 5) CHECK(one->connections > all / 20);
+  }
+  CHECK(connections == all / 8 * 7);
+  CHECK(memory.watches.left() == all / 8);
+  CHECK(requests.enter());
+}
+
 } // namespace quorumd::api
