@@ -135,6 +135,7 @@ void connection::replies_came() {
   leave_if_evicted(); // the replies may have data that the client may no longer see
   if (replies_unwritten_ == 0) replies_since_ = service_.made_at();
   replies_unwritten_ += take_from(service_);
+  if (const std::size_t dropped = service_.take_dropped()) observer_.answers_dropped(stream_->remote(), dropped);
   resume_.set();
   if (broken_) drop_replies();
   if (too_slow()) give_up_slow();

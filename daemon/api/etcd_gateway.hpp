@@ -103,8 +103,6 @@ class etcd_gateway {
   virtual void drop_replies() = 0;
   /// Whether no call waits for room or for its next page.
   [[nodiscard]] virtual bool settled() const = 0;
-  /// Bytes of answers that the sink has not got yet.
-  [[nodiscard]] virtual std::size_t held_bytes() const = 0;
 
   // --- see service::protocol ---
   virtual void refuse(std::uint64_t id, node::request_errc why, std::string_view text) = 0;

@@ -5,19 +5,36 @@
 #include <algorithm>
 #include <atomic>
 #include <cstddef>
+#include <cstdint>
 
 namespace quorumd::api {
 
 /// Counts one client's replies in the pool of all clients, and decides whether the group may make a further one.
 /// A refusal is remembered, so that take_wish() can tell when to try again.
+///
+/// A client may pause one call and wait for another. So each kind of reply stops at its own level of the client's
+/// share, and small replies have headroom beyond it.
 class reply_account {
  public:
+  /// The value is the number of quarters of the share below which such a reply may be made.
+  enum class kind : std::uint8_t {
+    pageable = 1, ///< a cursor can replace it
+    backlog = 2,  ///< events for a call that has unsent ones
+    events = 3,
+    any = 4,
+  };
+
   /// The client may hold as much as the pool has left, and `own_max` at most.
   reply_account(shared_pool& pool, std::size_t own_max)
       : pool_(pool)
       , own_max_(own_max) {}
 
+  /// The client can pause single calls. Call this before its first request.
+  void add_headroom();
+
   // --- on either loop ---
+  /// Whether the client has headroom, and has not used it up.
+  [[nodiscard]] bool has_headroom() const { return headroom_ != 0 && fits_headroom(held()); }
   void take(std::size_t bytes);
   void give(std::size_t bytes);
   /// Made, and not yet taken by the socket.
@@ -30,7 +47,12 @@ class reply_account {
 
   // --- on the group's loop ---
   /// `staged` bytes were made in this turn.
-  [[nodiscard]] bool has_room(std::size_t staged) const;
+  [[nodiscard]] bool has_room(std::size_t staged, kind k = kind::any) const;
+  /// For a reply that is small, or that the client's window takes at once.
+  [[nodiscard]] bool has_headroom_for(std::size_t staged, std::size_t bytes) const;
+  /// See service::has_room_for_events().
+  [[nodiscard]] bool has_room_for_events(std::size_t staged, std::size_t bytes, std::size_t unsent,
+                                         std::size_t window) const;
   /// A message of about that size follows in this turn. It counts at once, because one event can go to all clients.
   void expect(std::size_t bytes);
   /// The turn ends, and has made so many bytes.
@@ -44,8 +66,11 @@ class reply_account {
   /// Less than this is not worth the pool's attention before it is made.
   static constexpr std::size_t small_bytes = 4096;
 
+  [[nodiscard]] bool fits_headroom(std::size_t total) const;
+
   shared_pool& pool_;
   const std::size_t own_max_;
+  std::size_t headroom_ = 0;
   std::atomic<std::size_t> held_{0};
   mutable std::atomic<bool> wish_{false};
 

@@ -16,6 +16,7 @@ struct answered {
   std::size_t requests = 0;
   std::size_t request_bytes = 0; ///< memory that the requests took
   std::size_t lasting = 0;       ///< places of calls that last
+  std::size_t dropped = 0;       ///< answers that wire::reply_dropped replaced
 };
 
 /// Carries encoded replies from the group's loop to a connection's loop. It is a mailbox of bytes. The buffers are
@@ -45,6 +46,7 @@ class reply_channel {
       answered_.requests += which.requests;
       answered_.request_bytes += which.request_bytes;
       answered_.lasting += which.lasting;
+      answered_.dropped += which.dropped;
       first = !std::exchange(notified_, true);
     }
     if (!first) return;

@@ -253,6 +253,7 @@ void service::list(std::uint64_t id, std::uint32_t slot, time_limits until, cons
   node::read_request& read = read_transaction(id, slot, until, by, kv::encode_command(arena_, txn, {}));
   read.stale = serializable;
   read.paging = how;
+  read.answers = how.measure != nullptr; // a dry run sends no keys
 }
 
 void service::next_page(std::uint64_t id, std::uint32_t slot, const node::credentials_ref& by,
@@ -262,6 +263,12 @@ void service::next_page(std::uint64_t id, std::uint32_t slot, const node::creden
   node::reply_to to = answer(id, slot, range_bytes(r) + after.size());
   to.continues = true;
   read_range(to, {.deadline = until, .leader_by = until}, by, r, after);
+}
+
+void service::resize_cursor(std::size_t before, std::size_t after) {
+  request_bytes_ = request_bytes_ - before + after;
+  memory_.requests.take(after);
+  memory_.requests.give(before);
 }
 
 void service::list_ended(std::uint64_t id) {
@@ -367,7 +374,9 @@ bool service::may_ask() const {
   const auto own = [this](const shared_pool& pool) {
     return std::max(std::min(options_.queue_bytes_max / 2, left_in(pool)), least_asked);
   };
-  return request_bytes_ < own(memory_.requests) && replies_.held() < own(memory_.replies);
+  if (request_bytes_ >= own(memory_.requests)) return false;
+  if (replies_.held() < own(memory_.replies)) return true;
+  return replies_.has_headroom() && (!guest_.is_guest() || memory_.replies.left_for_guests() != 0);
 }
 
 bool service::admit(std::uint64_t id, bool urgent) {
@@ -391,6 +400,7 @@ std::size_t service::take(wire::byte_buffer& out) {
   const answered came = channel_.take(out);
   inflight_ -= came.requests;
   lasting_ -= came.lasting;
+  dropped_ += came.dropped;
   request_bytes_ -= came.request_bytes;
   memory_.requests.give(came.request_bytes);
   if (!gone_ || !planted(bug::keep_places)) limiter_.leave(came.requests);
@@ -439,6 +449,7 @@ void service::ranged(const node::reply_to& to, const kv::result<kv::range_reply>
 
 void service::failed(const node::reply_to& to, node::request_errc why, std::string_view detail) {
   const std::string_view text = detail.empty() ? node::describe(why) : detail;
+  if (detail == wire::reply_dropped) ++staged_answers_.dropped; // here or by the leader
   const bool elsewhere = why == node::request_errc::not_leader;
   const std::string_view leader = elsewhere ? node_.the_keyspace().cluster().leader_address() : std::string_view();
   if (!gone_) protocol_.encode(staged_, to, why, text, leader);
@@ -463,9 +474,14 @@ void service::flush() {
 }
 
 bool service::has_room(const node::reply_to& to) const {
-  if (to.continues)
-    return memory_.replies.left() != 0; // this client's own memory may be held by replies that follow this one
+  if (to.continues) return memory_.replies.left() != 0; // page_sender bounds this client's pages
   return replies_.has_room(staged_.size());
+}
+
+bool service::has_spare_room(const node::reply_to& to, std::size_t bytes) const {
+  if (to.continues) return false;
+  if (bytes <= node::small_reply_bytes) return replies_.has_headroom_for(staged_.size(), bytes);
+  return replies_.has_room(staged_.size(), reply_account::kind::pageable);
 }
 
 bool service::gone(const node::reply_to&) const {

@@ -25,6 +25,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace quorumd::api {
@@ -170,13 +171,15 @@ class service final : public node::reply_sink {
   /// (kv::range_reply::rest).
   void list(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
             const client::range_read& r, const kv::paging& how);
-  /// The same for a transaction that only reads.
+  /// The same for a transaction that only reads. Without `how.measure`, the protocol must not send its keys.
   void list(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
             const kv::command& txn, bool serializable, const kv::paging& how);
   /// Reads the next page of such an answer: the keys after `after`, at the revision in `r`. It waits only for memory of
   /// all clients, not for this client's share, because the answer has begun.
   void next_page(std::uint64_t id, std::uint32_t slot, const node::credentials_ref& by, const client::range_read& r,
                  std::string_view after);
+  /// The cursor of such an answer changes its size. It counts as a request, so cursors never hold back their pages.
+  void resize_cursor(std::size_t before, std::size_t after);
   /// The list is complete, or its client has given up. The group releases its revision.
   void list_ended(std::uint64_t id);
   /// Runs `ask` with the group, on the group's loop. `ask` must have reply() called once. The request takes `held`
@@ -217,6 +220,8 @@ class service final : public node::reply_sink {
   [[nodiscard]] bool has_requests() const { return inflight_ != 0; }
   /// Appends the replies that arrived. Returns how many requests they answer.
   [[nodiscard]] std::size_t take(wire::byte_buffer& out);
+  /// How many answers of applied commands were dropped since the last call.
+  [[nodiscard]] std::size_t take_dropped() { return std::exchange(dropped_, 0); }
   /// When the oldest reply that take() returns was made.
   [[nodiscard]] coro::time_point made_at() { return channel_.since(); }
   /// Counts bytes of replies: holds() when this loop makes them, left() when the socket has taken them or they are
@@ -251,6 +256,10 @@ class service final : public node::reply_sink {
   }
   /// For messages that answer no request.
   [[nodiscard]] reply_account& replies() { return replies_; }
+  /// Whether a call may get so many bytes of events. It has `unsent` bytes, and its client takes `window` at once.
+  [[nodiscard]] bool has_room_for_events(std::size_t bytes, std::size_t unsent, std::size_t window) const {
+    return replies_.has_room_for_events(staged_.size(), bytes, unsent, window);
+  }
   /// Returns a held place.
   void release(node::keyspace& space, const node::reply_to& place) {
     reply(space, place, [](wire::byte_buffer&) {});
@@ -260,6 +269,7 @@ class service final : public node::reply_sink {
   void failed(const node::reply_to& to, node::request_errc why, std::string_view detail) override;
   void flush() override;
   [[nodiscard]] bool has_room(const node::reply_to& to) const override;
+  [[nodiscard]] bool has_spare_room(const node::reply_to& to, std::size_t bytes) const override;
   [[nodiscard]] bool can_reserve(std::size_t bytes) const override { return replies_.can_reserve(bytes); }
   void reserve(const node::reply_to& to) override { replies_.reserve(to.reserved); }
   void unreserve(const node::reply_to& to) override { replies_.unreserve(to.reserved); }
@@ -305,6 +315,7 @@ class service final : public node::reply_sink {
   std::size_t inflight_ = 0;
   std::size_t lasting_ = 0;       ///< calls that last
   std::size_t request_bytes_ = 0; ///< for requests under way
+  std::size_t dropped_ = 0;
   bool bulk_ = false;
   bool borrowed_ = false;                                                            ///< see has_overdrawn()
   std::shared_ptr<early_writes> early_ = early_writes::for_connection(node_, pass_); ///< null: no write waits

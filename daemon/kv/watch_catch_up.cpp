@@ -91,6 +91,10 @@ void watch_hub::ask_for_room(pursuit& p, std::size_t bytes, bool part) {
 bool watch_hub::hold(pursuit& p, const event& e) const {
   const std::size_t bytes = event_bytes(e, p.of->prev_kv);
   if (!p.held.empty() && p.held_bytes + bytes > options_.batch_bytes_max) return false;
+  // Several revisions share a delivery only while it fits a client's usual window. A client that pauses holds one.
+  constexpr std::size_t revisions_bytes_max = std::size_t{16} * 1024;
+  if (!p.held.empty() && p.held.back().at.at != e.kv.mod_revision && p.held_bytes + bytes > revisions_bytes_max)
+    return false;
   p.held.push_back({{e.kv.mod_revision, e.sub}, bytes});
   p.held_bytes += bytes;
   return true;

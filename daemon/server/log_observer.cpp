@@ -286,6 +286,12 @@ void log_observer::slow_client(const std::string& remote, std::size_t queued_byt
   say(spdlog::level::warn, "slow", {},
       fmt::format("closed {}: it does not read its replies, and {} bytes wait", client_at(remote), queued_bytes));
 }
+void log_observer::answers_dropped(const std::string& remote, std::size_t count) {
+  say(spdlog::level::warn, "dropped", {},
+      fmt::format("dropped the large answers to {} applied writes of {}: they exceeded limits.client_queues_bytes_max "
+                  "here, or limits.peer_queue_bytes_max at the leader",
+                  count, client_at(remote)));
+}
 void log_observer::denied(const std::string& who) {
   audit_.add({.action = "connect", .from = "admin socket", .missing = "a place in admin.users", .error = who});
   say(spdlog::level::warn, "denied", who, fmt::format("denied on the admin socket: {}", who));

@@ -69,6 +69,7 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
 
   void bad_client(const std::string& remote, const std::string& why) override;
   void slow_client(const std::string& remote, std::size_t queued_bytes) override;
+  void answers_dropped(const std::string& remote, std::size_t count) override;
   void denied(const std::string& who) override;
   void accept_failed(const std::string& where, const std::string& why) override;
   void too_many(const std::string& remote) override;

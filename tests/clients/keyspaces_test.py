@@ -283,7 +283,8 @@ class Tenants(Case):
                 eventually(lambda: select.select(deaf, [], [], 0)[0])
                 c.etcdctl("green", "get", "k", node=node)
                 # The share holds the answer for eight clients. Further ones get it as those are closed.
-                self.assertLess(len(select.select(deaf, [], [], 0)[0]), 100)
+                begun = select.select(deaf, [], [], 0)[0]
+                self.assertLess(sum(len(line.recv(2000, socket.MSG_PEEK)) > 1000 for line in begun), 100)
 
     def test_large_answers_that_nobody_foresaw_pass_through_a_follower(self):
         c = self.two(3, ("keyspaces.groups=16",))

@@ -45,8 +45,8 @@ class Connection:
     def send(self, data):
         self.socket.sendall(data)
 
-    def allow(self, stream):
-        self.send(frame(WINDOW_UPDATE, 0, stream, struct.pack(">I", 2 ** 30)))
+    def allow(self, stream, more=2 ** 30):
+        self.send(frame(WINDOW_UPDATE, 0, stream, struct.pack(">I", more)))
 
     def frames(self):
         """Yields kind, flags, stream and content until the connection ends."""

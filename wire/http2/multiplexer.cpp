@@ -327,6 +327,7 @@ void multiplexer::take_settings(const frame_head& h, std::span<const std::byte> 
     s->window += more;
     if (s->window > window_max) return fail(error_code::flow_control_error);
     make_ready(*s);
+    handler_.window_changed(id);
   }
   say(frame_type::settings, flag_ack, 0, {});
 }
@@ -348,6 +349,7 @@ void multiplexer::take_window(const frame_head& h, std::span<const std::byte> co
   if (more == 0) return refuse(*s, error_code::protocol_error);
   if (s->window > window_max) return refuse(*s, error_code::flow_control_error);
   make_ready(*s);
+  handler_.window_changed(h.stream);
 }
 
 void multiplexer::refuse(stream& s, error_code why) {

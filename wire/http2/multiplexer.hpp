@@ -46,6 +46,8 @@ class multiplexer {
     virtual void request_ended(std::int32_t id) = 0;
     /// `bytes` of the answer were taken for sending.
     virtual void body_left(std::int32_t id, std::size_t bytes) = 0;
+    /// The other end has changed window_of() the stream.
+    virtual void window_changed(std::int32_t) {}
     /// The stream cannot be answered any more. Not called for streams that remain when the session ends.
     virtual void stream_closed(std::int32_t id) = 0;
 
@@ -99,6 +101,8 @@ class multiplexer {
   void trim() { spare_.trim(); }
   /// Bytes of bodies that were not sent yet.
   [[nodiscard]] std::size_t unsent() const { return unsent_; }
+  /// Bytes that the other end accepts on the stream now, regardless of the connection's window.
+  [[nodiscard]] std::size_t window_of(std::int32_t id) const;
   /// Whether a body has waited for the other end's window since the previous call, and none of it has left.
   [[nodiscard]] bool is_held_up();
 

@@ -185,6 +185,11 @@ void multiplexer::go_away() {
       {static_cast<std::uint32_t>(last_id_), static_cast<std::uint32_t>(error_code::no_error)});
 }
 
+std::size_t multiplexer::window_of(std::int32_t id) const {
+  const stream* const s = find(id);
+  return s != nullptr && s->window > 0 ? static_cast<std::size_t>(s->window) : 0;
+}
+
 /// A stream may wait long for its turn at the connection's window, so that window counts only if no stream moves.
 bool multiplexer::is_held_up() {
   bool held_up = std::exchange(all_stand_, unsent_ != 0 && window_ <= 0) && unsent_ != 0;

@@ -15,7 +15,11 @@ void call_output::answer(std::int32_t id, std::span<const std::byte> message) {
 }
 
 void call_output::add(std::int32_t id, std::span<const std::byte> piece) {
-  service_.metrics().calls.sent_bytes += piece.size();
+  add_again(id, piece, 0);
+}
+
+void call_output::add_again(std::int32_t id, std::span<const std::byte> piece, std::size_t repeated) {
+  service_.metrics().calls.sent_bytes += piece.size() - repeated;
   to_.add(id, piece);
 }
 

@@ -30,11 +30,15 @@ class call_output final : public carrier {
   void add(std::int32_t id, std::span<const std::byte> piece) override;
   void end(std::int32_t id, const grpc_status& s) override;
   void cut_off(std::int32_t id, const grpc_status& s) override;
+  [[nodiscard]] std::size_t window_of(std::int32_t id) const override { return to_.window_of(id); }
+  [[nodiscard]] bool take_back(std::int32_t id) override { return to_.take_back(id); }
   void take_plain_reply(std::int32_t id, std::string_view reply) override { to_.take_plain_reply(id, reply); }
   void no_place() override { to_.no_place(); }
   void run(coro::task<void> t) override { to_.run(std::move(t)); }
   void said() override { to_.said(); }
 
+  /// As add(), but the first `repeated` bytes were counted before take_back().
+  void add_again(std::int32_t id, std::span<const std::byte> piece, std::size_t repeated);
   /// Ends the call, and ignores the rest of its request.
   void finish(std::int32_t id, const grpc_status& s);
 

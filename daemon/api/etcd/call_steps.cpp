@@ -4,6 +4,7 @@
 
 #include <google/protobuf/message_lite.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <span>
 
@@ -53,8 +54,8 @@ coro::task<bool> call_steps::answered(google::protobuf::MessageLite& into) {
   co_return !over();
 }
 
-coro::task<bool> call_steps::room() {
-  while (!service_.may_ask() && !over()) co_await changed_.wait();
+coro::task<bool> call_steps::room(std::size_t unsent_max) {
+  while (unsent_ > unsent_max && !over()) co_await changed_.wait();
   co_return !over();
 }
 
@@ -68,6 +69,7 @@ void call_steps::say(const google::protobuf::MessageLite& m) {
   std::string bytes(prefix_bytes + m.ByteSizeLong(), '\0');
   write_prefix(reinterpret_cast<std::byte*>(bytes.data()), bytes.size() - prefix_bytes);
   m.SerializeToArray(bytes.data() + prefix_bytes, static_cast<int>(bytes.size() - prefix_bytes));
+  unsent_ += bytes.size();
   carrier_.answer(id_, std::as_bytes(std::span(bytes)));
   carrier_.said();
 }
@@ -91,6 +93,11 @@ void call_steps::send_failure() {
 
 void call_steps::take_answer(std::string_view bytes) {
   answer_.emplace(bytes);
+  wake();
+}
+
+void call_steps::left(std::size_t bytes) {
+  unsent_ -= std::min(bytes, unsent_);
   wake();
 }
 

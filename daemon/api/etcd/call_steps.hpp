@@ -8,6 +8,7 @@
 #include "daemon/api/service.hpp"
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -42,8 +43,8 @@ class call_steps {
   [[nodiscard]] coro::task<bool> answered(google::protobuf::MessageLite& into);
   /// The answer of the last step, with its prefix. The caller may move it.
   [[nodiscard]] std::string& answer() { return *answer_; }
-  /// Waits until the client has read enough answers.
-  [[nodiscard]] coro::task<bool> room();
+  /// Waits until at most so many bytes of this call's messages are unsent.
+  [[nodiscard]] coro::task<bool> room(std::size_t unsent_max = 0);
   /// Waits at least so long, until the next wake().
   [[nodiscard]] coro::task<bool> pause(coro::duration so_long);
   /// Waits for wake(), an answer, or the end of the call.
@@ -60,6 +61,7 @@ class call_steps {
 
   // For the code around the coroutine.
   void take_answer(std::string_view bytes);
+  void left(std::size_t bytes);
   void cancel();
   void wake() { changed_.set(); }
 
@@ -75,6 +77,7 @@ class call_steps {
   coro::event changed_;
   std::optional<std::string> answer_;
   std::optional<grpc_status> failed_;
+  std::size_t unsent_ = 0;
   bool cancelled_ = false;
 };
 

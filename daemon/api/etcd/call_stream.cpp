@@ -27,7 +27,8 @@ void call_stream::finish(const grpc_status* s) {
 bool call_stream::has_room(std::size_t bytes) {
   const auto room = [&] {
     const std::size_t held = window_.unsent() + promised_;
-    return (held == 0 || held + bytes <= send_window::unsent_max) && service_.has_room(place_);
+    return (held == 0 || held + bytes <= window_.unsent_max()) &&
+           service_.has_room_for_events(bytes, held, window_.credit());
   };
   if (room()) return true;
   window_.want_room();

@@ -23,6 +23,10 @@ class carrier {
   virtual void end(std::int32_t id, const grpc_status& s) = 0;
   /// Ends the call although its message is incomplete, and drops the unsent part of it.
   virtual void cut_off(std::int32_t id, const grpc_status& s) = 0;
+  /// Bytes of the call that the client's flow control accepts now. 0: the client has paused the call.
+  [[nodiscard]] virtual std::size_t window_of(std::int32_t) const { return SIZE_MAX; }
+  /// Drops the call's unsent bytes, which the caller adds again later. False: the carrier cannot do that.
+  [[nodiscard]] virtual bool take_back(std::int32_t) { return false; }
   /// Takes the reply to a request that is no call (stage_plain()). Only a carrier with such requests gets one.
   virtual void take_plain_reply(std::int32_t, std::string_view) {}
   /// The client is beyond limits.clients_max and asked for more than health or status.

@@ -16,6 +16,12 @@ constexpr std::size_t header_bytes_max = std::size_t{32} * 1024;
 /// A call keeps so much of a header that it needs only for an error. HPACK lets one byte repeat a long header.
 constexpr std::size_t kept_header_bytes_max = 256;
 
+/// The connections of a thread share it, because each handles its bytes before it waits again.
+std::byte* shared_read_buffer() {
+  thread_local wire::byte_buffer buffer;
+  return buffer.prepare(read_room);
+}
+
 http2::multiplexer::options http2_options(const session_options& o) {
   const auto one = static_cast<std::uint32_t>(message_bytes_max(o) + prefix_bytes);
   return {.streams_max = o.streams_max,
@@ -33,6 +39,7 @@ grpc_connection::grpc_connection(const service::parts& p, std::unique_ptr<coro::
     , http2_(http2_options(o), *this)
     , calls_(the_service(), *this, events)
     , plain_(the_service(), http2_, make_routes, [this] { receiving_ ? recount() : pump(); }) {
+  the_service().replies().add_headroom();
   the_service().read_at(since());
   [[maybe_unused]] const bool good = http2_.receive(begun, since()); // a part of the preface
 }
@@ -63,7 +70,7 @@ void grpc_connection::refuse(std::uint64_t id, const kv::error& why) {
 }
 
 coro::task<bool> grpc_connection::read_once() {
-  std::byte* const room = read_.prepare(read_room);
+  std::byte* const room = shared_read_buffer();
   auto reading = read_into({room, read_room});
   const auto n = co_await std::move(reading);
   if (!n) co_return false;
@@ -116,7 +123,7 @@ void grpc_connection::make_more() {
 }
 
 void grpc_connection::recount() {
-  answers_hold(http2_.unsent() + out().size() + calls_.page_bytes());
+  answers_hold(http2_.unsent() + out().size());
 }
 
 void grpc_connection::sent(std::size_t bytes) {
@@ -275,6 +282,18 @@ void grpc_connection::hold_text(json_stream& r, std::size_t bytes) {
 void grpc_connection::body_left(std::int32_t id, std::size_t bytes) {
   json_stream* const r = find_json(id);
   calls_.left(id, r != nullptr ? r->parts.left(bytes) : bytes);
+}
+
+void grpc_connection::window_changed(std::int32_t id) {
+  calls_.window_changed(id);
+  room_came();
+}
+
+/// The translation into JSON cannot go back.
+bool grpc_connection::take_back(std::int32_t id) {
+  if (find_json(id) != nullptr) return false;
+  http2_.drop(id);
+  return true;
 }
 
 void grpc_connection::take_left() {

@@ -62,6 +62,7 @@ class grpc_connection final : public connection, private http2::multiplexer::han
   void data(std::int32_t id, std::span<const std::byte> bytes) override;
   void request_ended(std::int32_t id) override;
   void body_left(std::int32_t id, std::size_t bytes) override;
+  void window_changed(std::int32_t id) override;
   void stream_closed(std::int32_t id) override;
 
   // carrier
@@ -70,6 +71,8 @@ class grpc_connection final : public connection, private http2::multiplexer::han
   void add(std::int32_t id, std::span<const std::byte> piece) override;
   void end(std::int32_t id, const grpc_status& s) override;
   void cut_off(std::int32_t id, const grpc_status& s) override;
+  [[nodiscard]] std::size_t window_of(std::int32_t id) const override { return http2_.window_of(id); }
+  [[nodiscard]] bool take_back(std::int32_t id) override;
   void take_plain_reply(std::int32_t id, std::string_view reply) override { plain_.routes().take_reply(id, reply); }
   void no_place() override { watcher().too_many(remote()); }
   void run(coro::task<void> t) override { connection::run(std::move(t)); }
@@ -107,7 +110,6 @@ class grpc_connection final : public connection, private http2::multiplexer::han
   routed_request known_asked_;
   std::string known_token_;
   std::map<std::int32_t, json_stream> json_;
-  wire::byte_buffer read_;
   bool receiving_ = false; ///< http2_ is handling input, so no stream may be closed
   bool stopping_ = false;  ///< the node stops
 };

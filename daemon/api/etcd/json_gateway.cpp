@@ -45,7 +45,6 @@ class json_gateway final : public etcd_gateway, private carrier {
   void reading_ended() override { calls_.close_streams(); }
   void drop_replies() override { calls_.drop(); }
   [[nodiscard]] bool settled() const override { return calls_.settled(); }
-  [[nodiscard]] std::size_t held_bytes() const override { return calls_.page_bytes(); }
 
   void refuse(std::uint64_t id, node::request_errc why, std::string_view text) override {
     calls_.refuse(id, why, text);

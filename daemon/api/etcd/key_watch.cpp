@@ -33,6 +33,8 @@ void key_watch::start(std::initializer_list<interest> all) {
                                 .joined_bytes_max = key_watch_joined_bytes_max,
                                 .by = steps_.caller()};
   const auto stream = std::make_shared<watch_stream>(s, steps_.id(), *place, events_, o);
+  stream->window().set_unsent_max(node::small_reply_bytes);
+  stream->window().set_credit(node::small_reply_bytes);
   stream_.emplace(s.node(), stream);
   first_id_ = next_id_;
   std::vector<watch_create> creates;
@@ -52,6 +54,7 @@ void key_watch::start(std::initializer_list<interest> all) {
 void key_watch::stop() {
   if (stream_) stream_->close();
   stream_.reset();
+  if (held_bytes_ != 0) steps_.the_service().left(std::exchange(held_bytes_, 0));
 }
 
 void key_watch::take(const staged& s) {
@@ -61,17 +64,23 @@ void key_watch::take(const staged& s) {
   if (r.created() && r.canceled()) return steps_.fail(concurrency_error(r.cancel_reason()));
   if (r.watch_id() < first_id_) return;
   ended_ = ended_ || r.canceled();
-  if (r.events_size() != 0)
+  if (r.events_size() != 0) {
     responses_.emplace_back(s.text());
-  else
+    held_bytes_ += s.content.size();
+    steps_.the_service().holds(s.content.size());
+  } else {
     stream_->left(s.content.size());
+  }
   steps_.wake();
 }
 
 bool key_watch::next(etcdserverpb::WatchResponse& into) {
   if (responses_.empty() || !parse_watch_response(responses_.front(), into)) return false;
-  stream_->left(responses_.front().size());
+  const std::size_t bytes = responses_.front().size();
   responses_.pop_front();
+  held_bytes_ -= bytes;
+  stream_->left(bytes);
+  steps_.the_service().left(bytes);
   return true;
 }
 

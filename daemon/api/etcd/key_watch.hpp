@@ -5,6 +5,7 @@
 #include "daemon/api/etcd/staging.hpp"
 #include "daemon/api/etcd/stream_handle.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <initializer_list>
@@ -57,6 +58,7 @@ class key_watch {
   std::int64_t first_id_ = 1; ///< the first watch id of the current stream; earlier ones are stale
   std::int64_t next_id_ = 1;
   std::deque<std::string> responses_; ///< those that have events
+  std::size_t held_bytes_ = 0;        ///< the part of them that counts as replies of the client
   bool ended_ = false;
 };
 

@@ -5,6 +5,7 @@
 #include "daemon/api/etcd/requests.hpp"
 #include "daemon/kv/validate_command.hpp"
 
+#include <cstddef>
 #include <optional>
 #include <utility>
 
@@ -44,7 +45,7 @@ void serve_range_stream(const call_request& r) {
   if (has_revision_filter(r.message()))
     return r.finish({grpc_code::unimplemented, "RangeStream does not support revision filters"});
   kv::paging how = measured_paging(r);
-  how.room = answer_page_bytes; // a client may pause a stream, and its other calls need room meanwhile
+  how.room = std::size_t{16} * 1024; // only later pages can be taken back from a client that pauses
   r.the_service().list(r.number(), r.slot(), r.until(), r.head().by, *read, how);
 }
 

@@ -26,6 +26,7 @@ class multi_step_call : public long_call {
   [[nodiscard]] bool intercept(const staged& s) final;
   void fail(const grpc_status& s) final { steps_.fail(s); }
   void cancel() final { steps_.cancel(); }
+  void left(std::size_t bytes) final { steps_.left(bytes); }
   void tick(coro::time_point now) override;
 
  protected:

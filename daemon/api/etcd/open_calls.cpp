@@ -45,6 +45,11 @@ void open_calls::left(std::int32_t id, std::size_t bytes) {
   pages_.left(id, bytes);
 }
 
+void open_calls::window_changed(std::int32_t id) {
+  if (const call* const c = calls_.find(id); c != nullptr && c->handler) c->handler->room_came();
+  pages_.window_changed(id);
+}
+
 void open_calls::take_left() {
   pages_.ask_for_pages();
   intake_.take_waiting();
@@ -158,6 +163,8 @@ void open_calls::look_after_long_calls(coro::time_point now) {
     if (sheds && c.lasts() && !node::caller_of(c.head.by)) c.handler->fail(no_room_for_guests());
     if (new_keys && c.lasts() && c.head.by && !is_signed(*c.head.by)) c.handler->fail(token_is_over());
     c.handler->tick(now);
+    // Paused calls may hold so much that reply_room_came() is never called.
+    if (service_.reply_bytes() != 0 && output_.window_of(id) != 0) c.handler->room_came();
     if (leaderless && c.head.needs_leader && c.lasts()) c.handler->leader_lost();
   }
 }

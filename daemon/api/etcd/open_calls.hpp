@@ -50,6 +50,8 @@ class open_calls {
   /// The socket took so many bytes of the call's answer. 0 bytes: it took a part of a message that counts when it is
   /// whole.
   void left(std::int32_t id, std::size_t bytes);
+  /// The client has changed carrier::window_of() the call.
+  void window_changed(std::int32_t id);
   /// The requests of this read were passed on.
   void end_of_read() { intake_.end_of_read(); }
   /// Continues calls that waited for room.
@@ -68,8 +70,6 @@ class open_calls {
   void drop();
   /// Checks all calls regularly. With many calls it checks only once a second, and returns false in between.
   bool look(coro::time_point now);
-  /// Bytes that answers in pages hold, besides those that the carrier has.
-  [[nodiscard]] std::size_t page_bytes() const { return pages_.bytes(); }
   /// The calls whose request is incomplete and has not continued for so long.
   [[nodiscard]] std::vector<std::int32_t> late(coro::time_point now, coro::duration patience) const {
     return intake_.late(now, patience);

@@ -5,6 +5,7 @@
 #include "daemon/api/etcd/requests.hpp"
 #include "daemon/api/etcd/staging.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstring>
 
@@ -60,17 +61,20 @@ paged_answer::paged_answer(std::span<const std::byte> record, std::span<const st
     g.revision = quorumd::revision(staged_number(rest));
     g.request = staged_text(rest);
     g.after = staged_text(rest);
+    g.offset = at - first.size();
+    fixed_bytes_ += sizeof(gap) + g.request.size() + g.after.size();
   }
   gaps_.back().followed_by = message.size() - before;
   between_.assign(reinterpret_cast<const char*>(message.data()) + first.size(), message.size() - first.size());
+  fixed_bytes_ += between_.size();
 }
 
 paged_answer::page paged_answer::next() const {
-  const gap& g = gaps_.front();
-  page p{.read = *read_of(g.request), .after = g.after};
+  const gap& g = gaps_[at_.range];
+  page p{.read = *read_of(g.request), .after = at_.keys == 0 ? g.after : at_.after};
   kv::range_request& r = p.read.request;
   r.revision = g.revision;
-  r.limit = g.keys;
+  r.limit = g.keys - at_.keys;
   r.page_bytes_max = answer_page_bytes;
   r.skip_count = true;
   p.read.serializable = true; // this node has the revision
@@ -78,20 +82,25 @@ paged_answer::page paged_answer::next() const {
   return p;
 }
 
+std::size_t paged_answer::next_bytes() const {
+  const gap& g = gaps_[at_.range];
+  const std::uint64_t rest = g.bytes - at_.bytes;
+  return std::max(std::min<std::uint64_t>(rest, answer_page_bytes), rest / (g.keys - at_.keys));
+}
+
 bool paged_answer::take(std::span<const std::byte> page, wire::byte_buffer& out) {
-  gap& g = gaps_.front();
-  const std::uint64_t keys = staged_number(page);
+  const gap& g = gaps_[at_.range];
+  const std::uint64_t keys = at_.keys + staged_number(page);
   const std::string_view last = staged_text(page);
-  if (keys == 0 || keys > g.keys || page.size() > g.bytes || (keys == g.keys) != (page.size() == g.bytes)) return false;
-  g.keys -= keys;
-  g.bytes -= page.size();
-  g.after = last;
+  const std::uint64_t bytes = at_.bytes + page.size();
+  if (keys == at_.keys || keys > g.keys || bytes > g.bytes || (keys == g.keys) != (bytes == g.bytes)) return false;
   out.append(page);
-  if (g.keys != 0) return true;
-  out.append(std::as_bytes(std::span(between_)).first(g.followed_by));
-  between_.erase(0, g.followed_by);
-  gaps_.pop_front();
-  if (gaps_.empty()) between_.shrink_to_fit();
+  if (keys != g.keys) {
+    at_ = {.range = at_.range, .keys = keys, .bytes = bytes, .after = std::string(last)};
+    return true;
+  }
+  out.append(std::as_bytes(std::span(between_)).subspan(g.offset, g.followed_by));
+  at_ = {.range = at_.range + 1};
   return true;
 }
 

@@ -10,11 +10,12 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace quorumd::api::etcd {
 
@@ -38,29 +39,46 @@ class paged_answer {
     std::string_view after;
   };
 
+  /// A place between two pages.
+  struct cursor {
+    std::size_t range = 0;  ///< the index in gaps_
+    std::uint64_t keys = 0; ///< taken from that range
+    std::uint64_t bytes = 0;
+    std::string after{}; ///< the last of those keys
+  };
+
   /// `record` was completed by stage_rest(). `first` becomes the part of it with the beginning of the message.
   paged_answer(std::span<const std::byte> record, std::span<const std::byte>& first);
 
-  [[nodiscard]] bool whole() const { return gaps_.empty(); }
+  [[nodiscard]] bool whole() const { return at_.range == gaps_.size(); }
   /// The next page to read. Its views are valid until take().
   [[nodiscard]] page next() const;
   /// Takes a page that stage_page() staged, and appends its bytes of the message. False: the page differs from what was
   /// measured.
   [[nodiscard]] bool take(std::span<const std::byte> page, wire::byte_buffer& out);
-  [[nodiscard]] std::size_t bytes() const { return between_.size(); }
+  /// An estimate of the next page's size.
+  [[nodiscard]] std::size_t next_bytes() const;
+  [[nodiscard]] const cursor& position() const { return at_; }
+  /// Returns to an earlier position(). The same pages follow again, byte for byte.
+  void rewind(cursor to) { std::swap(at_, to); }
+  /// The memory that this object takes.
+  [[nodiscard]] std::size_t bytes() const { return fixed_bytes_ + at_.after.capacity(); }
 
  private:
-  /// A range whose keys are still to come.
+  /// A range whose keys come in pages.
   struct gap {
     std::uint64_t bytes = 0;
     std::uint64_t keys = 0;
     quorumd::revision revision;
     std::string request; ///< an encoded RangeRequest
     std::string after;
+    std::size_t offset = 0;      ///< its place in between_
     std::size_t followed_by = 0; ///< bytes of between_ that follow the range
   };
 
-  std::deque<gap> gaps_;
+  std::vector<gap> gaps_;
+  cursor at_;
+  std::size_t fixed_bytes_ = 0;
   std::string between_; ///< the message's bytes after the first missing range, without the ranges
 };
 

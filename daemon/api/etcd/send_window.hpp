@@ -10,7 +10,12 @@ namespace quorumd::api::etcd {
 class send_window {
  public:
   /// A call gets no more messages while so many bytes are unsent. It always has room if nothing is unsent.
-  static constexpr std::size_t unsent_max = std::size_t{4} * 1024 * 1024;
+  [[nodiscard]] std::size_t unsent_max() const { return unsent_max_; }
+  /// Call it before the group's loop knows the call.
+  void set_unsent_max(std::size_t bytes) { unsent_max_ = bytes; }
+  /// Bytes that the receiver takes at once.
+  [[nodiscard]] std::size_t credit() const { return credit_.load(); }
+  void set_credit(std::size_t bytes) { credit_ = bytes; }
 
   void add(std::size_t bytes) { unsent_ += bytes; }
   [[nodiscard]] std::size_t unsent() const { return unsent_.load(); }
@@ -20,12 +25,14 @@ class send_window {
   /// Returns whether the sender waits, and half of the limit is free. Then there is enough to send for a wake-up.
   [[nodiscard]] bool remove(std::size_t bytes) {
     const std::size_t now = unsent_.fetch_sub(bytes) - bytes;
-    return room_wanted_.load() && now <= unsent_max / 2;
+    return room_wanted_.load() && now <= unsent_max_ / 2;
   }
   /// Whether the caller must resume the sender.
   [[nodiscard]] bool take_wish() { return room_wanted_.exchange(false); }
 
  private:
+  std::size_t unsent_max_ = std::size_t{4} * 1024 * 1024;
+  std::atomic<std::size_t> credit_{0};
   std::atomic<std::size_t> unsent_{0};
   std::atomic<bool> room_wanted_{false};
 };

@@ -139,7 +139,7 @@ class snapshot_call final : public multi_step_call {
 
   coro::task<bool> say_blobs(std::string_view bytes, std::uint64_t remaining) {
     while (!bytes.empty()) {
-      const bool reads = co_await steps().room();
+      const bool reads = co_await steps().room(2 * blob_bytes);
       if (!reads) co_return false;
       const std::string_view part = bytes.substr(0, blob_bytes);
       bytes.remove_prefix(part.size());

@@ -41,7 +41,9 @@ class watch_call final : public long_call {
       : context_(context)
       , call_(c)
       , stream_(std::move(stream))
-      , handle_(context.service.node(), stream_) {}
+      , handle_(context.service.node(), stream_) {
+    note_credit();
+  }
 
   void take_message(std::string_view message) override {
     call_request(context_, call_, message).parse<pb::WatchRequest>([this](const pb::WatchRequest& r) { take(r); });
@@ -49,10 +51,18 @@ class watch_call final : public long_call {
   void fail(const grpc_status& s) override { handle_.end(s); }
   void cancel() override { handle_.close(); }
   void leader_lost() override {} // the stream notices it itself
-  void left(std::size_t bytes) override { handle_.left(bytes); }
-  void room_came() override { handle_.room_came(); }
+  void left(std::size_t bytes) override {
+    note_credit();
+    handle_.left(bytes);
+  }
+  void room_came() override {
+    note_credit();
+    handle_.room_came();
+  }
 
  private:
+  void note_credit() { stream_->window().set_credit(context_.output.window_of(call_.id)); }
+
   void take(const pb::WatchRequest& r) {
     switch (r.request_union_case()) {
     case pb::WatchRequest::kCreateRequest:

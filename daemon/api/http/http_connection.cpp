@@ -208,7 +208,7 @@ void http_connection::sent(std::size_t bytes) {
 }
 
 void http_connection::count_output() {
-  answers_hold(out().size() + gateway_->held_bytes());
+  answers_hold(out().size());
 }
 
 void http_connection::drop_replies() {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <utility>
 
 namespace quorumd::api {
@@ -51,7 +52,7 @@ class watch_waits::wait final : public node::watch_client {
   }
 
   [[nodiscard]] bool has_room(std::uint64_t, std::size_t bytes) override {
-    if (answered_ || !all_->service_.has_room(to_)) return false;
+    if (answered_ || !all_->service_.has_room_for_events(bytes, 0, SIZE_MAX)) return false;
     all_->service_.replies().expect(bytes);
     return true;
   }

@@ -1,13 +1,36 @@
 #include "daemon/node/reads/read_path.hpp"
 
 #include "consensus/types/planted.hpp"
+#include "daemon/node/reads/later_pages.hpp"
 
 #include <memory>
 #include <utility>
+#include <variant>
 
 namespace quorumd::node {
 namespace {
 constexpr std::size_t visit_cost = 32; // a visited record costs as much as so many bytes of a reply
+constexpr read_server::slice waits_for_room{.done = false, .waits = true};
+
+std::size_t found_bytes(const kv::result<kv::range_reply>& found) {
+  std::size_t sum = 0;
+  if (found)
+    for (const kv::key_value_view& v : found->kvs) sum += kv::item_bytes(v);
+  return sum;
+}
+
+/// Whether a reply of that size must wait. A reply that can continue in pages never does.
+bool must_wait(const read_request& r, std::size_t bytes) {
+  return r.answers && !r.range.count_only && r.paging.measure == nullptr && !has_room_for(r.to, bytes);
+}
+
+/// Whether the client gets only a cursor in place of a reply of that size.
+bool gets_cursor(const read_request& r, std::size_t bytes) {
+  if (r.paging.measure == nullptr || bytes <= small_reply_bytes) return false;
+  const bool asked_for_less = r.paging.room < kv::reply_bytes_max && bytes > r.paging.room; // the first key is larger
+  return asked_for_less || (r.to.sink != nullptr && !r.to.sink->has_spare_room(r.to, bytes));
+}
+
 } // namespace
 
 read_path::read_path(const seams& s, log_index recovered, std::size_t slice_cost, const revision_pin_options& pins)
@@ -47,6 +70,7 @@ void read_path::serve(coro::duration at_most) {
 }
 
 read_server::slice read_path::serve(read_request& r) {
+  if ((r.question || r.about_auth) && must_wait(r, kv::reply_bytes_max)) return waits_for_room;
   if (r.question) {
     if (const auto denied = seams_.accounts.objection_to_question(r)) return refuse(r, *denied);
     seams_.leases.answer(r);
@@ -60,8 +84,13 @@ read_server::slice read_path::serve(read_request& r) {
   if (!r.under_way && r.transaction.empty() && r.range.range_end.empty()) { // one key
     seams_.loop.worked(1);
     if (const auto denied = seams_.accounts.objection_to(r, nullptr)) return refuse(r, *denied);
-    return answer(r, store.range(r.range));
+    const auto found = store.range(r.range);
+    const std::size_t bytes = found_bytes(found);
+    if (must_wait(r, bytes)) return waits_for_room;
+    if (!gets_cursor(r, bytes)) return answer(r, found);
   }
+  // Without room for a large reply, a read has one slice to show that its reply is small.
+  const bool on_trial = !r.under_way && must_wait(r, kv::reply_bytes_max);
   if (!r.under_way) {
     r.under_way = std::make_unique<read_under_way>(store, r);
     if (const auto denied = seams_.accounts.objection_to(r, r.under_way->transaction())) {
@@ -75,14 +104,21 @@ read_server::slice read_path::serve(read_request& r) {
   const bool done = reading.proceed(slice_cost_);
   const std::size_t visits = reading.visits() - before + 1;
   seams_.loop.worked(visits);
+  if (on_trial && (!done || r.range.kind != kv::range_kind::keys || must_wait(r, reading.reply_bytes()))) {
+    r.under_way.reset();
+    return waits_for_room;
+  }
   read_server::slice s{.bytes = visits * visit_cost, .done = done};
   if (!done) return s;
   if (r.transaction.empty()) {
-    const auto found = reading.take_range();
+    auto found = reading.take_range();
+    if (gets_cursor(r, found_bytes(found))) leave_to_pages(*found, r.range, r.paging);
     pins_.keep_rest(store, r, found, seams_.loop.now());
     s.bytes += answer(r, found).bytes;
   } else {
-    const auto found = reading.take_txn();
+    auto found = reading.take_txn();
+    if (found && gets_cursor(r, reading.reply_bytes()))
+      leave_to_pages(std::get<kv::txn_reply>(found->body), std::get<kv::txn>(*r.under_way->transaction()), r.paging);
     pins_.keep_rest(store, r, found, seams_.loop.now());
     seams_.sinks.wrote(r.to, found);
     seams_.stages.read_served(r);

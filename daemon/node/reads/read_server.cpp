@@ -9,8 +9,9 @@ bool read_server::step() {
     if (r == nullptr) return false;
     const bool gone = r->to.sink != nullptr && r->to.sink->gone(r->to);
     if (!r->begun && !gone) {
-      // Counts, renewals and health checks have small replies, which need no room.
-      const bool room = r->range.count_only || !r->answers || r->to.sink == nullptr || r->to.sink->has_room(r->to);
+      // Counts, renewals and health checks have small replies, which need no room. Other reads need at least
+      // the room for a cursor, which is about as large as the request.
+      const bool room = r->range.count_only || !r->answers || has_room_for(r->to, r->to.held_bytes);
       const bool one_key = r->transaction.empty() && r->range.range_end.empty(); // done at once
       if (!room || (!one_key && begun_ >= begun_max)) {
         queue_.block();
@@ -24,6 +25,10 @@ bool read_server::step() {
       continue;
     }
     const slice s = work_(*r);
+    if (s.waits) {
+      queue_.block();
+      continue;
+    }
     const bool was_begun = std::exchange(r->begun, !s.done);
     begun_ = begun_ - was_begun + r->begun;
     queue_.spent(read_cost + s.bytes, s.done);

@@ -21,6 +21,7 @@ class read_server {
   struct slice {
     std::size_t bytes = 0; ///< the reply's, or the equivalent of the work
     bool done = true;      ///< the read is answered
+    bool waits = false;    ///< the read has not begun, because its client has no room for the reply
   };
   /// Does the next slice of the read. The last one answers it.
   using work = std::function<slice(read_request&)>;

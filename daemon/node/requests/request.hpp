@@ -62,6 +62,8 @@ class reply_sink {
   virtual void flush() = 0;
   /// Whether the client has room for a large reply now. If not, the request waits until keyspace_host::room_returned().
   [[nodiscard]] virtual bool has_room(const reply_to& /*to*/) const { return true; }
+  /// Whether a reply of that size would delay no other call of the client, even if the client does not read it.
+  [[nodiscard]] virtual bool has_spare_room(const reply_to& to, std::size_t /*bytes*/) const { return has_room(to); }
   /// Whether all clients together leave room for reserve().
   [[nodiscard]] virtual bool can_reserve(std::size_t /*bytes*/) const { return true; }
   /// Reserves to.reserved bytes until wrote() or failed(). The reply of an applied command cannot wait for room.
@@ -76,6 +78,15 @@ class reply_sink {
   friend class sink_set;
   bool touched_ = false;
 };
+
+/// A reply with at most so many bytes of keys and values does not wait for the memory that large replies hold.
+inline constexpr std::size_t small_reply_bytes = 4096;
+
+/// Whether a reply of that size may be made now.
+[[nodiscard]] inline bool has_room_for(const reply_to& to, std::size_t bytes) {
+  return to.sink == nullptr || to.sink->has_room(to) ||
+         (bytes <= small_reply_bytes && to.sink->has_spare_room(to, bytes));
+}
 
 /// When a client's request arrived. Zero if another member forwarded it, because that member measures it.
 struct arrival {
@@ -131,7 +142,7 @@ struct read_request {
   bool bulk = false;                    ///< its client yields to others
   bool needs_data = true;               ///< no: the client only checks that this node answers
   bool question = false;                ///< `transaction` is a lease_question
-  bool answers = true;                  ///< false: the question has a small answer, which needs no room
+  bool answers = true;                  ///< false: its answer is small, and needs no room
   bool about_auth = false;              ///< `transaction` is an auth_question
   credentials_ref by{};                 ///< the caller
   kv::keyspace_id keyspace{};

@@ -63,9 +63,9 @@ std::uint32_t room_to_reserve(const kv::store* s, std::span<const std::byte> com
 
 std::optional<std::uint32_t> room_for_reply(const reply_to& to, const kv::store* s,
                                             std::span<const std::byte> command) {
-  if (!to.sink->has_room(to)) return std::nullopt;
+  if (!has_room_for(to, 1)) return std::nullopt;
   const std::uint32_t bytes = room_to_reserve(s, command);
-  return to.sink->can_reserve(bytes) ? std::optional(bytes) : std::nullopt;
+  return has_room_for(to, bytes) && to.sink->can_reserve(bytes) ? std::optional(bytes) : std::nullopt;
 }
 
 } // namespace quorumd::node

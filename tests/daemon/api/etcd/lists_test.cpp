@@ -382,7 +382,7 @@ TEST_CASE("lists: a client that reads nothing gets an error when memory is short
   fill(s.client, 20, 300'000);
   std::vector<std::unique_ptr<grpc_client>> deaf;
   std::vector<std::int32_t> streams;
-  for (int i = 0; i < 3; ++i) {
+  for (int i = 0; i < 5; ++i) {
     deaf.push_back(std::make_unique<grpc_client>(at(s.rig), 60'000));
     for (int list = 0; list < 2; ++list)
       streams.push_back(deaf.back()->begin(range_path, grpc_client::framed(list_of("k"))));

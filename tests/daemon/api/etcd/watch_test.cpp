@@ -254,7 +254,9 @@ TEST_CASE("watch: without memory it waits, and goes on when other clients have r
   }
   REQUIRE(w.rig.held_bytes() > std::size_t{1} << 20);
   w.put("k", "1");
+  CHECK(text(w.next(s)) == "0 k=1@3 |3"); // a small event does not wait
+  w.put("k", std::string(100'000, 'v'));
   CHECK(w.client.silent(s, a_while));
   others.clear();
-  CHECK(text(w.next(s)) == "0 k=1@3 |3");
+  CHECK(w.next(s).events_size() == 1);
 }

@@ -64,6 +64,45 @@ TEST_CASE("read path: a linearizable read waits for its index, and until that is
   CHECK(r.reads.size() == 0);
 }
 
+TEST_CASE("read path: without room, small replies and cursors are made, and large replies wait") {
+  struct full_client final : reply_sink {
+    std::string heard;
+    bool room = false;
+    void wrote(const reply_to&, const kv::result<kv::reply>&) override {}
+    void ranged(const reply_to& to, const kv::result<kv::range_reply>& r) override {
+      heard += std::to_string(to.id) + ':' + std::to_string(r->kvs.size()) + '+' + std::to_string(r->rest.keys) + ' ';
+    }
+    void failed(const reply_to&, request_errc, std::string_view) override {}
+    void flush() override {}
+    [[nodiscard]] bool has_room(const reply_to&) const override { return room; }
+    [[nodiscard]] bool has_spare_room(const reply_to&, std::size_t bytes) const override {
+      return bytes <= small_reply_bytes;
+    }
+  } client;
+  path_rig r;
+  r.apply(kv::put{.key = "large", .value = std::string(2 * small_reply_bytes, 'v')});
+  r.apply(kv::put{.key = "small", .value = "v"});
+  const auto read = [&](std::uint32_t id, std::string_view key, std::string_view end, bool in_pages) {
+    read_request one = r.request(id, key, end);
+    one.to = {.sink = &client, .slot = id, .id = id};
+    if (in_pages) one.paging.measure = [](const kv::key_value_view& v) { return v.value.size(); };
+    r.reads.serve_now(std::move(one));
+    r.serve();
+  };
+  read(1, "large", "", false);
+  read(2, "a", "z", false);
+  read(3, "small", "", false);
+  read(4, "s", "z", false);
+  read(5, "large", "", true);
+  read(6, "a", "z", true);
+  CHECK(std::exchange(client.heard, {}) == "3:1+0 4:1+0 5:0+1 6:0+2 ");
+  CHECK(r.reads.has_pages_left());
+  client.room = true;
+  r.reads.room_returned();
+  r.serve();
+  CHECK(client.heard == "1:1+0 2:2+0 ");
+}
+
 // Before its restart, this node may have answered reads from a later state.
 TEST_CASE("read path: a stale read never sees less than what was known committed at the start") {
   path_rig r(1);
