@@ -40,6 +40,21 @@ struct item_hash {
   }
 };
 
+struct item_size {
+  std::size_t operator()(const account_item::user& u) const { return of(u.name, u.password); }
+  std::size_t operator()(const account_item::role& r) const { return of(r.name); }
+  std::size_t operator()(const account_item::grant& g) const { return of(g.role); }
+  std::size_t operator()(const account_item::permission& p) const { return of(p.role, p.key, p.range_end); }
+  std::size_t operator()(const account_item::status&) const { return 0; }
+  std::size_t operator()(const account_item::token&) const { return 0; }
+
+ private:
+  template <class... Texts>
+  static std::size_t of(const Texts&... t) {
+    return (account_overhead + ... + t.size());
+  }
+};
+
 account_item grant_item(std::string_view user, std::string_view role) {
   return {account_item::grant{.user = std::string(user), .role = std::string(role)}};
 }
@@ -389,6 +404,16 @@ void accounts::end_tokens() {
 }
 
 // --- hashes and snapshots ---
+
+void accounts::add(const account_item& i) {
+  hash_ += hash_of_item(i);
+  bytes_ += std::visit(item_size(), i.what);
+}
+
+void accounts::remove(const account_item& i) {
+  hash_ -= hash_of_item(i);
+  bytes_ -= std::visit(item_size(), i.what);
+}
 
 std::uint64_t accounts::hash() const {
   const bool untouched = !enabled_ && revision_ == 1 && hash_ == 0;

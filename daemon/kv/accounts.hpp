@@ -23,6 +23,8 @@ namespace quorumd::kv {
 /// Maximum users, roles, grants and permissions in all, and maximum tokens. Constants: every node must judge alike.
 inline constexpr std::size_t accounts_max = 100'000;
 inline constexpr std::size_t tokens_max = 65'536;
+/// The memory of a user, role, grant or permission besides its texts.
+inline constexpr std::size_t account_overhead = 256;
 
 /// A part of the accounts, as snapshots hold it. Each refers only to earlier ones.
 struct account_item {
@@ -107,6 +109,8 @@ class accounts {
   [[nodiscard]] std::uint64_t losses() const { return losses_; }
   [[nodiscard]] const user* find_user(std::string_view name) const;
   [[nodiscard]] const role* find_role(std::string_view name) const;
+  /// The approximate memory of users, roles, grants and permissions. The outcome of no command depends on it.
+  [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
   [[nodiscard]] std::size_t tokens() const { return tokens_.all().size(); }
   [[nodiscard]] std::size_t tokens_of(const user& u) const { return tokens_.count_of(u.added); }
   /// Whether a token ends when the log's time reaches this moment.
@@ -165,8 +169,8 @@ class accounts {
   [[nodiscard]] result<void> apply(const log_in& c);
   [[nodiscard]] result<void> apply(const note_tokens& c);
 
-  void add(const account_item& i) { hash_ += hash_of_item(i); }
-  void remove(const account_item& i) { hash_ -= hash_of_item(i); }
+  void add(const account_item& i);
+  void remove(const account_item& i);
   [[nodiscard]] static std::uint64_t hash_of_item(const account_item& i);
   [[nodiscard]] static account_item item_of(const user& u);
   [[nodiscard]] static account_item item_of(std::string_view digest, const token& t);
@@ -185,6 +189,7 @@ class accounts {
   std::size_t items_ = 0;                                ///< users, roles, grants and permissions
   std::uint64_t hash_ = 0;                               ///< the sum over all items but the status
   std::uint64_t rights_version_ = 1;
+  std::uint64_t bytes_ = 0;
 
   // These belong to the command that is being applied.
   log_index at_;

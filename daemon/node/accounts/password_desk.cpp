@@ -167,7 +167,10 @@ bool password_desk::has_its_share(const std::string& user) const {
   const auto under_way = proposed_.find(user);
   const std::size_t own =
       (u != nullptr ? accounts.tokens_of(*u) : 0) + (under_way != proposed_.end() ? under_way->second : 0);
-  return own >= (accounts.tokens() < kv::tokens_max / 2 ? options_.user_tokens_max : 1);
+  std::uint64_t plenty = kv::tokens_max / 2;
+  if (const auto& s = seams_.guard.store().settings(); s && options_.quota_per_token != 0)
+    plenty = std::min(plenty, s->quota_bytes / options_.quota_per_token);
+  return own >= (accounts.tokens() < plenty ? options_.user_tokens_max : 1);
 }
 
 void password_desk::log_in_again(const job& j, const password_hasher::grant& newest) {

@@ -48,12 +48,15 @@ class password_desk final : public reply_sink {
     /// A user's share of the tokens. While half of the table is in use, the share is one token.
     std::size_t user_tokens_max = 1024;
     std::size_t hashing_max = SIZE_MAX; ///< passwords that the hasher has from this desk at a time
+    /// If not 0, the share is also one token while the store has a token for each so many bytes of its quota.
+    std::uint64_t quota_per_token = 0;
 
     /// The share of a keyspace other than `default`. The hasher works in order, so such keyspaces take turns.
     [[nodiscard]] options for_tenant() const {
       options share = *this;
       share.waiting_max /= 4;
       share.hashing_max = 1;
+      share.quota_per_token = 4096;
       return share;
     }
   };

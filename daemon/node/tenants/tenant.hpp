@@ -63,7 +63,10 @@ class tenant final : public keyspace_host, public std::enable_shared_from_this<t
   [[nodiscard]] std::unique_ptr<keyspace> make_keyspace(std::unique_ptr<kv::store> store);
 
   // observer
-  void entry_applied(const entry&) override { ++writes_; }
+  void entry_applied(const entry& e) override {
+    ++writes_;
+    log_.entry_applied(e);
+  }
   void audited(const audit_record& r) override { audit(r); }
   void quota_nearly_used(bool is, std::uint64_t, std::uint64_t) override {
     context_.turn.observer.keyspace_nearly_full(record_.name, is);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/node/tenants/tenant_allowance.hpp"
 #include "daemon/node/tenants/tenant_context.hpp"
 
 #include <cstddef>
@@ -30,13 +31,18 @@ class tenant_log final : public command_log {
   [[nodiscard]] bool has_leader() const override { return context_.log->has_leader(); }
   [[nodiscard]] term serving_term() const override { return context_.log->serving_term(); }
   [[nodiscard]] bool leads_and_is_current() const override;
+  /// The keyspace has applied the entry.
+  void entry_applied(const entry& e);
 
  private:
-  [[nodiscard]] const char* objection_to(std::span<const std::byte> payload) const;
+  [[nodiscard]] const char* objection_to(const kv::command& c) const;
+  /// False: the request has failed.
+  [[nodiscard]] bool admits(const write_request& r);
 
   tenant_context& context_;
   const kv::keyspace_id id_;
   const client::keyspace_settings& settings_;
+  tenant_allowance allowance_;
 };
 
 } // namespace quorumd::node

@@ -12,7 +12,7 @@ quorumd_test(node
           snapshots/snapshot_chunks_test.cpp snapshots/snapshot_pace_test.cpp snapshots/snapshot_service_test.cpp
           snapshots/state_builder_test.cpp snapshots/witness_test.cpp
           state/applier_test.cpp state/revision_ages_test.cpp state/revision_pins_test.cpp state/store_quota_test.cpp state/watches_test.cpp
-          status/consistency_test.cpp requests/keyspace_queue_test.cpp tenants/keyspace_set_test.cpp
+          status/consistency_test.cpp requests/keyspace_queue_test.cpp tenants/keyspace_set_test.cpp tenants/tenant_allowance_test.cpp
           timing/lateness_history_test.cpp timing/patience_controller_test.cpp timing/timing_estimator_test.cpp
           timing/timing_service_test.cpp administration/member_traits_test.cpp
           administration/feature_levels_test.cpp upkeep/upkeep_test.cpp
