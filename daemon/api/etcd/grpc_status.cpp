@@ -2,6 +2,7 @@
 
 #include "consensus/types/hex.hpp"
 #include "daemon/api/etcd/call_counts.hpp"
+#include "daemon/node/requests/request.hpp"
 
 #include <array>
 
@@ -94,6 +95,9 @@ grpc_status status_of(wire::request_errc why, std::string_view text) {
   using wire::request_errc;
   switch (why) {
   case request_errc::not_leader:
+    // Clients retry by the code. A witness and a removed member give a reason that no election ends.
+    if (!text.empty() && text != node::describe(why)) return says(grpc_code::unavailable, text);
+    [[fallthrough]];
   case request_errc::not_applied:
     return says(grpc_code::unavailable, "leader changed");
   case request_errc::overloaded:
