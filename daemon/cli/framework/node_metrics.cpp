@@ -64,6 +64,10 @@ coro::task<sights> fleet::look() {
 }
 
 coro::task<void> fleet::ask(node_sight* n) {
+  if (n->row.of_keyspace && !(session_.client.uses_socket() && session_.client.node_name() == n->row.name)) {
+    n->error = "only clients of the keyspace 'default' get this node's measurements";
+    co_return;
+  }
   member_answer got{.name = {}, .answer = client::call_error()};
   co_await ask_one(&n->row, client::metrics_request{}, &got);
   const client::call_result& answer = got.answer;
@@ -82,6 +86,7 @@ coro::task<boost::system::result<std::vector<member_answer>, client::call_error>
   auto rows = co_await ask_members(&session_);
   if (rows.has_error()) co_return rows.error();
   keep_reachable(*rows);
+  std::erase_if(*rows, [](const client::status_row& r) { return r.of_keyspace && r.witness; }); // it refuses tenants
   std::vector<member_answer> all;
   for (const client::status_row& row : *rows)
     all.push_back({row.name, client::call_error(wire::request_errc::none, "", row.error)});

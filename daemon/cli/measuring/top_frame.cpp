@@ -97,12 +97,20 @@ std::array<std::string, frame_columns> row_of(const node_sight& n, const client:
   return r;
 }
 
+/// A tenant gets no measurements, so the status alone tells.
+bool is_reached(const node_sight& n) {
+  return n.row.of_keyspace ? n.row.error.empty() : n.error.empty();
+}
+
 std::string summary(const std::vector<node_sight>& now, const std::vector<node_sight>& earlier) {
   const auto leads = [](const node_sight& n) { return n.row.error.empty() && n.row.role == raft::role::leader; };
   const auto leader = std::find_if(now.begin(), now.end(), leads);
   if (leader == now.end()) return "no leader";
-  std::string out = "leader " + escaped(leader->row.name) + ", term " + std::to_string(leader->row.term.value()) +
-                    ", revision " + grouped(leader->row.revision.value());
+  std::string out = "leader " + escaped(leader->row.name) + ", term " + std::to_string(leader->row.term.value());
+  const auto has_store = [](const node_sight& n) { return n.row.has_store(); };
+  const auto counted_at = has_store(*leader) ? leader : std::ranges::find_if(now, has_store);
+  if (counted_at != now.end()) out += ", revision " + grouped(counted_at->row.revision.value());
+  if (leader->row.of_keyspace) return out; // the rates are those of all keyspaces
   double puts = 0;
   double reads = 0;
   bool known = false;
@@ -129,7 +137,7 @@ std::vector<std::string> top_frame(const std::vector<node_sight>& now, const std
   std::array<std::size_t, frame_columns> widths{};
   for (const auto& r : rows)
     for (std::size_t i = 0; i < frame_columns; ++i) widths[i] = std::max(widths[i], r[i].size());
-  const auto reached = std::count_if(now.begin(), now.end(), [](const auto& n) { return n.error.empty(); });
+  const auto reached = std::count_if(now.begin(), now.end(), is_reached);
   std::vector<std::string> lines{std::to_string(reached) + " of " + counted(now.size(), "member") + " reached",
                                  summary(now, earlier), ""};
   const std::vector<std::size_t> fitting = columns_that_fit(widths, width, narrow_top_drops);
@@ -143,7 +151,9 @@ std::vector<std::string> top_frame(const std::vector<node_sight>& now, const std
     lines.push_back(std::move(line));
   }
   for (const node_sight& n : now)
-    if (!n.error.empty()) lines.push_back(escaped(n.row.name) + ": " + escaped(n.error));
+    if (!is_reached(n)) lines.push_back(escaped(n.row.name) + ": " + escaped(n.error));
+  if (std::ranges::any_of(now, [](const node_sight& n) { return n.row.of_keyspace; }))
+    lines.emplace_back("only clients of the keyspace 'default' get the members' measurements");
   return lines;
 }
 
