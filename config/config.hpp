@@ -181,6 +181,8 @@ struct etcd_settings {
 struct keyspaces_settings {
   std::vector<std::string> ports; ///< `NAME=URL`
   std::vector<std::string> domains;
+  bool default_closed = false;
+  std::vector<std::string> default_certificates;
   std::uint64_t groups = 0; ///< 0: one for each loop
   friend bool operator==(const keyspaces_settings&, const keyspaces_settings&) = default;
 };

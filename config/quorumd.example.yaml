@@ -366,6 +366,11 @@ keyspaces:
   # Host names under which the TLS server name selects a keyspace: with n1.example, blue.n1.example selects
   # blue. List the advertised client hosts of all members.
   domains: []
+  # Closes the keyspace `default` to unlisted clients while its authentication is off. They still get health
+  # and metrics. Set it on every member of a cluster with tenants. (false, true)
+  default_closed: false
+  # The names of the client certificates that a closed `default` admits.
+  default_certificates: []
   # The number of Raft groups that the keyspaces share. The member that takes the first `keyspace create` sets
   # it for good. 0: one for each of its runtime.loops. (0 to 16)
   groups: 0

@@ -337,6 +337,12 @@ const key_spec key_specs[] = {
     {"keyspaces.domains", list_value{AT(keyspaces.domains), "a host name", "[n1.example, n2.example, n3.example]"},
      "Host names under which the TLS server name selects a keyspace: with n1.example, blue.n1.example selects blue. "
      "List the advertised client hosts of all members"},
+    {"keyspaces.default_closed", switch_value{AT(keyspaces.default_closed)},
+     "Closes the keyspace `default` to unlisted clients while its authentication is off. They still get health and "
+     "metrics. Set it on every member of a cluster with tenants"},
+    {"keyspaces.default_certificates",
+     list_value{AT(keyspaces.default_certificates), "a name in a certificate", "[ann, backup]", true},
+     "The names of the client certificates that a closed `default` admits"},
     {"keyspaces.groups", count_value{AT(keyspaces.groups), 0, 16},
      "The number of Raft groups that the keyspaces share. The member that takes the first `keyspace create` sets it "
      "for good. 0: one for each of its runtime.loops"},

@@ -210,19 +210,25 @@ class checker {
   }
 
   void keyspaces() {
+    // An invitation turns TLS on later. `serve` refuses these keys if the node has none.
+    const bool may_be_invited = s_.cluster.joins() && s_.tls.cert.empty();
+    const tls_use clients = may_be_invited ? tls_use::required : s_.tls.clients;
     for (const std::string& item : s_.keyspaces.ports) {
       const std::size_t sign = item.find('=');
       const bool has_name = sign != std::string::npos && is_keyspace_name(std::string_view(item).substr(0, sign));
       rule(has_name, {"keyspaces.ports"},
            "expected NAME=URL with a keyspace's name, which is a label of DNS in lower case, got " + in_quotes(item));
-      if (has_name) url_list("keyspaces.ports", {item.substr(sign + 1)}, "tls.clients", s_.tls.clients);
+      if (has_name) url_list("keyspaces.ports", {item.substr(sign + 1)}, "tls.clients", clients);
     }
     for (const std::string& item : s_.keyspaces.domains) {
       const auto read = parse_address(item + ":1");
       rule(read && !read->literal(), {"keyspaces.domains"}, "expected a host name, got " + in_quotes(item));
     }
-    rule(s_.keyspaces.domains.empty() || s_.tls.clients != tls_use::off, {"keyspaces.domains", "tls.clients"},
+    rule(s_.keyspaces.domains.empty() || clients != tls_use::off, {"keyspaces.domains", "tls.clients"},
          "expected tls.clients beside it: only a connection with TLS has a server name");
+    rule(s_.keyspaces.default_certificates.empty() || s_.keyspaces.default_closed,
+         {"keyspaces.default_certificates", "keyspaces.default_closed"},
+         "expected keyspaces.default_closed beside it: an open 'default' admits every client");
   }
 
   void link() {

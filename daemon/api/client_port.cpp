@@ -100,7 +100,7 @@ client_port::client_port(coro::loop& home, std::vector<coro::loop*> loops, node:
     , arrivals_(arrivals_max(o))
     , memory_(o.queues_bytes_max, o.watches_bytes_max)
     , shares_({o.clients_max, o.inflight_max, o.queues_bytes_max, o.watches_bytes_max}, limiter_, memory_)
-    , door_(n, o.keyspace_domains, shares_)
+    , door_(n, *options_.routes, shares_)
     , events_(wire::groups_max + 1)
     , paths_(std::make_unique<etcd::known_paths>(o.session.etcd))
     , accepting_(home) {
@@ -238,6 +238,10 @@ coro::task<void> client_port::run_looking_after(place* p) {
   p->looked_after = false;
 }
 
+void client_port::look_after_soon(place& p) {
+  if (!std::exchange(p.looked_after, true)) p.looking.spawn(run_looking_after(&p));
+}
+
 void client_port::look_after_all(place& p) {
   const coro::time_point now = p.loop.now();
   const bool scarce = !p.arriving.empty() && places_are_scarce();
@@ -258,7 +262,7 @@ void client_port::look_after_all(place& p) {
 coro::task<void> client_port::serve_counted(place* p, std::unique_ptr<coro::stream> s, session_options o,
                                             const listener* at, counted one) {
   const counted here = std::move(one);
-  if (!std::exchange(p->looked_after, true)) p->looking.spawn(run_looking_after(p));
+  look_after_soon(*p);
   auto welcomed = welcome(p, std::move(s), o, at);
   const std::unique_ptr<connection> c = co_await std::move(welcomed);
   if (at->arrivals) at->arrivals->leave(1);
@@ -318,7 +322,10 @@ coro::task<std::unique_ptr<connection>> client_port::welcome(place* p, std::uniq
   a.port = at->port;
   a.greeting = begun.keyspace;
   a.is_admin = o.admin.has_value();
-  const auto decided = door_.enter(a);
+  auto entering = door_.enter(&p->loop, std::move(a));
+  const keyspace_door::decision decided = co_await std::move(entering);
+  if (p->closing) co_return nullptr;
+  look_after_soon(*p); // the connection was in no list meanwhile
   if (const auto* e = std::get_if<keyspace_door::entry>(&decided))
     co_return open_session(*p, std::move(s), std::move(o), begun, *e);
   auto refusing = refuse(p, s.get(), begun, std::get<keyspace_door::refusal>(decided));

@@ -47,7 +47,7 @@ class client_port {
     std::size_t inflight_max = 65'536;                              ///< requests of all clients
     std::size_t queues_bytes_max = std::size_t{256} * 1024 * 1024;  ///< for requests and replies of all clients
     std::size_t watches_bytes_max = std::size_t{256} * 1024 * 1024; ///< for watches and waiting calls of all clients
-    std::vector<std::string> keyspace_domains{};                    ///< see keyspace_in_host()
+    std::shared_ptr<const node::route_table> routes = std::make_shared<node::route_table>();
   };
   /// At most so many connections to listen.metrics.
   static constexpr std::size_t watched_max = 64;
@@ -161,6 +161,7 @@ class client_port {
   [[nodiscard]] std::unique_ptr<connection> open_session(place& p, std::unique_ptr<coro::stream> s, session_options o,
                                                          const opening& begun, const keyspace_door::entry& e);
   [[nodiscard]] coro::task<void> hand_out_invitation(place* p, coro::stream* s);
+  void look_after_soon(place& p);
   void look_after_all(place& p);
   [[nodiscard]] bool handshakes_are_full() const { return handshakes_.load() >= options_.handshakes_max; }
   [[nodiscard]] bool places_are_scarce() const {

@@ -62,14 +62,27 @@ void cluster_admin::ask_member(const client::member_question& q, coro::time_poin
 client::status_row cluster_admin::own_status() const {
   client::status_row row = keyspace_.cluster().own_status();
   hide_hashes(row);
+  hide_tenants(row);
   return row;
 }
 
 void cluster_admin::collect_status(node::status_receiver done) const {
   keyspace_.cluster().collect_status([*this, done = std::move(done)](std::vector<client::status_row> rows) {
-    for (client::status_row& row : rows) hide_hashes(row);
+    for (client::status_row& row : rows) {
+      hide_hashes(row);
+      hide_tenants(row);
+    }
     done(rows);
   });
+}
+
+/// The ports name keyspaces, so they need the same right as the list of keyspaces.
+void cluster_admin::hide_tenants(client::status_row& row) const {
+  const kv::store& s = keyspace_.store();
+  if (!row.routes || (!node::is_unproven(s, by_) && s.allows(node::caller_of(by_), kv::action::inspect))) return;
+  const auto hidden = std::erase_if(row.routes->ports, [](const client::port_route& p) { return !p.keyspace.empty(); });
+  if (hidden != 0 || !row.routes->default_certificates.empty()) row.routes->partial = true;
+  row.routes->default_certificates.clear();
 }
 
 /// The hashes tell about all keys, so they need the right to inspect. A member that does not know the users shows only

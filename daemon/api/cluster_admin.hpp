@@ -77,6 +77,7 @@ class cluster_admin {
 
  private:
   void hide_hashes(client::status_row& row) const;
+  void hide_tenants(client::status_row& row) const;
 
   node::keyspace& keyspace_;
   node::credentials_ref by_;

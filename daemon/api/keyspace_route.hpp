@@ -1,15 +1,20 @@
 #pragma once
 
 #include "daemon/client/members.hpp"
+#include "daemon/node/members/route_table.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
-#include <vector>
+#include <utility>
 
 namespace quorumd::api {
+
+/// The host in lower case, without a final dot.
+[[nodiscard]] std::string comparable_host(std::string_view host);
 
 /// The keyspace's name in a TLS server name: `blue` in `blue.n1.example`, if `domains` has `n1.example`. Nothing: the
 /// server name is one of the domains, or is under none. The result is in lower case, and may be no valid name.
@@ -23,42 +28,43 @@ inline constexpr const char* misdirected_request = "the request's host names ano
 /// server name, and a client of HTTP/2 may use one connection for all hosts of a certificate.
 class keyspace_hosts {
  public:
-  /// The domains must outlive this object.
-  keyspace_hosts(std::string selected, std::span<const std::string> domains)
+  keyspace_hosts(std::string selected, std::shared_ptr<const node::cluster_routes> routes)
       : selected_(std::move(selected))
-      , domains_(domains) {}
+      , routes_(std::move(routes)) {}
 
   /// `host` is the header Host or :authority, and may have a port.
   [[nodiscard]] bool names_another(std::string_view host) const;
 
  private:
   std::string selected_;
-  std::span<const std::string> domains_;
+  std::shared_ptr<const node::cluster_routes> routes_;
 };
 
-/// The addresses at which a client finds its keyspace on the other members, if an address selected that keyspace.
-/// Clients replace their endpoints with the list of members, and the usual addresses would lead them to `default`.
+/// The addresses at which a client finds its keyspace on the other members. Clients replace their endpoints with the
+/// list of members, and the usual addresses may lead them to `default`, or to a member that refuses them.
 class keyspace_route {
  public:
-  /// Every member serves the keyspace on this port. 0 stands for a Unix socket, which no other member has.
-  keyspace_route(std::uint16_t port, bool tls)
-      : port_(port)
-      , tls_(tls) {}
-  /// Members whose host is one of the domains serve the keyspace at `NAME.HOST`.
-  keyspace_route(std::string name, std::vector<std::string> domains)
-      : name_(std::move(name))
-      , domains_(std::move(domains)) {}
+  /// How the client has selected its keyspace.
+  enum class by : std::uint8_t { port, server_name, certificate, nothing };
 
-  /// Replaces the member's client addresses. They become empty if none leads to the keyspace.
+  /// `used` has the keyspace and the client's port; 0 stands for a Unix socket. The table must outlive this object.
+  keyspace_route(const node::route_table& routes, by how, client::port_route used)
+      : routes_(routes)
+      , how_(how)
+      , used_(std::move(used)) {}
+
+  /// Replaces the member's client addresses. They become empty for a witness, and if none leads to the keyspace.
   void redirect(client::member_row& row) const;
-  /// The same for one `host:port`.
-  [[nodiscard]] std::string address_for(std::string_view address) const;
+  /// Replaces one `host:port` of the member.
+  [[nodiscard]] std::string address_for(node_id member, std::string_view address) const;
 
  private:
-  std::uint16_t port_ = 0;
-  bool tls_ = true;
-  std::string name_; ///< empty: the port selects
-  std::vector<std::string> domains_;
+  /// 0: the member has no port for the keyspace.
+  [[nodiscard]] std::uint16_t port_at(const client::member_routes* member) const;
+
+  const node::route_table& routes_;
+  const by how_;
+  const client::port_route used_;
 };
 
 } // namespace quorumd::api

@@ -175,7 +175,7 @@ void service::password(std::uint64_t id, std::uint32_t slot, time_limits until, 
 
 void service::write_for_nobody(const node::credentials_ref& by, const kv::command& c) {
   if (options_.admin && !kv::decide(*options_.admin, &c)) return;
-  if (eviction() != nullptr) return;
+  if (pass_ && pass_->objection_to_request(false).text != nullptr) return;
   submit(); // the earlier requests come first
   read_at_ = loop_.now();
   const time_limits until = limits({});
@@ -228,7 +228,7 @@ node::read_request& service::read_range(const node::reply_to& to, time_limits un
 void service::range(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
                     const client::range_read& r, bool urgent) {
   if (auto valid = kv::validate(r.request); !valid) return protocol_.refuse(id, valid.error());
-  if (!admit(id, urgent)) return;
+  if (!admit(id, urgent, urgent)) return;
   node::read_request& read = read_range(answer(id, slot, range_bytes(r)), until, by, r);
   read.needs_data = !urgent;
   if (read.range.page_bytes_max == 0 || read.range.page_bytes_max > kv::reply_bytes_max)
@@ -276,7 +276,8 @@ void service::list_ended(std::uint64_t id) {
 }
 
 bool service::call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool urgent, access a, question ask) {
-  if (!is_within_level(id, a.what) || !admit(id, urgent)) return false;
+  const bool for_all = a.what == kv::action::see_health || a.what == kv::action::join_cluster;
+  if (!is_within_level(id, a.what) || !admit(id, urgent, for_all)) return false;
   ++inflight_;
   const node::reply_to to = answer(id, slot, held);
   const auto patience = a.timeout.count() > 0 ? std::min(a.timeout, options_.timeout_max) : options_.timeout_default;
@@ -299,12 +300,12 @@ bool service::call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool 
 }
 
 std::optional<node::reply_to> service::hold_place(std::uint64_t id, std::size_t held) {
-  if (!admit_lasting(id, held)) return std::nullopt;
+  if (!is_welcome(id, false) || !admit_lasting(id, held)) return std::nullopt;
   return node::reply_to{.sink = this, .slot = lasting_slot, .id = id, .held_bytes = static_cast<std::uint32_t>(held)};
 }
 
 bool service::take_lasting_place(std::uint64_t id, std::size_t held) {
-  return admit_lasting(id, held);
+  return is_welcome(id, true) && admit_lasting(id, held); // each of its steps is a request
 }
 
 void service::leave_lasting_place(std::size_t held) {
@@ -314,7 +315,6 @@ void service::leave_lasting_place(std::size_t held) {
 }
 
 bool service::admit_lasting(std::uint64_t id, std::size_t held) {
-  if (!is_welcome(id)) return false;
   if (held > left_in(memory_.watches)) {
     protocol_.refuse(
         id, node::request_errc::overloaded,
@@ -329,7 +329,7 @@ bool service::admit_lasting(std::uint64_t id, std::size_t held) {
 }
 
 bool service::take_place(std::uint64_t id) {
-  if (!admit(id)) return false;
+  if (!admit(id, false, true)) return false;
   ++inflight_;
   return true;
 }
@@ -364,10 +364,10 @@ const char* service::eviction() const {
 }
 
 /// False: the request was refused.
-bool service::is_welcome(std::uint64_t id) {
-  const char* const why = eviction();
-  if (why != nullptr) protocol_.refuse(id, node::request_errc::refused, why);
-  return why == nullptr;
+bool service::is_welcome(std::uint64_t id, bool for_all) {
+  const keyspace_pass::refusal no = pass_ ? pass_->objection_to_request(for_all) : keyspace_pass::refusal();
+  if (no.text != nullptr) protocol_.refuse(id, no.code, no.text);
+  return no.text == nullptr;
 }
 
 bool service::may_ask() const {
@@ -379,8 +379,8 @@ bool service::may_ask() const {
   return replies_.has_headroom() && (!guest_.is_guest() || memory_.replies.left_for_guests() != 0);
 }
 
-bool service::admit(std::uint64_t id, bool urgent) {
-  if (!is_welcome(id)) return false;
+bool service::admit(std::uint64_t id, bool urgent, bool for_all) {
+  if (!is_welcome(id, for_all)) return false;
   const std::size_t own = inflight_ + writes_.size() + reads_.size();
   const bool within_share = own == 0 || !guest_.is_guest() || limiter_.has_place_for_guests();
   if (own < options_.inflight_max && within_share && limiter_.enter(urgent)) return true;

@@ -67,7 +67,7 @@ struct session_options {
   const node::auth_view* open_if_lenient = nullptr; ///< likewise, if this store is lenient
   bool https_clients = false;                       ///< the scheme of the members' client URLs
   bool https_peers = false;                         ///< the scheme of their peer URLs
-  std::shared_ptr<const keyspace_route> route{};    ///< set if an address selected the keyspace
+  std::shared_ptr<const keyspace_route> route{};    ///< null: the members' usual addresses serve this client
   std::shared_ptr<const keyspace_hosts> hosts{};    ///< set if a request's host can name a keyspace
 
   [[nodiscard]] bool opens_members_and_renewals() const {
@@ -288,8 +288,9 @@ class service final : public node::reply_sink {
   static constexpr std::uint32_t lasting_slot = UINT32_MAX;
 
   void submit_writes();
-  [[nodiscard]] bool is_welcome(std::uint64_t id);
-  [[nodiscard]] bool admit(std::uint64_t id, bool urgent = false);
+  // A closed `default` serves only requests that are `for_all`.
+  [[nodiscard]] bool is_welcome(std::uint64_t id, bool for_all);
+  [[nodiscard]] bool admit(std::uint64_t id, bool urgent = false, bool for_all = false);
   [[nodiscard]] bool admit_lasting(std::uint64_t id, std::size_t held);
   [[nodiscard]] node::reply_to answer(std::uint64_t id, std::uint32_t slot, std::size_t request_bytes);
   template <class Reply>

@@ -3,6 +3,7 @@
 #include "consensus/raft/ready.hpp"
 #include "consensus/types/ids.hpp"
 #include "daemon/client/charter.hpp"
+#include "daemon/client/member_routes.hpp"
 #include "daemon/client/timing_report.hpp"
 #include "daemon/kv/command.hpp"
 #include "wire/codec_error.hpp"
@@ -76,6 +77,8 @@ struct status_row {
   bool open = false;             ///< whether it knows that authentication is off
   bool of_keyspace = false;      ///< the client's keyspace is not `default`: there are no disk_bytes, marks or timing
   std::int32_t certificate_days = -1;    ///< whole days until its certificate expires; -1: it has none, or does not say
+  bool has_keyspaces = false;            ///< whether it knows that the cluster has had a keyspace besides `default`
+  std::optional<member_routes> routes{}; ///< empty: it does not say
   std::optional<timing_report> timing{}; ///< empty: its version does not say
   std::optional<hotstuff_report> hotstuff{}; ///< only in the row of the member that answers
   std::vector<group_report> further{};       ///< the groups from number 2 on

@@ -99,6 +99,50 @@ std::vector<group_report> read_groups(capnp::List<schema::GroupReport>::Reader f
   return all;
 }
 
+std::size_t routes_words(const member_routes& r) {
+  std::size_t words = struct_words<schema::Routes> + list_words<schema::PortRoute>(r.ports.size());
+  for (const port_route& p : r.ports) words += text_words(p.keyspace.size());
+  for (const auto* names : {&r.domains, &r.default_certificates})
+    for (const std::string& name : *names) words += 1 + text_words(name.size());
+  return words;
+}
+
+void fill_route_names(capnp::List<capnp::Text>::Builder to, const std::vector<std::string>& names) {
+  for (unsigned i = 0; i < to.size(); ++i) copy_text(names[i], [&](unsigned n) { return to.init(i, n); });
+}
+
+void fill_routes(schema::Routes::Builder to, const member_routes& r) {
+  to.setAsksCertificates(r.asks_certificates);
+  to.setDefaultClosed(r.default_closed);
+  to.setPartial(r.partial);
+  fill_route_names(to.initDomains(static_cast<unsigned>(r.domains.size())), r.domains);
+  fill_route_names(to.initDefaultCertificates(static_cast<unsigned>(r.default_certificates.size())),
+                   r.default_certificates);
+  if (r.ports.empty()) return;
+  auto ports = to.initPorts(static_cast<unsigned>(r.ports.size()));
+  for (unsigned i = 0; i < ports.size(); ++i) {
+    copy_text(r.ports[i].keyspace, [&](unsigned n) { return ports[i].initKeyspace(n); });
+    ports[i].setPort(r.ports[i].port);
+    ports[i].setTls(r.ports[i].tls);
+  }
+}
+
+member_routes read_routes(schema::Routes::Reader from) {
+  const auto domains = from.getDomains();
+  const auto ports = from.getPorts();
+  const auto certificates = from.getDefaultCertificates();
+  require(std::size_t{domains.size()} + ports.size() + certificates.size() <= wire::status_bytes_max / word_bytes,
+          codec_errc::count, "a status has more routes than a member sends");
+  member_routes r{.asks_certificates = from.getAsksCertificates(),
+                  .default_closed = from.getDefaultClosed(),
+                  .partial = from.getPartial()};
+  for (const capnp::Text::Reader name : domains) r.domains.emplace_back(text(name));
+  for (const capnp::Text::Reader name : certificates) r.default_certificates.emplace_back(text(name));
+  for (const schema::PortRoute::Reader p : ports)
+    r.ports.push_back({std::string(text(p.getKeyspace())), p.getPort(), p.getTls()});
+  return r;
+}
+
 } // namespace
 
 std::size_t words_behind(const status_row& r) {
@@ -108,7 +152,7 @@ std::size_t words_behind(const status_row& r) {
   return of_groups + text_words(r.name.size()) + text_words(r.address.size()) + text_words(r.version.size()) +
          text_words(r.error.size()) + text_words(r.corrupt.size()) + list_words<schema::StateMark>(r.marks.size()) +
          (r.hotstuff ? struct_words<schema::Hotstuff> + words_behind(*r.hotstuff) : 0) +
-         (r.settings ? struct_words<kv::schema::Settings> : 0) +
+         (r.routes ? routes_words(*r.routes) : 0) + (r.settings ? struct_words<kv::schema::Settings> : 0) +
          (r.timing ? struct_words<schema::Timing> + list_words<schema::AlarmCount>(r.timing->line.alarms.size()) : 0);
 }
 
@@ -140,6 +184,8 @@ void fill(schema::StatusRow::Builder to, const status_row& r) {
   to.setOpen(r.open);
   to.setOfKeyspace(r.of_keyspace);
   to.setCertificateDays(r.certificate_days);
+  to.setHasKeyspaces(r.has_keyspaces);
+  if (r.routes) fill_routes(to.initRoutes(), *r.routes);
   if (r.settings) fill(to.initSettings(), *r.settings);
   if (r.hotstuff) fill(to.initHotstuff(), *r.hotstuff);
   if (r.timing) fill_timing(to.initTiming(), *r.timing);
@@ -177,6 +223,8 @@ status_row read(schema::StatusRow::Reader from) {
           .open = from.getOpen(),
           .of_keyspace = from.getOfKeyspace(),
           .certificate_days = from.getCertificateDays(),
+          .has_keyspaces = from.getHasKeyspaces(),
+          .routes = from.hasRoutes() ? std::optional(read_routes(from.getRoutes())) : std::nullopt,
           .timing = from.hasTiming() ? read_timing(from.getTiming()) : std::nullopt,
           .hotstuff = from.hasHotstuff() ? std::optional(read(from.getHotstuff())) : std::nullopt,
           .further = read_groups(from.getFurther()),

@@ -22,6 +22,7 @@
 #include "daemon/server/process_lifecycle.hpp"
 #include "daemon/server/recovery_aid.hpp"
 #include "daemon/server/reloader.hpp"
+#include "daemon/server/routes.hpp"
 #include "daemon/server/security.hpp"
 #include "daemon/server/stop_signals.hpp"
 #include "daemon/telemetry/collector.hpp"
@@ -164,6 +165,7 @@ class server {
       return member_id(cluster, name, changed_at);
     };
     options.group.certificate_days = [this] { return static_cast<std::int32_t>(security_.days_left()); };
+    options.group.routes = routes_;
     options.group.measure = [this](coro::loop& l, const auto& done) { return collector_->report(l, done); };
     options.group.links = [this] {
       return site_.links().report(node_->the_keyspace().store(), link::moment_of(clock_, node_->self().boot),
@@ -192,6 +194,7 @@ class server {
     if (began_plain(settings_, files_)) port.session.https_peers = false;
     if (settings_.auth.open_members_and_renewals == config::auto_switch::automatic)
       port.session.open_if_lenient = &node_->auth();
+    port.routes = routes_;
     port.session.jwt = &jwt_.keys();
     port.clients_max = open_files_.clients;
     clients_ = std::make_unique<api::client_port>(home(), loops, *node_, std::move(port), observer_);
@@ -347,7 +350,7 @@ class server {
     const bool needs_certificates =
         t.clients == config::tls_use::required && t.client_certs == config::tls_use::required;
     if (!needs_certificates && node_->auth().known() && !node_->auth().needs_users() &&
-        !settings_.listen.client.loopback())
+        !settings_.keyspaces.default_closed && !settings_.listen.client.loopback())
       spdlog::warn("every client that reaches {} can read and change everything. Run 'quorumd auth enable', or set "
                    "tls.client_certs=required",
                    settings_.listen.client.text());
@@ -428,6 +431,7 @@ class server {
   security security_{network_};
   chartered_member chartered_;
   jwt_files jwt_;
+  const std::shared_ptr<node::route_table> routes_ = route_table_of(settings_);
   audit_log audit_{settings_.audit, settings_.node.name};
   site site_{network_, entropy_};
   reloader reloader_{settings_, reread_, security_, jwt_, site_, audit_};

@@ -145,8 +145,7 @@ api::client_port::options client_options_of(const config::settings& s) {
           .clients_max = {}, // depends on the open files: see share_files
           .inflight_max = s.limits.inflight_requests_max,
           .queues_bytes_max = s.limits.client_queues_bytes_max,
-          .watches_bytes_max = s.limits.watches_bytes_max,
-          .keyspace_domains = s.keyspaces.domains};
+          .watches_bytes_max = s.limits.watches_bytes_max};
 }
 
 int exit_code_of(const storage::error& e) {

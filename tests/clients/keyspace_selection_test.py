@@ -28,7 +28,7 @@ class TlsCluster(Admin, SecureCluster):
             self.processes[1:] = [subprocess.Popen(words, stdout=log, stderr=log)]
 
 
-class Selection(Case):
+class TlsCase(Case):
     def trust(self, c, certificate=None):
         context = ssl.create_default_context(cafile=c.file("ca.crt"))
         context.check_hostname = False  # the tests dial the address, whatever name they send
@@ -50,6 +50,8 @@ class Selection(Case):
     def secure(self, settings):
         return self.begin(TlsCluster("selection", 1, (*TLS, *settings)))
 
+
+class Selection(TlsCase):
     def test_a_server_name_selects(self):
         c = self.secure(settings=("keyspaces.domains=n1.example", "advertise.client=n1.example:2379"))
         for name in NAMES:
@@ -129,7 +131,15 @@ class Selection(Case):
         self.refused(run([*etcdctl, "put", "k", "stray"], env=ENV, check=False), "no longer lists it")
         self.assertIn("'default' does not admit it", put_in_default())
         self.assertEqual(c.value("default", "k"), "default")
-        self.assertIn('"revision"', self.post(self.dial(c, self.trust(c, "ann"), "green.n1.example"), "kv/put", key=b64("k")))
+
+        def put_in_green():
+            return self.post(self.dial(c, self.trust(c, "ann"), "green.n1.example"), "kv/put", key=b64("k"))
+
+        self.assertIn("user name is empty", put_in_green())
+        c.admin("keyspace", "update", "green", "--certificate", "ann")
+        self.assertIn('"revision"', put_in_green())
+        c.admin("keyspace", "update", "green", "--remove-certificate", "ann")
+        self.assertIn("user name is empty", put_in_green())
 
     def test_rivals_for_a_certificate_leave_one_owner(self):
         c = self.secure(settings=("keyspaces.groups=4",))
@@ -181,7 +191,7 @@ class Selection(Case):
         self.assertNotEqual(c.admin("keyspace", "create", "blue", "--certificate", "ann", "--timeout", "1s", check=False).returncode, 0)
         c.join()
         eventually(lambda: c.admin("keyspace", "create", "blue", "--certificate", "ann"))
-        self.assertNotIn('"revision"', put())
+        self.assertIn("a witness does not know", put())
         self.assertEqual(c.admin("get", "k", check=False).returncode, 1)
 
     def test_a_member_that_has_not_caught_up_writes_nothing_to_default(self):

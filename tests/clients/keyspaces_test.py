@@ -194,7 +194,8 @@ class Tenants(Case):
     def test_a_tenant_cannot_see_or_change_the_cluster(self):
         c = self.two(nodes=3, settings=("http.pprof=true",))
         members = json.loads(c.etcdctl("blue", "member", "list", "-w", "json").stdout)["members"]
-        self.assertEqual({url for m in members for url in m.get("clientURLs", [])}, {f"http://{c.at('blue')}"})
+        self.assertEqual({url for m in members for url in m.get("clientURLs", [])},
+                         {f"http://{c.at('blue', i)}" for i in range(3)})
         for words in (("member", "remove", f"{members[0]['ID']:x}"),
                       ("member", "add", "n4", "--learner", "--peer-urls", f"http://{c.peer(3)}")):
             self.assertNotEqual(c.etcdctl("blue", *words, check=False).returncode, 0)

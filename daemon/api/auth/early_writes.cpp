@@ -17,7 +17,7 @@ void fail_early(node::keyspace& space, const node::reply_to& to, node::request_e
 
 std::shared_ptr<early_writes> early_writes::for_connection(node::keyspace_host& host,
                                                            std::shared_ptr<const keyspace_pass> pass) {
-  if (!pass || pass->tenant() != nullptr || (host.auth().known() && !pass->may_be_listed())) return nullptr;
+  if (!pass || !pass->is_provisional()) return nullptr;
   return std::make_shared<early_writes>(host, std::move(pass));
 }
 
@@ -63,12 +63,11 @@ void early_writes::decide(node::keyspace& space, node::request_errc failure) {
 }
 
 bool is_in_its_keyspace(node::keyspace& space, const keyspace_pass& pass, const node::reply_to& to) {
-  if (space.accounts().view().is_blind())
+  if (pass.has_certificate() && space.accounts().view().is_blind())
     fail_early(space, to, node::request_errc::not_leader,
                "a witness does not know the keyspace of a certificate; ask another member");
-  else if (pass.certificate_moved())
-    fail_early(space, to, node::request_errc::refused,
-               "the client's certificate selects another keyspace; connect again");
+  else if (const char* const why = pass.why_misplaced())
+    fail_early(space, to, node::request_errc::refused, why);
   else
     return true;
   return false;

@@ -13,7 +13,7 @@
 
 namespace quorumd::api {
 
-/// A client's certificate may select a keyspace that this member does not know yet. So the first writes of its
+/// A client may belong to a keyspace or a route that this member does not know yet. So the first writes of its
 /// connection to `default` wait until the member has caught up. In a cluster with keyspaces, a majority must confirm
 /// that. Linearizable reads need no such step: they wait anyway, and an evicted connection drops their answers.
 class early_writes : public std::enable_shared_from_this<early_writes> {
@@ -43,7 +43,7 @@ class early_writes : public std::enable_shared_from_this<early_writes> {
   std::deque<node::write_request> waiting_; ///< belongs to the group's loop
 };
 
-/// On the group's loop. False: the request has failed, because the certificate must not reach this keyspace.
+/// On the group's loop. False: the request has failed, because the client must not reach this keyspace.
 [[nodiscard]] bool is_in_its_keyspace(node::keyspace& space, const keyspace_pass& pass, const node::reply_to& to);
 
 } // namespace quorumd::api

@@ -1,5 +1,9 @@
 #include "daemon/api/auth/keyspace_door.hpp"
 
+#include "daemon/api/auth/catalog_check.hpp"
+
+#include <utility>
+
 namespace quorumd::api {
 
 /// A stranger gets the same answer whether the keyspace exists or not.
@@ -10,53 +14,86 @@ keyspace_door::refusal keyspace_door::unknown(const std::string& name) const {
   if (!default_.auth().known() || (directory_ != nullptr && !directory_->is_complete()))
     return {wire::request_errc::overloaded,
             "this member is a witness or is still catching up, so it serves no keyspace; ask another member"};
-  return {.text = "the keyspace '" + name + "' does not exist, or does not admit this client"};
+  return {.text = "the keyspace '" + name + "' does not exist, or does not admit this client",
+          .depends_on = directory_ != nullptr ? name : std::string()};
 }
 
-std::variant<keyspace_door::entry, keyspace_door::refusal> keyspace_door::enter(const arrival& a) const {
-  keyspace_pass::holder who{.certificate = a.certificate, .is_admin = a.is_admin};
+keyspace_door::selection keyspace_door::select(const keyspace_pass::holder& who, const node::cluster_routes& routes) {
+  using by = keyspace_route::by;
+  if (!who.listener.empty()) return {who.listener, by::port};
+  if (const auto label = keyspace_in_host(who.server_name, routes.common.domains)) return {*label, by::server_name};
+  if (who.listed_by) return {*who.listed_by, by::certificate};
+  return {who.greeting.value_or(std::string(client::default_keyspace))};
+}
+
+std::optional<keyspace_door::refusal> keyspace_door::objection_to(const selection& s,
+                                                                  const keyspace_pass::holder& who) const {
+  const bool by_certificate = s.how == keyspace_route::by::certificate;
+  const std::string claimant = by_certificate ? directory_->claim_on(who.certificate).value_or("") : "";
+  if (by_certificate && s.name.empty()) {
+    if (!directory_->is_complete()) return unknown("any");
+    return refusal{.text = "the client's certificate belonged to a keyspace that no longer lists it",
+                   .depends_on = claimant};
+  }
+  if (who.greeting && *who.greeting != s.name)
+    return refusal{.text =
+                       "the port, the server name or the certificate selects another keyspace than the client names",
+                   .depends_on = claimant};
+  const bool is_default = s.name == client::default_keyspace;
+  if (is_default && who.listed_by)
+    return refusal{.text = "a keyspace has listed the client's certificate, so 'default' does not admit it"};
+  if (const char* const doubt = directory_ != nullptr ? rules().doubt_about(who, is_default) : nullptr)
+    return refusal{wire::request_errc::overloaded, doubt};
+  return std::nullopt;
+}
+
+keyspace_door::decision keyspace_door::decide(const arrival& a) const {
+  keyspace_pass::holder who{a};
   const bool may_be_listed = directory_ != nullptr && !a.certificate.empty() && !default_.self().by_charter;
   if (may_be_listed) who.listed_by = directory_->keyspace_of_certificate(a.certificate);
+  const auto routes = routes_.now();
+  const selection s = select(who, *routes);
+  if (auto no = objection_to(s, who)) return *std::move(no);
 
   entry e;
-  std::string name(client::default_keyspace);
-  if (!a.listener.empty()) {
-    name = a.listener;
-    e.route = std::make_shared<const keyspace_route>(a.port, a.encrypted);
-  } else if (const auto label = keyspace_in_host(a.server_name, domains_)) {
-    name = *label;
-    e.route = std::make_shared<const keyspace_route>(name, domains_);
-  } else if (who.listed_by) {
-    name = *who.listed_by;
-    if (name.empty() && !directory_->is_complete()) return unknown("any");
-    if (name.empty()) return refusal{.text = "the client's certificate belonged to a keyspace that no longer lists it"};
-  } else if (a.greeting) {
-    name = *a.greeting;
-  }
-  if (a.greeting && *a.greeting != name)
-    return refusal{.text =
-                       "the port, the server name or the certificate selects another keyspace than the client names"};
-  const bool is_unlisted = !who.listed_by || (who.listed_by->empty() && directory_->is_complete());
-  e.is_foreign = may_be_listed && (default_.auth().is_blind() || (!is_unlisted && *who.listed_by != name));
+  e.is_foreign = may_be_listed && (default_.auth().is_blind() || (who.listed_by && *who.listed_by != s.name));
+  if (a.listener.empty() && !routes->common.domains.empty())
+    e.hosts = std::make_shared<const keyspace_hosts>(s.name, routes);
+  const bool witnesses_refuse =
+      (may_be_listed && directory_->changes() != 0) || (routes->common.default_closed && !a.is_admin);
+  if (s.how != keyspace_route::by::nothing || witnesses_refuse)
+    e.route = std::make_shared<const keyspace_route>(routes_, s.how, client::port_route{s.name, a.port, a.encrypted});
 
-  if (a.listener.empty() && !domains_.empty()) e.hosts = std::make_shared<const keyspace_hosts>(name, domains_);
-
-  if (name == client::default_keyspace) {
-    if (who.listed_by)
-      return refusal{.text = "a keyspace has listed the client's certificate, so 'default' does not admit it"};
-    if (may_be_listed) e.pass = std::make_shared<keyspace_pass>(*directory_, shares_, std::move(who), nullptr, nullptr);
+  if (s.name == client::default_keyspace) {
+    if (directory_ != nullptr && !a.is_admin)
+      e.pass = std::make_shared<keyspace_pass>(rules(), routes, shares_, std::move(who), nullptr, nullptr);
     return e;
   }
-  const auto found = directory_ != nullptr ? directory_->find(name) : std::nullopt;
-  if (!found || !keyspace_pass::admits(*found, who)) return unknown(name);
+  const auto found = directory_ != nullptr ? directory_->find(s.name) : std::nullopt;
+  if (!found || !keyspace_pass::admits(*found, who)) return unknown(s.name);
   tenant_shares::share* const share = a.is_admin ? nullptr : shares_.enter(found->host->keyspace_id(), found->settings);
   if (!a.is_admin && share == nullptr)
     return refusal{
         wire::request_errc::overloaded,
-        "the keyspace '" + name +
+        "the keyspace '" + s.name +
             "' has as many connections to this member as its settings allow, or as other keyspaces leave to it"};
-  e.pass = std::make_shared<keyspace_pass>(*directory_, shares_, std::move(who), found->host, share);
+  e.pass = std::make_shared<keyspace_pass>(rules(), routes, shares_, std::move(who), found->host, share);
   return e;
+}
+
+coro::task<keyspace_door::decision> keyspace_door::enter(coro::loop* l, arrival a) const {
+  const coro::time_point deadline = l->now() + catalog_check_timeout;
+  for (std::string confirmed;;) { // the certificate may turn out to have moved to another keyspace
+    decision d = decide(a);
+    const auto* const no = std::get_if<refusal>(&d);
+    if (no == nullptr || no->depends_on.empty() || no->depends_on == confirmed) co_return d;
+    confirmed = no->depends_on;
+    auto checking = catch_up_with_keyspace(l, &default_, directory_, confirmed, deadline);
+    const bool is_current = co_await std::move(checking);
+    if (!is_current) break;
+  }
+  co_return refusal{wire::request_errc::overloaded, "this member is unavailable: it lags or reaches no majority, so it "
+                                                    "may not know the client's keyspace yet; ask another member"};
 }
 
 } // namespace quorumd::api

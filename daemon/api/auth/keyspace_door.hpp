@@ -1,17 +1,17 @@
 #pragma once
 
+#include "coro/loop.hpp"
+#include "coro/task.hpp"
 #include "daemon/api/auth/keyspace_pass.hpp"
 #include "daemon/api/keyspace_route.hpp"
 #include "daemon/api/tenant_shares.hpp"
 #include "daemon/node/keyspace/keyspace_directory.hpp"
 #include "wire/request_error.hpp"
 
-#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 #include <variant>
-#include <vector>
 
 namespace quorumd::api {
 
@@ -20,18 +20,9 @@ namespace quorumd::api {
 /// name never leads there. Any loop may call it.
 class keyspace_door {
  public:
-  /// The facts about a new connection. Empty texts are absent.
-  struct arrival {
-    std::string listener{}; ///< the keyspace to which its listener belongs
-    std::uint16_t port = 0; ///< that listener's port
-    bool encrypted = false;
-    std::string server_name{};
-    std::string certificate{}; ///< the name in its certificate
-    std::optional<std::string> greeting{};
-    bool is_admin = false;
-  };
+  using arrival = client_arrival;
   struct entry {
-    std::shared_ptr<keyspace_pass> pass{};         ///< null: `default`, and no change of the catalog concerns it
+    std::shared_ptr<keyspace_pass> pass{};         ///< null: `default`, whatever changes
     std::shared_ptr<const keyspace_route> route{}; ///< null: the members' usual addresses lead to the keyspace
     std::shared_ptr<const keyspace_hosts> hosts{}; ///< null: its requests may name any host
     /// The certificate may belong to another keyspace, so it names no user here. Keyspaces choose their users' names.
@@ -39,23 +30,35 @@ class keyspace_door {
   };
   struct refusal {
     wire::request_errc code = wire::request_errc::refused;
-    std::string text; ///< has no unchecked bytes of the client
+    std::string text;         ///< has no unchecked bytes of the client
+    std::string depends_on{}; ///< the keyspace whose current state may admit the client after all
   };
 
-  keyspace_door(const node::keyspace_host& by_default, std::vector<std::string> domains, tenant_shares& shares)
+  keyspace_door(node::keyspace_host& by_default, const node::route_table& routes, tenant_shares& shares)
       : default_(by_default)
-      , domains_(std::move(domains))
+      , routes_(routes)
       , shares_(shares) {}
   /// Call it before the first connection. Without a directory, only `default` exists.
   void set_directory(const node::keyspace_directory& d) { directory_ = &d; }
 
-  [[nodiscard]] std::variant<entry, refusal> enter(const arrival& a) const;
+  using decision = std::variant<entry, refusal>;
+  /// This member may lag, so a majority confirms its state before it refuses a client for good. Runs on that loop.
+  [[nodiscard]] coro::task<decision> enter(coro::loop* l, arrival a) const;
 
  private:
+  struct selection {
+    std::string name; ///< empty: the certificate's keyspace no longer lists it
+    keyspace_route::by how = keyspace_route::by::nothing;
+  };
+
+  [[nodiscard]] static selection select(const keyspace_pass::holder& who, const node::cluster_routes& routes);
+  [[nodiscard]] decision decide(const arrival& a) const;
+  [[nodiscard]] std::optional<refusal> objection_to(const selection& s, const keyspace_pass::holder& who) const;
+  [[nodiscard]] route_rules rules() const { return {default_, *directory_, routes_}; }
   [[nodiscard]] refusal unknown(const std::string& name) const;
 
-  const node::keyspace_host& default_;
-  const std::vector<std::string> domains_;
+  node::keyspace_host& default_;
+  const node::route_table& routes_;
   tenant_shares& shares_;
   const node::keyspace_directory* directory_ = nullptr;
 };

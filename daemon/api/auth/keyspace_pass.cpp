@@ -20,22 +20,60 @@ keyspace_pass::~keyspace_pass() {
   if (share_ != nullptr) shares_.leave(tenant_->keyspace_id());
 }
 
-bool keyspace_pass::certificate_moved() const {
-  return !holder_.certificate.empty() && directory_.keyspace_of_certificate(holder_.certificate) != holder_.listed_by;
+bool keyspace_pass::is_provisional() const {
+  if (tenant_ || rules_.by_default.self().by_charter) return false;
+  const node::auth_view& auth = rules_.by_default.auth();
+  if (has_certificate()) return may_be_listed() || !auth.known();
+  return !selected_by_->is_settled && (may_be_listed() || (holder_.encrypted && !auth.known()));
+}
+
+const char* keyspace_pass::why_moved() const {
+  if (has_certificate() && rules_.directory.keyspace_of_certificate(holder_.certificate) != holder_.listed_by)
+    return "the keyspace of the client's certificate has changed; connect again";
+  // The hosts of its requests were not checked.
+  if (!tenant_ && !selected_by_->is_settled && selected_by_->common.domains.empty() &&
+      !rules_.routes.now()->common.domains.empty())
+    return "this member has learned keyspaces.domains from the others; connect again";
+  return rules_.doubt_about(holder_, !tenant_);
+}
+
+const char* keyspace_pass::why_misplaced() const {
+  if (const char* const why = why_moved()) return why;
+  return tenant_ || rules_.by_default.auth().needs_users() ? nullptr : rules_.closure_for(holder_);
+}
+
+const char* keyspace_pass::objection() {
+  if (ended_ == nullptr && (changes() != seen_ || (by_users_ && !tenant_->auth().needs_users()))) ended_ = judge();
+  if (ended_ != nullptr) return ended_;
+  if (const char* const closed = closure(); closed == nullptr)
+    was_admitted_ = true;
+  else if (was_admitted_)
+    ended_ = closed; // it may have watches
+  return ended_;
+}
+
+keyspace_pass::refusal keyspace_pass::objection_to_request(bool for_all) {
+  if (const char* const why = objection()) return {.text = why};
+  if (for_all || was_admitted_) return {};
+  if (rules_.by_default.auth().known() && rules_.by_default.leader().known()) return {.text = closure_};
+  return {wire::request_errc::not_leader, "this member is a witness or may lag, so it cannot tell whether the keyspace "
+                                          "'default' admits this client; ask another member"};
 }
 
 const char* keyspace_pass::judge() {
-  seen_ = directory_.changes(); // first, so that a change during the judgement causes another one
+  seen_ = changes(); // first, so that a change during the judgement causes another one
   if (tenant_) {
-    const auto now = directory_.find(tenant_->keyspace_name());
+    const auto now = rules_.directory.find(tenant_->keyspace_name());
     if (!now || now->host->keyspace_id() != tenant_->keyspace_id()) return "the keyspace was deleted";
     // A member that installs a snapshot may replace the keyspace's object.
     if (now->host != tenant_) return "this member has loaded the keyspace again; connect again";
     if (!admits(*now, holder_)) return "the keyspace no longer admits this client";
     by_users_ = !admits_without_user(now->settings, holder_);
     if (share_ != nullptr) shares_.resize(*share_, now->settings);
+  } else {
+    closure_ = rules_.closure_for(holder_);
   }
-  return certificate_moved() ? "the keyspace of the client's certificate has changed; connect again" : nullptr;
+  return why_moved();
 }
 
 } // namespace quorumd::api

@@ -1,7 +1,9 @@
 #pragma once
 
+#include "daemon/api/auth/route_rules.hpp"
 #include "daemon/api/tenant_shares.hpp"
 #include "daemon/node/keyspace/keyspace_directory.hpp"
+#include "wire/request_error.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -11,12 +13,11 @@
 namespace quorumd::api {
 
 /// The right of one connection to use its keyspace. It keeps the keyspace in memory, and holds a place in the
-/// keyspace's share. A change of the catalog may end the right, and it never returns. Belongs to the connection's loop.
+/// keyspace's share. A change of the catalog or of the routes may end the right, and it never returns. Belongs to the
+/// connection's loop.
 class keyspace_pass {
  public:
-  struct holder {
-    std::string certificate{}; ///< the name in its certificate; empty: it has none
-    bool is_admin = false;     ///< it uses the admin socket, which no share limits
+  struct holder : client_arrival {
     /// The keyspace that lists the certificate, as keyspace_directory::keyspace_of_certificate() said at the selection.
     std::optional<std::string> listed_by{};
   };
@@ -25,9 +26,11 @@ class keyspace_pass {
   [[nodiscard]] static bool admits(const node::keyspace_directory::listing& l, const holder& who);
 
   /// A null `tenant` means `default`. The pass leaves the `share` at its end.
-  keyspace_pass(const node::keyspace_directory& directory, tenant_shares& shares, holder who,
-                std::shared_ptr<node::keyspace_host> tenant, tenant_shares::share* share)
-      : directory_(directory)
+  keyspace_pass(const route_rules& rules, std::shared_ptr<const node::cluster_routes> selected_by,
+                tenant_shares& shares, holder who, std::shared_ptr<node::keyspace_host> tenant,
+                tenant_shares::share* share)
+      : rules_(rules)
+      , selected_by_(std::move(selected_by))
       , shares_(shares)
       , holder_(std::move(who))
       , tenant_(std::move(tenant))
@@ -37,32 +40,47 @@ class keyspace_pass {
   keyspace_pass& operator=(const keyspace_pass&) = delete;
 
   /// Why the connection must end; null if it may continue. Cheap while the catalog does not change.
-  [[nodiscard]] const char* objection() {
-    if (ended_ == nullptr && (directory_.changes() != seen_ || (by_users_ && !tenant_->auth().needs_users())))
-      ended_ = judge();
-    return ended_;
-  }
-  /// Whether the certificate belongs to another keyspace than at the selection. From any loop.
-  [[nodiscard]] bool certificate_moved() const;
+  [[nodiscard]] const char* objection();
+  struct refusal {
+    wire::request_errc code = wire::request_errc::refused;
+    const char* text = nullptr; ///< null: the request may go on
+  };
+  /// A closed `default` keeps its connections, because health, metrics and joins are `for_all`.
+  [[nodiscard]] refusal objection_to_request(bool for_all);
+  /// Why a new connection of this client would not get its keyspace; null if it would. From any loop.
+  [[nodiscard]] const char* why_misplaced() const;
 
   /// Whether a keyspace may list the certificate without this member's knowledge. No keyspace lists one before all
   /// members know that there are keyspaces (node::certificate_claims).
-  [[nodiscard]] bool may_be_listed() const { return directory_.changes() != 0; }
+  [[nodiscard]] bool may_be_listed() const { return rules_.directory.changes() != 0; }
+  [[nodiscard]] bool has_certificate() const { return !holder_.certificate.empty(); }
+  /// Whether the client may have got `default` only because this member lags.
+  [[nodiscard]] bool is_provisional() const;
 
   [[nodiscard]] node::keyspace_host* tenant() const { return tenant_.get(); }
   /// Null: only the node's limits apply.
   [[nodiscard]] tenant_shares::share* share() const { return share_; }
 
  private:
+  [[nodiscard]] std::uint64_t changes() const {
+    return rules_.routes.changes() + (tenant_ || holder_.encrypted ? rules_.directory.changes() : 0);
+  }
+  [[nodiscard]] const char* closure() const {
+    return closure_ != nullptr && !rules_.by_default.auth().needs_users() ? closure_ : nullptr;
+  }
   [[nodiscard]] const char* judge();
+  [[nodiscard]] const char* why_moved() const;
 
-  const node::keyspace_directory& directory_;
+  const route_rules rules_;
+  const std::shared_ptr<const node::cluster_routes> selected_by_;
   tenant_shares& shares_;
   const holder holder_;
   const std::shared_ptr<node::keyspace_host> tenant_;
   tenant_shares::share* const share_;
-  std::uint64_t seen_ = 0; ///< the directory's changes at the last judgement
-  bool by_users_ = false;  ///< only the keyspace's authentication admits the client
+  std::uint64_t seen_ = 0;        ///< changes() at the last judgement
+  bool by_users_ = false;         ///< only the keyspace's authentication admits the client
+  const char* closure_ = nullptr; ///< see route_rules::closure_for()
+  bool was_admitted_ = false;     ///< `default` has been open to the client
   const char* ended_ = nullptr;
 };
 

@@ -45,7 +45,7 @@ void send_status_rows(const cluster_admin& admin, const group_reply& reply, bool
   const auto send = [reply](std::vector<client::status_row> rows) {
     // The command line dials these addresses.
     if (const auto& route = reply.options().route)
-      for (client::status_row& row : rows) row.address = route->address_for(row.address);
+      for (client::status_row& row : rows) row.address = route->address_for(row.id, row.address);
     send_body(reply, client::status_reply{.rows = std::move(rows)});
   };
   if (all)

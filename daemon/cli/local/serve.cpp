@@ -4,6 +4,7 @@
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/server/daemon.hpp"
 #include "daemon/server/join_token.hpp"
+#include "daemon/server/routes.hpp"
 
 #include <cstdlib>
 #include <vector>
@@ -54,6 +55,8 @@ int run_serve(const invocation& in) {
     if (const int code = take_invitation(in, token, *settings); code != config::exit_code::ok) return code;
   const daemon::invited_files files(settings->node.data_dir);
   const bool is_invited = settings->tls.cert.empty() ? files.exist() : files.are_complete();
+  if (!is_invited && daemon::routes_lack_tls(*settings))
+    return refuse_start("keyspaces.domains, and `https://` in keyspaces.ports, need tls.clients or a --token");
   return is_invited ? serve_invited(in, files, settings->tls) : daemon::serve(*settings, *read);
 }
 

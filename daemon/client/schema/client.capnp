@@ -230,6 +230,23 @@ struct StatusRow {
   hotstuff @29 :Hotstuff;  # only in the row of a HotStuff member that answers
   ofKeyspace @30 :Bool;  # the client's keyspace is not `default`. Only the member that answers has figures of the store
   further @31 :List(GroupReport);  # the Raft groups from number 2 on
+  routes @32 :Routes;  # null: it does not say
+  hasKeyspaces @33 :Bool;  # whether it knows that the cluster has had a keyspace besides `default`
+}
+
+struct Routes {
+  domains @0 :List(Text);
+  ports @1 :List(PortRoute);
+  asksCertificates @2 :Bool;
+  defaultClosed @3 :Bool;
+  defaultCertificates @4 :List(Text);
+  partial @5 :Bool;  # the lists may lack items
+}
+
+struct PortRoute {
+  keyspace @0 :Text;  # empty: its clients select one
+  port @1 :UInt16;
+  tls @2 :Bool;
 }
 
 struct GroupReport {

@@ -57,6 +57,10 @@ class group_set final : public keyspace_directory {
 
   [[nodiscard]] std::optional<listing> find(std::string_view name) const override;
   [[nodiscard]] std::optional<std::string> keyspace_of_certificate(std::string_view name) const override;
+  [[nodiscard]] std::optional<std::string> claim_on(std::string_view name) const override {
+    return seams_.of_first.claim_on(name);
+  }
+  [[nodiscard]] bool has_claims() const override { return seams_.of_first.has_claims(); }
   [[nodiscard]] bool is_complete() const override;
   [[nodiscard]] std::uint64_t changes() const override;
 

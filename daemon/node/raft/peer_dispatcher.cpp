@@ -47,7 +47,7 @@ void peer_dispatcher::begin_stream(peer_event& e, peer_state& p) {
   seams_.snapshots.peer_began(e.from);
   context_.core.stream_began(e.from);
   seams_.timing.stream_began(e.from, e.boot);
-  seams_.cluster.stream_began();
+  seams_.cluster.stream_began(e.from);
   // A member may lose its first disk before that is on record, and come again with another one.
   if (another_disk && !p.refused) context_.core.replaced(e.from);
   if (context_.soft.leader == e.from) seams_.writes.retry();

@@ -1,5 +1,6 @@
 #include "daemon/node/raft/raft_cluster.hpp"
 
+#include "consensus/raft/quorum.hpp"
 #include "consensus/types/overloaded.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/node/accounts/operators.hpp"
@@ -17,6 +18,7 @@ constexpr auto learner_look_interval = std::chrono::milliseconds(250);
 constexpr std::size_t posted_marks = 8;
 constexpr std::size_t corruption_text_max = 512;
 constexpr std::uint64_t goodbye_timeouts = 2; // election timeouts for a removed member to learn of its removal
+constexpr std::uint64_t routes_query = std::uint64_t{1} << 62; // no other question for a status has this id
 } // namespace
 
 raft_cluster::raft_cluster(const raft_context& c, seams s, const std::vector<entry>& logged)
@@ -99,7 +101,18 @@ void raft_cluster::maintain_requests() {
   if (has_just_learned) context_.queues.refuse(request_errc::not_leader, tracker_.removal());
 }
 
+void raft_cluster::maintain_routes() {
+  if (routes() == nullptr) return;
+  const roster& all = admin_.newest();
+  routes()->forget_if(
+      [&](node_id id) { return !all.records.contains(id) && !context_.outside.transport.connected(id); });
+  const auto known = routes()->now();
+  const auto has_told = [&](node_id id) { return id == context_.options.self.id || known->others.contains(id); };
+  if (!all.members.voters.empty() && raft::quorum_holds(all.members, has_told)) routes()->settle();
+}
+
 void raft_cluster::maintain_members() {
+  maintain_routes();
   if (context_.has_siblings()) post_standing();
   if (!context_.admitted.is_closed()) {
     succession_.maintain(context_.clock.ticks());
@@ -169,8 +182,19 @@ void raft_cluster::end() {
 
 // --- other members ---
 
+/// A member's routes change only with a restart, so one question for each stream is enough.
+void raft_cluster::stream_began(node_id peer) {
+  tracker_.check();
+  if (routes() != nullptr)
+    context_.outside.transport.send(peer, wire::status_query{.id = routes_query, .group = wire::first_group});
+}
+
 void raft_cluster::take(node_id from, const wire::status_answer& m) {
   wire::decoded<client::status_row> row = client::decode_status(m.row);
+  if (row.has_value() && routes() != nullptr) {
+    routes()->learn(from, row->routes);
+    maintain_routes();
+  }
   if (row.has_value() && succession_.answered(m.id, from, *row)) return;
   status_.answered(context_.loop.now(), from, m.id, std::move(row));
 }
@@ -233,6 +257,8 @@ client::status_row raft_cluster::own_status() const {
   row.term = soft.term;
   row.commit = context_.core.commit();
   row.certificate_days = context_.options.certificate_days();
+  row.has_keyspaces = context_.machine.groups_wanted() != 0;
+  if (routes() != nullptr) row.routes = routes()->report();
   row.timing = seams_.timing.report();
   row.corrupt = context_.admitted.corrupt();
   return row;

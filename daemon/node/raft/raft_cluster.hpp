@@ -46,7 +46,7 @@ class raft_cluster final : public cluster_view {
   /// Answers every such request: the node stops.
   void end();
 
-  void stream_began() { tracker_.check(); }
+  void stream_began(node_id peer);
   void stream_lost(node_id peer) { relay_.broken(peer); }
   void told_removed(log_index by) { tracker_.told_removed(by); }
   void take(node_id from, const wire::status_query& m) { status_.asked_by(from, m); }
@@ -98,6 +98,9 @@ class raft_cluster final : public cluster_view {
   void serve_relayed(const relayed_request& r, coro::time_point deadline, const relayed_receiver& done);
   [[nodiscard]] member_receiver with_audit(const credentials_ref& by, audit_record r, member_receiver done);
   void judged(const std::string& why);
+  /// Null in a further group.
+  [[nodiscard]] route_table* routes() const { return context_.is_further() ? nullptr : context_.options.routes.get(); }
+  void maintain_routes();
   void post_standing();
   void look_at_learners();
   [[nodiscard]] std::vector<client::state_mark> marks() const;

@@ -6,6 +6,7 @@
 #include "daemon/node/members/member_answer.hpp"
 #include "daemon/node/members/peer_map.hpp"
 #include "daemon/node/members/roster.hpp"
+#include "daemon/node/members/route_table.hpp"
 #include "daemon/node/ordering/state_machine.hpp"
 #include "daemon/node/ordering/turn_context.hpp"
 #include "daemon/node/requests/proposer.hpp"
@@ -18,6 +19,7 @@
 #include "wire/peer_sender.hpp"
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -40,6 +42,8 @@ struct raft_ordering_options : write_limits {
   std::function<bool(coro::loop&, const relayed_receiver&)> measure = [](coro::loop&, const auto&) { return false; };
   /// Describes the copies and the links of this member.
   std::function<client::links_reply()> links = [] { return client::links_reply(); };
+  /// Null: this member neither tells nor learns routes.
+  std::shared_ptr<route_table> routes;
   roster introduced; ///< the members as the leader named them when this node joined; index 0: it did not join
   node::consistency::options consistency;
   std::string corrupt; ///< why this node's state was corrupt when it last ran; empty if it was not

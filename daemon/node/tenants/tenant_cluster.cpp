@@ -62,8 +62,15 @@ void tenant_cluster::collect_status(status_receiver done) {
   });
 }
 
+/// Clients take their endpoints from this list, so it has no address of a member that may refuse them.
 client::members_reply tenant_cluster::as_own(client::members_reply all) const {
   all.cluster = self_.cluster;
+  std::erase_if(all.rows, [](const client::member_row& r) { return r.witness; });
+  for (client::member_row& r : all.rows) {
+    if (r.role != client::member_role::learner && !corrupt_members().contains(r.id)) continue;
+    r.client_address.clear();
+    r.client_urls.clear();
+  }
   return all;
 }
 

@@ -203,4 +203,9 @@ std::optional<std::string> tenant_table::keyspace_of_certificate(std::string_vie
   return found != certificates_.end() ? std::optional(found->second) : std::nullopt;
 }
 
+bool tenant_table::has_claims() const {
+  const std::lock_guard lock(mutex_);
+  return !certificates_.empty();
+}
+
 } // namespace quorumd::node

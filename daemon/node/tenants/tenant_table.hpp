@@ -31,7 +31,6 @@ class tenant_table final : public keyspace_directory, public apply_queues::owner
   /// Without the catalog.
   [[nodiscard]] const by_name& all() const { return names_; }
   [[nodiscard]] catalog listed() const;
-  [[nodiscard]] bool has_claims() const { return !certificates_.empty(); }
   /// Calls f with the catalog and each other tenant, by id.
   template <class F>
   void each(F f) const {
@@ -52,6 +51,7 @@ class tenant_table final : public keyspace_directory, public apply_queues::owner
   [[nodiscard]] std::optional<listing> find(std::string_view name) const override;
   /// Only the claim: see catalog.
   [[nodiscard]] std::optional<std::string> keyspace_of_certificate(std::string_view name) const override;
+  [[nodiscard]] bool has_claims() const override;
   [[nodiscard]] bool is_complete() const override { return is_open_.load(); }
   [[nodiscard]] std::uint64_t changes() const override { return changes_.load(); }
 

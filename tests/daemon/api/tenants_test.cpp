@@ -1,5 +1,6 @@
 #include "daemon/api/keyspace_route.hpp"
 #include "daemon/api/tenant_shares.hpp"
+#include "daemon/client/cluster_status.hpp"
 
 #include <doctest/doctest.h>
 
@@ -24,12 +25,50 @@ TEST_CASE("a route gives a member only addresses that lead to the keyspace") {
     route.redirect(row);
     return row.client_address + " " + row.client_urls;
   };
-  const keyspace_route by_name("blue", {"n1.example"});
+  using by = keyspace_route::by;
+  const node::route_table routes({.domains = {"n1.example"}});
+  const keyspace_route by_name(routes, by::server_name, {"blue", 1, true});
   CHECK(urls(by_name, "n1.example:1", "") == "blue.n1.example:1 https://blue.n1.example:1");
   CHECK(urls(by_name, "10.0.0.1:1", "http://n1.example:2,https://n1.example:3") == " https://blue.n1.example:3");
   CHECK(urls(by_name, "n2.example:1", "") == " ");
-  CHECK(urls(keyspace_route(9, false), "[::1]:1", "https://[::1]:1,http://[::1]:2") == "[::1]:9 http://[::1]:9");
-  CHECK(urls(keyspace_route(0, false), "n1.example:1", "") == " ");
+  CHECK(urls(keyspace_route(routes, by::port, {"blue", 9, false}), "[::1]:1", "https://[::1]:1,http://[::1]:2") ==
+        "[::1]:9 http://[::1]:9");
+  CHECK(urls(keyspace_route(routes, by::port, {"blue", 0, false}), "n1.example:1", "") == " ");
+  CHECK(urls(keyspace_route(routes, by::certificate, {"blue", 1, true}), "a:1", "https://a:1,http://a:2") ==
+        "a:1 https://a:1");
+}
+
+TEST_CASE("a member follows the routes of another one until that one drops them or leaves") {
+  node::route_table routes({}, "n4.example", false);
+  const client::member_routes strict{.domains = {"n1.example"}, .default_closed = true};
+  routes.learn(node_id(1), strict);
+  CHECK(routes.now()->common.domains == std::vector<std::string>{"n1.example", "n4.example"});
+  CHECK(routes.report() == client::member_routes());
+  routes.learn(node_id(2), strict);
+  routes.learn(node_id(1), client::member_routes());
+  CHECK(routes.now()->common.default_closed);
+  routes.forget_if([](node_id id) { return id == node_id(2); });
+  CHECK(routes.now()->common == client::member_routes());
+}
+
+TEST_CASE("a port with two meanings serves only the one that more members give it") {
+  const client::member_routes blue{.ports = {{"blue", 9, false}}};
+  node::route_table routes(blue);
+  routes.learn(node_id(2), client::member_routes{.ports = {{"green", 9, false}}});
+  CHECK(routes.now()->is_disputed("blue", 9));
+  routes.learn(node_id(3), blue);
+  CHECK_FALSE(routes.now()->is_disputed("blue", 9));
+  CHECK(routes.now()->is_disputed("green", 9));
+  CHECK(routes.now()->is_disputed("", 9));
+}
+
+TEST_CASE("any number of routes fits into a status") {
+  client::member_routes many{.domains = {"a"}, .default_closed = true, .default_certificates = {"ann"}};
+  many.ports.assign(10'000, {"eight-ch", 9, true});
+  client::status_row row;
+  row.routes = node::route_table(many).report();
+  CHECK(row.routes->partial);
+  CHECK(client::decode_status(client::encode_status(row)).value() == row);
 }
 
 TEST_CASE("a keyspace gets at most a quarter of the node's limits, and only what the node has left") {

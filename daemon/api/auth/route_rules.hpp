@@ -1,0 +1,36 @@
+#pragma once
+
+#include "daemon/node/keyspace/keyspace_directory.hpp"
+#include "daemon/node/members/route_table.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace quorumd::api {
+
+/// The facts about a new connection. Empty texts are absent.
+struct client_arrival {
+  std::string listener{}; ///< the keyspace to which its listener belongs
+  std::uint16_t port = 0; ///< that listener's port
+  bool encrypted = false;
+  std::string server_name{};
+  std::string certificate{}; ///< the name in its certificate
+  std::optional<std::string> greeting{};
+  bool is_admin = false; ///< it uses the admin socket
+};
+
+/// Keeps tenants out of a wrong keyspace where a member's configuration or state lacks their route. Each answer is a
+/// reason for the client, or null. From any loop.
+struct route_rules {
+  const node::keyspace_host& by_default;
+  const node::keyspace_directory& directory;
+  const node::route_table& routes;
+
+  /// Why this member cannot tell the client's keyspace. `gets_default` is the outcome of its own selection.
+  [[nodiscard]] const char* doubt_about(const client_arrival& a, bool gets_default) const;
+  /// Why `default` is closed to the client while its authentication is off.
+  [[nodiscard]] const char* closure_for(const client_arrival& a) const;
+};
+
+} // namespace quorumd::api

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace quorumd::client {
+
+/// A TCP port for clients.
+struct port_route {
+  std::string keyspace; ///< empty: its clients select one
+  std::uint16_t port = 0;
+  bool tls = false;
+
+  friend bool operator==(const port_route&, const port_route&) = default;
+};
+
+/// The part of a member's configuration that decides which keyspace a client gets.
+struct member_routes {
+  std::vector<std::string> domains{}; ///< sorted, in lower case, without a final dot
+  std::vector<port_route> ports{};
+  bool asks_certificates = false; ///< it asks clients with TLS for a certificate
+  bool default_closed = false;
+  std::vector<std::string> default_certificates{}; ///< sorted
+  bool partial = false;                            ///< the lists may lack items
+
+  friend bool operator==(const member_routes&, const member_routes&) = default;
+};
+
+} // namespace quorumd::client
