@@ -23,6 +23,7 @@ quorumd_library(cli
           local/check_config.cpp local/init.cpp local/inspect_command.cpp local/member_files.cpp local/recover.cpp local/self_signed.cpp local/serve.cpp local/srv_discovery.cpp
           console/cluster_view.cpp console/console.cpp console/console_service.cpp console/gate.cpp console/http_server.cpp console/key_details.cpp console/key_tree_view.cpp console/list_views.cpp framework/troubles.cpp console/url_text.cpp ${page_source}
           framework/link_rows.cpp sites/link.cpp sites/site_accounts.cpp framework/named_context.cpp framework/tls_target.cpp local/cert.cpp cluster/invite.cpp local/reload.cpp
+          framework/route_notes.cpp
           keyspaces/keyspace.cpp keyspaces/keyspace_load.cpp keyspaces/keyspace_options.cpp keyspaces/keyspace_text.cpp measuring/top_keyspaces.cpp
           keys/mirror_command.cpp local/etcd.cpp local/etcd_data_dir.cpp local/etcd_heritage.cpp local/etcd_member_folder.cpp local/etcd_pairing.cpp
   USES quorumd_types quorumd_metrics quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire quorumd_tls quorumd_config quorumd_etcd_files quorumd_node_recovery quorumd_node_snapshots quorumd_node_hotstuff quorumd_mirror quorumd_link_marks quorumd_telemetry quorumd_server quorumd_version

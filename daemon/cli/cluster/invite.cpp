@@ -4,6 +4,7 @@
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/route_notes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/server/join_token.hpp"
 #include "wire/tls/invitation.hpp"
@@ -11,12 +12,22 @@
 #include <chrono>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace quorumd::cli {
 namespace {
 
 constexpr std::chrono::hours invitation_default{1};
 constexpr std::chrono::hours invitation_max{7 * 24};
+
+/// The settings that give a new member the routes of the answering one.
+coro::task<std::vector<std::string>> routes_for_invited(command_context* s) {
+  const auto rows = co_await ask_members(s);
+  if (rows.has_value())
+    for (const client::status_row& r : *rows)
+      if (r.name == s->client.node_name() && r.routes) co_return route_settings(*r.routes, "*");
+  co_return std::vector<std::string>();
+}
 
 coro::task<int> leave_invitation(command_context* s, const ca_folder* ca, const tls::invitation* i,
                                  std::chrono::seconds valid) {
@@ -34,13 +45,19 @@ coro::task<int> leave_invitation(command_context* s, const ca_folder* ca, const 
   if (const auto written = ca->write(copy, {i->own.certificate, {}}); written.has_error())
     co_return complain(written.error());
   const std::string token = daemon::join_token::text_of(kept->terms, secret);
+  const std::vector<std::string> settings = co_await routes_for_invited(s);
   if (s->json) {
     std::string out;
-    json_writer(out).begin_object().key("token").text(token).key("join").text(kept->address).end_object();
+    json_writer w(out);
+    w.begin_object().key("token").text(token).key("join").text(kept->address).key("settings").begin_array();
+    for (const std::string& setting : settings) w.text(setting);
+    w.end_array().end_object();
     co_return print(out + "\n");
   }
+  std::string more;
+  for (const std::string& setting : settings) more += " --set " + shell_word(setting);
   remark("run 'quorumd member add " + i->name + "=HOST:PORT', and start " + i->name + " with --join " +
-         shell_word(kept->address) + " --token TOKEN");
+         shell_word(kept->address) + " --token TOKEN" + more);
   co_return print(token + "\n");
 }
 

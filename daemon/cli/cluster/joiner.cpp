@@ -1,8 +1,10 @@
 #include "daemon/cli/cluster/joiner.hpp"
 
 #include "config/address.hpp"
+#include "config/variables.hpp"
 #include "daemon/cli/cluster/member_table.hpp"
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/route_notes.hpp"
 
 #include <algorithm>
 
@@ -37,12 +39,19 @@ std::string client_listen_of(std::string_view peer) {
   return config::address{at->host, static_cast<std::uint16_t>(at->port - 1)}.text();
 }
 
+std::vector<std::string> route_settings_of(const joiner& j) {
+  const auto at = config::parse_address(j.client);
+  return route_settings(j.routes, at.has_value() ? at->host : "HOST");
+}
+
 } // namespace
 
 std::string joiner::command() const {
+  std::string more;
+  for (const std::string& setting : route_settings_of(*this)) more += " --set " + shell_word(setting);
   return "quorumd serve --join " + shell_word(contact) + (is_invited ? " --token TOKEN" : "") +
          " --set node.name=" + shell_word(name) + " --set listen.peer=" + shell_word(peer) +
-         " --set listen.client=" + shell_word(client) + " --data-dir /var/lib/quorumd";
+         " --set listen.client=" + shell_word(client) + more + " --data-dir /var/lib/quorumd";
 }
 
 std::vector<std::string> joiner::steps() const {
@@ -58,6 +67,17 @@ std::vector<std::string> joiner::steps() const {
       "QUORUMD_NODE_NAME=" +
       shell_word(name) + " QUORUMD_CLUSTER_JOIN=" + shell_word(contact) + " QUORUMD_LISTEN_PEER=" + shell_word(peer) +
       " QUORUMD_LISTEN_CLIENT=" + shell_word(client) + (is_invited ? " QUORUMD_TOKEN=TOKEN" : ""));
+  for (const std::string& setting : route_settings_of(*this)) {
+    const std::size_t sign = setting.find('=');
+    all.back() += " " + config::variable_of(setting.substr(0, sign)) + "=" + shell_word(setting.substr(sign + 1));
+  }
+  if (routes.partial)
+    all.push_back("copy the section keyspaces of another member's configuration to " + name +
+                  ", because these steps lack a part of it");
+  if (!routes.domains.empty())
+    all.push_back("for tenants that select by server name, " + name +
+                  " needs a host name in advertise.client, and a certificate for it and for '*.' before it. Add that "
+                  "host to keyspaces.domains on every member");
   return all;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/client/member_routes.hpp"
 #include "daemon/client/members.hpp"
 
 #include <string>
@@ -14,7 +15,8 @@ struct joiner {
   std::string contact; ///< the client address of the member that it asks
   std::string peer;
   std::string client;
-  bool is_invited = false; ///< it needs a certificate, which it gets with a token
+  bool is_invited = false;        ///< it needs a certificate, which it gets with a token
+  client::member_routes routes{}; ///< those of the other members
 
   [[nodiscard]] std::string command() const;
   /// The steps for the operator, one sentence each.

@@ -118,8 +118,10 @@ void tell_how_to_join(const command_context& s, const client::member_change& c, 
   const bool with_tls = asked && asked->certificate_days >= 0;
   std::string endpoint = !s.client.uses_socket() ? s.client.endpoint() : with_tls ? asked->address : "HOST:PORT";
   if (with_tls && asked->witness) endpoint = "HOST:PORT"; // it keeps no invitation
-  for (const joiner& j : joiners_of(c, m, endpoint, with_tls))
+  for (joiner& j : joiners_of(c, m, endpoint, with_tls)) {
+    if (asked && asked->routes) j.routes = *asked->routes;
     for (const std::string& step : j.steps()) remark(step);
+  }
 }
 
 /// Returns the exit code if the change must not happen: after a dry run, or if the user answered no.

@@ -10,6 +10,7 @@
 #include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/node_metrics.hpp"
+#include "daemon/cli/framework/route_notes.hpp"
 #include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/framework/troubles.hpp"
@@ -150,8 +151,8 @@ coro::task<int> status(command_context* s, bool verified) {
     if (rows.has_error()) co_return complain(rows.error());
     if (!verified) {
       const int code = print(s->json ? status_json(*rows) : status_table(*rows, output_columns().value_or(SIZE_MAX)));
-      for (const std::string& note :
-           {mixed_versions(*rows), nearly_full(*rows), expiring_certificates(*rows), changed_patience(*rows)})
+      for (const std::string& note : {mixed_versions(*rows), nearly_full(*rows), expiring_certificates(*rows),
+                                      changed_patience(*rows), differing_routes(*rows), open_default(*rows)})
         if (!note.empty()) remark(note);
       const std::string open = co_await exposure(s);
       if (!open.empty()) remark(open);
@@ -258,6 +259,7 @@ command_spec status_command() {
               "Narrow terminals show fewer columns. Notes after the table name members that run an older version,\n"
               "stores that use four fifths of their quota, certificates that expire within 30 days, members whose\n"
               "patience a bad line has raised, and a node that answers beyond its machine without TLS.\n"
+              "They also tell if the routes to keyspaces differ, or if 'default' is open beside tenants.\n"
               "\n"
               "In a keyspace other than 'default', only the node that answers shows revision, keys and store_bytes.\n"
               "\n"

@@ -3,6 +3,7 @@
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/group_status.hpp"
 #include "daemon/cli/framework/hotstuff_status.hpp"
+#include "daemon/cli/framework/route_notes.hpp"
 #include "daemon/cli/framework/status_notes.hpp"
 
 #include <algorithm>
@@ -145,6 +146,7 @@ std::vector<trouble> troubles_of(std::span<const client::status_row> rows, std::
   std::vector<trouble> all = hotstuff != nullptr ? hotstuff_troubles(*hotstuff, rows) : raft_troubles(rows, asked);
   for (const auto& [title, text] :
        {std::pair<const char*, std::string>{"The quota is nearly used", nearly_full(rows)},
+        std::pair<const char*, std::string>{"Routes to keyspaces differ", differing_routes(rows)},
         std::pair<const char*, std::string>{"Certificates expire soon", expiring_certificates(rows)},
         std::pair<const char*, std::string>{"Members run different versions", mixed_versions(rows)}})
     if (!text.empty())

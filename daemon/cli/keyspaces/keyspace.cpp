@@ -2,10 +2,12 @@
 #include "config/values.hpp"
 #include "consensus/storage/posix_files.hpp"
 #include "daemon/cli/framework/actions.hpp"
+#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/keyspace_calls.hpp"
 #include "daemon/cli/framework/node_settings.hpp"
+#include "daemon/cli/framework/route_notes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/keyspaces/keyspace_load.hpp"
 #include "daemon/cli/keyspaces/keyspace_options.hpp"
@@ -43,6 +45,13 @@ coro::task<int> show_keyspace(command_context* s, const invocation* in) {
   co_return row.has_error() ? complain(row.error()) : print(keyspace_text(*row, s->json));
 }
 
+coro::task<void> warn_of_routes(command_context* s) {
+  const auto rows = co_await ask_members(s);
+  if (rows.has_error()) co_return;
+  for (const std::string& note : {differing_routes(*rows), open_default(*rows)})
+    if (!note.empty()) remark(note);
+}
+
 coro::task<int> create_keyspace(command_context* s, std::string name, client::keyspace_settings settings,
                                 kv::store* from) {
   auto creating = from != nullptr
@@ -50,7 +59,9 @@ coro::task<int> create_keyspace(command_context* s, std::string name, client::ke
                       : ask_keyspace(s, {.action = keyspace_action::create, .name = name, .settings = settings});
   const keyspace_result row = co_await std::move(creating);
   if (row.has_error()) co_return complain(row.error());
-  co_return print(s->json ? keyspace_text(*row, true) : new_keyspace_text(*row));
+  const int code = print(s->json ? keyspace_text(*row, true) : new_keyspace_text(*row));
+  co_await warn_of_routes(s);
+  co_return code;
 }
 
 coro::task<int> update_keyspace(command_context* s, const invocation* in) {
