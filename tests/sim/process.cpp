@@ -96,6 +96,7 @@ storage::result<void> process::open() {
   o.transport.listen = {name_of(id_), peer_port};
   o.wal = plan_.wal;
   o.group = plan_.group;
+  o.group.routes = routes_;
   prng leases(draw(seams_.clock, id_, start_, 5));
   if (leases.per_mille(plan_.leases_per_mille)) o.group.raft.lease_ticks = plan_.lease_ticks;
   o.group.id_of = [](std::string_view name, log_index) { return node_id(std::strtoull(name.data() + 1, nullptr, 10)); };
@@ -144,9 +145,10 @@ coro::task<void> process::live(process* p) {
 void process::serve_clients() {
   if (planted(bug::decide_when_proposed)) faulty_host_ = std::make_unique<early_rights>(*node_);
   node::keyspace_host& host = faulty_host_ ? *faulty_host_ : *node_;
-  port_ = std::make_unique<api::client_port>(*network_loop_,
-                                             std::vector<coro::loop*>{group_loop_.get(), network_loop_.get()}, host,
-                                             plan_.port, seams_.clients);
+  api::client_port::options o = plan_.port;
+  if (routes_) o.routes = routes_;
+  port_ = std::make_unique<api::client_port>(
+      *network_loop_, std::vector<coro::loop*>{group_loop_.get(), network_loop_.get()}, host, o, seams_.clients);
   port_->set_directory(node_->keyspaces());
   auto listening = network_->listen(*network_loop_, client_endpoint_of(id_));
   QUORUMD_INVARIANT(listening.has_value(), "a simulated node can always listen");

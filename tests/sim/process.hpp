@@ -42,6 +42,8 @@ class process {
   void belong_to(wire::local_identity self) { identity_ = std::move(self); }
   /// Before start(): it also listens at admin_endpoint_of(), which stands for the admin socket.
   void offer_admin_socket() { has_admin_socket_ = true; }
+  /// The node exchanges routes with the other members. Call it before open().
+  void share_routes() { routes_ = std::make_shared<node::route_table>(client::member_routes(), "", false); }
   /// Recovers the node. Blocking, as in production.
   [[nodiscard]] storage::result<void> open();
   /// Starts the node's work.
@@ -95,6 +97,7 @@ class process {
   std::unique_ptr<coro::task_group> tasks_;
   coro::duration grace_{};
   bool has_admin_socket_ = false;
+  std::shared_ptr<node::route_table> routes_;
   bool started_ = false;
   bool ended_ = false;
 };

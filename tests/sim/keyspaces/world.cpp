@@ -22,6 +22,7 @@ void keyspaces_member::boot() {
   process_ =
       std::make_unique<process>(process::seams{world_.clock(), world_.network(), disk_, *this, *this, *this, *this},
                                 world_.the_plan(), id_, ++starts_, told_ ? &*told_ : nullptr);
+  process_->share_routes();
   if (const auto opened = process_->open(); !opened) {
     process_.reset();
     return world_.complain(name_of(id_), "it cannot start: " + opened.error().message());
