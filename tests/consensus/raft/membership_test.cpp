@@ -403,6 +403,21 @@ TEST_CASE("case 70: a removed node that can be reached learns of its removal") {
   CHECK(c[1].progress().size() == 2); // and gets no further messages
 }
 
+TEST_CASE("a removed learner learns of its removal although the voters committed it within one tick") {
+  cluster c(4, these({1, 2, 3}, {4}));
+  c.elect(1);
+  c.run(100);
+  c.isolate(4);
+  CHECK(c.change(1, these({1, 2, 3})) == change_error::none);
+  c.settle();
+  c.run(1);
+  REQUIRE(c[1].progress().size() == 3);
+  c.heal();
+  c[1].unreachable(id(4));
+  c.run(20);
+  CHECK(c[4].commit() == c[1].commit());
+}
+
 TEST_CASE("case 71: empty and invalid sets of voters are refused") {
   cluster c(3);
   c.elect(1);
