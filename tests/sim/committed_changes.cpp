@@ -51,6 +51,7 @@ complaint committed_changes::applied(const entry& e, const kv::store& s, coro::t
   std::vector<seen_change> changes;
   if (s.current().value() != history_.last()) changes = changes_of(s);
   if (complaint wrong = leases_changed(e, s, changes, now); !wrong.empty()) return wrong;
+  if (complaint wrong = leases_.progressed(e.term(), now); !wrong.empty()) return wrong;
   if (s.leases().size() != leases_.standing())
     return "the store has " + std::to_string(s.leases().size()) + " leases, and " + std::to_string(leases_.standing()) +
            " should exist";

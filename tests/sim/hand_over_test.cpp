@@ -44,6 +44,33 @@ TEST_CASE("hand-overs of the leadership fail no write and no read") {
   CHECK(w.failures() == 0);
 }
 
+TEST_CASE("constant hand-overs keep a lease that is renewed, and end one that is not") {
+  test_cluster w(with_room(1));
+  w.go_on(1s);
+  lease_checker& leases = w.cluster().changes().leases();
+  for (const std::uint64_t id : {7U, 8U}) {
+    leases.asked(id, 2s, w.clock().now());
+    w.add(kv::grant_lease{.id = lease_id(id), .ttl_s = 2});
+  }
+  w.submit();
+  for (int round = 1; round <= 20; ++round) {
+    w.go_on(300ms);
+    if (round % 5 == 0) {
+      leases.renewing(7, w.clock().now() + 1s);
+      w.add(kv::lease_question{.what = kv::lease_question::kind::renew, .id = lease_id(7)});
+      w.submit();
+    }
+    w.cluster().the_node(w.cluster().leader()).call([](node::keyspace& space) {
+      space.cluster().transfer_leadership({}, node::at_follower::refuse, {}, space.now() + 1s,
+                                          [](const node::member_answer&) {});
+    });
+  }
+  REQUIRE(w.until([&] { return w.all_answered(); }, 1s));
+  CHECK(w.answered() == 6);
+  CHECK(leases.stands(7));
+  CHECK(!leases.stands(8));
+}
+
 // The successor asks for votes only after its sync. Until then, the third member forwards to the former leader.
 TEST_CASE("a leader that stops fails no write, read or renewal of its followers' clients") {
   for (const coro::duration sync : {1ms, 10ms, 40ms})

@@ -65,6 +65,7 @@ void renewals::ask(std::size_t which, node_id of) {
   const coro::duration patience = random_.between(coro::duration(100ms), coro::duration(1s));
   r.deadline = clock_.now() + (of ? longest_pause : patience);
   ++r.generation;
+  cluster_.changes().leases().renewing(r.lease, r.deadline);
   clock_.record("renew", r.asked.value(), r.lease, r.left);
   const kv::command question = kv::lease_question{.what = kv::lease_question::kind::renew, .id = lease_id(r.lease)};
   std::vector<node::write_request> batch(1);

@@ -140,6 +140,8 @@ void keyspace::ask_ordering() {
 
 void keyspace::keep_leases() {
   const bool leads = log_->serving_term() && log_->leads_and_is_current();
+  if (leads && !leases_.keeper().leads()) sessions_.lead(now());
+  if (sessions_.due() != coro::time_point::max()) sessions_.maintain(now());
   for (read_request& r : leases_.follow(leads)) {
     if (leads)
       reads_.serve_now(std::move(r));

@@ -14,6 +14,7 @@
 #include "daemon/node/upkeep/history_limits.hpp"
 #include "daemon/node/upkeep/session_time.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <functional>
 #include <memory>
@@ -85,8 +86,8 @@ class keyspace final : public request_queue {
   void follow_log();
   /// Frees history, and serves watches and reads, each for a share of that time.
   void serve(coro::duration budget);
-  /// When the next turn is due for watches or leases.
-  [[nodiscard]] coro::time_point due() const { return std::min(watches_.due(), leases_.due()); }
+  /// When the next turn is due for watches, leases or sessions.
+  [[nodiscard]] coro::time_point due() const { return std::min({watches_.due(), leases_.due(), sessions_.due()}); }
   /// Whether a client is in the middle of an answer of several pages.
   [[nodiscard]] bool has_pages_left() const { return reads_.has_pages_left(); }
 

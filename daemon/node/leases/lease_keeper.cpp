@@ -2,6 +2,7 @@
 
 #include "consensus/types/planted.hpp"
 #include "daemon/node/leases/lease_answers.hpp"
+#include "daemon/node/requests/checkpoint_pace.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -49,6 +50,8 @@ void lease_keeper::lead() {
   leads_ = true;
   changed_ = true; // questions that came a moment too early have an answer now
   adopting_ = lease_id();
+  led_since_ = now_();
+  round_due_ = led_since_ + checkpoint_pause({});
 }
 
 void lease_keeper::stop_leading() {
@@ -59,6 +62,7 @@ void lease_keeper::stop_leading() {
   adopting_.reset();
   urgent_.clear();
   expiring_ = 0;
+  inherited_ = 0;
 }
 
 bool lease_keeper::adopt(std::size_t visits_max) {
@@ -79,9 +83,15 @@ lease_keeper::time_left& lease_keeper::time_of(const kv::lease_record& l) {
   const auto [at, is_new] = times_.try_emplace(l.id);
   if (is_new) {
     at->second = {.until = now_() + remaining_of(l), .look = {}, .granted = l.granted};
+    ++inherited_;
     look_at(l.id, at->second);
   }
   return at->second;
+}
+
+void lease_keeper::restart(const kv::lease_record& l, time_left& t) {
+  t.until = now_() + time_for(l.ttl_s);
+  if (std::exchange(t.inherited, false)) --inherited_;
 }
 
 /// Plans the look at which the lease may be over.
@@ -91,13 +101,14 @@ void lease_keeper::look_at(lease_id id, time_left& t) {
 }
 
 void lease_keeper::granted(const kv::lease_record& l) {
-  if (leads_ || planted(bug::expire_by_follower)) time_of(l);
+  if (leads_ || planted(bug::expire_by_follower)) restart(l, time_of(l));
 }
 
 void lease_keeper::ended(lease_id id, log_index) {
   const auto at = times_.find(id);
   if (at == times_.end()) return;
   if (at->second.expiring) --expiring_;
+  if (at->second.inherited) --inherited_;
   looks_.erase({at->second.look, id}); // otherwise one would stay for each grant of that id
   times_.erase(at);
   changed_ = true;
@@ -148,8 +159,39 @@ bool lease_keeper::worth_telling(const kv::lease_record& l, const time_left& t) 
   if (t.expiring || t.telling || t.renewing) return false;
   const coro::duration left = t.until - now_();
   if (left < options_.checkpoint_interval) return false;
-  const coro::duration gone = remaining_of(l) - left;
-  return gone >= (l.remaining_ms ? options_.checkpoint_interval : time_for(l.ttl_s) / 2);
+  if (left > time_for(l.ttl_s) / 2) return false;
+  return !l.remaining_ms || remaining_of(l) - left >= options_.checkpoint_interval;
+}
+
+kv::lease_checkpoint lease_keeper::checkpoint_of(lease_id id, time_left& t, coro::duration left) {
+  t.telling = true;
+  return {id, t.granted, static_cast<std::uint64_t>(std::chrono::ceil<milliseconds>(std::max(left, {})).count())};
+}
+
+coro::time_point lease_keeper::inherited_due() const {
+  return inherited_ == 0 ? coro::time_point::max() : round_due_;
+}
+
+kv::checkpoint_leases lease_keeper::take_inherited() {
+  kv::checkpoint_leases c;
+  if (inherited_ == 0) return c;
+  const coro::time_point now = now_();
+  if (now < round_due_) return c;
+  round_due_ = now + checkpoint_pause({}); // bounds the load that a round of many leases puts on the log
+  for (std::size_t looks = 0; looks != kv::lease_checkpoints_max; ++looks) {
+    const auto l = store_->leases().next(round_at_);
+    round_at_ = l ? l->id : lease_id();
+    if (!l) {
+      round_due_ = now + checkpoint_pause(now - led_since_);
+      break;
+    }
+    time_left& t = time_of(*l);
+    const coro::duration left = t.until - now;
+    // The store does not report a checkpoint that changes nothing, so `telling` would stay.
+    const bool changes = left > coro::duration::zero() && remaining_of(*l) - left >= milliseconds(1);
+    if (t.inherited && !t.telling && changes) c.list.push_back(checkpoint_of(l->id, t, left));
+  }
+  return c;
 }
 
 kv::checkpoint_leases lease_keeper::take_checkpoints(coro::duration every) {
@@ -164,9 +206,7 @@ kv::checkpoint_leases lease_keeper::take_checkpoints(coro::duration every) {
     if (!l) break;
     const auto t = times_.find(l->id);
     if (t == times_.end() || !worth_telling(*l, t->second)) continue;
-    t->second.telling = true;
-    const auto left = std::chrono::duration_cast<milliseconds>(t->second.until - now_());
-    c.list.push_back({l->id, l->granted, static_cast<std::uint64_t>(left.count())});
+    c.list.push_back(checkpoint_of(l->id, t->second, t->second.until - now_()));
   }
   return c;
 }
@@ -203,12 +243,12 @@ std::optional<kv::result<kv::reply>> lease_keeper::answer(const kv::lease_questi
 std::optional<kv::result<kv::reply>> lease_keeper::renew(const kv::lease_record& l) {
   time_left& t = time_of(l);
   if (t.expiring) return std::nullopt; // it ends soon, unless another leader renews it
+  restart(l, t);                       // the lease must not end while its renewal waits for the log
   if (t.telling) return std::nullopt;  // that checkpoint would be wrong after the renewal
   if (l.remaining_ms && !planted(bug::forget_checkpoint)) {
     if (!std::exchange(t.renewing, true)) urgent_.push_back({l.id, l.granted, std::nullopt});
     return std::nullopt;
   }
-  t.until = now_() + time_for(l.ttl_s);
   return kv::reply{.revision = store_->current(),
                    .body = kv::lease_answer{.id = l.id, .ttl_s = l.ttl_s, .granted_ttl_s = l.ttl_s}};
 }

@@ -20,13 +20,14 @@ namespace quorumd::node {
 
 /// Counts the time of leases. Only the leader does that: it proposes a command to end a lease, and renews leases in its
 /// memory. A new leader gives each lease its full time again, or the time that remained at the lease's last checkpoint.
+/// It checkpoints these inherited leases until they are renewed, so they end however often leaders change.
 /// No lease ends early, because a leader renews a lease with a checkpoint only after the log has voided the checkpoint.
 /// Belongs to the group's loop.
 class lease_keeper final : private kv::lease_listener {
  public:
   struct options {
-    /// Time between two checkpoints of a lease. Only leases that nobody has renewed for half of their time get
-    /// checkpoints, unless they end before the next one.
+    /// Time between two checkpoints of a lease that nobody has renewed for half of its time, unless it ends before the
+    /// next one.
     coro::duration checkpoint_interval = std::chrono::seconds(60);
     std::size_t expiring_max = 256; ///< leases whose end is proposed and not applied
   };
@@ -56,6 +57,10 @@ class lease_keeper final : private kv::lease_listener {
   void not_proposed(const kv::expire_lease& e);
   /// Checkpoints that are due, and those of take_urgent(). Call this every `every`.
   [[nodiscard]] kv::checkpoint_leases take_checkpoints(coro::duration every);
+  /// When take_inherited() has work; max(): every inherited lease was renewed or has ended.
+  [[nodiscard]] coro::time_point inherited_due() const;
+  /// The due checkpoints of leases that were neither granted nor renewed under this leader.
+  [[nodiscard]] kv::checkpoint_leases take_inherited();
   /// Checkpoints that have to be in the log before waiting questions can be answered.
   [[nodiscard]] kv::checkpoint_leases take_urgent();
   void not_proposed(const kv::checkpoint_leases& c);
@@ -75,6 +80,7 @@ class lease_keeper final : private kv::lease_listener {
     coro::time_point until;
     coro::time_point look; ///< its time in looks_; a renewal moves only `until`
     log_index granted;
+    bool inherited = true; ///< neither granted nor renewed under this leader
     bool expiring = false; ///< its end is proposed
     bool telling = false;  ///< a checkpoint is proposed
     bool renewing = false; ///< the end of its checkpoint is proposed
@@ -85,6 +91,8 @@ class lease_keeper final : private kv::lease_listener {
   void checkpointed(const kv::lease_record& l) override;
 
   time_left& time_of(const kv::lease_record& l);
+  void restart(const kv::lease_record& l, time_left& t);
+  [[nodiscard]] static kv::lease_checkpoint checkpoint_of(lease_id id, time_left& t, coro::duration left);
   void look_at(lease_id id, time_left& t);
   [[nodiscard]] std::optional<kv::result<kv::reply>> renew(const kv::lease_record& l);
   [[nodiscard]] kv::reply tell_time(const kv::lease_record& l, const kv::lease_question& q);
@@ -101,6 +109,12 @@ class lease_keeper final : private kv::lease_listener {
   lease_id looked_at_;               ///< by take_checkpoints()
   std::size_t expiring_ = 0;
   std::vector<kv::lease_checkpoint> urgent_;
+
+  // Rounds of checkpoints for the inherited leases.
+  std::size_t inherited_ = 0;
+  coro::time_point led_since_;
+  coro::time_point round_due_;
+  lease_id round_at_; ///< outlasts the term, so short terms reach all leases in turn
 };
 
 } // namespace quorumd::node

@@ -69,6 +69,7 @@ void lease_service::keep_time() {
   if (!keeper_.adopt(adopted_a_turn)) seams_.wake.set();
   if (seams_.loop.now() >= held_until_) end_leases();
   tell(keeper_.take_urgent());
+  tell(keeper_.take_inherited());
 }
 
 void lease_service::maintain(coro::duration every) {
@@ -89,7 +90,8 @@ void lease_service::tell(const kv::checkpoint_leases& c) {
 }
 
 coro::time_point lease_service::due() const {
-  return keeper_.leads() ? std::max(keeper_.due(), held_until_) : coro::time_point::max();
+  if (!keeper_.leads()) return coro::time_point::max();
+  return std::min(std::max(keeper_.due(), held_until_), keeper_.inherited_due());
 }
 
 void lease_service::expire(coro::time_point now) {

@@ -25,6 +25,26 @@ void lease_checker::asked(std::uint64_t lease, coro::duration ttl, coro::time_po
   if (!stands(lease)) all_.insert_or_assign(lease, l);
 }
 
+void lease_checker::renewing(std::uint64_t lease, coro::time_point deadline) {
+  const auto at = all_.find(lease);
+  if (at == all_.end()) return;
+  at->second.renewable_until = std::max(at->second.renewable_until, deadline);
+  at->second.served = {};
+}
+
+complaint lease_checker::progressed(term of, coro::time_point now) {
+  const coro::duration gap = now - std::exchange(last_entry_, now);
+  if (std::exchange(last_term_, of) != of || gap == gap.zero() || gap > std::chrono::milliseconds(100)) return {};
+  for (auto& [id, l] : all_) {
+    if (!l.granted || l.ended_at || now < l.renewable_until) continue;
+    l.served += gap;
+    // The first new leader restarts the lease, and each further one loses a part of a term.
+    if ((l.served - std::chrono::seconds(2)) / 3 > l.ttl)
+      return name_of_lease(id) + " stands, although leaders served for " + in_ms(l.served) + " without a renewal";
+  }
+  return {};
+}
+
 complaint lease_checker::granted(std::uint64_t lease) {
   const auto at = all_.find(lease);
   if (at == all_.end()) return name_of_lease(lease) + " was granted without a request";

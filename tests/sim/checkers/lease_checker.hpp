@@ -1,5 +1,6 @@
 #pragma once
 
+#include "consensus/types/ids.hpp"
 #include "coro/clock.hpp"
 #include "tests/sim/checkers/cluster_checkers.hpp"
 
@@ -12,14 +13,18 @@ namespace quorumd::sim {
 
 /// Checks the leases of a run against time. No lease may expire before the time promised at its grant or at its last
 /// renewal. A renewal may succeed only if the lease exists, and may fail only if it does not. Each request grants an id
-/// at most once.
+/// at most once. A lease that nobody renews must end while the cluster serves, however often leaders change.
 class lease_checker {
  public:
   /// A client requests a lease. The promised time starts now.
   void asked(std::uint64_t lease, coro::duration ttl, coro::time_point now);
+  /// A client requests a renewal, which may take effect until the deadline, also without an answer.
+  void renewing(std::uint64_t lease, coro::time_point deadline);
 
   // Results from the committed log, when a node first applies them:
   [[nodiscard]] complaint granted(std::uint64_t lease);
+  /// Any entry. The cluster served between two entries of one term that follow each other closely.
+  [[nodiscard]] complaint progressed(term of, coro::time_point now);
   /// `by_time`: a leader counted the time; otherwise a client revoked it.
   [[nodiscard]] complaint ended(std::uint64_t lease, bool by_time, coro::time_point now);
 
@@ -37,12 +42,16 @@ class lease_checker {
   struct lease {
     coro::duration ttl{};
     coro::time_point not_before; ///< it must not expire earlier
+    coro::time_point renewable_until;
+    coro::duration served{}; ///< since then
     bool granted = false;
     bool by_time = false;
     std::optional<coro::time_point> ended_at;
   };
   std::map<std::uint64_t, lease> all_;
   std::size_t standing_ = 0;
+  term last_term_;
+  coro::time_point last_entry_;
 };
 
 } // namespace quorumd::sim

@@ -20,6 +20,19 @@ lease_checker one_lease() {
 
 } // namespace
 
+TEST_CASE("leases: one that nobody renews must end while leaders serve") {
+  const auto complains = [](lease_checker c, coro::duration between_entries) {
+    for (unsigned n = 0; n != 400; ++n)
+      if (!c.progressed(term(1 + n / 10), coro::time_point(10s) + n * between_entries).empty()) return true;
+    return false;
+  };
+  CHECK(complains(one_lease(), 50ms));
+  CHECK_FALSE(complains(one_lease(), 1s));
+  lease_checker renewed = one_lease();
+  renewed.renewing(1, coro::time_point(28s));
+  CHECK_FALSE(complains(renewed, 50ms));
+}
+
 TEST_CASE("leases: none expires before its time") {
   CHECK(one_lease().ended(1, true, coro::time_point(12s)).empty());
   CHECK_FALSE(one_lease().ended(1, true, coro::time_point(11999ms)).empty());

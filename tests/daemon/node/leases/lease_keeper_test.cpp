@@ -277,6 +277,41 @@ TEST_CASE("a lease with a recorded time is renewed after that record is void") {
   CHECK(l.renew(id) == 1000);
 }
 
+TEST_CASE("leases end however short the terms are, and the time without a leader does not count") {
+  for (const coro::duration length : {30ms, 700ms, 8000ms}) {
+    CAPTURE(length / 1ms);
+    state s;
+    coro::time_point now{};
+    const lease_id id = s.grant(1, 30);
+    coro::duration led{};
+    while (s.store.leases().contains(id) && led < 100s) {
+      now += 1h;
+      leader l(s, now);
+      REQUIRE(l.keeper.adopt(10));
+      for (const coro::time_point end = now + length; now < end && l.expire() == 0; now += 1ms, led += 1ms)
+        if (const auto c = l.keeper.take_inherited(); !c.list.empty()) REQUIRE(s.apply(c).has_value());
+    }
+    CHECK(led >= 30s);
+    CHECK(led <= 40s);
+  }
+}
+
+TEST_CASE("an inherited lease does not end while its renewal waits for the log, and then needs no checkpoint") {
+  state s;
+  coro::time_point now{};
+  const lease_id id = s.grant(1, 10);
+  leader l(s, now);
+  REQUIRE(l.keeper.adopt(10));
+  now += 9s;
+  REQUIRE(s.apply(l.keeper.take_inherited()).has_value());
+  CHECK(l.renew(id) == std::nullopt);
+  now += 2s;
+  CHECK(l.expire() == 0);
+  REQUIRE(s.apply(l.keeper.take_urgent()).has_value());
+  CHECK(l.renew(id) == 10);
+  CHECK(l.keeper.inherited_due() == coro::time_point::max());
+}
+
 TEST_CASE("questions about leases") {
   state s;
   coro::time_point now{};

@@ -62,6 +62,22 @@ TEST_CASE("session time: the log hears how much time passed, and a pause counts 
   CHECK(passed[0].ms == 20'000);
 }
 
+TEST_CASE("session time: a term that is shorter than the interval counts too") {
+  state_world w;
+  fake_log log(w);
+  session_time time(w.state, log, 20s);
+  w.apply(kv::raise_level{kv::session_level});
+  w.apply(kv::open_session{.nonce = 1, .idle_ms_max = 100'000});
+  time.lead(w.time.now());
+  while (time.due() <= w.time.now() + 8s) time.maintain(time.due());
+  time.stop_leading();
+  CHECK(time.due() == coro::time_point::max());
+  std::chrono::milliseconds counted{};
+  for (const kv::pass_time& p : log.take<kv::pass_time>()) counted += std::chrono::milliseconds(p.ms);
+  CHECK(counted >= 6s);
+  CHECK(counted <= 8s);
+}
+
 TEST_CASE("history limits: the leader compacts what is beyond them, and every member frees it in slices") {
   state_world w;
   fake_log log(w);
