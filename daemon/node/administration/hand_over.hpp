@@ -1,13 +1,25 @@
 #pragma once
 
+#include "consensus/raft/core.hpp"
 #include "consensus/types/ids.hpp"
 #include "coro/clock.hpp"
+#include "daemon/node/members/peer_map.hpp"
 
 #include <functional>
 #include <span>
 #include <vector>
 
 namespace quorumd::node {
+
+/// The best member to lead next, as in raft::core::transfer_target(). Members with slow disks come last.
+[[nodiscard]] inline node_id best_successor(const raft::core& core, const peer_map& peers,
+                                            std::span<const node_id> except = {}) {
+  std::vector<node_id> unfit(except.begin(), except.end());
+  for (const auto& [id, p] : peers)
+    if (p.slow_disk) unfit.push_back(id);
+  const node_id fit = core.transfer_target(unfit);
+  return fit ? fit : core.transfer_target(except);
+}
 
 /// Chooses the members that a stopping leader asks to take over, one after the other. A member that has not taken over
 /// in time is not asked again, because it may be stopping, too. Belongs to the group's loop.

@@ -3,6 +3,7 @@
 #include "consensus/raft/quorum.hpp"
 #include "consensus/types/planted.hpp"
 #include "daemon/node/administration/group_members.hpp"
+#include "daemon/node/administration/hand_over.hpp"
 #include "daemon/node/administration/member_traits.hpp"
 
 #include <algorithm>
@@ -18,6 +19,8 @@ using wire::request_errc;
 constexpr std::uint64_t caught_up_entries = 1000;
 constexpr std::uint64_t caught_up_bytes = std::uint64_t{8} * 1024 * 1024;
 constexpr auto transfer_patience = std::chrono::seconds(2); // an election timeout, and an election
+// A removed member that lags never hears that the last step is committed. It answers while it still has streams.
+constexpr auto last_step_timeout = std::chrono::milliseconds(200);
 
 void insert(std::vector<node_id>& set, node_id id) {
   const auto at = std::lower_bound(set.begin(), set.end(), id);
@@ -361,7 +364,7 @@ void member_admin::change(const client::member_change& c, coro::time_point deadl
 void member_admin::transfer(const client::leader_transfer& t, coro::time_point deadline, receiver done) {
   if (seams_.core.soft().role != raft::role::leader)
     return done(refusal(request_errc::not_leader, "only the leader hands its leadership over"));
-  const node_id to = t.to.empty() ? seams_.core.transfer_target() : in_force_.find(t.to);
+  const node_id to = t.to.empty() ? best_successor(seams_.core, seams_.peers) : in_force_.find(t.to);
   if (!to)
     return done(refusal(request_errc::refused, t.to.empty() ? "no other voter answers: there is nobody to lead"
                                                             : t.to.substr(0, 80) + " is no member: 'quorumd member "
@@ -383,6 +386,15 @@ void member_admin::transfer(const client::leader_transfer& t, coro::time_point d
 
 // --- the end of a change ---
 
+void member_admin::note_progress(waiter& w, coro::time_point now_is) const {
+  if (!w.index) return;
+  const bool kept = w.index >= seams_.core.first_index();
+  const bool own = kept ? seams_.core.term_at(w.index) == w.term : seams_.core.soft().term == w.term;
+  w.made = w.made || (own && seams_.core.commit() >= w.index);
+  const bool is_out = has_groups() && !raft::is_member(in_force_.members, seams_.self.id);
+  if (w.made && is_out && !w.left_at) w.left_at = now_is;
+}
+
 std::optional<member_answer> member_admin::outcome(const waiter& w, coro::time_point now_is) const {
   const raft::soft_state soft = seams_.core.soft();
   if (!w.index) { // a transfer
@@ -391,12 +403,10 @@ std::optional<member_answer> member_admin::outcome(const waiter& w, coro::time_p
     return refusal(request_errc::refused, in_force_.name_of(w.to) + " did not take the leadership over in time" +
                                               (soft.leader ? ": " + in_force_.name_of(soft.leader) + " leads" : ""));
   }
-  const bool kept = w.index >= seams_.core.first_index();
-  const bool own = kept ? seams_.core.term_at(w.index) == w.term : soft.term == w.term;
-  const bool made = own && seams_.core.commit() >= w.index;
-  if (made && !under_way() && groups_are_done())
+  const bool has_left = w.left_at && now_is - *w.left_at >= last_step_timeout;
+  if (has_left || (w.made && !under_way() && groups_are_done()))
     return member_answer{.error = request_errc::none, .text = {}, .reply = now()};
-  if (!made && soft.term != w.term && !seams_.core.changing_members())
+  if (!w.made && soft.term != w.term && !seams_.core.changing_members())
     return refusal(request_errc::unknown,
                    "the leader changed meanwhile: 'quorumd member list' shows whether the change was made");
   if (now_is < w.deadline) return std::nullopt;
@@ -411,6 +421,7 @@ bool member_admin::groups_are_done() const {
 
 void member_admin::maintain(coro::time_point now_is) {
   for (std::size_t i = 0; i < waiting_.size();) {
+    note_progress(waiting_[i], now_is);
     auto over = outcome(waiting_[i], now_is);
     if (!over) {
       ++i;
@@ -481,9 +492,7 @@ std::optional<roster> member_admin::next_step(const std::vector<node_id>& ready)
 }
 
 void member_admin::end() {
-  std::vector<waiter> left;
-  left.swap(waiting_);
-  for (const waiter& w : left)
+  for (const waiter& w : std::exchange(waiting_, {}))
     w.done(refusal(w.index ? request_errc::unknown : request_errc::shutting_down, "this node is stopping"));
 }
 

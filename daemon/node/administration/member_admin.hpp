@@ -83,9 +83,11 @@ class member_admin {
   struct waiter {
     receiver done;
     coro::time_point deadline;
-    log_index index;    ///< the change's first entry; 0: a transfer of the leadership
-    quorumd::term term; ///< the term of that entry
-    node_id to;         ///< the next leader, of a transfer
+    log_index index;                           ///< the change's first entry; 0: a transfer of the leadership
+    quorumd::term term;                        ///< the term of that entry
+    node_id to;                                ///< the next leader, of a transfer
+    bool made = false;                         ///< that entry is committed; the log may drop it before the last step
+    std::optional<coro::time_point> left_at{}; ///< since then, this node's log says that it is no member
   };
   /// The members after a requested change, or why it is refused.
   struct plan {
@@ -109,6 +111,7 @@ class member_admin {
   [[nodiscard]] bool alive(node_id id) const;
   [[nodiscard]] std::optional<raft::peer_progress> progress_of(node_id id) const;
   [[nodiscard]] member_answer refusal(wire::request_errc error, const std::string& text) const;
+  void note_progress(waiter& w, coro::time_point now) const;
   [[nodiscard]] std::optional<member_answer> outcome(const waiter& w, coro::time_point now) const;
   void name_newcomers(roster& next) const;
   [[nodiscard]] std::vector<node_id> caught_up(coro::time_point now);

@@ -12,6 +12,7 @@ namespace {
 constexpr std::uint64_t query_ticks = 50;
 constexpr std::uint64_t hand_over_ticks = 100;     // until the next try
 constexpr std::uint64_t well_ticks = 500;          // a preferred member has to keep up for so long before it leads
+constexpr std::uint64_t answer_ticks = 300;        // then a silent candidate is passed over
 constexpr std::uint64_t keeps_up_entries = 10'000; // it may lag so much, because it gets them before it leads
 
 } // namespace
@@ -19,8 +20,10 @@ constexpr std::uint64_t keeps_up_entries = 10'000; // it may lag so much, becaus
 void succession::maintain(std::uint64_t ticks) {
   now_ = ticks;
   priorities_.follow(seams_.admin.in_force().records); // a follower warns of a missing time zone before it leads
+  backoff_.keep_only(seams_.admin.in_force().records);
+  backoff_.look(seams_.core.soft().leader, now_);
   if (!leads()) {
-    candidate_ = node_id();
+    candidate_ = {};
     return;
   }
   if (why_not().empty())
@@ -35,22 +38,45 @@ std::string succession::why_not() const {
 }
 
 void succession::seek_room() {
+  candidate_ = {};
   if (now_ - asked_at_ < query_ticks) return;
   asked_at_ = now_;
   for (const auto& [id, p] : seams_.peers) ask(id);
 }
 
 void succession::seek_preferred() {
-  node_id best = preferred();
-  candidate_is_equal_ = !best;
-  if (!best) best = equal_with_fewer_groups();
-  if (best != candidate_) {
-    candidate_ = best;
-    candidate_since_ = now_;
-  }
-  if (!candidate_ || now_ - candidate_since_ < well_ticks || now_ - asked_at_ < query_ticks) return;
+  const choice best = choose();
+  if (best.id != candidate_.id || best.after_ticks != candidate_.after_ticks) candidate_since_ = now_;
+  candidate_ = best;
+  const std::uint64_t ask_from = candidate_since_ + best.after_ticks;
+  if (!best.id || now_ < ask_from || now_ - asked_at_ < query_ticks) return;
+  if (now_ - ask_from >= answer_ticks) return backoff_.pass_over(best.id, now_);
   asked_at_ = now_;
-  ask(candidate_);
+  ask(best.id);
+}
+
+succession::choice succession::choose() const {
+  // A witness gives a majority to either side of a cut between the members with data, but passes no data on. If both
+  // sides led groups, no member could serve or back up all keyspaces.
+  if (seams_.group != wire::first_group && !seams_.admin.in_force().witnesses().empty()) {
+    const node_id first = seams_.board->groups()[wire::first_group].leader;
+    return may_lead(first) ? choice{first, "it leads group 1, and the cluster has a witness", 0} : choice();
+  }
+  if (const node_id best = preferred()) return {best, "its priority is higher", well_ticks};
+  return {equal_with_fewer_groups(), "it leads fewer groups", well_ticks};
+}
+
+/// Whether the node is another voter with data that keeps up, and no back-off excludes it.
+bool succession::may_lead(node_id id) const {
+  const roster& members = seams_.admin.in_force();
+  const auto record = members.records.find(id);
+  return record != members.records.end() && !record->second.witness && raft::is_voter(members.members, id) &&
+         keeps_up(id) && backoff_.allows(id, now_);
+}
+
+/// A member with a slow disk would give the leadership back, unless this node's disk is slow too.
+bool succession::is_fit(const client::status_row& its) const {
+  return its.corrupt.empty() && its.accepting && (its.error.empty() || seams_.has_slow_disk());
 }
 
 /// The voter with the highest priority, above this node's, that keeps up. Between equals, the current candidate
@@ -63,12 +89,10 @@ node_id succession::preferred() const {
   log_index longest;
   node_id best;
   for (const raft::peer_progress& p : seams_.core.progress()) {
-    const auto record = members.records.find(p.id);
-    if (record == members.records.end() || record->second.witness) continue;
-    if (!raft::is_voter(members.members, p.id) || !keeps_up(p.id)) continue;
+    if (!may_lead(p.id)) continue;
     const std::uint8_t its = priorities_.of(p.id, time);
     if (its < highest || (its == highest && !best)) continue;
-    if (its == highest && p.id != candidate_ && (best == candidate_ || p.match <= longest)) continue;
+    if (its == highest && p.id != candidate_.id && (best == candidate_.id || p.match <= longest)) continue;
     highest = its;
     longest = p.match;
     best = p.id;
@@ -82,9 +106,7 @@ node_id succession::equal_with_fewer_groups() const {
   const std::chrono::milliseconds time(seams_.clock.calendar_ms());
   std::vector<node_id> willing;
   for (const auto& [id, record] : members.records)
-    if (!record.witness && raft::is_voter(members.members, id) && keeps_up(id) &&
-        priorities_.of(id, time) == priorities_.of(seams_.self, time))
-      willing.push_back(id);
+    if (may_lead(id) && priorities_.of(id, time) == priorities_.of(seams_.self, time)) willing.push_back(id);
   return less_burdened(seams_.board->groups(), seams_.group, seams_.self, willing);
 }
 
@@ -99,18 +121,22 @@ bool succession::keeps_up(node_id id) const {
 void succession::ask(node_id id) {
   const auto p = seams_.peers.find(id);
   if (p == seams_.peers.end() || !p->second.up || p->second.refused) return;
-  seams_.transport.send(id, wire::status_query{.id = room_query(), .group = seams_.group});
+  seams_.transport.send(id, wire::status_query{.id = fitness_query(), .group = seams_.group});
 }
 
 bool succession::answered(std::uint64_t query, node_id member, const client::status_row& its) {
-  if (query != room_query()) return false;
-  if (!leads() || !its.corrupt.empty() || !keeps_up(member)) return true;
-  if (!its.accepting && seams_.corrupt.empty())
-    return true; // a corrupt leader refuses even deletes, so a full member is better
-  if (const std::string why = why_not(); !why.empty())
-    hand_over_to(member, why);
-  else if (member == candidate_ && now_ - candidate_since_ >= well_ticks)
-    hand_over_to(member, candidate_is_equal_ ? "it leads fewer groups" : "its priority is higher");
+  if (query != fitness_query()) return false;
+  if (!leads() || !keeps_up(member)) return true;
+  if (const std::string why = why_not(); !why.empty()) {
+    // Members with fast disks answer first. A corrupt leader refuses even deletes, so a full member is better.
+    const bool is_better = !seams_.corrupt.empty() || (its.accepting && backoff_.allows_urgent(member, now_));
+    if (is_better && its.corrupt.empty()) hand_over_to(member, why);
+  } else if (member == candidate_.id && now_ - candidate_since_ >= candidate_.after_ticks && may_lead(member)) {
+    if (is_fit(its))
+      hand_over_to(member, candidate_.why);
+    else
+      backoff_.pass_over(member, now_);
+  }
   return true;
 }
 
@@ -118,6 +144,7 @@ void succession::hand_over_to(node_id to, const std::string& why) {
   if (handed_over_at_ != 0 && now_ - handed_over_at_ < hand_over_ticks) return; // one at a time
   if (!seams_.core.transfer_leadership(to)) return;
   handed_over_at_ = now_;
+  backoff_.tried(to, now_);
   seams_.observer.handing_over(to, why);
   seams_.wake.set();
 }

@@ -6,6 +6,7 @@
 #include "daemon/client/cluster_status.hpp"
 #include "daemon/node/administration/member_admin.hpp"
 #include "daemon/node/administration/member_priorities.hpp"
+#include "daemon/node/administration/transfer_backoff.hpp"
 #include "daemon/node/members/node_observer.hpp"
 #include "daemon/node/members/peer_map.hpp"
 #include "wire/peer_sender.hpp"
@@ -19,8 +20,8 @@ namespace quorumd::node {
 /// Hands leadership over when another member should lead (thesis §3.10). If this leader's state is corrupt, it chooses
 /// the first member whose state is not. If its volume is full, it chooses the first one that also has room. Otherwise
 /// it chooses the voter with the highest priority above its own, once that one has kept up with the log for some
-/// seconds and has room. Among equal priorities, it spreads the leaders of the groups. It asks each candidate for its
-/// status first. Belongs to the group's loop.
+/// seconds and is fit. Among equal priorities, it spreads the leaders of the groups; with a witness it gathers them. It
+/// asks each candidate for its status first. Belongs to the group's loop.
 class succession {
  public:
   struct seams {
@@ -36,6 +37,7 @@ class succession {
     coro::event& wake;          ///< the core has something to say
     const std::string& corrupt; ///< why this node's state is corrupt; empty if it is not
     const group_board* board = nullptr;
+    std::function<bool()> has_slow_disk; ///< this node's
   };
   explicit succession(seams s)
       : seams_(s)
@@ -45,8 +47,17 @@ class succession {
   void maintain(std::uint64_t ticks);
   /// A member's status has arrived. False if this class did not ask for it.
   bool answered(std::uint64_t query, node_id member, const client::status_row& its);
+  /// The id of the status query to a candidate. No collection of the status has it. The candidate times a write before
+  /// it answers, and sets the row's `error` if its disk is slow.
+  [[nodiscard]] std::uint64_t fitness_query() const { return wire::first_id_of(seams_.group); }
 
  private:
+  struct choice {
+    node_id id; ///< 0: this node should lead
+    const char* why = "";
+    std::uint64_t after_ticks = 0; ///< it has to keep up for so long first
+  };
+
   [[nodiscard]] bool leads() const { return seams_.core.soft().serving; }
   /// Why this node should not lead; empty if it may.
   [[nodiscard]] std::string why_not() const;
@@ -54,21 +65,21 @@ class succession {
   void seek_preferred();
   [[nodiscard]] node_id preferred() const;
   [[nodiscard]] node_id equal_with_fewer_groups() const;
-  [[nodiscard]] std::uint64_t room_query() const {
-    return wire::first_id_of(seams_.group);
-  } // no collection of the status has this id
+  [[nodiscard]] choice choose() const;
+  [[nodiscard]] bool may_lead(node_id id) const;
+  [[nodiscard]] bool is_fit(const client::status_row& its) const;
   [[nodiscard]] bool keeps_up(node_id id) const;
   void ask(node_id id);
   void hand_over_to(node_id to, const std::string& why);
 
   const seams seams_;
   member_priorities priorities_;
+  transfer_backoff backoff_;
   std::uint64_t now_ = 0; ///< ticks, like the other times
   std::uint64_t asked_at_ = 0;
   std::uint64_t handed_over_at_ = 0;
-  node_id candidate_; ///< the preferred one
+  choice candidate_;
   std::uint64_t candidate_since_ = 0;
-  bool candidate_is_equal_ = false;
 };
 
 } // namespace quorumd::node

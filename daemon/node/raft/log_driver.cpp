@@ -52,6 +52,11 @@ void log_driver::save_commit() {
   seams_.core.save_commit();
 }
 
+void log_driver::time_write(std::function<void()> done) {
+  on_timed_ = std::move(done);
+  if (!timed_write_) seams_.core.save_commit();
+}
+
 void log_driver::persisted(raft::write_number up_to) {
   seams_.core.persisted(up_to);
   if (saving_ && saving_->number && saving_->number <= up_to) {
@@ -60,8 +65,10 @@ void log_driver::persisted(raft::write_number up_to) {
     if (std::exchange(saves_again_, false)) save_commit();
   }
   if (timed_write_ && timed_write_->number <= up_to) {
-    seams_.pace.log_took(seams_.loop.now() - timed_write_->submitted);
+    last_write_ = seams_.loop.now() - timed_write_->submitted;
+    seams_.pace.log_took(last_write_);
     timed_write_.reset();
+    if (on_timed_) std::exchange(on_timed_, nullptr)();
   }
   seams_.stages.persisted(seams_.core.persisted_index());
   while (!held_back_.empty() && held_back_.front().number <= up_to) {

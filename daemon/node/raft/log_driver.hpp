@@ -12,6 +12,7 @@
 #include "wire/peer_sender.hpp"
 
 #include <deque>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -51,6 +52,10 @@ class log_driver {
   void save_commit();
   /// The commit index of the last save_commit() that is complete. A restart applies the log at least so far.
   [[nodiscard]] log_index saved_commit() const { return saved_commit_; }
+  /// The duration of a recent write.
+  [[nodiscard]] coro::duration last_write() const { return last_write_; }
+  /// Calls `done` when last_write() is current. An idle log gets a write for that. Replaces an earlier `done`.
+  void time_write(std::function<void()> done);
   /// Reads old entries for the core.
   void load(const raft::load_request& r) { seams_.tasks.spawn(read(r)); }
   /// The log cannot be written any more.
@@ -76,6 +81,8 @@ class log_driver {
   const seams seams_;
   std::deque<held_back> held_back_;
   std::optional<timed_write> timed_write_; ///< one at a time, for the pace
+  coro::duration last_write_{};
+  std::function<void()> on_timed_;
   std::optional<commit_write> saving_;
   bool saves_again_ = false; ///< the save under way lacks a commit that was asked for
   log_index saved_commit_;

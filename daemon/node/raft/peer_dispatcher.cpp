@@ -63,8 +63,11 @@ void peer_dispatcher::end_stream(node_id peer) {
 
 void peer_dispatcher::receive(node_id from, wire::raft_message m) {
   if (m.group != group_) return;
-  if (const auto* r = std::get_if<raft::append_response>(&m.body); r != nullptr && r->accepted)
-    context_.stages.acknowledged(from, r->match, std::chrono::microseconds(r->held_us));
+  if (const auto* r = std::get_if<raft::append_response>(&m.body); r != nullptr && r->accepted) {
+    const std::chrono::microseconds held(r->held_us);
+    context_.stages.acknowledged(from, r->match, held);
+    if (r->held_us != 0) context_.peers[from].slow_disk = context_.is_slow(held);
+  }
   // A node that stops, or whose state is corrupt, takes no leadership.
   const admission& a = context_.admitted;
   if ((a.is_closed() || !a.corrupt().empty()) && std::holds_alternative<raft::timeout_now>(m.body)) return;

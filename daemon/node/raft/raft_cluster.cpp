@@ -69,7 +69,8 @@ raft_cluster::raft_cluster(const raft_context& c, seams s, const std::vector<ent
                    .observer = c.observer,
                    .wake = c.wake,
                    .corrupt = c.admitted.corrupt(),
-                   .board = &c.outside.board})
+                   .board = &c.outside.board,
+                   .has_slow_disk = [this] { return has_slow_disk(); }})
     , status_({.self = c.options.self.id,
                .group = c.options.raft.group,
                .transport = c.outside.transport,
@@ -187,6 +188,16 @@ void raft_cluster::stream_began(node_id peer) {
   tracker_.check();
   if (routes() != nullptr)
     context_.outside.transport.send(peer, wire::status_query{.id = routes_query, .group = wire::first_group});
+}
+
+void raft_cluster::take(node_id from, const wire::status_query& m) {
+  if (m.id != succession_.fitness_query() || !has_space() || context_.options.raft.witness)
+    return status_.asked_by(from, m);
+  seams_.log().time_write([this, from, id = m.id] {
+    client::status_row row = own_status();
+    if (has_slow_disk()) row.error = "its disk is slow";
+    context_.outside.transport.send(from, wire::status_answer{.id = id, .row = client::encode_status(row)});
+  });
 }
 
 void raft_cluster::take(node_id from, const wire::status_answer& m) {

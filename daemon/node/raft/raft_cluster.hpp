@@ -6,6 +6,7 @@
 #include "daemon/node/administration/member_tracker.hpp"
 #include "daemon/node/administration/succession.hpp"
 #include "daemon/node/members/cluster_view.hpp"
+#include "daemon/node/raft/log_driver.hpp"
 #include "daemon/node/raft/raft_context.hpp"
 #include "daemon/node/snapshots/snapshot_copies.hpp"
 #include "daemon/node/status/consistency.hpp"
@@ -25,6 +26,7 @@ class raft_cluster final : public cluster_view {
   struct seams {
     timing_service& timing;
     std::function<snapshot_copies&()> copies;
+    std::function<log_driver&()> log;
     /// This member's state has turned out to be corrupt.
     std::function<void()> corrupted;
   };
@@ -49,7 +51,7 @@ class raft_cluster final : public cluster_view {
   void stream_began(node_id peer);
   void stream_lost(node_id peer) { relay_.broken(peer); }
   void told_removed(log_index by) { tracker_.told_removed(by); }
-  void take(node_id from, const wire::status_query& m) { status_.asked_by(from, m); }
+  void take(node_id from, const wire::status_query& m);
   void take(node_id from, const wire::status_answer& m);
   void take(node_id from, const wire::relay_request& m);
   void take(node_id from, const wire::relay_reply& m) { relay_.answered(from, m); }
@@ -64,7 +66,7 @@ class raft_cluster final : public cluster_view {
   [[nodiscard]] client::status_row own_status() const override;
   void collect_status(status_receiver done) override { status_.collect(context_.loop.now(), std::move(done)); }
   [[nodiscard]] const std::map<node_id, std::string>& corrupt_members() const override {
-    return consistency_.corrupt();
+    return consistency_.corrupt_in_any_group();
   }
   [[nodiscard]] client::links_reply links() const override { return context_.options.links(); }
   [[nodiscard]] bool has_space() const override { return context_.outside.wal.accepting_puts(); }
@@ -101,6 +103,7 @@ class raft_cluster final : public cluster_view {
   /// Null in a further group.
   [[nodiscard]] route_table* routes() const { return context_.is_further() ? nullptr : context_.options.routes.get(); }
   void maintain_routes();
+  [[nodiscard]] bool has_slow_disk() const { return context_.is_slow(seams_.log().last_write()); }
   void post_standing();
   void look_at_learners();
   [[nodiscard]] std::vector<client::state_mark> marks() const;

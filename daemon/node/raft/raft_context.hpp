@@ -84,6 +84,10 @@ struct raft_context : turn_context {
   [[nodiscard]] std::uint64_t first_id() const {
     return wire::first_id_of(options.raft.group) | options.self.boot.value() >> (is_further() ? 9 : 1) | 1;
   }
+  /// Whether a leader with such writes might step down. A write may wait for another one, so half the limit counts.
+  [[nodiscard]] bool is_slow(coro::duration write) const {
+    return 2 * write > clock.tick() * options.raft.disk_stall_ticks;
+  }
   [[nodiscard]] bool is_further() const { return options.raft.group != wire::first_group; }
   [[nodiscard]] bool has_siblings() const { return is_further() || state.members().roster().groups.count > 1; }
 };

@@ -32,6 +32,7 @@ raft_ordering::raft_ordering(const raft_ordering_options& o, raft_seams s, const
     , cluster_(context_,
                {.timing = timing_,
                 .copies = [this]() -> snapshot_copies& { return snapshots_.copies(); },
+                .log = [this]() -> log_driver& { return log_; },
                 .corrupted = [this] { snapshots_.state_lost(context_.admitted.corrupt()); }},
                recovered.configurations)
     , levels_({.self = options_.raft.self,
@@ -224,7 +225,7 @@ bool raft_ordering::hands_over() {
   if (!context_.leads() || core_.members().voters.size() <= 1) return false;
   // In its first moments a leader has not heard the others.
   if (!soft_.serving) return true;
-  const auto best = [this](std::span<const node_id> except) { return core_.transfer_target(except); };
+  const auto best = [this](std::span<const node_id> except) { return best_successor(core_, peers_, except); };
   const node_id to = planted(bug::hand_over_again) ? best({}) : successors_.next(context_.loop.now(), best);
   if (to) core_.transfer_leadership(to);
   context_.wake.set();

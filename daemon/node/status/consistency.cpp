@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 namespace quorumd::node {
 namespace {
@@ -45,6 +46,15 @@ std::vector<client::status_row> comparable(std::vector<client::status_row> rows)
   return rows;
 }
 
+void consistency::note_further_groups(const std::vector<client::status_row>& rows) {
+  auto before = std::exchange(in_any_group_, corrupt_);
+  for (const client::status_row& r : rows) {
+    if (!r.error.empty()) in_any_group_.insert(before.extract(r.id));
+    for (const client::group_report& g : r.further)
+      if (!g.corrupt.empty()) in_any_group_.emplace(r.id, g.corrupt);
+  }
+}
+
 void consistency::compare(const std::vector<client::status_row>& answers) {
   const std::vector<client::status_row> rows = comparable(answers);
   const client::verification v = client::verify(rows);
@@ -58,6 +68,7 @@ void consistency::compare(const std::vector<client::status_row>& answers) {
   });
   for (const client::status_row& r : rows)
     if (r.error.empty() && contains(v.differ, r.name)) corrupt_[r.id] = describe(v, r.name);
+  note_further_groups(answers);
   if (contains(v.differ, seams_.name))
     seams_.judged(describe(v, seams_.name));
   else if (contains(v.same, seams_.name) && v.majority)

@@ -38,6 +38,8 @@ class consistency {
   void maintain(coro::time_point now);
   /// The corrupt members and the reasons, by the last comparison that each took part in.
   [[nodiscard]] const std::map<node_id, std::string>& corrupt() const { return corrupt_; }
+  /// The same, and the members that last said that they are corrupt in a further group.
+  [[nodiscard]] const std::map<node_id, std::string>& corrupt_in_any_group() const { return in_any_group_; }
   [[nodiscard]] std::vector<node_id> corrupt_ids() const {
     std::vector<node_id> ids;
     for (const auto& [id, why] : corrupt_) ids.push_back(id);
@@ -45,6 +47,7 @@ class consistency {
   }
 
  private:
+  void note_further_groups(const std::vector<client::status_row>& rows);
   void compare(const std::vector<client::status_row>& answers);
   [[nodiscard]] std::string describe(const client::verification& v, const std::string& who) const;
 
@@ -53,6 +56,7 @@ class consistency {
   coro::time_point next_;
   client::state_mark equal_; ///< the last mark at which all members were equal
   std::map<node_id, std::string> corrupt_;
+  std::map<node_id, std::string> in_any_group_;
 };
 
 /// Excludes members of other versions, which may hash the state differently. Otherwise a rolling upgrade would look

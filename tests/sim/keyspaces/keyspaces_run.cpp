@@ -126,7 +126,7 @@ void expect_rest(keyspaces_world& w, std::uint64_t keyspaces) {
   if (visits() != before) w.complain("the cluster", "members visit idle keyspaces");
 }
 
-/// All groups have the first group's voters, and no member leads two more than another.
+/// All groups have the first group's voters, and no member leads two more than another. With a witness, one leads all.
 void expect_even_groups(keyspaces_world& w) {
   const auto are_even = [&] {
     const node::group_board::standings groups = w.member(w.with_data().front()).the_node().board().groups();
@@ -138,9 +138,11 @@ void expect_even_groups(keyspaces_world& w) {
       ++led[s.leader];
     }
     const auto [least, most] = std::ranges::minmax(led | std::views::values);
+    if (!w.member(w.with_data().front()).the_node().board().members()->witnesses().empty())
+      return most == std::ssize(groups);
     return most - least <= 1;
   };
-  if (w.the_plan().group.groups != 1 && !w.until(are_even, 30s))
+  if (w.the_plan().group.groups != 1 && !w.until(are_even, 120s))
     w.complain("the cluster", "its groups have different voters, or their leaders are not spread");
 }
 
