@@ -97,10 +97,13 @@ void cluster_admin::hide_hashes(client::status_row& row) const {
 }
 
 std::vector<cluster_admin::alarm> cluster_admin::alarms() const {
-  const node_id self = keyspace_.cluster().own_status().id;
+  const client::status_row own = keyspace_.cluster().own_status();
+  const node_id self = own.id;
   std::set<node_id> corrupt;
   for (const auto& [id, why] : keyspace_.cluster().corrupt_members()) corrupt.insert(id);
   if (!keyspace_.corrupt().empty()) corrupt.insert(self);
+  for (const client::group_report& g : own.further)
+    if (!g.corrupt.empty()) corrupt.insert(self);
   std::vector<alarm> all;
   if (keyspace_.is_full()) all.push_back({self, alarm::cause::no_space});
   for (const node_id id : corrupt) all.push_back({id, alarm::cause::corrupt});

@@ -2,6 +2,8 @@
 
 #include "daemon/telemetry/report.hpp"
 
+#include <algorithm>
+#include <cstdint>
 #include <memory>
 #include <utility>
 
@@ -17,6 +19,7 @@ struct collector::gathering {
   raw_report raw{};
   std::unique_ptr<node::group_metrics> further{}; ///< the sum of the further groups
   node::queue_depths further_depths{};
+  std::uint64_t further_copied_ms = UINT64_MAX; ///< the oldest of their last copies
 };
 
 collector::collector(node::node& n, const api::client_port& port, std::vector<coro::loop*> loops, const coro::clock& c)
@@ -47,6 +50,8 @@ void collector::visit(const std::shared_ptr<gathering>& g, std::size_t next) {
   g->back.post([this, g] {
     raw_report& r = g->raw;
     if (g->further) r.group.add(*g->further);
+    std::uint64_t& copied_ms = r.group.snapshots_sent.copied_unix_ms;
+    copied_ms = std::min(copied_ms, g->further_copied_ms); // a backup needs all groups
     r.depths.add(g->further_depths);
     for (const client::group_report& its : r.row.further) r.corrupt = r.corrupt || !its.corrupt.empty();
     r.log = node_.log().metrics();
@@ -97,6 +102,8 @@ void collector::look_at_loop(gathering& g, coro::loop& l) {
   for (node::group* const further : node_.further_groups().groups_on(l)) {
     if (!g.further) g.further = std::make_unique<node::group_metrics>();
     g.further->add(further->metrics());
+    g.further_copied_ms = std::min(g.further_copied_ms, further->metrics().snapshots_sent.copied_unix_ms);
+    r.leader_changes[further->the_keyspace().cluster().own_status().group] = further->metrics().leader_changes;
     g.further_depths.add(further->depths());
     further->add_to(r.mailboxes);
     add_keyspaces(g, *further);

@@ -152,7 +152,8 @@ void name_keyspaces(namer& n, const node::keyspace_totals& all) {
   n.now("keyspaces.visits", all.visits);
 }
 
-void name_groups(namer& n, const client::status_row& row) {
+void name_groups(namer& n, const raw_report& r) {
+  const client::status_row& row = r.row;
   const auto led_by = [&row](node_id id) {
     return std::uint64_t{row.leader == id} +
            static_cast<std::uint64_t>(std::ranges::count(row.further, id, &client::group_report::leader));
@@ -160,6 +161,25 @@ void name_groups(namer& n, const client::status_row& row) {
   n.now("keyspaces.groups", row.further.size() + 1);
   n.now("keyspaces.groups_led", led_by(row.id));
   n.now("keyspaces.groups_leaderless", led_by(node_id()));
+  n.now("group.leader_changes", r.group.leader_changes, "1");
+  for (const auto& [id, changes] : r.leader_changes) n.now("group.leader_changes", changes, std::to_string(id.value()));
+  const auto each = [&](const char* name, auto of) {
+    n.now(name, of(row).value(), "1");
+    for (std::size_t i = 0; i != row.further.size(); ++i)
+      n.now(name, of(row.further[i]).value(), std::to_string(i + 2));
+  };
+  each("group.term", [](const auto& g) { return g.term; });
+  each("group.commit", [](const auto& g) { return g.commit; });
+  each("group.applied", [](const auto& g) { return g.applied; });
+  n.now("keyspaces.groups_unready",
+        static_cast<std::uint64_t>(std::ranges::count(row.further, false, &client::group_report::ready)));
+}
+
+/// A sum would count one restart once for each group, and raise the usual alerts.
+std::uint64_t most_leader_changes(const raw_report& r) {
+  std::uint64_t most = r.group.leader_changes;
+  for (const auto& [id, changes] : r.leader_changes) most = std::max(most, changes);
+  return most;
 }
 
 void name_hotstuff(namer& n, const client::hotstuff_report& h, const node::group_metrics::hotstuff_stages& s) {
@@ -182,10 +202,11 @@ void name_hotstuff(namer& n, const client::hotstuff_report& h, const node::group
 
 void name_readings(namer& n, const raw_report& r, const wire::local_identity& self) {
   n.now("raft.leads", r.row.leader == self.id ? 1 : 0);
-  n.now("raft.has_leader", r.row.leader ? 1 : 0);
+  const bool all_led = r.row.leader && std::ranges::count(r.row.further, node_id(), &client::group_report::leader) == 0;
+  n.now("raft.has_leader", all_led ? 1 : 0);
   n.now("raft.learner", r.learner ? 1 : 0);
   n.now("raft.term", r.row.term.value());
-  n.now("raft.leader_changes", r.group.leader_changes);
+  n.now("raft.leader_changes", most_leader_changes(r));
   if (r.row.timing) name_timing(n, *r.row.timing);
   n.now("raft.commit", r.row.commit.value());
   n.now("raft.applied", r.row.applied.value());
@@ -286,7 +307,7 @@ client::metrics_reply named(const raw_report& r, const wire::local_identity& sel
   if (r.row.hotstuff) name_hotstuff(n, *r.row.hotstuff, r.group.hotstuff);
   name_readings(n, r, self);
   if (r.keyspaces) name_keyspaces(n, *r.keyspaces);
-  if (r.keyspaces) name_groups(n, r.row);
+  if (r.keyspaces || !r.row.further.empty()) name_groups(n, r);
   name_links(n, r.links);
   return out;
 }

@@ -10,6 +10,7 @@
 #include "wire/transport.hpp"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -32,7 +33,8 @@ struct raw_report {
   bool nearly_full = false; ///< the store uses four fifths of its quota
   bool corrupt = false;     ///< this member's data differs from the majority's
   client::links_reply links;
-  std::optional<node::keyspace_totals> keyspaces; ///< nothing: the cluster never had one besides `default`
+  std::optional<node::keyspace_totals> keyspaces;   ///< nothing: the cluster never had one besides `default`
+  std::map<group_id, std::uint64_t> leader_changes; ///< without the first group
   api::session_metrics sessions;
   storage::log_metrics log;
   storage::wal_stats log_stats;

@@ -46,7 +46,9 @@ groups:
             reach each other.
 
       - alert: QuorumdLeaderChanges
-        expr: max by (job, cluster) (increase(quorumd_raft_leader_changes_total{job="quorumd"}[15m])) >= 4
+        expr: >-
+          max by (job, cluster) (increase(quorumd_raft_leader_changes_total{job="quorumd"}[15m])
+            or increase(quorumd_group_leader_changes_total{job="quorumd"}[15m])) >= 4
         for: 5m
         labels:
           severity: warning
@@ -97,6 +99,24 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} takes no puts for want of space"
           description: "'quorumd alarm list' says whether it is the volume or storage.quota_bytes."
+
+      - alert: QuorumdKeyspaceFull
+        expr: max by (job, cluster) (quorumd_keyspaces_full{job="quorumd"}) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} of the keyspaces refuse puts at their quota"
+          description: "'quorumd keyspace list' shows them. Delete keys, or run 'quorumd keyspace update NAME --quota SIZE'."
+
+      - alert: QuorumdGroupUnready
+        expr: quorumd_keyspaces_groups_unready{job="quorumd"} > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} does not serve the keyspaces of {{ $value }} of the groups"
+          description: "'quorumd health' on that member names a group and the reason."
 
       - alert: QuorumdCorrupt
         expr: quorumd_store_corrupt{job="quorumd"} == 1

@@ -116,6 +116,23 @@ tests:
                 It serves no writes and no linearizable reads. If all members say so there is no majority, or they do not
                 reach each other.
 
+  # Only a further group and a tenant are in trouble.
+  - interval: 1m
+    input_series:
+      - series: 'quorumd_group_leader_changes_total{job="quorumd", instance="n1", of="3"}'
+        values: "0+1x20"
+      - series: 'quorumd_keyspaces_groups_unready{job="quorumd", instance="n1"}'
+        values: "1x20"
+      - series: 'quorumd_keyspaces_full{job="quorumd", instance="n1"}'
+        values: "1x20"
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="QuorumdLeaderChanges"}', value: 1}
+          - {labels: '{alertname="QuorumdGroupUnready"}', value: 1}
+          - {labels: '{alertname="QuorumdKeyspaceFull"}', value: 1}
+
   # Leaders change, the store fills up, and syncs and requests take long.
   - interval: 1m
     input_series:

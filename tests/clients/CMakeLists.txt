@@ -3,6 +3,7 @@
 foreach(client advisories as_etcd certificates console differential etcd3gw etcd_answers etcd_snapshot etcdctl
                go_clientv3 groups grpcpp guards hotstuff http invitation jwt keyspace_selection keyspaces mirror
                lock long_life
+               leadership
                mirror_random mirror_switch npm_etcd3 patroni patroni_keyspaces prometheus python_etcd3 range_stream recipes routes
                paused_calls
                keyspace_routes
@@ -16,6 +17,7 @@ endforeach()
 set_tests_properties(clients/as_etcd clients/console clients/hotstuff clients/mirror clients/mirror_random
   clients/mirror_switch clients/patroni_keyspaces clients/recipes clients/sites_line clients/situations clients/takeover
   PROPERTIES TIMEOUT 900)
+set_tests_properties(clients/leadership PROPERTIES TIMEOUT 900)
 # Its members have several loops, so it also runs under ThreadSanitizer.
 if(QUORUMD_SANITIZE STREQUAL "tsan")
   set_tests_properties(clients/groups PROPERTIES LABELS "pool;cluster;long" TIMEOUT 1800)

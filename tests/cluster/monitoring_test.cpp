@@ -91,6 +91,8 @@ TEST_CASE("the dashboard and the alerts only use metrics that exist") {
   std::set<std::string> there;
   for (std::size_t i = 0; i < c.size(); ++i) there.merge(series_of(metrics_page(c, i)));
   there.insert({"quorumd_backup_last_time_seconds", "quorumd_tls_certificate_days_left"}); // after a backup, with TLS
+  // With keyspaces: tests/clients/leadership_test.py reads them.
+  there.insert({"quorumd_group_leader_changes_total", "quorumd_keyspaces_full", "quorumd_keyspaces_groups_unready"});
   const std::regex name("quorumd_[a-z0-9_]+");
   for (const char* file : {"dashboard.json", "alerts.yml", "alerts_test.yml", "README.md"}) {
     const std::string text = read_file(std::string(QUORUMD_MONITORING) + "/" + file);

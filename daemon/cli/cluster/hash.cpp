@@ -9,6 +9,7 @@
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
+#include "daemon/client/verification.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -43,6 +44,8 @@ const std::vector<std::string>* most_of(const holders_of& holders) {
 int show_hashes(const command_context& s, std::span<const client::status_row> rows, const hash_comparison& c) {
   const std::string text = comparison_text(c);
   const int code = print(s.json ? hash_json(rows, c) : hash_table(rows) + text + "\n");
+  if (!s.json && client::groups_in(rows) > 1)
+    remark("this compares only the keyspace 'default'. 'quorumd status --verify' compares all keyspaces");
   if (code != config::exit_code::ok || c.whole()) return code;
   if (c.differ.empty()) return complain(error(config::exit_code::unavailable, text));
   return complain(error(disagree_code, text + ". Keep the data directories, and run 'quorumd status --verify'"));

@@ -69,7 +69,10 @@ command_spec leader_command() {
               "  transfer [NODE]  transfer the leadership to NODE, or to the voter that follows best, and print the\n"
               "                   new leader's name\n"
               "\n"
-              "A transfer loses no acknowledged write. New writes wait for the new leader.",
+              "A transfer loses no acknowledged write. New writes wait for the new leader.\n"
+              "\n"
+              "With several Raft groups, this is the leader of group 1, and 'quorumd status' shows all. To move every\n"
+              "group to a member or away from it, change its priority with 'quorumd member update'.",
           .examples = {"quorumd leader", "quorumd leader transfer", "quorumd leader transfer n2 --timeout 10s"},
           .run = run_leader};
 }

@@ -133,6 +133,12 @@ coro::task<std::optional<int>> look_ahead(command_context* s, const member_order
   const auto* m = body_of<client::members_reply>(answer);
   if (m == nullptr) co_return complain(unexpected_answer(*s));
   const voters_after left(*m, *o->change);
+  if (o->dry_run && o->change->action == client::member_action::promote) {
+    const auto rows = co_await ask_members(s);
+    if (rows.has_error()) co_return complain(rows.error());
+    if (const std::string why = why_not_promoted(*o->change, *rows); !why.empty())
+      co_return complain(error(config::exit_code::unavailable, why));
+  }
   if (o->dry_run) co_return print(s->json ? left.json() : left.text() + "\n");
   remark("after this change " + left.text());
   if (o->yes || !can_ask() || says_yes("Change the members?")) co_return std::nullopt;
@@ -217,7 +223,7 @@ command_spec member_command() {
               "\n"
               "remove and demote print how many voters would be left, and ask for confirmation on a terminal,\n"
               "unless --yes is set. If you answer no, they exit with 1. --dry-run prints the same for every change,\n"
-              "and changes nothing.\n"
+              "and changes nothing. With promote, it exits with 2 if the learner is not ready.\n"
               "\n"
               "A leader transfers the leadership to the voter with the highest --priority above its own, after that\n"
               "voter has kept up for five seconds. --priority-at gives a member other priorities by the leader's\n"

@@ -63,9 +63,10 @@ std::vector<std::string> cells_of(std::span<const client::status_row> rows, cons
                                figure(!r.of_keyspace, r.disk_bytes),
                                r.version,
                                std::to_string(r.lag)};
-  if (r.corrupt.empty()) return out;
+  const std::string corrupt = corruption_of(r);
+  if (corrupt.empty()) return out;
   std::string why = "CORRUPT: ";
-  append_escaped(why, r.corrupt);
+  append_escaped(why, corrupt);
   out.push_back(why);
   return out;
 }
@@ -109,7 +110,7 @@ void append_rows(json_writer& w, std::span<const client::status_row> rows) {
     if (r.timing) append_patience(w, *r.timing);
     if (r.hotstuff) append_hotstuff(w, *r.hotstuff);
     append_groups(w, r);
-    if (!r.corrupt.empty()) w.key("corrupt").text(r.corrupt);
+    if (const std::string why = corruption_of(r); !why.empty()) w.key("corrupt").text(why);
     w.end_object();
   }
   w.end_array();

@@ -1,14 +1,18 @@
 #include "daemon/cli/cluster/voters_after.hpp"
 
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/group_status.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 
 #include <algorithm>
+#include <cstdint>
 
 namespace quorumd::cli {
 namespace {
 
 using client::member_action;
+
+constexpr std::uint64_t learner_lag_max = 1000; // entries, as in node::member_admin
 
 /// The member's name. A member that was added by its address has none yet.
 const std::string& called(const client::member_row& row) {
@@ -56,6 +60,21 @@ std::string voters_after::json() const {
   for (const std::string& name : names_) w.text(name);
   w.end_array().key("failures_survived").number(failures_survived()).end_object();
   return out + "\n";
+}
+
+std::string why_not_promoted(const client::member_change& c, std::span<const client::status_row> rows) {
+  const std::string advice = ": wait until it has caught up, or use --force";
+  for (const client::member_spec& m : c.members) {
+    const auto row = std::ranges::find(rows, m.name, &client::status_row::name);
+    if (row == rows.end()) return m.name + " is no member: 'quorumd member list' shows who is";
+    if (!row->learner) return m.name + " is a voter already";
+    if (c.force) continue;
+    if (!row->error.empty()) return m.name + " does not answer: start it first, or use --force";
+    if (!serves_all_groups(*row, rows)) return m.name + " lags in a further group" + advice;
+    if (!row->applied || row->lag > learner_lag_max)
+      return m.name + " is " + std::to_string(row->lag) + " entries behind" + advice;
+  }
+  return {};
 }
 
 bool takes_votes(member_action a) {

@@ -1,8 +1,10 @@
 #pragma once
 
+#include "daemon/client/cluster_status.hpp"
 #include "daemon/client/members.hpp"
 
 #include <cstddef>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -25,6 +27,9 @@ class voters_after {
  private:
   std::vector<std::string> names_;
 };
+
+/// Why the leader would refuse the promotion, by the status of the members; empty if it would not.
+[[nodiscard]] std::string why_not_promoted(const client::member_change& c, std::span<const client::status_row> rows);
 
 /// Whether the change removes votes.
 [[nodiscard]] bool takes_votes(client::member_action a);

@@ -1,6 +1,7 @@
 #include "daemon/cli/console/cluster_view.hpp"
 
 #include "consensus/types/hex.hpp"
+#include "daemon/cli/framework/group_status.hpp"
 #include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/cli/framework/troubles.hpp"
 
@@ -67,7 +68,12 @@ void append_member(json_writer& w, const node_sight& n, const client::metrics_re
     w.key("role").text("unreachable").key("error").text(r.error).end_object();
     return;
   }
-  w.key("role").text(client::role_of(r)).key("learner").boolean(r.learner).key("corrupt").boolean(!r.corrupt.empty());
+  w.key("role")
+      .text(client::role_of(r))
+      .key("learner")
+      .boolean(r.learner)
+      .key("corrupt")
+      .boolean(!corruption_of(r).empty());
   w.key("version").text(r.version).key("term").number(r.term.value()).key("revision").number(r.revision.value());
   w.key("lag").number(r.lag).key("keys").number(r.keys);
   if (r.of_keyspace)
@@ -106,6 +112,8 @@ void append_trouble(json_writer& w, const trouble& t) {
 traffic traffic_between(const std::vector<node_sight>& earlier, const std::vector<node_sight>& now) {
   traffic t;
   metrics::histogram reads;
+  metrics::histogram writes; // with several groups, where any member may lead one
+  std::uint64_t committed = 0;
   double seconds = 0;
   for (const node_sight& n : now) {
     const client::metrics_reply* before = same_node(earlier, n);
@@ -115,6 +123,13 @@ traffic traffic_between(const std::vector<node_sight>& earlier, const std::vecto
     seconds = std::max(seconds, passed);
     reads.merge(measured(*n.metrics, before, "read.whole"));
     if (leads(n)) t.writes = course_of(measured(*n.metrics, before, whole_put), passed);
+    if (n.row.further.empty()) continue;
+    writes.merge(measured(*n.metrics, before, whole_put));
+    committed += measured(*n.metrics, before, "put.commit").count();
+  }
+  if (committed != 0 && seconds > 0) {
+    t.writes = course_of(writes, seconds);
+    t.writes.per_second = static_cast<double>(committed) / seconds; // `writes` has a forwarded put twice
   }
   t.reads = course_of(reads, seconds);
   return t;

@@ -119,7 +119,10 @@ std::string summary(const std::vector<node_sight>& now, const std::vector<node_s
     if (!c.known() || c.seconds() <= 0) continue;
     known = true;
     // The follower also counts a put that it forwards.
-    if (leads(n)) puts += static_cast<double>(c.get("put.whole").count()) / c.seconds();
+    if (!n.row.further.empty()) // any member may lead a group
+      puts += static_cast<double>(c.get("put.commit").count()) / c.seconds();
+    else if (leads(n))
+      puts += static_cast<double>(c.get("put.whole").count()) / c.seconds();
     reads += static_cast<double>(c.get("read.whole").count()) / c.seconds();
   }
   if (known) out += "; " + short_number(puts) + " puts/s, " + short_number(reads) + " reads/s";

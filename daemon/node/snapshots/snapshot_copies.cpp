@@ -151,7 +151,7 @@ void snapshot_copies::end_piece(std::uint64_t handle, bool good, bool last) {
   c.busy = false;
   c.asked = seams_.loop.now();
   c.ended |= last;
-  if (last) seams_.sent.copied_unix_ms = seams_.loop.timers().the_clock().calendar_ms();
+  if (last && !c.of) seams_.sent.copied_unix_ms = seams_.loop.timers().the_clock().calendar_ms();
   if (!good || (last && c.converted)) copies_.erase(found);
 }
 
