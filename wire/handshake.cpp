@@ -46,10 +46,9 @@ std::string no_member(const local_identity& self, const hello& other) {
   const std::string who = named(other.name, other.id) + " is not a member of cluster " + self.cluster_name;
   if (!self.members_index) return who + " in the configuration here";
   return who + " (its members were last changed at index " + std::to_string(self.members_index.value()) +
-         "): it was removed, or never added. To make it a member, start it with an empty data directory and --join, "
-         "and "
-         "run 'quorumd member add " +
-         other.name + "=HOST:PORT'";
+         "): it was removed, or never added. To make it a member, run 'quorumd member add " + other.name +
+         "=HOST:PORT', and start it with a new data directory and --join. Keep the old directory until you have "
+         "checked the cluster's data";
 }
 
 /// Whether the other node is no member, by this node's configuration, and does not know a newer one.
@@ -91,6 +90,7 @@ hello make_hello(const local_identity& self, node_id expected) {
   h.features = self.features;
   h.members = sorted(self.members);
   h.members_index = self.members_index;
+  if (self.directories.size() <= known_directories_max) h.directories = self.directories;
   return h;
 }
 
@@ -114,9 +114,8 @@ std::optional<std::string> check_hello(const local_identity& self, const hello& 
   if (other.cluster != self.cluster)
     return "cluster id " + hex64(self.cluster.value()) + " here, " + hex64(other.cluster.value()) +
            " there, but the names and members are the same: one cluster was restored, recovered or created again. "
-           "Decide "
-           "which cluster to keep. Run 'quorumd member add' there for each node of the other one, and start that node "
-           "with an empty data directory and --join";
+           "Compare their data, and decide which cluster to keep. Run 'quorumd member add' there for each node of the "
+           "other one, and start that node with a new data directory and --join. Keep the old directories";
   return std::nullopt;
 }
 

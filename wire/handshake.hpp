@@ -62,6 +62,16 @@ struct member {
   friend bool operator==(const member&, const member&) = default;
 };
 
+/// A data directory that a node's applied log has recorded.
+struct known_directory {
+  node_id member; ///< 0: the directory is void
+  quorumd::incarnation incarnation;
+
+  friend bool operator==(const known_directory&, const known_directory&) = default;
+};
+/// A node that knows more names none in its greeting, because a part of them could look like a split.
+inline constexpr std::size_t known_directories_max = 16384;
+
 /// The identity of this node, and the members that it expects.
 struct local_identity {
   cluster_id cluster;
@@ -79,6 +89,7 @@ struct local_identity {
   bool proof_by_host = false;  ///< a member's certificate may name the host of its address instead of the member
   bool trusts_unknown = false; ///< over TLS, a node that claims to be a new member needs no known one to confirm it
   bool by_charter = false;     ///< only `members` may connect, and each proves its key
+  std::vector<known_directory> directories{};
 };
 
 /// A member's answer to a node that asks to join. An earlier version gives none, so all parts are empty.
@@ -108,6 +119,7 @@ struct hello {
   log_index members_index;
   std::string client_urls;
   wire::admission admission; ///< in the answer to a node that joins
+  std::vector<known_directory> directories{};
 
   /// A node that joins knows neither id yet. The answer has the client address, the cluster's id and the members.
   [[nodiscard]] bool asks_for_client_address() const { return !cluster && !id; }

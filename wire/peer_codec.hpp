@@ -48,6 +48,7 @@ struct goodbye {
   cause why = cause::error;
   std::string reason;
   log_index removed_at; ///< for `refused`, see removed_by()
+  bool split = false;   ///< for `refused`, see find_split()
 };
 
 // Each function appends a frame. Long lists of heartbeats need several frames.
@@ -56,7 +57,8 @@ void encode_peer(byte_buffer& out, group_id group, const raft::message& m);
 void encode_heartbeats(byte_buffer& out, std::span<const group_heartbeat> list);
 void encode_heartbeats(byte_buffer& out, std::span<const group_heartbeat_response> list);
 void encode_hello(byte_buffer& out, const hello& h);
-void encode_goodbye(byte_buffer& out, goodbye::cause why, std::string_view reason, log_index removed_at = {});
+void encode_goodbye(byte_buffer& out, goodbye::cause why, std::string_view reason, log_index removed_at = {},
+                    bool split = false);
 void encode_probe(byte_buffer& out);
 void encode_probe_reply(byte_buffer& out);
 /// Appends a piece of a frame that is too large to send at once.

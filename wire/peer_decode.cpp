@@ -2,6 +2,7 @@
 
 #include "consensus/types/crc32c.hpp"
 #include "wire/frame_checksum.hpp"
+#include "wire/greeting_decode.hpp"
 #include "wire/message_read.hpp"
 #include "wire/schema/peer.capnp.h"
 
@@ -255,44 +256,6 @@ snapshot_known read_known(schema::SnapshotKnown::Reader from) {
   m.blocks.reserve(blocks.size());
   for (const std::uint64_t head : blocks) m.blocks.push_back(head);
   return m;
-}
-
-goodbye read_goodbye(schema::Goodbye::Reader from) {
-  return {.why = enumerator(from.getCause(), goodbye::cause::stopping),
-          .reason = std::string(text(from.getReason())),
-          .removed_at = log_index(from.getRemovedAt())};
-}
-
-hello read_hello(schema::Hello::Reader from) {
-  hello h;
-  h.version_min = from.getVersionMin();
-  h.version_max = from.getVersionMax();
-  h.cluster = cluster_id(from.getCluster());
-  h.cluster_name = text(from.getClusterName());
-  h.id = node_id(from.getId());
-  h.name = text(from.getName());
-  h.incarnation = incarnation(from.getIncarnation());
-  h.boot = boot_id(from.getBoot());
-  h.expected = node_id(from.getExpected());
-  h.client_address = text(from.getClientAddress());
-  h.software = text(from.getSoftware());
-  h.features = from.getFeatures();
-  h.members_index = number<log_index>(from.getMembersIndex());
-  h.client_urls = text(from.getClientUrls());
-  const schema::Admission::Reader admitted = from.getAdmission();
-  const std::span<const std::byte> roster = bytes_of(admitted.getRoster());
-  h.admission = {.id = node_id(admitted.getId()),
-                 .term = number<term>(admitted.getTerm()),
-                 .roster = {roster.begin(), roster.end()},
-                 .refusal = std::string(text(admitted.getRefusal())),
-                 .from_leader = admitted.getFromLeader()};
-  const auto members = from.getMembers();
-  require(members.size() <= members_max, codec_errc::count, "a greeting names too many members");
-  h.members.reserve(members.size());
-  for (const schema::Member::Reader m : members)
-    h.members.push_back(
-        {node_id(m.getId()), std::string(text(m.getName())), std::string(text(m.getAddress())), m.getWitness()});
-  return h;
 }
 
 class peer_reader {

@@ -392,6 +392,7 @@ void encode_hello(byte_buffer& out, const hello& h) {
   std::size_t words = struct_words<schema::Hello> + text_words(h.cluster_name.size()) + text_words(h.name.size()) +
                       text_words(h.client_address.size()) + text_words(h.software.size()) +
                       list_words<schema::Member>(h.members.size()) + text_words(h.client_urls.size());
+  if (!h.directories.empty()) words += list_words<schema::Directory>(h.directories.size());
   const admission& a = h.admission;
   const bool answers = a.id || !a.refusal.empty();
   if (answers) words += struct_words<schema::Admission> + data_words(a.roster.size()) + text_words(a.refusal.size());
@@ -412,6 +413,13 @@ void encode_hello(byte_buffer& out, const hello& h) {
     to.setFeatures(h.features);
     to.setMembersIndex(h.members_index.value());
     copy_text(h.client_urls, [&](unsigned n) { return to.initClientUrls(n); });
+    if (!h.directories.empty()) {
+      auto all = to.initDirectories(static_cast<unsigned>(h.directories.size()));
+      for (unsigned i = 0; i < all.size(); ++i) {
+        all[i].setMember(h.directories[i].member.value());
+        all[i].setIncarnation(h.directories[i].incarnation.value());
+      }
+    }
     if (answers) {
       auto admitted = to.initAdmission();
       admitted.setId(a.id.value());
@@ -431,11 +439,12 @@ void encode_hello(byte_buffer& out, const hello& h) {
   });
 }
 
-void encode_goodbye(byte_buffer& out, goodbye::cause why, std::string_view reason, log_index removed_at) {
+void encode_goodbye(byte_buffer& out, goodbye::cause why, std::string_view reason, log_index removed_at, bool split) {
   append(out, struct_words<schema::Goodbye> + text_words(reason.size()), [&](root r) {
     auto to = r.initGoodbye();
     to.setCause(static_cast<std::uint8_t>(why));
     to.setRemovedAt(removed_at.value());
+    to.setSplit(split);
     copy_text(reason, [&](unsigned n) { return to.initReason(n); });
   });
 }

@@ -2,6 +2,7 @@
 
 #include "consensus/raft/message.hpp"
 #include "coro/clock.hpp"
+#include "wire/absences.hpp"
 #include "wire/peer_message.hpp"
 
 #include <cstddef>
@@ -31,6 +32,8 @@ class peer_sender {
 
   /// Whether there is a stream to the member.
   [[nodiscard]] virtual bool connected(node_id id) const = 0;
+  /// Why members have no stream. It also names other nodes that are split from this one.
+  [[nodiscard]] virtual absence_map absent() const { return {}; }
   /// Whether the queue to the member has room. Do not forward requests to a member that is not writable.
   [[nodiscard]] virtual bool writable(node_id id) const = 0;
   /// How many bytes can be queued until the member is not writable, counting those on their way to the queue. 0 without

@@ -53,11 +53,19 @@ boost::system::result<void> transport::impl::start() {
   }
   acceptors = std::move(opened);
   started_ = true;
-  for (const auto& a : acceptors) tasks_.spawn(run_listener(a.get()));
+  if (!held_)
+    for (const auto& a : acceptors) tasks_.spawn(run_listener(a.get()));
   tasks_.spawn(run_inbox());
   tasks_.spawn(run_watch());
   for (const auto& p : peers) start_peer(*p);
   return {};
+}
+
+void transport::impl::release() {
+  loop.assert_here();
+  if (!std::exchange(held_, false) || !started_) return;
+  for (const auto& a : acceptors) tasks_.spawn(run_listener(a.get()));
+  for (const auto& p : peers) p->lost.set();
 }
 
 void transport::impl::start_peer(transport_peer& p) {
@@ -103,6 +111,7 @@ void transport::impl::set_members(log_index index, std::vector<member> members, 
     const bool wanted = std::any_of(reachable.begin(), reachable.end(), [&](const member& m) { return m.id == p->id; });
     if (wanted || p->address.empty()) continue;
     p->address.clear();
+    absent.forget(p->id);
     if (p->current) p->current->end(goodbye::cause::refused, "it is no longer a member of the cluster");
   }
   for (const auto& p : peers) { // one that was met before its name was known here
@@ -216,6 +225,7 @@ coro::task<void> transport::impl::run_watch() {
     coro::time_point next = now + options_.heartbeat * (greetings_.empty() && accepted_.empty() ? 3 : 1);
     for (const greeting::list* const all : {&greetings_, &accepted_})
       for (greeting* g : *all) g->expire(now);
+    absent.expire(now);
     for (const auto& p : peers)
       if (p->current) next = std::min(next, watch(*p, now));
     const coro::duration pause_least = std::min(options_.heartbeat / 2, patience_with(leader.load()) / 12);
@@ -289,6 +299,12 @@ bool transport::connected(node_id id) const {
   return p != nullptr && p->connected.load(std::memory_order_acquire);
 }
 
+absence_map transport::absent() const {
+  absence_map all = impl_->absent.all();
+  std::erase_if(all, [this](const auto& each) { return connected(each.first); });
+  return all;
+}
+
 bool transport::writable(node_id id) const {
   const transport_peer* p = impl_->find(id);
   return p != nullptr && p->writable.load(std::memory_order_acquire);
@@ -324,6 +340,18 @@ std::vector<peer_counters> transport::counters() const {
   }
   std::sort(all.begin(), all.end(), [](const auto& a, const auto& b) { return a.id < b.id; });
   return all;
+}
+
+void transport::hold() {
+  impl_->hold();
+}
+
+void transport::release() {
+  impl_->release();
+}
+
+void transport::set_directories(std::vector<known_directory> all) {
+  impl_->set_directories(std::move(all));
 }
 
 void transport::set_members(log_index index, std::vector<member> members, const std::vector<member>& reachable) {

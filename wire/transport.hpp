@@ -35,6 +35,8 @@ class peer_handler {
   virtual void on_peer_down(node_id id, const std::string& reason) = 0;
   /// This node was removed: the member has applied a change of the members without it, at this index or earlier.
   virtual void on_removed(node_id /*by*/, log_index /*at*/) {}
+  /// This node has no history yet, and the member at that address knows an earlier data directory of it.
+  virtual void on_started_before(const std::string& /*address*/) {}
   /// All messages of one turn, in order. The handler may move them out of the batch. It destroys the hold when it has
   /// finished with them: above transport_options::inbound_bytes_max, the transport reads nothing more.
   virtual void on_peer_messages(node_id from, std::vector<peer_message>& batch, inbound_hold hold) = 0;
@@ -147,11 +149,17 @@ class transport final : public peer_sender {
   void send(std::vector<peer_outgoing>& messages) override;
   void set_patience(node_id leader, coro::duration patience) override;
   [[nodiscard]] bool connected(node_id id) const override;
+  [[nodiscard]] absence_map absent() const override;
   [[nodiscard]] bool writable(node_id id) const override;
   [[nodiscard]] std::size_t room(node_id id) const override;
   [[nodiscard]] bool would_overflow(node_id id, std::size_t bytes) const override;
 
   // Only on the loop:
+  /// Call it before start(). The transport then opens its port, but neither accepts nor dials until release().
+  void hold();
+  void release();
+  /// Sets the data directories that greetings name.
+  void set_directories(std::vector<known_directory> all);
   /// Sets the members as of the change at that index. The transport dials the `reachable` ones, and closes streams to
   /// all others.
   void set_members(log_index index, std::vector<member> members, const std::vector<member>& reachable);

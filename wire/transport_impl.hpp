@@ -83,6 +83,9 @@ class transport::impl {
 
   [[nodiscard]] boost::system::result<void> start();
   [[nodiscard]] coro::task<void> stop();
+  void hold() { held_ = true; }
+  void release();
+  void set_directories(std::vector<known_directory> all) { options_.self.directories = std::move(all); }
 
   /// Any loop may call it. Null if the node is unknown.
   [[nodiscard]] transport_peer* find(node_id id) const;
@@ -101,6 +104,7 @@ class transport::impl {
   // Any thread may write these. A mix of an old and a new value lasts for one check of the streams at most.
   std::atomic<node_id> leader{};
   std::atomic<coro::duration> patience{};
+  absences absent;
   std::vector<std::unique_ptr<coro::acceptor>> acceptors;
   std::vector<std::unique_ptr<transport_peer>> peers; ///< all nodes ever met; never removed
 
@@ -132,7 +136,8 @@ class transport::impl {
   [[nodiscard]] coro::duration patience_with(node_id id) const;
   [[nodiscard]] coro::time_point watch(transport_peer& p, coro::time_point now) const;
   [[nodiscard]] bool drained() const;
-  [[nodiscard]] std::optional<std::string> objection(const coro::stream& s, const hello& other, node_id dialed);
+  [[nodiscard]] std::optional<goodbye> objection(const coro::stream& s, const hello& other, node_id dialed);
+  void note_refusal(node_id id, const goodbye& bye);
   // nodes that say they were added by a change that this node does not know
   [[nodiscard]] std::optional<std::string> objection_to_stranger(const coro::stream& s, const hello& other);
   [[nodiscard]] coro::task<void> run_question(transport_peer* p);
@@ -151,6 +156,7 @@ class transport::impl {
   std::vector<peer_outgoing> taken_;
   coro::task_group tasks_;
   bool started_ = false;
+  bool held_ = false;
   std::vector<std::unique_ptr<const table>> tables_;
   std::atomic<const table*> table_{nullptr};
 };

@@ -1,6 +1,7 @@
 #include "coro/certificate.hpp"
 #include "wire/member_certificate.hpp"
 #include "wire/member_endpoints.hpp"
+#include "wire/split.hpp"
 #include "wire/transport_impl.hpp"
 
 #include <algorithm>
@@ -70,11 +71,25 @@ std::optional<std::string> check_dialed(const coro::stream& s, const local_ident
 
 } // namespace
 
-/// The caller has checked the certificate.
-std::optional<std::string> transport::impl::objection(const coro::stream& s, const hello& other, node_id dialed) {
-  if (auto reason = check_hello(options_.self, other, dialed)) return reason;
-  if (auto reason = objection_to_stranger(s, other)) return reason;
-  return handler_.check_incarnation(other.id, other.incarnation, other.members_index);
+/// The certificate comes first: the other refusals tell of the cluster, and some of them stop a node. A split comes
+/// next, because the changes of members in another history mean nothing here.
+std::optional<goodbye> transport::impl::objection(const coro::stream& s, const hello& other, node_id dialed) {
+  const local_identity& self = options_.self;
+  constexpr goodbye::cause refused = goodbye::cause::refused;
+  if (auto reason = check_certificate(s, self, dialed ? dialed : other.id, other.name))
+    return goodbye{refused, std::move(*reason), {}};
+  if (auto reason = find_split(self, other)) return goodbye{refused, std::move(*reason), {}, true};
+  const auto known = std::ranges::find(self.members, other.id, &member::id);
+  if (known != self.members.end() && knows_earlier_start(self, other)) handler_.on_started_before(known->address);
+  std::optional<std::string> reason = check_hello(self, other, dialed);
+  if (!reason) reason = objection_to_stranger(s, other);
+  if (!reason) reason = handler_.check_incarnation(other.id, other.incarnation, other.members_index);
+  if (!reason) return std::nullopt;
+  return goodbye{refused, std::move(*reason), dialed ? log_index() : removed_by(self, other)};
+}
+
+void transport::impl::note_refusal(node_id id, const goodbye& bye) {
+  absent.note(id, {bye.split ? absence::cause::split : absence::cause::refused, bye.reason}, loop.now());
 }
 
 /// Any node with a certificate of the CA could claim a later change of members. So a known member must confirm it.
@@ -148,6 +163,7 @@ bool transport::impl::adopt(transport_peer& p, greeting& g, const hello& other, 
                                          p, p.counters);
   p.dial_complaint.clear();
   p.accept_complaint.clear();
+  if (dialed_here) absent.forget(p.id); // otherwise the dialer may still refuse
   p.changed.set();
   return true;
 }
@@ -173,6 +189,7 @@ coro::task<void> transport::impl::run_streams(transport_peer* p) {
     coro::task<void> joined = p->current->join();
     co_await std::move(joined);
     p->failures = loop.now() - p->current->since() >= lasting ? 0 : p->failures + 1;
+    if (p->failures == 0) absent.forget(p->id);
     const std::string reason = p->current->reason();
     if (!p->current->replaced()) observer_.on_stream_ended(p->id, p->current->remote(), reason);
     p->current.reset();
@@ -244,26 +261,22 @@ coro::task<void> transport::impl::answer_question(greeting& g, hello other) {
 
 /// `g` belongs to the caller, which waits.
 coro::task<void> transport::impl::answer(greeting& g, hello other) {
-  // The certificate comes first: the other refusals tell of the cluster, and one of them stops a node.
-  std::optional<std::string> reason = check_certificate(g.stream(), options_.self, other.id, other.name);
-  const log_index removed_at = reason ? log_index() : removed_by(options_.self, other);
-  if (!reason) reason = objection(g.stream(), other, node_id());
-  goodbye::cause why = goodbye::cause::refused;
+  std::optional<goodbye> bye = objection(g.stream(), other, node_id());
+  if (bye && bye->split) note_refusal(other.id, *bye); // this node may never dial the other side
   transport_peer* p = find(other.id);
-  if (!reason && p == nullptr) { // the other node may know a newer change of members
+  if (!bye && p == nullptr) { // the other node may know a newer change of members
     if (strangers() >= options_.strangers_max)
-      reason = "too many nodes that are not members are connected";
+      bye = goodbye{goodbye::cause::refused, "too many nodes that are not members are connected", {}};
     else
       p = &find_or_add(other.id);
   }
-  if (!reason && judge(*p, other.boot, false) == verdict::duplicate) {
-    why = goodbye::cause::duplicate;
-    reason = "another stream between the two nodes is in use";
+  if (!bye && judge(*p, other.boot, false) == verdict::duplicate) {
+    bye = goodbye{goodbye::cause::duplicate, "another stream between the two nodes is in use", {}};
     // The member would not have dialed if that stream worked for it, so probe it now.
     if (p->current && !p->current->ended()) p->current->probe();
   }
-  if (reason) {
-    coro::task<void> refused = refuse(g, other.id, {why, std::move(*reason), removed_at});
+  if (bye) {
+    coro::task<void> refused = refuse(g, other.id, std::move(*bye));
     co_await std::move(refused);
     co_return;
   }
@@ -277,7 +290,7 @@ coro::task<void> transport::impl::answer(greeting& g, hello other) {
 /// `g` belongs to the caller, which waits.
 coro::task<void> transport::impl::refuse(greeting& g, node_id id, goodbye bye) {
   byte_buffer words;
-  encode_goodbye(words, bye.why, bye.reason, bye.removed_at);
+  encode_goodbye(words, bye.why, bye.reason, bye.removed_at, bye.split);
   if (bye.why == goodbye::cause::refused) {
     transport_peer* p = find(id);
     if (p == nullptr || news(p->accept_complaint, bye.reason))
@@ -301,7 +314,7 @@ coro::duration transport::impl::backoff(unsigned failures) {
 
 coro::task<void> transport::impl::run_dialer(transport_peer* p) {
   for (;;) {
-    while (p->has_stream() || p->address.empty()) {
+    while (held_ || p->has_stream() || p->address.empty()) {
       coro::task<void> lost = p->lost.wait();
       co_await std::move(lost);
     }
@@ -329,6 +342,8 @@ coro::task<bool> transport::impl::dial(transport_peer* p) {
   boost::system::result<stream_ptr> connected = co_await std::move(come);
   if (!connected) {
     const std::string reason = connected.error().message();
+    const bool is_down = connected.error() == boost::asio::error::connection_refused; // its text sounds like a refusal
+    absent.note(p->id, {absence::cause::silent, is_down ? std::string() : reason}, loop.now());
     if (news(p->dial_complaint, reason)) observer_.on_dial_failed(p->id, address, reason);
     co_return false;
   }
@@ -341,6 +356,7 @@ coro::task<bool> transport::impl::greet(transport_peer* p, stream_ptr s) {
   greeting g(greetings_, loop.now() + options_.handshake_timeout, std::move(s), greeting_read_bytes);
   // Only the member itself hears the greeting, and only its answer counts.
   if (std::optional<std::string> reason = check_dialed(g.stream(), options_.self, reachable_, p->id)) {
+    absent.note(p->id, {absence::cause::refused, *reason}, loop.now());
     coro::task<void> refused = refuse(g, p->id, {goodbye::cause::refused, std::move(*reason), {}});
     co_await std::move(refused);
     co_return p->has_stream();
@@ -358,19 +374,21 @@ coro::task<bool> transport::impl::greet(transport_peer* p, stream_ptr s) {
   if (const auto* bye = std::get_if<goodbye>(&heard.first)) {
     if (bye->why == goodbye::cause::refused && news(p->dial_complaint, bye->reason))
       observer_.on_refused_by_peer(p->id, g.remote(), bye->reason);
+    if (bye->why == goodbye::cause::refused) // the reason's "here" is the other node
+      note_refusal(p->id, {bye->why, (bye->split ? "" : "it says: ") + bye->reason, {}, bye->split});
     if (bye->removed_at) handler_.on_removed(p->id, bye->removed_at);
     co_return p->has_stream();
   }
   const auto* other = std::get_if<hello>(&heard.first);
   if (other == nullptr) {
+    absent.note(p->id, {absence::cause::silent, error}, loop.now());
     if (news(p->dial_complaint, error)) observer_.on_dial_failed(p->id, p->address, error);
     co_return p->has_stream();
   }
   // The members may have changed during the wait.
-  std::optional<std::string> reason = check_certificate(g.stream(), options_.self, p->id, other->name);
-  if (!reason) reason = objection(g.stream(), *other, p->id);
-  if (reason) {
-    coro::task<void> refused = refuse(g, p->id, {goodbye::cause::refused, std::move(*reason), {}});
+  if (std::optional<goodbye> bye = objection(g.stream(), *other, p->id)) {
+    note_refusal(p->id, *bye);
+    coro::task<void> refused = refuse(g, p->id, std::move(*bye));
     co_await std::move(refused);
     co_return false;
   }

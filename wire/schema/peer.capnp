@@ -27,6 +27,12 @@ struct Hello {
   membersIndex @13 :UInt64;  # index of the change of members that defined them; 0: the configuration file
   clientUrls @14 :Text;  # for etcd's API, with commas between them
   admission @15 :Admission;  # in the answer to a node that joins
+  directories @16 :List(Directory);  # all that the sender's applied log has recorded, or none
+}
+
+struct Directory {
+  member @0 :UInt64;  # 0: the directory is void
+  incarnation @1 :UInt64;
 }
 
 struct Admission {
@@ -41,6 +47,7 @@ struct Goodbye {
   cause @0 :UInt8;  # 0 error, 1 refused, 2 duplicate, 3 stopping
   reason @1 :Text;
   removedAt @2 :UInt64;  # for refused: index of the change that removed the receiver
+  split @3 :Bool;  # for refused: the two nodes have different histories
 }
 
 struct Heartbeat {

@@ -1,0 +1,54 @@
+#include "wire/split.hpp"
+
+#include <algorithm>
+#include <set>
+#include <vector>
+
+namespace quorumd::wire {
+namespace {
+
+using directory_list = std::vector<known_directory>;
+
+bool is_taken_over(std::string_view cluster_name) {
+  constexpr std::string_view prefix = "etcd-";
+  return cluster_name.starts_with(prefix) && cluster_name.size() == prefix.size() + 16 &&
+         cluster_name.find_first_not_of("0123456789abcdef", prefix.size()) == std::string_view::npos;
+}
+
+bool knows_records_of(const directory_list& own, const directory_list& other) {
+  std::set<incarnation> known;
+  for (const known_directory& d : own) known.insert(d.incarnation);
+  return std::ranges::all_of(other,
+                             [&](const known_directory& d) { return !d.member || known.contains(d.incarnation); });
+}
+
+bool records_another(const directory_list& all, node_id member, incarnation current) {
+  return std::ranges::any_of(all,
+                             [&](const known_directory& d) { return d.member == member && d.incarnation != current; });
+}
+
+} // namespace
+
+bool may_share_configuration(std::string_view cluster_name, std::string_view other) {
+  return cluster_name == other || is_taken_over(cluster_name) != is_taken_over(other);
+}
+
+std::optional<std::string> find_split(const local_identity& self, const hello& other) {
+  if (!may_share_configuration(self.cluster_name, other.cluster_name) ||
+      knows_records_of(self.directories, other.directories) || knows_records_of(other.directories, self.directories))
+    return std::nullopt;
+  std::string text = "the cluster is SPLIT: " + self.name + " and " + other.name + " have different histories";
+  const bool is_older = records_another(self.directories, other.id, other.incarnation);
+  if (is_older != records_another(other.directories, self.id, self.incarnation))
+    text += ". " + (is_older ? self.name : other.name) + " has the earlier one, and " +
+            (is_older ? other.name : self.name) + " began again with an empty or restored data directory";
+  return text +
+         ". Each side may hold the only copy of its data, so keep every data directory (docs/troubleshooting.md)";
+}
+
+bool knows_earlier_start(const local_identity& self, const hello& other) {
+  return self.directories.empty() && !self.members_index && self.cluster_name == other.cluster_name &&
+         records_another(other.directories, self.id, self.incarnation);
+}
+
+} // namespace quorumd::wire
