@@ -45,6 +45,8 @@ class recovery {
   [[nodiscard]] static std::vector<recovered_group> recovered(const group_logs& groups);
   /// The entries whose damage is the only reason why open_fresh() failed.
   [[nodiscard]] const std::vector<lost_entry>& needed() const { return needed_; }
+  /// Whether replay() found the payload of that entry damaged.
+  [[nodiscard]] bool is_lost(group_id group, const entry& e) const;
 
  private:
   struct found_segment {

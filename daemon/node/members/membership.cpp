@@ -4,6 +4,7 @@
 #include "consensus/types/hex.hpp"
 #include "consensus/types/little_endian.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorumd::node {
@@ -56,19 +57,34 @@ std::optional<incarnation> membership::recorded(node_id member) const {
   return found == recorded_.end() ? std::nullopt : std::optional(found->second);
 }
 
+bool membership::has_all_records() const {
+  return std::ranges::all_of(roster_.records, [this](const auto& each) { return recorded_.contains(each.first); });
+}
+
+std::vector<wire::known_directory> membership::directories() const {
+  std::vector<wire::known_directory> all;
+  all.reserve(recorded_.size() + void_.size());
+  for (const auto& [member, i] : recorded_) all.push_back({member, i});
+  for (const incarnation i : void_) all.push_back({node_id(), i});
+  return all;
+}
+
 std::optional<std::string> membership::objection(node_id member, incarnation seen) const {
   const std::string name = roster_.name_of(member);
   if (is_void(seen))
     return "the data directory (incarnation " + hex64(seen.value()) +
            ") belonged to a member that was removed or replaced, and " + "is void. To have " + name +
-           " back, start it with an empty data directory and --join, after 'quorumd member add' if it is no member";
+           " back, start it with a new data directory and --join, after 'quorumd member add' if it is no member. Keep "
+           "the old directory until you have checked the cluster's data";
   const auto known = recorded(member);
   if (!known || *known == seen) return std::nullopt;
   return "the data directory is not the one that joined the cluster (incarnation " + hex64(known->value()) +
          " is on record, this one is " + hex64(seen.value()) +
          "): it was wiped or mixed up, and may have forgotten votes and entries. Put the original directory back; or "
          "run 'quorumd member replace " +
-         name + "' and start it with an empty data directory and --join";
+         name +
+         "' and start it with a new data directory and --join. Keep this directory until you have checked the "
+         "cluster's data";
 }
 
 std::vector<std::byte> membership::encode(node_id member, incarnation i) {

@@ -35,6 +35,10 @@ class membership {
   /// The recorded incarnation of the member; nothing if there is none yet.
   [[nodiscard]] std::optional<incarnation> recorded(node_id member) const;
   [[nodiscard]] bool has_records() const { return !recorded_.empty(); }
+  /// Whether every member's data directory is on record.
+  [[nodiscard]] bool has_all_records() const;
+  /// The recorded and the void ones.
+  [[nodiscard]] std::vector<wire::known_directory> directories() const;
   /// Whether the data directory belonged to a member that was removed or replaced.
   [[nodiscard]] bool is_void(incarnation i) const { return void_.contains(i); }
   /// Why the member may not take part with that data directory, and what to do; nothing if it may. Both sides log this.

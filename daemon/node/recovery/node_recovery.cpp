@@ -1,7 +1,9 @@
 #include "daemon/node/recovery/node_recovery.hpp"
 
+#include "consensus/storage/wal_recovery.hpp"
 #include "consensus/types/invariant.hpp"
 #include "daemon/node/members/beginning.hpp"
+#include "daemon/node/recovery/repair_sources.hpp"
 #include "daemon/node/snapshots/state_builder.hpp"
 
 #include <algorithm>
@@ -148,13 +150,14 @@ storage::result<void> node_recovery::check_beginning() const {
 /// Tries again with a snapshot of the other members. Without others, the error is `why`.
 node_recovery::start node_recovery::recover_with_snapshot(storage::error why, const recovery_progress& progress,
                                                           const recovery_repair& repair) {
-  if (!repair.snapshot || reaching_others().self.members.size() < 2) return why;
+  const auto others = repair.snapshot ? reaching_others(progress.log) : std::nullopt;
+  if (!others) return why;
   for (const auto& [group, index] : damaged_) {
     const wanted_snapshot wanted{.directory = out_.directory->snapshot_directory(),
                                  .cluster = out_.self.cluster,
                                  .group = group,
                                  .at_least = index,
-                                 .transport = reaching_others()};
+                                 .transport = *others};
     const storage::result<void> repaired = repair.snapshot(wanted, why.message());
     if (repaired) continue;
     why.detail += ". The other members could not repair it: " + repaired.error().message();
@@ -163,22 +166,34 @@ node_recovery::start node_recovery::recover_with_snapshot(storage::error why, co
   return recover_data(progress, repair);
 }
 
-/// How to reach the other members before the log is readable: by the snapshot, or by the cluster's beginning.
-wire::transport_options node_recovery::reaching_others() const {
-  membership known = out_.state.members;
-  known.begin_with(out_.first);
+/// How to reach the other members before the log is whole. Nothing if there are none.
+std::optional<wire::transport_options>
+node_recovery::reaching_others(const storage::recovery_progress& progress) const {
+  repair_sources sources(out_.first);
+  sources.take(out_.state.members.roster());
+  for (const roster& r : damaged_rosters_) sources.take(r);
+  if (const auto log =
+          storage::read_damaged_log(seams_.files, out_.directory->wal_directory(), options_.group, progress))
+    sources.take_log(*log);
+  if (!sources.any()) return std::nullopt;
   wire::transport_options o = options_.transport;
   o.self = out_.self;
-  o.self.members = known.roster().listed();
+  o.self.members = sources.newest().listed();
+  o.self.members_index = sources.newest().index;
+  o.self.directories = out_.state.members.directories();
   seams_.observer.members_known(o.self.members);
-  o.self.members_index = known.roster().index;
   return o;
 }
 
-storage::entry_repair node_recovery::repair_with(const recovery_repair& repair) {
-  if (!repair.entries || reaching_others().self.members.size() < 2) return {};
-  return [this, &repair](std::span<const storage::lost_entry> lost, const storage::error& why) {
-    const wanted_entries wanted{.lost = {lost.begin(), lost.end()}, .transport = reaching_others()};
+storage::entry_repair node_recovery::repair_with(const recovery_repair& repair,
+                                                 const storage::recovery_progress& progress) {
+  if (!repair.entries) return {};
+  return [this, &repair, &progress](std::span<const storage::lost_entry> lost,
+                                    const storage::error& why) -> storage::result<void> {
+    const auto others = reaching_others(progress);
+    if (!others)
+      return storage::error(storage::error_code::not_found, {}, "there is no other member, so this is the only copy");
+    const wanted_entries wanted{.lost = {lost.begin(), lost.end()}, .transport = *others};
     storage::result<void> restored = repair.entries(wanted, why.message());
     if (!restored && restored.error().code == storage::error_code::not_found)
       for (const storage::lost_entry& l : lost)
@@ -208,7 +223,7 @@ node_recovery::start node_recovery::recover_data(const recovery_progress& progre
       return with_damaged(storage::error(storage::error_code::corrupt, place,
                                          "the snapshot of group " + std::to_string(n) + " is damaged or missing"),
                           damaged_snapshots_);
-  return recover_log(snapshots, progress.log, repair_with(repair));
+  return recover_log(snapshots, progress.log, repair_with(repair, progress.log));
 }
 
 storage::result<std::optional<storage::group_snapshot>>
@@ -216,6 +231,9 @@ node_recovery::recover_snapshot(group_id group, applier::state& into, const stor
   auto found = storage::newest_snapshot(seams_.files, out_.directory->snapshot_directory(), group, progress);
   if (!found) return found.error();
   damaged_snapshots_.insert(damaged_snapshots_.end(), found->damaged.begin(), found->damaged.end());
+  if (group == options_.group)
+    for (const storage::error& d : found->damaged)
+      if (const auto members = members_in(seams_.files, d.path)) damaged_rosters_.push_back(members->roster());
   if (found->damaged_index) damaged_[group] = found->damaged_index;
   if (!found->newest) return std::nullopt;
   auto reader = storage::snapshot_reader::open(seams_.files, found->newest->path);

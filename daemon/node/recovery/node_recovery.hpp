@@ -102,13 +102,16 @@ class node_recovery {
   [[nodiscard]] start recover_log(const std::vector<storage::group_snapshot>& snapshots,
                                   const storage::recovery_progress& progress, const storage::entry_repair& repair);
   [[nodiscard]] storage::result<void> settle_further();
-  [[nodiscard]] wire::transport_options reaching_others() const;
-  [[nodiscard]] storage::entry_repair repair_with(const recovery_repair& repair);
+  [[nodiscard]] std::optional<wire::transport_options>
+  reaching_others(const storage::recovery_progress& progress) const;
+  [[nodiscard]] storage::entry_repair repair_with(const recovery_repair& repair,
+                                                  const storage::recovery_progress& progress);
 
   const recovery_options options_;
   const seams seams_;
   recovered_node out_;
   std::vector<storage::error> damaged_snapshots_; ///< that the recovery skipped
+  std::vector<roster> damaged_rosters_;           ///< from those of the first group whose beginning is readable
   /// For each group: the index of the newest of them, or of an entry that no member has.
   std::map<group_id, log_index> damaged_;
 };

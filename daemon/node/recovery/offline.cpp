@@ -6,6 +6,7 @@
 #include "consensus/storage/wal_recovery.hpp"
 #include "daemon/etcd_files/bolt_reader.hpp"
 #include "daemon/kv/record.hpp"
+#include "daemon/node/recovery/repair_sources.hpp"
 #include "daemon/node/snapshots/state_builder.hpp"
 #include "daemon/node/snapshots/state_writer.hpp"
 #include "daemon/node/snapshots/witness.hpp"
@@ -53,15 +54,6 @@ result<std::unique_ptr<storage::data_directory>> hold(storage::file_system& file
         "this is a member of a HotStuff cluster, which no single member can take over. Start a new cluster from "
         "a backup (docs/hotstuff.md)");
   return storage::data_directory::open(files, data_dir, *whose, entropy);
-}
-
-/// The members in a snapshot. They stand in its first block.
-result<membership> members_in(storage::file_system& files, const std::string& path) {
-  auto reader = storage::snapshot_reader::open(files, path);
-  if (!reader) return reader.error();
-  state_builder head;
-  if (auto read = head.read_on(**reader, 1); !read) return read.error();
-  return head.members();
 }
 
 result<roster> first_roster(storage::file_system& files, const opened_directory& o) {
