@@ -163,4 +163,9 @@ boost::system::result<url, bad_address> parse_url_or_place(std::string_view text
   return url{*at, tls};
 }
 
+bool may_lead_to(const address& dialed, const address& bound) {
+  const bool hosts_differ = bound.literal() && dialed.literal() && !bound.wildcard() && bound.host != dialed.host;
+  return bound.port == dialed.port && !hosts_differ;
+}
+
 } // namespace quorumd::config

@@ -55,4 +55,7 @@ struct url {
 /// Reads a URL, or a place, which gets `tls`.
 [[nodiscard]] boost::system::result<url, bad_address> parse_url_or_place(std::string_view text, bool tls);
 
+/// Whether a dial of the first address may reach a listener at the second. Only literal hosts can be compared.
+[[nodiscard]] bool may_lead_to(const address& dialed, const address& bound);
+
 } // namespace quorumd::config

@@ -6,7 +6,9 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <map>
+#include <system_error>
 
 namespace quorumd::config {
 
@@ -16,6 +18,12 @@ using std::chrono::milliseconds;
 
 bool can_be_dialed(const address& a) {
   return a.port != 0 || a.is_socket();
+}
+
+/// After its first start, a member may have moved away from its address in cluster.members.
+bool has_started(const settings& s) {
+  std::error_code ignored;
+  return !s.node.data_dir.empty() && std::filesystem::exists(s.node.data_dir / "identity", ignored);
 }
 
 bool collide(const address& a, const address& b) {
@@ -162,7 +170,7 @@ class checker {
   /// node listens there.
   void peer_address() {
     const member* self = s_.own_member();
-    if (self == nullptr || from_.any_bad({"node.name", "cluster.members"})) return;
+    if (self == nullptr || from_.any_bad({"node.name", "cluster.members"}) || has_started(s_)) return;
     const std::string path = "cluster.members." + self->name;
     if (from_.given.contains("advertise.peer")) {
       rule(s_.advertise.peer == self->peer, {"advertise.peer", path},
@@ -171,9 +179,7 @@ class checker {
       return;
     }
     const address& bound = s_.listen.peer;
-    const bool hosts_differ =
-        bound.literal() && self->peer.literal() && !bound.wildcard() && bound.host != self->peer.host;
-    rule(bound.port == self->peer.port && !hosts_differ, {"listen.peer", path},
+    rule(may_lead_to(self->peer, bound), {"listen.peer", path},
          "expected " + self->name + "'s address in cluster.members, " + self->peer.text() + ", got " + bound.text() +
              ": if that is on purpose, set advertise.peer to the former");
   }
@@ -433,6 +439,9 @@ void complete(settings& s, const provenance& from) {
   if (from.given.contains("advertise.peer")) return;
   const member* self = s.cluster.find(s.node.name);
   s.advertise.peer = self != nullptr ? self->peer : s.listen.peer;
+  if (may_lead_to(s.advertise.peer, s.listen.peer) || !has_started(s)) return;
+  s.advertise.peer.port = s.listen.peer.port;
+  if (!s.listen.peer.wildcard()) s.advertise.peer.host = s.listen.peer.host;
 }
 
 void adjust(settings& s) {
