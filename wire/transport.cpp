@@ -111,7 +111,6 @@ void transport::impl::set_members(log_index index, std::vector<member> members, 
     const bool wanted = std::any_of(reachable.begin(), reachable.end(), [&](const member& m) { return m.id == p->id; });
     if (wanted || p->address.empty()) continue;
     p->address.clear();
-    absent.forget(p->id);
     if (p->current) p->current->end(goodbye::cause::refused, "it is no longer a member of the cluster");
   }
   for (const auto& p : peers) { // one that was met before its name was known here

@@ -46,6 +46,7 @@ quorumd_library(api
           etcd/downgrade.cpp etcd/event_encoder.cpp etcd/first_reads.cpp etcd/grpc_status.cpp etcd/grpc_text.cpp
           etcd/message_reader.cpp etcd/methods.cpp etcd/paged_answer.cpp etcd/requests.cpp etcd/responses.cpp
           etcd/staging.cpp etcd/watch_stream.cpp etcd/known_paths.cpp etcd/plain_streams.cpp http_response.cpp
+          early_probe.cpp
   USES quorumd_types quorumd_storage quorumd_metrics quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire quorumd_http2 quorumd_node_keyspace
        quorumd_link_marks quorumd_tls quorumd_node_accounts quorumd_node_members quorumd_node_requests quorumd_node_state)
 target_link_libraries(quorumd_api PRIVATE quorumd_etcd_messages PkgConfig::CRYPTO PkgConfig::CRYPT Boost::json absl::strings)

@@ -83,7 +83,8 @@ std::string http1_refusal(bool may_retry, const std::string& text) {
          "\r\nConnection: close\r\n\r\n" + text + "\n";
 }
 
-/// Reads at least one byte. 0: the connection has ended.
+} // namespace
+
 coro::task<std::size_t> read_any(coro::stream* s, std::span<std::byte> into) {
   try {
     for (;;) {
@@ -95,8 +96,6 @@ coro::task<std::size_t> read_any(coro::stream* s, std::span<std::byte> into) {
   }
   co_return 0;
 }
-
-} // namespace
 
 coro::task<opening> read_opening(coro::stream* s) {
   opening o;

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 
 /// The start of a connection, before a session serves it. To give these functions a time limit, close the stream.
@@ -23,6 +24,8 @@ struct opening {
 };
 
 [[nodiscard]] coro::task<opening> read_opening(coro::stream* s);
+/// Reads at least one byte. 0: the connection has ended.
+[[nodiscard]] coro::task<std::size_t> read_any(coro::stream* s, std::span<std::byte> into);
 
 /// Tells the client in its protocol why it is not served, and waits until it closes the connection. An earlier close
 /// would reset the connection, and the client could lose the answer. `text` is printable ASCII without `%`.

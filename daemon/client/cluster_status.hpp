@@ -84,6 +84,8 @@ struct status_row {
   std::vector<group_report> further{};       ///< the groups from number 2 on
   std::string corrupt;                       ///< why the node is corrupt; empty if it is not known to be
   std::string error;                         ///< why the node did not answer; then only id, name and address are known
+  bool refused = false;                      ///< with `error`: the node runs, but the handshake with it fails
+  std::string split{}; ///< the split that the node has met; with `error`: its split from the collecting node
 
   /// Whether the row has the figures of the store. In a keyspace, only the row of the answering node has them.
   [[nodiscard]] bool has_store() const { return error.empty() && (!of_keyspace || revision); }

@@ -151,7 +151,7 @@ std::size_t words_behind(const status_row& r) {
     of_groups += list_words<schema::StateMark>(g.marks.size()) + text_words(g.corrupt.size());
   return of_groups + text_words(r.name.size()) + text_words(r.address.size()) + text_words(r.version.size()) +
          text_words(r.error.size()) + text_words(r.corrupt.size()) + list_words<schema::StateMark>(r.marks.size()) +
-         (r.hotstuff ? struct_words<schema::Hotstuff> + words_behind(*r.hotstuff) : 0) +
+         text_words(r.split.size()) + (r.hotstuff ? struct_words<schema::Hotstuff> + words_behind(*r.hotstuff) : 0) +
          (r.routes ? routes_words(*r.routes) : 0) + (r.settings ? struct_words<kv::schema::Settings> : 0) +
          (r.timing ? struct_words<schema::Timing> + list_words<schema::AlarmCount>(r.timing->line.alarms.size()) : 0);
 }
@@ -173,6 +173,8 @@ void fill(schema::StatusRow::Builder to, const status_row& r) {
   to.setLag(r.lag);
   copy_text(r.corrupt, [&](unsigned n) { return to.initCorrupt(n); });
   copy_text(r.error, [&](unsigned n) { return to.initError(n); });
+  to.setRefused(r.refused);
+  copy_text(r.split, [&](unsigned n) { return to.initSplit(n); });
   to.setAccepting(r.accepting);
   to.setStoreBytes(r.store_bytes);
   to.setHistoryBytes(r.history_bytes);
@@ -229,7 +231,9 @@ status_row read(schema::StatusRow::Reader from) {
           .hotstuff = from.hasHotstuff() ? std::optional(read(from.getHotstuff())) : std::nullopt,
           .further = read_groups(from.getFurther()),
           .corrupt = std::string(text(from.getCorrupt())),
-          .error = std::string(text(from.getError()))};
+          .error = std::string(text(from.getError())),
+          .refused = from.getRefused(),
+          .split = std::string(text(from.getSplit()))};
 }
 
 } // namespace quorumd::client::detail

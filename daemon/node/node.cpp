@@ -102,6 +102,8 @@ storage::result<void> node::recover(const recovery_progress& progress, const rec
   directory_ = std::move(recovered->directory);
   wal_ = std::move(recovered->wal);
   members_differ_ = std::move(recovered->members_differ);
+  replays_records_ = recovered->core.commit > recovered->core.applied && !recovered->state.members.has_all_records();
+  recovered->self.directories = recovered->state.members.directories();
   if (auto connected = connect(std::move(recovered->self)); !connected) return connected;
   raft.self = options_.self.id;
   // A promise from before the restart holds: the first answers to heartbeats come later.
@@ -224,7 +226,9 @@ raft_seams node::seams_of_raft() {
               members_ = m;
               reachable_ = reachable;
             }
-            seams_.network_loop.post([this, index = m.roster().index, members = m.roster().listed(), reachable] {
+            seams_.network_loop.post([this, index = m.roster().index, members = m.roster().listed(), reachable,
+                                      directories = m.directories()] {
+              transport_->set_directories(directories);
               transport_->set_members(index, members, reachable);
             });
           },
@@ -276,6 +280,7 @@ void node::make_groups(keyspace::origin from, const group::ordering_maker& make,
 }
 
 coro::task<boost::system::result<void>> node::start() {
+  if (replays_records_) transport_->hold();
   auto listening = transport_->start();
   if (!listening) co_return listening;
   auto run = run_group();
@@ -287,7 +292,22 @@ coro::task<void> node::run_group() {
   wal_->start(seams_.group_loop, seams_.log_worker, seams_.prepare_worker, seams_.clock);
   group_tasks_.spawn(group_->run());
   group_tasks_.spawn(wal_->run_space_watch());
+  if (replays_records_) group_tasks_.spawn(release_transport());
   co_return;
+}
+
+/// Without its records, this node would accept an emptied member, or the leader of a second cluster.
+coro::task<void> node::release_transport() {
+  for (bool replayed = false; !replayed && !the_keyspace().state().members().has_all_records();)
+    replayed = co_await group_->catch_up(options_.group.tick);
+  seams_.network_loop.post([this] { transport_->release(); });
+}
+
+std::uint64_t node::applied_in_all_groups() {
+  std::uint64_t sum = group_->queues().applied().value();
+  for (const auto& [id, standing] : board_.groups())
+    if (id != wire::first_group) sum += standing.applied.value();
+  return sum;
 }
 
 coro::task<bool> node::catch_up(coro::duration at_most) {

@@ -21,6 +21,7 @@
 #include "daemon/node/requests/request.hpp"
 #include "wire/transport.hpp"
 
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -41,6 +42,8 @@ struct node_options {
   group_options group;                     ///< the node sets self, seed and members
   /// Features (wire/handshake.hpp) that the node hides from others, like an earlier version. For tests of upgrades.
   std::uint64_t hidden_features = 0;
+  /// See wire::peer_handler::on_started_before(). Called on the network loop.
+  std::function<void(const std::string& address)> started_before = [](const std::string&) {};
 };
 
 /// The interfaces to the outside. The simulator has its own implementation of each.
@@ -100,6 +103,8 @@ class node final : public keyspace_host, private wire::peer_handler {
   [[nodiscard]] coro::loop& network_loop() const { return seams_.network_loop; }
   /// On the group's loop.
   [[nodiscard]] coro::task<bool> catch_up(coro::duration at_most); ///< see group::catch_up(), for all groups
+  /// Grows whenever any group applies entries.
+  [[nodiscard]] std::uint64_t applied_in_all_groups();
   [[nodiscard]] group& the_group() { return *group_; }
   [[nodiscard]] keyspace& the_keyspace() override { return group_->the_keyspace(); }
   [[nodiscard]] raft_ordering& the_raft() { return *raft_; }
@@ -120,6 +125,7 @@ class node final : public keyspace_host, private wire::peer_handler {
                    std::map<group_id, recovered_replica> further = {});
   void refuse(node_id id, const std::string& reason);
   coro::task<void> run_group();
+  coro::task<void> release_transport();
   coro::task<void> drain_groups(coro::duration grace);
   coro::task<void> end_group();
   coro::task<void> mark_corrupt(std::string why);
@@ -129,6 +135,7 @@ class node final : public keyspace_host, private wire::peer_handler {
   void on_peer_messages(node_id from, std::vector<wire::peer_message>& batch, wire::inbound_hold hold) override;
   void on_peer_writable(node_id id, bool writable) override;
   void on_removed(node_id by, log_index at) override;
+  void on_started_before(const std::string& address) override { options_.started_before(address); }
   void on_newcomer(std::string name, std::vector<std::string> addresses,
                    std::function<void(wire::admission)> done) override;
   std::optional<std::string> check_incarnation(node_id id, incarnation seen, log_index members_index) override;
@@ -138,6 +145,7 @@ class node final : public keyspace_host, private wire::peer_handler {
   const node_seams seams_;
   std::unique_ptr<storage::data_directory> directory_;
   std::string members_differ_;
+  bool replays_records_ = false; ///< the log may record data directories that the snapshot lacks
 
   std::unique_ptr<storage::wal> wal_;
   std::unique_ptr<wire::transport> transport_;

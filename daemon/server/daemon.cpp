@@ -14,9 +14,11 @@
 #include "daemon/server/chartered_member.hpp"
 #include "daemon/server/join.hpp"
 #include "daemon/server/join_token.hpp"
+#include "daemon/server/joining_ports.hpp"
 #include "daemon/server/jwt_files.hpp"
 #include "daemon/server/listeners.hpp"
 #include "daemon/server/log_observer.hpp"
+#include "daemon/server/member_warnings.hpp"
 #include "daemon/server/open_files.hpp"
 #include "daemon/server/options.hpp"
 #include "daemon/server/process_lifecycle.hpp"
@@ -117,6 +119,7 @@ class server {
   /// recovery survives an interruption like a crash.
   ended_with recover() {
     const coro::time_point began = clock_.now();
+    const joining_ports probes(settings_, files_, clock_, network_, security_);
     auto recovering = std::async(std::launch::async, [this, s = settings_] { return open_node(s); });
     while (recovering.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
       const int signal = wait_for_signal(std::chrono::milliseconds(20));
@@ -132,10 +135,7 @@ class server {
     const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(clock_.now() - began);
     spdlog::info("{} of cluster {}: recovered {} in {} ms", settings_.node.name, node_->self().cluster_name,
                  settings_.node.data_dir.string(), took.count());
-    if (!node_->members_differ().empty())
-      spdlog::warn("cluster.members in the configuration differs from the members of the running cluster: {}. The "
-                   "configuration has no effect. Use 'quorumd member' to change the members",
-                   node_->members_differ());
+    warn_about_members(settings_, node_->self(), node_->members_differ());
     return std::nullopt;
   }
 
@@ -184,7 +184,11 @@ class server {
                            .entropy = entropy_,
                            .files = files_};
     if (s.cluster.joins()) return find_cluster(s, options, seams, [this] { manager_.extend_start(start_extension); });
-    return lifecycle_.is_etcd() ? check_first_start(s, options.self, seams) : storage::result<void>();
+    if (s.cluster.by_charter()) return {};
+    options.started_before = [this, place = options.data_dir, name = s.node.name](const std::string& peer) {
+      lifecycle_.fatal(coro::fatal_cause::identity, started_before(place, name, peer).message());
+    };
+    return check_first_start(s, options.self, seams);
   }
 
   ended_with listen() {
@@ -292,7 +296,7 @@ class server {
   /// writes. Returns a signal that came meanwhile, or 0.
   int catch_up() {
     constexpr std::chrono::milliseconds step{100};
-    for (log_index before;;) {
+    for (std::uint64_t before = 0;;) {
       const auto [done, applied] =
           boost::asio::co_spawn(home().get_executor(), catch_up_for(step), boost::asio::use_future).get();
       if (done) return 0;
@@ -320,9 +324,9 @@ class server {
     return 0;
   }
 
-  coro::task<std::pair<bool, log_index>> catch_up_for(coro::duration at_most) {
+  coro::task<std::pair<bool, std::uint64_t>> catch_up_for(coro::duration at_most) {
     const bool done = co_await node_->catch_up(at_most);
-    co_return std::pair(done, node_->the_keyspace().store().applied());
+    co_return std::pair(done, node_->applied_in_all_groups());
   }
 
   coro::task<void> serve_admins() {

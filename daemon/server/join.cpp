@@ -9,6 +9,7 @@
 #include "wire/greeting.hpp"
 #include "wire/host_names.hpp"
 #include "wire/member_endpoints.hpp"
+#include "wire/split.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_future.hpp>
@@ -36,6 +37,7 @@ struct newcomer {
   config::address member;             ///< the client address of a member; no host: it asks `peers`
   std::vector<coro::endpoint> peers;
   std::vector<std::string> peer_names{}; ///< only a first member knows them
+  std::string cluster_name{};            ///< likewise
 };
 
 newcomer newcomer_of(const config::settings& s) {
@@ -169,15 +171,23 @@ coro::task<told> ask(coro::loop* l, const newcomer* who, const join_seams* s) {
   co_return co_await std::move(asking);
 }
 
+coro::task<void> ask_about_start(coro::loop* l, const newcomer* who, const join_seams* s, coro::endpoint peer,
+                                 std::string* knows) {
+  std::string why;
+  auto asking = greet_as_newcomer(l, &s->peer_network, who, peer, &why, std::chrono::seconds(2));
+  const auto answer = co_await std::move(asking);
+  if (answer && wire::may_share_configuration(who->cluster_name, answer->cluster_name) && answer->admission.id &&
+      !answer->admission.refusal.empty())
+    *knows = coro::to_string(peer);
+}
+
 /// The address of a peer that knows an earlier start of this member; empty if there is none.
 coro::task<std::string> find_witness_of_start(coro::loop* l, const newcomer* who, const join_seams* s) {
-  for (const coro::endpoint& peer : who->peers) {
-    std::string why;
-    auto asking = greet_as_newcomer(l, &s->peer_network, who, peer, &why, std::chrono::seconds(2));
-    const auto answer = co_await std::move(asking);
-    if (answer && answer->admission.id && !answer->admission.refusal.empty()) co_return coro::to_string(peer);
-  }
-  co_return std::string();
+  std::string knows;
+  coro::task_group all(*l);
+  for (const coro::endpoint& peer : who->peers) all.spawn(ask_about_start(l, who, s, peer, &knows));
+  co_await all.join();
+  co_return knows;
 }
 
 template <class T>
@@ -195,6 +205,7 @@ T ask_once(coro::task<T> (*question)(coro::loop*, const newcomer*, const join_se
 storage::result<void> check_first_start(const config::settings& settings, const wire::local_identity& self,
                                         join_seams s) {
   newcomer who = newcomer_of(settings);
+  who.cluster_name = self.cluster_name;
   for (const wire::member& m : self.members) {
     if (m.id == self.id) continue;
     std::ranges::copy(wire::endpoints_of(m.address, m.urls), std::back_inserter(who.peers));
@@ -205,10 +216,17 @@ storage::result<void> check_first_start(const config::settings& settings, const 
   if (who.peers.empty() || known || known.error().code != storage::error_code::not_found) return {};
   const std::string peer = ask_once(find_witness_of_start, who, s);
   if (peer.empty()) return {};
-  return storage::error(storage::error_code::foreign, data_dir,
-                        "it is empty, but the member at " + peer + " knows that " + who.name +
-                            " has already been bootstrapped. Bring its data back. Or run 'quorumd member replace " +
-                            who.name + "', and start it with --join. To begin a new cluster, stop all members first");
+  return started_before(data_dir, who.name, peer);
+}
+
+storage::error started_before(const std::string& data_dir, const std::string& name, const std::string& peer) {
+  return {storage::error_code::foreign, data_dir,
+          "it holds no data, but the member at " + peer + " knows that " + name +
+              " has already been bootstrapped. Bring its data back. If that is lost and the cluster still serves, run "
+              "'quorumd member replace " +
+              name +
+              "', and start it with a new data directory and --join. If most members have lost their data, the others "
+              "hold the only copy: see 'quorumd help recover'. To begin a new cluster, stop all members first"};
 }
 
 storage::result<void> find_cluster(const config::settings& settings, node::node_options& options, join_seams s,

@@ -9,6 +9,7 @@
 #include "daemon/node/node.hpp"
 
 #include <functional>
+#include <string>
 
 namespace quorumd::daemon {
 
@@ -27,8 +28,13 @@ struct join_seams {
                                                  join_seams s, const std::function<void()>& waiting);
 
 /// Fails if the data directory is new, and another of the first members knows that this member has started before.
-/// Otherwise emptied members could begin a second cluster. A peer that does not answer soon does not count. Blocks.
+/// Otherwise emptied members could begin a second cluster. A peer does not count if it does not answer soon, or belongs
+/// to a cluster of another name. Blocks.
 [[nodiscard]] storage::result<void> check_first_start(const config::settings& settings,
                                                       const wire::local_identity& self, join_seams s);
+
+/// The error of a new data directory whose member has started before, as the member at `peer` knows.
+[[nodiscard]] storage::error started_before(const std::string& data_dir, const std::string& name,
+                                            const std::string& peer);
 
 } // namespace quorumd::daemon

@@ -201,8 +201,9 @@ void log_observer::corrupt(const std::string& why) {
   if (why.empty())
     spdlog::warn("this member's data equals the majority's again, so it serves requests");
   else
-    spdlog::critical("CORRUPT: {}. This member stops serving requests. Keep its data directory to find the cause. Run "
-                     "'quorumd member replace', and start it with an empty data directory",
+    spdlog::critical("CORRUPT: {}. This member stops serving requests. Keep its data directory to find the cause. If "
+                     "the other members serve, run "
+                     "'quorumd member replace', and start it with a new data directory",
                      why);
 }
 void log_observer::corruption_marker_failed(const std::string& why) {

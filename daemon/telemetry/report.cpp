@@ -219,6 +219,7 @@ void name_readings(namer& n, const raw_report& r, const wire::local_identity& se
   if (r.row.settings) n.now("store.quota_bytes", r.row.settings->quota_bytes);
   n.now("store.full", r.full ? 1 : 0);
   n.now("store.corrupt", r.corrupt ? 1 : 0);
+  n.now("cluster.split", r.row.split.empty() ? 0 : 1);
   n.now("store.nearly_full", r.nearly_full ? 1 : 0);
   n.now("store.leases", r.leases);
   n.now("store.puts", r.operations.puts);

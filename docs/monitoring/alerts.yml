@@ -21,8 +21,16 @@ groups:
         annotations:
           summary: "no member has a connection to {{ $labels.of }}"
           description: >-
-            {{ $labels.of }} takes no part: it is down, or cannot be reached at its peer address. Bring it back, or
-            'quorumd member replace {{ $labels.of }}'.
+            {{ $labels.of }} takes no part: it is down, is refused, or cannot be reached at its peer address.
+            'quorumd status' says why, and what to do.
+
+      - alert: QuorumdSplit
+        expr: quorumd_cluster_split{job="quorumd"} == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} has met a second cluster with other data"
+          description: "Stop the clients, and keep every data directory. See docs/troubleshooting.md."
 
       - alert: QuorumdMajorityLost
         expr: >-
@@ -124,7 +132,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} holds other data than the other members, and serves nothing"
-          description: "'quorumd alarm list' says between which revisions it parted from them. Replace it: docs/operations.md."
+          description: "'quorumd alarm list' says between which revisions it parted from them. See docs/troubleshooting.md."
 
       - alert: QuorumdSlowWrites
         expr: >-

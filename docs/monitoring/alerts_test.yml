@@ -75,8 +75,8 @@ tests:
             exp_annotations:
               summary: "no member has a connection to n3"
               description: >-
-                n3 takes no part: it is down, or cannot be reached at its peer address. Bring it back, or
-                'quorumd member replace n3'.
+                n3 takes no part: it is down, is refused, or cannot be reached at its peer address.
+                'quorumd status' says why, and what to do.
       - {eval_time: 3m, alertname: QuorumdMajorityLost, exp_alerts: []}
 
   # Two of three are.
@@ -230,6 +230,20 @@ tests:
               description: >-
                 Once it has expired, neither clients nor other members connect to this node. Replace the files tls.cert
                 and tls.key on it: the node reads them within seconds, without a restart.
+
+  - name: the cluster is split
+    interval: 1m
+    input_series:
+      - {series: 'quorumd_cluster_split{job="quorumd", instance="n1"}', values: "0 0 1 1"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: QuorumdSplit, exp_alerts: []}
+      - eval_time: 3m
+        alertname: QuorumdSplit
+        exp_alerts:
+          - exp_labels: {severity: critical, job: quorumd, instance: n1}
+            exp_annotations:
+              summary: "n1 has met a second cluster with other data"
+              description: "Stop the clients, and keep every data directory. See docs/troubleshooting.md."
 
   - name: a copy is stale
     interval: 1m

@@ -7,7 +7,7 @@ foreach(client advisories as_etcd certificates console differential etcd3gw etcd
                mirror_random mirror_switch npm_etcd3 patroni patroni_keyspaces prometheus python_etcd3 range_stream recipes routes
                paused_calls
                keyspace_routes
-               second_year sites sites_line situations strangers system_calls takeover tls users)
+               second_year sites sites_line situations starts strangers system_calls takeover tls users)
   add_test(NAME clients/${client} COMMAND /usr/bin/python3 -W ignore -B ${CMAKE_CURRENT_SOURCE_DIR}/${client}_test.py)
   set_tests_properties(clients/${client} PROPERTIES
     LABELS "cluster;long" TIMEOUT 300 SKIP_RETURN_CODE 77
@@ -16,6 +16,7 @@ endforeach()
 # These need time on a busy machine.
 set_tests_properties(clients/as_etcd clients/console clients/hotstuff clients/mirror clients/mirror_random
   clients/mirror_switch clients/patroni_keyspaces clients/recipes clients/sites_line clients/situations clients/takeover
+  clients/starts
   PROPERTIES TIMEOUT 900)
 set_tests_properties(clients/leadership PROPERTIES TIMEOUT 900)
 # Its members have several loops, so it also runs under ThreadSanitizer.

@@ -325,6 +325,17 @@ class Runbooks(TakeoverTest):
             return [(e.returncode, "has already been bootstrapped" in e.stderr) for e in ended]
         self.assertEqual(self.agree(runbook, 3), [(1, True)] * 2)
 
+    def test_a_rolling_rebuild_with_a_new_token(self):
+        c = self.site(AS_ETCD, 3).start().write(A)
+        eventually(lambda: all(c.client(i).pairs() for i in range(3)))
+        for i in range(3):
+            c.kill(i)
+            c.sh("rm -rf ./*", i).launch(i, "--initial-cluster-token=rebuilt")
+            eventually(lambda: "of cluster rebuilt: recovered" in c.log(i))
+        for i in range(3):
+            c.wait_ready(i)
+            self.assertEqual(c.client(i).pairs(), {})
+
     def test_a_restarted_member_remembers_that_the_others_had_started(self):
         c = self.site(AS_ETCD, 3).put_import(self.backup()).start()
         eventually(lambda: sum(c.log(i).count("recording the data directory") for i in range(3)) >= 3)

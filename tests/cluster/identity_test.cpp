@@ -3,7 +3,6 @@
 #include <doctest/doctest.h>
 
 #include <filesystem>
-#include <sstream>
 
 using namespace quorumd::testing;
 
@@ -163,29 +162,20 @@ TEST_CASE("a wiped directory under an old name is refused") {
   c.kill(wiped);
   std::filesystem::rename(c.data(wiped), c.data(wiped) + ".kept");
   c.start(wiped);
-  const std::string reason = "the data directory is not the one that joined the cluster";
-  REQUIRE(c.logged_within(leader, reason, seconds(15)));
-  REQUIRE(c.logged_within(wiped, reason, seconds(15)));
-  REQUIRE(c.log(wiped).find("Put the original directory back; or run 'quorumd member replace ") != std::string::npos);
+  REQUIRE(c.node(wiped).wait(seconds(30)) == 70);
+  REQUIRE(c.logged(wiped, "has already been bootstrapped"));
+  REQUIRE(c.logged(wiped, "'quorumd member replace " + c.node_name(wiped) + "'"));
   REQUIRE(c.at(leader, {"put", "key", "value"}).code == 0);
-
-  // The others dial it about three times a second. Two kinds of line about two members come four times in a minute.
-  const auto floods = [&] {
-    std::istringstream log(c.log(wiped));
-    int lines = 0;
-    for (std::string line; std::getline(log, line);) lines += line.find(reason) != std::string::npos;
-    return lines > 16;
-  };
-  CHECK_FALSE(eventually(floods, seconds(8)));
 
   // Another member dies. The wiped one must not complete a majority.
   c.kill(other);
+  c.start(wiped);
+  REQUIRE(c.node(wiped).wait(seconds(30)) == 70);
   const outcome o = put_once(c.client_place(leader), "never", "acknowledged", seconds(2));
   REQUIRE(o.answered);
   REQUIRE(o.code != quorumd::wire::request_errc::none);
 
   // With its original directory, the member is accepted.
-  c.kill(wiped);
   std::filesystem::remove_all(c.data(wiped));
   std::filesystem::rename(c.data(wiped) + ".kept", c.data(wiped));
   c.start(wiped);
@@ -199,7 +189,7 @@ TEST_CASE("a port in use is named") {
   c.start_all();
   c.wait_all_healthy();
   for (const bool peer : {false, true}) {
-    std::string config = c.config_text(0, c.member_lines(), c.cluster_name());
+    std::string config = c.config_text(0, c.member_lines(), "elsewhere");
     replace(config, c.folder() + "/n1", c.folder() + (peer ? "/peer" : "/client"));
     replace(config, "n1.sock", "other.sock");
     if (peer) replace(config, "20001", "20501");

@@ -178,7 +178,7 @@ TEST_CASE("a member whose disk is lost is replaced") {
   std::filesystem::remove_all(c.data(lost));
   c.start(lost);
   REQUIRE(c.logged_within(lost, "'quorumd member replace " + name + "'", seconds(15)));
-  c.kill(lost);
+  REQUIRE(c.node(lost).wait(seconds(30)) == 70);
   std::filesystem::remove_all(c.data(lost));
 
   const std::size_t other = (leader + 2) % 3;

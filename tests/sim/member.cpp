@@ -86,6 +86,7 @@ void cluster::member::member_refused(node_id who, const std::string& why) {
 
 void cluster::member::on_handshake_refused(node_id who, const std::string&, const std::string& why) {
   note("refused: " + why);
+  if (why.find("SPLIT") != std::string::npos) owner.complain("members of one history report: " + why);
   if (who && owner.at(who).impostor) ++owner.counters_[counter::impostors];
 }
 

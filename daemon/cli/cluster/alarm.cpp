@@ -25,11 +25,16 @@ struct alarm {
   std::string reason;
 };
 
+const char* alarm_role(const client::status_row& r) {
+  return r.error.empty() ? client::role_of(r) : "unreachable";
+}
+
 std::vector<alarm> alarms_of(const client::status_row& r, std::span<const client::status_row> rows) {
   std::vector<alarm> all;
   const auto is_accused = [&](const client::seat_row& s) { return s.id == r.id && s.accused; };
   if (const client::hotstuff_report* h = hotstuff_in(rows); h != nullptr && std::ranges::any_of(h->seats, is_accused))
     all.push_back({"DOUBLEVOTE", "it has voted for two blocks in one round"});
+  if (!r.split.empty()) all.push_back({"SPLIT", r.split});
   if (const auto why = no_space(r)) all.push_back({"NOSPACE", *why});
   if (const std::string why = corruption_of(r); r.error.empty() && !why.empty()) all.push_back({"CORRUPT", why});
   return all;
@@ -63,7 +68,7 @@ std::string alarms_table(std::span<const client::status_row> rows) {
     for (const alarm& a : alarms_of(r, rows)) {
       std::string why;
       append_escaped(why, a.reason);
-      lines.push_back({hex64(r.id.value()), name, client::role_of(r), std::string(a.name), why});
+      lines.push_back({hex64(r.id.value()), name, alarm_role(r), std::string(a.name), why});
     }
   }
   return lines.size() == 1 ? std::string() : in_columns(lines);
@@ -76,7 +81,7 @@ std::string alarms_json(std::span<const client::status_row> rows) {
   for (const client::status_row& r : rows) {
     for (const alarm& a : alarms_of(r, rows)) {
       w.begin_object().key("id").text(hex64(r.id.value())).key("name").text(r.name);
-      w.key("role").text(client::role_of(r)).key("alarm").text(a.name).key("reason").text(a.reason).end_object();
+      w.key("role").text(alarm_role(r)).key("alarm").text(a.name).key("reason").text(a.reason).end_object();
     }
   }
   w.end_array();
@@ -94,6 +99,8 @@ command_spec alarm_command() {
               "  CORRUPT  The member's data differs from the majority's, so it serves nothing. Run 'quorumd member\n"
               "           replace' and start it with an empty data directory. Keep the old directory to find the\n"
               "           cause.\n"
+              "  SPLIT    The members form two clusters with different data. Keep every data directory, and see\n"
+              "           docs/troubleshooting.md.\n"
               "  DOUBLEVOTE  A HotStuff member has voted twice in one round. See 'quorumd charter evidence'.\n"
               "\n"
               "Notes name members that did not answer, and stores that use four fifths of their quota.",

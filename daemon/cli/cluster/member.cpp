@@ -124,6 +124,16 @@ void tell_how_to_join(const command_context& s, const client::member_change& c, 
   }
 }
 
+/// A first member that never took part may be the survivor of an earlier cluster.
+void warn_of_unmet(const client::member_change& c, const client::members_reply& m) {
+  if (c.action != client::member_action::remove && c.action != client::member_action::replace) return;
+  for (const client::member_row& r : m.rows)
+    if (r.role == client::member_role::voter && !r.incarnation && !r.connected &&
+        std::ranges::count(c.members, r.name, &client::member_spec::name) != 0)
+      remark(r.name + " has never taken part in this cluster. If it has a data directory, keep it: the other members "
+                      "do not hold its data");
+}
+
 /// Returns the exit code if the change must not happen: after a dry run, or if the user answered no.
 coro::task<std::optional<int>> look_ahead(command_context* s, const member_order* o) {
   client::client_body body = client::members_request{};
@@ -132,6 +142,8 @@ coro::task<std::optional<int>> look_ahead(command_context* s, const member_order
   if (answer.has_error()) co_return complain(answer.error());
   const auto* m = body_of<client::members_reply>(answer);
   if (m == nullptr) co_return complain(unexpected_answer(*s));
+  warn_of_unmet(*o->change, *m);
+  if (!o->dry_run && !takes_votes(o->change->action)) co_return std::nullopt;
   const voters_after left(*m, *o->change);
   if (o->dry_run && o->change->action == client::member_action::promote) {
     const auto rows = co_await ask_members(s);
@@ -147,7 +159,7 @@ coro::task<std::optional<int>> look_ahead(command_context* s, const member_order
 }
 
 coro::task<int> change(command_context* s, member_order o, std::optional<std::chrono::milliseconds> limit) {
-  if (o.dry_run || takes_votes(o.change->action)) {
+  if (o.dry_run || takes_votes(o.change->action) || o.change->action == client::member_action::replace) {
     const std::optional<int> ended = co_await look_ahead(s, &o);
     if (ended) co_return *ended;
   }

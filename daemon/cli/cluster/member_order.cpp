@@ -140,7 +140,7 @@ std::vector<option_spec> member_options() {
            "add, update: priority for leadership, 0 to 100 (default 50). The highest leads if it can"},
           {"priority-at", "RULE", option_kind::text,
            "add, update: another priority at certain times, such as '07:00-19:00 Europe/Berlin=80'", true},
-          {"force", "", option_kind::flag, "change the members even if the cluster may lose its quorum"},
+          {"force", "", option_kind::flag, "change the members even if the cluster may lose its quorum, or is split"},
           {"dry-run", "", option_kind::flag, "print which voters would be left, and change nothing"},
           {"yes", "", option_kind::flag, "remove, demote: do not ask for confirmation"}};
 }

@@ -81,6 +81,8 @@ void append_rows(json_writer& w, std::span<const client::status_row> rows) {
   w.begin_array();
   for (const auto& r : rows) {
     w.begin_object().key("id").text(hex64(r.id.value())).key("name").text(r.name);
+    if (r.refused) w.key("refused").boolean(true);
+    if (!r.split.empty()) w.key("split").text(r.split);
     if (!r.error.empty()) {
       w.key("role").text(unreachable);
       for (std::size_t i = 3; i < status_columns.size(); ++i) w.key(status_columns[i]).null();
@@ -255,7 +257,8 @@ command_spec status_command() {
               "Columns: id (hexadecimal); name; role (leader, follower, candidate, witness, unreachable); leader\n"
               "(name, or id in JSON); term; commit; applied; revision; keys; store_bytes (approximate memory of the\n"
               "state and its history, which storage.quota_bytes limits); disk_bytes; version; lag (committed\n"
-              "entries that the node has not applied).\n"
+              "entries that the node has not applied). The row of an unreachable node ends with the reason. That\n"
+              "begins with 'refused, because' if the node runs, but its handshake fails.\n"
               "\n"
               "Narrow terminals show fewer columns. Notes after the table name members that run an older version,\n"
               "stores that use four fifths of their quota, certificates that expire within 30 days, members whose\n"

@@ -60,6 +60,9 @@ trouble no_leader(std::span<const client::status_row> rows, const quorum& q) {
     t.advice =
         "The witness may know of writes that only the member that is down has. If this lasts, start that member.";
     t.commands = {"systemctl start quorumd"};
+  } else if (q.lost() && std::ranges::any_of(rows, &client::status_row::refused)) {
+    t.advice = "Some members run, but are refused. Their rows say why. Keep every data directory.";
+    t.commands = {"journalctl -u quorumd -n 50"};
   } else if (q.lost()) {
     t.advice = "This is one member's view, so ask the others too. Start the members that are down, or repair the "
                "network. Only if a majority is lost for good, see 'quorumd help recover'.";
@@ -81,12 +84,35 @@ trouble silent_member(const client::status_row& r, const quorum& q) {
   t.text = r.error + ".";
   if (!r.learner && !q.lost())
     t.text += q.answer == q.needed() ? " The cluster serves, and survives no further failure." : " The cluster serves.";
+  if (q.lost()) {
+    t.advice = "Start the member. Keep its data directory: it may have writes that the others lack.";
+    t.commands = {"systemctl start quorumd"};
+    return t;
+  }
   t.advice = "Start the member. If its machine or data is lost, replace it.";
   t.commands = {"systemctl start quorumd", "quorumd member replace " + shell_word(r.name + "=HOST:PORT")};
   return t;
 }
 
+trouble refused_member(const client::status_row& r) {
+  return {.how = trouble::severity::threatens,
+          .member = r.name,
+          .title = plain_name(r) + " runs, but is refused",
+          .text = "It is " + r.error + ".",
+          .commands = {"journalctl -u quorumd -n 50"}};
+}
+
+trouble split_cluster(const client::status_row& r) {
+  return {.how = trouble::severity::stops,
+          .member = {},
+          .title = "Two clusters",
+          .text = "Clients may get different answers, because " + r.split + ".",
+          .advice = "Stop the clients, and save a snapshot of each side before you change the members.",
+          .commands = {"quorumd snapshot save --stale FILE"}};
+}
+
 void add_member(std::vector<trouble>& all, const client::status_row& r, const quorum& q) {
+  if (r.refused) return all.push_back(refused_member(r));
   if (!r.error.empty()) return all.push_back(silent_member(r, q));
   if (!r.corrupt.empty())
     all.push_back({.how = trouble::severity::threatens,
@@ -115,6 +141,9 @@ void add_member(std::vector<trouble>& all, const client::status_row& r, const qu
 }
 
 std::vector<trouble> raft_troubles(std::span<const client::status_row> rows, std::string_view asked) {
+  // The usual advice could destroy one side's data.
+  for (const client::status_row& r : rows)
+    if (!r.split.empty()) return {split_cluster(r)};
   std::vector<trouble> all;
   const quorum q = quorum_of(rows);
   // A leader that reaches no majority steps down soon. A follower may only lack its own lines to the others.

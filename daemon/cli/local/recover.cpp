@@ -103,7 +103,7 @@ int tell_done(const invocation& in, const node::directory_contents& c) {
                          ", with the new number " + hex64(c.identity.cluster.value()) + "\n");
   remark((c.further.empty() ? "its log is valid up to entry " : "all its entries are valid; in group 1 up to entry ") +
          std::to_string(c.last.value()) + kept);
-  remark("start it, then add the other members again, each with an empty data directory: 'quorumd member add "
+  remark("start it, then add the other members again, each with a new data directory: 'quorumd member add "
          "NAME=HOST:PORT' here, and 'quorumd serve --join HOST:PORT' there");
   return code;
 }
@@ -147,8 +147,8 @@ command_spec recover_command() {
                  "Acknowledged writes that it lacks are lost. So if a majority of the members can be started, start\n"
                  "them instead.\n"
                  "\n"
-                 "The new cluster refuses the other members of the old one. Empty their data directories before they\n"
-                 "join again.",
+                 "The new cluster refuses the other members of the old one. They join again with new data\n"
+                 "directories. Keep their old ones until you have checked the data.",
       .examples = {"quorumd recover --data-dir /var/lib/quorumd",
                    "quorumd recover --data-dir /var/lib/quorumd --force-new-cluster",
                    "quorumd recover --config /etc/quorumd/quorumd.yaml --force-new-cluster"},

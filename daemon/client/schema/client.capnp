@@ -232,6 +232,8 @@ struct StatusRow {
   further @31 :List(GroupReport);  # the Raft groups from number 2 on
   routes @32 :Routes;  # null: it does not say
   hasKeyspaces @33 :Bool;  # whether it knows that the cluster has had a keyspace besides `default`
+  refused @34 :Bool;  # with `error`: the node runs, but the handshake with it fails
+  split @35 :Text;  # the split that the node has met; with `error`: its split from the collecting node
 }
 
 struct Routes {

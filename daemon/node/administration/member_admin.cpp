@@ -4,6 +4,7 @@
 #include "consensus/types/planted.hpp"
 #include "daemon/node/administration/group_members.hpp"
 #include "daemon/node/administration/hand_over.hpp"
+#include "daemon/node/administration/member_refusals.hpp"
 #include "daemon/node/administration/member_traits.hpp"
 
 #include <algorithm>
@@ -167,10 +168,7 @@ member_answer member_admin::join(const client::join_request& r) const {
   if (under_way()) // the node must hear only what is final
     return refusal(request_errc::refused, "a change of the members is under way: it will be known in a moment");
   const node_id id = in_force_.find_newcomer(r.name, r.address);
-  if (!id)
-    return refusal(request_errc::refused, r.name + " is no member of cluster " + seams_.self.cluster_name +
-                                              " yet: run 'quorumd member add " + r.name + "=" +
-                                              (r.address.empty() ? "HOST:PORT" : r.address) + "'");
+  if (!id) return refusal(request_errc::refused, not_added_yet(r, seams_.self.cluster_name));
   const bool known = seams_.state.members().recorded(id).has_value();
   const bool votes = raft::is_voter(in_force_.members, id) && !planted(bug::join_anywhere);
   if (known || votes)
@@ -334,6 +332,8 @@ member_admin::plan member_admin::plan_of(const client::member_change& c) const {
     p.refusal = "no voter that holds data would be left, only witnesses, which cannot lead";
   else if (p.next.members.voters.empty())
     p.refusal = "no voter would be left; to end a cluster, stop its nodes";
+  else if (std::string loss = discards_other_history(c, in_force_, seams_.streams); !loss.empty())
+    p.refusal = std::move(loss);
   else if (p.refusal = too_old(c, p.next); p.refusal.empty() && !c.force)
     p.refusal = unsafe(p.next);
   return p;

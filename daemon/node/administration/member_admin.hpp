@@ -13,6 +13,7 @@
 #include "daemon/node/members/roster.hpp"
 #include "daemon/node/state/applier.hpp"
 #include "wire/handshake.hpp"
+#include "wire/peer_sender.hpp"
 #include "wire/request_error.hpp"
 
 #include <functional>
@@ -43,6 +44,7 @@ class member_admin {
     const group_board* board = nullptr;                    ///< null: there can be no further groups
     bool is_further = false; ///< this group takes no requests, and follows the members of the first
     std::function<std::size_t()> groups_wanted{}; ///< for the first group: the catalog's number; 0: it has none
+    const wire::peer_sender* streams = nullptr;   ///< null: no member is split from this one
   };
 
   explicit member_admin(seams s)

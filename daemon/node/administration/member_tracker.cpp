@@ -74,10 +74,10 @@ bool member_tracker::maintain(std::uint64_t tick) {
   }
   if (tick - removed_at_ >= options_.goodbye_ticks)
     seams_.fatal.fatal(coro::fatal_cause::identity,
-                       removal() +
-                           ", and stops. To have it back as a new member, empty its data directory, run "
-                           "'quorumd member add " +
-                           seams_.self.name + "=HOST:PORT' and start it with --join");
+                       removal() + ", and stops. To have it back as a new member, run 'quorumd member add " +
+                           seams_.self.name +
+                           "=HOST:PORT', and start it with a new data directory and --join. Keep the old directory "
+                           "until you have checked the cluster's data");
   return false;
 }
 

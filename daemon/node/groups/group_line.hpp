@@ -26,6 +26,7 @@ class group_line final : public wire::peer_sender {
     if (group_ == wire::first_group) streams_.set_patience(leader, patience);
   }
   [[nodiscard]] bool connected(node_id id) const override { return streams_.connected(id); }
+  [[nodiscard]] wire::absence_map absent() const override { return streams_.absent(); }
   [[nodiscard]] bool writable(node_id id) const override { return streams_.writable(id); }
   [[nodiscard]] std::size_t room(node_id id) const override {
     return streams_.room(id) / groups_.load(std::memory_order_relaxed);

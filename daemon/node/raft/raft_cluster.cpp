@@ -42,7 +42,8 @@ raft_cluster::raft_cluster(const raft_context& c, seams s, const std::vector<ent
                               group = c.options.raft.group](log_index i) { return wal.logged_since(group, i); },
               .board = &c.outside.board,
               .is_further = c.is_further(),
-              .groups_wanted = [&machine = c.machine] { return machine.groups_wanted(); }})
+              .groups_wanted = [&machine = c.machine] { return machine.groups_wanted(); },
+              .streams = &c.outside.transport})
     , tracker_({.joined_at = c.options.raft.joined_at,
                 .recovered = c.machine.ready().recovered(),
                 .goodbye_ticks = goodbye_timeouts * c.options.raft.election_ticks,
@@ -272,6 +273,8 @@ client::status_row raft_cluster::own_status() const {
   if (routes() != nullptr) row.routes = routes()->report();
   row.timing = seams_.timing.report();
   row.corrupt = context_.admitted.corrupt();
+  for (const auto& [id, a] : context_.outside.transport.absent())
+    if (a.why == wire::absence::cause::split) row.split = a.reason;
   return row;
 }
 

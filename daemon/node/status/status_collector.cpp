@@ -20,6 +20,13 @@ void add_lag_of_groups(std::vector<client::status_row>& rows) {
       if (!r.further[i].ready) r.lag += commit[i] - std::min(commit[i], r.further[i].applied);
 }
 
+void explain_absence(client::status_row& row, const wire::absence& a) {
+  row.refused = a.why != wire::absence::cause::silent;
+  row.error = row.refused ? "refused, because " + a.reason
+                          : "unreachable at " + row.address + (a.reason.empty() ? "" : ": " + a.reason);
+  if (a.why == wire::absence::cause::split) row.split = a.reason;
+}
+
 } // namespace
 
 client::status_row row_of_state(const wire::local_identity& self, const applier& state, const readiness& ready,
@@ -63,6 +70,7 @@ void status_collector::begin(coro::time_point now) {
   c.id = next_id_++;
   c.deadline = now + patience;
   const roster& members = seams_.members();
+  wire::absence_map absent = seams_.transport.absent();
   for (const auto& [id, m] : members.records) {
     const bool learner = !raft::is_voter(members.members, id);
     if (id == seams_.self) {
@@ -77,7 +85,7 @@ void status_collector::begin(coro::time_point now) {
       seams_.transport.send(id, wire::status_query{.id = c.id, .group = seams_.group});
       ++c.missing;
     } else {
-      row.error = "unreachable at " + m.address;
+      explain_absence(row, absent[id]);
     }
     c.rows.push_back(std::move(row));
   }

@@ -24,6 +24,8 @@ client::status_row without_store(const client::status_row& whole) {
   row.applied = whole.applied;
   row.lag = whole.lag;
   row.error = whole.error;
+  row.refused = whole.refused;
+  row.split = whole.split;
   row.accepting = whole.accepting;
   row.speaks = whole.speaks;
   row.witness = whole.witness;

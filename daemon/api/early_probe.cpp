@@ -1,0 +1,119 @@
+#include "daemon/api/early_probe.hpp"
+
+#include "coro/whole_io.hpp"
+#include "daemon/api/http_response.hpp"
+#include "daemon/api/opening.hpp"
+#include "wire/byte_buffer.hpp"
+#include "wire/http2/multiplexer.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace quorumd::api {
+namespace {
+
+constexpr std::size_t probe_bytes_max = std::size_t{64} * 1024;
+
+http_response early_response(std::string_view target) {
+  const std::string_view path = target.substr(0, target.find('?'));
+  if (path == "/livez") return {200, "text/plain", "ok"};
+  if (path == "/health")
+    return {503, "application/json", R"({"health":"false","reason":"this node waits to join its cluster"})"};
+  return {503, "text/plain", "this node waits to join its cluster; its log says why\n"};
+}
+
+class http1_probe {
+ public:
+  /// Appends the answer to `out` once the request line is complete. False: the connection is over.
+  bool take(std::span<const std::byte> bytes, wire::byte_buffer& out) {
+    if (answered_) return true;
+    line_.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
+    answered_ = line_.find('\n') != std::string::npos;
+    if (!answered_) return true;
+    const std::string_view rest = std::string_view(line_).substr(line_.find(' ') + 1);
+    const http_response r = early_response(rest.substr(0, rest.find(' ')));
+    std::string text = std::string("HTTP/1.1 ") + (r.status == 200 ? "200 OK" : "503 Service Unavailable") +
+                       "\r\nContent-Type: " + std::string(r.type) +
+                       "\r\nContent-Length: " + std::to_string(r.body.size()) + "\r\nConnection: close\r\n\r\n";
+    if (!line_.starts_with("HEAD")) text += r.body;
+    out.append(std::as_bytes(std::span(text)));
+    return true;
+  }
+
+ private:
+  std::string line_;
+  bool answered_ = false;
+};
+
+/// Sends its settings only after a request. gRPC's clients wait for them, so they send no calls here.
+class http2_probe final : http2::multiplexer::handler {
+ public:
+  bool take(std::span<const std::byte> bytes, wire::byte_buffer& out) {
+    if (!http2_.receive(bytes, {})) return false;
+    if (!answered_) return true;
+    http2_.go_away();
+    http2_.send(out, probe_bytes_max);
+    return true;
+  }
+
+ private:
+  bool header(std::int32_t, std::string_view name, std::string_view value) override {
+    if (name == ":path") response_ = early_response(value);
+    if (name == ":method") wants_body_ = value != "HEAD";
+    return true;
+  }
+  void request_ended(std::int32_t id) override {
+    answered_ = true;
+    http2_.begin_answer(id, {{":status", response_.status == 200 ? "200" : "503"}, {"content-type", response_.type}});
+    if (wants_body_) http2_.add(id, std::as_bytes(std::span(response_.body)));
+    http2_.end(id, {});
+  }
+  void stream_begun(std::int32_t) override {}
+  void remember_headers(std::int32_t) override {}
+  void same_headers(std::int32_t) override {}
+  void data(std::int32_t, std::span<const std::byte>) override {}
+  void body_left(std::int32_t, std::size_t) override {}
+  void stream_closed(std::int32_t) override {}
+
+  http2::multiplexer http2_{
+      {.streams_max = 1, .stream_window = http2::window_at_first, .connection_window = http2::window_at_first}, *this};
+  http_response response_ = early_response({});
+  bool wants_body_ = true;
+  bool answered_ = false;
+};
+
+/// Reads until the client closes the connection, because an earlier close could lose the answer.
+template <class Probe>
+coro::task<void> run_probe(coro::stream* s, opening o) {
+  Probe probe;
+  wire::byte_buffer out;
+  std::array<std::byte, 4096> input{};
+  std::span<const std::byte> fresh = o.first;
+  for (std::size_t taken = 0; !fresh.empty() && taken < probe_bytes_max && probe.take(fresh, out);) {
+    auto writing = coro::transfer_all<const std::byte>(s, out.bytes());
+    const coro::transferred written = co_await std::move(writing);
+    if (written.error) break;
+    out.clear();
+    auto reading = read_any(s, input);
+    const std::size_t n = co_await std::move(reading);
+    fresh = std::span(input).first(n);
+    taken += n;
+  }
+}
+
+} // namespace
+
+coro::task<void> answer_early_probe(coro::stream* s) {
+  auto reading = read_opening(s);
+  const opening o = co_await std::move(reading);
+  if (o.error || (o.protocol != spoken::http_1 && o.protocol != spoken::http_2)) co_return;
+  auto answering = o.protocol == spoken::http_1 ? run_probe<http1_probe>(s, o) : run_probe<http2_probe>(s, o);
+  co_await std::move(answering);
+}
+
+} // namespace quorumd::api

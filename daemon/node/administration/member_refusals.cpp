@@ -1,0 +1,28 @@
+#include "daemon/node/administration/member_refusals.hpp"
+
+#include "coro/net.hpp"
+
+namespace quorumd::node {
+
+std::string not_added_yet(const client::join_request& r, const std::string& cluster_name) {
+  const std::string text =
+      r.name + " is no member of cluster " + cluster_name + " yet: run 'quorumd member add " + r.name + "=";
+  const auto at = coro::parse_endpoint(r.address);
+  if (at && (at->host == "*" || at->host.find_first_not_of("0.:") == std::string::npos)) // every interface
+    return text + "HOST:" + std::to_string(at->port) + "', where HOST is the address at which the others reach it";
+  return text + (r.address.empty() ? "HOST:PORT" : r.address) + "'";
+}
+
+std::string discards_other_history(const client::member_change& c, const roster& members,
+                                   const wire::peer_sender* streams) {
+  const bool discards = c.action == client::member_action::remove || c.action == client::member_action::replace;
+  if (!discards || c.force || streams == nullptr) return {};
+  wire::absence_map absent = streams->absent();
+  for (const client::member_spec& m : c.members)
+    if (const wire::absence& a = absent[members.find(m.name)]; a.why == wire::absence::cause::split)
+      return "the other members lack the data of " + m.name + ", because " + a.reason +
+             "; --force continues without that data";
+  return {};
+}
+
+} // namespace quorumd::node
