@@ -4,6 +4,7 @@
 #include "config/values.hpp"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/str_replace.h>
 #include <boost/throw_exception.hpp>
 
 #include <algorithm>
@@ -19,11 +20,6 @@ constexpr std::string_view form = "HOST:PORT, such as 127.0.0.1:2379, node1.exam
 bool is_ipv4(const std::string& host) {
   in_addr binary{};
   return inet_pton(AF_INET, host.c_str(), &binary) == 1;
-}
-
-bool is_ipv6(const std::string& host) {
-  in6_addr binary{};
-  return inet_pton(AF_INET6, host.c_str(), &binary) == 1;
 }
 
 bool is_label(std::string_view label) {
@@ -42,6 +38,14 @@ bool is_host_name(std::string_view host) {
     if (dot == std::string_view::npos) return true;
     host.remove_prefix(dot + 1);
   }
+}
+
+/// It may name its interface: `fe80::1%eth0`.
+bool is_ipv6(const std::string& host) {
+  const std::size_t zone = host.find('%');
+  if (zone != std::string::npos && !is_host_name(host.substr(zone + 1))) return false;
+  in6_addr binary{};
+  return inet_pton(AF_INET6, host.substr(0, zone).c_str(), &binary) == 1;
 }
 
 bad_address expected(const std::string& why, std::string_view text) {
@@ -71,7 +75,9 @@ boost::system::result<address, bad_address> read_address(std::string_view text, 
     const std::size_t end = text.find(']');
     if (end == std::string_view::npos) return expected("the closing bracket is missing", text);
     out.host = text.substr(1, end - 1);
-    if (!is_ipv6(out.host)) return expected("the text in brackets is not an IPv6 address", text);
+    // As in Go, any host may stand in brackets. Templates for both families rely on that.
+    if (!is_ipv6(out.host) && !complaint_about_host(out.host).empty())
+      return expected("the text in brackets is neither an address nor a host name", text);
     port = text.substr(end + 1);
     if (!port.starts_with(':')) return expected("the port is missing", text);
   } else {
@@ -137,7 +143,7 @@ void throw_exception_from_error(const bad_address& e, const boost::source_locati
 
 std::string url::text() const {
   if (at.is_socket()) return (tls ? "unixs" : "unix") + at.host.substr(at.host.find(':'));
-  return (tls ? "https://" : "http://") + at.text();
+  return (tls ? "https://" : "http://") + absl::StrReplaceAll(at.text(), {{"%", "%25"}});
 }
 
 boost::system::result<url, bad_address> parse_url(std::string_view text) {
@@ -151,7 +157,9 @@ boost::system::result<url, bad_address> parse_url(std::string_view text) {
   if (!is_socket && rest.ends_with('/')) rest.remove_suffix(1);
   if (!is_socket && rest.find('/') != std::string_view::npos)
     return bad_address("expected a URL without a path, got " + in_quotes(text));
-  const auto at = parse_place((is_socket ? "unix://" : rest.starts_with(':') ? "0.0.0.0" : "") + std::string(rest));
+  const std::string place =
+      is_socket ? std::string(rest) : absl::StrReplaceAll(std::string(rest), {{"%25", "%"}}); // RFC 6874
+  const auto at = parse_place((is_socket ? "unix://" : rest.starts_with(':') ? "0.0.0.0" : "") + place);
   if (!at) return at.error();
   return url{*at, scheme.ends_with('s')};
 }

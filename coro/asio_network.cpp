@@ -1,15 +1,13 @@
 #include "coro/asio_network.hpp"
 
-#include "coro/event.hpp"
+#include "coro/address_race.hpp"
 #include "coro/read_watch.hpp"
 #include "coro/receive.hpp"
 
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/basic_socket_acceptor.hpp>
 #include <boost/asio/basic_stream_socket.hpp>
-#include <boost/asio/basic_waitable_timer.hpp>
 #include <boost/asio/bind_cancellation_slot.hpp>
-#include <boost/asio/ip/basic_resolver.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ip/v6_only.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
@@ -21,6 +19,7 @@
 #include <sys/types.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <utility>
 
@@ -31,19 +30,6 @@ using boost::system::error_code;
 using boost::system::result;
 using tcp = boost::asio::ip::tcp;
 using local = boost::asio::local::stream_protocol;
-
-template <class F>
-class on_exit {
- public:
-  explicit on_exit(F f)
-      : f_(std::move(f)) {}
-  on_exit(const on_exit&) = delete;
-  on_exit& operator=(const on_exit&) = delete;
-  ~on_exit() { f_(); }
-
- private:
-  F f_;
-};
 
 constexpr auto as_tuple = boost::asio::as_tuple(use_task);
 
@@ -270,68 +256,8 @@ void remove_stale_socket(loop& owner, const std::string& path) {
     ::unlink(path.c_str());
 }
 
-/// The state of one connect(), shared by its handlers.
-struct dial {
-  using timer = boost::asio::basic_waitable_timer<std::chrono::steady_clock,
-                                                  boost::asio::wait_traits<std::chrono::steady_clock>, executor>;
-
-  explicit dial(loop& owner)
-      : socket(owner.get_executor())
-      , limit(owner.get_executor())
-      , changed(owner) {}
-
-  void leave() {
-    limit.cancel();
-    lookup.reset();
-  }
-
-  asio_stream<tcp>::socket socket;
-  std::unique_ptr<name_lookups::ticket> lookup;
-  timer limit;
-  event changed; // the look-up has ended, or the time is up
-  bool expired = false;
-  bool found_ended = false;
-  std::vector<tcp::endpoint> found;
-  error_code error = boost::asio::error::host_not_found;
-};
-
-void start_limit(const std::shared_ptr<dial>& d, duration timeout) {
-  d->limit.expires_after(timeout);
-  d->limit.async_wait([d](error_code error) {
-    if (error) return;
-    d->expired = true;
-    error_code ignored;
-    d->socket.close(ignored); // has no effect if a stream already owns the socket
-    d->changed.set();
-  });
-}
-
-/// An address needs no look-up, so it does not wait for other look-ups.
-void start_lookup(const std::shared_ptr<dial>& d, name_lookups& names, loop& owner, const endpoint& to) {
-  error_code not_an_address;
-  const auto address = boost::asio::ip::make_address(to.host, not_an_address);
-  if (!not_an_address) {
-    d->found.emplace_back(address, to.port);
-    d->found_ended = true;
-    return;
-  }
-  d->lookup = names.start(owner, to.host, [w = std::weak_ptr<dial>(d), port = to.port](const name_lookups::outcome& o) {
-    const auto alive = w.lock();
-    if (!alive) return;
-    if (o.error) alive->error = o.error;
-    for (const auto& address : o.found) alive->found.emplace_back(address, port);
-    alive->found_ended = true;
-    alive->changed.set();
-  });
-}
-
-/// A connection to a local port on which no process listens may get the same port as its source. TCP then connects the
-/// socket to itself.
-bool connected_to_itself(const asio_stream<tcp>::socket& s) {
-  error_code error;
-  const tcp::endpoint here = s.local_endpoint(error);
-  if (error) return false;
-  return here == s.remote_endpoint(error) && !error;
+bool lacks_address(error_code why) {
+  return why == boost::asio::error::address_family_not_supported || why == boost::system::errc::address_not_available;
 }
 
 } // namespace
@@ -341,25 +267,10 @@ task<result<std::unique_ptr<stream>>> asio_network::connect(loop& owner, endpoin
     auto dialing = connect_local(owner, std::string(to.socket_path()));
     co_return co_await std::move(dialing);
   }
-  const auto d = std::make_shared<dial>(owner);
-  const on_exit leave([d] { d->leave(); });
-  start_limit(d, timeout);
-  start_lookup(d, names_, owner, to);
-  while (!d->found_ended && !d->expired) co_await d->changed.wait();
-
-  for (const tcp::endpoint& address : d->found) {
-    if (d->expired) break;
-    error_code ignored;
-    d->socket.close(ignored);
-    auto [error] = co_await d->socket.async_connect(address, as_tuple);
-    d->error = error;
-    if (!error && connected_to_itself(d->socket)) d->error = boost::asio::error::connection_refused;
-    if (!d->error) break;
-  }
-  if (d->expired) co_return boost::asio::error::make_error_code(boost::asio::error::timed_out);
-  if (d->error == boost::asio::error::operation_aborted) throw boost::system::system_error(d->error);
-  if (d->error) co_return d->error;
-  co_return std::unique_ptr<stream>(std::make_unique<asio_stream<tcp>>(owner, std::move(d->socket)));
+  auto racing = race_addresses(&owner, &names_, std::move(to), timeout);
+  result<tcp_socket> won = co_await std::move(racing);
+  if (!won) co_return won.error();
+  co_return std::unique_ptr<stream>(std::make_unique<asio_stream<tcp>>(owner, std::move(*won)));
 }
 
 task<result<std::unique_ptr<stream>>> asio_network::connect_local(loop& owner, std::string path) {
@@ -383,16 +294,18 @@ result<std::unique_ptr<acceptor>> asio_network::listen(loop& owner, endpoint at)
   try_counts_of_rest();
   if (at.host == "*") {
     auto both = listen_at<tcp>(owner, {tcp::v6(), at.port}, true);
-    const bool lacks_v6 = !both && (both.error() == boost::asio::error::address_family_not_supported ||
-                                    both.error() == boost::system::errc::address_not_available);
-    return lacks_v6 ? listen_at<tcp>(owner, {tcp::v4(), at.port}) : std::move(both);
+    return !both && lacks_address(both.error()) ? listen_at<tcp>(owner, {tcp::v4(), at.port}) : std::move(both);
   }
-  error_code error;
-  boost::asio::ip::basic_resolver<tcp, executor> names(owner.get_executor());
-  const auto found = names.resolve(at.host, std::to_string(at.port), tcp::resolver::passive, error);
-  if (error) return error;
-  if (found.empty()) return boost::asio::error::make_error_code(boost::asio::error::host_not_found);
-  return listen_at<tcp>(owner, found.begin()->endpoint());
+  auto [error, found] = name_lookups::ask_the_system(at.host);
+  // As in Go, `localhost` is 127.0.0.1 rather than ::1. etcd's clients dial that address by default.
+  if (!found.empty() && found.front().is_loopback())
+    std::ranges::stable_partition(found, &boost::asio::ip::address::is_v4);
+  for (const boost::asio::ip::address& address : found) {
+    auto listening = listen_at<tcp>(owner, {address, at.port});
+    if (listening || !lacks_address(listening.error())) return listening;
+    if (!error) error = listening.error();
+  }
+  return error ? error : error_code(boost::asio::error::host_not_found);
 }
 
 result<std::unique_ptr<acceptor>> asio_network::listen_local(loop& owner, const std::string& path) {

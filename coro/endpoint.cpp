@@ -40,7 +40,7 @@ std::optional<endpoint> parse_endpoint(std::string_view text) {
   std::string_view host = text.substr(0, colon);
   const std::string_view port = text.substr(colon + 1);
   if (host.front() == '[') {
-    if (host.back() != ']' || host.find(':') == std::string_view::npos) return std::nullopt;
+    if (host.back() != ']' || host.size() <= 2) return std::nullopt;
     host = host.substr(1, host.size() - 2);
   } else if (host.find(':') != std::string_view::npos) {
     return std::nullopt;
@@ -69,7 +69,9 @@ std::optional<endpoint> parse_url(std::string_view text) {
     return has_slashes || rest.starts_with('/') ? socket_at(rest, s) : std::nullopt;
   if (!has_slashes || (name != "http" && name != "https")) return std::nullopt;
   auto at = rest.find(',') == std::string_view::npos ? parse_endpoint(rest) : std::nullopt;
-  if (at) at->scheme = s;
+  if (!at) return at;
+  at->scheme = s;
+  if (const std::size_t zone = at->host.find("%25"); zone != std::string::npos) at->host.erase(zone + 1, 2); // RFC 6874
   return at;
 }
 

@@ -33,11 +33,14 @@ boost::system::error_code error_of(int code) {
   }
 }
 
-name_lookups::outcome ask_the_system(const std::string& host) {
+} // namespace
+
+/// Without AI_ADDRCONFIG, as in Go. That flag ignores loopback, so it hides ::1 on a machine whose other addresses are
+/// all IPv4, and the reverse.
+name_lookups::outcome name_lookups::ask_the_system(const std::string& host) {
   name_lookups::outcome out;
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
-  hints.ai_flags = AI_ADDRCONFIG;
   addrinfo* list = nullptr;
   out.error = error_of(::getaddrinfo(host.c_str(), nullptr, &hints, &list));
   for (const addrinfo* a = list; a != nullptr; a = a->ai_next) {
@@ -56,8 +59,6 @@ name_lookups::outcome ask_the_system(const std::string& host) {
   if (list != nullptr) ::freeaddrinfo(list);
   return out;
 }
-
-} // namespace
 
 /// State shared with the threads, which may outlive this object.
 struct name_lookups::shared {

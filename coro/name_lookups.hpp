@@ -37,7 +37,9 @@ class name_lookups {
   /// Calls the receiver on the loop, later. The ticket must be destroyed before the loop.
   [[nodiscard]] std::unique_ptr<ticket> start(loop& l, const std::string& host, receiver r);
 
-  /// The system's blocking look-up. Tests replace it.
+  /// The system's blocking look-up.
+  [[nodiscard]] static outcome ask_the_system(const std::string& host);
+  /// Tests replace it.
   using resolver = std::function<outcome(const std::string& host)>;
   void replace_resolver(resolver r);
 

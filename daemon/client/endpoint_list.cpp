@@ -21,6 +21,7 @@ bool is_bare_host(std::string_view text) {
 }
 
 std::optional<coro::endpoint> parse_one(std::string_view text) {
+  const bool is_url = text.find("://") != std::string_view::npos;
   for (const std::string_view scheme : {"http://", "https://"}) {
     if (!text.starts_with(scheme)) continue;
     text.remove_prefix(scheme.size());
@@ -34,7 +35,9 @@ std::optional<coro::endpoint> parse_one(std::string_view text) {
     if (text.find(':') != std::string_view::npos && !text.ends_with(']')) spelled = "[" + spelled + "]";
     spelled += ":2379";
   }
-  auto at = coro::parse_endpoint(spelled);
+  if (spelled.starts_with(':')) spelled.insert(0, "localhost"); // as in Go
+  auto at = is_url ? coro::parse_url("http://" + spelled) : coro::parse_endpoint(spelled);
+  if (at) at->scheme = coro::scheme::unsaid;
   return at && at->port != 0 ? at : std::nullopt;
 }
 

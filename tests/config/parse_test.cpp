@@ -155,7 +155,7 @@ TEST_CASE("the error for an invalid address has a reason") {
   CHECK(reason("127.0.0.1") == "the port is missing");
   CHECK(reason("[::1]") == "the port is missing");
   CHECK(reason("[::1:2379") == "the closing bracket is missing");
-  CHECK(reason("[127.0.0.1]:2379") == "the text in brackets is not an IPv6 address");
+  CHECK(reason("[::g]:2379") == "the text in brackets is neither an address nor a host name");
   CHECK(reason("::1:2379") == "an IPv6 address goes in brackets");
   CHECK(reason(":2379") == "the host is missing (0.0.0.0 is every interface)");
   CHECK(reason("127.0.0.256:2379") == "that is not an IPv4 address");

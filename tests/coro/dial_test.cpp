@@ -50,6 +50,23 @@ task<void> dial_a_name(loop* l) {
   CHECK_MESSAGE(!why, why.message());
 }
 
+task<void> dial_past_silence(loop* l, std::size_t silent_addresses) {
+  const full_listener silent;
+  asio_network net;
+  const endpoint open{"127.0.0.2", silent.at().port};
+  const acceptor_ptr a = net.listen(*l, open).value();
+  net.names().replace_resolver([silent_addresses](const std::string&) {
+    name_lookups::outcome o;
+    o.found.assign(silent_addresses, boost::asio::ip::make_address("127.0.0.1"));
+    o.found.push_back(boost::asio::ip::make_address("127.0.0.2"));
+    return o;
+  });
+  auto dialed = net.connect(*l, {"several", open.port}, 60s);
+  const auto connected = co_await std::move(dialed);
+  REQUIRE(connected);
+  CHECK((*connected)->remote() == to_string(open));
+}
+
 task<void> accept_and_say(acceptor* a, loop* l, std::string* how) {
   try {
     auto accepted = co_await a->accept(*l);
@@ -183,6 +200,12 @@ TEST_CASE("a dial that is cancelled") {
 TEST_CASE("a dial by name") {
   running_loop l("loop");
   l.run(dial_a_name(&l.get()));
+}
+
+// Nine are more than a dial keeps open at a time.
+TEST_CASE("a dial passes addresses that drop packets") {
+  running_loop l("loop");
+  for (const std::size_t silent : {1U, 9U}) l.run(dial_past_silence(&l.get(), silent));
 }
 
 // The error names a missing socket file, or a path that is too long.

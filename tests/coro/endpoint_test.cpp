@@ -18,6 +18,8 @@ TEST_CASE("endpoints that parse") {
       {"localhost:65535", {"localhost", 65535}, "localhost:65535"},
       {"[::1]:80", {"::1", 80}, "[::1]:80"},
       {"[fe80::1%eth0]:1", {"fe80::1%eth0", 1}, "[fe80::1%eth0]:1"},
+      {"[127.0.0.1]:80", {"127.0.0.1", 80}, "127.0.0.1:80"},
+      {"[host]:80", {"host", 80}, "host:80"},
       {"h:080", {"h", 80}, "h:80"},
   };
   for (const row& r : rows) {
@@ -50,7 +52,7 @@ TEST_CASE("endpoints that do not parse") {
                            "[::1:80",
                            "::1]:80",
                            "[]:80",
-                           "[host]:80",
+                           "[host]x:80",
                            "[[::1]]:80",
                            "http://host:80",
                            "a b:80",
