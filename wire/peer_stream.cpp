@@ -302,7 +302,7 @@ coro::time_point peer_stream::watch(coro::duration probe_after, coro::duration p
     end(goodbye::cause::error, "a bad frame: " + bad);
   }
   if (const coro::secured* const tls = coro::as_secured(*stream_); tls != nullptr && tls->revoked())
-    end(goodbye::cause::error, "the certificate of the other end was revoked");
+    end(goodbye::cause::error, "the certificate of the other end was revoked, or a CA above it was");
   const coro::time_point due = probed_ ? std::max(probed_at_ + half, heard_ + patience) : heard_ + probe_after;
   if (ended_ || now < due) return due;
   if (probed_) {

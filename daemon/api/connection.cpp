@@ -260,7 +260,7 @@ void connection::look_after(coro::time_point now, bool crowded) {
                          "other clients need its place or memory, and this member knows no role of it");
     break_off();
   } else if (tls_ != nullptr && tls_->revoked()) {
-    observer_.bad_client(stream_->remote(), "its certificate was revoked");
+    observer_.bad_client(stream_->remote(), "its certificate was revoked, or a CA above it was");
     break_off();
   }
   // Other clients may have returned memory.

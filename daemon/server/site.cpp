@@ -93,8 +93,10 @@ void site::warn_of_expiry() {
   const auto left = floor<days>(context_->current()->expires() - system_clock::now());
   if (left >= days(30)) return;
   warned_ = steady_clock::now();
-  spdlog::warn("link: {} {}. Run 'quorumd cert renew' at the centre, and put the result there", settings_.cert.string(),
-               left < days(0) ? "has expired" : fmt::format("expires in {} days", left.count()));
+  const auto files = context_->current();
+  spdlog::warn("link: {} {}. {} at the centre, and put the result there", files->expiring(),
+               left < days(0) ? "has expired" : fmt::format("expires in {} days", left.count()),
+               files->expires_by_ca() ? "Renew that CA" : "Run 'quorumd cert renew'");
 }
 
 void site::mode_changed(const std::string& prefix, client::link_mode now, const std::string& why) {

@@ -197,6 +197,28 @@ class Servers(EtcdLikeTest):
                     "only a common name": (False, Certificate("web.example", ROOT))},
                    "--client-cert-allowed-hostname=web.example")
 
+    def test_both_ends_name_an_expired_ca(self):
+        c = self.server(AS_ETCD)
+        own = Certificate("ann", Certificate("issuing", ROOT, CA, ends=NOW - DAY / 2)).file
+        said = quorumd(f"--endpoint=https://{c.address()}", "--insecure-skip-verify", "--cert", own, "--key", own,
+                       "get", "a", check=False).stderr
+        self.assertIn(f"the CA CN=issuing in {own} has expired", said)
+        eventually(lambda: "depends on the CA CN=issuing, which has expired" in c.log())
+
+    def test_the_log_names_the_ca_at_fault(self):
+        revoked = Certificate("b", ROOT, CA)
+        for words, ca in ((f"CN=renewed in {TRUSTED}, which has expired", EXPIRED), ("CN=b, which was revoked", revoked),
+                          ("CN=b, which lacks the extended", Certificate("b", ROOT, CA, usages(Usage.CODE_SIGNING))),
+                          ("not trusted here (CN=hidden root)", HIDDEN_ROOT)):
+            c = self.server(AS_ETCD, f"--client-crl-file={ROOT.revoke(revoked)}")
+            self.assertFalse(serves(c, Certificate("a", ca)))
+            eventually(lambda: words in c.log())  # pylint: disable=cell-var-from-loop
+
+    def test_a_member_warns_before_its_ca_expires(self):
+        own = Certificate("server", Certificate("issuing", ROOT, CA, ends=NOW + DAY / 2), ends=NOW + 90 * DAY).file
+        c = self.server(AS_ETCD, f"--cert-file={own}", f"--key-file={own}")
+        self.assertIn(f"the CA CN=issuing in {own} expires in 0 days", c.log())
+
     def test_two_common_names_are_no_user(self):
         c = self.server(AS_ETCD)
         self.assertFalse(serves(c, Certificate("root/other", ROOT)))

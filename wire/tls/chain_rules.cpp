@@ -1,6 +1,7 @@
 #include "wire/tls/chain_rules.hpp"
 
 #include "wire/host_names.hpp"
+#include "wire/tls/culprits.hpp"
 #include "wire/tls/error.hpp"
 
 #include <algorithm>
@@ -100,15 +101,15 @@ int find_issuer(X509** issuer, X509_STORE_CTX* chain, X509* c) {
 }
 
 /// A chain ends at the first trusted CA. The file of CAs may also have that CA's issuers, and a list may revoke one.
-bool has_revoked_issuer(const context& own, X509_STORE_CTX* chain, X509* trusted) {
+certificate_ptr revoked_issuer(const context& own, X509_STORE_CTX* chain, X509* trusted) {
   certificate_ptr issuer;
   for (int i = 0; i < issuers_max && (X509_get_extension_flags(trusted) & EXFLAG_SS) == 0; ++i) {
     issuer = trusted_issuer(&own, chain, trusted, false);
     if (!issuer) break;
-    if (own.is_revoked(issuer.get())) return true;
+    if (own.is_revoked(issuer.get())) return issuer;
     trusted = issuer.get();
   }
-  return false;
+  return nullptr;
 }
 
 /// A resumed session has only the other end's own certificate. So the session keeps the CAs that came with it.
@@ -130,7 +131,7 @@ int check(X509_STORE_CTX* chain) {
   X509* const c = X509_STORE_CTX_get_current_cert(chain);
   const int depth = X509_STORE_CTX_get_error_depth(chain);
   const bool is_last = depth + 1 == sk_X509_num(X509_STORE_CTX_get0_chain(chain));
-  if (own.is_revoked(c) || (is_last && has_revoked_issuer(own, chain, c))) return X509_V_ERR_CERT_REVOKED;
+  if (own.is_revoked(c) || (is_last && revoked_issuer(own, chain, c))) return X509_V_ERR_CERT_REVOKED;
   if (const int wrong = check_usage(own.options(), c); wrong != X509_V_OK) return wrong;
   if (depth == 0) keep_issuers(ssl, chain);
   if (depth == 0) return check_names(own, c, static_cast<const std::string*>(SSL_get_app_data(ssl)));
@@ -140,10 +141,14 @@ int check(X509_STORE_CTX* chain) {
 
 /// Called for each certificate of a chain, after OpenSSL has judged it.
 int verify(int good, X509_STORE_CTX* chain) {
-  if (good != 1) return good;
-  const int wrong = check(chain);
-  if (wrong != X509_V_OK) X509_STORE_CTX_set_error(chain, wrong);
-  return wrong == X509_V_OK ? 1 : 0;
+  const int wrong = good == 1 ? check(chain) : X509_STORE_CTX_get_error(chain);
+  if (good == 1 && wrong == X509_V_OK) return 1;
+  X509_STORE_CTX_set_error(chain, wrong);
+  const context& own = *context_of(chain);
+  X509* const c = X509_STORE_CTX_get_current_cert(chain);
+  const bool is_above = wrong == X509_V_ERR_CERT_REVOKED && !own.is_revoked(c);
+  note_culprit(own, chain, is_above ? revoked_issuer(own, chain, c).get() : c);
+  return 0;
 }
 
 } // namespace
@@ -178,7 +183,7 @@ bool is_chain_revoked(const context& now, const SSL* connection) {
                                                                                X509_STORE_CTX_free);
   X509_STORE* const trusted = SSL_CTX_get_cert_store(SSL_get_SSL_CTX(connection));
   return search && X509_STORE_CTX_init(search.get(), trusted, last, nullptr) == 1 &&
-         has_revoked_issuer(now, search.get(), last);
+         revoked_issuer(now, search.get(), last);
 }
 
 void expect_host(SSL* connection, const std::string* host) {

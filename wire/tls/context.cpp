@@ -2,6 +2,7 @@
 
 #include "wire/host_names.hpp"
 #include "wire/tls/chain_rules.hpp"
+#include "wire/tls/culprits.hpp"
 #include "wire/tls/error.hpp"
 #include "wire/tls/openssl.hpp"
 #include "wire/tls/pem.hpp"
@@ -186,7 +187,9 @@ std::string context::read_identity() {
     return text;
   }
   for (std::size_t i = 1; i < chain.size(); ++i) SSL_CTX_add1_chain_cert(native_, chain[i].get());
-  expires_ = time_of(X509_get0_notAfter(own));
+  expiry first = first_to_expire(options_, chain);
+  expires_ = first.at;
+  expiring_ = std::move(first.name);
   if (X509_cmp_current_time(X509_get0_notBefore(own)) > 0)
     warnings_.push_back(options_.certificate + ": the certificate is valid only from " +
                         time_text(time_of(X509_get0_notBefore(own))));

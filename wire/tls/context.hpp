@@ -81,8 +81,11 @@ class context {
 
   [[nodiscard]] ssl_ctx_st* native() const { return native_; }
   [[nodiscard]] const context_options& options() const { return options_; }
-  /// When this end's certificate expires; the epoch without one.
+  /// When this end's certificate or a CA above it expires; the epoch without one.
   [[nodiscard]] std::chrono::system_clock::time_point expires() const { return expires_; }
+  /// Names the certificate that expires then: `n1.crt`, or `the CA CN=issuing in n1.crt`.
+  [[nodiscard]] const std::string& expiring() const { return expiring_; }
+  [[nodiscard]] bool expires_by_ca() const { return expiring_ != options_.certificate; }
   /// Problems that are no reason to refuse the files.
   [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
   /// Whether one of the revocation lists names it. A list counts after its end, too: OpenSSL would then refuse
@@ -108,6 +111,7 @@ class context {
   std::vector<list> lists_;
   std::string protocols_; ///< as ALPN writes them
   std::chrono::system_clock::time_point expires_{};
+  std::string expiring_;
   std::vector<std::string> warnings_;
 };
 

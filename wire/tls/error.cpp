@@ -4,16 +4,55 @@
 #include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
 
+#include <algorithm>
+#include <deque>
+#include <mutex>
 #include <string>
 
 namespace quorumd::tls {
 namespace {
 
-// One category has three kinds of values: errc, results of verifications, and OpenSSL's reasons.
+// One category has four kinds of values: errc, results of verifications, OpenSSL's reasons, and, below zero, kept
+// messages.
 constexpr int verifications = 10'000;
 constexpr int reasons = 1'000'000;
 
+/// An error code is only a number, so its message waits here.
+class kept_messages {
+ public:
+  static kept_messages& of_process() {
+    static auto* const one = new kept_messages; // workers may outlive main()
+    return *one;
+  }
+  int keep(const std::string& text) {
+    const std::lock_guard lock(mutex_);
+    const auto found = std::ranges::find(all_, text, &kept::text);
+    const int number = found != all_.end() ? found->number : last_ = last_ % numbers + 1;
+    if (found != all_.end()) all_.erase(found);
+    if (all_.size() == kept_max) all_.pop_back();
+    all_.push_front({number, text});
+    return number;
+  }
+  std::string text_of(int number) {
+    const std::lock_guard lock(mutex_);
+    const auto found = std::ranges::find(all_, number, &kept::number);
+    return found != all_.end() ? found->text : "one end refused a certificate of the other";
+  }
+
+ private:
+  static constexpr std::size_t kept_max = 1000;
+  static constexpr int numbers = 1'000'000'000;
+  struct kept {
+    int number;
+    std::string text;
+  };
+  std::mutex mutex_;
+  std::deque<kept> all_; ///< the newest first
+  int last_ = 0;
+};
+
 std::string verification_text(int result) {
+  if (is_untrusted(result)) return "its certificate is from a CA that is not trusted here";
   switch (result) {
   case X509_V_ERR_CERT_HAS_EXPIRED:
     return "its certificate has expired";
@@ -21,12 +60,6 @@ std::string verification_text(int result) {
     return "its certificate is not valid yet: compare the clocks of both machines";
   case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     return "its certificate is self-signed, and not among the trusted ones";
-  case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-  case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
-  case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
-  case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-  case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-    return "its certificate is from a CA that is not trusted here";
   case X509_V_ERR_APPLICATION_VERIFICATION:
     return "its certificate has none of the names in tls.client_names, or in tls.member_names";
   case verdict_several_common_names:
@@ -64,9 +97,10 @@ std::string reason_text(int reason) {
   case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
     return "it wants a certificate, and this end has none";
   case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
-    return "it refused this end's certificate: it has expired";
+    return "it refused this end's certificate as expired, but it is valid here: check the other end's CAs, and the "
+           "clocks of both machines";
   case SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED:
-    return "it refused this end's certificate: it was revoked";
+    return "it refused this end's certificate: it was revoked, or a CA above it was";
   case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
     return "it refused this end's certificate: it does not trust the CA";
   case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
@@ -89,6 +123,7 @@ class tls_category final : public boost::system::error_category {
  public:
   [[nodiscard]] const char* name() const noexcept override { return "tls"; }
   [[nodiscard]] std::string message(int value) const override {
+    if (value < 0) return kept_messages::of_process().text_of(-value);
     if (value >= reasons) return reason_text(value - reasons);
     if (value >= verifications) return verification_text(value - verifications);
     switch (static_cast<errc>(value)) {
@@ -118,6 +153,16 @@ boost::system::error_code make_error_code(errc e) {
 
 boost::system::error_code verification_error(long result) {
   return {verifications + static_cast<int>(result), category()};
+}
+
+bool is_untrusted(int result) {
+  return result == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN || result == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT ||
+         result == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
+         result == X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE || result == X509_V_ERR_CERT_SIGNATURE_FAILURE;
+}
+
+boost::system::error_code certificate_error(const std::string& message) {
+  return {-kept_messages::of_process().keep(message), category()};
 }
 
 boost::system::error_code take_openssl_error() {

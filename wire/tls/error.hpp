@@ -2,6 +2,8 @@
 
 #include <boost/system/error_code.hpp>
 
+#include <string>
+
 namespace quorumd::tls {
 
 /// Why a connection cannot be secured, where OpenSSL has no reason of its own. The messages speak of the other end as
@@ -21,6 +23,11 @@ inline constexpr int verdict_only_for_clients = 1002;
 [[nodiscard]] boost::system::error_code make_error_code(errc e);
 /// The error for the result of a verification (X509_V_ERR_…).
 [[nodiscard]] boost::system::error_code verification_error(long result);
+/// Whether that result says that the chain leads to no trusted CA.
+[[nodiscard]] bool is_untrusted(int result);
+/// An error with this message, which names a certificate. The process keeps only the last thousand different messages;
+/// an older error gets a general one. From any thread.
+[[nodiscard]] boost::system::error_code certificate_error(const std::string& message);
 /// The oldest error that OpenSSL has queued for this thread. Clears the queue.
 [[nodiscard]] boost::system::error_code take_openssl_error();
 /// Whether what came was no record of TLS.

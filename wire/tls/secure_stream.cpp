@@ -3,6 +3,7 @@
 #include "coro/task_group.hpp"
 #include "wire/host_names.hpp"
 #include "wire/tls/chain_rules.hpp"
+#include "wire/tls/culprits.hpp"
 #include "wire/tls/error.hpp"
 #include "wire/tls/openssl.hpp"
 #include "wire/tls/server_name.hpp"
@@ -251,10 +252,7 @@ error_code secure_stream::reason_of(int returned) {
     ERR_clear_error();
     return boost::asio::error::eof;
   }
-  const long verified = SSL_get_verify_result(ssl_);
-  const bool refused_here = ERR_GET_REASON(ERR_peek_error()) == SSL_R_CERTIFICATE_VERIFY_FAILED;
-  const error_code reason = take_openssl_error();
-  return refused_here && verified != X509_V_OK ? verification_error(verified) : reason;
+  return take_handshake_error(*context_, ssl_);
 }
 
 void secure_stream::fail(error_code why) {

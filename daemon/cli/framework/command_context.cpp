@@ -71,6 +71,7 @@ std::string advice_for(const client::call_error& e) {
   if (e.message().find("it wants a certificate, and this end has none") != std::string::npos)
     return ". Name yours with --cert FILE and --key FILE, or QUORUMD_CERT and QUORUMD_KEY";
   if (e.message().find("its certificate") != std::string::npos) return {};
+  if (e.message().find("it refused this end's") != std::string::npos) return {};
   if (e.code() == wire::request_errc::none)
     return ". Is a node running there? Name another one with --endpoint HOST:PORT or QUORUMD_ENDPOINT, or start one "
            "with 'quorumd serve'";
