@@ -1,5 +1,6 @@
 #include "consensus/storage/segment_pool.hpp"
 
+#include "consensus/storage/reserve.hpp"
 #include "consensus/storage/wal_format.hpp"
 #include "consensus/types/planted.hpp"
 
@@ -212,6 +213,14 @@ result<void> segment_pool::recycle() {
     ++next_sequence_;
   }
   const result<void> renamed = fs_.rename(old->path, fresh.path);
+  if (!renamed && renamed.error().code == error_code::no_space) { // the directory has no room for the new name
+    met_full_volume(renamed.error(), 0);
+    {
+      const std::lock_guard lock(mutex_);
+      --next_sequence_;
+    }
+    return fs_.remove(old->path);
+  }
   if (!renamed) return renamed.error();
   // The name must be durable before the segment is used. Otherwise a restart would find its batches under the old name.
   const bool sync = !planted(bug::name_without_sync);
@@ -371,6 +380,13 @@ result<void> segment_pool::use_reserve() {
     fresh = {next_sequence_, path_of(next_sequence_), options_.segment_bytes};
   }
   const result<void> renamed = fs_.rename(reserve_path(), fresh.path);
+  if (!renamed && renamed.error().code == error_code::no_space) { // a new file then gets its blocks
+    const result<void> emptied = shorten_for_room(fs_, reserve_path(), 0, UINT64_MAX);
+    const std::lock_guard lock(mutex_);
+    reserve_ = 0;
+    look_ = true;
+    return emptied;
+  }
   if (!renamed) return renamed;
   const result<void> synced = fs_.sync_directory(directory_);
   if (!synced) return synced;

@@ -33,6 +33,8 @@ struct wal_options {
   /// votes, deletes and compaction continue while puts are refused. The rest is for a snapshot, which frees log
   /// segments.
   std::size_t reserve_bytes = std::size_t{128} * 1024 * 1024;
+  /// A start leaves this much of the volume free if it can. XFS creates no file, not even a socket, without some space.
+  std::size_t start_room_bytes = 0;
   /// Number of freed segments that are kept for reuse. Others are removed.
   std::size_t recycle_keep = 2;
   /// The log may use this many segments more than twice the size of its live entries. Above that, it moves the live

@@ -1,3 +1,4 @@
+#include "consensus/storage/reserve.hpp"
 #include "consensus/storage/wal_recovery_impl.hpp"
 #include "consensus/types/planted.hpp"
 
@@ -54,7 +55,20 @@ result<void> recovery::align(batch_builder& b, group_logs& groups, std::span<con
   return {};
 }
 
+/// Frees space for the new segment's file: the unused end of the last segment first, and then some of the reserve.
+result<void> recovery::make_room() {
+  if (pending_number_ != 0 && pending_segment_ == last_) {
+    const std::uint64_t used = std::max<std::uint64_t>(tail_end_, pending_offset_ + batch_bytes(pending_.size()));
+    const result<void> cut = shorten_for_room(fs_, path_of(last_), used, options_.start_room_bytes);
+    if (!cut) return cut;
+  }
+  return shorten_for_room(fs_, join(directory_, reserve_name), 0, options_.start_room_bytes);
+}
+
 result<void> recovery::drop_reserve() {
+  // The blocks of a removed file may become free only later.
+  const result<void> emptied = shorten_for_room(fs_, join(directory_, reserve_name), 0, UINT64_MAX);
+  if (!emptied) return emptied;
   const result<void> removed = fs_.remove(join(directory_, reserve_name));
   if (!removed && removed.error().code != error_code::not_found) return removed.error();
   return {};
@@ -89,6 +103,8 @@ result<void> recovery::write_fresh(file& f, std::span<const std::byte> bytes) {
     // there is room.
     filled = f.truncate(padded_to_block(bytes.size()));
   }
+  if (filled) filled = make_room(); // for the files that the rest of the start creates
+  if (filled) filled = shorten_for_room(fs_, f.path(), padded_to_block(bytes.size()), options_.start_room_bytes);
   if (!filled) return filled.error();
   const result<void> written = f.write(0, bytes);
   if (!written) return written.error();
@@ -100,7 +116,13 @@ result<std::unique_ptr<file>> recovery::fresh_file(const std::string& path) {
     const result<void> removed = fs_.remove(s.path);
     if (!removed) return removed.error();
   }
-  if (spares_.empty()) return fs_.open(path, file_system::mode::create);
+  if (spares_.empty()) {
+    result<std::unique_ptr<file>> made = fs_.open(path, file_system::mode::create);
+    if (made || made.error().code != error_code::no_space) return made;
+    // The free bytes show neither a user's quota nor a lack of inodes.
+    if (const result<void> dropped = drop_reserve(); !dropped) return dropped.error();
+    return fs_.open(path, file_system::mode::create);
+  }
   const segment spare = spares_.front();
   spares_.erase(spares_.begin());
   if (spare.path != path) {
@@ -184,6 +206,7 @@ segment_header recovery::fresh_header(const group_logs& groups) {
 
 /// Writes the new segment under the next free name. Renames it over the last segment if it replaces that one. Durable.
 result<std::unique_ptr<file>> recovery::put_fresh(std::span<const std::byte> bytes) {
+  if (const result<void> room = make_room(); !room) return room.error();
   // Prepared segments are renamed now. So lower the extent first: if this start is interrupted, fewer segments may
   // exist.
   if (reached_ > last_) {

@@ -99,6 +99,7 @@ class recovery {
   result<void> fill_fresh(file& f);
   result<void> write_fresh(file& f, std::span<const std::byte> bytes);
   result<void> drop_reserve();
+  result<void> make_room();
   result<void> renumber_spares(std::uint64_t next);
 
   file_system& fs_;

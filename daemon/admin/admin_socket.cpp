@@ -23,6 +23,10 @@ std::string sentence(const std::string& what, const std::string& path, int error
   return "the admin socket " + path + ": " + what + ": " + std::strerror(error);
 }
 
+bool is_out_of_space(int error) {
+  return error == ENOSPC || error == EDQUOT;
+}
+
 std::optional<std::uint32_t> number(const std::string& text) {
   std::uint32_t value = 0;
   const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), value);
@@ -50,7 +54,8 @@ admin_socket::opened admin_socket::open(coro::loop& owner, coro::network& net, c
   std::error_code ignored; // if the directory is missing, open() below reports it
   std::filesystem::create_directories(std::filesystem::path(path).parent_path(), ignored);
   const int lock = ::open((path + ".lock").c_str(), O_CREAT | O_RDWR | O_CLOEXEC, 0600);
-  if (lock < 0) return {nullptr, nullptr, sentence("cannot open its lock", path, errno)};
+  if (const int why = errno; lock < 0)
+    return {nullptr, nullptr, sentence("cannot open its lock", path, why), is_out_of_space(why)};
   if (::flock(lock, LOCK_EX | LOCK_NB) != 0) {
     ::close(lock);
     return {nullptr, nullptr, "the admin socket " + path + ": another daemon uses it. Set another listen.admin"};
@@ -61,7 +66,8 @@ admin_socket::opened admin_socket::open(coro::loop& owner, coro::network& net, c
     return {nullptr, nullptr, sentence("cannot remove the old socket", path, errno)};
   auto acceptor = net.listen_local(owner, path);
   if (!acceptor)
-    return {nullptr, nullptr, "the admin socket " + path + ": cannot listen: " + acceptor.error().message()};
+    return {nullptr, nullptr, "the admin socket " + path + ": cannot listen: " + acceptor.error().message(),
+            is_out_of_space(acceptor.error().value())};
   if (::chmod(path.c_str(), 0666) != 0) return {nullptr, nullptr, sentence("cannot set its mode", path, errno)};
   return {std::move(socket), std::move(*acceptor), {}};
 }

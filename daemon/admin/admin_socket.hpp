@@ -35,7 +35,8 @@ class admin_socket {
 struct admin_socket::opened {
   std::unique_ptr<admin_socket> socket;
   std::unique_ptr<coro::acceptor> acceptor;
-  std::string error; ///< empty: success
+  std::string error;        ///< empty: success
+  bool lacks_space = false; ///< the error ends when the volume has room
 };
 
 /// The users who may use the admin socket: root, the daemon's own user, and those in the configuration.

@@ -1,14 +1,12 @@
 #include "consensus/storage/wal_format.hpp"
 #include "tests/cluster/cluster.hpp"
+#include "tests/cluster/small_disks.hpp"
 
 #include <doctest/doctest.h>
 
-#include <sched.h>
-#include <sys/mount.h>
 #include <sys/statvfs.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
@@ -23,41 +21,6 @@ namespace {
 const std::vector<std::string> small_segments{"storage.segment_bytes=1MiB", "storage.snapshot_every_bytes=1MiB",
                                               "storage.reserve_bytes=8MiB", "limits.request_bytes_max=256KiB"};
 
-/// A small file system in memory for each node, visible only to this process and its children. Empty if the machine
-/// does not allow it.
-class small_disks {
- public:
-  explicit small_disks(const std::string& root, unsigned mebibytes)
-      : root_(root) {
-    std::filesystem::create_directories(root_);
-    if (::unshare(CLONE_NEWNS) != 0 || ::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) return;
-    const std::string size = "size=" + std::to_string(mebibytes) + "m";
-    for (int i = 1; i <= 3; ++i) {
-      const std::string at = root_ + "/n" + std::to_string(i);
-      std::filesystem::create_directories(at);
-      if (::mount("tmpfs", at.c_str(), "tmpfs", 0, size.c_str()) != 0) return;
-    }
-    mounted_ = true;
-  }
-  small_disks(const small_disks&) = delete;
-  small_disks& operator=(const small_disks&) = delete;
-  ~small_disks() {
-    for (int i = 1; i <= 3; ++i) ::umount2((root_ + "/n" + std::to_string(i)).c_str(), MNT_DETACH);
-    std::error_code ignored;
-    std::filesystem::remove_all(root_, ignored);
-  }
-
-  [[nodiscard]] bool mounted() const {
-    if (!mounted_)
-      MESSAGE("skipped: mounting a small file system takes root and CAP_SYS_ADMIN: " << std::strerror(errno));
-    return mounted_;
-  }
-
- private:
-  std::string root_;
-  bool mounted_ = false;
-};
-
 std::string ballast(const std::string& data) {
   return data + "/ballast";
 }
@@ -70,10 +33,6 @@ void fill(const std::string& data, std::uint64_t leave) {
   std::ofstream out(ballast(data), std::ios::binary | std::ios::app);
   const std::string page(4096, 'b');
   for (std::uint64_t written = 0; free - written > leave; written += page.size()) out << page;
-}
-
-std::string disks_root(const char* name) {
-  return std::string(QUORUMD_CLUSTER_FOLDER) + "/disks." + name + "." + std::to_string(::getpid());
 }
 
 void write_file(const std::string& path, const std::string& bytes) {
@@ -122,7 +81,7 @@ bool fill_until_full(cluster& c, std::size_t i, std::uint64_t leave) {
 // The disk of the only node is full. Puts are refused with no_space, and the answer and the log name the volume and the
 // bytes. Reads and deletes work. When there is room again, puts work, and all acknowledged data is there.
 TEST_CASE("a full disk refuses only puts") {
-  const small_disks disks(disks_root("full"), 64);
+  const small_disks disks("full");
   if (!disks.mounted()) return;
   cluster c("disk_full", {.nodes = 1, .set = small_segments, .data_root = disks_root("full")});
   c.start_all();
@@ -163,7 +122,7 @@ TEST_CASE("a full disk refuses only puts") {
 
 // The leader's disk is full, and the others have room. One of them takes over, and puts work through any node.
 TEST_CASE("a leader with a full disk transfers the leadership to a member with room") {
-  const small_disks disks(disks_root("hand_over"), 64);
+  const small_disks disks("hand_over");
   if (!disks.mounted()) return;
   cluster c("disk_hand_over", {.nodes = 3, .set = small_segments, .data_root = disks_root("hand_over")});
   c.start_all();
@@ -179,7 +138,7 @@ TEST_CASE("a leader with a full disk transfers the leadership to a member with r
 // All disks are full, and no snapshot is due that would free the log. Deletes and a compaction, which still work, are
 // enough to make room.
 TEST_CASE("a cluster with full disks is emptied by deletes and a compaction alone") {
-  const small_disks disks(disks_root("filled"), 64);
+  const small_disks disks("filled");
   if (!disks.mounted()) return;
   auto set = small_segments;
   set.insert(set.end(), {"storage.snapshot_every_bytes=1GiB", "storage.trailing_bytes=1GiB"});
@@ -222,7 +181,7 @@ TEST_CASE("a cluster with full disks is emptied by deletes and a compaction alon
 // A follower's disk is completely full. The others continue without it. It keeps running, and catches up when there is
 // room.
 TEST_CASE("a follower with a full disk harms nobody else") {
-  const small_disks disks(disks_root("follower"), 64);
+  const small_disks disks("follower");
   if (!disks.mounted()) return;
   cluster c("disk_follower", {.nodes = 3, .set = small_segments, .data_root = disks_root("follower")});
   c.start_all();

@@ -81,12 +81,12 @@ bool has_word(const std::string& words, const std::string& word) {
 
 } // namespace
 
-loop_disks::loop_disks(const std::string& name, std::size_t count, unsigned mebibytes)
+loop_disks::loop_disks(const std::string& name, std::size_t count, unsigned mebibytes, format f)
     : root_(std::string(QUORUMD_CLUSTER_FOLDER) + "/disks." + name + "." + std::to_string(::getpid()))
     , count_(count) {
   std::filesystem::create_directories(root_);
   try {
-    make(count, mebibytes);
+    make(count, mebibytes, f);
   } catch (const std::exception& e) {
     why_not_ = e.what();
   }
@@ -98,20 +98,22 @@ loop_disks::~loop_disks() {
   std::filesystem::remove_all(root_, ignored);
 }
 
-void loop_disks::make(std::size_t count, unsigned mebibytes) {
+void loop_disks::make(std::size_t count, unsigned mebibytes, format f) {
   if (::unshare(CLONE_NEWNS) != 0 || ::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0)
     throw std::runtime_error(std::string("unshare: ") + std::strerror(errno));
   for (std::size_t i = 0; i < count; ++i) {
     std::filesystem::create_directories(path(i));
     std::ofstream(image(i), std::ios::binary).flush();
     std::filesystem::resize_file(image(i), std::uint64_t{mebibytes} << 20);
-    must_run(root_, {"/sbin/mkfs.ext4", "-q", "-F", image(i)});
-    must_run(root_, {"/bin/mount", "-n", "-o", "loop,errors=remount-ro", image(i), path(i)});
+    const bool is_xfs = f == format::xfs;
+    must_run(root_, {is_xfs ? "/sbin/mkfs.xfs" : "/sbin/mkfs.ext4", "-q", is_xfs ? "-f" : "-F", image(i)});
+    must_run(root_, {"/bin/mount", "-n", "-o", is_xfs ? "loop" : "loop,errors=remount-ro", image(i), path(i)});
   }
 }
 
 bool loop_disks::mounted() const {
-  if (!why_not_.empty()) MESSAGE("skipped: loop devices take root, CAP_SYS_ADMIN and e2fsprogs: " << why_not_);
+  if (!why_not_.empty())
+    MESSAGE("skipped: loop devices take root, CAP_SYS_ADMIN, e2fsprogs and xfsprogs: " << why_not_);
   return why_not_.empty();
 }
 

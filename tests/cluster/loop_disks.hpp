@@ -5,17 +5,21 @@
 #include <sys/types.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 
 namespace quorumd::testing {
 
-/// An ext4 file system for each node on a loop device, at root()/n1 and so on. Only this process and its children see
+/// A file system for each node on a loop device, at root()/n1 and so on. Only this process and its children see
 /// them. Processes with open files, and frozen_disk objects, must end before this object. The kernel removes file
 /// systems and devices even if this process is killed.
 class loop_disks {
  public:
-  loop_disks(const std::string& name, std::size_t count, unsigned mebibytes);
+  /// Only ext4 can fail() and be repaired. XFS needs 300 MiB.
+  enum class format : std::uint8_t { ext4, xfs };
+
+  loop_disks(const std::string& name, std::size_t count, unsigned mebibytes, format f = format::ext4);
   loop_disks(const loop_disks&) = delete;
   loop_disks& operator=(const loop_disks&) = delete;
   ~loop_disks();
@@ -32,7 +36,7 @@ class loop_disks {
   [[nodiscard]] bool repair(std::size_t i);
 
  private:
-  void make(std::size_t count, unsigned mebibytes);
+  void make(std::size_t count, unsigned mebibytes, format f);
   [[nodiscard]] std::string image(std::size_t i) const { return root_ + "/disk" + std::to_string(i + 1); }
 
   std::string root_;
