@@ -86,16 +86,18 @@ result<std::string> read_text(const std::filesystem::path& file) {
   return std::get<std::string>(std::move(read));
 }
 
-result<settings> load(const std::filesystem::path& file, overrides set, environment env) {
+result<settings> load(const std::filesystem::path& file, overrides set, environment env,
+                      std::uint64_t container_bytes) {
   const auto text = read_text(file);
   if (!text) return text.error();
-  return parse(*text, file.string(), set, env);
+  return parse(*text, file.string(), set, env, container_bytes);
 }
 
-result<std::vector<value_origin>> explain(const std::filesystem::path& file, overrides set, environment env) {
+result<std::vector<value_origin>> explain(const std::filesystem::path& file, overrides set, environment env,
+                                          std::uint64_t container_bytes) {
   const auto text = read_text(file);
   if (!text) return text.error();
-  return explain_text(*text, file.string(), set, env);
+  return explain_text(*text, file.string(), set, env, container_bytes);
 }
 
 } // namespace quorumd::config

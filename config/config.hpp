@@ -143,7 +143,16 @@ struct history_settings {
 };
 
 struct runtime_settings {
-  std::uint64_t loops = 0; ///< 0: half the processors, at least 1 and at most 8
+  std::uint64_t loops = 0;        ///< 0: half the processors, at least 1 and at most 8
+  std::uint64_t memory_bytes = 0; ///< 0: container_bytes
+
+  // These have no keys.
+  std::uint64_t container_bytes = 0; ///< the memory limit of the cgroup at the start; 0: none
+  bool derived_quota = false;        ///< storage.quota_bytes follows from the memory limit
+  bool derived_history = false;      ///< likewise, history.bytes_max
+
+  /// 0: none.
+  [[nodiscard]] std::uint64_t memory_limit() const { return memory_bytes != 0 ? memory_bytes : container_bytes; }
   friend bool operator==(const runtime_settings&, const runtime_settings&) = default;
 };
 
@@ -366,16 +375,18 @@ using environment = std::span<const std::string>;
 
 /// The text of a file of at most 256 KiB.
 [[nodiscard]] result<std::string> read_text(const std::filesystem::path& file);
-/// Reads and checks the file. An unreadable file is also an error of the configuration.
-[[nodiscard]] result<settings> load(const std::filesystem::path& file, overrides set = {}, environment env = {});
+/// Reads and checks the file. An unreadable file is also an error of the configuration. `container_bytes` is the memory
+/// limit that sizes the defaults; 0: none.
+[[nodiscard]] result<settings> load(const std::filesystem::path& file, overrides set = {}, environment env = {},
+                                    std::uint64_t container_bytes = 0);
 /// The same for a text. Errors use `name` as the file's name.
 [[nodiscard]] result<settings> parse(std::string_view text, const std::string& name, overrides set = {},
-                                     environment env = {});
+                                     environment env = {}, std::uint64_t container_bytes = 0);
 /// A cluster with one member on loopback with the default ports, and its admin socket in the data directory. `serve
 /// --data-dir D` uses it if there is no file. The only member is this node at listen.peer, unless `set` or `env` define
 /// members.
 [[nodiscard]] result<settings> single_node(const std::filesystem::path& data_dir, overrides set = {},
-                                           environment env = {});
+                                           environment env = {}, std::uint64_t container_bytes = 0);
 
 /// The value of a key, and its origin.
 struct value_origin {
@@ -385,6 +396,6 @@ struct value_origin {
 };
 /// All keys in the order of the example file.
 [[nodiscard]] result<std::vector<value_origin>> explain(const std::filesystem::path& file, overrides set = {},
-                                                        environment env = {});
+                                                        environment env = {}, std::uint64_t container_bytes = 0);
 
 } // namespace quorumd::config

@@ -86,7 +86,8 @@ void translate_clients(translation& t) {
 
 } // namespace
 
-result<translated_flags> translate(const etcd_flags& flags, bool is_member, environment env) {
+result<translated_flags> translate(const etcd_flags& flags, bool is_member, environment env,
+                                   std::uint64_t container_bytes) {
   translation t(flags);
   translate_security(t, translate_addresses(t, is_member));
   translate_timing(t);
@@ -94,7 +95,7 @@ result<translated_flags> translate(const etcd_flags& flags, bool is_member, envi
   translate_limits(t);
   translate_log_level(t);
   translate_clients(t);
-  return t.finish(env);
+  return t.finish(env, container_bytes);
 }
 
 } // namespace quorumd::config

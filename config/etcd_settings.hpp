@@ -26,6 +26,7 @@ struct translated_flags {
 };
 /// With `is_member`, the data directory knows the cluster, and the flags about its first members are ignored, as in
 /// etcd. Errors name the flag.
-[[nodiscard]] result<translated_flags> translate(const etcd_flags& flags, bool is_member, environment env = {});
+[[nodiscard]] result<translated_flags> translate(const etcd_flags& flags, bool is_member, environment env = {},
+                                                 std::uint64_t container_bytes = 0);
 
 } // namespace quorumd::config

@@ -102,7 +102,7 @@ std::vector<url> translation::urls(const char* flag, std::uint16_t default_port)
   return all;
 }
 
-result<translated_flags> translation::finish(environment env) {
+result<translated_flags> translation::finish(environment env, std::uint64_t container_bytes) {
   // Several parts read the same flag.
   for (auto m = found_.begin(); m != found_.end();) m = std::find(found_.begin(), m, *m) != m ? found_.erase(m) : m + 1;
   if (!found_.empty()) return mistakes(std::move(found_));
@@ -119,7 +119,7 @@ result<translated_flags> translation::finish(environment env) {
     out_.yaml.append("  ").append(key.leaf()).append(": ").append(text).append("\n");
     flag_of_line.push_back(flag);
   }
-  auto parsed = parse(out_.yaml, "", {}, env);
+  auto parsed = parse(out_.yaml, "", {}, env, container_bytes);
   if (!parsed) {
     std::vector<mistake> all = parsed.error().list();
     for (mistake& m : all) {

@@ -41,7 +41,7 @@ class translation {
   void note(const std::string& flag, const std::string& what) { out_.notes.push_back("--" + flag + ": " + what); }
   void make(self_signed certificate) { out_.certificates.push_back(std::move(certificate)); }
   /// Parses the file.
-  [[nodiscard]] result<translated_flags> finish(environment env);
+  [[nodiscard]] result<translated_flags> finish(environment env, std::uint64_t container_bytes);
 
   const etcd_flags& flags;
 

@@ -1,5 +1,6 @@
 #include "config/config.hpp"
 
+#include "config/memory_defaults.hpp"
 #include "config/table.hpp"
 #include "config/validate.hpp"
 #include "config/values.hpp"
@@ -124,8 +125,10 @@ class reader {
     return out;
   }
 
-  [[nodiscard]] result<settings> finish() {
+  [[nodiscard]] result<settings> finish(std::uint64_t container_bytes) {
     if (readable_) {
+      out_.runtime.container_bytes = container_bytes;
+      fit_to_memory(out_, from_);
       complete(out_, from_);
       validate(out_, from_, found_);
     }
@@ -350,30 +353,32 @@ class reader {
 
 } // namespace
 
-result<settings> parse(std::string_view text, const std::string& name, overrides set, environment env) {
+result<settings> parse(std::string_view text, const std::string& name, overrides set, environment env,
+                       std::uint64_t container_bytes) {
   reader r(name);
   r.read_text(text);
   r.read_variables(env);
   r.read_overrides(set);
   r.let_join_win();
   r.require_all();
-  return r.finish();
+  return r.finish(container_bytes);
 }
 
 result<std::vector<value_origin>> explain_text(std::string_view text, const std::string& name, overrides set,
-                                               environment env) {
+                                               environment env, std::uint64_t container_bytes) {
   reader r(name);
   r.read_text(text);
   r.read_variables(env);
   r.read_overrides(set);
   r.let_join_win();
   r.require_all();
-  const auto read = r.finish();
+  const auto read = r.finish(container_bytes);
   if (read.has_error()) return read.error();
   return r.origins(*read);
 }
 
-result<settings> single_node(const std::filesystem::path& data_dir, overrides set, environment env) {
+result<settings> single_node(const std::filesystem::path& data_dir, overrides set, environment env,
+                             std::uint64_t container_bytes) {
   reader r("--data-dir");
   r.single_node_base();
   r.read_variables(env);
@@ -381,7 +386,7 @@ result<settings> single_node(const std::filesystem::path& data_dir, overrides se
   r.read_overrides(set);
   r.let_join_win();
   r.single_node_rest();
-  return r.finish();
+  return r.finish(container_bytes);
 }
 
 } // namespace quorumd::config

@@ -3,6 +3,7 @@
 # addresses HOST:PORT, with IPv6 "[::1]:2379" in quotes. Check a file with: quorumd check-config FILE
 # Each key can be overridden: quorumd serve --config FILE --set raft.heartbeat=100ms, or with an
 # environment variable, QUORUMD_RAFT_HEARTBEAT=100ms
+# A memory limit lowers the sizes that are commented out.
 
 # This node.
 node:
@@ -217,12 +218,12 @@ raft:
   # Maximum bytes of unacknowledged entries to one follower. Up to half of it is for entries that a majority
   # does not have yet, and an eighth for bulk writes. Other writes wait, and clients take turns. (64KiB to
   # 1GiB)
-  inflight_bytes_max: 8MiB
+  # inflight_bytes_max: 8MiB
   # Maximum bytes of uncommitted entries. Above it, writes wait until their deadline. (1MiB to 4GiB)
-  uncommitted_bytes_max: 64MiB
+  # uncommitted_bytes_max: 64MiB
   # Maximum bytes of recent entries in memory, for followers and until they are applied. Older entries are
   # read from the log. (1MiB to 16GiB)
-  cache_bytes_max: 32MiB
+  # cache_bytes_max: 32MiB
   # Compression of the snapshots that this node sends to other members. A member that does not know zstd gets
   # them uncompressed. (none, zstd)
   snapshot_compression: zstd
@@ -263,7 +264,7 @@ storage:
   # Approximate maximum memory of the store. Above it, puts are refused; deletes and compaction continue. 0B:
   # no limit. Set the same value on every member. It only applies when the cluster is created; `quorumd
   # settings` shows and changes it later. (0B to 1TiB)
-  quota_bytes: 4GiB
+  # quota_bytes: 4GiB
   # Interval of the check that compares the hash of this member's state with the other members'. A member
   # whose state differs from the majority's raises the alarm CORRUPT and stops serving. 0s: never; otherwise
   # at least 1s. (0ms to 24h)
@@ -277,7 +278,7 @@ history:
   keep_revisions: 0
   # Maximum memory of old revisions. Above it, the oldest are compacted. At most half of storage.quota_bytes.
   # Applies to the whole cluster, like keep_revisions. (1MiB to 1TiB)
-  bytes_max: 256MiB
+  # bytes_max: 256MiB
   # Maximum age of old revisions. Older ones are compacted, even if the two limits above would keep them. 0s:
   # no limit; otherwise at least 1s. Applies to the whole cluster, like keep_revisions. (0ms to 87600h)
   keep_for: 0ms
@@ -286,12 +287,17 @@ history:
   compact_every: 0ms
   # An `export`, or a large answer of etcd's API, keeps its revision readable on the node that serves it. This
   # limits how much the history may grow meanwhile. Above it, the export fails as compacted. (1MiB to 1TiB)
-  pinned_bytes_max: 512MiB
+  # pinned_bytes_max: 512MiB
 
 # Threads.
 runtime:
-  # Number of threads for network and state. 0: half the processors, at least 1 and at most 8. (0 to 64)
+  # Number of threads for network and state. 0: half the processors that affinity and CPU quota allow, at
+  # least 1 and at most 8. (0 to 64)
   loops: 0
+  # Memory limit of this node. It lowers the defaults of quota, history and queues, and puts are refused
+  # before the data outgrows it. 0B: the limit of the cgroup, if there is one; otherwise at least 32MiB. (0B
+  # to 16TiB)
+  memory_bytes: 0B
 
 # Limits of queues and connections.
 limits:
@@ -305,7 +311,7 @@ limits:
   # all members support them. (1 to 16384)
   txn_operations_max: 128
   # Maximum number of pending requests on this node. Further ones get the error `overloaded`. (1 to 10000000)
-  inflight_requests_max: 65536
+  # inflight_requests_max: 65536
   # Maximum number of pending requests on one connection. Further ones get the error `overloaded`. (1 to
   # 1000000)
   inflight_per_client_max: 4096
@@ -314,19 +320,19 @@ limits:
   # and are refused above that, so that a put always finds a stream. (16 to 1000000)
   streams_per_connection_max: 32768
   # Maximum bytes queued for one member. A full queue pauses replication to it. (1MiB to 4GiB)
-  peer_queue_bytes_max: 64MiB
+  # peer_queue_bytes_max: 64MiB
   # Maximum memory of one client: half for its pending requests, and half for replies that it has not read.
   # Above it, the node reads nothing more from the client and creates no large reply. (1MiB to 1GiB)
-  client_queue_bytes_max: 16MiB
+  # client_queue_bytes_max: 16MiB
   # The same limit for all clients together. When it is nearly reached, clients that have read nothing for a
   # second are disconnected. (4MiB to 64GiB)
-  client_queues_bytes_max: 256MiB
+  # client_queues_bytes_max: 256MiB
   # Maximum size of an answer to etcd's clients that is sorted by anything but the key. Each megabyte of it
   # needs a few passes over the whole range. Answers in the order of keys have no such limit. (1MiB to 2GiB)
   sorted_answer_bytes_max: 64MiB
   # Maximum memory of all watches of etcd's API on this node. A watch needs 512 bytes and its keys. Above the
   # limit, new watches are refused with a reason. (1MiB to 64GiB)
-  watches_bytes_max: 256MiB
+  # watches_bytes_max: 256MiB
   # Time limit for the handshake of a new connection, and for a client's first request. (100ms to 10m)
   handshake_timeout: 10s
 

@@ -272,7 +272,11 @@ const key_spec key_specs[] = {
      "limits how much the history may grow meanwhile. Above it, the export fails as compacted"},
 
     {"runtime.loops", count_value{AT(runtime.loops), 0, 64},
-     "Number of threads for network and state. 0: half the processors, at least 1 and at most 8"},
+     "Number of threads for network and state. 0: half the processors that affinity and CPU quota allow, at least 1 "
+     "and at most 8"},
+    {"runtime.memory_bytes", size_value{AT(runtime.memory_bytes), 0, 16'384 * gib},
+     "Memory limit of this node. It lowers the defaults of quota, history and queues, and puts are refused before the "
+     "data outgrows it. 0B: the limit of the cgroup, if there is one; otherwise at least 32MiB"},
 
     {"limits.clients_max", count_value{AT(limits.clients_max), 0, 100'000},
      "Maximum number of client connections. 0: as many as the limit of open files allows besides the log, snapshots "

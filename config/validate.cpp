@@ -374,6 +374,8 @@ class checker {
          "expected 0s, or at least 1s, got " + format_duration(s_.storage.consistency_check));
     rule(s_.history.keep_for.count() == 0 || s_.history.keep_for >= std::chrono::seconds(1), {"history.keep_for"},
          "expected 0s, or at least 1s, got " + format_duration(s_.history.keep_for));
+    rule(s_.runtime.memory_bytes == 0 || s_.runtime.memory_bytes >= 32 * mib, {"runtime.memory_bytes"},
+         "expected 0B or at least 32MiB, got " + format_size(s_.runtime.memory_bytes));
     rule(st.quota_bytes == 0 || s_.history.bytes_max <= st.quota_bytes / 2,
          {"history.bytes_max", "storage.quota_bytes"},
          "expected at most half of storage.quota_bytes, which is " + format_size(st.quota_bytes) + ", got " +

@@ -21,6 +21,7 @@ namespace quorumd::config {
 
 /// Like explain(), for a text.
 [[nodiscard]] result<std::vector<value_origin>> explain_text(std::string_view text, const std::string& name,
-                                                             overrides set, environment env);
+                                                             overrides set, environment env,
+                                                             std::uint64_t container_bytes = 0);
 
 } // namespace quorumd::config

@@ -79,6 +79,9 @@ struct status_row {
   std::int32_t certificate_days = -1;    ///< whole days until its certificate expires; -1: it has none, or does not say
   bool has_keyspaces = false;            ///< whether it knows that the cluster has had a keyspace besides `default`
   std::optional<member_routes> routes{}; ///< empty: it does not say
+  std::uint64_t memory_bytes = 0;        ///< its memory limit; 0: it has none, or does not say
+  std::uint64_t stores_bytes = 0;        ///< store_bytes of all keyspaces together
+  std::string memory_alarm{};            ///< why puts are refused for the memory of a member; empty if they are not
   std::optional<timing_report> timing{}; ///< empty: its version does not say
   std::optional<hotstuff_report> hotstuff{}; ///< only in the row of the member that answers
   std::vector<group_report> further{};       ///< the groups from number 2 on

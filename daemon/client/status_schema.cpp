@@ -151,7 +151,8 @@ std::size_t words_behind(const status_row& r) {
     of_groups += list_words<schema::StateMark>(g.marks.size()) + text_words(g.corrupt.size());
   return of_groups + text_words(r.name.size()) + text_words(r.address.size()) + text_words(r.version.size()) +
          text_words(r.error.size()) + text_words(r.corrupt.size()) + list_words<schema::StateMark>(r.marks.size()) +
-         text_words(r.split.size()) + (r.hotstuff ? struct_words<schema::Hotstuff> + words_behind(*r.hotstuff) : 0) +
+         text_words(r.memory_alarm.size()) + text_words(r.split.size()) +
+         (r.hotstuff ? struct_words<schema::Hotstuff> + words_behind(*r.hotstuff) : 0) +
          (r.routes ? routes_words(*r.routes) : 0) + (r.settings ? struct_words<kv::schema::Settings> : 0) +
          (r.timing ? struct_words<schema::Timing> + list_words<schema::AlarmCount>(r.timing->line.alarms.size()) : 0);
 }
@@ -188,6 +189,9 @@ void fill(schema::StatusRow::Builder to, const status_row& r) {
   to.setCertificateDays(r.certificate_days);
   to.setHasKeyspaces(r.has_keyspaces);
   if (r.routes) fill_routes(to.initRoutes(), *r.routes);
+  to.setMemoryBytes(r.memory_bytes);
+  to.setStoresBytes(r.stores_bytes);
+  copy_text(r.memory_alarm, [&](unsigned n) { return to.initMemoryAlarm(n); });
   if (r.settings) fill(to.initSettings(), *r.settings);
   if (r.hotstuff) fill(to.initHotstuff(), *r.hotstuff);
   if (r.timing) fill_timing(to.initTiming(), *r.timing);
@@ -227,6 +231,9 @@ status_row read(schema::StatusRow::Reader from) {
           .certificate_days = from.getCertificateDays(),
           .has_keyspaces = from.getHasKeyspaces(),
           .routes = from.hasRoutes() ? std::optional(read_routes(from.getRoutes())) : std::nullopt,
+          .memory_bytes = from.getMemoryBytes(),
+          .stores_bytes = from.getStoresBytes(),
+          .memory_alarm = std::string(text(from.getMemoryAlarm())),
           .timing = from.hasTiming() ? read_timing(from.getTiming()) : std::nullopt,
           .hotstuff = from.hasHotstuff() ? std::optional(read(from.getHotstuff())) : std::nullopt,
           .further = read_groups(from.getFurther()),

@@ -433,13 +433,13 @@ void store::remove(record& r) {
   record::destroyer()(&r);
 }
 
-std::optional<revision> store::due_compaction(bool counts_revisions) const {
+std::optional<revision> store::due_compaction(bool counts_revisions, std::uint64_t bytes_max) const {
   if (!settings_) return std::nullopt;
   revision due = compacted_;
   const std::uint64_t keep = counts_revisions ? settings_->keep_revisions : 0;
   const std::uint64_t kept = current_ - compacted_;
   if (keep != 0 && kept > keep && kept - keep > std::max(keep / 10, options_.compaction_slack)) due = current_ - keep;
-  const std::uint64_t most = settings_->history_bytes_max;
+  const std::uint64_t most = std::min(settings_->history_bytes_max, bytes_max);
   if (history_bytes() > most) { // compacts to a tenth below the limit
     const std::uint64_t drop = left_behind().bytes - (most - most / 10);
     due = std::max(due, changes_.at(changes_.reaching(drop)));

@@ -139,8 +139,9 @@ class store {
 
   /// The compact command to propose so that history stays within the settings. Empty if history is small enough, or
   /// exceeds the maximum number of revisions by less than options::compaction_slack. Ignores compactions that are
-  /// proposed but not applied yet.
-  [[nodiscard]] std::optional<revision> due_compaction(bool counts_revisions = true) const;
+  /// proposed but not applied yet. `bytes_max` is a further limit beside the settings.
+  [[nodiscard]] std::optional<revision> due_compaction(bool counts_revisions = true,
+                                                       std::uint64_t bytes_max = UINT64_MAX) const;
   /// Empty before the first configure command.
   [[nodiscard]] const std::optional<kv::settings>& settings() const { return settings_; }
   /// The protocol level that every member supports; 0 before the first raise_level.

@@ -56,7 +56,10 @@ wire::admission admit(const cluster_view& cluster, const std::string& name, cons
 node::node(node_options o, node_seams s)
     : options_(std::move(o))
     , seams_(s)
-    , group_tasks_(s.group_loop) {}
+    , group_tasks_(s.group_loop) {
+  options_.group.memory = std::make_shared<memory_budget>();
+  set_memory_limit(options_.memory_bytes);
+}
 
 node::~node() = default;
 

@@ -40,6 +40,7 @@ struct node_options {
   storage::wal_options wal;
   std::optional<charter_options> hotstuff; ///< nothing: the cluster uses Raft
   group_options group;                     ///< the node sets self, seed and members
+  std::uint64_t memory_bytes = 0;          ///< the limit of the process; 0: none
   /// Features (wire/handshake.hpp) that the node hides from others, like an earlier version. For tests of upgrades.
   std::uint64_t hidden_features = 0;
   /// See wire::peer_handler::on_started_before(). Called on the network loop.
@@ -80,6 +81,8 @@ class node final : public keyspace_host, private wire::peer_handler {
   /// Hands leadership over and waits for requests under way, for `grace` at most. Then it answers the rest, makes the
   /// log durable, and ends the streams. Nobody may submit any more. On the network loop.
   [[nodiscard]] coro::task<void> stop(coro::duration grace);
+  /// Replaces node_options::memory_bytes. From any thread.
+  void set_memory_limit(std::uint64_t bytes) { options_.group.memory->set_own_limit(bytes); }
 
   // --- from any loop ---
   void submit(std::vector<write_request>& batch) override { group_->submit(batch); }

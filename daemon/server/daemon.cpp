@@ -3,6 +3,7 @@
 #include "config/exit_codes.hpp"
 #include "config/warnings.hpp"
 #include "consensus/storage/posix_files.hpp"
+#include "consensus/storage/reserve.hpp"
 #include "coro/asio_network.hpp"
 #include "daemon/admin/admin_socket.hpp"
 #include "daemon/api/auth/passwords.hpp"
@@ -19,6 +20,7 @@
 #include "daemon/server/listeners.hpp"
 #include "daemon/server/log_observer.hpp"
 #include "daemon/server/member_warnings.hpp"
+#include "daemon/server/memory_limit.hpp"
 #include "daemon/server/open_files.hpp"
 #include "daemon/server/options.hpp"
 #include "daemon/server/process_lifecycle.hpp"
@@ -155,6 +157,7 @@ class server {
                            .observer = observer_,
                            .peer_observer = observer_};
     for (std::size_t i = 1; i < loops_.size(); ++i) seams.further_loops.push_back(loops_[i].get());
+    storage::make_start_room(files_, s.node.data_dir.string(), node_options_of(s).wal.start_room_bytes);
     recovery_aid aid(seams, manager_);
     if (auto upgraded = aid.upgrade_directory(s.node.data_dir.string()); !upgraded) return upgraded;
     node::node_options options = node_options_of(s);
@@ -217,7 +220,7 @@ class server {
     auto admin = admin::admin_socket::open(home(), network_, settings_.listen.admin.string());
     if (!admin.error.empty()) {
       spdlog::critical("{}", admin.error);
-      return config::exit_code::configuration;
+      return admin.lacks_space ? config::exit_code::disk : config::exit_code::configuration;
     }
     admin_socket_ = std::move(admin.socket);
     admin_acceptor_ = std::move(admin.acceptor);
@@ -364,8 +367,10 @@ class server {
 
   int wait_for_stop() {
     announced_ = true;
-    for (;;)
-      if (const int signal = wait_for_signal(reloader_.idle_for()); signal != 0) return signal;
+    for (;;) {
+      node_->set_memory_limit(memory_.look());
+      if (const int signal = wait_for_signal(std::min(reloader_.idle_for(), memory_limit::look_every))) return signal;
+    }
   }
 
   /// Returns a signal that stops the daemon, or 0. Every wait of the main thread is this one, because a start may wait
@@ -430,6 +435,7 @@ class server {
   const stop_signals signals_; // created before any thread
   telemetry::service_manager manager_;
   coro::steady_clock clock_;
+  memory_limit memory_{settings_.runtime};
   coro::system_entropy entropy_;
   coro::asio_network network_;
   security security_{network_};
@@ -440,14 +446,18 @@ class server {
   site site_{network_, entropy_};
   reloader reloader_{settings_, reread_, security_, jwt_, site_, audit_};
   storage::posix_files files_{storage::posix_files::owner::directory};
-  log_observer observer_{node_options_of(settings_).self.members, node_options_of(settings_).group.initial, audit_,
-                         lifecycle_.is_etcd(), settings_.cluster.by_charter()};
+  log_observer observer_{node_options_of(settings_).self.members,
+                         node_options_of(settings_).group.initial,
+                         audit_,
+                         lifecycle_.is_etcd(),
+                         settings_.cluster.by_charter(),
+                         settings_.runtime};
   std::vector<std::unique_ptr<coro::loop>> loops_;
   std::unique_ptr<profile::gperf_profiler> profiler_;
   coro::thread_worker log_worker_{"log"};
   coro::thread_worker prepare_worker_{"prepare"};
   coro::thread_worker snapshot_worker_{"snapshot"};
-  api::passwords passwords_{{.threads = std::clamp(std::thread::hardware_concurrency() / 2, 1U, 4U),
+  api::passwords passwords_{{.threads = crypto_threads_of(settings_),
                              .bcrypt_cost = static_cast<unsigned>(settings_.auth.bcrypt_cost),
                              .jwt = &jwt_.keys()}};
   std::unique_ptr<node::node> node_;

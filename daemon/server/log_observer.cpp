@@ -2,6 +2,7 @@
 
 #include "config/values.hpp"
 #include "daemon/client/cluster_status.hpp"
+#include "daemon/kv/quota.hpp"
 #include "daemon/telemetry/plain_line.hpp"
 
 #include <fmt/ranges.h>
@@ -12,38 +13,19 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
-#include <fstream>
 #include <utility>
 
 namespace quorumd::daemon {
 
 namespace {
 
-/// The lowest memory limit of the process's cgroup and those above it.
-std::uint64_t cgroup_limit() {
-  std::uint64_t least = UINT64_MAX;
-  std::string line; // version 2 of cgroups has one line: 0::/PATH
-  std::ifstream own("/proc/self/cgroup");
-  while (std::getline(own, line))
-    if (line.starts_with("0::")) break;
-  std::string path = line.starts_with("0::") ? line.substr(3) : "/";
-  for (;;) {
-    std::uint64_t limit = 0;
-    if (std::ifstream("/sys/fs/cgroup" + path + "/memory.max") >> limit) least = std::min(least, limit);
-    const std::size_t up = path.rfind('/');
-    if (path.empty() || up == std::string::npos) return least;
-    path.resize(up);
-  }
-}
-
 std::string duration_text(std::uint64_t ms) {
   return config::format_duration(std::chrono::milliseconds(ms));
 }
 
-/// The memory of this machine, or the limit of the cgroup.
-std::uint64_t memory_bytes() {
+std::uint64_t machine_memory_bytes() {
   const auto pages = static_cast<std::uint64_t>(std::max(::sysconf(_SC_PHYS_PAGES), 0L));
-  return std::min(pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)), cgroup_limit());
+  return pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
 }
 
 /// `remote` is an address, or words such as "a local socket".
@@ -61,8 +43,9 @@ std::string log_observer::name(node_id id) const {
 }
 
 log_observer::log_observer(const std::vector<wire::member>& members, const kv::settings& configured, audit_log& audit,
-                           bool as_etcd, bool by_charter)
+                           bool as_etcd, bool by_charter, const config::runtime_settings& runtime)
     : configured_(configured)
+    , runtime_(runtime)
     , audit_(audit)
     , as_etcd_(as_etcd)
     , by_charter_(by_charter) {
@@ -179,8 +162,14 @@ void log_observer::settings_changed(const kv::settings& s) {
                  "reconnect lose their watches. To keep all history that history.bytes_max allows, run 'quorumd "
                  "settings history.keep_revisions=0'",
                  s.keep_revisions);
-  const std::uint64_t memory = memory_bytes();
-  if (s.quota_bytes == 0 || s.quota_bytes > memory / 4 * 3)
+  const std::uint64_t memory = machine_memory_bytes();
+  const std::uint64_t limit = runtime_.memory_limit();
+  const std::uint64_t quota = s.quota_bytes == 0 ? UINT64_MAX : s.quota_bytes;
+  if (limit != 0 && limit <= memory && quota > kv::capacity_of(limit))
+    spdlog::warn("storage.quota_bytes={} is too much for this member's memory limit of {} MiB. The setting stays, but "
+                 "history is compacted earlier, and puts are refused from {} MiB on",
+                 config::format_size(s.quota_bytes), limit / config::mib, kv::capacity_of(limit) / config::mib);
+  else if (quota > memory / 4 * 3)
     spdlog::warn("storage.quota_bytes={} is too much for this machine's memory of {} MiB: the system may kill members. "
                  "Lower it with 'quorumd settings storage.quota_bytes=…'",
                  config::format_size(s.quota_bytes), memory / 1024 / 1024);
@@ -192,10 +181,12 @@ void log_observer::settings_changed(const kv::settings& s) {
                  name, here, there, name, here);
   };
   differs("history.keep_revisions", std::to_string(configured_.keep_revisions), std::to_string(s.keep_revisions));
-  differs("history.bytes_max", config::format_size(configured_.history_bytes_max),
-          config::format_size(s.history_bytes_max));
+  if (!runtime_.derived_history)
+    differs("history.bytes_max", config::format_size(configured_.history_bytes_max),
+            config::format_size(s.history_bytes_max));
   differs("history.keep_for", duration_text(configured_.keep_for_ms), duration_text(s.keep_for_ms));
-  differs("storage.quota_bytes", config::format_size(configured_.quota_bytes), config::format_size(s.quota_bytes));
+  if (!runtime_.derived_quota)
+    differs("storage.quota_bytes", config::format_size(configured_.quota_bytes), config::format_size(s.quota_bytes));
 }
 void log_observer::corrupt(const std::string& why) {
   if (why.empty())
@@ -214,6 +205,12 @@ void log_observer::space_changed(bool accepting, const std::string& detail) {
     spdlog::info("there is enough disk space again: puts are accepted");
   else
     spdlog::error("puts are refused; deletes and compactions still work: {}", detail);
+}
+void log_observer::memory_full(const std::string& why) {
+  if (why.empty())
+    say(spdlog::level::info, "memory", "free", "there is enough memory again: puts are accepted");
+  else
+    say(spdlog::level::err, "memory", "full", "puts are refused; deletes and compactions still work: " + why);
 }
 
 void log_observer::keyspace_nearly_full(const std::string& name, bool is) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "config/config.hpp"
 #include "daemon/api/port_observer.hpp"
 #include "daemon/node/members/node_observer.hpp"
 #include "daemon/server/audit_log.hpp"
@@ -25,7 +26,7 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
  public:
   /// `configured` has the settings of this node's configuration, which can differ from the cluster's.
   log_observer(const std::vector<wire::member>& members, const kv::settings& configured, audit_log& audit,
-               bool as_etcd = false, bool by_charter = false);
+               bool as_etcd = false, bool by_charter = false, const config::runtime_settings& runtime = {});
 
   /// Before the node runs: the function learns, on the group's loop, whether this member leads.
   void on_leading(std::function<void(bool)> f) { on_leading_ = std::move(f); }
@@ -55,6 +56,7 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
   void group_changed(group_id group, const std::string& what) override;
   void group_trouble(group_id group, const std::string& what) override;
   void space_changed(bool accepting, const std::string& detail) override;
+  void memory_full(const std::string& why) override;
   void quota_nearly_used(bool is, std::uint64_t stored_bytes, std::uint64_t quota_bytes) override;
   void keyspace_nearly_full(const std::string& name, bool is) override;
 
@@ -84,6 +86,7 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
   mutable std::mutex mutex_; ///< several loops read the names, and one changes them
   std::map<node_id, std::string> names_;
   const kv::settings configured_;
+  const config::runtime_settings runtime_;
   audit_log& audit_;
   const bool as_etcd_;
   const bool by_charter_;

@@ -22,6 +22,7 @@ constexpr std::uint64_t members_least = 3;
 
 /// Default maximum. An operator can raise it; each client takes some kilobytes.
 constexpr std::uint64_t default_clients_most = 20'000;
+constexpr std::uint64_t memory_per_client = 64 * config::kib;
 constexpr std::uint64_t clients_least = 4;
 
 std::uint64_t count(rlim_t n) {
@@ -52,7 +53,10 @@ file_shares share_files(const config::settings& s, std::uint64_t possible) {
   f.strangers = static_cast<std::size_t>(std::clamp<std::uint64_t>(possible / 16, 8, 64));
   f.own = of_the_process + per_loop * loops_of(s) +
           per_member * std::max<std::uint64_t>(s.cluster.members.size(), members_least) + kept + f.strangers;
-  const std::uint64_t wanted = s.limits.clients_max != 0 ? s.limits.clients_max : default_clients_most;
+  const std::uint64_t memory = s.runtime.memory_limit();
+  const std::uint64_t usual =
+      memory == 0 ? default_clients_most : std::min(default_clients_most, memory / memory_per_client);
+  const std::uint64_t wanted = s.limits.clients_max != 0 ? s.limits.clients_max : usual;
   f.clients = std::min(wanted, std::max(possible - std::min(possible, f.own), clients_least));
   return f;
 }

@@ -1,6 +1,7 @@
 #include "daemon/server/options.hpp"
 
 #include "config/exit_codes.hpp"
+#include "config/host_limits.hpp"
 #include "config/identity.hpp"
 #include "config/values.hpp"
 #include "consensus/storage/data_directory.hpp"
@@ -9,7 +10,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <thread>
 
 namespace quorumd::daemon {
 namespace {
@@ -90,6 +90,10 @@ node::node_options node_options_of(const config::settings& s) {
   o.transport.queue_pause_bytes = s.limits.peer_queue_bytes_max / 2;
   o.wal.segment_bytes = s.storage.segment_bytes;
   o.wal.reserve_bytes = s.storage.reserve_bytes;
+  o.wal.start_room_bytes = config::mib;
+  if (const std::uint64_t memory = s.runtime.memory_limit(); memory != 0) // a leader's disk may lag behind its majority
+    o.wal.queued_bytes_max =
+        std::min<std::size_t>(o.wal.queued_bytes_max, std::max(memory / 8, 2 * s.raft.uncommitted_bytes_max));
   // The log can reuse this many segments until the next snapshot.
   o.wal.recycle_keep = s.storage.snapshot_every_bytes / s.storage.segment_bytes + 1;
   o.group.raft = raft_options_of(s.raft);
@@ -101,6 +105,8 @@ node::node_options node_options_of(const config::settings& s) {
                      .quota_bytes = s.storage.quota_bytes,
                      .keep_for_ms = static_cast<std::uint64_t>(s.history.keep_for.count())};
   o.group.enforces_settings = s.cluster.enforce_settings;
+  o.group.derived = {.quota = s.runtime.derived_quota, .history = s.runtime.derived_history};
+  o.memory_bytes = s.runtime.memory_limit();
   o.group.compact_every = s.history.compact_every;
   o.group.pins.history_bytes_max = s.history.pinned_bytes_max;
   o.group.waiting_max = s.limits.inflight_requests_max;
@@ -168,7 +174,13 @@ int exit_code_of(const storage::error& e) {
 
 std::size_t loops_of(const config::settings& s) {
   if (s.runtime.loops != 0) return s.runtime.loops;
-  return std::clamp<std::size_t>(std::thread::hardware_concurrency() / 2, 1, 8);
+  return std::clamp<std::size_t>(config::this_host().processors / 2, 1, 8);
+}
+
+std::size_t crypto_threads_of(const config::settings& s) {
+  const std::uint64_t memory = s.runtime.memory_limit();
+  const std::uint64_t by_memory = memory == 0 ? UINT64_MAX : memory / (256 * config::mib); // scrypt takes 32 MiB
+  return std::clamp<std::size_t>(std::min<std::uint64_t>(config::this_host().processors / 2, by_memory), 1, 4);
 }
 
 coro::endpoint endpoint_of(const config::address& a) {

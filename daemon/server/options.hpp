@@ -17,6 +17,8 @@ namespace quorumd::daemon {
 [[nodiscard]] int exit_code_of(const storage::error& e);
 /// runtime.loops, or its default if that is 0.
 [[nodiscard]] std::size_t loops_of(const config::settings& s);
+/// The number of threads for passwords, and of those for TLS handshakes.
+[[nodiscard]] std::size_t crypto_threads_of(const config::settings& s);
 [[nodiscard]] coro::endpoint endpoint_of(const config::address& a);
 /// Whether this node's first address in the cluster leads to a plain listener among listen.more_peers. Earlier versions
 /// stored no URLs, and all members had one scheme. So this tells the scheme of those that still have none. Blocks.

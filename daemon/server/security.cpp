@@ -1,13 +1,13 @@
 #include "daemon/server/security.hpp"
 
 #include "daemon/server/listeners.hpp"
+#include "daemon/server/options.hpp"
 #include "wire/tls/authority.hpp"
 
 #include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <thread>
 #include <utility>
 
 namespace quorumd::daemon {
@@ -122,7 +122,7 @@ std::string security::open(const config::settings& s, bool began_plain) {
   name_ = s.node.name;
   if (!settings_.any()) return {};
   watch_files();
-  workers_ = std::make_unique<tls::handshake_workers>(std::clamp(std::thread::hardware_concurrency() / 2, 1U, 4U));
+  workers_ = std::make_unique<tls::handshake_workers>(crypto_threads_of(s));
   dial_worker_ = std::make_unique<tls::handshake_workers>(1, "tls-dial", coro::thread_worker::priority::normal);
   std::string wrong = check_own_name(settings_);
   if (settings_.clients != tls_use::off) {
@@ -187,7 +187,7 @@ std::string security::read_all(const config::tls_settings& s) {
     if (!read) return read.error().what();
     const auto now = std::chrono::system_clock::now();
     if ((*read)->expires() <= now && r.live->current()->expires() > now)
-      return (*read)->options().certificate + ": the certificate has expired, and the one in use has not";
+      return (*read)->expiring() + ": the certificate has expired, and the one in use has not";
     fresh.push_back(std::move(*read));
   }
   for (std::size_t i = 0; i < roles_.size(); ++i) roles_[i].live->replace(std::move(fresh[i]));
@@ -227,11 +227,10 @@ void security::count_days() {
   warned_ = now;
   if (expires <= std::chrono::system_clock::now())
     spdlog::error("TLS: {} has expired: nobody who verifies it connects to this node. Put a new certificate there",
-                  soonest->options().certificate);
+                  soonest->expiring());
   else
-    spdlog::warn(
-        "TLS: {} expires in {} days. Put a new certificate there ('quorumd cert renew'): it is taken without a restart",
-        soonest->options().certificate, days);
+    spdlog::warn("TLS: {} expires in {} days. Put a new certificate there{}: it is taken without a restart",
+                 soonest->expiring(), days, soonest->expires_by_ca() ? "" : " ('quorumd cert renew')");
 }
 
 void security::watch_files() {

@@ -106,7 +106,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} takes no puts for want of space"
-          description: "'quorumd alarm list' says whether it is the volume or storage.quota_bytes."
+          description: "'quorumd alarm list' says whether it is the volume, the memory or storage.quota_bytes."
 
       - alert: QuorumdKeyspaceFull
         expr: max by (job, cluster) (quorumd_keyspaces_full{job="quorumd"}) > 0

@@ -1,6 +1,7 @@
 # Tests of real etcd clients with real clusters. Each is a Python program. If its client is missing on this machine, it
 # is skipped (exit code 77). './dev setup clients' installs all clients.
 foreach(client advisories as_etcd certificates console differential etcd3gw etcd_answers etcd_snapshot etcdctl
+               host
                go_clientv3 groups grpcpp guards hotstuff http invitation jwt keyspace_selection keyspaces mirror
                lock long_life
                leadership

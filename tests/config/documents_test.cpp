@@ -63,6 +63,7 @@ TEST_CASE("the example file parses to the defaults") {
   expected.listen = {{"127.0.0.1", 2380}, {"127.0.0.1", 2379}, "/run/quorumd/admin.sock", {}};
   expected.advertise = {{"127.0.0.1", 2380}, {"127.0.0.1", 2379}};
   CHECK(*read == expected);
+  CHECK(parse(example_yaml(), "q.yaml", {}, {}, 128 * mib).value().storage.quota_bytes == 32 * mib);
 }
 
 // Each key is in the example under its section, and accepts its own default.

@@ -1,9 +1,11 @@
 #include "daemon/node/group/group.hpp"
 #include "tests/sim/cluster.hpp"
+#include "tests/sim/test_cluster.hpp"
 
 #include <doctest/doctest.h>
 
 #include <functional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -70,6 +72,27 @@ TEST_CASE("many status requests cause only a few requests to each member") {
   CHECK(rows == clients * w.setting.nodes);
   CHECK(w.sent() - before <
         30'000); // includes heartbeats; with two requests and answers for each client it would be 500 kB
+}
+
+TEST_CASE("the leader refuses puts for a follower's memory, until that grows") {
+  plan p;
+  p.seed = 1;
+  test_cluster w(p);
+  node::node& small = w.cluster().the_node(w.follower());
+  small.set_memory_limit(30'000);
+  w.go_on(2s);
+  const auto put = [&](int n) {
+    w.add(kv::put{.key = std::to_string(n), .value = std::string(1000, 'v')});
+    w.submit();
+    REQUIRE(w.until([&] { return w.all_answered(); }, 10s));
+  };
+  for (int n = 0; n < 20; ++n) put(n);
+  CHECK(w.answered() == 9);
+  CHECK(w.last_failure().find("memory limit") != std::string::npos);
+  small.set_memory_limit(0);
+  w.go_on(2s);
+  put(20);
+  CHECK(w.answered() == 10);
 }
 
 } // namespace quorumd::sim

@@ -45,6 +45,7 @@ coro::task<int> list_alarms(command_context* s) {
   if (rows.has_error()) co_return complain(rows.error());
   const int code = print(s->json ? alarms_json(*rows) : alarms_table(*rows));
   if (const std::string note = nearly_full(*rows); !note.empty()) remark(note);
+  if (const std::string note = scarce_memory(*rows); !note.empty()) remark(note);
   std::vector<std::string> silent;
   for (const client::status_row& r : *rows)
     if (!r.error.empty()) silent.push_back(r.name);

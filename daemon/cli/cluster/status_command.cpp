@@ -100,6 +100,8 @@ void append_rows(json_writer& w, std::span<const client::status_row> rows) {
     figure("revision", r.has_store(), r.revision.value());
     figure("keys", r.has_store(), r.keys);
     figure("store_bytes", r.has_store(), r.store_bytes);
+    if (r.memory_bytes != 0)
+      w.key("memory_limit_bytes").number(r.memory_bytes).key("all_stores_bytes").number(r.stores_bytes);
     figure("disk_bytes", !r.of_keyspace, r.disk_bytes);
     w.key("version").text(r.version).key("lag").number(r.lag);
     figure("quota_bytes", r.has_store(), quota_of(r));
@@ -154,8 +156,9 @@ coro::task<int> status(command_context* s, bool verified) {
     if (rows.has_error()) co_return complain(rows.error());
     if (!verified) {
       const int code = print(s->json ? status_json(*rows) : status_table(*rows, output_columns().value_or(SIZE_MAX)));
-      for (const std::string& note : {mixed_versions(*rows), nearly_full(*rows), expiring_certificates(*rows),
-                                      changed_patience(*rows), differing_routes(*rows), open_default(*rows)})
+      for (const std::string& note :
+           {mixed_versions(*rows), nearly_full(*rows), scarce_memory(*rows), expiring_certificates(*rows),
+            changed_patience(*rows), differing_routes(*rows), open_default(*rows)})
         if (!note.empty()) remark(note);
       const std::string open = co_await exposure(s);
       if (!open.empty()) remark(open);

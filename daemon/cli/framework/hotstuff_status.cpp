@@ -18,12 +18,6 @@ namespace {
 
 constexpr std::size_t hash_digits_shown = 12;
 
-std::string escaped_text(std::string_view text) {
-  std::string out;
-  append_escaped(out, text);
-  return out;
-}
-
 void add_row_troubles(std::vector<trouble>& all, const client::status_row& r) {
   const std::string name = escaped_text(r.name);
   const std::string source = r.hotstuff ? "" : "By its own word: ";
@@ -35,7 +29,13 @@ void add_row_troubles(std::vector<trouble>& all, const client::status_row& r) {
                    .advice = "Replace it: it draws a new key in an empty data directory, and a quorum approves a "
                              "charter with that key.",
                    .commands = {"quorumd charter next"}});
-  if (const auto why = no_space(r); why && (r.hotstuff || !r.accepting))
+  if (!r.memory_alarm.empty())
+    all.push_back({.how = r.hotstuff ? trouble::severity::stops : trouble::severity::threatens,
+                   .member = r.name,
+                   .title = name + " has no memory left",
+                   .text = source + "It refuses puts: " + escaped_text(r.memory_alarm) + ".",
+                   .commands = {}});
+  else if (const auto why = no_space(r); why && (r.hotstuff || !r.accepting))
     all.push_back(
         {.how = r.hotstuff ? trouble::severity::stops : trouble::severity::threatens,
          .member = r.name,

@@ -1,6 +1,7 @@
 #include "daemon/cli/framework/node_settings.hpp"
 
 #include "config/exit_codes.hpp"
+#include "config/host_limits.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/server/options.hpp"
 
@@ -27,7 +28,8 @@ result<settings_source> settings_of(const invocation& in, std::vector<std::strin
   const bool file = in.has("config");
   return settings_source([file, from = in.text(file ? "config" : "data-dir"), set = std::move(set),
                           variables = config::quorumd_variables(environ)] {
-    return file ? config::load(from, set, variables) : config::single_node(from, set, variables);
+    const std::uint64_t memory = config::this_host().memory_bytes;
+    return file ? config::load(from, set, variables, memory) : config::single_node(from, set, variables, memory);
   });
 }
 

@@ -9,6 +9,12 @@
 
 namespace quorumd::cli {
 
+std::string escaped_text(std::string_view text) {
+  std::string out;
+  append_escaped(out, text);
+  return out;
+}
+
 bool in_keyspace(std::span<const client::status_row> rows) {
   return std::ranges::any_of(rows, &client::status_row::of_keyspace);
 }
@@ -34,6 +40,7 @@ bool has_reached_quota(const client::status_row& r) {
 
 std::optional<std::string> no_space(const client::status_row& r) {
   if (!r.error.empty()) return std::nullopt;
+  if (!r.memory_alarm.empty()) return escaped_text(r.memory_alarm) + ": until then, puts are refused";
   if (has_reached_quota(r))
     return "the store has " + std::to_string(r.store_bytes) + " bytes, and " +
            (r.of_keyspace ? "the keyspace's quota" : "storage.quota_bytes") + " is " +
@@ -62,6 +69,20 @@ std::string nearly_full(std::span<const client::status_row> rows) {
   return "storage.quota_bytes=" + config::format_size(quota) + " is nearly used: " + members +
          ". Above it, puts are refused. Delete keys, or raise it with " +
          (hotstuff_in(rows) != nullptr ? "a new charter" : "'quorumd settings storage.quota_bytes=…'");
+}
+
+std::string scarce_memory(std::span<const client::status_row> rows) {
+  std::string out;
+  for (const client::status_row& r : rows) {
+    if (r.memory_bytes == 0 || r.witness || !r.memory_alarm.empty()) continue;
+    const std::uint64_t capacity = kv::capacity_of(r.memory_bytes);
+    const bool fits_twice = r.stores_bytes <= r.memory_bytes / 5 * 2;
+    if (fits_twice && r.stores_bytes < kv::nearly_used_from(capacity)) continue;
+    out += escaped_text(r.name) + " holds " + std::to_string(r.stores_bytes >> 20) + " MiB of the " +
+           std::to_string(capacity >> 20) + " MiB that its memory limit of " + std::to_string(r.memory_bytes >> 20) +
+           " MiB allows" + (fits_twice ? ". " : ", and may lack the memory to install a snapshot. ");
+  }
+  return out.empty() ? out : out + "Delete keys, or raise the limit";
 }
 
 std::string mixed_versions(std::span<const client::status_row> rows) {
@@ -94,7 +115,8 @@ std::string expiring_certificates(std::span<const client::status_row> rows) {
   }
   if (members.empty()) return {};
   return "certificates expire: " + members +
-         ". Run 'quorumd cert renew NAME' where ca.key is, and copy the file to the member";
+         ". Run 'quorumd cert renew NAME' where ca.key is, and copy the file to the member. If the member's log names "
+         "a CA, renew that CA";
 }
 
 std::string patience_text(const client::timing_report& t) {

@@ -7,10 +7,13 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 
 /// Notes about the status of members that several commands and the console show.
 namespace quorumd::cli {
 
+/// Text from a member, made safe for a terminal.
+[[nodiscard]] std::string escaped_text(std::string_view text);
 /// Whether the rows are those of a keyspace other than `default`.
 [[nodiscard]] bool in_keyspace(std::span<const client::status_row> rows);
 /// The command that raises the quota of the row's store.
@@ -29,6 +32,8 @@ namespace quorumd::cli {
 /// A warning that some members run an older version, so that the others cannot use newer features; empty if there are
 /// none.
 [[nodiscard]] std::string mixed_versions(std::span<const client::status_row> rows);
+/// A warning that the data nearly fills the memory limit of members; empty if it does not.
+[[nodiscard]] std::string scarce_memory(std::span<const client::status_row> rows);
 /// A warning that certificates of members expire within 30 days; empty if none does.
 [[nodiscard]] std::string expiring_certificates(std::span<const client::status_row> rows);
 

@@ -126,10 +126,10 @@ void add_member(std::vector<trouble>& all, const client::status_row& r, const qu
                    .member = r.name,
                    .title = "The certificate of " + plain_name(r) + " expires within a day, or has expired",
                    .text = "Then neither clients nor members can connect to it.",
-                   .advice = "Renew it with 'quorumd cert renew'.",
+                   .advice = "Renew it with 'quorumd cert renew'. If the member's log names a CA, renew that CA.",
                    .commands = {"quorumd cert renew " + shell_word(r.name) + " --dir CA_FOLDER"}});
   const auto why = no_space(r);
-  if (!why) return;
+  if (!why || !r.memory_alarm.empty()) return;
   const bool quota = has_reached_quota(r);
   // The leader's row may lack a keyspace's figures, but its store is as full.
   const bool stops = r.role == raft::role::leader || (quota && r.of_keyspace);
@@ -138,6 +138,21 @@ void add_member(std::vector<trouble>& all, const client::status_row& r, const qu
                  .title = plain_name(r) + " has no space",
                  .text = static_cast<char>(std::toupper(why->front())) + why->substr(1) + ".",
                  .commands = {quota ? quota_command(r) : "df -h /var/lib/quorumd"}});
+}
+
+/// All members raise this alarm alike, except those of an earlier version.
+void add_memory_alarm(std::vector<trouble>& all, std::span<const client::status_row> rows) {
+  const client::status_row* raised = nullptr;
+  for (const client::status_row& r : rows)
+    if (!r.memory_alarm.empty() && (raised == nullptr || r.role == raft::role::leader)) raised = &r;
+  if (raised == nullptr) return;
+  const bool stops = raised->role == raft::role::leader;
+  all.push_back({.how = stops ? trouble::severity::stops : trouble::severity::threatens,
+                 .member = {},
+                 .title = "The memory is full",
+                 .text = (stops ? "Puts are refused: " : "The leader does not refuse puts, although ") +
+                         escaped_text(raised->memory_alarm) + ".",
+                 .commands = {}});
 }
 
 std::vector<trouble> raft_troubles(std::span<const client::status_row> rows, std::string_view asked) {
@@ -152,6 +167,7 @@ std::vector<trouble> raft_troubles(std::span<const client::status_row> rows, std
   };
   if (std::ranges::none_of(rows, leads)) all.push_back(no_leader(rows, q));
   for (const client::status_row& r : rows) add_member(all, r, q);
+  add_memory_alarm(all, rows);
   for (trouble& t : group_troubles(rows)) all.push_back(std::move(t));
   return all;
 }
@@ -176,6 +192,7 @@ std::vector<trouble> troubles_of(std::span<const client::status_row> rows, std::
   for (const auto& [title, text] :
        {std::pair<const char*, std::string>{"The quota is nearly used", nearly_full(rows)},
         std::pair<const char*, std::string>{"Routes to keyspaces differ", differing_routes(rows)},
+        std::pair<const char*, std::string>{"The memory is nearly used", scarce_memory(rows)},
         std::pair<const char*, std::string>{"Certificates expire soon", expiring_certificates(rows)},
         std::pair<const char*, std::string>{"Members run different versions", mixed_versions(rows)}})
     if (!text.empty())

@@ -1,11 +1,14 @@
 #include "config/charter_file.hpp"
 #include "config/config.hpp"
 #include "config/exit_codes.hpp"
+#include "config/host_limits.hpp"
+#include "config/values.hpp"
 #include "config/warnings.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/server/open_files.hpp"
+#include "daemon/server/options.hpp"
 
 #include <unistd.h>
 
@@ -58,12 +61,16 @@ std::string values_text(const std::string& file, const std::vector<config::value
 
 /// Adds the value of defaults that depend on the machine.
 void say_what_follows(std::vector<config::value_origin>& values, const config::settings& s) {
-  for (config::value_origin& v : values)
+  for (config::value_origin& v : values) {
+    if (v.path == "runtime.loops" && s.runtime.loops == 0) v.from += ": " + std::to_string(daemon::loops_of(s));
+    if (v.path == "runtime.memory_bytes" && s.runtime.memory_bytes != s.runtime.memory_limit())
+      v.from += ": " + config::format_size(s.runtime.memory_limit()) + ", the limit of this shell's cgroup";
     if (v.path == "limits.clients_max" && v.value == "0") {
       const daemon::file_shares f = daemon::share_files(s, daemon::open_files_possible());
       v.from += ": " + std::to_string(f.clients) + ", because a process of this shell may open " +
                 std::to_string(f.possible) + " files";
     }
+  }
 }
 
 int report(const invocation& in, const std::vector<config::mistake>& mistakes) {
@@ -77,9 +84,11 @@ int report(const invocation& in, const std::vector<config::mistake>& mistakes) {
 
 int run_check_config(const invocation& in) {
   const std::string& file = in.argument(0);
-  auto read = config::explain(file, in.all("set"), config::quorumd_variables(environ));
+  auto read =
+      config::explain(file, in.all("set"), config::quorumd_variables(environ), config::this_host().memory_bytes);
   if (read.has_error()) return report(in, read.error().list());
-  const auto settings = config::load(file, in.all("set"), config::quorumd_variables(environ));
+  const auto settings =
+      config::load(file, in.all("set"), config::quorumd_variables(environ), config::this_host().memory_bytes);
   if (settings && settings->cluster.by_charter()) {
     const auto charter = config::load_charter(settings->cluster.charter);
     if (!charter) return report(in, charter.error().list());

@@ -1,5 +1,6 @@
 #include "config/etcd_flag_table.hpp"
 #include "config/etcd_settings.hpp"
+#include "config/host_limits.hpp"
 #include "config/values.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/node_settings.hpp"
@@ -81,7 +82,8 @@ int run_etcd(const invocation& in) {
     if (flags->has("discovery-srv") && flags->text("initial-cluster", default_cluster) == default_cluster)
       if (const auto found = discover_members(*flags); !found) return fail_as_etcd(found.error());
   }
-  const auto own = config::translate(*flags, is_member, config::quorumd_variables(environ));
+  const auto own =
+      config::translate(*flags, is_member, config::quorumd_variables(environ), config::this_host().memory_bytes);
   if (!own) return fail_as_etcd(own.error());
   if (flags->has("version"))
     return print("etcd Version: " + own->settings.etcd.version + "\nGit SHA: " + std::string(version::commit()) +

@@ -234,6 +234,9 @@ struct StatusRow {
   hasKeyspaces @33 :Bool;  # whether it knows that the cluster has had a keyspace besides `default`
   refused @34 :Bool;  # with `error`: the node runs, but the handshake with it fails
   split @35 :Text;  # the split that the node has met; with `error`: its split from the collecting node
+  memoryBytes @36 :UInt64;  # its memory limit; 0: none
+  storesBytes @37 :UInt64;  # storeBytes of all keyspaces together
+  memoryAlarm @38 :Text;  # why puts are refused for the memory of a member; empty if they are not
 }
 
 struct Routes {

@@ -1,6 +1,7 @@
 #include "daemon/node/hotstuff/hotstuff_cluster.hpp"
 
 #include "consensus/types/hex.hpp"
+#include "daemon/node/status/member_memory.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -103,6 +104,7 @@ client::status_row hotstuff_cluster::plain_row() const {
   row.leader = leader();
   row.term = current_term();
   row.commit = row.applied;
+  add_memory(row, context_.machine.queues().memory());
   row.certificate_days = context_.options.certificate_days();
   row.corrupt = context_.admitted.corrupt();
   return row;
@@ -129,6 +131,7 @@ void hotstuff_cluster::collect_status(status_receiver done) {
       row.role = row.id == leader() ? raft::role::leader : raft::role::follower;
       row.witness = false;
       row.timing.reset();
+      if (!row.memory_alarm.empty()) row.memory_alarm = "its memory is full";
       row.settings = context_.state.store().settings();
       std::erase_if(row.version, [](char c) { return c <= ' ' || c > '~'; });
     }

@@ -47,7 +47,9 @@ class hotstuff_cluster final : public cluster_view {
   void collect_status(status_receiver done) override;
   [[nodiscard]] const std::map<node_id, std::string>& corrupt_members() const override { return accused_; }
   [[nodiscard]] client::links_reply links() const override { return context_.options.links(); }
-  [[nodiscard]] bool has_space() const override { return context_.outside.wal.accepting_puts(); }
+  [[nodiscard]] bool has_space() const override {
+    return context_.outside.wal.accepting_puts() && !context_.machine.queues().memory().is_full();
+  }
   [[nodiscard]] client::members_reply members() const override;
   [[nodiscard]] client::members_reply applied_members() const override { return members(); }
   [[nodiscard]] member_answer join(const client::join_request&) const override;

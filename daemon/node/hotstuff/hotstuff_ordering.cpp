@@ -96,6 +96,9 @@ void hotstuff_ordering::maintain() {
   log_.flush();
   snapshots_.maintain();
   cluster_.maintain();
+  // Another member could stop all puts with a false limit, so only this member's counts.
+  memory_budget& memory = context_.machine.queues().memory();
+  memory.fit_to(context_.options.self.name, memory.own_limit());
   const bool accepting = outside_.wal.accepting_puts();
   if (std::exchange(accepting_puts_, accepting) != accepting)
     context_.observer.space_changed(accepting, outside_.wal.space().message);

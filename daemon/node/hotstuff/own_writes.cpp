@@ -31,6 +31,8 @@ void own_writes::add(write_request r) {
                                   "a HotStuff cluster takes at most 1.5 MiB and 128 operations in a request");
   if (r.grows && !context_.outside.wal.accepting_puts())
     return context_.failures.fail(r.to, request_errc::no_space, context_.outside.wal.space().message);
+  if (const memory_budget& memory = context_.machine.queues().memory(); r.grows && memory.is_full())
+    return context_.failures.fail(r.to, request_errc::no_space, memory.objection());
   if (waiting_.size() >= context_.options.waiting_max) return context_.failures.fail(r.to, request_errc::overloaded);
   if (c->by) r.command = kv::encode_command(arena_, c->what, c->call);
   if (r.arrival.handed != coro::time_point())

@@ -69,9 +69,9 @@ keyspace::keyspace(const keyspace_options& o, const turn_context& c, seams s, or
               .stages = c.stages,
               .wake = c.wake},
              recovered_, o.slice_cost, o.pins)
-    , settings_(o.initial, state_, *log_, c.observer, o.enforces_settings)
+    , settings_(o.initial, state_, *log_, c.observer, o.enforces_settings, o.derived)
     , sessions_(state_, *log_, o.time_interval)
-    , history_(c.loop, state_, *log_, o.compact_every)
+    , history_(c.loop, state_, *log_, o.compact_every, o.memory)
     , joining_(ready_.joined()) {
   leases_.attach(state_.store());
   state_.audit_after(recovered_);

@@ -5,10 +5,13 @@
 #include "daemon/kv/watch_hub.hpp"
 #include "daemon/node/accounts/password_desk.hpp"
 #include "daemon/node/leases/lease_keeper.hpp"
+#include "daemon/node/state/memory_budget.hpp"
 #include "daemon/node/state/revision_pins.hpp"
+#include "daemon/node/upkeep/cluster_settings.hpp"
 
 #include <chrono>
 #include <cstddef>
+#include <memory>
 
 namespace quorumd::node {
 
@@ -18,6 +21,8 @@ struct keyspace_options {
   bool enforces_settings = false; ///< they replace the cluster's whenever this node begins to lead
   coro::duration compact_every{}; ///< as leader: the interval at which keep_revisions applies; 0: all the time
   std::size_t groups = 1;         ///< the cluster's number, if this member is asked for the first keyspace
+  derived_settings derived{};
+  std::shared_ptr<memory_budget> memory = std::make_shared<memory_budget>(); ///< a node sets its own
   revision_pin_options pins;
   password_desk::options passwords;
   lease_keeper::options leases;

@@ -47,7 +47,7 @@ class cluster_view {
   [[nodiscard]] virtual const std::map<node_id, std::string>& corrupt_members() const = 0;
   /// The copies in this cluster, and the links of this member.
   [[nodiscard]] virtual client::links_reply links() const { return {}; }
-  /// Whether this member's volume has room for puts.
+  /// Whether this member's volume and the members' memory have room for puts.
   [[nodiscard]] virtual bool has_space() const = 0;
 
   /// The newest members that this one has heard of.

@@ -60,6 +60,8 @@ class observer {
   virtual void group_changed(group_id, const std::string& /*what*/) {}
   virtual void group_trouble(group_id, const std::string& /*what*/) {}
   virtual void space_changed(bool /*accepting*/, const std::string& /*detail*/) {}
+  /// Puts are refused for the memory of a member (why), or accepted again (empty).
+  virtual void memory_full(const std::string& /*why*/) {}
   /// The store uses four fifths of storage.quota_bytes, or less than three quarters again. A quota of 0 means no limit.
   virtual void quota_nearly_used(bool /*is*/, std::uint64_t /*stored_bytes*/, std::uint64_t /*quota_bytes*/) {}
   /// The same for another keyspace than `default`.

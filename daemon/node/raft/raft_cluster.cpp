@@ -77,6 +77,10 @@ raft_cluster::raft_cluster(const raft_context& c, seams s, const std::vector<ent
                .transport = c.outside.transport,
                .members = [this]() -> const roster& { return admin_.newest(); },
                .own_row = [this] { return own_status(); }})
+    , memory_({.self = c.options.self.id,
+               .budget = c.machine.queues().memory(),
+               .transport = c.outside.transport,
+               .own_row = [this] { return own_status(); }})
     , consistency_(
           c.options.consistency,
           {.name = c.options.self.name, .status = status_, .judged = [this](const std::string& why) { judged(why); }}) {
@@ -121,6 +125,7 @@ void raft_cluster::maintain_members() {
     if (!context_.options.raft.witness) consistency_.maintain(context_.loop.now());
   }
   if (context_.has_siblings() && !context_.is_further()) look_at_learners();
+  if (!context_.is_further()) memory_.maintain(context_.loop.now(), admin_.in_force());
   context_.core.set_corrupt(consistency_.corrupt_ids());
   if (context_.soft.serving) incarnations_.maintain(context_.clock.ticks());
 }
@@ -187,12 +192,13 @@ void raft_cluster::end() {
 /// A member's routes change only with a restart, so one question for each stream is enough.
 void raft_cluster::stream_began(node_id peer) {
   tracker_.check();
+  if (!context_.is_further()) memory_.stream_began(peer);
   if (routes() != nullptr)
     context_.outside.transport.send(peer, wire::status_query{.id = routes_query, .group = wire::first_group});
 }
 
 void raft_cluster::take(node_id from, const wire::status_query& m) {
-  if (m.id != succession_.fitness_query() || !has_space() || context_.options.raft.witness)
+  if (m.id != succession_.fitness_query() || !context_.outside.wal.accepting_puts() || context_.options.raft.witness)
     return status_.asked_by(from, m);
   seams_.log().time_write([this, from, id = m.id] {
     client::status_row row = own_status();
@@ -207,6 +213,7 @@ void raft_cluster::take(node_id from, const wire::status_answer& m) {
     routes()->learn(from, row->routes);
     maintain_routes();
   }
+  if (row.has_value() && !context_.is_further()) memory_.heard(context_.loop.now(), from, *row);
   if (row.has_value() && succession_.answered(m.id, from, *row)) return;
   status_.answered(context_.loop.now(), from, m.id, std::move(row));
 }
@@ -268,6 +275,7 @@ client::status_row raft_cluster::own_status() const {
   row.leader = soft.leader;
   row.term = soft.term;
   row.commit = context_.core.commit();
+  add_memory(row, context_.machine.queues().memory());
   row.certificate_days = context_.options.certificate_days();
   row.has_keyspaces = context_.machine.groups_wanted() != 0;
   if (routes() != nullptr) row.routes = routes()->report();

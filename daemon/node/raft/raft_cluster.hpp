@@ -10,6 +10,7 @@
 #include "daemon/node/raft/raft_context.hpp"
 #include "daemon/node/snapshots/snapshot_copies.hpp"
 #include "daemon/node/status/consistency.hpp"
+#include "daemon/node/status/member_memory.hpp"
 #include "daemon/node/status/status_collector.hpp"
 #include "daemon/node/timing/timing_service.hpp"
 
@@ -69,7 +70,9 @@ class raft_cluster final : public cluster_view {
     return consistency_.corrupt_in_any_group();
   }
   [[nodiscard]] client::links_reply links() const override { return context_.options.links(); }
-  [[nodiscard]] bool has_space() const override { return context_.outside.wal.accepting_puts(); }
+  [[nodiscard]] bool has_space() const override {
+    return context_.outside.wal.accepting_puts() && !context_.machine.queues().memory().is_full();
+  }
   [[nodiscard]] client::members_reply members() const override { return admin_.shown(); }
   [[nodiscard]] client::members_reply applied_members() const override { return admin_.applied(); }
   [[nodiscard]] member_answer join(const client::join_request& r) const override { return admin_.join(r); }
@@ -116,6 +119,7 @@ class raft_cluster final : public cluster_view {
   member_relay relay_;
   succession succession_;
   status_collector status_;
+  member_memory memory_;
   consistency consistency_;
   group_standing standing_;
   log_index posted_members_;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/memory_budget.hpp"
 
 #include <absl/container/node_hash_map.h>
 
@@ -9,6 +10,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <utility>
 #include <vector>
 
 namespace quorumd::node {
@@ -43,6 +45,13 @@ class apply_queues {
 
   // --- for the owner ---
   void set_owner(owner& o) { owner_ = &o; }
+  /// The stores count in the node's budget. Call it before the first count_memory().
+  void set_memory(std::shared_ptr<memory_budget> m) { memory_ = std::move(m); }
+  /// Tells the budget the size of the stores.
+  void count_memory() {
+    if (const std::uint64_t now = stored_bytes(); now != counted_bytes_)
+      memory_->resized(std::exchange(counted_bytes_, now), now);
+  }
   /// The applier is idle. `holder` keeps it in memory.
   void add(kv::keyspace_id id, applier& state, std::uint64_t index_offset, std::weak_ptr<void> holder);
   /// Later entries for the keyspace are refused.
@@ -68,10 +77,11 @@ class apply_queues {
   /// All keyspaces have applied the log up to here.
   [[nodiscard]] log_index applied() const;
   /// The ordering may count the entries up to here as applied, and hand out further ones.
-  [[nodiscard]] log_index released() const { return queued_bytes_ < queued_bytes_max ? reached() : applied(); }
+  [[nodiscard]] log_index released() const { return has_room() ? reached() : applied(); }
   /// Bytes in all queues; 0 without a catalog.
   [[nodiscard]] std::size_t queued_bytes() const { return queued_bytes_; }
   [[nodiscard]] std::uint64_t stored_bytes() const { return default_.state->store().stored_bytes() + stored_bytes_; }
+  [[nodiscard]] memory_budget& memory() const { return *memory_; }
   /// As applier::marks(), with the sum of all keyspaces' hashes.
   [[nodiscard]] std::vector<client::state_mark> marks() const;
 
@@ -96,6 +106,10 @@ class apply_queues {
     std::size_t missing = 0; ///< keyspaces
   };
 
+  [[nodiscard]] bool has_room() const {
+    const std::uint64_t limit = memory_->own_limit();
+    return queued_bytes_ < queued_bytes_max && (limit == 0 || queued_bytes_ <= limit / 32);
+  }
   void route(entry e);
   void begin_sharing();
   void make_busy(queue& q);
@@ -108,6 +122,8 @@ class apply_queues {
   pending_table& pending_;
   sink_set& sinks_;
   owner* owner_ = nullptr;
+  std::shared_ptr<memory_budget> memory_ = std::make_shared<memory_budget>();
+  std::uint64_t counted_bytes_ = 0; ///< this group's part of the budget
   bool shared_ = false;
   log_index reached_;
   log_index term_start_;

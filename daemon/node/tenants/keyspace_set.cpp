@@ -30,6 +30,7 @@ keyspace_set::keyspace_set(const keyspace_options& o, const turn_context& c, sea
     , office_(context_, table_, desk_, further_) {
   context_.options.compact_every = {};
   queues_.set_owner(table_);
+  queues_.set_memory(o.memory);
   default_.list_queues();
   c.queues.set(waits_for::commit, pending_);
   c.queues.set(waits_for::tenant, turns_);
@@ -131,7 +132,21 @@ void keyspace_set::reads_confirmed(std::uint64_t number, std::optional<log_index
 
 // --- a turn ---
 
+void keyspace_set::maintain_memory() {
+  queues_.count_memory();
+  const memory_budget& memory = queues_.memory();
+  const std::string why = memory.objection();
+  if (context_.group == wire::first_group && std::exchange(memory_full_, !why.empty()) == why.empty())
+    context_.turn.observer.memory_full(why);
+  const std::uint64_t most = memory.history_bytes_max();
+  if (most >= queues_.stored_bytes() || !context_.log->serving_term()) return;
+  table_.each([&](tenant& t) { // an idle keyspace does not compact by itself
+    if (t.the_keyspace().store().history_bytes() > most) turns_.wake(t);
+  });
+}
+
 void keyspace_set::maintain() {
+  maintain_memory();
   default_.maintain();
   table_.maintain();
   office_.maintain();
@@ -185,6 +200,7 @@ bool keyspace_set::apply_some() {
 }
 
 void keyspace_set::serve(coro::duration budget) {
+  queues_.count_memory();
   if (!queues_.is_shared()) {
     open_when_ready();
     return default_.serve(budget);

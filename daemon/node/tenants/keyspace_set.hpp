@@ -112,6 +112,7 @@ class keyspace_set final : public state_machine {
   /// Wakes the request's keyspace. Null: there is none, and the request has failed.
   [[nodiscard]] keyspace* keyspace_for(kv::keyspace_id id, const reply_to& to);
   void open_when_ready();
+  void maintain_memory();
   void follow_standing();
   [[nodiscard]] keyspace_options with_one_counter(keyspace_options o);
 
@@ -126,7 +127,8 @@ class keyspace_set final : public state_machine {
   catalog_desk desk_;
   const group_caller further_;
   const std::function<std::string()> trouble_elsewhere_;
-  catalog_office office_; ///< only the first group uses it
+  catalog_office office_;    ///< only the first group uses it
+  bool memory_full_ = false; ///< as the observer was told last
   standing standing_;
   log_index measured_; ///< the stage_recorder and the ordering know that the queues have come so far
   std::map<std::uint64_t, read_round> rounds_;

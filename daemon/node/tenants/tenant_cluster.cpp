@@ -27,6 +27,7 @@ client::status_row without_store(const client::status_row& whole) {
   row.refused = whole.refused;
   row.split = whole.split;
   row.accepting = whole.accepting;
+  row.memory_alarm = whole.memory_alarm;
   row.speaks = whole.speaks;
   row.witness = whole.witness;
   row.learner = whole.learner;

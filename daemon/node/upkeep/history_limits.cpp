@@ -18,7 +18,7 @@ void history_limits::note_age() {
 void history_limits::compact() {
   const kv::store& store = state_.store();
   const bool counts_always = count_every_ == coro::duration::zero();
-  auto due = store.due_compaction(counts_always);
+  auto due = store.due_compaction(counts_always, memory_->history_bytes_max());
   if (!counts_always && store.settings() && loop_.now() >= count_at_) {
     count_at_ = loop_.now() + count_every_;
     const std::uint64_t keep = store.settings()->keep_revisions;

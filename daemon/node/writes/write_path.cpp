@@ -91,6 +91,7 @@ bool write_path::log_has_room(const write_request& r) const {
   if (seams_.state.is_shared() && own >= limits_.keyspace_ahead_bytes_max) return false;
   // Only their effect shows whether the commands ahead fill the store, because they may replace or delete keys.
   if (leads() && r.grows && state != nullptr && may_fill_up(state->store(), own)) return false;
+  if (leads() && r.grows && seams_.state.memory().may_fill_up(ahead().all)) return false;
   return !r.bulk || ahead().bulk < limits_.bulk_ahead_bytes_max;
 }
 
@@ -145,9 +146,9 @@ void write_path::take() {
   batch_.push_back(std::move(r));
 }
 
-/// Refuses the writes of the batch that the disk or the quota has no room for.
+/// Refuses the writes of the batch that the disk, the memory or the quota has no room for.
 void write_path::refuse_growth() {
-  const std::string full = seams_.wal.accepting_puts() ? std::string() : seams_.wal.space().message;
+  const std::string full = seams_.wal.accepting_puts() ? seams_.state.memory().objection() : seams_.wal.space().message;
   std::erase_if(batch_, [&](const write_request& r) {
     const applier* const state = seams_.state.find(r.keyspace);
     if (!r.grows || state == nullptr) return false;

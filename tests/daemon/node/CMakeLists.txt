@@ -19,6 +19,7 @@ quorumd_test(node
           administration/feature_levels_test.cpp upkeep/upkeep_test.cpp
           writes/batch_merger_test.cpp writes/forward_table_test.cpp writes/forwarder_test.cpp
           writes/reply_estimate_test.cpp writes/write_path_test.cpp writes/forward_replies_test.cpp
+          status/member_memory_test.cpp
   USES quorumd_node quorumd_memory_files
   TIMEOUT 300)
 set_source_files_properties(recovery/directory_upgrade_test.cpp PROPERTIES

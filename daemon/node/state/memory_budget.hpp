@@ -1,0 +1,43 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <mutex>
+#include <string>
+
+namespace quorumd::node {
+
+/// The memory for the stores of all groups and keyspaces. Every member holds the same stores, so the voter with the
+/// least memory sets the capacity. It decides only which commands are proposed, never how they are applied. One for a
+/// node, from any thread.
+class memory_budget {
+ public:
+  /// This process's limit; 0: none.
+  void set_own_limit(std::uint64_t bytes) { own_limit_ = bytes; }
+  [[nodiscard]] std::uint64_t own_limit() const { return own_limit_; }
+  /// Sets the capacity by the limit of that member; 0: no member has one.
+  void fit_to(const std::string& member, std::uint64_t limit_bytes);
+
+  /// The stores of one group have changed their size.
+  void resized(std::uint64_t from_bytes, std::uint64_t to_bytes) { stored_ += to_bytes - from_bytes; }
+  [[nodiscard]] std::uint64_t stored_bytes() const { return stored_; }
+
+  /// UINT64_MAX without a limit.
+  [[nodiscard]] std::uint64_t free_bytes() const;
+  [[nodiscard]] bool is_full() const { return free_bytes() == 0; }
+  /// Whether there is room now, but none after the stores grew by that much.
+  [[nodiscard]] bool may_fill_up(std::uint64_t growth_bytes) const;
+  /// A keyspace may keep as much history as is still free. So histories share what the keys leave, and yield to keys.
+  [[nodiscard]] std::uint64_t history_bytes_max() const;
+  /// Why puts are refused; empty if they are not.
+  [[nodiscard]] std::string objection() const;
+
+ private:
+  std::atomic<std::uint64_t> own_limit_ = 0;
+  std::atomic<std::uint64_t> least_limit_ = 0;
+  std::atomic<std::uint64_t> stored_ = 0;
+  mutable std::mutex mutex_;
+  std::string smallest_member_; ///< under the mutex
+};
+
+} // namespace quorumd::node

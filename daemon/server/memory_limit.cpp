@@ -1,0 +1,28 @@
+#include "daemon/server/memory_limit.hpp"
+
+#include "daemon/kv/quota.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <utility>
+
+namespace quorumd::daemon {
+
+memory_limit::memory_limit(const config::runtime_settings& s)
+    : is_configured_(s.memory_bytes != 0) {
+  take(s.memory_limit());
+}
+
+std::uint64_t memory_limit::look() {
+  if (!is_configured_) take(groups_.memory_bytes());
+  return bytes_;
+}
+
+void memory_limit::take(std::uint64_t bytes) {
+  if (std::exchange(bytes_, bytes) == bytes) return;
+  if (bytes == 0) return spdlog::info("this member has no memory limit any more");
+  spdlog::info("the memory limit of {} MiB ({}) has room for {} MiB of keys and history", bytes / config::mib,
+               is_configured_ ? "runtime.memory_bytes" : "cgroup", kv::capacity_of(bytes) / config::mib);
+}
+
+} // namespace quorumd::daemon
