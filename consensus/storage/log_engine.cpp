@@ -132,7 +132,7 @@ void log_engine::encode(const piece& p) {
 
 result<log_engine::outcome> log_engine::write(std::span<const storage::write> writes,
                                               std::vector<truncation>& truncations) {
-  const std::optional<piece> moving = take_piece(!writes.empty());
+  const std::optional<piece> moving = take_piece(!writes.empty() || wants_move());
   std::size_t bytes = moving ? heads_bytes_max + moving->bytes.size() : 0;
   for (const storage::write& w : writes) bytes += encoded_bytes_max(w);
   for (const truncation& t : truncations) bytes += encoded_bytes_max({.install = t.mark, .entries = {}});
@@ -249,6 +249,11 @@ bool log_engine::roll_would_free() const {
   {
     const std::lock_guard lock(mutex_);
     freeable = freeable_;
+    // An erasure rolls until it has a clean segment, and once more when all live entries have moved.
+    const std::uint64_t clean = pool_.erases_below();
+    if (segments_.front()->sequence < clean &&
+        (segments_.back()->sequence < clean || groups_.uses.oldest().value_or(clean) >= clean))
+      return true;
   }
   return freeable >= 2 || (freeable == 1 && !pool_.accepting_puts());
 }
@@ -256,6 +261,7 @@ bool log_engine::roll_would_free() const {
 bool log_engine::oldest_should_move() const {
   const std::optional<std::uint64_t> oldest = groups_.uses.oldest();
   if (!oldest) return false;
+  if (const std::uint64_t clean = pool_.erases_below(); *oldest < clean) return segments_.back()->sequence >= clean;
   const std::uint64_t segments = segments_.back()->sequence - *oldest + 1;
   return segments > 1 && segments * options_.segment_bytes >
                              2 * groups_.uses.live_bytes() + options_.slack_segments * options_.segment_bytes;
@@ -264,6 +270,24 @@ bool log_engine::oldest_should_move() const {
 bool log_engine::wants_piece() const {
   const std::lock_guard lock(mutex_);
   return !piece_ && oldest_should_move();
+}
+
+bool log_engine::wants_move() const {
+  if (pool_.erases_below() == 0) return false;
+  const std::lock_guard lock(mutex_);
+  return piece_.has_value();
+}
+
+bool log_engine::has_dropped(group_id group, log_index index) const {
+  const std::lock_guard lock(mutex_);
+  const auto it = groups_.by_id.find(group);
+  return it != groups_.by_id.end() && it->second.start().index >= index;
+}
+
+std::uint64_t log_engine::erasure_bytes() const {
+  constexpr std::uint64_t new_segments = 4; // the prepared one, two for the rolls, and the next prepared one
+  const std::lock_guard lock(mutex_);
+  return groups_.uses.live_bytes() + new_segments * options_.segment_bytes;
 }
 
 result<void> log_engine::read_piece(file_system& fs) {
@@ -320,6 +344,7 @@ std::optional<log_engine::piece> log_engine::take_piece(bool writing) {
   if (!piece_ || !writing) return std::nullopt;
   std::optional<piece> taken = std::exchange(piece_, std::nullopt);
   const group_log& log = groups_.by_id.at(taken->group);
+  if (pool_.is_erasing() && taken->first <= log.start().index) return std::nullopt; // it has dropped entries
   const bool stands =
       std::all_of(taken->runs.begin(), taken->runs.end(), [&](const entry_run& r) { return log.holds(r); });
   return stands ? std::move(taken) : std::nullopt;

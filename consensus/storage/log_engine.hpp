@@ -43,7 +43,7 @@ class log_engine {
   /// durable yet.
   [[nodiscard]] result<outcome> write(std::span<const storage::write> writes, std::vector<truncation>& truncations);
 
-  /// Whether a new segment would free enough old segments to be worth it.
+  /// Whether a new segment would free enough old segments to be worth it, or an erasure needs one.
   [[nodiscard]] bool roll_would_free() const;
   /// Whether an otherwise empty batch should be written for that, and can be.
   [[nodiscard]] bool wants_roll() const { return pool_.has_ready() && roll_would_free(); }
@@ -52,6 +52,11 @@ class log_engine {
   [[nodiscard]] bool wants_piece() const;
   /// Reads some of these entries. Runs on the preparation worker. Returns `corrupt` for a damaged entry.
   [[nodiscard]] result<void> read_piece(file_system& fs);
+
+  /// Whether an otherwise empty batch should move the entries that were read, because an erasure waits for that.
+  [[nodiscard]] bool wants_move() const;
+  [[nodiscard]] bool has_dropped(group_id group, log_index index) const;
+  [[nodiscard]] std::uint64_t erasure_bytes() const;
 
   /// The position of entries. Holds their segments, so that these are not recycled.
   struct located {

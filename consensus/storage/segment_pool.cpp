@@ -81,8 +81,25 @@ bool segment_pool::has_ready() const {
 
 void segment_pool::free(std::shared_ptr<const segment> s) {
   const std::lock_guard lock(mutex_);
+  freed_below_ = s->sequence + 1;
   freed_.push_back(std::move(s));
   if (full_) look_ = true;
+}
+
+void segment_pool::begin_erasure() {
+  const std::lock_guard lock(mutex_);
+  clean_from_ = next_sequence_;
+}
+
+result<void> segment_pool::end_erasure() {
+  const result<void> synced = fs_.sync_directory(directory_);
+  if (synced) clean_from_ = 0;
+  return synced;
+}
+
+/// On a full volume, the log needs its old segments more than the erasure.
+bool segment_pool::is_reusable(const segment& s) const {
+  return s.bytes >= options_.segment_bytes && (full_ || s.sequence >= clean_from_);
 }
 
 std::string segment_pool::path_of(std::uint64_t sequence) const {
@@ -92,9 +109,8 @@ std::string segment_pool::path_of(std::uint64_t sequence) const {
 /// The position of the first freed segment that can be reused; freed_.size() if there is none.
 std::size_t segment_pool::recyclable() const {
   const bool any = planted(bug::recycle_in_use);
-  const auto it = std::find_if(freed_.begin(), freed_.end(), [&](const auto& s) {
-    return (any || s.use_count() == 1) && s->bytes >= options_.segment_bytes;
-  });
+  const auto it = std::find_if(freed_.begin(), freed_.end(),
+                               [&](const auto& s) { return (any || s.use_count() == 1) && is_reusable(*s); });
   return static_cast<std::size_t>(it - freed_.begin());
 }
 
@@ -112,9 +128,11 @@ segment_pool::work segment_pool::choose() const {
     }
   }
   const bool removable = std::any_of(freed_.begin(), freed_.end(), [&](const auto& s) {
-    return s.use_count() == 1 && (freed_.size() > options_.recycle_keep || full_ || s->bytes < options_.segment_bytes);
+    return s.use_count() == 1 && (freed_.size() > options_.recycle_keep || full_ || !is_reusable(*s));
   });
   if (removable) return work::remove;
+  const auto is_clean = [&](const auto& s) { return s->sequence >= clean_from_; };
+  if (is_erasing() && freed_below_ >= clean_from_ && std::ranges::all_of(freed_, is_clean)) return work::end_erasure;
   if (look_) return work::look;
   if (!full_ && missing_reserve() > 0) return work::make_reserve;
   return work::none;
@@ -148,6 +166,8 @@ result<void> segment_pool::step() {
     return create();
   case work::remove:
     return remove();
+  case work::end_erasure:
+    return end_erasure();
   case work::find_reserve:
     return find_reserve();
   case work::make_reserve:
@@ -207,10 +227,12 @@ result<void> segment_pool::recycle() {
   {
     const std::lock_guard lock(mutex_);
     const auto it = freed_.begin() + static_cast<std::ptrdiff_t>(recyclable());
+    if (it == freed_.end()) return {}; // an erasure has just begun
     old = *it;
     freed_.erase(it);
     fresh = {next_sequence_, path_of(next_sequence_), options_.segment_bytes};
     ++next_sequence_;
+    if (old->sequence < clean_from_) clean_from_ = next_sequence_;
   }
   const result<void> renamed = fs_.rename(old->path, fresh.path);
   if (!renamed && renamed.error().code == error_code::no_space) { // the directory has no room for the new name
@@ -303,7 +325,7 @@ result<void> segment_pool::remove() {
     const std::lock_guard lock(mutex_);
     // Remove segments first that cannot be reused.
     auto it = std::find_if(freed_.begin(), freed_.end(),
-                           [&](const auto& s) { return s.use_count() == 1 && s->bytes < options_.segment_bytes; });
+                           [&](const auto& s) { return s.use_count() == 1 && !is_reusable(*s); });
     if (it == freed_.end())
       it = std::find_if(freed_.begin(), freed_.end(), [](const auto& s) { return s.use_count() == 1; });
     if (it == freed_.end()) return {};

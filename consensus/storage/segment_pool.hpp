@@ -5,6 +5,7 @@
 #include "consensus/storage/wal.hpp"
 #include "consensus/storage/wal_recovery.hpp"
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -46,6 +47,14 @@ class segment_pool {
   /// Frees the segment once nothing else holds it.
   void free(std::shared_ptr<const segment> s);
 
+  /// Every segment that exists now may hold dropped entries. The pool removes these segments instead of recycling them.
+  /// The erasure ends when the last of them is gone.
+  void begin_erasure();
+  void cancel_erasure() { clean_from_ = 0; }
+  [[nodiscard]] bool is_erasing() const { return clean_from_ != 0; }
+  /// The log shall free the segments below this sequence. 0 without an erasure, and while the volume is full.
+  [[nodiscard]] std::uint64_t erases_below() const { return is_erasing() && accepting_puts() ? clean_from_.load() : 0; }
+
   [[nodiscard]] bool has_work() const;
   /// Fails only if the log cannot continue without segments. A full volume is not a failure.
   [[nodiscard]] result<void> step();
@@ -67,6 +76,7 @@ class segment_pool {
     recycle,
     create,
     remove,
+    end_erasure,
     find_reserve,
     make_reserve,
     shrink_reserve,
@@ -80,6 +90,8 @@ class segment_pool {
   [[nodiscard]] result<void> recycle();
   [[nodiscard]] result<void> create();
   [[nodiscard]] result<void> remove();
+  [[nodiscard]] result<void> end_erasure();
+  [[nodiscard]] bool is_reusable(const segment& s) const; // under the mutex
   [[nodiscard]] result<void> find_reserve();
   [[nodiscard]] result<void> make_reserve();
   [[nodiscard]] result<void> shrink_reserve();
@@ -107,6 +119,8 @@ class segment_pool {
   std::deque<segment> spares_; ///< prepared, to be made ready
   std::deque<prepared> ready_;
   std::vector<std::shared_ptr<const segment>> freed_;
+  std::uint64_t freed_below_ = 0;             ///< the log has freed all segments below this sequence
+  std::atomic<std::uint64_t> clean_from_ = 0; ///< the erasure removes all segments below it; 0: none runs
   bool filling_ = false;
   std::uint64_t filled_ = 0;             ///< bytes of the segment that is being filled
   std::uint64_t used_ = 0;               ///< bytes of the segment that the log writes

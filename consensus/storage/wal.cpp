@@ -66,6 +66,18 @@ std::uint64_t wal::logged_since(group_id group, log_index index) const {
 log_index wal::first_within(group_id group, std::uint64_t bytes) const {
   return impl_->first_within(group, bytes);
 }
+bool wal::has_dropped(group_id group, log_index index) const {
+  return impl_->has_dropped(group, index);
+}
+std::uint64_t wal::erase_dropped() {
+  return impl_->erase_dropped();
+}
+bool wal::has_erased(std::uint64_t pass) const {
+  return impl_->has_erased(pass);
+}
+std::uint64_t wal::erasure_bytes() const {
+  return impl_->erasure_bytes();
+}
 bool wal::accepting_puts() const {
   return impl_->accepting_puts();
 }

@@ -211,6 +211,16 @@ class wal {
   /// The lowest kept index from which on the group logged at most `bytes`; one after the last index if there is none.
   [[nodiscard]] log_index first_within(group_id group, std::uint64_t bytes) const;
 
+  // --- erasure ----------------------------------------------------------------------------------------------------
+  /// Whether the log has durably dropped the group's entries up to the index. Its files may still hold their bytes.
+  [[nodiscard]] bool has_dropped(group_id group, log_index index) const;
+  /// Removes the bytes of all dropped entries: moves the live entries to new files, and deletes all older files.
+  /// run_space_watch() starts that. Returns a number for has_erased(). A restart forgets the request.
+  [[nodiscard]] std::uint64_t erase_dropped();
+  [[nodiscard]] bool has_erased(std::uint64_t pass) const;
+  /// The free space that an erasure needs.
+  [[nodiscard]] std::uint64_t erasure_bytes() const;
+
   // --- space ------------------------------------------------------------------------------------------------------
   /// False while the volume is full. The daemon then refuses puts and continues with everything else.
   [[nodiscard]] bool accepting_puts() const;

@@ -40,13 +40,37 @@ coro::task<void> wal::impl::run_space_watch() {
       if (try_again) log_waits_ = false;
     }
     if (try_again) wake_log();
+    continue_erasure();
     if (accepting_puts()) continue;
     pool_.look_again();
     wake_prepare();
   }
 }
 
+std::uint64_t wal::impl::erase_dropped() {
+  const std::lock_guard lock(mutex_);
+  return erasures_.request();
+}
+
+bool wal::impl::has_erased(std::uint64_t pass) const {
+  const std::lock_guard lock(mutex_);
+  return erasures_.has_ended(pass);
+}
+
+void wal::impl::continue_erasure() {
+  if (stopping_) return;
+  {
+    const std::lock_guard lock(mutex_);
+    if (erasures_.is_running() && !pool_.is_erasing()) erasures_.end(home_->now());
+    if (erasures_.begin_if_due(home_->now())) pool_.begin_erasure();
+    if (!erasures_.is_running()) return;
+  }
+  wake_log();
+}
+
 coro::task<void> wal::impl::stop() {
+  stopping_ = true;
+  pool_.cancel_erasure();
   for (;;) {
     {
       const std::lock_guard lock(mutex_);
@@ -126,8 +150,8 @@ void wal::impl::truncate_prefix(group_id group, snapshot_mark mark, log_index ke
 }
 
 bool wal::impl::log_has_work() const {
-  return !failure_ &&
-         (!queue_.empty() || !active_.empty() || (!truncations_.empty() && !truncations_held_) || engine_.wants_roll());
+  return !failure_ && (!queue_.empty() || !active_.empty() || (!truncations_.empty() && !truncations_held_) ||
+                       engine_.wants_roll() || engine_.wants_move());
 }
 
 void wal::impl::wake_log() {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "consensus/storage/erasure_schedule.hpp"
 #include "consensus/storage/log_engine.hpp"
 #include "consensus/storage/segment_pool.hpp"
 #include "consensus/storage/wal.hpp"
@@ -49,6 +50,10 @@ class wal::impl {
   [[nodiscard]] log_index first_within(group_id group, std::uint64_t bytes) const {
     return engine_.first_within(group, bytes);
   }
+  [[nodiscard]] bool has_dropped(group_id group, log_index index) const { return engine_.has_dropped(group, index); }
+  [[nodiscard]] std::uint64_t erase_dropped();
+  [[nodiscard]] bool has_erased(std::uint64_t pass) const;
+  [[nodiscard]] std::uint64_t erasure_bytes() const { return engine_.erasure_bytes(); }
   [[nodiscard]] bool accepting_puts() const { return pool_.accepting_puts(); }
   [[nodiscard]] space_status space() const { return pool_.space(); }
   [[nodiscard]] bool waits_for_room() const;
@@ -96,6 +101,7 @@ class wal::impl {
   // Run on the home loop:
   void batch_done();
   void prepare_done();
+  void continue_erasure();
   void tell(const persisted& p);
   void tell_failure();
   // Run on any thread:
@@ -130,6 +136,7 @@ class wal::impl {
   // Used by the home loop:
   std::vector<persisted> telling_;
   bool failure_told_ = false;
+  bool stopping_ = false;
   std::unique_ptr<coro::event> idle_; ///< set when a job ends
 
   mutable std::mutex mutex_; // never held during a system call or a callback
@@ -147,6 +154,7 @@ class wal::impl {
   bool room_wanted_ = false;      ///< it waits for free space
   bool log_busy_ = false;         ///< a worker has its job
   bool prepare_busy_ = false;
+  erasure_schedule erasures_;
   std::optional<error> failure_;
 };
 
