@@ -173,7 +173,7 @@ result<void> store_builder::add(const record_view& r) {
                             .mod = r.mod_revision,
                             .sub = r.sub,
                             .number = r.version,
-                            .lease = how_.as_of && !store_->leases_.contains(r.lease) ? lease_id() : r.lease};
+                            .lease = r.lease};
   const std::uint64_t hash = version_hash(r.key, parts);
   version::owner v = version::make(parts, hash);
   if (parts.mod > header_.compacted || !r.tombstone()) store_->now_.versions_hash += hash;
@@ -189,7 +189,12 @@ result<void> store_builder::add(const record_view& r) {
 result<void> store_builder::close_record() {
   if (last_ == nullptr || !last_->live()) return {};
   if (const lease_id of = last_->newest().lease()) {
-    if (!store_->leases_.contains(of)) return error(errc::snapshot_record);
+    if (!store_->leases_.contains(of)) {
+      if (!how_.as_of) return error(errc::snapshot_record);
+      // The lease has ended since. Without one, the key would stay for ever, and so would its lock.
+      if (const result<void> added = add(lease_record{of, lease_ttl_least_s, header_.applied, {}}); !added)
+        return added;
+    }
     store_->leases_.attach(*last_, of);
     ++store_->now_.attached;
   }

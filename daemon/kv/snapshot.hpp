@@ -99,7 +99,7 @@ class snapshot_cursor {
 
 /// How the restored state differs from the snapshot's.
 struct restoration {
-  /// Leave out later changes; 0: restore all. Keys whose lease has ended since then have no lease.
+  /// Leave out later changes; 0: restore all. A lease that has ended since then returns with the shortest time.
   revision as_of;
   std::uint64_t raise = 0; ///< add this to the current revision
   /// End all sessions, because they belong to another cluster.

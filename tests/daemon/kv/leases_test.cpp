@@ -386,8 +386,7 @@ TEST_CASE("leases go through a snapshot") {
   }
 }
 
-// A state that is restored at an earlier revision has the snapshot's leases. Keys of leases that ended since then have
-// no lease, and work like all others.
+// At an earlier revision, a lease that ended since then returns with the shortest time, if it has keys.
 TEST_CASE("a restored state has the leases of the snapshot") {
   machine m;
   m(grant(1));
@@ -398,11 +397,12 @@ TEST_CASE("a restored state has the leases of the snapshot") {
   m(revoke(1));
   snapshot_cursor c(m.s);
   const auto restored = build(c, 1, {.as_of = revision(3), .without_sessions = true});
-  CHECK(text(restored->range({.key = "a", .range_end = rest})) == "r3 2/2 [a=v c2 m2 v1, b=v c3 m3 v1 l2]");
-  CHECK(restored->leases().size() == 1);
+  CHECK(text(restored->range({.key = "a", .range_end = rest})) == "r3 2/2 [a=v c2 m2 v1 l1, b=v c3 m3 v1 l2]");
+  CHECK(restored->leases().find(lease_id(1)).value().ttl_s == lease_ttl_least_s);
   CHECK(restored->leases().keys(lease_id(2), {}, 9).size() == 1);
   CHECK(text(restored->apply(log_index(20), revoke(2))) == "r4: done");
-  CHECK(text(restored->apply(log_index(21), delete_range{.key = "a"})) == "r5: deleted 1 []");
+  CHECK(text(restored->apply(log_index(21), revoke(1))) == "r5: done");
+  CHECK(restored->keys() == 0);
 }
 
 // No store can have this lease.
