@@ -15,15 +15,15 @@ constexpr std::string_view index_magic = "QDGROUPS";
 constexpr std::size_t index_end_bytes = 16;
 constexpr std::uint64_t parts_max = 1024;
 
-/// A range of a file, for reading.
 class file_part final : public file {
  public:
-  file_part(std::shared_ptr<file> whole, std::uint64_t begin, std::uint64_t bytes)
+  file_part(std::shared_ptr<file> whole, std::string path, std::uint64_t begin, std::uint64_t bytes)
       : whole_(std::move(whole))
+      , path_(std::move(path))
       , begin_(begin)
       , bytes_(bytes) {}
 
-  [[nodiscard]] const std::string& path() const override { return whole_->path(); }
+  [[nodiscard]] const std::string& path() const override { return path_; }
   result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) override {
     if (offset >= bytes_) return std::size_t{0};
     return whole_->read(begin_ + offset, into.first(std::min<std::uint64_t>(into.size(), bytes_ - offset)));
@@ -38,6 +38,7 @@ class file_part final : public file {
   [[nodiscard]] error only_read() const { return {error_code::io, path(), "a backup is only read"}; }
 
   const std::shared_ptr<file> whole_;
+  const std::string path_;
   const std::uint64_t begin_;
   const std::uint64_t bytes_;
 };
@@ -69,6 +70,10 @@ result<std::vector<std::uint64_t>> sizes_of_parts(file& f) {
 
 } // namespace
 
+std::unique_ptr<file> part_of(std::shared_ptr<file> whole, std::string path, std::uint64_t begin, std::uint64_t bytes) {
+  return std::make_unique<file_part>(std::move(whole), std::move(path), begin, bytes);
+}
+
 std::string backup_index(std::span<const std::uint64_t> sizes) {
   std::vector<std::byte> bytes;
   for (const std::uint64_t size : sizes) append_le(bytes, size);
@@ -84,7 +89,7 @@ result<std::vector<std::unique_ptr<snapshot_reader>>> open_backup(file_system& f
   if (!sizes) return sizes.error();
   std::vector<std::unique_ptr<snapshot_reader>> parts;
   for (std::uint64_t begin = 0; const std::uint64_t size : *sizes) {
-    auto part = snapshot_reader::open(std::make_unique<file_part>(whole, std::exchange(begin, begin + size), size));
+    auto part = snapshot_reader::open(part_of(whole, path, std::exchange(begin, begin + size), size));
     if (!part) return part.error();
     parts.push_back(std::move(*part));
   }

@@ -14,6 +14,10 @@ namespace quorumd::storage {
 
 [[nodiscard]] std::string backup_index(std::span<const std::uint64_t> sizes);
 
+/// A range of a file, for reading, with that path.
+[[nodiscard]] std::unique_ptr<file> part_of(std::shared_ptr<file> whole, std::string path, std::uint64_t begin,
+                                            std::uint64_t bytes);
+
 /// Returns the snapshots, ascending by group. They belong to one cluster, and no group up to the last is missing.
 [[nodiscard]] result<std::vector<std::unique_ptr<snapshot_reader>>> open_backup(file_system& fs,
                                                                                 const std::string& path);

@@ -45,12 +45,14 @@ class etcd_pairs {
     put("meta", "term", big_endian(info.mark.term.value()));
     origin_.set_index(info.mark.index.value());
     origin_.set_cluster(info.cluster.value());
+    origin_.set_keyspace(wanted_.value());
     origin_.set_created_unix_ms(info.created_unix_ms);
     origin_.set_has_floor_deletions(!header_.lacks_floor_deletions);
     origin_.set_strict(!header_.is_lenient);
     put("quorumd", "origin", origin_.SerializeAsString());
   }
 
+  void add_directory(std::uint64_t hash) { origin_.add_directories(hash); }
   [[nodiscard]] const std::vector<std::string>& locked_out() const { return locked_out_; }
 
  private:
@@ -179,6 +181,10 @@ etcd_export::~etcd_export() = default;
 
 const std::vector<std::string>& etcd_export::locked_out() const {
   return pairs_->locked_out();
+}
+
+void etcd_export::add_directory(std::uint64_t hash) {
+  pairs_->add_directory(hash);
 }
 
 storage::result<std::string> etcd_export::next() {

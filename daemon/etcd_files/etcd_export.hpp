@@ -27,6 +27,9 @@ class etcd_export {
         kv::keyspace_id of = {});
   ~etcd_export();
 
+  /// See etcd_origin::directories. Call it before next().
+  void add_directory(std::uint64_t hash);
+
   /// Does one step, and returns the file's next bytes. There are none while bytes() is 0. The last piece is the digest
   /// alone, as etcd's clients expect. Discard the object after an error.
   [[nodiscard]] storage::result<std::string> next();

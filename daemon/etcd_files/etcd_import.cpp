@@ -267,6 +267,22 @@ class importer {
 
 } // namespace
 
+storage::result<etcd_origin> read_etcd_origin(storage::file& f) {
+  auto reader = bolt_reader::open(f);
+  if (!reader) return reader.error();
+  stored::Origin o;
+  const auto take = [&](const bolt_reader::pair& p) -> storage::result<void> {
+    if (p.key.empty() || parse_stored(o, p.value)) return {};
+    return unusable(f, "the record of its origin is invalid");
+  };
+  if (auto walked = reader->walk(take, "quorumd"); !walked) return walked.error();
+  return etcd_origin{.cluster = cluster_id(o.cluster()),
+                     .index = log_index(o.index()),
+                     .keyspace = o.keyspace(),
+                     .members = o.members(),
+                     .directories = {o.directories().begin(), o.directories().end()}};
+}
+
 storage::result<etcd_state> read_etcd_snapshot(storage::file& f, kv::restoration how,
                                                const storage::snapshot_progress& progress) {
   auto reader = bolt_reader::open(f);

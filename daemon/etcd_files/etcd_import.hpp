@@ -27,6 +27,17 @@ struct etcd_state {
   std::string members;         ///< likewise: the section of quorumd's snapshot
 };
 
+/// The source of a file that quorumd wrote. Empty for etcd's own files.
+struct etcd_origin {
+  cluster_id cluster;
+  log_index index;
+  std::uint64_t keyspace = 0;             ///< its id. Version 0.5.0 wrote none
+  std::string members;                    ///< only `default` has them
+  std::vector<std::uint64_t> directories; ///< other keyspaces have a hash of each member's incarnation
+};
+/// Reads little of the file.
+[[nodiscard]] storage::result<etcd_origin> read_etcd_origin(storage::file& f);
+
 /// Checks etcd's snapshot or database file, and builds a store from it. Besides the store, it holds the key and place
 /// of each version. Blocking.
 [[nodiscard]] storage::result<etcd_state> read_etcd_snapshot(storage::file& f, kv::restoration how,
