@@ -116,6 +116,10 @@ coro::task<snapshot_sender::open_reader> snapshot_sender::open(node_id to, trans
   };
   auto opened = co_await coro::run_on(context_.worker, context_.loop, std::move(open));
   t.renewals = renewals_;
+  if (!opened && opened.error().code == storage::error_code::not_found && !context_.consensus.first_index().prev()) {
+    demand_newer(t, "this node has not taken one yet");
+    co_return nullptr;
+  }
   if (!opened) {
     found_damaged(t, opened.error());
     co_return nullptr;
@@ -129,14 +133,18 @@ coro::task<snapshot_sender::open_reader> snapshot_sender::open(node_id to, trans
     co_return nullptr;
   }
   if (t.mark.index < t.at_least) {
-    taker_.take_now();
-    if (t.leader && std::exchange(t.waits_for_newer, true) == false) co_return nullptr;
-    fail(t, "the newest one ends at index " + std::to_string(t.mark.index.value()) + ", and one that goes to " +
-                std::to_string(t.at_least.value()) + " is wanted");
+    demand_newer(t, "the newest one ends at index " + std::to_string(t.mark.index.value()) + ", and one that goes to " +
+                        std::to_string(t.at_least.value()) + " is wanted");
     co_return nullptr;
   }
   t.pinned = t.mark.index;
   co_return reader;
+}
+
+/// A delegate waits once for the next snapshot. Other transfers fail, and their receivers ask again.
+void snapshot_sender::demand_newer(transfer& t, std::string why) {
+  taker_.take_now();
+  if (!t.leader || std::exchange(t.waits_for_newer, true)) fail(t, std::move(why));
 }
 
 /// Waits for the next snapshot, which maintain() demands.

@@ -83,6 +83,7 @@ class snapshot_sender {
   [[nodiscard]] coro::task<void> wait_for_newer(transfer& t);
   [[nodiscard]] coro::task<void> send_chunks(node_id to, transfer& t, storage::snapshot_reader& reader);
   [[nodiscard]] coro::task<void> check_own(transfer& t, storage::snapshot_reader& reader);
+  void demand_newer(transfer& t, std::string why);
   void found_damaged(transfer& t, const storage::error& e);
   void fail(transfer& t, std::string why);
 
