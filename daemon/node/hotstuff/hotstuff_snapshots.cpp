@@ -34,6 +34,7 @@ hotstuff_snapshots::hotstuff_snapshots(const hotstuff_context& c, const seams& s
                .corrupt = c.admitted.corrupt(),
                .pace = pace_,
                .sent = c.stages.metrics().snapshots_sent,
+               .observer = c.observer,
                .take_one = [this] { return take_backup(); }})
     , pull_(c, s.lanes, [this](loaded_snapshot loaded, const kept_snapshot& kept) { install(std::move(loaded), kept); })
     , lender_(c, s.lanes) {}

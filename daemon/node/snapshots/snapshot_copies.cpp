@@ -2,6 +2,7 @@
 
 #include "daemon/etcd_files/etcd_export.hpp"
 #include "daemon/node/requests/admission.hpp"
+#include "daemon/node/snapshots/backup_origin.hpp"
 
 #include <algorithm>
 #include <array>
@@ -17,21 +18,27 @@ snapshot_answer refused(wire::request_errc why, std::string text) {
 }
 
 struct opened_copy {
-  log_index index; ///< 0: no snapshot is new enough
+  log_index index; ///< 0: no snapshot is ready
+  bool needs_another = false;
   std::unique_ptr<storage::snapshot_reader> file{};
   std::unique_ptr<etcd_files::etcd_export> converted{};
 };
 
-storage::result<opened_copy> open_copy(const snapshot_place& place, log_index wanted, snapshot_copies::format f,
-                                       kv::keyspace_id of) {
-  auto file = storage::open_newest_snapshot(place.files, place.directory, place.group);
-  const log_index index = file ? (*file)->info().mark.index : log_index();
-  if (index < wanted) return opened_copy{};
-  if (f == snapshot_copies::format::own) return opened_copy{.index = index, .file = std::move(*file)};
-  auto begun =
-      etcd_files::etcd_export::begin(std::move(*file), place.files, storage::join(place.directory, "sorting"), of);
-  if (!begun) return begun.error();
-  return opened_copy{.index = index, .converted = std::move(*begun)};
+coro::task<storage::result<opened_copy>> open_copy(const snapshot_copies::seams* s, snapshot_checks* checks,
+                                                   log_index wanted, snapshot_copies::format f, kv::keyspace_id of) {
+  auto checked = co_await checks->open(wanted);
+  if (!checked) co_return checked.error();
+  if (!checked->whole) co_return opened_copy{.index = {}, .needs_another = checked->needs_another};
+  const log_index index = checked->whole->info().mark.index;
+  if (f == snapshot_copies::format::own) co_return opened_copy{.index = index, .file = std::move(checked->whole)};
+  auto job = [place = s->place, file = std::move(checked->whole), of]() mutable {
+    return etcd_files::etcd_export::begin(std::move(file), place.files, storage::join(place.directory, "sorting"), of);
+  };
+  auto begun = co_await coro::run_on(s->worker, s->loop, std::move(job));
+  if (!begun) co_return begun.error();
+  if (const membership& m = s->state.find({})->members(); of)
+    for (const std::uint64_t hash : directory_hashes(m, m.roster().members.voters)) (*begun)->add_directory(hash);
+  co_return opened_copy{.index = index, .converted = std::move(*begun)};
 }
 
 } // namespace
@@ -84,14 +91,13 @@ bool snapshot_copies::has_place(kv::keyspace_id of) {
 }
 
 coro::task<void> snapshot_copies::open(std::uint64_t ticket, log_index wanted, format f, kv::keyspace_id of) {
-  auto job = [place = seams_.place, wanted, f, of] { return open_copy(place, wanted, f, of); };
-  auto opened = co_await coro::run_on(seams_.worker, seams_.loop, std::move(job));
+  auto opened = co_await open_copy(&seams_, &checks_, wanted, f, of);
   opening_.erase(opening_.find(of));
   if (!opened) co_return answer(ticket, refused(wire::request_errc::refused, opened.error().message()));
   if (!opened->index) {
     snapshot_answer later;
     later.reply.index = wanted;
-    later.reply.note = seams_.take_one();
+    if (opened->needs_another) later.reply.note = seams_.take_one();
     answer(ticket, later);
     co_return;
   }
@@ -166,6 +172,7 @@ void snapshot_copies::answer(std::uint64_t ticket, const snapshot_answer& a) {
 
 void snapshot_copies::maintain() {
   const coro::time_point now = seams_.loop.now();
+  checks_.drop_before(now - idle_max);
   std::erase_if(copies_, [&](const auto& c) { return !c.second.busy && now - c.second.asked > idle_max; });
 }
 
@@ -173,6 +180,7 @@ void snapshot_copies::end() {
   for (const auto& [ticket, done] : std::exchange(waiting_, {}))
     done(refused(wire::request_errc::shutting_down, "the node is stopping"));
   copies_.clear();
+  checks_.drop_before(coro::time_point::max());
 }
 
 } // namespace quorumd::node

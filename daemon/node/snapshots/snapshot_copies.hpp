@@ -5,6 +5,7 @@
 #include "coro/task_group.hpp"
 #include "daemon/client/protocol.hpp"
 #include "daemon/node/members/cluster_view.hpp"
+#include "daemon/node/snapshots/snapshot_checks.hpp"
 #include "daemon/node/snapshots/snapshot_context.hpp"
 #include "daemon/node/state/apply_queues.hpp"
 
@@ -38,6 +39,7 @@ class snapshot_copies {
     const std::string& corrupt; ///< why this node's state is corrupt; empty if it is not
     snapshot_pace& pace;
     snapshot_traffic& sent;
+    node::observer& observer;
     bool witness = false;
     /// Begins a snapshot of the present state, unless one is under way. Returns why the last one failed, if it did.
     std::function<std::string()> take_one;
@@ -45,10 +47,11 @@ class snapshot_copies {
 
   explicit snapshot_copies(seams s)
       : seams_(std::move(s))
-      , leftovers_{seams_.loop, seams_.worker, seams_.tasks} {}
+      , leftovers_{seams_.loop, seams_.worker, seams_.tasks}
+      , checks_(seams_.place, leftovers_, seams_.observer) {}
 
   using format = snapshot_format;
-  /// Answers soon. If a snapshot has to be taken first, the client asks again. Only etcd's format can hold
+  /// Answers soon. If a snapshot has to be taken or checked first, the client asks again. Only etcd's format can hold
   /// one keyspace alone.
   void ask(const client::snapshot_request& r, receiver done, format f = format::own, kv::keyspace_id of = {});
   /// Closes snapshots that nobody copies any more; called a few times a second.
@@ -77,6 +80,7 @@ class snapshot_copies {
 
   const seams seams_;
   const disposal leftovers_;
+  snapshot_checks checks_;
   std::map<std::uint64_t, receiver> waiting_; ///< by ticket
   std::map<std::uint64_t, copy> copies_;      ///< by handle
   std::multiset<kv::keyspace_id> opening_;

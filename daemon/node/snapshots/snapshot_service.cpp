@@ -14,6 +14,7 @@ snapshot_service::snapshot_service(const snapshot_policy& policy, const snapshot
     , sender_(context_, taker_, installed_, s.tasks)
     , delegation_(context_, s.peers, sender_, installed_)
     , installer_(context_)
+    , eraser_(context_, taker_)
     , copies_({.place = s.place,
                .loop = s.loop,
                .worker = s.worker,
@@ -23,6 +24,7 @@ snapshot_service::snapshot_service(const snapshot_policy& policy, const snapshot
                .corrupt = s.corrupt,
                .pace = pace_,
                .sent = s.sent,
+               .observer = s.observer,
                .witness = s.witness,
                .take_one = [this] {
                  taker_.take_now();
@@ -91,6 +93,7 @@ void snapshot_service::maintain() {
   installed_.maintain();
   installer_.maintain();
   taker_.maintain();
+  eraser_.maintain();
   copies_.maintain();
 }
 

@@ -2,6 +2,7 @@
 
 #include "consensus/types/configuration.hpp"
 #include "daemon/node/snapshots/installed_followers.hpp"
+#include "daemon/node/snapshots/keyspace_eraser.hpp"
 #include "daemon/node/snapshots/snapshot_context.hpp"
 #include "daemon/node/snapshots/snapshot_copies.hpp"
 #include "daemon/node/snapshots/snapshot_delegation.hpp"
@@ -84,6 +85,7 @@ class snapshot_service final : private snapshot_holders {
   snapshot_sender sender_;
   snapshot_delegation delegation_;
   snapshot_installer installer_;
+  keyspace_eraser eraser_;
   snapshot_copies copies_;
   std::deque<installing> installing_; ///< until their writes are durable
 };

@@ -74,8 +74,9 @@ log_index snapshot_taker::keep_from() const {
   const group_id group = context_.place.group;
   const log_index by_entries = after - std::min(policy_.trailing_entries, newest_.index.value());
   const std::uint64_t since = context_.wal.logged_since(group, newest_.index);
-  log_index from =
-      std::min(after, std::max(by_entries, context_.wal.first_within(group, policy_.trailing_bytes + since)));
+  log_index from = std::min(
+      after,
+      std::max({by_entries, context_.wal.first_within(group, policy_.trailing_bytes + since), unwanted_.next()}));
   const log_index floor = context_.wal.first_within(group, holders_.intervals() * interval_bytes()).prev();
   if (const std::optional<log_index> pinned = holders_.pinned(floor)) from = std::min(from, pinned->next());
   return from;
@@ -93,6 +94,15 @@ void snapshot_taker::shorten_log() {
 void snapshot_taker::take_now() {
   if (taking_ || too_early() || !context_.queues.reached() || !context_.corrupt.empty()) return;
   due_.set();
+}
+
+void snapshot_taker::drop_through(log_index index) {
+  unwanted_ = index;
+  if (taking_ || !context_.corrupt.empty() || context_.wal.waits_for_room()) return;
+  if (newest_.index < index)
+    take_now();
+  else if (keep_from() > shortened_to_)
+    shorten_log();
 }
 
 void snapshot_taker::forget(log_index installed) {

@@ -75,6 +75,9 @@ class snapshot_taker {
   void give_up(std::string why);
   /// Takes another snapshot, even if nothing was applied since the last one. Call this again until there is one.
   void take_now();
+  /// The log shall not keep the applied entries up to the index, except for a transfer. Call this again until they are
+  /// gone.
+  void drop_through(log_index index);
   /// The index of the last snapshot taken since the start; 0: none, or one was installed since.
   [[nodiscard]] log_index newest() const { return newest_.index; }
   /// Why the last try failed; empty if it did not.
@@ -106,6 +109,7 @@ class snapshot_taker {
   snapshot_mark newest_;            ///< the last one since the start, unless one was installed since
   log_index shortened_to_;          ///< the last new beginning of the log
   bool kept_for_transfers_ = false; ///< the log may be shortened when the transfers end
+  log_index unwanted_;              ///< the entries up to here do not trail a snapshot
   log_index last_taken_;
   coro::time_point not_before_;
   std::uint64_t found_no_room_ = 0; ///< size of the state when the disk was too full for it; 0: it was not

@@ -92,6 +92,15 @@ bool catalog::has_created(kv::keyspace_id id) const {
   return store_ != nullptr && id.value() / wire::groups_max <= store_->current().value();
 }
 
+std::uint64_t catalog::vanished_changes() const {
+  if (store_ == nullptr) return 0;
+  std::set<revision> claims; // one change may claim several certificates
+  for (const kv::key_value_view& stored : below(certificate_names)) claims.insert(stored.mod_revision);
+  std::uint64_t present = claims.size() + get(groups_key).value_or(kv::key_value_view()).version;
+  for (const kv::key_value_view& stored : below(names)) present += stored.version;
+  return store_->current().value() - 1 - present;
+}
+
 proposal catalog::write(chunk_arena& arena, std::span<const std::string> keys,
                         std::optional<std::string_view> value) const {
   kv::txn t;

@@ -5,6 +5,7 @@
 #include "daemon/kv/store.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
@@ -49,6 +50,9 @@ class catalog {
   [[nodiscard]] std::size_t groups() const;
   /// Whether this catalog has come as far as the keyspace's creation.
   [[nodiscard]] bool has_created(kv::keyspace_id id) const;
+  /// The number of changes that the present keys do not account for. Every deletion of a keyspace raises it, and so may
+  /// a certificate that is claimed again. It never falls. Visits all keys.
+  [[nodiscard]] std::uint64_t vanished_changes() const;
 
   // Encoded transactions. Each fails if another one has changed one of its keys meanwhile.
 
