@@ -8,6 +8,8 @@
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>
+#include <map>
+#include <mutex>
 #include <stdexcept>
 #include <unistd.h>
 #include <variant>
@@ -23,7 +25,7 @@ constexpr std::size_t file_bytes_max = 256 * kib;
 std::variant<std::string, mistake> read_file(const std::filesystem::path& file) {
   const auto refused = [&](std::string what) { return mistake{file.string(), 0, 0, std::move(what)}; };
   const auto failed = [&] { return refused(std::string("cannot be read: ") + std::strerror(errno)); };
-  const int fd = ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
+  const int fd = file == "-" ? ::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0) : ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0) return failed();
   std::string text;
   while (text.size() <= file_bytes_max) {
@@ -42,6 +44,16 @@ std::variant<std::string, mistake> read_file(const std::filesystem::path& file) 
   if (text.size() > file_bytes_max)
     return refused("expected a configuration of at most " + std::to_string(file_bytes_max / kib) + " KiB, got more");
   return text;
+}
+
+/// A pipe has its text only once, but a command may read its configuration several times.
+std::variant<std::string, mistake> read_file_or_pipe(const std::filesystem::path& file) {
+  if (std::error_code ignored; file != "-" && !std::filesystem::is_fifo(file, ignored)) return read_file(file);
+  static std::mutex mutex;
+  static std::map<std::filesystem::path, std::variant<std::string, mistake>> texts;
+  const std::lock_guard lock(mutex);
+  if (!texts.contains(file)) texts.emplace(file, read_file(file));
+  return texts.at(file);
 }
 
 } // namespace
@@ -81,7 +93,7 @@ void throw_exception_from_error(const mistakes& e, const boost::source_location&
 }
 
 result<std::string> read_text(const std::filesystem::path& file) {
-  auto read = read_file(file);
+  auto read = read_file_or_pipe(file);
   if (auto* why = std::get_if<mistake>(&read); why != nullptr) return mistakes({std::move(*why)});
   return std::get<std::string>(std::move(read));
 }

@@ -2,6 +2,7 @@
 # is skipped (exit code 77). './dev setup clients' installs all clients.
 foreach(client advisories as_etcd certificates console differential etcd3gw etcd_answers etcd_snapshot etcdctl
                host
+               backups
                go_clientv3 groups grpcpp guards hotstuff http invitation jwt keyspace_selection keyspaces mirror
                lock long_life
                leadership
@@ -15,7 +16,7 @@ foreach(client advisories as_etcd certificates console differential etcd3gw etcd
     ENVIRONMENT "QUORUMD_BIN=$<TARGET_FILE:quorumd>;GRPCPP_CLIENT=${CMAKE_CURRENT_BINARY_DIR}/grpcpp_client;RECIPES=${CMAKE_CURRENT_BINARY_DIR}/recipes")
 endforeach()
 # These need time on a busy machine.
-set_tests_properties(clients/as_etcd clients/console clients/hotstuff clients/mirror clients/mirror_random
+set_tests_properties(clients/as_etcd clients/backups clients/console clients/hotstuff clients/mirror clients/mirror_random
   clients/mirror_switch clients/patroni_keyspaces clients/recipes clients/sites_line clients/situations clients/takeover
   clients/starts
   PROPERTIES TIMEOUT 900)

@@ -1,5 +1,6 @@
 """HotStuff clusters, through the command line, etcdctl and etcd's Go library."""
 
+import gzip
 import json
 import os
 import pathlib
@@ -367,6 +368,7 @@ class Charters(Case):
         own, etcds = (folder() / name for name in ("own.snap", "etcd.snap"))
         old.cli("snapshot", "save", own)
         old.etcdctl("snapshot", "save", etcds)
+        etcds.write_bytes(gzip.compress(etcds.read_bytes()))
         for backup in (own, etcds):
             with self.subTest(backup.name):
                 c = self.prepared(backup=backup)

@@ -228,7 +228,7 @@ class Tenants(Case):
 
         # A copy of default is a keyspace like any other.
         c.admin("snapshot", "save", c.file("all.snap"))
-        c.create("green", "--open", "--from", c.file("all.snap"))
+        c.create("green", "--open", "--from", c.file("all.snap"), "--from-keyspace", "default")
         for name in NAMES:
             c.etcdctl(name, "user", "add", "own:x")
 

@@ -9,8 +9,10 @@
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/cli/framework/node_settings.hpp"
+#include "daemon/cli/framework/streams.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/node/hotstuff/member_key.hpp"
+#include "daemon/node/recovery/offline.hpp"
 
 #include <sys/stat.h>
 
@@ -61,7 +63,11 @@ int make_charter(const invocation& in) {
   c.weights = {std::vector<std::uint32_t>(c.members.size(), 1)};
   if (in.has("backup")) {
     storage::posix_files files;
-    const auto sum = node::digest_of_file(files, in.text("backup"));
+    const auto input = open_snapshot_input(files, in.text("backup"));
+    if (!input) return complain(input.error());
+    if (node::knows_keyspaces(**input, (*input)->path()))
+      remark("a HotStuff cluster takes only the keyspace 'default' of this backup");
+    const auto sum = node::digest_of_file(**input, (*input)->path());
     if (!sum) return complain(sum.error());
     c.backup = *sum;
   }

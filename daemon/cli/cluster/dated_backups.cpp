@@ -28,11 +28,10 @@ bool dated_backups::is_one(std::string_view name) const {
                     [](char c, char form) { return form == '0' ? c >= '0' && c <= '9' : c == form; });
 }
 
-std::vector<std::string> dated_backups::outdated(std::span<const std::string> names, std::size_t keep) const {
+std::vector<std::string> dated_backups::before(std::span<const std::string> names, const std::string& newest) const {
   std::vector<std::string> all;
-  std::copy_if(names.begin(), names.end(), std::back_inserter(all), [this](const auto& name) { return is_one(name); });
-  std::sort(all.begin(), all.end());
-  all.resize(all.size() - std::min(all.size(), keep));
+  std::ranges::copy_if(names, std::back_inserter(all), [&](const auto& name) { return is_one(name) && name < newest; });
+  std::sort(all.rbegin(), all.rend());
   return all;
 }
 

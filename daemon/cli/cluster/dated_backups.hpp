@@ -17,8 +17,8 @@ class dated_backups {
       : cluster_(std::move(cluster)) {}
 
   [[nodiscard]] std::string name(std::chrono::sys_seconds at) const;
-  /// The backups to remove so that `keep` are left, oldest first.
-  [[nodiscard]] std::vector<std::string> outdated(std::span<const std::string> names, std::size_t keep) const;
+  /// The backups with an earlier date than that one, newest first.
+  [[nodiscard]] std::vector<std::string> before(std::span<const std::string> names, const std::string& newest) const;
 
  private:
   [[nodiscard]] bool is_one(std::string_view name) const;

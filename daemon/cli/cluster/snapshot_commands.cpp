@@ -8,6 +8,7 @@
 #include "daemon/cli/framework/progress_bar.hpp"
 #include "daemon/cli/framework/route_notes.hpp"
 #include "daemon/cli/framework/snapshot_text.hpp"
+#include "daemon/cli/framework/streams.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/node/recovery/offline.hpp"
 #include "daemon/server/invited_files.hpp"
@@ -41,11 +42,13 @@ class file_bar {
 };
 
 int run_snapshot_status(const invocation& in) {
-  const std::string& path = in.argument(1);
   storage::posix_files files;
+  const auto input = open_snapshot_input(files, in.argument(1));
+  if (!input) return complain(input.error());
+  const std::string& path = (*input)->path();
   const auto found = [&] {
     file_bar bar("bytes read");
-    return node::examine_snapshot(files, path, bar.progress());
+    return node::examine_snapshot(**input, path, bar.progress());
   }();
   if (!found) return complain(found.error());
   if (found->etcd) warn_of_locked_out(found->etcd->locked_out);
@@ -69,13 +72,19 @@ int run_restore(const invocation& in) {
                                 .state = {.as_of = revision(in.count("revision")), .raise = in.count("bump-revision")},
                                 .compact = in.has("mark-compacted")};
   storage::posix_files files(storage::posix_files::owner::directory);
+  const auto input = open_snapshot_input(files, in.argument(1));
+  if (!input) return complain(input.error());
   coro::system_entropy entropy;
   const auto restored = [&] {
     file_bar bar("bytes");
-    return node::restore_snapshot(files, entropy, in.argument(1), plan, bar.progress());
+    return node::restore_snapshot(**input, entropy, (*input)->path(), plan, bar.progress());
   }();
   if (!restored) return complain(restored.error());
   const int code = print(in.json() ? snapshot_json(plan.data_dir, *restored) : snapshot_text(plan.data_dir, *restored));
+  if (restored->returned_leases != 0)
+    remark("keys of this revision have " + counted(restored->returned_leases, "lease") +
+           " that ended later. Such a lease ends again " + std::to_string(kv::lease_ttl_least_s) +
+           " s after the start, and deletes its keys");
   if (settings->cluster.members.size() > 1)
     remark("restore the same file with the same options on every member before you start them");
   if (settings->tls.cert.empty() && !daemon::invited_files(plan.data_dir).exist())
@@ -141,11 +150,14 @@ command_spec snapshot_command() {
           .details =
               "  save FILE      save everything acknowledged so far, with its history, and check the file. The\n"
               "                 cluster continues meanwhile. With --keep 14, FILE is a directory: the backup gets\n"
-              "                 the name CLUSTER-DATE.snap, and all but the newest 14 are removed\n"
+              "                 the name CLUSTER-DATE.snap, and only this store's newest 14 stay\n"
               "  status FILE    check all checksums and print what the file contains\n"
               "  restore FILE   create the data directory of a member of a new cluster. Name the member as for\n"
               "                 'serve', with --config, or with --data-dir for a cluster of one. Run it on every\n"
               "                 member, with the same file and options, then start them\n"
+              "\n"
+              "FILE may be a pipe, and '-' is standard output or input. gzip and zip files are unpacked. Both need\n"
+              "room for a copy in TMPDIR, or in /var/tmp.\n"
               "\n"
               "With --keyspace, 'save' writes that keyspace alone, in etcd's format. 'quorumd keyspace create\n"
               "--from FILE' loads it.\n"

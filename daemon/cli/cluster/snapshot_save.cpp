@@ -4,7 +4,9 @@
 #include "consensus/storage/backup_file.hpp"
 #include "consensus/storage/posix_files.hpp"
 #include "consensus/storage/snapshot_file.hpp"
-#include "daemon/cli/cluster/dated_backups.hpp"
+#include "consensus/types/hex.hpp"
+#include "coro/entropy.hpp"
+#include "daemon/cli/cluster/backup_folder.hpp"
 #include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/escapes.hpp"
@@ -13,11 +15,11 @@
 #include "daemon/cli/framework/node_settings.hpp"
 #include "daemon/cli/framework/progress_bar.hpp"
 #include "daemon/cli/framework/snapshot_text.hpp"
+#include "daemon/cli/framework/streams.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/etcd_files/etcd_export.hpp"
 
-#include <unistd.h>
-
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -32,14 +34,18 @@ constexpr auto wait_interval = std::chrono::milliseconds(200);
 /// The command fails if a node fails to take a snapshot for this long.
 constexpr auto failing_max = std::chrono::seconds(15);
 
-/// The place for a backup: a file, or a directory that keeps the newest few.
+/// The place for a backup: a file, a stream, or a directory that keeps the newest few.
 struct destination {
   std::string path;
   std::uint64_t keep = 0; ///< 0: `path` is the file
   bool for_etcd = false;
-  bool for_quorumd = false; ///< --format names it
+  bool for_quorumd = false;                ///< --format names it
+  std::unique_ptr<output_stream> stream{}; ///< gets the backup when it is whole and checked
 
-  [[nodiscard]] std::string directory() const { return keep == 0 ? storage::parent_of(path) : path; }
+  [[nodiscard]] std::string directory() const {
+    if (stream) return temporary_directory();
+    return keep == 0 ? storage::parent_of(path) : path;
+  }
 };
 
 /// Copies one group's snapshot from a node, to the end of the file.
@@ -194,8 +200,8 @@ storage::result<std::unique_ptr<new_file>> in_etcd_format(storage::file_system& 
                                                           const std::string& directory) {
   auto reader = storage::snapshot_reader::open(files, own.path());
   if (!reader) return reader.error();
-  auto from = etcd_files::etcd_export::begin(std::move(*reader), files,
-                                             storage::join(directory, ".sorting-" + std::to_string(::getpid())));
+  auto from = etcd_files::etcd_export::begin(
+      std::move(*reader), files, storage::join(directory, ".sorting-" + hex64(coro::system_entropy().next())));
   if (!from) return from.error();
   auto file = new_file::create(files, directory);
   while (file && !(*from)->done()) {
@@ -208,40 +214,77 @@ storage::result<std::unique_ptr<new_file>> in_etcd_format(storage::file_system& 
   return file;
 }
 
-/// Removes the cluster's oldest backups, so that `keep` are left. Returns their names.
-storage::result<std::vector<std::string>> remove_outdated(storage::file_system& files, const destination& to,
-                                                          const dated_backups& backups) {
-  const auto names = files.list(to.path);
-  if (!names) return names.error();
-  std::vector<std::string> removed = backups.outdated(*names, to.keep);
-  for (const std::string& name : removed)
-    if (auto gone = files.remove(storage::join(to.path, name)); !gone) return gone.error();
-  return removed;
+/// The file has no name yet, so the error names its source.
+storage::error of_copy(storage::error e, const saving& one) {
+  e.path = "the backup from " + one.node();
+  if (e.code == storage::error_code::corrupt) e.detail += ". Nothing was saved. Ask another member";
+  return e;
 }
 
-/// The cluster's name. Empty if no member answers; `code` is then the exit code.
-coro::task<std::string> cluster_name(command_context* s, int* code) {
+struct delivery {
+  std::string path;
+  std::vector<std::string> removed{};
+};
+
+storage::result<delivery> add_to_folder(storage::file_system& files, const destination& to, new_file& backup,
+                                        const client::members_reply& cluster, const std::string& keyspace) {
+  backup_folder folder(files, to.path, cluster.cluster_name + (keyspace.empty() ? "" : "@") + keyspace);
+  const auto name = folder.add(backup);
+  if (!name) return name.error();
+  std::vector<node_id> members(cluster.rows.size());
+  std::ranges::transform(cluster.rows, members.begin(), &client::member_row::id);
+  auto pruned = folder.prune(*name, to.keep, members);
+  if (!pruned) return pruned.error();
+  if (!pruned->foreign.empty())
+    remark("--keep leaves " + counted(pruned->foreign.size(), "file") + " alone, such as " + pruned->foreign.front() +
+           ", which is damaged, has later data, or is of another store or format. A restored cluster is another store");
+  return delivery{storage::join(to.path, *name), std::move(pruned->removed)};
+}
+
+storage::result<delivery> deliver(storage::file_system& files, const destination& to, new_file& backup) {
+  const auto whole = files.open(backup.path(), storage::file_system::mode::read);
+  if (!whole) return whole.error();
+  if (auto done = to.stream ? to.stream->copy(**whole) : backup.publish(to.path); !done) return done.error();
+  return delivery{to.path};
+}
+
+std::string delivery_text(const delivery& d, std::uint64_t bytes, const saving& one, bool json, bool prunes) {
+  std::string out;
+  if (!json) {
+    out = (d.path == "-" ? "standard output" : d.path) + ": " + grouped(bytes) + " bytes, up to entry " +
+          grouped(one.index()) + "\n";
+    for (const std::string& old : d.removed) out += "removed " + old + "\n";
+    return out;
+  }
+  json_writer w(out);
+  w.begin_object().key("path").text(d.path).key("bytes").number(bytes).key("index").number(one.index());
+  w.key("endpoint").text(one.node());
+  if (prunes) {
+    w.key("removed").begin_array();
+    for (const std::string& old : d.removed) w.text(old);
+    w.end_array();
+  }
+  w.end_object();
+  return out + "\n";
+}
+
+/// Returns the exit code.
+coro::task<int> ask_cluster(command_context* s, client::members_reply* into) {
   client::client_body body = client::members_request{};
   const coro::time_point deadline = s->deadline();
   const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-  const auto* m = answer.has_value() ? body_of<client::members_reply>(answer) : nullptr;
-  if (m == nullptr) *code = answer.has_error() ? complain(answer.error()) : complain(unexpected_answer(*s));
-  co_return m == nullptr ? std::string() : m->cluster_name;
+  if (answer.has_error()) co_return complain(answer.error());
+  const auto* m = body_of<client::members_reply>(answer);
+  if (m == nullptr) co_return complain(unexpected_answer(*s));
+  *into = *m;
+  co_return config::exit_code::ok;
 }
 
 coro::task<int> save(command_context* s, storage::file_system* files, const destination* to, bool stale) {
   int code = config::exit_code::ok;
-  std::string name = to->path;
-  std::optional<dated_backups> backups;
-  if (to->keep != 0) {
-    std::string cluster = co_await cluster_name(s, &code);
-    if (cluster.empty()) co_return code;
-    // Each keyspace keeps its own newest backups in a shared directory.
-    if (!s->options.keyspace.empty()) cluster += "@" + s->options.keyspace;
-    backups.emplace(std::move(cluster));
-    name = storage::join(to->path,
-                         backups->name(std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now())));
-  }
+  client::members_reply cluster;
+  if (to->keep != 0) code = co_await ask_cluster(s, &cluster);
+  if (code != config::exit_code::ok) co_return code;
   auto file = new_file::create(*files, to->directory());
   if (!file) co_return complain(file.error());
   std::optional<saving> last;
@@ -251,47 +294,40 @@ coro::task<int> save(command_context* s, storage::file_system* files, const dest
   if (one.is_keyspace() && to->for_quorumd)
     co_return complain(usage("snapshot save: a keyspace is saved only in etcd's format. Leave out --format"));
   const auto whole = one.is_keyspace() ? verify_keyspace(*files, **file) : verify(*files, **file, !to->for_etcd);
-  if (!whole) co_return complain(whole.error());
+  if (!whole) co_return complain(of_copy(whole.error(), one));
   if (to->for_etcd && !one.is_keyspace() && node::knows_keyspaces(*files, (*file)->path()))
     remark("etcd's format holds only the keyspace 'default'. Leave out --format for a backup of all keyspaces");
   if (to->for_etcd && !one.is_keyspace()) file = in_etcd_format(*files, **file, to->directory());
   if (!file) co_return complain(file.error());
-  if (auto published = (*file)->publish(name); !published) co_return complain(published.error());
-  std::vector<std::string> removed;
-  if (backups) {
-    auto outdated = remove_outdated(*files, *to, *backups);
-    if (!outdated) co_return complain(outdated.error());
-    removed = std::move(*outdated);
-  }
-  std::string out;
-  if (s->json) {
-    json_writer w(out);
-    w.begin_object().key("path").text(name).key("bytes").number((*file)->size()).key("index").number(one.index());
-    w.key("endpoint").text(one.node());
-    if (backups) {
-      w.key("removed").begin_array();
-      for (const std::string& old : removed) w.text(old);
-      w.end_array();
-    }
-    w.end_object();
-    co_return print(out + "\n");
-  }
-  out = name + ": " + grouped((*file)->size()) + " bytes, up to entry " + grouped(one.index()) + "\n";
-  for (const std::string& old : removed) out += "removed " + old + "\n";
-  co_return print(out);
+  // A port or a certificate selects a keyspace without its name. Each keyspace shows a cluster id of its own.
+  const std::string keyspace =
+      one.is_keyspace() && s->options.keyspace.empty() ? hex64(cluster.cluster.value()) : s->options.keyspace;
+  const auto done =
+      to->keep != 0 ? add_to_folder(*files, *to, **file, cluster, keyspace) : deliver(*files, *to, **file);
+  if (!done) co_return complain(done.error());
+  const std::string text = delivery_text(*done, (*file)->size(), one, s->json, to->keep != 0);
+  if (!to->stream || !to->stream->is_standard_output()) co_return print(text);
+  write_message(text);
+  co_return config::exit_code::ok;
 }
 
 } // namespace
 
 int run_save(const invocation& in) {
-  const destination to{.path = in.argument(1),
-                       .keep = in.count("keep"),
-                       .for_etcd = in.text("format") == "etcd",
-                       .for_quorumd = in.text("format") == "quorumd"};
+  destination to{.path = in.argument(1),
+                 .keep = in.count("keep"),
+                 .for_etcd = in.text("format") == "etcd",
+                 .for_quorumd = in.text("format") == "quorumd"};
   storage::posix_files files;
   if (to.keep != 0 && in.has("force"))
     return complain(usage("snapshot save: --force only works without --keep, which gives each backup a new name"));
-  if (to.keep != 0) {
+  if (is_stream(to.path)) {
+    if (to.keep != 0)
+      return complain(usage("snapshot save: --keep needs a directory, and " + shown(to.path) + " is a stream"));
+    auto stream = output_stream::open(to.path); // at once, so that the reader of a FIFO also ends after a failure
+    if (!stream) return complain(stream.error());
+    to.stream = std::move(*stream);
+  } else if (to.keep != 0) {
     if (auto made = files.make_directory(to.path); !made) return complain(made.error());
   } else if (!in.has("force") && files.open(to.path, storage::file_system::mode::read).has_value()) {
     return complain(

@@ -22,10 +22,13 @@ storage::result<std::unique_ptr<new_file>> new_file::create(storage::file_system
   const int nameless = ::open(directory.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0640);
   if (nameless >= 0) return std::unique_ptr<new_file>(new new_file(files, directory, nameless, {}));
   if (errno != EOPNOTSUPP && errno != EISDIR && errno != EINVAL) return refused("open", directory);
-  std::string part = storage::join(directory, "quorumd-" + std::to_string(::getpid()) + ".part");
-  const int named = ::open(part.c_str(), O_CREAT | O_TRUNC | O_RDWR | O_CLOEXEC, 0640);
-  if (named < 0) return refused("open", part);
-  return std::unique_ptr<new_file>(new new_file(files, directory, named, std::move(part)));
+  for (unsigned n = 0;; ++n) { // a command may have several
+    std::string part =
+        storage::join(directory, "quorumd-" + std::to_string(::getpid()) + "-" + std::to_string(n) + ".part");
+    const int named = ::open(part.c_str(), O_CREAT | O_EXCL | O_RDWR | O_CLOEXEC, 0640);
+    if (named >= 0) return std::unique_ptr<new_file>(new new_file(files, directory, named, std::move(part)));
+    if (errno != EEXIST) return refused("open", part);
+  }
 }
 
 new_file::new_file(storage::file_system& files, std::string directory, int fd, std::string part)

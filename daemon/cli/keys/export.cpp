@@ -2,6 +2,7 @@
 #include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/progress_bar.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/keys/pair_lines.hpp"
@@ -32,7 +33,8 @@ std::string lost_revision(revision at) {
          "or until the node restarts. Export faster, or raise history.pinned_bytes_max or history.keep_revisions";
 }
 
-coro::task<int> export_pairs(command_context* s, range_pages::what w, pair_format format, bool with_bar) {
+coro::task<int> export_pairs(command_context* s, range_pages::what w, pair_format format, bool with_bar,
+                             bool skips_leased) {
   progress_bar bar("exported", s->loop.now());
   std::uint64_t total = 0;
   if (with_bar) {
@@ -46,6 +48,7 @@ coro::task<int> export_pairs(command_context* s, range_pages::what w, pair_forma
   w.keep = true;
   range_pages pages(*s, std::move(w));
   std::uint64_t exported = 0;
+  std::uint64_t leased = 0;
   std::string out;
   int code = config::exit_code::ok;
   while (!pages.done()) {
@@ -59,12 +62,21 @@ coro::task<int> export_pairs(command_context* s, range_pages::what w, pair_forma
     const auto* page = body_of<kv::range_reply>(answer);
     if (page == nullptr) co_return complain(unexpected_answer(*s));
     out.clear();
-    for (const auto& v : page->kvs) append_pair(out, format, v.key, v.value);
+    for (const auto& v : page->kvs) {
+      if (v.lease && skips_leased) continue;
+      if (v.lease && !v.key.starts_with(kv::link_keys)) ++leased; // import leaves the keys of links out
+      append_pair(out, format, v.key, v.value);
+    }
     if (!print_part(out, code)) co_return code;
     exported += page->kvs.size();
     const double share = total == 0 ? -1 : static_cast<double>(exported) / static_cast<double>(total);
     bar.update(share, exported, s->loop.now());
   }
+  bar.clear();
+  if (leased != 0)
+    remark("the export has " + counted(leased, "key") +
+           " with a lease, but no leases. After an import such keys never expire, and their locks block for ever. Add "
+           "--skip-leased, or use 'quorumd snapshot save'");
   co_return code;
 }
 
@@ -76,7 +88,8 @@ int run_export(const invocation& in) {
   const auto format = in.text("format") == "jsonl" ? pair_format::jsonl : pair_format::lines;
   // Only the progress bar needs the count. It would disturb lines that are printed to the same terminal.
   const bool with_bar = ::isatty(STDERR_FILENO) == 1 && ::isatty(STDOUT_FILENO) != 1;
-  return run_client(in, [&](command_context& s) { return export_pairs(&s, w, format, with_bar); });
+  return run_client(in,
+                    [&](command_context& s) { return export_pairs(&s, w, format, with_bar, in.has("skip-leased")); });
 }
 
 } // namespace
@@ -88,6 +101,7 @@ command_spec export_command() {
       .options = {{"prefix", "P", option_kind::text, "export only keys that begin with P"},
                   {"revision", "R", option_kind::count, "export this revision instead of the current one"},
                   {"stale", "", option_kind::flag, "read the asked node's own state, which may lag"},
+                  {"skip-leased", "", option_kind::flag, "leave out keys that have a lease, such as locks"},
                   {"format", "lines|jsonl", option_kind::choice,
                    "key<TAB>value lines, or one JSON object in each line"}},
       .details =

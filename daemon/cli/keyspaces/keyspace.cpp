@@ -1,18 +1,15 @@
 #include "config/exit_codes.hpp"
 #include "config/values.hpp"
-#include "consensus/storage/posix_files.hpp"
 #include "daemon/cli/framework/actions.hpp"
 #include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/keyspace_calls.hpp"
-#include "daemon/cli/framework/node_settings.hpp"
 #include "daemon/cli/framework/route_notes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/keyspaces/keyspace_load.hpp"
 #include "daemon/cli/keyspaces/keyspace_options.hpp"
 #include "daemon/cli/keyspaces/keyspace_text.hpp"
-#include "daemon/node/recovery/offline.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -100,8 +97,7 @@ int run_keyspace_create(const invocation& in) {
   if (settings.has_error()) return complain(settings.error());
   std::unique_ptr<kv::store> from;
   if (in.has("from")) {
-    storage::posix_files files;
-    auto read = node::read_backup(files, in.text("from"), {});
+    auto read = store_to_load(in);
     if (!read) return complain(read.error());
     from = std::move(*read);
     const std::uint64_t enough = quota_for_backup(from->stored_bytes());
@@ -114,9 +110,13 @@ int run_keyspace_create(const invocation& in) {
   return run_client(in, [&](command_context& s) { return create_keyspace(&s, in.argument(1), *settings, from.get()); });
 }
 
+bool needs_from(std::string_view option) {
+  return option == "from-keyspace" || option == "bump-revision" || option == "mark-compacted";
+}
+
 bool is_option_of(std::string_view action, std::string_view option) {
   if (option == "yes") return action == "delete";
-  if (option == "from") return action == "create";
+  if (option == "from" || needs_from(option)) return action == "create";
   if (option == "closed" || option == "remove-certificate") return action == "update";
   return action == "create" || action == "update";
 }
@@ -130,6 +130,7 @@ int run_keyspace(const invocation& in) {
   for (const option_spec& o : in.command().options) {
     if (!in.has(o.name)) continue;
     if (!is_option_of(action, o.name)) return refuse("--" + std::string(o.name) + " does not work with this action");
+    if (needs_from(o.name) && !in.has("from")) return refuse("--" + std::string(o.name) + " needs --from");
     has_options = true;
   }
   if (action == "list")
@@ -161,6 +162,9 @@ command_spec keyspace_command() {
                       {"watches-bytes", "SIZE", option_kind::text, "the memory for its watches on each member"},
                       {"queues-bytes", "SIZE", option_kind::text, "the memory for its queues on each member"},
                       {"from", "FILE", option_kind::text, "create: begin with this snapshot of quorumd or etcd"},
+                      {"from-keyspace", "NAME", option_kind::text, "with --from: which one, if the file has several"},
+                      {"bump-revision", "N", option_kind::count, "with --from: add N to the revision"},
+                      {"mark-compacted", "", option_kind::flag, "with --from: leave history out"},
                       {"yes", "", option_kind::flag, "delete: do not ask for confirmation"}},
           .details = "A keyspace has its own keys, revisions, leases, users and quota. Other commands select it with\n"
                      "--keyspace NAME. A name has up to 63 lower-case letters, digits and hyphens. Only the admin\n"
@@ -171,7 +175,9 @@ command_spec keyspace_command() {
                      "The options lower that share, and 0 restores it.\n"
                      "\n"
                      "--from keeps the snapshot's revisions, leases and users. The default quota is then at least\n"
-                     "twice the data. update changes only what its options name. delete asks first on a terminal.",
+                     "twice the data. If clients remember revisions, add --bump-revision 1000000000 --mark-compacted.\n"
+                     "\n"
+                     "update changes only what its options name. delete asks first on a terminal.",
           .examples = {"quorumd keyspace create blue --open", "quorumd put greeting hello --keyspace blue",
                        "quorumd keyspace create green --certificate green-apiserver --from green.db",
                        "quorumd keyspace update blue --closed --quota 1GiB", "quorumd keyspace list",

@@ -1,12 +1,17 @@
 #include "daemon/cli/keyspaces/keyspace_load.hpp"
 
+#include "consensus/storage/posix_files.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/progress_bar.hpp"
+#include "daemon/cli/framework/streams.hpp"
 #include "daemon/cli/framework/terminal.hpp"
+#include "daemon/node/recovery/saved_keyspace.hpp"
 #include "daemon/node/snapshots/state_writer.hpp"
+#include "daemon/server/options.hpp"
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 namespace quorumd::cli {
 namespace {
@@ -65,7 +70,33 @@ void warn_of_remains(const std::string& name) {
          "', and remove it with 'quorumd keyspace delete " + name + "'");
 }
 
+std::string some_keyspaces(const std::vector<std::string>& names) {
+  constexpr std::size_t shown_max = 20;
+  std::string out;
+  for (std::size_t i = 0; i != std::min(names.size(), shown_max); ++i) out += (i == 0 ? "" : ", ") + shown(names[i]);
+  return names.size() > shown_max ? out + " and " + grouped(names.size() - shown_max) + " more" : out;
+}
+
 } // namespace
+
+result<std::unique_ptr<kv::store>> store_to_load(const invocation& in) {
+  storage::posix_files files;
+  const auto input = open_snapshot_input(files, in.text("from"));
+  if (!input) return input.error();
+  const node::keyspace_choice choice{.name = in.text("from-keyspace", std::string(client::default_keyspace)),
+                                     .raise = in.count("bump-revision"),
+                                     .compact = in.has("mark-compacted")};
+  auto read = node::read_keyspace(**input, (*input)->path(), choice);
+  if (!read) return error(daemon::exit_code_of(read.error()), read.error().message());
+  const std::string has = "keyspace create: " + (*input)->path() + " has ";
+  if (read->names.size() > 1 && !in.has("from-keyspace"))
+    return usage(has + "the keyspaces " + some_keyspaces(read->names) + ". Choose one with --from-keyspace NAME");
+  if (read->store) return std::move(read->store);
+  if (read->names.size() == 1)
+    return usage(has + "only one keyspace, and does not call it " + shown(choice.name) +
+                 ". To load that one, leave out --from-keyspace");
+  return usage(has + "no keyspace " + shown(choice.name) + ", only " + some_keyspaces(read->names));
+}
 
 coro::task<keyspace_result> load_keyspace(command_context* s, std::string name, client::keyspace_settings settings,
                                           kv::store* from) {

@@ -5,6 +5,7 @@
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/local/etcd_heritage.hpp"
 #include "daemon/etcd_files/etcd_log.hpp"
+#include "daemon/etcd_files/snapshot_input.hpp"
 #include "daemon/node/recovery/offline.hpp"
 #include "daemon/server/options.hpp"
 #include "daemon/telemetry/service_manager.hpp"
@@ -225,7 +226,8 @@ storage::result<void> etcd_data_dir::plan_import(config::etcd_flags& flags) {
   flags.values.erase("initial-cluster-state");
   if (member_.holds() != member_content::database) return {};
   extend_start();
-  return inherit_from_snapshot(files_, member_, import_, flags);
+  etcd_files::snapshot_input input(files_, import_, path_, extend_start);
+  return inherit_from_snapshot(input, member_, import_, flags);
 }
 
 storage::result<void> etcd_data_dir::plan_new_node(config::etcd_flags& flags) {
@@ -329,7 +331,8 @@ storage::result<void> etcd_data_dir::restore(const config::settings& s, etcd_pai
   node::node_options options = daemon::node_options_of(s);
   const node::restore_plan plan{.data_dir = std::move(options.data_dir), .self = std::move(options.self), .state = {}};
   coro::system_entropy entropy;
-  const auto restored = node::restore_snapshot(files_, entropy, source_, plan, extend_start);
+  etcd_files::snapshot_input input(files_, source_, path_, extend_start);
+  const auto restored = node::restore_snapshot(input, entropy, source_, plan, extend_start);
   if (!restored) return restored.error();
   if (auto paired = pair(next); !paired) return paired;
   remark("took " + grouped(restored->keys) + " keys at revision " + grouped(restored->current.value()) + " from " +

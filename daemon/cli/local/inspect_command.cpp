@@ -4,6 +4,7 @@
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/streams.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/etcd_files/bolt_reader.hpp"
 #include "daemon/etcd_files/etcd_import.hpp"
@@ -116,10 +117,12 @@ int run_inspect(const invocation& in) {
   if (what != "wal" && what != "snapshot")
     return complain(usage("inspect: expected wal or snapshot, and got " + shown(what)));
   storage::posix_files files;
+  const auto input = open_snapshot_input(files, in.argument(1));
+  if (!input) return complain(input.error());
   finding_printer printer(in.json());
   const storage::inspection_sink sink = [&](const storage::inspected& found) { printer.take(found); };
-  const auto read = what == "wal" ? storage::inspect_wal(files, in.argument(1), sink)
-                                  : inspect_any_snapshot(files, in.argument(1), sink);
+  const auto read = what == "wal" ? storage::inspect_wal(**input, (*input)->path(), sink)
+                                  : inspect_any_snapshot(**input, (*input)->path(), sink);
   const int code = printer.finish();
   if (!read.has_error()) return code;
   complain(read.error().message());

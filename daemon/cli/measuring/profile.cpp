@@ -3,6 +3,8 @@
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/node_settings.hpp"
+#include "daemon/cli/framework/streams.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/measuring/latency_table.hpp"
 
@@ -21,6 +23,12 @@ struct profile_options {
 };
 
 int write_file(const std::string& path, std::string_view bytes) {
+  if (path == "-") {
+    const auto out = output_stream::open(path);
+    if (!out) return complain(out.error());
+    const auto sent = (*out)->write(bytes);
+    return sent ? config::exit_code::ok : complain(sent.error());
+  }
   std::FILE* const f = std::fopen(path.c_str(), "we");
   const bool written = f != nullptr && std::fwrite(bytes.data(), 1, bytes.size(), f) == bytes.size();
   const bool closed = f != nullptr && std::fclose(f) == 0;
@@ -40,7 +48,8 @@ coro::task<int> take_profile(command_context* s, profile_options o) {
   const std::string file = o.file.empty() ? "quorumd." + o.what + ".prof" : o.file;
   const int code = write_file(file, p->bytes);
   if (code != config::exit_code::ok) co_return code;
-  remark(file + ": " + std::string(p->note) + ". Read it with: google-pprof --text quorumd " + file);
+  remark(file + ": " + std::string(p->note) + ". Read it with: google-pprof --text quorumd " +
+         (is_stream(file) ? "FILE" : file));
   co_return config::exit_code::ok;
 }
 
@@ -61,7 +70,7 @@ coro::task<int> watch_mailboxes(command_context* s, profile_options o) {
   }
   const client::metrics_reply* before = same_node({looks[0]}, looks[1]) == nullptr ? nullptr : &*looks[0].metrics;
   const std::string text = s->json ? mailbox_json(looks[1], before) : mailbox_table(looks[1], before);
-  co_return o.file.empty() ? print(text) : write_file(o.file, text);
+  co_return o.file.empty() || o.file == "-" ? print(text) : write_file(o.file, text);
 }
 
 coro::task<int> refuse_endpoint() {
@@ -88,8 +97,8 @@ command_spec profile_command() {
           .summary = "show what a node on this machine spends CPU, memory or waiting time on",
           .arguments = {{"cpu|heap|mailbox"}},
           .options = {{"seconds", "N", option_kind::positive, "length in seconds, at most 300 (default 10)"},
-                      {"out", "FILE", option_kind::text, "output file (default quorumd.cpu.prof, quorumd.heap.prof)",
-                       false, 'o'}},
+                      {"out", "FILE", option_kind::text,
+                       "output file or '-' (default quorumd.cpu.prof, quorumd.heap.prof)", false, 'o'}},
           .details =
               "  cpu      samples of the running code, 100 a second\n"
               "  heap     all allocations during this time, and those that still exist. Slows allocations down\n"

@@ -162,7 +162,8 @@ coro::task<int> change_mark(command_context* s, std::string prefix, bool release
   const client::call_result answer = co_await send(s, std::move(t), again::yes);
   if (answer.has_error()) co_return complain(answer.error());
   if (releases)
-    remark("remove the prefix from the site's section link. Otherwise the link makes it a copy again when it is empty");
+    remark("remove the prefix from the site's section link. Otherwise the link makes it a copy again when it is empty. "
+           "The keys have no leases, so delete any copied locks");
   co_return say_done(
       *s, "The keys under " + shown(prefix) +
               (releases ? " are writable" : " will be replaced by those of the home, when the link reaches both"));

@@ -1,6 +1,7 @@
 #include "daemon/node/hotstuff/hotstuff_recovery.hpp"
 
 #include "consensus/hotstuff/codec.hpp"
+#include "daemon/etcd_files/snapshot_input.hpp"
 #include "daemon/node/hotstuff/member_key.hpp"
 #include "daemon/node/recovery/offline.hpp"
 
@@ -154,11 +155,12 @@ storage::result<void> hotstuff_recovery::begin_cluster(const storage::recovery_p
         error_code::foreign, charter_.backup,
         "the charter names no backup. Make it with 'quorumd charter new --backup', or remove hotstuff.backup");
   if (has_backup) {
-    const auto sum = digest_of_file(seams_.files, charter_.backup);
+    etcd_files::snapshot_input input(seams_.files, charter_.backup, options_.data_dir, progress);
+    const auto sum = digest_of_file(input, charter_.backup);
     if (!sum) return sum.error();
     if (*sum != first->backup)
       return storage::error(error_code::foreign, charter_.backup, "this is not the backup that the charter names");
-    auto store = read_backup(seams_.files, charter_.backup, progress);
+    auto store = read_backup(input, charter_.backup, progress);
     if (!store) return store.error();
     out_.state.store = std::move(*store);
   }

@@ -168,7 +168,8 @@ snapshot_contents contents_of(const applier::state& s, const storage::snapshot_i
           .bytes = s.store->bytes(),
           .history_bytes = s.store->history_bytes(),
           .hash = s.store->content_hash(),
-          .roster = s.members.roster()};
+          .roster = s.members.roster(),
+          .leases = s.store->leases().size()};
 }
 
 struct built_state {
@@ -258,18 +259,14 @@ cluster_id number_of(const snapshot_contents& c, const restore_plan& plan) {
                                 plan.state.as_of.value(), plan.state.raise,          plan.compact ? 1ull : 0ull};
   if (c.keyspaces.count != 0) of.push_back(c.keyspaces.hash);
   if (c.keyspaces.ends != 0) of.push_back(c.keyspaces.ends);
+  if (plan.state.as_of)
+    of.push_back(c.leases); // versions before 0.6.0 restore other leases, and must not mix with this
   std::vector<std::uint64_t> members;
   for (const wire::member& m : plan.self.members) members.push_back(m.id.value());
   std::sort(members.begin(), members.end());
   of.insert(of.end(), members.begin(), members.end());
   for (const node_id id : roster_of(plan.self.members).witnesses()) of.push_back(id.value());
   return cluster_id(kv::hash_of(of) | 1);
-}
-
-void drop_history(kv::store& s, log_index index) {
-  (void)s.apply(index, kv::compact{.revision = s.current()}, {}, kv::the_member_itself);
-  while (s.compact_step(1000)) {
-  }
 }
 
 /// Makes the state the one that a group of the new cluster begins with, and returns the place of its snapshot.
@@ -369,9 +366,9 @@ result<snapshot_contents> examine_snapshot(storage::file_system& files, const st
 }
 
 bool knows_keyspaces(storage::file_system& files, const std::string& path) {
-  const auto reader = storage::snapshot_reader::open(files, path);
+  const auto parts = storage::open_backup(files, path);
   state_builder head;
-  return reader && head.read_on(**reader, 1) && head.level() >= kv::keyspace_level;
+  return parts && head.read_on(*parts->front(), 1) && head.level() >= kv::keyspace_level;
 }
 
 result<void> check_all_groups(storage::file_system& files, const std::string& path) {
@@ -391,6 +388,30 @@ result<std::unique_ptr<kv::store>> read_backup(storage::file_system& files, cons
   auto built = build(files, path, {.as_of = {}, .without_sessions = true}, progress);
   if (!built) return built.error();
   return std::move(built->state.store);
+}
+
+result<void> each_group(storage::file_system& files, const std::string& path, const kv::restoration& how,
+                        const std::function<void(applier::state&)>& visit) {
+  if (has_etcd_format(files, path)) {
+    auto built = build(files, path, how, {});
+    if (!built) return built.error();
+    visit(built->state);
+    return {};
+  }
+  const auto parts = storage::open_backup(files, path);
+  if (!parts) return parts.error();
+  for (const auto& part : *parts) {
+    auto state = build_part(*part, how, {});
+    if (!state) return state.error();
+    visit(*state);
+  }
+  return {};
+}
+
+void drop_history(kv::store& s, log_index index) {
+  (void)s.apply(index, kv::compact{.revision = s.current()}, {}, kv::the_member_itself);
+  while (s.compact_step(1000)) {
+  }
 }
 
 result<snapshot_contents> restore_snapshot(storage::file_system& files, coro::entropy& entropy, const std::string& path,
@@ -439,6 +460,7 @@ result<snapshot_contents> restore_snapshot(storage::file_system& files, coro::en
   auto directory = storage::data_directory::open(files, plan.data_dir, mine, entropy, fill);
   if (!directory) return directory.error();
   snapshot_contents restored = contents_of(*state, info, bytes);
+  restored.returned_leases = built->contents.leases - whole->leases;
   restored.keyspaces = whole->keyspaces;
   return restored;
 }

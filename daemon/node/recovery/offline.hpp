@@ -7,9 +7,11 @@
 #include "daemon/etcd_files/etcd_import.hpp"
 #include "daemon/kv/snapshot.hpp"
 #include "daemon/node/members/roster.hpp"
+#include "daemon/node/state/applier.hpp"
 #include "wire/handshake.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -71,6 +73,8 @@ struct snapshot_contents {
   quorumd::node::roster roster;
   std::optional<etcd_files::etcd_summary> etcd{}; ///< if the file has etcd's format
   saved_keyspaces keyspaces{};
+  std::uint64_t leases = 0;
+  std::uint64_t returned_leases = 0; ///< after a restore to an earlier revision: those that had ended since
 };
 /// Reads the whole file, quorumd's or etcd's, and builds its state in memory, so that every checksum is compared.
 [[nodiscard]] storage::result<snapshot_contents> examine_snapshot(storage::file_system& files, const std::string& path,
@@ -84,6 +88,13 @@ struct snapshot_contents {
 /// The store in a snapshot of either format, without its sessions.
 [[nodiscard]] storage::result<std::unique_ptr<kv::store>>
 read_backup(storage::file_system& files, const std::string& path, const storage::snapshot_progress& progress);
+
+/// Builds the groups in a snapshot of either format, one at a time. It may lack some groups of its cluster.
+[[nodiscard]] storage::result<void> each_group(storage::file_system& files, const std::string& path,
+                                               const kv::restoration& how,
+                                               const std::function<void(applier::state&)>& visit);
+/// Compacts the store at its current revision, as the entry with that index.
+void drop_history(kv::store& s, log_index index);
 
 /// The cluster that a restore creates.
 struct restore_plan {

@@ -37,10 +37,9 @@ TEST_CASE("backups have names by date, and only the oldest of the same cluster a
   const std::vector<std::string> names{
       demo.name(at + 48h),          demo.name(at),       demo.name(at + 24h),     dated_backups("demo-2").name(at),
       dated_backups("de").name(at), "demo-of-mine.snap", demo.name(at) + ".part", "demo-20261222T17030xZ.snap"};
-  CHECK(demo.outdated(names, 1) == std::vector{demo.name(at), demo.name(at + 24h)});
-  CHECK(demo.outdated(names, 2) == std::vector{demo.name(at)});
-  CHECK(demo.outdated(names, 3).empty());
-  CHECK(demo.outdated(names, 100).empty());
+  CHECK(demo.before(names, demo.name(at + 48h)) == std::vector{demo.name(at + 24h), demo.name(at)});
+  CHECK(demo.before(names, demo.name(at + 24h)) == std::vector{demo.name(at)});
+  CHECK(demo.before(names, demo.name(at)).empty());
 }
 
 TEST_CASE("a new file gets its name when it is complete, and otherwise leaves nothing") {

@@ -1,0 +1,41 @@
+#pragma once
+
+#include "daemon/cli/cluster/dated_backups.hpp"
+#include "daemon/cli/framework/new_file.hpp"
+
+#include <cstddef>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace quorumd::cli {
+
+/// A directory that keeps the newest backups of each store. Clusters and keyspaces may share it, and their names may be
+/// equal. So a file's content decides whose backup it is. Locks the directory while it exists, if the file system can.
+class backup_folder {
+ public:
+  /// The names of the store's files begin with `series`.
+  backup_folder(storage::file_system& files, std::string path, std::string series);
+  backup_folder(const backup_folder&) = delete;
+  backup_folder& operator=(const backup_folder&) = delete;
+  ~backup_folder();
+
+  /// Returns the file's name. Replaces no file.
+  [[nodiscard]] storage::result<std::string> add(new_file& backup);
+
+  struct pruned {
+    std::vector<std::string> removed; ///< oldest first
+    std::vector<std::string> foreign; ///< files of the same series that are unreadable or not superseded
+  };
+  /// Leaves `keep` backups of the same store, with the one that is called `newest`. `members` are its cluster's.
+  [[nodiscard]] storage::result<pruned> prune(const std::string& newest, std::size_t keep,
+                                              std::span<const node_id> members);
+
+ private:
+  storage::file_system& files_;
+  const std::string path_;
+  const dated_backups names_;
+  const int lock_;
+};
+
+} // namespace quorumd::cli
