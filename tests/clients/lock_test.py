@@ -116,6 +116,7 @@ class Lock(unittest.TestCase):
         script = f"echo $QUORUMD_LOCK_REVISION; {QUORUMD} --endpoint {c.client(0)} get $QUORUMD_LOCK_KEY -w json"
         fence, key = c.cli(0, "lock", "L", "--", "sh", "-c", script).stdout.splitlines()
         self.assertEqual(fence, str(json.loads(key)["kvs"][0]["create_revision"]))
+        self.assertEqual(c.cli(0, "import", "-", stdin=key).stdout, "acknowledged 0\n", "the lock would never end")
 
     def test_a_terminal(self):
         terminal, inner = pty.openpty()

@@ -122,6 +122,8 @@ class dump_handler {
     if (depth_ == 0) source_ = dump_source::consul;
     if (depth_ == 0 || (at_top() && name_ == "kvs" && source_ != dump_source::unknown))
       list_depth_ = depth_ + 1;
+    else if (at_top() && name_ == "kvs")
+      return check(R"("header" or "revision" must come before "kvs", to show whether the keys are base64)", ec);
     else if (at_top())
       return check(known_dumps, ec); // such as the members, or the events of a watch
     else if (!take("", false, ec))
