@@ -52,6 +52,7 @@ class entry_fetcher final : public wire::peer_handler {
     std::string name;
     bool lends = false;    ///< its version lends entries, and it has answered so far
     bool declined = false; ///< to lend the current entry
+    bool asked = false;    ///< on its current stream; a question is lost if another stream replaces that one
   };
 
   /// Wakes the waiting task, which also looks at the time.
@@ -83,10 +84,12 @@ class entry_fetcher final : public wire::peer_handler {
   /// Waits for the answer, or until the time is up.
   coro::task<void> ask(node_id from, const storage::lost_entry& lost) {
     answer_.reset();
+    up_.at(from).asked = true;
     const entry_header& h = lost.header;
     transport_.send(from, wire::entry_query{.group = h.group, .term = h.term, .index = h.index});
     const coro::time_point until = loop_.now() + patience_.answer;
-    while (!answered(from, h) && up_.contains(from) && loop_.now() < until) co_await changed_.wait();
+    while (!answered(from, h) && up_.contains(from) && up_.at(from).asked && loop_.now() < until)
+      co_await changed_.wait();
   }
 
   [[nodiscard]] bool answered(node_id from, const entry_header& h) const {
@@ -97,7 +100,7 @@ class entry_fetcher final : public wire::peer_handler {
   /// Whether the entry is restored. If not, its sender is not asked for it again.
   storage::result<bool> take(node_id from, const storage::lost_entry& lost) {
     const auto member = up_.find(from);
-    if (member == up_.end()) return false;
+    if (member == up_.end() || !member->second.asked) return false;
     if (answered(from, lost.header) && answer_->second.found) {
       const auto restored = storage::restore_entry(files_, lost, *answer_->second.found);
       if (!restored) return restored.error();
