@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -17,14 +19,10 @@ namespace {
 using namespace std::chrono_literals;
 using client::member_action;
 
-/// Lets the other members seem to have different states at the node's next comparison, by answering before they do.
-/// Returns once the comparison was made.
-void seem_diverged(test_cluster& w, node_id at, const std::vector<node_id>& others) {
+/// Answers the node's open comparison before the other members do, with different states.
+void answer_falsely(test_cluster& w, node_id at, const std::vector<node_id>& others) {
   constexpr std::uint64_t rounds_max = 1000; // comparisons by the node
   node::node& asked = w.cluster().the_node(at);
-  const auto asks = [&asked] { return asked.the_raft().members().asked(); };
-  REQUIRE(w.until([&] { return !asks(); }, 1s));
-  REQUIRE(w.until(asks, 100s));
   for (const node_id id : others) {
     client::status_row row = w.cluster().the_node(id).the_keyspace().cluster().own_status();
     for (client::state_mark& m : row.marks) ++m.hash;
@@ -33,7 +31,25 @@ void seem_diverged(test_cluster& w, node_id at, const std::vector<node_id>& othe
       e.messages.emplace_back(wire::status_answer{.id = n, .row = client::encode_status(row)});
     asked.the_group().deliver(std::move(e));
   }
-  REQUIRE(w.until([&] { return !asks(); }, 1s));
+}
+
+/// Lets other members seem to have different states at each node's next comparison, in whichever order the nodes
+/// compare. Returns once the comparisons were made.
+void seem_diverged(test_cluster& w, const std::map<node_id, std::vector<node_id>>& others_at) {
+  const auto asks = [&w](const auto& each) { return w.cluster().the_node(each.first).the_raft().members().asked(); };
+  const auto none_asks = [&] { return std::ranges::none_of(others_at, asks); };
+  REQUIRE(w.until(none_asks, 1s));
+  for (auto left = others_at; !left.empty();) {
+    REQUIRE(w.until([&] { return std::ranges::any_of(left, asks); }, 100s));
+    const auto next = std::ranges::find_if(left, asks);
+    answer_falsely(w, next->first, next->second);
+    left.erase(next);
+  }
+  REQUIRE(w.until(none_asks, 1s));
+}
+
+void seem_diverged(test_cluster& w, node_id at, const std::vector<node_id>& others) {
+  seem_diverged(w, {{at, others}});
 }
 
 plan compared() {
@@ -96,9 +112,12 @@ TEST_CASE("a leader that stops hands over to a sound member, although another on
     const node_id leader = w.cluster().leader();
     const node_id odd(leader.value() == 1 ? 2 : 1);
     const node_id third(6 - odd.value() - leader.value());
-    if (known) seem_diverged(w, leader, {odd});
-    seem_diverged(w, odd, {leader, third});
+    std::map<node_id, std::vector<node_id>> others_at{{odd, {leader, third}}};
+    if (known) others_at[leader] = {odd};
+    seem_diverged(w, others_at);
     REQUIRE_FALSE(keyspace_of(w, odd).corrupt().empty());
+    w.go_on(100ms); // the core hears of a comparison in the next periodic work
+    REQUIRE(keyspace_of(w, leader).cluster().corrupt_members().contains(odd) == known);
     w.cluster().stop(leader, 10s, 10'000h);
     CHECK(w.until([&] { return w.core(third).soft().serving; }, known ? 500ms : 2s));
   }
