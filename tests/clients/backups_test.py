@@ -12,7 +12,7 @@ import subprocess
 import unittest
 import zipfile
 
-from cluster import QUORUMD, Cluster, eventually, free_port, run
+from cluster import QUORUMD, Cluster, SecureCluster, eventually, free_port, run
 
 SMALL = ("keyspaces.groups=4", "runtime.loops=1", "storage.segment_bytes=4MiB", "storage.reserve_bytes=4MiB")
 TENANTS = ("blue", "green")
@@ -157,6 +157,12 @@ class Pipes(Case):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             pool.submit(c.path("fifo").write_bytes, text)
             run([QUORUMD, "check-config", "fifo"])
+
+    def test_certificates_may_come_from_pipes(self):
+        c = SecureCluster("saved", 1, ("tls.clients=required", "tls.client_certs=required"))
+        self.addCleanup(c.close)
+        script = '"$0" --endpoint "$1" --cacert <(cat "$2") --cert <(cat "$3") --key <(cat "$4") health'
+        run(["bash", "-c", script, QUORUMD, c.client(0), *map(c.file, ("ca.crt", "ann.crt", "ann.key"))])
 
 
 class Archives(Case):

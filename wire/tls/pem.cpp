@@ -10,6 +10,8 @@
 #include <cstring>
 #include <ctime>
 #include <filesystem>
+#include <map>
+#include <mutex>
 #include <string_view>
 
 namespace quorumd::tls {
@@ -40,9 +42,7 @@ std::string check_path(const std::string& path) {
   return zero == std::string::npos ? "" : path.substr(0, zero) + ": a zero byte follows in the file's name";
 }
 
-} // namespace
-
-std::string read_file(const std::string& path, std::string& into) {
+std::string read_whole_file(const std::string& path, std::string& into) {
   into.clear();
   if (std::string wrong = check_path(path); !wrong.empty()) return wrong;
   std::FILE* const f = std::fopen(path.c_str(), "re");
@@ -56,6 +56,23 @@ std::string read_file(const std::string& path, std::string& into) {
   if (error != 0) return path + ": " + std::strerror(error);
   if (into.size() > file_bytes_max) return path + ": it has more than 4 MiB, which no such file has";
   return {};
+}
+
+} // namespace
+
+std::string read_file(const std::string& path, std::string& into) {
+  if (std::error_code ignored; !std::filesystem::is_fifo(path, ignored)) return read_whole_file(path, into);
+  // A pipe has its text only once, but a command reads its certificates several times.
+  static std::mutex mutex;
+  static std::map<std::string, std::string> texts;
+  const std::lock_guard lock(mutex);
+  if (const auto known = texts.find(path); known != texts.end()) {
+    into = known->second;
+    return {};
+  }
+  std::string wrong = read_whole_file(path, into);
+  if (wrong.empty()) texts.emplace(path, into);
+  return wrong;
 }
 
 std::string write_file(const std::string& path, std::string_view text, bool secret) {
