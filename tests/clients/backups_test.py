@@ -146,6 +146,13 @@ class Pipes(Case):
         self.assertIn(b"empty", piped([QUORUMD, "snapshot", "status", "-"], code=USAGE).stderr)
         self.assertIn(b"standard input", piped([QUORUMD, "snapshot", "status", "-"], c.save()[:-9], CORRUPT).stderr)
 
+    def test_json_without_a_list_of_keys_is_no_empty_dump(self):
+        words = self.cluster().words("import", "-")
+        for text in (b'{"revision":3,"key":"a","value":"b"}', b'{"revision":2,"type":"put","kv":{"key":"a","value":"b"}}',
+                     b'{"revision":5,"count":9}', b'{"header":{},"prev_kv":{"key":"YQ=="}}'):
+            self.assertIn(b"expected the JSON", piped(words, text, USAGE).stderr)
+        piped(words, b'{"revision":5,"kvs":[],"count":0}\n{"header":{"revision":5}}\n[]')
+
     def test_other_commands_take_pipes(self):
         c = self.cluster()
         for kind in ("cpu", "mailbox"):

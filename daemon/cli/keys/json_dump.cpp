@@ -99,9 +99,13 @@ class dump_handler {
 
   bool on_document_begin(code&) {
     source_ = dump_source::unknown;
+    has_kvs_ = has_other_member_ = false;
     return true;
   }
-  bool on_document_end(code& ec) { return source_ != dump_source::unknown || check(known_dumps, ec); }
+  /// If etcdctl finds no key, it writes only the header.
+  bool on_document_end(code& ec) {
+    return (source_ != dump_source::unknown && (has_kvs_ || !has_other_member_)) || check(known_dumps, ec);
+  }
   bool on_object_begin(code& ec) {
     if (in_list())
       ++number;
@@ -141,6 +145,8 @@ class dump_handler {
     name_ = absl::AsciiStrToLower(whole(s)); // Consul's HTTP API has capitals
     if (at_top() && name_ == "header") source_ = dump_source::etcd;
     if (at_top() && name_ == "revision") source_ = dump_source::quorumd;
+    has_kvs_ |= at_top() && name_ == "kvs";
+    has_other_member_ |= at_top() && name_ != "kvs" && name_ != "header";
     return true;
   }
   bool on_string_part(text s, std::size_t, code&) {
@@ -182,6 +188,8 @@ class dump_handler {
   }
 
   dump_source source_ = dump_source::unknown;
+  bool has_kvs_ = false;
+  bool has_other_member_ = false; ///< besides the header
   std::size_t depth_ = 0;
   std::size_t list_depth_ = 0; ///< 0: outside the list of entries
   std::string name_;
