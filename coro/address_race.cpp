@@ -5,6 +5,8 @@
 #include <boost/asio/basic_waitable_timer.hpp>
 #include <boost/asio/error.hpp>
 
+#include <fcntl.h>
+
 #include <algorithm>
 #include <chrono>
 #include <deque>
@@ -79,6 +81,7 @@ class address_race : public std::enable_shared_from_this<address_race> {
         .async_connect({addresses_[i], port_}, [weak = weak_from_this(), i](error_code why) {
           if (const auto self = weak.lock()) self->attempt_ended(self->sockets_[i], why);
         });
+    ::fcntl(sockets_.back().native_handle(), F_SETFD, FD_CLOEXEC); // a child must not inherit a log-in
     const auto left = static_cast<std::int64_t>(addresses_.size() - i);
     if (left == 1) return;
     pause_.expires_after(std::min<duration>(head_start, (limit_.expiry() - timer::clock_type::now()) / left));

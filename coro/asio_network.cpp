@@ -12,6 +12,7 @@
 #include <boost/asio/ip/v6_only.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
 
+#include <fcntl.h>
 #include <netinet/tcp.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -277,6 +278,10 @@ task<result<std::unique_ptr<stream>>> asio_network::connect_local(loop& owner, s
   asio_stream<local>::socket s(owner.get_executor());
   if (path.size() > 107) co_return boost::asio::error::make_error_code(boost::asio::error::name_too_long);
   const local::endpoint at(path);
+  error_code not_open;
+  s.open(local(), not_open);
+  if (not_open) co_return not_open;
+  ::fcntl(s.native_handle(), F_SETFD, FD_CLOEXEC); // a child must not inherit the admin socket
   auto [error] = co_await s.async_connect(at, as_tuple);
   if (error == boost::asio::error::operation_aborted) throw boost::system::system_error(error);
   if (error) co_return error;

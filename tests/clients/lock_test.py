@@ -118,6 +118,10 @@ class Lock(unittest.TestCase):
         self.assertEqual(fence, str(json.loads(key)["kvs"][0]["create_revision"]))
         self.assertEqual(c.cli(0, "import", "-", stdin=key).stdout, "acknowledged 0\n", "the lock would never end")
 
+    def test_the_command_inherits_no_connection(self):
+        for way in (("--endpoint", self.cluster.client(0)), ("--socket", self.cluster.file("n1.sock"))):
+            self.assertNotIn("socket:", run([QUORUMD, *way, "lock", "L", "--", "ls", "-l", "/proc/self/fd"]).stdout)
+
     def test_a_terminal(self):
         terminal, inner = pty.openpty()
         self.addCleanup(os.close, terminal)
