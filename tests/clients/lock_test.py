@@ -122,6 +122,12 @@ class Lock(unittest.TestCase):
         for way in (("--endpoint", self.cluster.client(0)), ("--socket", self.cluster.file("n1.sock"))):
             self.assertNotIn("socket:", run([QUORUMD, *way, "lock", "L", "--", "ls", "-l", "/proc/self/fd"]).stdout)
 
+    def test_a_hangup_ends_the_command_except_under_nohup(self):
+        words = [QUORUMD, "--endpoint", self.cluster.client(0), "lock", "L", "--", "sh", "-c"]
+        run(["setsid", "--wait", "nohup", *words, "kill -HUP 0; sleep 1"])
+        ended = run(["setsid", "--wait", "env", "--default-signal=HUP", *words, "trap '' HUP; kill -HUP 0; sleep 100"], check=False)
+        self.assertEqual(ended.returncode, 128 + signal.SIGTERM)
+
     def test_a_terminal(self):
         terminal, inner = pty.openpty()
         self.addCleanup(os.close, terminal)

@@ -29,7 +29,10 @@ void note_signal(int number) {
 void heed_signals() {
   struct sigaction how {};
   how.sa_handler = note_signal;
-  for (const int number : {SIGINT, SIGTERM, SIGHUP}) ::sigaction(number, &how, nullptr);
+  for (const int number : {SIGINT, SIGTERM}) ::sigaction(number, &how, nullptr);
+  struct sigaction inherited {};
+  ::sigaction(SIGHUP, nullptr, &inherited);
+  if (inherited.sa_handler != SIG_IGN) ::sigaction(SIGHUP, &how, nullptr); // nohup ignores it
 }
 
 bool asked_to_end() {
