@@ -26,6 +26,14 @@ bool begins_with(storage::file& f, std::string_view magic) {
   return storage::read_exactly(f, 0, room_in(head)) && head == magic;
 }
 
+/// The program that has compressed the file, if quorumd cannot unpack it; else empty.
+std::string other_compressor(storage::file& f) {
+  if (begins_with(f, "\xfd\x37zXZ")) return "xz";
+  if (begins_with(f, "\x28\xb5\x2f\xfd")) return "zstd";
+  if (begins_with(f, "\x04\x22\x4d\x18")) return "lz4";
+  return begins_with(f, "BZh") ? "bzip2" : "";
+}
+
 bool begins_snapshot(std::string_view head) {
   return head.size() >= telling_bytes && (number_at<std::uint32_t>(head, page_head_bytes) == bolt_magic ||
                                           storage::peek_snapshot_header_bytes(std::as_bytes(std::span(head))));
@@ -188,11 +196,14 @@ storage::result<void> copy_unpacked(const storage::file& archive, Reader& from, 
 } // namespace
 
 bool is_archive(storage::file& f) {
-  return begins_with(f, gzip_magic) || begins_with(f, zip_magic);
+  return begins_with(f, gzip_magic) || begins_with(f, zip_magic) || !other_compressor(f).empty();
 }
 
 storage::result<void> unpack_snapshot(storage::file& archive, storage::file& to,
                                       const storage::snapshot_progress& progress) {
+  if (const std::string program = other_compressor(archive); !program.empty())
+    return storage::error(storage::error_code::not_found, archive.path(),
+                          "only gzip and zip files are read. Unpack this one with '" + program + " -d' first");
   if (begins_with(archive, gzip_magic)) {
     gzip_reader gzip(archive);
     return copy_unpacked(archive, gzip, to, progress);

@@ -5,7 +5,7 @@
 
 namespace quorumd::etcd_files {
 
-/// Whether the file begins as a gzip or a zip file does.
+/// Whether the file begins as a compressed file does. Only gzip and zip can be unpacked.
 [[nodiscard]] bool is_archive(storage::file& f);
 
 /// Writes the snapshot in such a file, of quorumd or of etcd, to an empty file. A zip file must have exactly one, and

@@ -1,9 +1,11 @@
 """Backups through pipes and archives, their retention, their leases, and what stays on a member's disk."""
 
+import bz2
 import concurrent.futures
 import gzip
 import io
 import json
+import lzma
 import os
 import pathlib
 import pty
@@ -193,6 +195,8 @@ class Archives(Case):
                                    (flipped(gzip.compress(plain, 0)), CORRUPT, b"gzip file is damaged"),
                                    (zipped({"a": plain})[:-30], CORRUPT, b"cut off"),
                                    (flipped(zipped({"a": plain}, zipfile.ZIP_STORED)), CORRUPT, b"zip file is damaged"),
+                                   (lzma.compress(plain), USAGE, b"'xz -d'"),
+                                   (bz2.compress(plain), USAGE, b"'bzip2 -d'"),
                                    (gzip.compress(b"text"), USAGE, b"no snapshot"),
                                    (zipped({"a": b"text"}), USAGE, b"no snapshot"),
                                    (zipped({"a": plain, "b": plain}), USAGE, b"several"),
