@@ -164,7 +164,7 @@ auth:
   # (false, true)
   jwt_check_revision: false
   # Lets clients of etcd's API list the members and renew leases without a user. Patroni before 4.1.1 needs
-  # it. (false, true)
+  # it. With `auto`, only if the data began in etcd or before quorumd 0.6.0. (false, true, auto)
   open_members_and_renewals: false
   # From 4 on, new passwords are hashed with bcrypt at this cost, so that they also work in etcd. 0: with
   # scrypt. (0 to 14)
