@@ -43,8 +43,8 @@ class name_lookups {
   using resolver = std::function<outcome(const std::string& host)>;
   void replace_resolver(resolver r);
 
-  /// After the first look-up, the addresses of the preferred family come in a random order. So a client that dials again
-  /// gets past a frozen server, whose kernel still accepts connections.
+  /// After the first look-up, the addresses of the preferred family come in a random order. So a client that dials
+  /// again gets past a frozen server, whose kernel still accepts connections.
   void vary_order();
 
  private:
