@@ -35,7 +35,6 @@ std::optional<coro::endpoint> parse_one(std::string_view text) {
     if (text.find(':') != std::string_view::npos && !text.ends_with(']')) spelled = "[" + spelled + "]";
     spelled += ":2379";
   }
-  if (spelled.starts_with(':')) spelled.insert(0, "localhost"); // as in Go
   auto at = is_url ? coro::parse_url("http://" + spelled) : coro::parse_endpoint(spelled);
   if (at) at->scheme = coro::scheme::unsaid;
   return at && at->port != 0 ? at : std::nullopt;
