@@ -24,6 +24,9 @@ http_response early_response(std::string_view target) {
   if (path == "/livez") return {200, "text/plain", "ok"};
   if (path == "/health")
     return {503, "application/json", R"({"health":"false","reason":"this node waits to join its cluster"})"};
+  if (path.starts_with("/v3"))
+    return {503, "application/json",
+            R"({"error":"etcdserver: no leader","code":14,"message":"etcdserver: no leader"})"};
   return {503, "text/plain", "this node waits to join its cluster; its log says why\n"};
 }
 

@@ -121,9 +121,11 @@ class server {
   /// recovery survives an interruption like a crash.
   ended_with recover() {
     const coro::time_point began = clock_.now();
-    const joining_ports probes(settings_, files_, clock_, network_, security_);
+    std::optional<joining_ports> probes; // not at once, so that a quick join opens its ports only once
     auto recovering = std::async(std::launch::async, [this, s = settings_] { return open_node(s); });
     while (recovering.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
+      if (!probes && clock_.now() - began >= std::chrono::seconds(1))
+        probes.emplace(settings_, files_, clock_, network_, security_);
       const int signal = wait_for_signal(std::chrono::milliseconds(20));
       if (signal == 0) continue;
       tell_stopping(signal);

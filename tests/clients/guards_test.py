@@ -65,7 +65,8 @@ class Guards(unittest.TestCase):
             run([QUORUMD, "cert", *words, "--dir", c.folder])
         self.join(f"tls.cert={c.folder}/n4.crt", f"tls.key={c.folder}/n4.key", f"tls.ca={c.folder}/ca.crt",
                   "tls.members=required", "requests.timeout_default=1s")
-        eventually(lambda: self.open(3, "/livez").status == 200)
+        eventually(lambda: self.open(3, "/version").status == 200)
+        self.assertEqual(self.open(3, "/livez").status, 200)
         self.assertEqual(self.open(3, "/readyz").status, 503)
         self.assertNotIn("header", self.post(3, "kv/range", {"key": b64("secret"), "serializable": True}))
         self.assertNotIn("members", self.post(3, "cluster/member/list", {}))
@@ -81,7 +82,7 @@ class Guards(unittest.TestCase):
         self.addCleanup(adding.kill)
         self.join()
         watch = {"create_request": {"key": b64("s"), "range_end": b64("t"), "start_revision": 1}}
-        stream = eventually(lambda: self.open(3, "/v3/watch", watch), pause=0.001)
+        stream = eventually(lambda: (s := self.open(3, "/v3/watch", watch)).status != 503 and s, pause=0.001)
         self.assertIn("user name is empty", json.loads(stream.readline())["result"].get("cancel_reason", ""))
         eventually(lambda: "ready:" in c.log(3))
         self.assertEqual(adding.wait(30), 0)
