@@ -109,7 +109,7 @@ class Guards(unittest.TestCase):
         self.join(*settings)
         line = http.client.HTTPConnection(c.client(3), timeout=20)
         self.addCleanup(line.close)
-        eventually(lambda: line.connect() is None, pause=0.001)
+        eventually(lambda: ": recovered " in c.log(3) and self.open(3, "/version").status == 200, pause=0.001)
         line.request("POST", "/v3/watch", json.dumps({"create_request": {"key": b64("k")}}), root)
         stream = line.getresponse()
         self.assertTrue(json.loads(stream.readline())["result"]["created"])
