@@ -27,6 +27,14 @@ bool records_another(const directory_list& all, node_id member, incarnation curr
                              [&](const known_directory& d) { return d.member == member && d.incarnation != current; });
 }
 
+/// A name alone proves little: many clusters keep the default one, and one may get an address that another still dials.
+bool has_common_origin(const local_identity& self, const hello& other) {
+  const auto is_same = [](const member& a, const member& b) { return a.name == b.name && a.address == b.address; };
+  return may_share_configuration(self.cluster_name, other.cluster_name) &&
+         (self.cluster == other.cluster ||
+          std::ranges::find_first_of(self.members, other.members, is_same) != self.members.end());
+}
+
 } // namespace
 
 bool may_share_configuration(std::string_view cluster_name, std::string_view other) {
@@ -34,8 +42,8 @@ bool may_share_configuration(std::string_view cluster_name, std::string_view oth
 }
 
 std::optional<std::string> find_split(const local_identity& self, const hello& other) {
-  if (!may_share_configuration(self.cluster_name, other.cluster_name) ||
-      knows_records_of(self.directories, other.directories) || knows_records_of(other.directories, self.directories))
+  if (!has_common_origin(self, other) || knows_records_of(self.directories, other.directories) ||
+      knows_records_of(other.directories, self.directories))
     return std::nullopt;
   std::string text = "the cluster is SPLIT: " + self.name + " and " + other.name + " have different histories";
   const bool is_older = records_another(self.directories, other.id, other.incarnation);

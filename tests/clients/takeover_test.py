@@ -336,6 +336,27 @@ class Runbooks(TakeoverTest):
             c.wait_ready(i)
             self.assertEqual(c.client(i).pairs(), {})
 
+    def single_member_at_a_lost_address(self, name):
+        """Returns a cluster that was taken over, after it has met that member."""
+        c = self.site(AS_ETCD, 3).restore(self.backup()).start()
+        eventually(lambda: sum(c.log(i).count("recording the data directory") for i in range(3)) >= 3)
+        c.kill(2)
+        c.sh("rm -rf ./*", 2).launch(2, f"--name={name}", f"--initial-cluster={name}={c.url(2, 1)}")
+        eventually(lambda: c.client(2).write(put(b"other")))
+        c.kill(0)  # its new log has only refusals of a member that has a history
+        c.launch(0)
+        eventually(lambda: f"{c.address(2, 1)} refuses this node" in c.log(0))
+        return c
+
+    def test_an_unrelated_cluster_at_a_lost_address_is_no_split(self):
+        c = self.single_member_at_a_lost_address("stranger")
+        for i in range(3):
+            self.assertNotIn("SPLIT", c.log(i))
+
+    def test_a_member_that_begins_again_alone_is_a_split(self):
+        c = self.single_member_at_a_lost_address("m2")
+        eventually(lambda: "SPLIT" in c.log(0) and "SPLIT" in c.log(2))
+
     def test_a_restarted_member_remembers_that_the_others_had_started(self):
         c = self.site(AS_ETCD, 3).put_import(self.backup()).start()
         eventually(lambda: sum(c.log(i).count("recording the data directory") for i in range(3)) >= 3)
