@@ -85,6 +85,16 @@ class Memory(HostTest):
         c.restart(0)
         self.assertIn(f"of the {32 * MIB} that storage.quota_bytes allows", c.fill("default")[1])
 
+    def test_a_default_that_the_file_repeats_is_lowered(self):
+        file = self.folder() / "quorumd.yaml"
+        example = (pathlib.Path(__file__).parent / "../../config/quorumd.example.yaml").read_text("utf-8")
+        spelled_out = re.sub(r"# (\w+_max: \w+)$", r"\1", example, flags=re.M)
+        file.write_text(spelled_out.replace("watches_bytes_max: 256MiB", "watches_bytes_max: 20MiB"))
+        shown = run([QUORUMD, "check-config", str(file), "--all", "--set=runtime.memory_bytes=128MiB",
+                     "--set=raft.cache_bytes_max=32MiB"], env={"QUORUMD_HISTORY_PINNED_BYTES_MAX": "512MiB"}).stdout
+        for key, mib in (("client_queues", 16), ("uncommitted", 8), ("watches", 20), ("cache", 32), ("pinned", 512)):
+            self.assertRegex(shown, rf"{key}_bytes_max\W+{mib}MiB")
+
     def test_stored_settings_stay_and_a_resize_counts(self):
         limit, enter = self.container()
         c = self.cluster()
