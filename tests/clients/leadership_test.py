@@ -150,6 +150,13 @@ class Leadership(unittest.TestCase):
         c.cut = False
         c.expect("2", node=1 - other)
 
+    def test_with_a_witness_the_groups_follow_every_change_of_the_leader(self):
+        c = self.begin(nodes=2)
+        c.add(2, "--witness")
+        for name in ("n1", "n2") * 7:  # a back-off would grow to minutes
+            eventually(lambda: c.leaders()[0] == name or c.admin("leader", "transfer", name))
+            eventually(lambda: set(c.leaders()) == {name}, patience=30)
+
     def test_the_removal_of_the_leader_reports_success(self):
         c = self.begin(nodes=5)
         left = list(range(5))
