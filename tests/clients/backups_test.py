@@ -155,6 +155,15 @@ class Pipes(Case):
             self.assertIn(b"expected the JSON", piped(words, text, USAGE).stderr)
         piped(words, b'{"revision":5,"kvs":[],"count":0}\n{"header":{"revision":5}}\n[]')
 
+    def test_a_dump_of_keys_alone_empties_no_value(self):
+        c = self.cluster()
+        piped(c.words("put", "a", "kept"))
+        keys = b'{"header":{"revision":2},"kvs":[{"key":"YQ==","version":1}],"count":1}'
+        self.assertIn(b"--keys-only", piped(c.words("import", "-"), keys, USAGE).stderr)
+        self.assertEqual(piped(c.words("get", "a")).stdout.strip(), b"kept")
+        piped(c.words("import", "-"), keys.replace(b'"version":1', b'"value":""'))
+        self.assertEqual(piped(c.words("get", "a")).stdout.strip(), b"")
+
     def test_other_commands_take_pipes(self):
         c = self.cluster()
         for kind in ("cpu", "mailbox"):

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <deque>
 #include <map>
 #include <utility>
 
@@ -15,6 +16,10 @@ namespace {
 
 constexpr const char* known_dumps =
     "expected the JSON of 'etcdctl get -w json', 'consul kv export' or 'quorumd get -w json'";
+
+constexpr const char* dump_lacks_values =
+    R"(no entry has a value, as after --keys-only. To store empty values, add "value":"" to the first entry)";
+constexpr std::size_t held_bytes_max = std::size_t{64} * 1024 * 1024;
 
 /// Decides which fields are base64. The text cannot, because a word such as `true` is valid base64.
 enum class dump_source : std::uint8_t { unknown, etcd, consul, quorumd };
@@ -41,12 +46,12 @@ class dump_entries {
     const std::string space = fields["partition"] + "/" + fields["namespace"];
     if (std::exchange(space_, space).value_or(space) != space)
       return usage("the keys are from several namespaces, and could overwrite each other. Export each by itself");
-    if (from == dump_source::etcd && fields["value"].empty()) ++empty_; // etcdctl leaves an empty value out
+    has_values_ |= from != dump_source::etcd || fields.contains("value");
+    if (from == dump_source::etcd) fields.try_emplace("value"); // etcdctl leaves an empty value out
     auto key = bytes_of(fields, "key", from == dump_source::etcd);
     if (!key) return key.error();
     auto value = bytes_of(fields, "value", from != dump_source::quorumd);
     if (!value) return value.error();
-    ++all_;
     if (is_set("lease") || is_set("session")) {
       if (leased_++ == 0) first_leased_ = shown(*key);
       return std::optional<json_pair>();
@@ -62,9 +67,11 @@ class dump_entries {
                     counted(leased_, "key") + ", the first is " + first_leased_ +
                     "). To store them for good, remove that member from their entries");
     if (flagged_ != 0) out.push_back("Consul's flags were not stored (" + counted(flagged_, "key") + ")");
-    if (empty_ != 0 && empty_ == all_) out.emplace_back("all values are empty. Was the file written with --keys-only?");
     return out;
   }
+
+  /// Whether any entry so far had a value. Until then, the dump may be a mere list of keys.
+  [[nodiscard]] bool has_values() const { return has_values_; }
 
  private:
   using field_map = std::map<std::string, std::string>;
@@ -81,8 +88,7 @@ class dump_entries {
   field_map fields_;
   std::optional<std::string> space_;
   std::string first_leased_;
-  std::uint64_t all_ = 0;
-  std::uint64_t empty_ = 0;
+  bool has_values_ = false;
   std::uint64_t leased_ = 0;
   std::uint64_t flagged_ = 0;
 };
@@ -119,8 +125,10 @@ class dump_handler {
     if (!in_list()) return true;
     auto made = entries.finish(source_);
     if (!made) return check(made.error().message(), ec);
-    pair = std::move(*made);
-    return true;
+    if (!*made) return true;
+    if (!entries.has_values()) held_bytes_ += sizeof(json_pair) + (*made)->key.size();
+    pairs.push_back(std::move(**made));
+    return held_bytes_ <= held_bytes_max || check(dump_lacks_values, ec);
   }
   bool on_array_begin(code& ec) {
     if (depth_ == 0) source_ = dump_source::consul;
@@ -167,8 +175,8 @@ class dump_handler {
   bool on_comment(text, code&) { return true; }
 
   dump_entries entries;
-  std::optional<json_pair> pair; ///< from the entry that has just ended
-  std::uint64_t number = 0;      ///< counts the entries that have begun
+  std::deque<json_pair> pairs; ///< held back until an entry has a value
+  std::uint64_t number = 0;    ///< counts the entries that have begun
   std::string objection;
   bool is_partial = false;
 
@@ -190,6 +198,7 @@ class dump_handler {
   dump_source source_ = dump_source::unknown;
   bool has_kvs_ = false;
   bool has_other_member_ = false; ///< besides the header
+  std::size_t held_bytes_ = 0;
   std::size_t depth_ = 0;
   std::size_t list_depth_ = 0; ///< 0: outside the list of entries
   std::string name_;
@@ -218,7 +227,9 @@ bool json_dump::begins_with(std::string_view line) {
 
 result<std::optional<json_pair>> json_dump::next(std::string_view& input, bool is_last) {
   auto& events = parser_->events;
-  while (!input.empty()) {
+  auto& pairs = events.handler().pairs;
+  const auto has_pair = [&] { return !pairs.empty() && events.handler().entries.has_values(); };
+  while (!input.empty() && !has_pair()) {
     const std::string_view piece =
         input.substr(0, std::min(input.find('}'), input.size()) + 1); // ends one entry at most
     boost::json::error_code ec;
@@ -229,9 +240,14 @@ result<std::optional<json_pair>> json_dump::next(std::string_view& input, bool i
     if (ec) return usage(objection.empty() ? "this is not JSON: " + ec.message() : objection);
     in_document_ = !events.done() && (in_document_ || taken.find_first_not_of(" \t\r\n") != std::string_view::npos);
     if (events.done()) events.reset();
-    if (events.handler().pair) return std::exchange(events.handler().pair, std::nullopt);
+  }
+  if (has_pair()) {
+    std::optional first(std::move(pairs.front()));
+    pairs.pop_front();
+    return first;
   }
   if (is_last && in_document_) return usage("the file ends in the middle of its JSON");
+  if (is_last && !pairs.empty()) return usage(dump_lacks_values);
   return std::optional<json_pair>();
 }
 

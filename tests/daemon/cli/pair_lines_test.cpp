@@ -206,11 +206,20 @@ TEST_CASE("JSON that could be misread is refused, and losses are noted") {
                            R"({"revision":1,"kvs":[{"key":"a"}]})", R"([{"key":"a","flags":0,"value":{}}])"})
     CHECK(read_all(pair_format::json, text, 5).at(0).starts_with("line 1"));
   pair_lines lines(pair_format::json);
-  lines.feed(R"({"header":{},"kvs":[{"key":"YQ==","lease":7},{"key":"Yg=="}],"more":true})");
+  lines.feed(R"({"header":{},"kvs":[{"key":"YQ==","lease":7},{"key":"Yg==","value":""}],"more":true})");
   lines.finish();
   CHECK(lines.next().value().value().key == "b");
   CHECK_FALSE(lines.next().value().has_value());
-  CHECK(lines.notes().size() == 3);
+  CHECK(lines.notes().size() == 2);
+}
+
+TEST_CASE("entries without a value wait for one that has a value") {
+  using pairs = std::vector<std::string>;
+  const std::string keys = R"({"header":{},"kvs":[{"key":"YQ=="},{"key":"Yg=="})";
+  for (const std::size_t piece : {1U, 1000U}) {
+    CHECK(read_all(pair_format::json, keys + R"(,{"key":"Yw==","value":"MQ=="}]})", piece) == pairs{"a=", "b=", "c=1"});
+    CHECK(read_all(pair_format::json, keys + "]}", piece).at(0).find("--keys-only") != std::string::npos);
+  }
 }
 
 // A pair at the limit of a request is accepted, and one byte more is refused. A line without an end is refused too.
