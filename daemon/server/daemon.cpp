@@ -27,6 +27,7 @@
 #include "daemon/server/recovery_aid.hpp"
 #include "daemon/server/reloader.hpp"
 #include "daemon/server/routes.hpp"
+#include "daemon/server/routes_file.hpp"
 #include "daemon/server/security.hpp"
 #include "daemon/server/stop_signals.hpp"
 #include "daemon/telemetry/collector.hpp"
@@ -179,6 +180,7 @@ class server {
     auto opened = node::node::open(std::move(options), seams, aid.progress(), aid.repair_by_others());
     if (!opened) return opened.error();
     node_ = std::move(*opened);
+    routes_file_.load();
     return {};
   }
 
@@ -339,6 +341,7 @@ class server {
     for (auto& a : metrics_acceptors_) clients_->serve_watched(std::move(a));
     tasks_ = std::make_unique<coro::task_group>(home());
     tasks_->spawn(profile::run_freeing_memory(&home()));
+    tasks_->spawn(routes_file_.run_saving(&home(), &snapshot_worker_));
     if (const auto interval = manager_.watchdog_interval()) {
       std::vector<coro::loop*> loops;
       for (auto& l : loops_) loops.push_back(l.get());
@@ -448,6 +451,7 @@ class server {
   site site_{network_, entropy_};
   reloader reloader_{settings_, reread_, security_, jwt_, site_, audit_};
   storage::posix_files files_{storage::posix_files::owner::directory};
+  routes_file routes_file_{files_, settings_.node.data_dir.string(), *routes_};
   log_observer observer_{node_options_of(settings_).self.members,
                          node_options_of(settings_).group.initial,
                          audit_,

@@ -2,6 +2,7 @@
 
 import http.client
 import json
+import pathlib
 import re
 import shlex
 import shutil
@@ -51,12 +52,26 @@ class Routes(TlsCase):
         eventually(lambda: UNKNOWN in self.put(c, 1, "red.n2.example"))
         eventually(lambda: "keyspaces.domains (n1 against n2)" in c.admin("status").stderr)
 
-        # After a restart without the other member, it knows no domain.
+        # After a restart without the other member and with damaged routes, it knows no domain.
         c.kill(0)
         c.stop(1)
+        pathlib.Path(c.file("n2/routes")).write_bytes(b"damaged" * 9)
         c.settings_of = lambda _: ()
         c.start(1)
         eventually(lambda: "yet to hear the routes" in self.put(c, 1, "blue.n2.example"))
+
+    def test_a_restart_keeps_the_routes_of_a_member_that_is_down(self):
+        c = self.begin(TlsCluster("routes", 3, TLS))
+        restart(c, 0, CLOSED, "keyspaces.domains=n1.example,n2.example")
+        c.create("blue", "--open")
+        eventually(lambda: b"n2.example" in pathlib.Path(c.file("n2/routes")).read_bytes())
+        c.kill(0)
+        restart(c, 1)
+        eventually(lambda: '"revision"' in self.put(c, 1, "blue.n2.example"))
+        eventually(lambda: IS_CLOSED in self.put(c, 1))
+        restart(c, 0)
+        self.assertEqual([c.value(name, "k") for name in ("blue", "default")], ["1", ""])
+        eventually(lambda: '"revision"' in self.put(c, 1))
 
     def test_a_keyspace_before_the_own_host_never_gets_default(self):
         c = self.secure(("advertise.client=n1.example:2379",))

@@ -113,7 +113,9 @@ void raft_cluster::maintain_routes() {
   routes()->forget_if(
       [&](node_id id) { return !all.records.contains(id) && !context_.outside.transport.connected(id); });
   const auto known = routes()->now();
-  const auto has_told = [&](node_id id) { return id == context_.options.self.id || known->others.contains(id); };
+  const auto has_told = [&](node_id id) { // routes from before the restart are no answer
+    return id == context_.options.self.id || (known->others.contains(id) && context_.outside.transport.connected(id));
+  };
   if (!all.members.voters.empty() && raft::quorum_holds(all.members, has_told)) routes()->settle();
 }
 
