@@ -53,6 +53,7 @@ class PythonEtcd3(ClusterTest):
 
     def test_watch(self):
         for c in self.clients():
+            c.get("w/c")  # a member that lags would report the last put of the round before
             events, cancel = c.watch_prefix("w/")
             threading.Timer(0.3, lambda client=c: [client.put("w/a", "1"), client.delete("w/a")]).start()
             first, second = next(events), next(events)

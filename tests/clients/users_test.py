@@ -27,7 +27,8 @@ class Users(ClusterTest):
         return said([QUORUMD, "--endpoint", self.cluster.client(node), "--cacert", self.cluster.ca, *words])
 
     def etcdctl(self, *words):
-        return said(["etcdctl", "--endpoints", self.cluster.urls(), "--cacert", self.cluster.ca, *words])
+        return said(["etcdctl", "--dial-timeout=20s", "--command-timeout=20s", "--endpoints", self.cluster.urls(),
+                     "--cacert", self.cluster.ca, *words])
 
     def audit(self, node=0):
         return pathlib.Path(self.cluster.file(f"n{node + 1}.audit")).read_text(encoding="ascii")
