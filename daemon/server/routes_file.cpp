@@ -56,7 +56,8 @@ bool learn_routes(std::span<const std::byte> rest, node::route_table& table) {
     if (size > rest.size() || size % routes_number_bytes != 0) return false;
     auto row = client::decode_status(rest.first(size));
     if (!row.has_value()) return false;
-    if (row->routes != table.report()) table.learn(id, row->routes); // equal ones add nothing
+    if (row->routes) row->routes->default_certificates.clear(); // the restart may be meant to withdraw one
+    table.learn(id, row->routes);
     rest = rest.subspan(size);
   }
   return rest.empty();

@@ -73,6 +73,26 @@ class Routes(TlsCase):
         self.assertEqual([c.value(name, "k") for name in ("blue", "default")], ["1", ""])
         eventually(lambda: '"revision"' in self.put(c, 1))
 
+    def test_saved_routes_that_equal_the_own_outlast_a_restart(self):
+        c = self.begin(ByPort("routes", ("blue",)))
+        usual = c.settings_of
+        saved = pathlib.Path(c.file("n2/routes"))
+        c.create("blue", "--open")
+        restart(c, 2, "keyspaces.ports=green=" + c.url("blue", 2))
+        eventually(lambda: all(name in saved.read_bytes() for name in (b"blue", b"green")))
+        c.kill(0)
+        restart(c, 1, *usual(1))
+        eventually(lambda: run([QUORUMD, "--endpoint", c.url("blue", 1), "put", "k", "v"]))
+
+    def test_a_member_that_is_down_keeps_no_certificate_admitted(self):
+        c = self.begin(TlsCluster("routes", 3, TLS))
+        restart(c, 0, CLOSED, "keyspaces.default_certificates=ann")
+        eventually(lambda: b"ann" in pathlib.Path(c.file("n2/routes")).read_bytes())
+        eventually(lambda: '"revision"' in self.put(c, 1, certificate="ann"))
+        c.kill(0)
+        restart(c, 1)
+        eventually(lambda: IS_CLOSED in self.put(c, 1, certificate="ann"))
+
     def test_a_keyspace_before_the_own_host_never_gets_default(self):
         c = self.secure(("advertise.client=n1.example:2379",))
         c.create("blue", "--open")
