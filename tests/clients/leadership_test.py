@@ -157,6 +157,18 @@ class Leadership(unittest.TestCase):
             eventually(lambda: c.leaders()[0] == name or c.admin("leader", "transfer", name))
             eventually(lambda: set(c.leaders()) == {name}, patience=30)
 
+    def test_with_a_witness_all_groups_leave_a_slow_disk(self):
+        c = self.begin(nodes=2)
+        c.add(2, "--witness")
+        eventually(lambda: set(c.leaders()) in ({"n1"}, {"n2"}))
+        slow, busy = c.leader(), c.further()
+
+        def have_left():
+            c.admin("--keyspace", busy, "put", "k", "v", check=False)
+            return set(c.leaders()) == {f"n{2 - slow}"}
+        with slow_disk(c.processes[slow]):
+            eventually(have_left, patience=60)
+
     def test_the_removal_of_the_leader_reports_success(self):
         c = self.begin(nodes=5)
         left = list(range(5))

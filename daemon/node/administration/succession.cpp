@@ -72,8 +72,18 @@ succession::choice succession::choose() const {
     const node_id first = seams_.board->groups()[wire::first_group].leader;
     return may_lead(first) ? choice{first, "it leads group 1, and the cluster has a witness", 0} : choice();
   }
+  // Only busy groups leave a slow disk by themselves, and they cannot come back. So group 1 follows them.
+  if (const node_id other = leader_of_strays(); other && seams_.has_slow_disk())
+    return {other, "it leads another group, and this member's disk is slow", 0};
   if (const node_id best = preferred()) return {best, "its priority is higher", well_ticks};
   return {equal_with_fewer_groups(), "it leads fewer groups", well_ticks};
+}
+
+node_id succession::leader_of_strays() const {
+  if (seams_.group != wire::first_group || !leads() || seams_.admin.in_force().witnesses().empty()) return {};
+  for (const auto& [group, its] : seams_.board->groups())
+    if (group != wire::first_group && may_lead(its.leader)) return its.leader;
+  return {};
 }
 
 /// Whether the node is another voter with data that keeps up, and no back-off excludes it.
@@ -86,7 +96,7 @@ bool succession::may_lead(node_id id) const {
 
 /// A member with a slow disk would give the leadership back, unless this node's disk is slow too.
 bool succession::is_fit(const client::status_row& its) const {
-  return its.corrupt.empty() && its.accepting && (its.error.empty() || seams_.has_slow_disk());
+  return its.corrupt.empty() && its.accepting && (its.error.empty() || (seams_.has_slow_disk() && !has_stray_groups()));
 }
 
 /// The voter with the highest priority, above this node's, that keeps up. Between equals, the current candidate

@@ -50,8 +50,11 @@ class succession {
   /// The id of the status query to a candidate. No collection of the status has it. The candidate times a write before
   /// it answers, and sets the row's `error` if its disk is slow.
   [[nodiscard]] std::uint64_t fitness_query() const { return wire::first_id_of(seams_.group); }
+  /// Whether this node leads group 1 beside a witness, while another member that keeps up leads another group.
+  [[nodiscard]] bool has_stray_groups() const { return bool(leader_of_strays()); }
 
  private:
+  [[nodiscard]] node_id leader_of_strays() const;
   struct choice {
     node_id id; ///< 0: this node should lead
     const char* why = "";

@@ -102,6 +102,7 @@ void raft_cluster::maintain_requests() {
   status_.expire(now);
   admin_.maintain(now);
   relay_.expire(now);
+  if (succession_.has_stray_groups()) seams_.log().time_write({}); // an idle group does not notice a slow disk
   const bool has_just_learned = tracker_.maintain(context_.clock.ticks());
   context_.admitted.set_removed(tracker_.is_removed() ? tracker_.removal() : std::string());
   if (has_just_learned) context_.queues.refuse(request_errc::not_leader, tracker_.removal());
