@@ -1,5 +1,5 @@
 # docker build -t quorumd .      or ./dev image, which names version and commit
-# docker run -p 2379:2379 quorumd  is a cluster of one; QUORUMD_… variables configure it (docs/configuration.md)
+# docker run -p 2379:2379 quorumd  is a cluster of one; QUORUMD_… variables configure it (docs/reference/configuration.md)
 FROM debian:bookworm-slim AS build
 RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \

@@ -1,5 +1,5 @@
 # Three members on one machine: docker compose up -d --build, then docker compose exec n1 quorumd status
-# docs/containers.md has recipes for TLS, a fourth member, a replaced volume and backups.
+# docs/getting-started/containers.md has recipes for TLS, a fourth member, a replaced volume and backups.
 x-member: &member
   image: quorumd
   restart: unless-stopped

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-/// A charter as YAML (docs/hotstuff.md). Errors name `source` as the file.
+/// A charter as YAML (docs/operating/hotstuff.md). Errors name `source` as the file.
 namespace quorumd::config {
 
 [[nodiscard]] result<ledger::charter> parse_charter(std::string_view text, const std::string& source);

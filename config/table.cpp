@@ -38,7 +38,7 @@ const key_spec key_specs[] = {
      "", "{n1: 127.0.0.1:2380}"},
     {"cluster.protocol", protocol_value{AT(cluster.protocol)},
      "With raft, the members trust each other. With hotstuff they do not, and cluster.charter replaces cluster.name "
-     "and cluster.members (docs/hotstuff.md). A cluster keeps its protocol"},
+     "and cluster.members (docs/operating/hotstuff.md). A cluster keeps its protocol"},
     {"cluster.charter", path_value{AT(cluster.charter), 4000},
      "The charter of a HotStuff cluster. A member begins with it. Later the file counts only while it is newer than "
      "the charter that the member knows",

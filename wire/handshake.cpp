@@ -110,7 +110,7 @@ std::optional<std::string> check_hello(const local_identity& self, const hello& 
            ". Use 'quorumd member' to change the members of an existing cluster, not the configuration files";
   if (other.cluster != self.cluster && self.by_charter)
     return "the two members began with different charters. Compare the hashes of 'quorumd charter check'. The member "
-           "with the wrong file needs a new key (docs/hotstuff.md)";
+           "with the wrong file needs a new key (docs/operating/hotstuff.md)";
   if (other.cluster != self.cluster)
     return "cluster id " + hex64(self.cluster.value()) + " here, " + hex64(other.cluster.value()) +
            " there, but the names and members are the same: one cluster was restored, recovered or created again. "

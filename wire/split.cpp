@@ -50,8 +50,8 @@ std::optional<std::string> find_split(const local_identity& self, const hello& o
   if (is_older != records_another(other.directories, self.id, self.incarnation))
     text += ". " + (is_older ? self.name : other.name) + " has the earlier one, and " +
             (is_older ? other.name : self.name) + " began again with an empty or restored data directory";
-  return text +
-         ". Each side may hold the only copy of its data, so keep every data directory (docs/troubleshooting.md)";
+  return text + ". Each side may hold the only copy of its data, so keep every data directory "
+                "(docs/operating/troubleshooting.md)";
 }
 
 bool knows_earlier_start(const local_identity& self, const hello& other) {

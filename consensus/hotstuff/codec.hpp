@@ -7,8 +7,8 @@
 #include <span>
 #include <vector>
 
-/// The bytes of messages, of the log and of the journal (docs/hotstuff-protocol.md). Decoders take any bytes. They
-/// check every length before they allocate, and compute the ids. They check no signature.
+/// The bytes of messages, of the log and of the journal (docs/internals/hotstuff-protocol.md). Decoders take any bytes.
+/// They check every length before they allocate, and compute the ids. They check no signature.
 namespace quorumd::hotstuff {
 
 /// These compute the ids.

@@ -29,8 +29,8 @@ struct journaled {
   std::vector<block_ref> blocks;
 };
 
-/// One member's part in pipelined two-chain HotStuff with a stable leader (docs/hotstuff-protocol.md). It has no I/O,
-/// clock, randomness or threads, and any message is safe to pass in.
+/// One member's part in pipelined two-chain HotStuff with a stable leader (docs/internals/hotstuff-protocol.md). It has
+/// no I/O, clock, randomness or threads, and any message is safe to pass in.
 ///
 /// The owner sets the time, passes input, and then carries out take_output(). It calls take_output() again at due().
 class core {

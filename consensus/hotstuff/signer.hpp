@@ -8,8 +8,8 @@
 namespace quorumd::hotstuff {
 
 /// Signs votes and timeouts, and nothing else does. The chain cannot fork while the correct members keep its rules;
-/// docs/hotstuff-protocol.md has the proof. The caller has verified every certificate that it passes, and makes state()
-/// durable before a signature leaves.
+/// docs/internals/hotstuff-protocol.md has the proof. The caller has verified every certificate that it passes, and
+/// makes state() durable before a signature leaves.
 class signer {
  public:
   signer(const notary& n, signer_state s)

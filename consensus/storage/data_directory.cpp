@@ -62,7 +62,7 @@ std::optional<std::uint64_t> number(const std::map<std::string, std::string, std
 result<identity> decode(const std::string& path, std::string_view text) {
   const error damaged(error_code::corrupt, path,
                       "the identity of the data directory is damaged; restore this file from a copy, or treat this "
-                      "member as lost (docs/troubleshooting.md says how to go on)");
+                      "member as lost (docs/operating/troubleshooting.md says how to go on)");
   const std::size_t sum_at = text.rfind("crc32c ");
   if (sum_at == std::string_view::npos) return damaged;
   std::map<std::string, std::string, std::less<>> values;
@@ -191,7 +191,7 @@ result<void> check_log_is_there(file_system& fs, log_extent& extent, const std::
   return error(error_code::corrupt, directory,
                "the log is missing, but the identity of the data directory shows that this member has run before: "
                "bring the log back, "
-               "or treat this member as lost (docs/troubleshooting.md says how to go on)");
+               "or treat this member as lost (docs/operating/troubleshooting.md says how to go on)");
 }
 
 } // namespace

@@ -34,7 +34,7 @@ result<void> recovery::align(batch_builder& b, group_logs& groups, std::span<con
                  "the log begins after entry " + std::to_string(log.start().index.value()) +
                      ", and no whole snapshot covers the entries before that. Removing files does not help. If a sound "
                      "copy of the snapshot exists, put it back; else keep the directory for inspection and treat this "
-                     "member as lost (docs/troubleshooting.md says how to go on)")
+                     "member as lost (docs/operating/troubleshooting.md says how to go on)")
         .of(group, log.start().index);
   }
   for (const auto& [group, mark] : newest) {

@@ -17,7 +17,7 @@ namespace quorumd::storage {
 
 inline constexpr const char* corrupt_log_advice =
     "this copy of the log cannot be trusted: keep the directory for inspection, and treat this member as lost "
-    "(docs/troubleshooting.md says how to go on)";
+    "(docs/operating/troubleshooting.md says how to go on)";
 
 [[nodiscard]] error corrupt_log(const std::string& path, std::uint64_t offset, const std::string& what);
 

@@ -9,7 +9,7 @@ namespace {
 
 constexpr const char* lost_entries_advice =
     "the next start repairs it if another member holds the entry; if none does, treat this member as lost "
-    "(docs/troubleshooting.md says how to go on)";
+    "(docs/operating/troubleshooting.md says how to go on)";
 
 } // namespace
 

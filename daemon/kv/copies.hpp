@@ -11,8 +11,9 @@
 
 namespace quorumd::kv {
 
-/// The prefixes that are copies of another cluster's keys (docs/sites.md). A prefix is a copy while its mark exists, so
-/// this class adds nothing to the replicated state. Only a command that also sets the mark may change a copy.
+/// The prefixes that are copies of another cluster's keys (docs/operating/sites.md). A prefix is a copy while its mark
+/// exists, so this class adds nothing to the replicated state. Only a command that also sets the mark may change a
+/// copy.
 class copies {
  public:
   /// The records of the marks, by their prefixes.

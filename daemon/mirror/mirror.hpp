@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-/// Keeps a copy of one cluster's keys in another. docs/mirror.md says what it guarantees. Everything blocks.
+/// Keeps a copy of one cluster's keys in another. docs/operating/mirror.md says what it guarantees. Everything blocks.
 namespace quorumd::mirror {
 
 /// One of the two clusters.

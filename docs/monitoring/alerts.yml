@@ -30,7 +30,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} has met a second cluster with other data"
-          description: "Stop the clients, and keep every data directory. See docs/troubleshooting.md."
+          description: "Stop the clients, and keep every data directory. See docs/operating/troubleshooting.md."
 
       - alert: QuorumdMajorityLost
         expr: >-
@@ -132,7 +132,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} holds other data than the other members, and serves nothing"
-          description: "'quorumd alarm list' says between which revisions it parted from them. See docs/troubleshooting.md."
+          description: "'quorumd alarm list' says between which revisions it parted from them. See docs/operating/troubleshooting.md."
 
       - alert: QuorumdSlowWrites
         expr: >-

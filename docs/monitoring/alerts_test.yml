@@ -243,7 +243,7 @@ tests:
           - exp_labels: {severity: critical, job: quorumd, instance: n1}
             exp_annotations:
               summary: "n1 has met a second cluster with other data"
-              description: "Stop the clients, and keep every data directory. See docs/troubleshooting.md."
+              description: "Stop the clients, and keep every data directory. See docs/operating/troubleshooting.md."
 
   - name: a copy is stale
     interval: 1m

@@ -1,4 +1,4 @@
-# Adds a fourth member to docker-compose.yml: see docs/containers.md.
+# Adds a fourth member to docker-compose.yml: see docs/getting-started/containers.md.
 services:
   n4:
     image: quorumd

@@ -1,4 +1,4 @@
-# Lets a member of docker-compose.yml join with an empty volume: see docs/containers.md.
+# Lets a member of docker-compose.yml join with an empty volume: see docs/getting-started/containers.md.
 services:
   n1:
     environment: {QUORUMD_CLUSTER_JOIN: "n2:2379"}

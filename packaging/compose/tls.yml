@@ -1,4 +1,4 @@
-# Adds TLS to docker-compose.yml: see docs/containers.md.
+# Adds TLS to docker-compose.yml: see docs/getting-started/containers.md.
 x-environment: &environment
   QUORUMD_TLS_CA: /tls/ca.crt
   QUORUMD_TLS_CERT: /tls/member.crt

@@ -1,4 +1,4 @@
-# Three members of quorumd: kubectl apply -f packaging/kubernetes. docs/kubernetes.md says what to adapt.
+# Three members of quorumd: kubectl apply -f packaging/kubernetes. docs/getting-started/kubernetes.md says what to adapt.
 apiVersion: v1
 kind: Service
 metadata: {name: quorumd}

@@ -282,7 +282,7 @@ class Player:
             stream.created = None
             stream.opening = step, fields["start_revision"]
         # If compaction ends a watch, etcd keeps its id in use until it is cancelled, and quorumd does not (see
-        # docs/etcd-compatibility.md). So such a watch gets its own id, which is not used again.
+        # docs/reference/etcd-compatibility.md). So such a watch gets its own id, which is not used again.
         watch_id = step.get("watch_id", 0)
         if watch_id in stream.compacted or 0 < fields["start_revision"] < self.compacted:
             watch_id = 0

@@ -65,7 +65,7 @@ def covers(delete, key):
 
 
 def overlooked(ops):
-    """A put and a deletion of the same key that etcd does not notice (see docs/etcd-compatibility.md)."""
+    """A put and a deletion of the same key that etcd does not notice (see docs/reference/etcd-compatibility.md)."""
     puts, deletes = touched(ops)
     if any(d.get("range_end") == b"\0" and covers(d, key) for d in deletes for key in puts):
         return True

@@ -1,4 +1,4 @@
-"""Clusters that are set up for tenants as docs/keyspaces.md says. Each member has its own address."""
+"""Clusters that are set up for tenants as docs/operating/keyspaces.md says. Each member has its own address."""
 
 import ctypes
 import os

@@ -88,8 +88,8 @@ TEST_CASE("every key has a description, is in the example, and accepts its defau
 }
 
 TEST_CASE("the manual contains the tables of keys and of etcd's flags") {
-  expect_table(root + "/docs/configuration.md", "keys", keys_markdown());
-  expect_table(root + "/docs/etcd-flags.md", "flags", etcd_flags_markdown());
+  expect_table(root + "/docs/reference/configuration.md", "keys", keys_markdown());
+  expect_table(root + "/docs/reference/etcd-flags.md", "flags", etcd_flags_markdown());
 }
 
 // The configurations in docker-compose.yml, whose variables override the image's file, are valid and have the same

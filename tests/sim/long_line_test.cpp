@@ -12,7 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// A round trip of 340 ms, with the settings that docs/timing.md gives for it.
+/// A round trip of 340 ms, with the settings that docs/internals/timing.md gives for it.
 plan long_lines(client::timing_mode mode) {
   plan p;
   p.seed = 1;

@@ -170,8 +170,8 @@ void member_changes::add(const node::roster& now) {
 
 /// Loses the disk of a member whose data directory all nodes know, while all other members are up. The member may start
 /// again as if nothing had happened. A removed node that does not know of its removal must also know the data
-/// directory. Otherwise it might form a majority with the member, in its old configuration (docs/raft.md, at the end).
-/// No node may have a pending change that would later leave only the lost member.
+/// directory. Otherwise it might form a majority with the member, in its old configuration (docs/internals/raft.md, at
+/// the end). No node may have a pending change that would later leave only the lost member.
 void member_changes::lose_a_disk(node::node& leading) {
   const auto& voters = leading.the_raft().members().admin().in_force().members.voters;
   if (voters.size() < 3 || clock_.now() - asked_at_ < settled || asked_and_waits()) return;

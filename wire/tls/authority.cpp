@@ -224,7 +224,7 @@ loaded<std::string> renew(const identity& authority, const std::string& certific
     return openssl_refusal("the CA's certificate and key do not belong together");
   const certificate_ptr old = parse_certificate(certificate);
   if (!old) return openssl_refusal("the certificate cannot be read");
-  if (X509_check_ca(old.get()) != 0) return refusal("this is a CA. docs/security.md says how to rotate one");
+  if (X509_check_ca(old.get()) != 0) return refusal("this is a CA. docs/operating/security.md says how to rotate one");
   if (X509_verify(old.get(), ca_key.get()) != 1) {
     ERR_clear_error();
     return refusal("another CA issued the certificate");
@@ -235,7 +235,7 @@ loaded<std::string> renew(const identity& authority, const std::string& certific
     return refusal("the certificate is revoked. Issue one with a new key");
   const std::time_t now = std::time(nullptr);
   const std::time_t ca_expires = std::chrono::system_clock::to_time_t(time_of(X509_get0_notAfter(ca.get())));
-  if (ca_expires <= now) return refusal("the CA has expired. docs/security.md says how to rotate it");
+  if (ca_expires <= now) return refusal("the CA has expired. docs/operating/security.md says how to rotate it");
   const certificate_ptr c = blank({}, X509_get0_pubkey(old.get()), now + subject().begins_in.count(),
                                   std::min<std::time_t>(now + valid.count(), ca_expires));
   bool good = X509_set_subject_name(c.get(), X509_get_subject_name(old.get())) == 1 &&

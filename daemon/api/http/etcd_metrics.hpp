@@ -13,7 +13,7 @@ namespace quorumd::api {
 using grpc_type_lookup = std::function<std::string_view(std::string_view)>;
 
 /// The node's measurements under etcd's names, in Prometheus' text format. It has those names that dashboards and
-/// alerts use and that make sense here; docs/etcd-compatibility.md lists them.
+/// alerts use and that make sense here; docs/reference/etcd-compatibility.md lists them.
 [[nodiscard]] std::string etcd_metrics_text(const client::metrics_reply& m, const emulated_etcd& as,
                                             const grpc_type_lookup& type_of);
 /// The metrics that every Prometheus client has of its process.

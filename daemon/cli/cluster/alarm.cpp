@@ -101,7 +101,7 @@ command_spec alarm_command() {
               "           replace' and start it with an empty data directory. Keep the old directory to find the\n"
               "           cause.\n"
               "  SPLIT    The members form two clusters with different data. Keep every data directory, and see\n"
-              "           docs/troubleshooting.md.\n"
+              "           docs/operating/troubleshooting.md.\n"
               "  DOUBLEVOTE  A HotStuff member has voted twice in one round. See 'quorumd charter evidence'.\n"
               "\n"
               "Notes name members that did not answer, and stores that use four fifths of their quota.",

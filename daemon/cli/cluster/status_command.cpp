@@ -129,10 +129,9 @@ int show_verified(const command_context& s, std::span<const client::status_row> 
   int code = print(s.json ? verified_json(rows, v) : status_table(rows) + text + "\n");
   if (code != config::exit_code::ok || v.whole()) return code;
   code = v.differ.empty() ? config::exit_code::unavailable : config::exit_code::corruption;
-  return complain(error(
-      code, v.differ.empty()
-                ? text
-                : text + ". Keep the data directories, and replace the members that differ (docs/troubleshooting.md)"));
+  return complain(error(code, v.differ.empty() ? text
+                                               : text + ". Keep the data directories, and replace the members that "
+                                                        "differ (docs/operating/troubleshooting.md)"));
 }
 
 /// Whether every member that answered could be compared.

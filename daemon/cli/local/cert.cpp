@@ -88,7 +88,8 @@ int run_renew(const invocation& in, const ca_folder& ca) {
     return complain(error(config::exit_code::configuration, (now ? authority : now).error().what()));
   const tls::certificate_facts& f = now->front();
   remark("valid until " + tls::time_text(f.expires) + (f.is_user ? "" : " for " + joined(f.names)) + ". The key stays");
-  if (f.expires == authority->front().expires) remark("the CA ends then too. docs/security.md says how to rotate it");
+  if (f.expires == authority->front().expires)
+    remark("the CA ends then too. docs/operating/security.md says how to rotate it");
   if (!f.is_user)
     remark("copy it over the member's tls.cert, or over tls-member.crt in the data directory of an invited member. "
            "No restart is needed");

@@ -75,13 +75,14 @@ command_spec latency_command() {
       .options = {{"node", "NAME", option_kind::text, "ask only this member"},
                   {"interval", "5s", option_kind::duration, "measure for this time, instead of since the nodes' start"},
                   {"watch", "", option_kind::flag, "print a table for each interval (default 2s)"}},
-      .details = "Prints for each node how often puts and reads passed each stage, with p50, p99, maximum and mean\n"
-                 "time. Bars show the stage's place in the whole, by mean times. The stages of a put follow each\n"
-                 "other. Indented ones run at the same time: the commit waits for a majority of the disks. Values are\n"
-                 "at most 3% too high.\n"
-                 "\n"
-                 "docs/latency.md explains the stages and what to do about each. Exits with 2 if no node sends\n"
-                 "metrics, unless --watch is set.",
+      .details =
+          "Prints for each node how often puts and reads passed each stage, with p50, p99, maximum and mean\n"
+          "time. Bars show the stage's place in the whole, by mean times. The stages of a put follow each\n"
+          "other. Indented ones run at the same time: the commit waits for a majority of the disks. Values are\n"
+          "at most 3% too high.\n"
+          "\n"
+          "docs/operating/latency.md explains the stages and what to do about each. Exits with 2 if no node sends\n"
+          "metrics, unless --watch is set.",
       .examples = {"quorumd latency", "quorumd latency --node n1 --interval 10s", "quorumd latency --watch",
                    "quorumd latency --interval 5s --output json"},
       .run = run_latency};

@@ -37,7 +37,7 @@ command_spec timing_command() {
                      "Prints for each member the patience in force and its reason. For each follower, it adds the\n"
                      "measured lateness, and the false alarms that other timeouts would have raised in the last day.\n"
                      "A false alarm is a silence of a leader that was well. It causes an election if a majority has\n"
-                     "one at the same time. docs/timing.md explains the rules.",
+                     "one at the same time. docs/internals/timing.md explains the rules.",
           .examples = {"quorumd timing", "quorumd timing --output json"},
           .run = run_timing};
 }

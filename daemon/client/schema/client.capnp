@@ -300,7 +300,7 @@ struct LinksReply {
 }
 
 struct Distribution {
-  # Counts of values in log-linear buckets, which docs/wire-format.md defines.
+  # Counts of values in log-linear buckets, which docs/internals/wire-format.md defines.
   name @0 :Text;
   of @1 :Text;
   unit @2 :UInt8;  # 0 nanoseconds, 1 a count, 2 bytes

@@ -74,7 +74,7 @@ storage::result<void> hotstuff_recovery::check_charter(const storage::identity& 
     if (found->cluster == expected.cluster) return {};
     return refuse("this member began with another charter than cluster.charter. A running cluster changes only by "
                   "'quorumd charter next' and 'quorumd charter approve'. Put the earlier file back. If that file was "
-                  "wrong from the start, this member needs a new key (docs/hotstuff.md)");
+                  "wrong from the start, this member needs a new key (docs/operating/hotstuff.md)");
   }
   const ledger::charter_member* const own = charter_.charter.find(expected.node);
   if (own == nullptr || own->key != charter_.own_key)
@@ -255,8 +255,9 @@ storage::result<void> hotstuff_recovery::read_journal() {
   const hotstuff::epoch_number epoch =
       out_.start.ledger ? out_.start.ledger->book.anchor().members.epoch : hotstuff::epoch_number();
   if (done && kept.state && kept.state->signer.high.epoch > epoch)
-    return storage::error(error_code::corrupt, options_.data_dir,
-                          "the member has voted in a later epoch than its log reaches. Replace it (docs/hotstuff.md)");
+    return storage::error(
+        error_code::corrupt, options_.data_dir,
+        "the member has voted in a later epoch than its log reaches. Replace it (docs/operating/hotstuff.md)");
   return done;
 }
 

@@ -9,7 +9,8 @@ namespace {
 
 storage::error damaged(const std::string& path, const std::string& what) {
   return {storage::error_code::corrupt, path,
-          what + "; keep the directory for inspection and treat this member as lost (docs/troubleshooting.md)"};
+          what +
+              "; keep the directory for inspection and treat this member as lost (docs/operating/troubleshooting.md)"};
 }
 
 } // namespace

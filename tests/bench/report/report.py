@@ -1,4 +1,4 @@
-"""Runs the benchmarks, and writes docs/performance.md, its plots, and the figures of the README."""
+"""Runs the benchmarks, and writes docs/reference/performance.md, its plots, and the figures of the README."""
 
 import argparse
 import os
@@ -66,7 +66,7 @@ def fill(template, measured):
     kinds = {"machine": lambda: measured.splitlines()[0],
              "etcd": lambda: re.search(r"etcd \d+(\.\d+)+", measured)[0],
              "table": lambda name: tables[name].text,
-             "plot": lambda name: f"![{PLOTS[name].title}](images/performance/{name}.svg)",
+             "plot": lambda name: f"![{PLOTS[name].title}](../images/performance/{name}.svg)",
              "cell": lambda table, column, *row: figure(tables[table].number(column, *row)),
              "ratio": ratio}
 
@@ -84,7 +84,7 @@ def files_of(measured):
     """The content of each file that the report writes."""
     tables = parse_tables(measured)
     files = {ROOT / f"docs/images/performance/{name}.svg": draw(plot, tables[plot.table]) for name, plot in PLOTS.items()}
-    files[ROOT / "docs/performance.md"] = fill((HERE / "page.txt").read_text(), measured)
+    files[ROOT / "docs/reference/performance.md"] = fill((HERE / "page.txt").read_text(), measured)
     headline = fill((HERE / "headline.txt").read_text(), measured)
     files[ROOT / "README.md"] = re.sub(r"(<!-- ./dev bench report -->\n).*(<!-- end -->)", lambda m: m[1] + headline + m[2],
                                        (ROOT / "README.md").read_text(), flags=re.S)
@@ -104,7 +104,7 @@ def main():
     for path, content in files_of(MEASURED.read_text()).items():
         path.parent.mkdir(exist_ok=True)
         path.write_text(content)
-    print("wrote docs/performance.md, its plots, and the figures of README.md")
+    print("wrote docs/reference/performance.md, its plots, and the figures of README.md")
 
 
 if __name__ == "__main__":

@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr const char* usage = R"(quorumd_timing: figures and training for measured timeouts (docs/timing.md)
+constexpr const char* usage = R"(quorumd_timing: figures and training for measured timeouts (docs/internals/timing.md)
 
   weather [SEEDS]   whole nodes in each family of weather for half an hour, with fixed and with measured timeouts;
                     default: 4 seeds

@@ -1,5 +1,5 @@
 @0xd3f0a6c1b2e84957;
-# The commands of the log and their results. The client protocol and the snapshots use them too. See docs/wire-format.md.
+# The commands of the log and their results. The client protocol and the snapshots use them too. See docs/internals/wire-format.md.
 using Cxx = import "/capnp/c++.capnp";
 $Cxx.namespace("quorumd::kv::schema");
 

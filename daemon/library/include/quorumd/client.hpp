@@ -1,6 +1,6 @@
 #pragma once
 
-// quorumd's client library. docs/cpp-client.md describes it.
+// quorumd's client library. docs/reference/cpp-client.md describes it.
 #include <quorumd/v1/client.hpp>
 
 namespace quorumd {
