@@ -59,6 +59,8 @@ struct cluster_settings {
   std::vector<std::string> peer_urls = {}; ///< `NAME=URL`
   config::protocol protocol = config::protocol::raft;
   std::filesystem::path charter = {}; ///< with HotStuff, it replaces the name and the members
+  /// The cluster that etcd's flags would begin in an empty data directory; empty if they begin none. It has no key.
+  std::string founding_name = {};
 
   [[nodiscard]] bool by_charter() const { return protocol == config::protocol::hotstuff; }
   [[nodiscard]] bool joins() const { return !join.host.empty() || !join_peers.empty(); }

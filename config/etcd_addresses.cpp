@@ -15,6 +15,11 @@ std::string name_for(std::string_view text) {
   return hex64(node_id_of(text, "").value());
 }
 
+std::string name_of_token(const etcd_flags& flags) {
+  const std::string token = flags.text("initial-cluster-token", "etcd-cluster");
+  return valid_name(token) ? token : name_for(token);
+}
+
 /// etcd takes any text as a name. The hash keeps two such names apart.
 std::string member_name_for(std::string name) {
   if (valid_name(name)) return name;
@@ -151,8 +156,7 @@ class address_translator {
   }
 
   void begin_cluster(const member_urls& members) {
-    const std::string token = t_.flags.text("initial-cluster-token", "etcd-cluster");
-    t_.set("cluster.name", "initial-cluster-token", valid_name(token) ? token : name_for(token));
+    t_.set("cluster.name", "initial-cluster-token", name_of_token(t_.flags));
     std::map<std::string, std::string> addresses;
     std::vector<std::string> urls;
     for (const auto& [name, its] : members) {
@@ -185,6 +189,11 @@ class address_translator {
 
 secure_ports translate_addresses(translation& t, bool is_member) {
   return address_translator(t).run(is_member);
+}
+
+std::string founding_name_of(const etcd_flags& flags) {
+  const bool founds = flags.has("initial-cluster") && flags.text("initial-cluster-state", "new") == "new";
+  return founds ? name_of_token(flags) : std::string();
 }
 
 } // namespace quorumd::config

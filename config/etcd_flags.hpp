@@ -28,4 +28,7 @@ struct etcd_flags {
 /// Reads etcd's command line and the variables ETCD_…, or the file that they name. A flag overrides its variable.
 [[nodiscard]] result<etcd_flags> read_etcd_flags(std::span<const std::string> words, environment env);
 
+/// See cluster_settings::founding_name.
+[[nodiscard]] std::string founding_name_of(const etcd_flags& flags);
+
 } // namespace quorumd::config

@@ -30,6 +30,7 @@ hello read_hello(schema::Hello::Reader from) {
   h.features = from.getFeatures();
   h.members_index = number<log_index>(from.getMembersIndex());
   h.client_urls = text(from.getClientUrls());
+  h.founding_name = text(from.getFoundingName());
   const schema::Admission::Reader admitted = from.getAdmission();
   const std::span<const std::byte> roster = bytes_of(admitted.getRoster());
   h.admission = {.id = node_id(admitted.getId()),

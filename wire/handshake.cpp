@@ -86,6 +86,7 @@ hello make_hello(const local_identity& self, node_id expected) {
   h.expected = expected;
   h.client_address = self.client_address;
   h.client_urls = self.client_urls;
+  h.founding_name = self.founding_name;
   h.software = self.software;
   h.features = self.features;
   h.members = sorted(self.members);

@@ -90,6 +90,7 @@ struct local_identity {
   bool trusts_unknown = false; ///< over TLS, a node that claims to be a new member needs no known one to confirm it
   bool by_charter = false;     ///< only `members` may connect, and each proves its key
   std::vector<known_directory> directories{};
+  std::string founding_name{}; ///< see config::cluster_settings
 };
 
 /// A member's answer to a node that asks to join. An earlier version gives none, so all parts are empty.
@@ -120,6 +121,7 @@ struct hello {
   std::string client_urls;
   wire::admission admission; ///< in the answer to a node that joins
   std::vector<known_directory> directories{};
+  std::string founding_name{};
 
   /// A node that joins knows neither id yet. The answer has the client address, the cluster's id and the members.
   [[nodiscard]] bool asks_for_client_address() const { return !cluster && !id; }

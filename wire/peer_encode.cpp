@@ -391,7 +391,8 @@ void encode_heartbeats(byte_buffer& out, std::span<const group_heartbeat_respons
 void encode_hello(byte_buffer& out, const hello& h) {
   std::size_t words = struct_words<schema::Hello> + text_words(h.cluster_name.size()) + text_words(h.name.size()) +
                       text_words(h.client_address.size()) + text_words(h.software.size()) +
-                      list_words<schema::Member>(h.members.size()) + text_words(h.client_urls.size());
+                      list_words<schema::Member>(h.members.size()) + text_words(h.client_urls.size()) +
+                      text_words(h.founding_name.size());
   if (!h.directories.empty()) words += list_words<schema::Directory>(h.directories.size());
   const admission& a = h.admission;
   const bool answers = a.id || !a.refusal.empty();
@@ -413,6 +414,7 @@ void encode_hello(byte_buffer& out, const hello& h) {
     to.setFeatures(h.features);
     to.setMembersIndex(h.members_index.value());
     copy_text(h.client_urls, [&](unsigned n) { return to.initClientUrls(n); });
+    copy_text(h.founding_name, [&](unsigned n) { return to.initFoundingName(n); });
     if (!h.directories.empty()) {
       auto all = to.initDirectories(static_cast<unsigned>(h.directories.size()));
       for (unsigned i = 0; i < all.size(); ++i) {

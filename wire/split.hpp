@@ -4,15 +4,15 @@
 
 #include <optional>
 #include <string>
-#include <string_view>
 
 /// Members with empty data directories can begin a second cluster with the first one's name and id. Only the recorded
 /// data directories tell the two apart.
 namespace quorumd::wire {
 
 /// Whether the same configuration may have begun both clusters. A cluster that was taken over from etcd has a name from
-/// etcd's id, because etcd does not store its token. So that name matches every other.
-[[nodiscard]] bool may_share_configuration(std::string_view cluster_name, std::string_view other);
+/// etcd's id, because etcd does not store its token. So its founding name counts instead. Without one, it matches every
+/// other name.
+[[nodiscard]] bool may_share_configuration(const local_identity& self, const hello& other);
 
 /// Describes the split if the two nodes have different histories. A log never forgets a data directory. So within one
 /// history, one of two nodes knows every directory that the other has on record, however far that other node lags.

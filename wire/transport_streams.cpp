@@ -248,6 +248,7 @@ coro::task<void> transport::impl::answer_question(greeting& g, hello other) {
     co_await std::move(come);
     told.admission = std::move(awaited->answer);
     told.cluster_name = options_.self.cluster_name;
+    told.founding_name = options_.self.founding_name;
   }
   told.client_address = options_.self.client_address;
   told.cluster = options_.self.cluster;

@@ -36,8 +36,8 @@ struct newcomer {
   std::vector<std::string> addresses; ///< its own, for the other members; the main one first
   config::address member;             ///< the client address of a member; no host: it asks `peers`
   std::vector<coro::endpoint> peers;
-  std::vector<std::string> peer_names{}; ///< only a first member knows them
-  std::string cluster_name{};            ///< likewise
+  std::vector<std::string> peer_names{};         ///< only a first member knows them
+  const wire::local_identity* founder = nullptr; ///< the identity of a first member
 };
 
 newcomer newcomer_of(const config::settings& s) {
@@ -176,7 +176,7 @@ coro::task<void> ask_about_start(coro::loop* l, const newcomer* who, const join_
   std::string why;
   auto asking = greet_as_newcomer(l, &s->peer_network, who, peer, &why, std::chrono::seconds(2));
   const auto answer = co_await std::move(asking);
-  if (answer && wire::may_share_configuration(who->cluster_name, answer->cluster_name) && answer->admission.id &&
+  if (answer && wire::may_share_configuration(*who->founder, *answer) && answer->admission.id &&
       !answer->admission.refusal.empty())
     *knows = coro::to_string(peer);
 }
@@ -205,7 +205,7 @@ T ask_once(coro::task<T> (*question)(coro::loop*, const newcomer*, const join_se
 storage::result<void> check_first_start(const config::settings& settings, const wire::local_identity& self,
                                         join_seams s) {
   newcomer who = newcomer_of(settings);
-  who.cluster_name = self.cluster_name;
+  who.founder = &self;
   for (const wire::member& m : self.members) {
     if (m.id == self.id) continue;
     std::ranges::copy(wire::endpoints_of(m.address, m.urls), std::back_inserter(who.peers));

@@ -62,6 +62,7 @@ wire::local_identity identity_of(const config::settings& s) {
     self.id = config::node_id_of(s.cluster.name, own != nullptr ? own->name : s.node.name);
   }
   self.cluster_name = s.cluster.name;
+  self.founding_name = s.cluster.founding_name;
   self.name = s.node.name;
   self.client_address = s.advertise.client.text();
   self.client_urls = urls_after("", s.advertise.client_urls);

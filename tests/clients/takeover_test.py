@@ -326,8 +326,17 @@ class Runbooks(TakeoverTest):
         self.assertEqual(self.agree(runbook, 3), [(1, True)] * 2)
 
     def test_a_rolling_rebuild_with_a_new_token(self):
-        c = self.site(AS_ETCD, 3).start().write(A)
-        eventually(lambda: all(c.client(i).pairs() for i in range(3)))
+        self.rebuild(self.site(AS_ETCD, 3).start().write(A))
+
+    def test_a_cluster_from_etcd_is_rebuilt_only_with_a_new_token(self):
+        c = self.site(AS_ETCD, 3).restore(self.backup()).start()
+        eventually(lambda: sum(c.log(i).count("recording the data directory") for i in range(3)) >= 3)
+        c.write(A).kill(0)
+        self.refused(c.sh("rm -rf ./*"), "has already been bootstrapped")
+        self.rebuild(c)
+
+    def rebuild(self, c):
+        eventually(lambda: all(c.client(i).pairs() for i in (1, 2)))
         for i in range(3):
             c.kill(i)
             c.sh("rm -rf ./*", i).launch(i, "--initial-cluster-token=rebuilt")

@@ -47,6 +47,10 @@ TEST_CASE("a second history is a split, even if it has recorded the survivor") {
   CHECK_FALSE(split_between(survivor, with_history(2, 22, {{1, 11}, {2, 22}})).empty());
   survivor.cluster_name = "etcd-0123456789abcdef";
   CHECK_FALSE(split_between(survivor, second).empty());
+  survivor.founding_name = "demo";
+  CHECK_FALSE(split_between(survivor, second).empty());
+  survivor.founding_name = "other";
+  CHECK(split_between(survivor, second).empty());
   survivor.cluster_name = "other";
   CHECK(split_between(survivor, second).empty());
 }

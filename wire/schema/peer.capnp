@@ -28,6 +28,7 @@ struct Hello {
   clientUrls @14 :Text;  # for etcd's API, with commas between them
   admission @15 :Admission;  # in the answer to a node that joins
   directories @16 :List(Directory);  # all that the sender's applied log has recorded, or none
+  foundingName @17 :Text;  # the cluster that the sender's flags would begin in an empty directory; empty: not known
 }
 
 struct Directory {

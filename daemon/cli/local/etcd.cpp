@@ -70,6 +70,7 @@ int run_etcd(const invocation& in) {
   if (flags->has("help")) return print(help_text(in.command()));
 
   const bool only_prints = flags->has("print-config") || flags->has("version");
+  const std::string founding_name = config::founding_name_of(*flags); // before the data directory overrides the flags
   etcd_data_dir directory(*flags);
   if (only_prints)
     directory.name_cluster(*flags);
@@ -82,9 +83,9 @@ int run_etcd(const invocation& in) {
     if (flags->has("discovery-srv") && flags->text("initial-cluster", default_cluster) == default_cluster)
       if (const auto found = discover_members(*flags); !found) return fail_as_etcd(found.error());
   }
-  const auto own =
-      config::translate(*flags, is_member, config::quorumd_variables(environ), config::this_host().memory_bytes);
+  auto own = config::translate(*flags, is_member, config::quorumd_variables(environ), config::this_host().memory_bytes);
   if (!own) return fail_as_etcd(own.error());
+  own->settings.cluster.founding_name = founding_name;
   if (flags->has("version"))
     return print("etcd Version: " + own->settings.etcd.version + "\nGit SHA: " + std::string(version::commit()) +
                  "\nThis is " + version_text() + "\n");
