@@ -109,6 +109,11 @@ void core::set_witnesses(std::vector<node_id> ids) {
   state_->witnesses = std::move(ids);
 }
 
+void core::ignore_witnesses(bool ignored) {
+  if (std::exchange(state_->witnesses_ignored, ignored) && !ignored)
+    for (const node_id id : state_->witnesses) state_->ask_for_vote(id);
+}
+
 void core::set_corrupt(std::vector<node_id> ids) {
   state_->corrupt = std::move(ids);
 }

@@ -171,6 +171,9 @@ class core {
   /// means that it answers and was near the log's end within an election timeout. Otherwise the loss of one disk could
   /// lose the entry.
   void set_witnesses(std::vector<node_id> ids);
+  /// While set, this node neither becomes nor stays leader by the help of witnesses, and sends them only committed
+  /// entries. So a member with data that cannot reach this node can still win their votes.
+  void ignore_witnesses(bool ignored);
   /// Sets the members whose state machines are corrupt. The leader never hands leadership to them.
   void set_corrupt(std::vector<node_id> ids);
   /// While set, followers learn of commits only from appends and regular heartbeats. For an owner that expects to

@@ -53,7 +53,7 @@ std::uint32_t core::state::quiet_ticks() const {
     const std::uint32_t quiet = promotable() ? before(std::max(election_due, promised_until)) : patience;
     return forwarded.empty() ? quiet : std::min(quiet, before(forwarded.front().since + opt.election_ticks));
   }
-  if (l->transferee || !l->departing.empty()) return 0;
+  if (l->transferee || !l->departing.empty() || witnesses_ignored) return 0;
   if (!witnesses.empty() && commit != log.last_index()) return 0; // a lagging follower may delay a commit
   std::uint32_t quiet = before(now + std::min(heartbeat_interval, l->heartbeat_within) - l->heartbeat_elapsed);
   if (const auto since = writes.waiting_since()) quiet = std::min(quiet, before(*since + opt.disk_stall_ticks + 1));
@@ -90,6 +90,7 @@ void core::state::tick_leader(leader_role& l) {
   }
   const bool quorum = quorum_holds(members(), [&](node_id id) {
     if (id == opt.self) return true;
+    if (witnesses_ignored && witnessed(id)) return false;
     const follower_progress* p = peer(id);
     return now - std::max(l.since, p->heard_at) <= patience;
   });
@@ -166,6 +167,7 @@ void core::state::ask_for_vote(node_id voter) {
   const bool pre = std::holds_alternative<pre_candidate_role>(role);
   const auto* candidate = std::get_if<candidate_role>(&role);
   if ((!pre && candidate == nullptr) || !is_voter(members(), voter)) return;
+  if (pre && witnesses_ignored && witnessed(voter)) return;
   const vote_request request{.term = pre ? current_term.next() : current_term,
                              .last_index = log.last_index(),
                              .last_term = log.last_term(),

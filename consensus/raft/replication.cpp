@@ -215,6 +215,7 @@ bool core::state::notice_due(const follower_progress& p) const {
 // longest log, with entries that no electable member has, and would refuse its vote to all of them.
 log_index core::state::sendable(const follower_progress& to) const {
   if (witnesses.empty() || !witnessed(to.id())) return log.last_index();
+  if (witnesses_ignored) return commit;
   log_index safe = stays_voter(members(), opt.self) ? writes.durable() : log_index();
   for (const follower_progress& p : peers)
     if (!witnessed(p.id()) && stays_voter(members(), p.id())) safe = std::max(safe, p.match());

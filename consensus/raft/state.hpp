@@ -177,6 +177,7 @@ struct core::state {
   // --- timing, in ticks
   std::uint32_t patience = opt.election_ticks;
   std::uint32_t heartbeat_interval = opt.heartbeat_ticks;
+  bool witnesses_ignored = false;
   bool notices_held = false; ///< see core::hold_notices
   bool punctual = false;     ///< heartbeats promise when the next one leaves
 

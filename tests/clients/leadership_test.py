@@ -150,6 +150,22 @@ class Leadership(unittest.TestCase):
         c.cut = False
         c.expect("2", node=1 - other)
 
+    def test_with_a_witness_elections_during_a_cut_keep_the_groups_together(self):
+        need("ss")
+        c = self.begin(nodes=2, kind=CuttableCluster)
+        c.add(2, "--witness")
+        for value in "234":
+            eventually(lambda: set(c.leaders()) in ({"n1"}, {"n2"}))
+            c.write(value)
+            for i in range(2):
+                c.expect(value, node=i)
+            c.kill(2)
+            c.cut = True
+            eventually(lambda: c.leaders(0) == c.leaders(1) == [None] * GROUPS)
+            c.join(2)
+            eventually(lambda: any(set(c.leaders(i)) == {f"n{i + 1}"} for i in range(2)))
+            c.cut = False
+
     def test_with_a_witness_the_groups_follow_every_change_of_the_leader(self):
         c = self.begin(nodes=2)
         c.add(2, "--witness")

@@ -15,8 +15,7 @@ constexpr std::uint64_t well_ticks = 500;          // a preferred member has to 
 constexpr std::uint64_t answer_ticks = 300;        // then a silent candidate is passed over
 constexpr std::uint64_t keeps_up_entries = 10'000; // it may lag so much, because it gets them before it leads
 
-/// A witness gives a majority to either side of a cut between the members with data, but passes no data on. If both
-/// sides led groups, no member could serve or back up all keyspaces.
+/// witness_rule has the reason.
 bool follows_first_group(const succession::seams& s) {
   return s.group != wire::first_group && !s.admin.in_force().witnesses().empty();
 }
@@ -28,12 +27,12 @@ void succession::maintain(std::uint64_t ticks) {
   priorities_.follow(seams_.admin.in_force().records); // a follower warns of a missing time zone before it leads
   backoff_.keep_only(seams_.admin.in_force().records);
   backoff_.look(seams_.core.soft().leader, now_);
-  if (follows_first_group(seams_) && seams_.board->groups()[wire::first_group].leader == seams_.self &&
-      why_not().empty()) {
+  if (follows_first_group(seams_) && seams_.board->first_leader() == seams_.self && why_not().empty()) {
     // A group that comes back with group 1 is no failed transfer, and must follow the next leader without a pause.
     backoff_ = {};
     asked_at_ = handed_over_at_ = 0;
   }
+  has_only_copy_ = leads() && !keeps_up(seams_.core.transfer_target());
   if (!leads()) {
     candidate_ = {};
     return;
@@ -69,7 +68,7 @@ void succession::seek_preferred() {
 
 succession::choice succession::choose() const {
   if (follows_first_group(seams_)) {
-    const node_id first = seams_.board->groups()[wire::first_group].leader;
+    const node_id first = seams_.board->first_leader();
     return may_lead(first) ? choice{first, "it leads group 1, and the cluster has a witness", 0} : choice();
   }
   // Only busy groups leave a slow disk by themselves, and they cannot come back. So group 1 follows them.

@@ -3,6 +3,7 @@
 #include "daemon/client/cluster_status.hpp"
 #include "daemon/node/members/roster.hpp"
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -35,6 +36,10 @@ class group_board {
     standings_[group] = std::move(now);
   }
 
+  /// Unlike the standings, this is posted and read in every turn.
+  void post_first_leader(node_id id) { first_leader_.store(id.value(), std::memory_order_relaxed); }
+  [[nodiscard]] node_id first_leader() const { return node_id(first_leader_.load(std::memory_order_relaxed)); }
+
   /// Never null.
   [[nodiscard]] std::shared_ptr<const roster> members() const {
     const std::lock_guard lock(mutex_);
@@ -50,6 +55,7 @@ class group_board {
   mutable std::mutex mutex_; ///< held to copy a few numbers, in the groups' periodic work
   std::shared_ptr<const roster> members_ = std::make_shared<const roster>();
   standings standings_;
+  std::atomic<std::uint64_t> first_leader_ = 0;
 };
 
 } // namespace quorumd::node

@@ -154,6 +154,27 @@ void raft_cluster::post_members() {
   if (!std::exchange(posted_members_, applied.index)) context_.outside.groups_known();
 }
 
+void raft_cluster::keep_groups_together() {
+  const node_id leader = context_.core.soft().leader;
+  if (!context_.is_further()) return context_.outside.board.post_first_leader(leader);
+  bool ignores = false;
+  if (!witnesses().empty() && !context_.options.raft.witness) {
+    const auto is_up = [this](node_id id) {
+      const auto p = context_.peers.find(id);
+      return p != context_.peers.end() && p->second.up;
+    };
+    const witness_rule::view v{.self = context_.options.raft.self,
+                               .leader = leader,
+                               .first_leader = context_.outside.board.first_leader(),
+                               .reaches_witness = std::ranges::any_of(witnesses(), is_up),
+                               .has_only_copy = succession_.has_only_copy()};
+    ignores = witness_rule_.ignores_witnesses(
+        v, context_.clock.ticks(), std::max(seams_.timing.patience_ticks(), context_.options.raft.election_ticks));
+  }
+  context_.core.ignore_witnesses(ignores);
+  awaits_first_leader_ = ignores && !leader;
+}
+
 void raft_cluster::post_standing() {
   if (const roster& applied = context_.state.members().roster(); !applied.members.joint()) {
     standing_.follows = applied.groups.follows;

@@ -5,6 +5,7 @@
 #include "daemon/node/administration/member_relay.hpp"
 #include "daemon/node/administration/member_tracker.hpp"
 #include "daemon/node/administration/succession.hpp"
+#include "daemon/node/administration/witness_rule.hpp"
 #include "daemon/node/members/cluster_view.hpp"
 #include "daemon/node/raft/log_driver.hpp"
 #include "daemon/node/raft/raft_context.hpp"
@@ -44,6 +45,10 @@ class raft_cluster final : public cluster_view {
   void maintain_members();
   /// For the first group: tells the further groups of a change of the members. Call it once a turn.
   void post_members();
+  /// Applies the witness_rule. Call it once a turn, after the core's input.
+  void keep_groups_together();
+  /// Whether this group may have to act as soon as group 1 has another leader. Nothing wakes it for that.
+  [[nodiscard]] bool awaits_first_leader() const { return awaits_first_leader_; }
   /// Whether a request about the cluster waits for its answer.
   [[nodiscard]] bool asked() const { return status_.asked() || admin_.asked() || relay_.asked(); }
   /// Answers every such request: the node stops.
@@ -118,6 +123,8 @@ class raft_cluster final : public cluster_view {
   member_tracker tracker_;
   member_relay relay_;
   succession succession_;
+  witness_rule witness_rule_;
+  bool awaits_first_leader_ = false;
   status_collector status_;
   member_memory memory_;
   consistency consistency_;

@@ -102,7 +102,9 @@ void raft_ordering::end_input(bool asked) {
   if (asked) timing_.asked();
   timing_.apply();
   for (; ticks_owed_ != 0; --ticks_owed_) core_.tick();
-  if (context_.has_siblings()) core_.align_heartbeats(context_.clock.align());
+  if (!context_.has_siblings()) return;
+  core_.align_heartbeats(context_.clock.align());
+  cluster_.keep_groups_together();
 }
 
 void raft_ordering::maintain() {
@@ -122,6 +124,7 @@ void raft_ordering::confirm_reads(std::uint64_t number) {
 }
 
 std::uint32_t raft_ordering::idle_ticks() const {
+  if (cluster_.awaits_first_leader()) return 1;
   const std::uint32_t ticks = std::min(core_.quiet_ticks() + 1, timing_.sleep_ticks_max());
   return cluster_.asked() ? std::min(ticks, context_.clock.until_next(turn_clock::maintenance_ticks)) : ticks;
 }

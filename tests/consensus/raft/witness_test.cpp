@@ -146,6 +146,47 @@ TEST_CASE("witness: it gets only entries that a member with data holds durably")
   CHECK(text_of(sent[0].second.entries[0]) == "x");
 }
 
+TEST_CASE("witness: a leader that ignores it sends it no uncommitted entry, and steps down beside it") {
+  led s(3);
+  s.c.ignore_witnesses(true);
+  std::vector<proposal> one;
+  one.push_back(make_proposal("x"));
+  REQUIRE(s.c.propose(one).has_value());
+  s.take();
+  s.c.persisted(s.out.number);
+  CHECK_FALSE(s.c.has_ready());
+  SUBCASE("the other member takes the entry") {
+    s.c.step(id(2), accepted(1, 2));
+    s.take();
+    const auto sent = all_of<append_request>(s.out.messages);
+    REQUIRE(sent.size() == 1);
+    CHECK(sent[0].first == id(3));
+  }
+  SUBCASE("the other member is silent") {
+    for (std::uint32_t i = 0; i <= options_of(1).election_ticks; ++i) {
+      s.hear(3);
+      s.tick(1);
+    }
+    CHECK(s.c.soft().role == role::follower);
+  }
+}
+
+TEST_CASE("witness: a node asks for its pre-vote as soon as it no longer ignores it") {
+  subject s(options_of(1), state_with(3));
+  s.c.set_witnesses({id(3)});
+  const auto asked = [&] {
+    s.take();
+    const auto sent = all_of<vote_request>(s.out.messages);
+    REQUIRE(sent.size() == 1);
+    return sent[0].first;
+  };
+  s.c.ignore_witnesses(true);
+  s.c.campaign();
+  CHECK(asked() == id(2));
+  s.c.ignore_witnesses(false);
+  CHECK(asked() == id(3));
+}
+
 // A node that becomes a learner or is removed cannot lead afterwards.
 TEST_CASE("witness: a leader's copies do not count once it leaves") {
   led s(4);

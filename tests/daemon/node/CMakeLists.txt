@@ -3,7 +3,7 @@ quorumd_test(node
           administration/incarnation_recorder_test.cpp administration/member_tracker_test.cpp
           accounts/password_desk_test.cpp group/group_test.cpp ordering/turn_clock_test.cpp raft/log_driver_test.cpp
           groups/groups_test.cpp leases/lease_keeper_test.cpp leases/lease_service_test.cpp
-          administration/transfer_backoff_test.cpp
+          administration/transfer_backoff_test.cpp administration/witness_rule_test.cpp
           measuring/stage_recorder_test.cpp
           members/beginning_test.cpp members/leader_presence_test.cpp members/membership_test.cpp
           reads/read_path_test.cpp reads/read_queue_test.cpp reads/read_server_test.cpp
