@@ -89,6 +89,8 @@ struct status_row {
   std::string error;                         ///< why the node did not answer; then only id, name and address are known
   bool refused = false;                      ///< with `error`: the node runs, but the handshake with it fails
   std::string split{}; ///< the split that the node has met; with `error`: its split from the collecting node
+  std::vector<node_id> unreached{}; ///< the voters that it dials without success
+  bool sole_copy = false;           ///< it leads a group, and has committed entries that no other voter with data holds
 
   /// Whether the row has the figures of the store. In a keyspace, only the row of the answering node has them.
   [[nodiscard]] bool has_store() const { return error.empty() && (!of_keyspace || revision); }

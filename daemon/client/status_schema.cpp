@@ -151,7 +151,7 @@ std::size_t words_behind(const status_row& r) {
     of_groups += list_words<schema::StateMark>(g.marks.size()) + text_words(g.corrupt.size());
   return of_groups + text_words(r.name.size()) + text_words(r.address.size()) + text_words(r.version.size()) +
          text_words(r.error.size()) + text_words(r.corrupt.size()) + list_words<schema::StateMark>(r.marks.size()) +
-         text_words(r.memory_alarm.size()) + text_words(r.split.size()) +
+         text_words(r.memory_alarm.size()) + text_words(r.split.size()) + r.unreached.size() +
          (r.hotstuff ? struct_words<schema::Hotstuff> + words_behind(*r.hotstuff) : 0) +
          (r.routes ? routes_words(*r.routes) : 0) + (r.settings ? struct_words<kv::schema::Settings> : 0) +
          (r.timing ? struct_words<schema::Timing> + list_words<schema::AlarmCount>(r.timing->line.alarms.size()) : 0);
@@ -176,6 +176,11 @@ void fill(schema::StatusRow::Builder to, const status_row& r) {
   copy_text(r.error, [&](unsigned n) { return to.initError(n); });
   to.setRefused(r.refused);
   copy_text(r.split, [&](unsigned n) { return to.initSplit(n); });
+  if (!r.unreached.empty()) {
+    auto ids = to.initUnreached(static_cast<unsigned>(r.unreached.size()));
+    for (unsigned i = 0; i < ids.size(); ++i) ids.set(i, r.unreached[i].value());
+  }
+  to.setSoleCopy(r.sole_copy);
   to.setAccepting(r.accepting);
   to.setStoreBytes(r.store_bytes);
   to.setHistoryBytes(r.history_bytes);
@@ -202,6 +207,9 @@ void fill(schema::StatusRow::Builder to, const status_row& r) {
 }
 
 status_row read(schema::StatusRow::Reader from) {
+  std::vector<node_id> unreached;
+  for (const std::uint64_t id : from.getUnreached())
+    if (unreached.size() < voters_max) unreached.emplace_back(id);
   return {.id = node_id(from.getId()),
           .name = std::string(text(from.getName())),
           .address = std::string(text(from.getAddress())),
@@ -240,7 +248,9 @@ status_row read(schema::StatusRow::Reader from) {
           .corrupt = std::string(text(from.getCorrupt())),
           .error = std::string(text(from.getError())),
           .refused = from.getRefused(),
-          .split = std::string(text(from.getSplit()))};
+          .split = std::string(text(from.getSplit())),
+          .unreached = std::move(unreached),
+          .sole_copy = from.getSoleCopy()};
 }
 
 } // namespace quorumd::client::detail

@@ -16,12 +16,13 @@ namespace {
 struct quorum {
   std::size_t voters = 0;
   std::size_t answer = 0;
-  std::size_t sound = 0;     ///< those that answer and are not corrupt
+  std::size_t sound = 0;     ///< those that answer, and can help to commit
   std::size_t with_data = 0; ///< the sound ones that are no witnesses
+  bool has_sole_copy = false;
   [[nodiscard]] std::size_t needed() const { return voters / 2 + 1; }
   [[nodiscard]] bool lost() const { return answer < needed(); }
   [[nodiscard]] std::size_t failures_survived() const {
-    return sound <= needed() || with_data == 0 ? 0 : std::min(sound - needed(), with_data - 1);
+    return sound <= needed() || with_data == 0 || has_sole_copy ? 0 : std::min(sound - needed(), with_data - 1);
   }
   [[nodiscard]] std::string text() const {
     return std::to_string(answer) + " of " + counted(voters, "voter") + (answer == 1 ? " answers" : " answer");
@@ -34,6 +35,14 @@ std::string plain_name(const client::status_row& r) {
   return out;
 }
 
+/// A member in an earlier row that has no connection to this one, although both answer; null if there is none.
+const client::status_row* partitioned_from(const client::status_row& r, std::span<const client::status_row> rows) {
+  for (const client::status_row* other = rows.data(); other != &r; ++other)
+    if (std::ranges::count(r.unreached, other->id) != 0 && std::ranges::count(other->unreached, r.id) != 0)
+      return other;
+  return nullptr;
+}
+
 quorum quorum_of(std::span<const client::status_row> rows) {
   quorum q;
   for (const client::status_row& r : rows) {
@@ -41,7 +50,9 @@ quorum quorum_of(std::span<const client::status_row> rows) {
     ++q.voters;
     if (!r.error.empty()) continue;
     ++q.answer;
-    if (!r.corrupt.empty() || !serves_all_groups(r, rows)) continue;
+    q.has_sole_copy = q.has_sole_copy || r.sole_copy;
+    if (!r.corrupt.empty() || !serves_all_groups(r, rows) || !r.accepting || partitioned_from(r, rows) != nullptr)
+      continue;
     ++q.sound;
     if (!r.witness) ++q.with_data;
   }
@@ -140,6 +151,25 @@ void add_member(std::vector<trouble>& all, const client::status_row& r, const qu
                  .commands = {quota ? quota_command(r) : "df -h /var/lib/quorumd"}});
 }
 
+void add_replication(std::vector<trouble>& all, std::span<const client::status_row> rows, const quorum& q) {
+  for (const client::status_row& r : rows)
+    if (const client::status_row* const other = partitioned_from(r, rows))
+      all.push_back({.how = trouble::severity::threatens,
+                     .member = r.name,
+                     .title = plain_name(*other) + " and " + plain_name(r) + " cannot reach each other",
+                     .text = "Both run, but neither can follow the other.",
+                     .advice = "Repair the network between them. Their logs say how the connections fail.",
+                     .commands = {"journalctl -u quorumd -n 50"}});
+  // Otherwise an earlier trouble names the cause.
+  if (const auto r = std::ranges::find_if(rows, &client::status_row::sole_copy); r != rows.end() && q.with_data > 1)
+    all.push_back({.how = trouble::severity::threatens,
+                   .member = r->name,
+                   .title = "Only " + plain_name(*r) + " has the newest writes",
+                   .text = "It commits with a witness, because no other member keeps up.",
+                   .advice = "Keep it running until another member has caught up. If this lasts, look for a slow disk.",
+                   .commands = {"quorumd latency"}});
+}
+
 /// All members raise this alarm alike, except those of an earlier version.
 void add_memory_alarm(std::vector<trouble>& all, std::span<const client::status_row> rows) {
   const client::status_row* raised = nullptr;
@@ -167,6 +197,7 @@ std::vector<trouble> raft_troubles(std::span<const client::status_row> rows, std
   };
   if (std::ranges::none_of(rows, leads)) all.push_back(no_leader(rows, q));
   for (const client::status_row& r : rows) add_member(all, r, q);
+  add_replication(all, rows, q);
   add_memory_alarm(all, rows);
   for (trouble& t : group_troubles(rows)) all.push_back(std::move(t));
   return all;

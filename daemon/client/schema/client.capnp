@@ -237,6 +237,8 @@ struct StatusRow {
   memoryBytes @36 :UInt64;  # its memory limit; 0: none
   storesBytes @37 :UInt64;  # storeBytes of all keyspaces together
   memoryAlarm @38 :Text;  # why puts are refused for the memory of a member; empty if they are not
+  unreached @39 :List(UInt64);  # the voters that it dials without success
+  soleCopy @40 :Bool;  # it leads a group, and has committed entries that no other voter with data holds
 }
 
 struct Routes {

@@ -32,7 +32,6 @@ void succession::maintain(std::uint64_t ticks) {
     backoff_ = {};
     asked_at_ = handed_over_at_ = 0;
   }
-  has_only_copy_ = leads() && !keeps_up(seams_.core.transfer_target());
   if (!leads()) {
     candidate_ = {};
     return;

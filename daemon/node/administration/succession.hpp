@@ -52,8 +52,6 @@ class succession {
   [[nodiscard]] std::uint64_t fitness_query() const { return wire::first_id_of(seams_.group); }
   /// Whether this node leads group 1 beside a witness, while another member that keeps up leads another group.
   [[nodiscard]] bool has_stray_groups() const { return bool(leader_of_strays()); }
-  /// Whether this node leads, and no other voter with data keeps up. As of the last maintain().
-  [[nodiscard]] bool has_only_copy() const { return has_only_copy_; }
 
  private:
   [[nodiscard]] node_id leader_of_strays() const;
@@ -83,7 +81,6 @@ class succession {
   std::uint64_t now_ = 0; ///< ticks, like the other times
   std::uint64_t asked_at_ = 0;
   std::uint64_t handed_over_at_ = 0;
-  bool has_only_copy_ = false;
   choice candidate_;
   std::uint64_t candidate_since_ = 0;
 };

@@ -21,13 +21,13 @@ class witness_rule {
     node_id leader;       ///< this group's; 0: unknown
     node_id first_leader; ///< likewise
     bool reaches_witness = true;
-    bool has_only_copy = false; ///< this node leads, and no other voter with data keeps up
+    bool has_sole_copy = false; ///< no other voter with data holds all committed entries
   };
 
   /// Call it in every turn. Times are in ticks.
   [[nodiscard]] bool ignores_witnesses(const view& v, std::uint64_t now, std::uint64_t election_timeout) {
     // Without a witness the right side cannot act, so its time has not begun.
-    if (until_ == 0 || !v.reaches_witness || (v.leader && v.leader == v.first_leader && !v.has_only_copy))
+    if (until_ == 0 || !v.reaches_witness || (v.leader && v.leader == v.first_leader && !v.has_sole_copy))
       until_ = now + grace_timeouts * election_timeout;
     return v.first_leader != v.self && now < until_;
   }

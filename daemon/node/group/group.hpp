@@ -73,6 +73,7 @@ class group {
   void fail_all();
 
   /// The keyspace `default`.
+  [[nodiscard]] const ordering& the_ordering() const { return *ordering_; }
   [[nodiscard]] keyspace& the_keyspace() { return keyspaces_.of_default(); }
   [[nodiscard]] quorumd::node::keyspace_totals keyspace_totals() const { return keyspaces_.totals(); }
   [[nodiscard]] const apply_queues& queues() { return keyspaces_.queues(); }

@@ -15,6 +15,7 @@ namespace quorumd::node {
 
 /// A group as this member's replica knows it.
 struct group_standing : client::group_report {
+  bool sole_copy = false; ///< see client::status_row
   // By the last applied change of its members that is complete.
   log_index follows; ///< see group_facts
   std::vector<node_id> voters;

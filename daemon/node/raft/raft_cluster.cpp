@@ -167,7 +167,7 @@ void raft_cluster::keep_groups_together() {
                                .leader = leader,
                                .first_leader = context_.outside.board.first_leader(),
                                .reaches_witness = std::ranges::any_of(witnesses(), is_up),
-                               .has_only_copy = succession_.has_only_copy()};
+                               .has_sole_copy = standing_.sole_copy};
     ignores = witness_rule_.ignores_witnesses(
         v, context_.clock.ticks(), std::max(seams_.timing.patience_ticks(), context_.options.raft.election_ticks));
   }
@@ -180,6 +180,7 @@ void raft_cluster::post_standing() {
     standing_.follows = applied.groups.follows;
     standing_.voters = applied.members.voters;
   }
+  standing_.sole_copy = has_sole_copy();
   standing_.leader = context_.soft.leader;
   standing_.term = context_.soft.term;
   standing_.commit = context_.core.commit();
@@ -290,9 +291,13 @@ client::status_row raft_cluster::own_status() const {
       row_of_state(context_.options.self, context_.state, context_.machine.ready(), context_.outside.wal);
   const raft::soft_state soft = context_.core.soft();
   row.marks = marks();
+  row.sole_copy = has_sole_copy();
   if (const std::size_t count = context_.state.members().roster().groups.count; count != 0) {
     group_board::standings all = context_.outside.board.groups();
-    for (std::size_t n = 2; n <= count; ++n) row.further.push_back(all[group_id(n)]);
+    for (std::size_t n = 2; n <= count; ++n) {
+      row.further.push_back(all[group_id(n)]);
+      row.sole_copy = row.sole_copy || all[group_id(n)].sole_copy;
+    }
   }
   row.group = context_.options.raft.group;
   row.role = soft.role;
@@ -305,9 +310,21 @@ client::status_row raft_cluster::own_status() const {
   if (routes() != nullptr) row.routes = routes()->report();
   row.timing = seams_.timing.report();
   row.corrupt = context_.admitted.corrupt();
-  for (const auto& [id, a] : context_.outside.transport.absent())
+  for (const auto& [id, a] : context_.outside.transport.absent()) {
     if (a.why == wire::absence::cause::split) row.split = a.reason;
+    if (raft::is_voter(context_.core.members(), id) && !context_.outside.transport.connected(id))
+      row.unreached.push_back(id);
+  }
   return row;
+}
+
+/// Only a witness lets a leader commit without a second copy.
+bool raft_cluster::has_sole_copy() const {
+  if (witnesses().empty() || !context_.core.soft().serving) return false;
+  return std::ranges::none_of(context_.core.progress(), [this](const raft::peer_progress& p) {
+    return p.match >= context_.core.commit() && raft::is_voter(context_.core.members(), p.id) &&
+           std::ranges::count(witnesses(), p.id) == 0;
+  });
 }
 
 std::string_view raft_cluster::leader_address() const {

@@ -112,6 +112,7 @@ class raft_cluster final : public cluster_view {
   [[nodiscard]] route_table* routes() const { return context_.is_further() ? nullptr : context_.options.routes.get(); }
   void maintain_routes();
   [[nodiscard]] bool has_slow_disk() const { return context_.is_slow(seams_.log().last_write()); }
+  [[nodiscard]] bool has_sole_copy() const;
   void post_standing();
   void look_at_learners();
   [[nodiscard]] std::vector<client::state_mark> marks() const;

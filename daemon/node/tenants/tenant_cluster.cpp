@@ -28,6 +28,8 @@ client::status_row without_store(const client::status_row& whole) {
   row.split = whole.split;
   row.accepting = whole.accepting;
   row.memory_alarm = whole.memory_alarm;
+  row.unreached = whole.unreached;
+  row.sole_copy = whole.sole_copy;
   row.speaks = whole.speaks;
   row.witness = whole.witness;
   row.learner = whole.learner;

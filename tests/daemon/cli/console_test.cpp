@@ -211,6 +211,23 @@ TEST_CASE("the verdict names the worst problem, and the failures that the cluste
     rows.push_back(seen_member(n, n == 1 ? raft::role::leader : raft::role::follower, 1s, 0, 0).row);
   rows[4].certificate_days = 29;
   CHECK(verdict_of(rows) == "healthy: the cluster survives the loss of 2 voters");
+  auto three = std::vector(rows.begin(), rows.begin() + 3);
+  three[1].id = node_id(2);
+  three[2].id = node_id(3);
+  three[1].unreached = {node_id(3)};
+  CHECK(verdict_of(three).starts_with("healthy")); // n3 has just started
+  SUBCASE("two followers cannot reach each other") {
+    three[2].unreached = {node_id(2)};
+    CHECK(verdict_of(three).starts_with("degraded: n2 and n3 cannot reach each other."));
+  }
+  SUBCASE("a disk is full") {
+    three[2].accepting = false;
+  }
+  SUBCASE("the leader commits with a witness") {
+    three[0].sole_copy = three[2].witness = true;
+    CHECK(verdict_of(three).starts_with("degraded: Only n1 has the newest writes."));
+  }
+  CHECK(verdict_of(three).ends_with("cannot lose a voter"));
   CHECK(troubles_in(rows) == std::vector<std::string>{"Certificates expire soon"});
   rows[4].certificate_days = 0;
   CHECK(verdict_of(rows).starts_with("degraded: The certificate of n5 expires within a day"));

@@ -16,7 +16,7 @@ TEST_CASE("a group leaves the witness to the leader of group 1, but not for ever
     CHECK_FALSE(rule.ignores_witnesses(v, 100 + witness_rule::grace_timeouts, 1));
   }
   SUBCASE("the other member has long been behind") {
-    v.has_only_copy = true;
+    v.has_sole_copy = true;
     CHECK_FALSE(rule.ignores_witnesses(v, 200, 1));
     v.first_leader = other;
     CHECK_FALSE(rule.ignores_witnesses(v, 201, 1));
