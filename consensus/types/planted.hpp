@@ -160,6 +160,14 @@ enum class bug : std::uint8_t {
   reply_to_first_group,  ///< answers that name no group all go to the first
   remove_before_groups,  ///< a member is removed while further groups still count its vote
   found_group_anew,      ///< a further group begins with today's voters, on a member that comes late
+
+  // lasting faults and backups
+  witness_for_any_group, ///< a further group commits with a witness although another member leads group 1
+  hand_to_slow_disk,     ///< leadership moves to a member with a slow disk, again and again
+  count_cut_voters,      ///< `status` counts on voters that cannot reach each other
+  count_full_voters,     ///< `status` counts on a voter with a full disk
+  ignore_sole_copy,      ///< `status` counts on a voter that lacks writes which a witness knows
+  back_up_old_snapshot,  ///< a backup is the newest snapshot, however old
 };
 
 #ifdef QUORUMD_PLANTED_BUGS

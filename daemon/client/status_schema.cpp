@@ -1,5 +1,6 @@
 #include "daemon/client/status_schema.hpp"
 
+#include "consensus/types/configuration.hpp"
 #include "consensus/types/invariant.hpp"
 #include "daemon/client/charter_schema.hpp"
 #include "wire/peer_message.hpp"

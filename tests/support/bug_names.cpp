@@ -143,10 +143,16 @@ constexpr std::array names{
     named_bug{bug::reply_to_first_group, "reply-to-first-group"},
     named_bug{bug::remove_before_groups, "remove-before-groups"},
     named_bug{bug::found_group_anew, "found-group-anew"},
+    named_bug{bug::witness_for_any_group, "witness-for-any-group"},
+    named_bug{bug::hand_to_slow_disk, "hand-to-slow-disk"},
+    named_bug{bug::count_cut_voters, "count-cut-voters"},
+    named_bug{bug::count_full_voters, "count-full-voters"},
+    named_bug{bug::ignore_sole_copy, "ignore-sole-copy"},
+    named_bug{bug::back_up_old_snapshot, "back-up-old-snapshot"},
 };
 
 // Contains all enumerators, in order.
-static_assert(names.size() == static_cast<std::size_t>(bug::found_group_anew) + 1);
+static_assert(names.size() == static_cast<std::size_t>(bug::back_up_old_snapshot) + 1);
 
 } // namespace
 

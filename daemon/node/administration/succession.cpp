@@ -1,6 +1,7 @@
 #include "daemon/node/administration/succession.hpp"
 
 #include "consensus/raft/quorum.hpp"
+#include "consensus/types/planted.hpp"
 #include "daemon/node/administration/group_members.hpp"
 
 #include <algorithm>
@@ -162,7 +163,7 @@ void succession::hand_over_to(node_id to, const std::string& why) {
   if (handed_over_at_ != 0 && now_ - handed_over_at_ < hand_over_ticks) return; // one at a time
   if (!seams_.core.transfer_leadership(to)) return;
   handed_over_at_ = now_;
-  backoff_.tried(to, now_);
+  if (!planted(bug::hand_to_slow_disk)) backoff_.tried(to, now_);
   seams_.observer.handing_over(to, why);
   seams_.wake.set();
 }

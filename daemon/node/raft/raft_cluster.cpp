@@ -2,6 +2,7 @@
 
 #include "consensus/raft/quorum.hpp"
 #include "consensus/types/overloaded.hpp"
+#include "consensus/types/planted.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/node/accounts/operators.hpp"
 #include "daemon/node/state/audit_events.hpp"
@@ -158,7 +159,7 @@ void raft_cluster::keep_groups_together() {
   const node_id leader = context_.core.soft().leader;
   if (!context_.is_further()) return context_.outside.board.post_first_leader(leader);
   bool ignores = false;
-  if (!witnesses().empty() && !context_.options.raft.witness) {
+  if (!witnesses().empty() && !context_.options.raft.witness && !planted(bug::witness_for_any_group)) {
     const auto is_up = [this](node_id id) {
       const auto p = context_.peers.find(id);
       return p != context_.peers.end() && p->second.up;
@@ -227,7 +228,7 @@ void raft_cluster::take(node_id from, const wire::status_query& m) {
     return status_.asked_by(from, m);
   seams_.log().time_write([this, from, id = m.id] {
     client::status_row row = own_status();
-    if (has_slow_disk()) row.error = "its disk is slow";
+    if (has_slow_disk() && !planted(bug::hand_to_slow_disk)) row.error = "its disk is slow";
     context_.outside.transport.send(from, wire::status_answer{.id = id, .row = client::encode_status(row)});
   });
 }
@@ -315,12 +316,13 @@ client::status_row raft_cluster::own_status() const {
     if (raft::is_voter(context_.core.members(), id) && !context_.outside.transport.connected(id))
       row.unreached.push_back(id);
   }
+  if (planted(bug::count_cut_voters)) row.unreached.clear();
   return row;
 }
 
 /// Only a witness lets a leader commit without a second copy.
 bool raft_cluster::has_sole_copy() const {
-  if (witnesses().empty() || !context_.core.soft().serving) return false;
+  if (witnesses().empty() || !context_.core.soft().serving || planted(bug::ignore_sole_copy)) return false;
   return std::ranges::none_of(context_.core.progress(), [this](const raft::peer_progress& p) {
     return p.match >= context_.core.commit() && raft::is_voter(context_.core.members(), p.id) &&
            std::ranges::count(witnesses(), p.id) == 0;
