@@ -120,25 +120,8 @@ result<void> compare(const std::string& path, const identity& found, const ident
   return {};
 }
 
-/// Writes a temporary file and renames it. After a crash, the old or the new content is complete.
-result<void> write_whole(file_system& fs, const std::string& directory, const std::string& name,
-                         const std::string& text) {
-  const std::string temporary = join(directory, name + ".tmp");
-  {
-    const result<std::unique_ptr<file>> f = fs.open(temporary, file_system::mode::truncate);
-    if (!f) return f.error();
-    const result<void> written = (*f)->write(0, bytes_of(text));
-    if (!written) return written;
-    const result<void> synced = (*f)->sync();
-    if (!synced) return synced;
-  }
-  const result<void> renamed = fs.rename(temporary, join(directory, name));
-  if (!renamed) return renamed;
-  return fs.sync_directory(directory);
-}
-
 result<void> write_identity(file_system& fs, const std::string& directory, const identity& i) {
-  return write_whole(fs, directory, identity_name, encode(i));
+  return replace_file(fs, join(directory, identity_name), bytes_of(encode(i)));
 }
 
 /// A directory without an identity must not contain any data. An interrupted creation may have left the note that the
@@ -272,7 +255,7 @@ result<std::unique_ptr<data_directory>> data_directory::open(file_system& fs, st
 result<void> write_new_key(file_system& fs, const std::string& path, const std::string& text) {
   if (const result<void> made = fs.make_directory(path); !made) return made;
   if (const result<void> fresh = check_fresh(fs, path, {}); !fresh) return fresh;
-  return write_whole(fs, path, new_key_name, text);
+  return replace_file(fs, join(path, new_key_name), bytes_of(text));
 }
 
 bool has_member_key(file_system& fs, const std::string& path) {
@@ -304,7 +287,8 @@ result<std::string> read_corruption_marker(file_system& fs, const std::string& p
 
 result<void> write_corruption_marker(file_system& fs, const std::string& path, const std::string& why, group_id group) {
   if (!why.empty())
-    return write_whole(fs, path, corruption_marker_name(group), why.substr(0, corruption_marker_bytes_max));
+    return replace_file(fs, join(path, corruption_marker_name(group)),
+                        bytes_of(why.substr(0, corruption_marker_bytes_max)));
   const result<void> removed = fs.remove(join(path, corruption_marker_name(group)));
   if (!removed && removed.error().code != error_code::not_found) return removed;
   return fs.sync_directory(path);

@@ -21,6 +21,22 @@ result<std::vector<std::byte>> read_small_file(file_system& fs, const std::strin
   return bytes;
 }
 
+result<void> replace_file(file_system& fs, const std::string& path, std::span<const std::byte> content) {
+  const std::string temporary = temporary_of(path);
+  {
+    const result<std::unique_ptr<file>> f = fs.open(temporary, file_system::mode::truncate);
+    if (!f) return f.error();
+    if (auto written = (*f)->write(0, content); !written) return written;
+    if (auto synced = (*f)->sync(); !synced) return synced;
+  }
+  if (auto renamed = fs.rename(temporary, path); !renamed) return renamed;
+  return fs.sync_directory(parent_of(path));
+}
+
+std::string temporary_of(const std::string& path) {
+  return path + ".tmp";
+}
+
 std::string join(const std::string& directory, const std::string& name) {
   if (directory.empty()) return name;
   return directory.back() == '/' ? directory + name : directory + '/' + name;

@@ -81,6 +81,10 @@ class file_system {
 /// Reads a whole small file. One with more than `bytes_max` bytes is `corrupt`.
 [[nodiscard]] result<std::vector<std::byte>> read_small_file(file_system& fs, const std::string& path,
                                                              std::size_t bytes_max);
+/// Creates or replaces a small file durably. After a crash, the old or the new content is complete.
+[[nodiscard]] result<void> replace_file(file_system& fs, const std::string& path, std::span<const std::byte> content);
+/// The file that replace_file() fills and then renames. It reuses one that exists.
+[[nodiscard]] std::string temporary_of(const std::string& path);
 /// Joins the two with one slash.
 [[nodiscard]] std::string join(const std::string& directory, const std::string& name);
 /// The directory of the file; `.` for a bare name.

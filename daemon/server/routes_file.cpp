@@ -63,17 +63,6 @@ bool learn_routes(std::span<const std::byte> rest, node::route_table& table) {
   return rest.empty();
 }
 
-storage::result<void> write_routes(storage::file_system& files, const std::string& path,
-                                   std::span<const std::byte> bytes) {
-  const std::string temporary = path + ".tmp";
-  const auto file = files.open(temporary, storage::file_system::mode::truncate);
-  if (!file) return file.error();
-  if (auto written = (*file)->write(0, bytes); !written) return written;
-  if (auto synced = (*file)->sync(); !synced) return synced;
-  if (auto renamed = files.rename(temporary, path); !renamed) return renamed;
-  return files.sync_directory(storage::parent_of(path));
-}
-
 } // namespace
 
 void routes_file::load() {
@@ -92,7 +81,7 @@ coro::task<void> routes_file::run_saving(coro::loop* l, coro::worker* w) {
     if (std::exchange(seen, changes) == changes) continue;
     std::vector<std::byte> bytes = encode_routes(*table_.now());
     if (bytes == saved_) continue;
-    auto job = [files = &files_, path = path_, bytes] { return write_routes(*files, path, bytes); };
+    auto job = [files = &files_, path = path_, bytes] { return storage::replace_file(*files, path, bytes); };
     const storage::result<void> written = co_await coro::run_on(*w, *l, std::move(job));
     if (written) {
       saved_ = std::move(bytes);

@@ -13,6 +13,8 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <span>
+#include <string_view>
 #include <vector>
 
 namespace quorumd::cli {
@@ -31,6 +33,12 @@ storage::result<void> remove_if_there(storage::file_system& files, const std::st
   const auto removed = files.remove(path);
   if (removed) return files.sync_directory(storage::parent_of(path));
   return removed.error().code == storage::error_code::not_found ? storage::result<void>() : removed;
+}
+
+storage::result<void> write_with_folder(storage::file_system& files, const std::string& path,
+                                        std::string_view content) {
+  if (auto made = files.make_directory(storage::parent_of(path)); !made) return made;
+  return storage::replace_file(files, path, std::as_bytes(std::span(content)));
 }
 
 } // namespace
@@ -150,21 +158,22 @@ storage::result<etcd_pairing> etcd_member_folder::pair(std::uint64_t id, std::ui
   if (content_ == content::database) (void)::utimensat(AT_FDCWD, home_file_.c_str(), times, AT_SYMLINK_NOFOLLOW);
   if (auto written = write_placeholders(); !written) return written.error();
   // With this file, a version without marks can still start here.
-  if (auto noted = replace_file(files_, origin_file_, version_ + '\n'); !noted) return noted.error();
+  if (auto noted = write_with_folder(files_, origin_file_, version_ + '\n'); !noted) return noted.error();
   return p;
 }
 
 storage::result<void> etcd_member_folder::write_placeholders() {
   if (content_ == content::database) return {};
   if (content_ != content::placeholder) {
-    if (auto written = replace_file(files_, database_, etcd_files::placeholder_database()); !written) return written;
+    if (auto written = write_with_folder(files_, database_, etcd_files::placeholder_database()); !written)
+      return written;
     if (auto seen = look_at_database(); !seen) return seen;
   }
   const std::string folder = storage::join(folder_, "wal");
   const auto logs = etcd_files::log_files_in(files_, folder);
   if (!logs) return logs.error();
   if (!logs->empty()) return {};
-  return replace_file(files_, storage::join(folder, "0000000000000000-0000000000000000.wal"), "");
+  return write_with_folder(files_, storage::join(folder, "0000000000000000-0000000000000000.wal"), "");
 }
 
 storage::result<void> etcd_member_folder::unpair(std::uint64_t id) {

@@ -3,14 +3,15 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
+#include <span>
 #include <sstream>
+#include <string_view>
 
 namespace quorumd::cli {
 namespace {
 
 constexpr std::string_view pairing_head = "quorumd-etcd-pairing-1";
 constexpr std::size_t pairing_bytes_max = 4096;
-constexpr const char* temporary_suffix = ".tmp";
 
 /// A move within a volume keeps the time at which a file was created, and no copy does. 0 if the volume has none.
 std::string birth_of(const std::string& path) {
@@ -39,24 +40,14 @@ storage::result<std::optional<etcd_pairing>> read_pairing(storage::file_system& 
 
 storage::result<void> write_pairing(storage::file_system& files, const std::string& path, const etcd_pairing& p) {
   // replace_file() keeps this file, so the content can name its birth.
-  const std::string temporary = path + temporary_suffix;
+  const std::string temporary = storage::temporary_of(path);
   if (auto made = files.make_directory(storage::parent_of(path)); !made) return made;
   if (auto file = files.open(temporary, storage::file_system::mode::truncate); !file) return file.error();
   std::ostringstream text;
   text << pairing_head << ' ' << birth_of(temporary) << ' ' << p.id << ' ' << p.starts << ' ' << p.written_ns << ' '
        << p.is_marked << ' ' << p.is_importing << ' ' << p.database << '\n';
-  return replace_file(files, path, text.str());
-}
-
-storage::result<void> replace_file(storage::file_system& files, const std::string& path, std::string_view content) {
-  const std::string folder = storage::parent_of(path), temporary = path + temporary_suffix;
-  if (auto made = files.make_directory(folder); !made) return made;
-  const auto file = files.open(temporary, storage::file_system::mode::truncate);
-  if (!file) return file.error();
-  if (auto written = (*file)->write(0, std::as_bytes(std::span(content))); !written) return written;
-  if (auto synced = (*file)->sync(); !synced) return synced;
-  if (auto renamed = files.rename(temporary, path); !renamed) return renamed;
-  return files.sync_directory(folder);
+  const std::string content = text.str();
+  return storage::replace_file(files, path, std::as_bytes(std::span(content)));
 }
 
 } // namespace quorumd::cli

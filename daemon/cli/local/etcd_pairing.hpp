@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 
 namespace quorumd::cli {
 
@@ -26,9 +25,5 @@ struct etcd_pairing {
                                                                         const std::string& path);
 [[nodiscard]] storage::result<void> write_pairing(storage::file_system& files, const std::string& path,
                                                   const etcd_pairing& p);
-
-/// Creates or replaces a file, and its folder if needed. After a crash, the old or the new content is complete.
-[[nodiscard]] storage::result<void> replace_file(storage::file_system& files, const std::string& path,
-                                                 std::string_view content);
 
 } // namespace quorumd::cli

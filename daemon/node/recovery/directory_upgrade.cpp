@@ -207,15 +207,7 @@ storage::result<void> directory_upgrade::restore_identity(const std::string& bac
   if (!*there) {
     const auto bytes = storage::read_small_file(files_, moved, identity_bytes_max);
     if (!bytes) return bytes.error();
-    const std::string temporary = own + ".tmp";
-    {
-      const auto f = files_.open(temporary, storage::file_system::mode::truncate);
-      if (!f) return f.error();
-      if (auto written = (*f)->write(0, *bytes); !written) return written;
-      if (auto synced = (*f)->sync(); !synced) return synced;
-    }
-    if (auto renamed = files_.rename(temporary, own); !renamed) return renamed;
-    if (auto synced = files_.sync_directory(data_dir_); !synced) return synced;
+    if (auto copied = storage::replace_file(files_, own, *bytes); !copied) return copied;
   }
   if (auto renamed = files_.rename(moved, join(backup, identity_name)); !renamed) return renamed;
   return files_.sync_directory(backup);
