@@ -16,9 +16,9 @@ constexpr std::uint64_t well_ticks = 500;          // a preferred member has to 
 constexpr std::uint64_t answer_ticks = 300;        // then a silent candidate is passed over
 constexpr std::uint64_t keeps_up_entries = 10'000; // it may lag so much, because it gets them before it leads
 
-/// witness_rule has the reason.
+/// witness_rule and leader_gathering have the reasons.
 bool follows_first_group(const succession::seams& s) {
-  return s.group != wire::first_group && !s.admin.in_force().witnesses().empty();
+  return s.group != wire::first_group && (!s.admin.in_force().witnesses().empty() || s.board->is_gathering());
 }
 
 } // namespace
@@ -69,7 +69,7 @@ void succession::seek_preferred() {
 succession::choice succession::choose() const {
   if (follows_first_group(seams_)) {
     const node_id first = seams_.board->first_leader();
-    return may_lead(first) ? choice{first, "it leads group 1, and the cluster has a witness", 0} : choice();
+    return may_lead(first) ? choice{first, "it leads group 1", 0} : choice();
   }
   // Only busy groups leave a slow disk by themselves, and they cannot come back. So group 1 follows them.
   if (const node_id other = leader_of_strays(); other && seams_.has_slow_disk())

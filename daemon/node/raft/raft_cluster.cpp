@@ -60,6 +60,7 @@ raft_cluster::raft_cluster(const raft_context& c, seams s, const std::vector<ent
                 .refuse = c.outside.refuse,
                 .changed = c.outside.members_changed})
     , relay_(c.options.raft.group, c.outside.transport, c.first_id())
+    , gathering_(c.loop, c.outside.board, c.peers, c.outside.transport)
     , succession_({.clock = c.loop.timers().the_clock(),
                    .group = c.options.raft.group,
                    .self = c.options.raft.self,
@@ -102,6 +103,7 @@ void raft_cluster::maintain_requests() {
   const coro::time_point now = context_.loop.now();
   status_.expire(now);
   admin_.maintain(now);
+  if (!context_.is_further()) gathering_.maintain();
   relay_.expire(now);
   if (succession_.has_stray_groups()) seams_.log().time_write({}); // an idle group does not notice a slow disk
   const bool has_just_learned = tracker_.maintain(context_.clock.ticks());
@@ -210,6 +212,7 @@ void raft_cluster::judged(const std::string& why) {
 void raft_cluster::end() {
   status_.end();
   admin_.end();
+  gathering_.end();
   relay_.end();
 }
 
@@ -224,6 +227,7 @@ void raft_cluster::stream_began(node_id peer) {
 }
 
 void raft_cluster::take(node_id from, const wire::status_query& m) {
+  if (m.id == leader_gathering::announcement) return gathering_.begin();
   if (m.id != succession_.fitness_query() || !context_.outside.wal.accepting_puts() || context_.options.raft.witness)
     return status_.asked_by(from, m);
   seams_.log().time_write([this, from, id = m.id] {
@@ -257,7 +261,7 @@ void raft_cluster::serve_relayed(const relayed_request& r, coro::time_point dead
                                                       .how = by->how, .name = std::string(by->name), .token_at = {}});
         change_here(c, who, deadline, to_relay(done));
       },
-      [&](const client::leader_transfer& t) { admin_.transfer(t, deadline, to_relay(done)); },
+      [&](const client::leader_transfer& t) { transfer_here(t, deadline, to_relay(done)); },
       [&](const client::join_request& j) { to_relay(done)(admin_.join(j)); },
       [&](const client::watchers_request& w) {
         done(client::watchers_reply{.ranges = context_.machine.watchers_of(w.key, client::watchers_named_max)});
@@ -374,12 +378,16 @@ void raft_cluster::transfer_leadership(const client::leader_transfer& t, at_foll
   if (is_unproven_among_tenants(context_.state.store(), by))
     return done({.error = request_errc::refused, .text = only_for_operators, .reply = {}});
   const node_id leader = how == at_follower::forward ? relaying_leader() : node_id();
-  if (!leader) return admin_.transfer(t, deadline, std::move(done));
+  if (!leader) return transfer_here(t, deadline, std::move(done));
   const auto answered = [this, t, deadline, done = std::move(done)](const member_answer& a) {
     if (a.error != request_errc::invalid) return done(a);
-    admin_.transfer(t, deadline, done); // the leader has an earlier version, so this sends the client there
+    transfer_here(t, deadline, done); // the leader has an earlier version, so this sends the client there
   };
   relay_.ask(leader, t, context_.loop.now(), deadline, from_relay(answered));
+}
+
+void raft_cluster::transfer_here(const client::leader_transfer& t, coro::time_point deadline, member_receiver done) {
+  admin_.transfer(t, deadline, gathering_.after_transfer(deadline, std::move(done)));
 }
 
 void raft_cluster::ask_member(const client::member_question& q, coro::time_point deadline, relayed_receiver done) {

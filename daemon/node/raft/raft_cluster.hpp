@@ -1,6 +1,7 @@
 #pragma once
 
 #include "daemon/node/administration/incarnation_recorder.hpp"
+#include "daemon/node/administration/leader_gathering.hpp"
 #include "daemon/node/administration/member_admin.hpp"
 #include "daemon/node/administration/member_relay.hpp"
 #include "daemon/node/administration/member_tracker.hpp"
@@ -50,7 +51,7 @@ class raft_cluster final : public cluster_view {
   /// Whether this group may have to act as soon as group 1 has another leader. Nothing wakes it for that.
   [[nodiscard]] bool awaits_first_leader() const { return awaits_first_leader_; }
   /// Whether a request about the cluster waits for its answer.
-  [[nodiscard]] bool asked() const { return status_.asked() || admin_.asked() || relay_.asked(); }
+  [[nodiscard]] bool asked() const { return status_.asked() || admin_.asked() || relay_.asked() || gathering_.asked(); }
   /// Answers every such request: the node stops.
   void end();
 
@@ -105,6 +106,7 @@ class raft_cluster final : public cluster_view {
   [[nodiscard]] bool takes_relayed(node_id member) const;
   /// The leader that this member can pass requests on to; 0: there is none, or this member leads.
   [[nodiscard]] node_id relaying_leader() const;
+  void transfer_here(const client::leader_transfer& t, coro::time_point deadline, member_receiver done);
   void serve_relayed(const relayed_request& r, coro::time_point deadline, const relayed_receiver& done);
   [[nodiscard]] member_receiver with_audit(const credentials_ref& by, audit_record r, member_receiver done);
   void judged(const std::string& why);
@@ -123,6 +125,7 @@ class raft_cluster final : public cluster_view {
   member_admin admin_;
   member_tracker tracker_;
   member_relay relay_;
+  leader_gathering gathering_;
   succession succession_;
   witness_rule witness_rule_;
   bool awaits_first_leader_ = false;
