@@ -78,7 +78,7 @@ struct status_row {
   bool of_keyspace = false;      ///< the client's keyspace is not `default`: there are no disk_bytes, marks or timing
   std::int32_t certificate_days = -1;    ///< whole days until its certificate expires; -1: it has none, or does not say
   bool has_keyspaces = false;            ///< whether it knows that the cluster has had a keyspace besides `default`
-  std::optional<member_routes> routes{}; ///< empty: it does not say
+  std::optional<member_routes> routes{}; ///< empty: it does not say. With `error`: the last ones that it told
   std::uint64_t memory_bytes = 0;        ///< its memory limit; 0: it has none, or does not say
   std::uint64_t stores_bytes = 0;        ///< store_bytes of all keyspaces together
   std::string memory_alarm{};            ///< why puts are refused for the memory of a member; empty if they are not
@@ -91,6 +91,7 @@ struct status_row {
   std::string split{}; ///< the split that the node has met; with `error`: its split from the collecting node
   std::vector<node_id> unreached{}; ///< the voters that it dials without success
   bool sole_copy = false;           ///< it leads a group, and has committed entries that no other voter with data holds
+  std::string default_closure{};    ///< why it closes `default` to unlisted clients; empty if it does not
 
   /// Whether the row has the figures of the store. In a keyspace, only the row of the answering node has them.
   [[nodiscard]] bool has_store() const { return error.empty() && (!of_keyspace || revision); }

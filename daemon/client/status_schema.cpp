@@ -153,6 +153,7 @@ std::size_t words_behind(const status_row& r) {
   return of_groups + text_words(r.name.size()) + text_words(r.address.size()) + text_words(r.version.size()) +
          text_words(r.error.size()) + text_words(r.corrupt.size()) + list_words<schema::StateMark>(r.marks.size()) +
          text_words(r.memory_alarm.size()) + text_words(r.split.size()) + r.unreached.size() +
+         text_words(r.default_closure.size()) +
          (r.hotstuff ? struct_words<schema::Hotstuff> + words_behind(*r.hotstuff) : 0) +
          (r.routes ? routes_words(*r.routes) : 0) + (r.settings ? struct_words<kv::schema::Settings> : 0) +
          (r.timing ? struct_words<schema::Timing> + list_words<schema::AlarmCount>(r.timing->line.alarms.size()) : 0);
@@ -181,6 +182,7 @@ void fill(schema::StatusRow::Builder to, const status_row& r) {
     auto ids = to.initUnreached(static_cast<unsigned>(r.unreached.size()));
     for (unsigned i = 0; i < ids.size(); ++i) ids.set(i, r.unreached[i].value());
   }
+  copy_text(r.default_closure, [&](unsigned n) { return to.initDefaultClosure(n); });
   to.setSoleCopy(r.sole_copy);
   to.setAccepting(r.accepting);
   to.setStoreBytes(r.store_bytes);
@@ -251,7 +253,8 @@ status_row read(schema::StatusRow::Reader from) {
           .refused = from.getRefused(),
           .split = std::string(text(from.getSplit())),
           .unreached = std::move(unreached),
-          .sole_copy = from.getSoleCopy()};
+          .sole_copy = from.getSoleCopy(),
+          .default_closure = std::string(text(from.getDefaultClosure()))};
 }
 
 } // namespace quorumd::client::detail

@@ -34,6 +34,9 @@ const char* route_rules::closure_for(const client_arrival& a) const {
   const auto all = routes.now();
   const bool is_listed =
       !a.certificate.empty() && std::ranges::count(all->common.default_certificates, a.certificate) != 0;
+  if (all->are_lost && !all->own.default_closed && !is_listed)
+    return "the keyspace 'default' is closed at this member until all members have answered it, because its file "
+           "'routes' is damaged; ask another member";
   if (all->common.default_closed && !is_listed)
     return "the keyspace 'default' is closed to this client (keyspaces.default_closed). Select another keyspace, or "
            "use a listed certificate or the admin socket";

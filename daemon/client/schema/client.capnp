@@ -239,6 +239,7 @@ struct StatusRow {
   memoryAlarm @38 :Text;  # why puts are refused for the memory of a member; empty if they are not
   unreached @39 :List(UInt64);  # the voters that it dials without success
   soleCopy @40 :Bool;  # it leads a group, and has committed entries that no other voter with data holds
+  defaultClosure @41 :Text;  # why it closes `default` to unlisted clients; empty if it does not
 }
 
 struct Routes {

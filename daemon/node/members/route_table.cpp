@@ -1,5 +1,6 @@
 #include "daemon/node/members/route_table.hpp"
 
+#include "consensus/raft/quorum.hpp"
 #include "wire/peer_message.hpp"
 
 #include <algorithm>
@@ -31,7 +32,6 @@ void unite_names(std::vector<std::string>& all, const std::vector<std::string>& 
 
 void unite_routes(client::member_routes& all, const client::member_routes& more) {
   unite_names(all.domains, more.domains);
-  unite_names(all.default_certificates, more.default_certificates);
   all.asks_certificates = all.asks_certificates || more.asks_certificates;
   all.default_closed = all.default_closed || more.default_closed;
 }
@@ -40,7 +40,18 @@ void unite_routes(client::member_routes& all, const client::member_routes& more)
 
 const client::member_routes* cluster_routes::of(node_id member) const {
   const auto found = others.find(member);
-  return found != others.end() && found->second ? &*found->second : nullptr;
+  return found != others.end() && found->second.routes ? &*found->second.routes : nullptr;
+}
+
+std::string cluster_routes::closure(const roster& members) const {
+  if (!common.default_closed) return {};
+  if (own.default_closed) return "its configuration has keyspaces.default_closed";
+  std::vector<std::string> names;
+  for (const auto& [id, its] : others)
+    if (its.routes && its.routes->default_closed) names.push_back(members.name_of(id));
+  std::ranges::sort(names);
+  if (!names.empty()) return joined(names) + " reported keyspaces.default_closed";
+  return "the file 'routes' is damaged, and some members have not answered since. Start, replace or remove those";
 }
 
 bool cluster_routes::is_disputed(std::string_view keyspace, std::uint16_t port) const {
@@ -56,7 +67,7 @@ bool cluster_routes::is_disputed(std::string_view keyspace, std::uint16_t port) 
   };
   count(own);
   for (const auto& [id, its] : others)
-    if (its) count(*its);
+    if (its.routes) count(*its.routes);
   return object != 0 && object >= agree;
 }
 
@@ -70,33 +81,59 @@ std::shared_ptr<const cluster_routes> route_table::now() const {
   return now_;
 }
 
-void route_table::learn(node_id member, const std::optional<client::member_routes>& its) {
-  if (const auto known = now_->others.find(member); known != now_->others.end() && known->second == its) return;
+void route_table::restore(std::optional<routes_by_member> saved) {
+  if (now_->is_settled) return; // it exchanges no routes
   cluster_routes next = *now_;
-  next.others[member] = its;
+  next.are_lost = !saved;
+  if (saved) next.others = std::move(*saved);
+  for (auto& [id, its] : next.others) its.is_saved = true;
   publish(std::move(next));
 }
 
-void route_table::forget_if(const std::function<bool(node_id)>& is_gone) {
-  const auto has_left = [&](const auto& other) { return is_gone(other.first); };
-  if (std::ranges::none_of(now_->others, has_left)) return;
+void route_table::learn(node_id member, told_routes its) {
+  if (const auto known = now_->others.find(member); known != now_->others.end() && known->second == its) return;
   cluster_routes next = *now_;
+  next.others[member] = std::move(its);
+  publish(std::move(next));
+}
+
+void route_table::follow(node_id self, const roster& newest, const membership& applied,
+                         const std::function<bool(node_id)>& is_connected) {
+  if (newest.members.voters.empty()) return;
+  const auto has_left = [&](const routes_by_member::value_type& other) {
+    const node_id id = other.first;
+    // A removal may be undone until it is applied, and this member may not know of a new member yet.
+    const bool is_member = newest.records.contains(id) || applied.roster().records.contains(id) || is_connected(id);
+    return !is_member || applied.is_void(other.second.data);
+  };
+  const auto has_answered = [&](node_id id) {
+    const auto its = now_->others.find(id);
+    return id == self || (its != now_->others.end() && !its->second.is_saved);
+  };
+  const auto may_have_unknown_routes = [&](const member_records::value_type& m) {
+    const bool is_vacant = applied.is_void(m.second.void_data) && !applied.recorded(m.first);
+    return !is_vacant && !has_answered(m.first);
+  };
+  const bool are_lost = now_->are_lost && std::ranges::any_of(newest.records, may_have_unknown_routes);
+  const bool is_settled = now_->is_settled || (!are_lost && raft::quorum_holds(newest.members, has_answered));
+  if (are_lost == now_->are_lost && is_settled == now_->is_settled && std::ranges::none_of(now_->others, has_left))
+    return;
+  cluster_routes next = *now_;
+  next.are_lost = are_lost;
+  next.is_settled = is_settled;
   std::erase_if(next.others, has_left);
   publish(std::move(next));
 }
 
-void route_table::settle() {
-  if (now_->is_settled) return;
-  cluster_routes next = *now_;
-  next.is_settled = true;
-  publish(std::move(next));
-}
-
 void route_table::publish(cluster_routes next) {
-  next.common = {};
+  next.common = {.default_closed = next.are_lost, .default_certificates = next.own.default_certificates};
   unite_routes(next.common, next.own);
-  for (const auto& [id, its] : next.others)
-    if (its) unite_routes(next.common, *its);
+  for (const auto& [id, its] : next.others) {
+    if (!its.routes) continue;
+    unite_routes(next.common, *its.routes);
+    // The restart may be meant to withdraw a certificate.
+    if (!its.is_saved) unite_names(next.common.default_certificates, its.routes->default_certificates);
+  }
   // The other members' files do not name the host of a new member yet.
   if (next.own.domains.empty() && !next.common.domains.empty() && !next.host.empty())
     unite_names(next.common.domains, {next.host});

@@ -113,14 +113,8 @@ void raft_cluster::maintain_requests() {
 
 void raft_cluster::maintain_routes() {
   if (routes() == nullptr) return;
-  const roster& all = admin_.newest();
-  routes()->forget_if(
-      [&](node_id id) { return !all.records.contains(id) && !context_.outside.transport.connected(id); });
-  const auto known = routes()->now();
-  const auto has_told = [&](node_id id) { // routes from before the restart are no answer
-    return id == context_.options.self.id || (known->others.contains(id) && context_.outside.transport.connected(id));
-  };
-  if (!all.members.voters.empty() && raft::quorum_holds(all.members, has_told)) routes()->settle();
+  routes()->follow(context_.options.self.id, admin_.newest(), context_.state.members(),
+                   [this](node_id id) { return context_.outside.transport.connected(id); });
 }
 
 void raft_cluster::maintain_members() {
@@ -239,8 +233,9 @@ void raft_cluster::take(node_id from, const wire::status_query& m) {
 
 void raft_cluster::take(node_id from, const wire::status_answer& m) {
   wire::decoded<client::status_row> row = client::decode_status(m.row);
-  if (row.has_value() && routes() != nullptr) {
-    routes()->learn(from, row->routes);
+  if (const auto peer = context_.peers.find(from);
+      row.has_value() && routes() != nullptr && peer != context_.peers.end()) {
+    routes()->learn(from, {.routes = row->routes, .data = peer->second.incarnation});
     maintain_routes();
   }
   if (row.has_value() && !context_.is_further()) memory_.heard(context_.loop.now(), from, *row);
@@ -312,7 +307,10 @@ client::status_row raft_cluster::own_status() const {
   add_memory(row, context_.machine.queues().memory());
   row.certificate_days = context_.options.certificate_days();
   row.has_keyspaces = context_.machine.groups_wanted() != 0;
-  if (routes() != nullptr) row.routes = routes()->report();
+  if (routes() != nullptr) {
+    row.routes = routes()->report();
+    row.default_closure = routes()->now()->closure(admin_.newest());
+  }
   row.timing = seams_.timing.report();
   row.corrupt = context_.admitted.corrupt();
   for (const auto& [id, a] : context_.outside.transport.absent()) {
@@ -331,6 +329,18 @@ bool raft_cluster::has_sole_copy() const {
     return p.match >= context_.core.commit() && raft::is_voter(context_.core.members(), p.id) &&
            std::ranges::count(witnesses(), p.id) == 0;
   });
+}
+
+/// The routes of a silent member stay in force, so its row shows them.
+void raft_cluster::collect_status(status_receiver done) {
+  if (routes() == nullptr) return status_.collect(context_.loop.now(), std::move(done));
+  status_.collect(context_.loop.now(),
+                  [known = routes()->now(), done = std::move(done)](std::vector<client::status_row> rows) {
+                    for (client::status_row& r : rows)
+                      if (const client::member_routes* const its = known->of(r.id); its != nullptr && !r.error.empty())
+                        r.routes = *its;
+                    done(rows);
+                  });
 }
 
 std::string_view raft_cluster::leader_address() const {

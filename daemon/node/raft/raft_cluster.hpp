@@ -71,7 +71,7 @@ class raft_cluster final : public cluster_view {
   [[nodiscard]] bool leads() const override { return context_.leads(); }
   [[nodiscard]] std::string_view leader_address() const override;
   [[nodiscard]] client::status_row own_status() const override;
-  void collect_status(status_receiver done) override { status_.collect(context_.loop.now(), std::move(done)); }
+  void collect_status(status_receiver done) override;
   [[nodiscard]] const std::map<node_id, std::string>& corrupt_members() const override {
     return consistency_.corrupt_in_any_group();
   }

@@ -41,22 +41,30 @@ TEST_CASE("a route gives a member only addresses that lead to the keyspace") {
 TEST_CASE("a member follows the routes of another one until that one drops them or leaves") {
   node::route_table routes({}, "n4.example", false);
   const client::member_routes strict{.domains = {"n1.example"}, .default_closed = true};
-  routes.learn(node_id(1), strict);
+  routes.learn(node_id(1), {strict});
   CHECK(routes.now()->common.domains == std::vector<std::string>{"n1.example", "n4.example"});
   CHECK(routes.report() == client::member_routes());
-  routes.learn(node_id(2), strict);
-  routes.learn(node_id(1), client::member_routes());
+  routes.learn(node_id(2), {strict});
+  routes.learn(node_id(1), {client::member_routes()});
   CHECK(routes.now()->common.default_closed);
-  routes.forget_if([](node_id id) { return id == node_id(2); });
+  node::roster after;
+  after.members.voters = {node_id(1), node_id(4)};
+  for (const node_id id : after.members.voters) after.records[id] = {};
+  node::roster before = after;
+  before.records[node_id(2)].name = "n2";
+  const auto is_connected = [](node_id) { return false; };
+  routes.follow(node_id(4), after, node::membership(before), is_connected); // the removal may be undone
+  CHECK(routes.now()->closure(before) == "n2 reported keyspaces.default_closed");
+  routes.follow(node_id(4), after, node::membership(after), is_connected);
   CHECK(routes.now()->common == client::member_routes());
 }
 
 TEST_CASE("a port with two meanings serves only the one that more members give it") {
   const client::member_routes blue{.ports = {{"blue", 9, false}}};
   node::route_table routes(blue);
-  routes.learn(node_id(2), client::member_routes{.ports = {{"green", 9, false}}});
+  routes.learn(node_id(2), {client::member_routes{.ports = {{"green", 9, false}}}});
   CHECK(routes.now()->is_disputed("blue", 9));
-  routes.learn(node_id(3), blue);
+  routes.learn(node_id(3), {blue});
   CHECK_FALSE(routes.now()->is_disputed("blue", 9));
   CHECK(routes.now()->is_disputed("green", 9));
   CHECK(routes.now()->is_disputed("", 9));
