@@ -1,5 +1,7 @@
 #include "wire/tls/pem.hpp"
 
+#include "coro/text_file.hpp"
+
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -10,9 +12,8 @@
 #include <cstring>
 #include <ctime>
 #include <filesystem>
-#include <map>
-#include <mutex>
 #include <string_view>
+#include <utility>
 
 namespace quorumd::tls {
 namespace {
@@ -42,37 +43,16 @@ std::string check_path(const std::string& path) {
   return zero == std::string::npos ? "" : path.substr(0, zero) + ": a zero byte follows in the file's name";
 }
 
-std::string read_whole_file(const std::string& path, std::string& into) {
-  into.clear();
-  if (std::string wrong = check_path(path); !wrong.empty()) return wrong;
-  std::FILE* const f = std::fopen(path.c_str(), "re");
-  if (f == nullptr) return path + ": " + std::strerror(errno);
-  std::array<char, 16384> part{};
-  std::size_t n = 0;
-  while (into.size() <= file_bytes_max && (n = std::fread(part.data(), 1, part.size(), f)) != 0)
-    into.append(part.data(), n);
-  const int error = std::ferror(f) != 0 ? errno : 0;
-  std::fclose(f);
-  if (error != 0) return path + ": " + std::strerror(error);
-  if (into.size() > file_bytes_max) return path + ": it has more than 4 MiB, which no such file has";
-  return {};
-}
-
 } // namespace
 
 std::string read_file(const std::string& path, std::string& into) {
-  if (std::error_code ignored; !std::filesystem::is_fifo(path, ignored)) return read_whole_file(path, into);
-  // A pipe has its text only once, but a command reads its certificates several times.
-  static std::mutex mutex;
-  static std::map<std::string, std::string> texts;
-  const std::lock_guard lock(mutex);
-  if (const auto known = texts.find(path); known != texts.end()) {
-    into = known->second;
-    return {};
-  }
-  std::string wrong = read_whole_file(path, into);
-  if (wrong.empty()) texts.emplace(path, into);
-  return wrong;
+  into.clear();
+  if (std::string wrong = check_path(path); !wrong.empty()) return wrong;
+  auto text = coro::read_text_file(path, file_bytes_max);
+  if (!text && text.error().value() == EFBIG) return path + ": it has more than 4 MiB, which no such file has";
+  if (!text) return path + ": " + text.error().message();
+  into = *std::move(text);
+  return {};
 }
 
 std::string write_file(const std::string& path, std::string_view text, bool secret) {
