@@ -157,7 +157,7 @@ coro::task<int> status(command_context* s, bool verified) {
       const int code = print(s->json ? status_json(*rows) : status_table(*rows, output_columns().value_or(SIZE_MAX)));
       for (const std::string& note :
            {mixed_versions(*rows), nearly_full(*rows), scarce_memory(*rows), expiring_certificates(*rows),
-            changed_patience(*rows), differing_routes(*rows), open_default(*rows)})
+            changed_patience(*rows), differing_routes(*rows), inherited_closure(*rows), open_default(*rows)})
         if (!note.empty()) remark(note);
       const std::string open = co_await exposure(s);
       if (!open.empty()) remark(open);

@@ -63,13 +63,36 @@ std::string port_difference(std::span<const client::status_row> rows) {
 
 std::string open_default(std::span<const client::status_row> rows) {
   const auto has_tenants = [](const auto& r) { return r.has_keyspaces || (r.routes && leads_to_tenants(*r.routes)); };
-  const bool is_closed = std::ranges::any_of(rows, [](const auto& r) { return r.routes && r.routes->default_closed; });
-  // An earlier version tells no routes, and cannot close `default`.
-  const auto is_open = [is_closed](const auto& r) { return r.open && (!is_closed || !r.routes); };
-  if (std::ranges::none_of(rows, has_tenants) || std::ranges::none_of(rows, is_open)) return {};
-  return std::string(
-             "the keyspace 'default' is open to every client, so tenants whose route is missing share its keys. ") +
-         (is_closed ? "Upgrade all members" : how_to_close_default);
+  if (std::ranges::none_of(rows, has_tenants)) return {};
+  const auto closes = [](const auto& r) {
+    return !r.default_closure.empty() || (r.routes && r.routes->default_closed);
+  };
+  std::vector<std::string> open;
+  bool can_close = true; // an earlier version tells no routes, and cannot close `default`
+  for (const client::status_row& r : rows) {
+    if (!r.open || closes(r)) continue;
+    open.push_back(r.name);
+    can_close = can_close && r.routes;
+  }
+  if (open.empty()) return {};
+  const bool others_close = std::ranges::any_of(rows, closes);
+  return "the keyspace 'default' is open to every client" + (others_close ? " at " + listed(open) : std::string()) +
+         ", so tenants whose route is missing share its keys. " +
+         (others_close && !can_close ? "Upgrade all members" : how_to_close_default);
+}
+
+std::string inherited_closure(std::span<const client::status_row> rows) {
+  std::map<std::string, std::vector<std::string>> members; // by reason
+  for (const client::status_row& r : rows)
+    if (r.open && !r.default_closure.empty() && r.routes && !r.routes->default_closed)
+      members[r.default_closure].push_back(r.name);
+  std::string note;
+  for (const auto& [why, names] : members) {
+    note += note.empty() ? "the keyspace 'default' is closed at " : ". It is closed at ";
+    note += listed(names) + ", because ";
+    append_escaped(note, why);
+  }
+  return note;
 }
 
 std::string open_default_after_restore(const member_routes& r, bool has_keyspaces) {

@@ -12,7 +12,9 @@ namespace quorumd::cli {
 
 /// Warns that `default` admits everybody although the cluster has tenants, or routes for them.
 [[nodiscard]] std::string open_default(std::span<const client::status_row> rows);
-/// The same for a member that was restored from a backup, which may be older than the keyspaces.
+/// Names the members that close `default` although their configuration does not, and their reasons.
+[[nodiscard]] std::string inherited_closure(std::span<const client::status_row> rows);
+/// Like open_default(), for a member that was restored from a backup, which may be older than the keyspaces.
 [[nodiscard]] std::string open_default_after_restore(const client::member_routes& r, bool has_keyspaces);
 /// Names the keys in which the members' routes differ, and the members.
 [[nodiscard]] std::string differing_routes(std::span<const client::status_row> rows);

@@ -9,8 +9,12 @@
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/node/recovery/offline.hpp"
 #include "daemon/server/invited_files.hpp"
+#include "daemon/server/routes_file.hpp"
 
+#include <set>
+#include <string>
 #include <utility>
+#include <vector>
 
 namespace quorumd::cli {
 namespace {
@@ -108,6 +112,26 @@ int tell_done(const invocation& in, const node::directory_contents& c) {
   return code;
 }
 
+/// The survivor has followed the other members' routes, and its own configuration may lack them.
+void warn_of_dropped_routes(storage::file_system& files, const std::string& data_dir) {
+  const auto saved = daemon::read_saved_routes(files, data_dir);
+  std::set<std::string> keys;
+  if (!saved) {
+    remark(saved.error().message());
+    keys.insert("section 'keyspaces'");
+  } else {
+    for (const auto& [id, its] : *saved) {
+      if (its.routes && its.routes->default_closed) keys.insert("keyspaces.default_closed");
+      if (its.routes && !its.routes->domains.empty()) keys.insert("keyspaces.domains");
+      if (its.routes && its.routes->asks_certificates) keys.insert("tls.client_certs");
+    }
+  }
+  if (keys.empty()) return;
+  remark("a new cluster does not inherit the other members' " + listed(std::vector(keys.begin(), keys.end())) +
+         ". Check that this member's configuration has the same before you start it, or tenants can get the keyspace "
+         "'default'");
+}
+
 int run_recover(const invocation& in) {
   const auto s = survivor_of(in);
   if (s.has_error()) return complain(s.error());
@@ -121,6 +145,7 @@ int run_recover(const invocation& in) {
     if (!g.last)
       remark("this member has nothing of group " + std::to_string(g.group.value()) +
              ". A new cluster from it lacks that group's keyspaces");
+  warn_of_dropped_routes(files, s->data_dir);
   if (!forced) return show(in, *s, *done);
   const int code = tell_done(in, *done);
   if (daemon::invited_files(s->data_dir).exist())
