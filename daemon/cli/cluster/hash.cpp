@@ -3,6 +3,7 @@
 #include "config/exit_codes.hpp"
 #include "consensus/types/hex.hpp"
 #include "daemon/cli/cluster/status_command.hpp"
+#include "daemon/cli/cluster/verify.hpp"
 #include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
@@ -44,8 +45,14 @@ const std::vector<std::string>* most_of(const holders_of& holders) {
 int show_hashes(const command_context& s, std::span<const client::status_row> rows, const hash_comparison& c) {
   const std::string text = comparison_text(c);
   const int code = print(s.json ? hash_json(rows, c) : hash_table(rows) + text + "\n");
-  if (!s.json && client::groups_in(rows) > 1)
-    remark("this compares only the keyspace 'default'. 'quorumd status --verify' compares all keyspaces");
+  if (client::groups_in(rows) > 1 || std::ranges::any_of(rows, &client::status_row::has_keyspaces)) {
+    const client::verification all = client::verify_all_groups(rows);
+    const std::string note =
+        "these hashes cover only the keyspace 'default'. With all keyspaces: " + verification_text(all);
+    if (!all.differ.empty() && c.differ.empty())
+      return complain(error(disagree_code, note + ". Keep the data directories"));
+    remark(note);
+  }
   if (code != config::exit_code::ok || c.whole()) return code;
   if (c.differ.empty()) return complain(error(config::exit_code::unavailable, text));
   return complain(error(disagree_code, text + ". Keep the data directories, and run 'quorumd status --verify'"));
@@ -160,7 +167,9 @@ command_spec hash_command() {
               "are equal. Members must be at the same revision, so the command waits up to two seconds for those\n"
               "that lag. During constant writes, use 'quorumd status --verify', which compares earlier states.\n"
               "\n"
-              "Exits with 1 if members differ, and with 2 if some could not be compared.",
+              "The rows are about the keyspace 'default'. A note compares the other keyspaces too.\n"
+              "\n"
+              "Exits with 1 if members differ in any keyspace, and with 2 if some could not be compared.",
           .examples = {"quorumd hash", "quorumd hash --output json"},
           .run = run_hash};
 }

@@ -6,8 +6,10 @@
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/group_status.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorumd::cli {
@@ -40,6 +42,21 @@ coro::task<int> ask(command_context* s, client::client_body first) {
   }
 }
 
+/// A group stays behind if its leader runs an earlier version, or if the new leader lags in it.
+coro::task<int> transfer_all_groups(command_context* s, client::leader_transfer t) {
+  client::client_body body = std::move(t);
+  const int code = co_await ask(s, std::move(body));
+  if (code != config::exit_code::ok) co_return code;
+  const auto rows = co_await ask_members(s);
+  const auto has_strays = [](const client::status_row& r) {
+    return r.leader == r.id &&
+           std::ranges::any_of(r.further, [&](const auto& g) { return g.leader && g.leader != r.id; });
+  };
+  if (rows.has_value() && std::ranges::any_of(*rows, has_strays))
+    remark("some groups have not followed yet. " + group_leaders(*rows));
+  co_return code;
+}
+
 int run_leader(const invocation& in) {
   const std::string action = in.argument_count() == 0 ? "show" : in.argument(0);
   if (action != "show" && action != "transfer") return complain(no_such_action(in.command(), action));
@@ -54,7 +71,7 @@ int run_leader(const invocation& in) {
     if (const std::string wrong = mistake_in_member(t.to); !wrong.empty())
       return complain(usage("leader transfer: " + wrong));
   }
-  return run_client(in, [&](command_context& s) { return ask(&s, t); });
+  return run_client(in, [&](command_context& s) { return transfer_all_groups(&s, t); });
 }
 
 } // namespace
@@ -71,8 +88,9 @@ command_spec leader_command() {
               "\n"
               "A transfer loses no acknowledged write. New writes wait for the new leader.\n"
               "\n"
-              "With several Raft groups, this is the leader of group 1, and 'quorumd status' shows all. To move every\n"
-              "group to a member or away from it, change its priority with 'quorumd member update'.",
+              "With several Raft groups, 'show' prints the leader of group 1, and 'quorumd status' shows all. A\n"
+              "transfer moves all groups to the new leader, and they spread again after a minute. A member with a\n"
+              "higher priority takes them back after five seconds. 'quorumd member update' changes priorities.",
           .examples = {"quorumd leader", "quorumd leader transfer", "quorumd leader transfer n2 --timeout 10s"},
           .run = run_leader};
 }

@@ -5,6 +5,7 @@
 #include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/measuring/timing_table.hpp"
+#include "daemon/client/verification.hpp"
 
 namespace quorumd::cli {
 namespace {
@@ -19,7 +20,10 @@ coro::task<int> show_timing(command_context* s) {
     co_return complain(
         client::call_error(wire::request_errc::refused, "",
                            "the timing is about the whole cluster, so only the keyspace 'default' shows it"));
-  co_return print(s->json ? timing_json(*rows) : timing_text(*rows));
+  const int code = print(s->json ? timing_json(*rows) : timing_text(*rows));
+  if (client::groups_in(*rows) > 1)
+    remark("these figures are about group 1. Each other group times its own leader by the same rules");
+  co_return code;
 }
 
 int run_timing(const invocation& in) {
