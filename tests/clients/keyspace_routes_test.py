@@ -73,6 +73,53 @@ class Routes(TlsCase):
         self.assertEqual([c.value(name, "k") for name in ("blue", "default")], ["1", ""])
         eventually(lambda: '"revision"' in self.put(c, 1))
 
+    def closed_by_a_dead_member(self):
+        c = self.begin(TlsCluster("routes", 3, (*TLS, "keyspaces.groups=1")))
+        restart(c, 0, CLOSED, "keyspaces.domains=n1.example")
+        c.create("blue", "--open")
+        for name in ("n2", "n3"):
+            eventually(lambda: b"n1.example" in pathlib.Path(c.file(name + "/routes")).read_bytes())
+        c.kill(0)
+        restart(c, 1)
+        eventually(lambda: IS_CLOSED in self.put(c, 1))
+        return c
+
+    def test_the_status_names_the_dead_member_that_closes_default(self):
+        c = self.closed_by_a_dead_member()
+        self.assertNotIn(IS_OPEN, c.admin("status", node=1).stderr)
+        for note in ("closed at n2 and n3, because n1 reported", "keyspaces.domains (n1 against n2, n3)"):
+            eventually(lambda: note in c.admin("status", node=1).stderr)
+
+    def test_the_routes_of_a_replaced_member_end(self):
+        c = self.closed_by_a_dead_member()
+        eventually(lambda: c.admin("member", "replace", "n1", "--no-wait", node=1))
+        for i in (1, 2):  # n2 has read them from its file, and n3 has heard them
+            eventually(lambda: '"revision"' in self.put(c, i))
+            eventually(lambda: "no longer closed" in c.log(i))
+        self.assertIn(IS_OPEN, c.admin("status", node=1).stderr)
+
+    def test_recover_names_the_routes_that_it_drops(self):
+        c = self.closed_by_a_dead_member()
+        c.kill(1)
+        for more in ((), ("--force-new-cluster", "--peer", c.peer(1))):
+            self.assertIn("keyspaces.default_closed", run([QUORUMD, "recover", "--data-dir", c.file("n2"), *more]).stderr)
+
+    def test_damaged_routes_close_default_until_every_member_is_known(self):
+        c = self.closed_by_a_dead_member()
+        saved = pathlib.Path(c.file("n2/routes"))
+        for end in (lambda: restart(c, 0), lambda: c.admin("member", "replace", "n1", "--no-wait", node=2)):
+            c.kill(0)
+            c.kill(1)
+            saved.write_bytes(b"")
+            for _ in range(2):
+                restart(c, 1)
+                eventually(lambda: "'routes' is damaged" in self.put(c, 1))
+                eventually(lambda: "closed at n2, because the file 'routes'" in c.admin("status", node=2).stderr)
+            self.assertIn("yet to hear the routes", self.put(c, 1, "blue.n2.example"))
+            eventually(lambda: end() or True)
+            eventually(lambda: '"revision"' in self.put(c, 1))
+            eventually(saved.read_bytes)
+
     def test_saved_routes_that_equal_the_own_outlast_a_restart(self):
         c = self.begin(ByPort("routes", ("blue",)))
         usual = c.settings_of
