@@ -13,7 +13,7 @@ import time
 import unittest
 import urllib.request
 
-from cluster import eventually, need
+from cluster import eventually, need, run
 from groups_test import GROUPS, SLOW, GroupCluster
 
 
@@ -184,6 +184,42 @@ class Leadership(unittest.TestCase):
             return set(c.leaders()) == {f"n{2 - slow}"}
         with slow_disk(c.processes[slow]):
             eventually(have_left, patience=60)
+
+    def test_a_transfer_moves_all_groups_and_they_spread_again(self):
+        need("etcdctl")
+        c = self.begin()
+        eventually(lambda: set(c.leaders()) == {"n1", "n2", "n3"})
+        for i in (c.leader(), 0, 1, 2, 0, 2):
+            done = eventually(lambda: c.admin("leader", "transfer", f"n{i + 1}"))
+            self.assertEqual(done.stdout, f"n{i + 1}\n")
+            eventually(lambda: set(c.leaders(i)) == {f"n{i + 1}"})
+        n2 = json.loads(c.admin("status", "-w", "json").stdout)[1]["id"]
+        c.admin("user", "add", "root:sesame")  # beside tenants, only operators may move the leader
+        c.admin("auth", "enable")
+        begun = time.monotonic()
+        eventually(lambda: run(["etcdctl", "--endpoints", c.client(int(c.leaders()[0][1:]) - 1), "--user", "root:sesame",
+                                "move-leader", n2], env={"ETCDCTL_API": "3"}))
+        eventually(lambda: set(c.leaders()) == {"n2"})
+        self.assertIn("about group 1", c.admin("timing").stderr)
+        eventually(lambda: set(c.leaders()) == {"n1", "n2", "n3"}, patience=150, pause=1)
+        self.assertGreaterEqual(time.monotonic() - begun, 60)
+
+    def test_has_leader_is_0_while_only_a_further_group_has_none(self):
+        c = self.begin(nodes=2, settings=SLOW)
+        c.add(2, "--witness")
+        eventually(lambda: c.admin("leader", "transfer", "n1") and set(c.leaders()) == {"n1"})
+        eventually(lambda: metrics(c, 1)["etcd_server_has_leader"] == 1)
+        c.kill(1)
+        c.fill_one_group()
+        eventually(lambda: glob.glob(c.file(f"n1/snapshots/{GROUPS:016x}-*.snap")))
+        c.start(1)
+        eventually(lambda: f"is catching up with group {GROUPS}" in c.cli(1, "health", check=False).stderr)
+        c.kill(0)  # the only copy of that group's last entries
+        eventually(lambda: c.leaders(1) == ["n2"] * (GROUPS - 1) + [None])
+        seen = metrics(c, 1)
+        self.assertEqual((seen["etcd_server_is_leader"], seen["etcd_server_has_leader"]), (1, 0))
+        c.start(0)
+        eventually(lambda: metrics(c, 1)["etcd_server_has_leader"] == 1, patience=90)
 
     def test_the_removal_of_the_leader_reports_success(self):
         c = self.begin(nodes=5)

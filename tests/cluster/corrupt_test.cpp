@@ -18,16 +18,16 @@ namespace {
 const std::vector<std::string> often{"storage.snapshot_every_entries=200", "storage.trailing_entries=50",
                                      "storage.consistency_check=1s"};
 
-bool has_snapshot(const std::string& data) {
+bool has_snapshot(const std::string& data, group_id group = group_id(1)) {
   storage::posix_files files;
-  return storage::open_newest_snapshot(files, data + "/snapshots", group_id(1)).has_value();
+  return storage::open_newest_snapshot(files, data + "/snapshots", group).has_value();
 }
 
 /// Adds a thousand to the revision in the newest snapshot. So this member gives later writes other revisions than the
 /// others do. Checksums and hashes are valid.
-void falsify(const std::string& data) {
+void falsify(const std::string& data, group_id group = group_id(1)) {
   storage::posix_files files;
-  const auto reader = storage::open_newest_snapshot(files, data + "/snapshots", group_id(1));
+  const auto reader = storage::open_newest_snapshot(files, data + "/snapshots", group);
   REQUIRE(reader.has_value());
   node::state_builder builder(kv::restoration{.as_of = {}, .raise = 1000, .without_sessions = false});
   for (bool more = true; more;) {
@@ -68,6 +68,49 @@ bool raised(cluster& c, std::size_t by, std::size_t of) {
 }
 
 } // namespace
+
+TEST_CASE("a state that differs only in a further group raises the alarm, and fails the hash") {
+  cluster c("corrupt-further",
+            {.nodes = 3,
+             .set = {"keyspaces.groups=2", "storage.snapshot_every_entries=100", "storage.consistency_check=1s"}});
+  c.start_all();
+  c.wait_all_healthy();
+  const std::vector<std::string> names{"a", "b", "c", "d"}; // some are in group 2
+  const auto put_everywhere = [&] {
+    for (const std::string& name : names) (void)c.at(0, {"--keyspace", name, "put", "k", "v"});
+  };
+  for (const std::string& name : names)
+    succeeds(c.run({"keyspace", "create", name, "--open", "--socket", c.socket(0)}));
+  REQUIRE(eventually(
+      [&] {
+        put_everywhere();
+        return has_snapshot(c.data(2), group_id(2));
+      },
+      seconds(120)));
+  REQUIRE(eventually([&] { return c.at(0, {"hash"}).code == 0; }, seconds(30)));
+  REQUIRE(c.stop(2) == 0);
+  falsify(c.data(2), group_id(2));
+  c.start(2);
+  put_everywhere();
+
+  REQUIRE(eventually([&] { return raised(c, 0, 2) && raised(c, 2, 2); }, seconds(30)));
+  CHECK_FALSE(std::filesystem::exists(c.data(2) + "/corrupt")); // group 1 is sound
+  const auto hash_fails = [&] {
+    const command_result r = c.at(0, {"hash"});
+    return r.code == 1 && r.errors.find("of group 2") != std::string::npos;
+  };
+  CHECK(eventually(hash_fails, seconds(30)));
+  for (const std::size_t i : {0U, 2U}) {
+    const auto lists_alarm = [&] {
+      raw_connection asks(c.client_place(i));
+      std::string answer;
+      return asks.send("POST /v3/maintenance/alarm HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: "
+                       "2\r\n\r\n{}") &&
+             asks.closed_within(seconds(10), &answer) && answer.find("CORRUPT") != std::string::npos;
+    };
+    CHECK(eventually(lists_alarm, seconds(30)));
+  }
+}
 
 // The member notices it and serves nothing, even after a restart. The others continue, although another member was
 // added that never started. The corrupt member returns with an empty data directory.
