@@ -103,6 +103,48 @@ TEST_CASE("a full volume refuses puts, keeps the reserve for votes and compactio
   CHECK(log->done.persisted[g1] == raft::write_number(n));
 }
 
+// A rename can need a block for the directory.
+TEST_CASE("a rename that finds no space neither stops the log nor loses a write") {
+  memory_files disk;
+  auto log = start_watched(disk, small_options());
+  std::uint64_t n = 0;
+  while (n < 20) put(*log, ++n);
+  std::string refused_path;
+  std::size_t refusals = 0;
+  disk.set_hook([&](const memory_files::operation& o) {
+    if (o.call != memory_files::call::rename || !o.path.starts_with(refused_path)) return memory_files::fault::none;
+    ++refusals;
+    return memory_files::fault::no_space;
+  });
+  std::vector<group_snapshot> snapshots;
+  SUBCASE("of a recycled segment") {
+    refused_path = "/data/wal/0";
+    snapshots.push_back({g1, {log_index(n), term(1), {}}});
+    (*log)->truncate_prefix(g1, {log_index(n), term(1), {}}, log_index(n + 1));
+  }
+  SUBCASE("of the reserve") {
+    refused_path = join(wal_directory, reserve_name);
+    disk.set_capacity(disk.used_bytes());
+  }
+  SUBCASE("of the log's extent") {
+    refused_path = "/data/wal.reached-";
+  }
+  while (n < 60) put(*log, ++n);
+  second(*log);
+  CHECK(refusals != 0);
+  CHECK_FALSE((*log)->failed());
+
+  disk.set_hook({});
+  disk.set_capacity(UINT64_MAX);
+  for (int i = 0; i < 3; ++i) second(*log);
+  CHECK((*log)->accepting_puts());
+  CHECK(log->done.persisted[g1] == raft::write_number(n));
+  const auto crashed = disk.crashed_copy(1, memory_files::loss::everything);
+  const auto again = start_wal(*crashed, 2, small_options(), {g1}, snapshots);
+  REQUIRE(again);
+  for (std::uint64_t i = 21; i <= n; ++i) CHECK(again->read(g1, i, i).has_value());
+}
+
 // When even the reserve is used up, acknowledged writes stay safe, and later ones wait.
 TEST_CASE("without any room, writes wait unacknowledged, and continue when there is room") {
   memory_files disk;
