@@ -116,15 +116,6 @@ if(QUORUMD_SANITIZE AND NOT QUORUMD_FUZZ)
        node_status node_upkeep)
 endif()
 
-# With QUORUMD_COUNT, these libraries count how often each branch was taken (tests/sim/coverage.cpp). They contain the
-# code that a run of the simulator tests.
-set(counted_libraries)
-if(QUORUMD_COUNT)
-  set(counted_libraries raft storage kv node node_administration node_group node_keyspace node_leases node_measuring
-      node_members node_ordering node_raft node_reads node_recovery
-      node_requests node_snapshots node_state node_status node_timing node_upkeep node_writes)
-endif()
-
 # quorumd_library(NAME SOURCES a.cpp ... USES lib ...): declares the library quorumd_NAME. A module may include only the
 # folders of the libraries in USES (tests/tidy checks this).
 function(quorumd_library name)
@@ -137,7 +128,9 @@ function(quorumd_library name)
     else()
       quorumd_precompile(quorumd_${name})
     endif()
-    if(name IN_LIST counted_libraries)
+    # For the guided search, every library of the product counts its branches (tests/sim/coverage.cpp).
+    file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+    if(QUORUMD_COUNT AND NOT folder MATCHES "^tests(/|$)")
       target_compile_options(quorumd_${name} PRIVATE -fsanitize-coverage=inline-8bit-counters)
     endif()
   else()
