@@ -13,6 +13,11 @@ std::optional<block_height> block_tree::height_of(const digest& id) const {
   return found == nodes_.end() ? std::nullopt : std::optional(found->second.block->height);
 }
 
+bool block_tree::fits(const header& h) const {
+  const std::optional<block_height> parent = height_of(h.parent.block);
+  return parent && h.height == parent->next();
+}
+
 bool block_tree::has_round(round at) const {
   return std::ranges::any_of(nodes_, [&](const auto& n) { return n.second.block->at == at; });
 }
@@ -60,7 +65,7 @@ void block_tree::move_root(const tree_root& r) {
   std::ranges::sort(all, {}, [](const node& n) { return n.block->height; });
   for (node& n : all) {
     const digest id = n.block->id;
-    if (holds(n.block->parent.block)) nodes_.emplace(id, std::move(n));
+    if (fits(*n.block)) nodes_.emplace(id, std::move(n));
   }
 }
 

@@ -28,6 +28,8 @@ class block_tree {
   /// The height of a block in the tree, or of the root.
   [[nodiscard]] std::optional<block_height> height_of(const digest& id) const;
   [[nodiscard]] bool holds(const digest& id) const { return height_of(id).has_value(); }
+  /// Whether the tree holds the block's parent, one height below the block.
+  [[nodiscard]] bool fits(const header& h) const;
   [[nodiscard]] bool has_round(round at) const;
   /// The blocks after the root up to this one, which the tree holds.
   [[nodiscard]] std::vector<block_ref> path_to(const digest& id) const;
@@ -36,7 +38,7 @@ class block_tree {
   /// Whether the tree holds the block without a certificate for it.
   [[nodiscard]] bool lacks_certificate(const digest& id) const;
 
-  /// The tree holds the block's parent. False if it held the block already.
+  /// The block fits(). False if the tree held it already.
   bool add(block_ref b, bool journaled = false);
   void certify(const certificate& q);
   /// The blocks of path_to() that are not in the journal. They count as journaled from now on.

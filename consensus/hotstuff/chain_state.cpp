@@ -20,7 +20,7 @@ chain_state::chain_state(application& app, anchor from, std::vector<block_ref> j
     , tree_(from.root) {
   std::ranges::stable_sort(journaled, {}, [](const block_ref& b) { return b->height; });
   for (block_ref& b : journaled)
-    if (b->epoch() == members_.epoch && tree_.holds(b->parent.block)) tree_.add(std::move(b), true);
+    if (b->epoch() == members_.epoch && tree_.fits(*b)) tree_.add(std::move(b), true);
 }
 
 void chain_state::commit(const digest& block, const chain_proof& proof, std::vector<committed_block>& out) {
@@ -46,11 +46,13 @@ void chain_state::jump_to(anchor a) {
   tree_.move_root(a.root);
 }
 
-bool chain_state::is_linked(const chain& c) {
+bool chain_state::is_linked(const chain& c) const {
   const header* last = nullptr;
   const auto follows = [&](const header& h) {
     const header* const before = std::exchange(last, &h);
-    return h.epoch() == c.proof.top.epoch && (before == nullptr || h.parent.block == before->id);
+    if (h.epoch() != c.proof.top.epoch || !h.at.view) return false;
+    if (before == nullptr) return tree_.fits(h) || !tree_.holds(h.parent.block);
+    return h.parent.block == before->id && h.height == before->height.next();
   };
   return std::ranges::all_of(c.blocks, [&](const block_ref& b) { return follows(*b); }) &&
          std::ranges::all_of(c.proof.later, follows) && c.proof.top.block == last->id && c.proof.top.at.view;
@@ -59,7 +61,7 @@ bool chain_state::is_linked(const chain& c) {
 bool chain_state::add(const chain& c) {
   bool grew = false;
   for (const block_ref& b : c.blocks)
-    if (tree_.holds(b->parent.block)) grew = tree_.add(b) || grew;
+    if (tree_.fits(*b)) grew = tree_.add(b) || grew;
   tree_.certify(c.proof.later.empty() ? c.proof.top : c.proof.later.front().parent);
   return grew;
 }

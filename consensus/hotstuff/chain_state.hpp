@@ -33,8 +33,9 @@ class chain_state {
   /// A snapshot has replaced the chain up to a later block.
   void jump_to(anchor a);
 
-  /// Whether each block and header is the child of the one before, and `top` names the last.
-  [[nodiscard]] static bool is_linked(const chain& c);
+  /// Whether each block and header is the child of the one before, and `top` names the last. A faulty quorum can
+  /// certify any place, so the heights are checked too.
+  [[nodiscard]] bool is_linked(const chain& c) const;
   /// Adds the blocks of a verified chain. Whether there was a new one.
   bool add(const chain& c);
   /// The answer to a fetch. `logged` begins after the height that was asked for.

@@ -235,7 +235,7 @@ core::objection core::receive(std::size_t from, const answer& a) {
   bool grew = false;
   for (const hotstuff::chain& c : a.chains) {
     if (c.proof.top.epoch != members().epoch || c.blocks.back()->height <= committed()) continue;
-    if (!chain_state::is_linked(c) || !is_valid(c.proof.top)) return "fetched blocks are not certified";
+    if (!chain_.is_linked(c) || !is_valid(c.proof.top)) return "fetched blocks are not certified";
     grew = chain_.add(c) || grew;
     commit(c.blocks.back()->id, c.proof);
     if (c.proof.top.epoch == members().epoch) learn(sender, c.proof.top);

@@ -1,11 +1,14 @@
+#include "consensus/hotstuff/codec.hpp"
 #include "tests/model/hotstuff/bare_member.hpp"
 
 #include <doctest/doctest.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <utility>
 #include <variant>
+#include <vector>
 
 namespace quorumd::hotstuff::model {
 namespace {
@@ -51,7 +54,37 @@ class starved_member {
   millis answer_at_ = never;
 };
 
+/// The other three members certify a chain with these heights, and the fourth fetches it.
+ready fetch_certified(const std::vector<std::uint64_t>& heights, view_number first_view = view_number(1)) {
+  const toy_cluster cluster{{{1, 1, 1, 1}}};
+  bare_member victim(cluster, 3);
+  certificate top = beginning_of(victim.engine().members());
+  victim.engine().take(node_id(1), news{{top, std::nullopt}, block_height(9)});
+  (void)victim.flush({});
+  std::vector<block_ref> blocks;
+  for (const std::uint64_t height : heights) {
+    const round at{blocks.empty() ? first_view : view_number(1), blocks.size()};
+    blocks.push_back(make_block(test::toy_crypto({}), at, block_height(height), top, {}));
+    top = {top.epoch, at, blocks.back()->id, {}};
+    for (std::uint8_t seat = 0; seat < 3; ++seat) {
+      const test::toy_crypto key(test::toy_crypto::key_of(seat));
+      top.votes.push_back({seat, key.sign(notary(key, {}).vote_text(top.epoch, at, top.block))});
+    }
+  }
+  victim.engine().take(node_id(1), answer{{chain{blocks, {{}, top}}}});
+  return victim.flush({});
+}
+
 } // namespace
+
+TEST_CASE("fetched blocks at impossible places are refused, although a quorum has certified them") {
+  CHECK(fetch_certified({1, 2, 3}).committed.size() == 2);
+  for (const ready& out : {fetch_certified({2, 3, 4}), fetch_certified({0, 1, 2}), fetch_certified({1, 3, 4}),
+                           fetch_certified({1, 1, 2}), fetch_certified({1, 2, 3}, view_number())}) {
+    CHECK(out.committed.empty());
+    CHECK(out.refused.size() == 1);
+  }
+}
 
 TEST_CASE("a leader's slow answers do not keep a member behind") {
   for (const millis delay : {millis(120), millis(240)}) {
