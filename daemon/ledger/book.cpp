@@ -172,6 +172,7 @@ std::optional<book> book::read(const hotstuff::crypto& tools, hotstuff::byte_rea
   std::uint64_t since_ms = 0;
   from.get(b.chain_, b.at_.members.epoch, b.at_.members.begins_after, b.at_.members.first_leader, b.at_.root.id,
            b.at_.root.height, b.at_.root.at, b.slot_, b.time_ms_, b.unsaved_bytes_, since_ms);
+  from.require(b.at_.members.epoch && b.at_.members.epoch.value() <= number_max);
   b.at_.members.seats = b.charter_->seats_in(b.slot_);
   for (std::size_t n = from.count(UINT32_MAX, sizeof(digest)); n != 0; --n) {
     origin& o = b.origins_[from.next<node_id>()];
@@ -180,6 +181,7 @@ std::optional<book> book::read(const hotstuff::crypto& tools, hotstuff::byte_rea
   for (std::size_t n = from.count(hotstuff::members_max); n != 0; --n) {
     const auto id = from.next<node_id>();
     const auto encoded = from.blob(charter_bytes_max);
+    from.require(serial_in(encoded) == b.charter_->serial + 1);
     b.approvals_[id] = {{encoded.begin(), encoded.end()}, tools.hash(encoded)};
   }
   if (!from.good() || !b.tally_approvals()) return std::nullopt;

@@ -8,6 +8,18 @@
 #include <variant>
 
 namespace quorumd::test {
+namespace {
+
+storage::result<node::loaded_snapshot> load_newest(const node::snapshot_place& place) {
+  const std::string path = storage::newest_snapshot(place.files, place.directory, place.group, {}).value().newest->path;
+  const auto file = storage::snapshot_reader::open(place.files, path);
+  node::snapshot_loader loader(toy_hashes, {});
+  while (loader.read_on(*file.value(), 4096).value()) {
+  }
+  return loader.finish(path);
+}
+
+} // namespace
 
 chartered_store::chartered_store(const ledger::charter& first)
     : state_({std::make_unique<kv::store>(kv::options()), {}}, false, pending_, sinks_, *this)
@@ -45,12 +57,21 @@ std::pair<node::snapshot_summary, node::loaded_snapshot> chartered_store::snapsh
   const node::snapshot_place place{files, "/snapshots", cluster_id(1), node::chain_group};
   QUORUMD_INVARIANT(files.make_directory(place.directory).has_value(), "a directory can be made");
   const node::kept_snapshot kept = node::write_common(place, toy_hashes, state_, ledger()).value();
-  const std::string path = storage::newest_snapshot(files, place.directory, place.group, {}).value().newest->path;
-  const auto file = storage::snapshot_reader::open(files, path);
-  node::snapshot_loader loader(toy_hashes, {});
-  while (loader.read_on(*file.value(), 4096).value()) {
+  return {kept.summary, load_newest(place).value()};
+}
+
+storage::result<node::loaded_snapshot> chartered_store::load_as(const snapshot_mark& mark) {
+  testing::memory_files files;
+  const node::snapshot_place place{files, "/snapshots", cluster_id(1), node::chain_group};
+  files.make_directory(place.directory).value();
+  const auto writer = storage::snapshot_writer::create(files, place.directory, {place.cluster, place.group, mark, 0});
+  wire::byte_buffer block;
+  for (node::snapshot_source source(state_, &ledger()); !source.done();) {
+    source.next(block, 4096);
+    if (!block.bytes().empty()) writer.value()->append(block.bytes()).value();
   }
-  return {kept.summary, loader.finish(path).value()};
+  (void)writer.value()->finish().value();
+  return load_newest(place);
 }
 
 chartered_store::key_map chartered_store::keys() const {

@@ -39,6 +39,8 @@ class chartered_store final : private node::block_runner::listener, private node
   bool apply(hotstuff::block_ref b, std::size_t slice = 1000);
   /// Writes a common snapshot, and reads it again.
   [[nodiscard]] std::pair<node::snapshot_summary, node::loaded_snapshot> snapshot();
+  /// The same with any mark in the header.
+  [[nodiscard]] storage::result<node::loaded_snapshot> load_as(const snapshot_mark& mark);
   void check_batches(batch_check c) { check_ = std::move(c); }
 
   [[nodiscard]] const kv::store& store() const { return state_.store(); }

@@ -37,8 +37,8 @@ block_runner::block_runner(applier& state, std::optional<ledger_state> ledger, l
 }
 
 void block_runner::add(proposal p) {
-  const log_index at = state_.applied() + entries_.size() + 1;
-  entries_.push_back(std::move(p).seal(chain_group, term(ledger_->book.last_epoch().value()), at));
+  last_added_ = state_.applied() + entries_.size() + 1;
+  entries_.push_back(std::move(p).seal(chain_group, term(ledger_->book.last_epoch().value()), last_added_));
 }
 
 void block_runner::add(const kv::command& c, const kv::caller& by) {

@@ -2,6 +2,7 @@
 
 #include "daemon/node/hotstuff/member_rules.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -50,6 +51,8 @@ class block_runner {
   [[nodiscard]] const std::optional<ledger_state>& ledger() const { return ledger_; }
   /// The runner is useless afterwards.
   [[nodiscard]] ledger_state release() { return std::move(*ledger_); }
+  /// The last entry that the applier has got.
+  [[nodiscard]] log_index last_entry() const { return std::max(last_added_, state_.applied()); }
   [[nodiscard]] std::size_t backlog_bytes() const { return backlog_bytes_; }
   /// After every 64th of the latest blocks, and after the last.
   [[nodiscard]] const std::deque<block_mark>& marks() const { return marks_; }
@@ -81,6 +84,7 @@ class block_runner {
   hotstuff::batch_ref running_;
   chunk_arena arena_;
   std::vector<entry> entries_; ///< not yet given to the applier
+  log_index last_added_;
   bool wants_snapshot_ = false;
   std::deque<block_mark> marks_;
 };

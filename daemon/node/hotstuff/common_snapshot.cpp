@@ -103,6 +103,15 @@ void snapshot_source::next(wire::byte_buffer& out, std::size_t bytes_max) {
   given_ += piece.size();
 }
 
+bool member_progress::precedes(const loaded_snapshot& s) const {
+  const ledger::book& next = s.ledger.book;
+  if (!book) return bool(next.height());
+  const hotstuff::committee& now = book->anchor().members;
+  const hotstuff::committee& then = next.anchor().members;
+  return next.height() > book->height() && next.last_epoch() >= now.epoch &&
+         (then.epoch != now.epoch || then.seats == now.seats) && s.state.store->applied() >= last_entry;
+}
+
 storage::result<loaded_snapshot> snapshot_loader::finish(const std::string& path) {
   auto state = builder_.finish();
   if (!state) return state.error();
@@ -114,6 +123,9 @@ storage::result<loaded_snapshot> snapshot_loader::finish(const std::string& path
     return storage::error(
         storage::error_code::version, path,
         "this version cannot read the snapshot's charter: start the version that the other members run");
+  if (book->height().value() != mark_.index.value() || book->last_epoch().value() != mark_.term.value())
+    return storage::error(storage::error_code::corrupt, path,
+                          "the snapshot's header and content name different blocks");
   return loaded_snapshot{std::move(*state), {std::move(*book), std::move(held)}};
 }
 

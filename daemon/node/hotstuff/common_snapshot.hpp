@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -77,6 +78,15 @@ struct loaded_snapshot {
   ledger_state ledger;
 };
 
+/// How far a member has come.
+struct member_progress {
+  std::optional<ledger::book> book; ///< as of its last commit; nothing before its first snapshot
+  log_index last_entry;             ///< the last one that its applier has got
+
+  /// Whether the snapshot can be a later state. Faulty members with more than a third of the weight can vouch for any.
+  [[nodiscard]] bool precedes(const loaded_snapshot& s) const;
+};
+
 /// Builds the state of a common snapshot in slices. Blocking.
 class snapshot_loader {
  public:
@@ -87,6 +97,7 @@ class snapshot_loader {
   }
 
   [[nodiscard]] storage::result<bool> read_on(storage::snapshot_reader& file, std::size_t bytes_max) {
+    mark_ = file.info().mark;
     return builder_.read_on(file, bytes_max);
   }
   [[nodiscard]] storage::result<loaded_snapshot> finish(const std::string& path);
@@ -94,6 +105,7 @@ class snapshot_loader {
  private:
   const hotstuff::crypto& tools_;
   state_builder builder_;
+  snapshot_mark mark_;
   hotstuff::bytes ledger_;
 };
 

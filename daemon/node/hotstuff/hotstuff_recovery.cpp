@@ -222,7 +222,7 @@ storage::result<void> hotstuff_recovery::replay(const storage::recovery_progress
   replayer r(std::move(out_.state), std::move(*out_.start.ledger), seams_.observer);
   auto done = read_group(chain_group, covered, [&](const entry& e) -> storage::result<void> {
     const auto b = hotstuff::decode_committed(*charter_.keys, e.payload());
-    if (!b) return malformed(e);
+    if (!b || b->block->height.value() != e.index().value()) return malformed(e);
     log.last_at = {b->block->epoch(), b->block->at};
     r.runner().push(b->block);
     if (!r.run()) return malformed(e);

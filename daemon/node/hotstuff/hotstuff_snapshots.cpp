@@ -68,12 +68,17 @@ void hotstuff_snapshots::taken(const kept_snapshot& s) {
   context_.observer.snapshot_taken(log_index(s.summary.height.value()), s.file_bytes);
 }
 
+member_progress hotstuff_snapshots::progress() const {
+  const auto& ledger = seams_.runner.ledger();
+  if (!ledger) return {};
+  return {seams_.driver.core() != nullptr ? seams_.driver.book() : ledger->book, seams_.runner.last_entry()};
+}
+
 void hotstuff_snapshots::install(loaded_snapshot loaded, const kept_snapshot& s) {
   if (!newest_ || newest_->summary.height <= s.summary.height) newest_ = s;
   seams_.driver.set_time();
   seams_.driver.carry_out();
-  const hotstuff::core* const core = seams_.driver.core();
-  if (core != nullptr && core->committed() >= s.summary.height) // blocks came meanwhile
+  if (!progress().precedes(loaded)) // blocks came meanwhile
     return context_.leftovers().discard(std::make_shared<loaded_snapshot>(std::move(loaded)));
   common_.abandon();
   backups_.abandon();
@@ -128,7 +133,7 @@ void hotstuff_snapshots::maintain() {
   const auto& ledger = seams_.runner.ledger();
   const hotstuff::block_height least = ledger ? ledger->book.height().next() : hotstuff::block_height();
   if (const auto v = pull_.busy() ? std::nullopt : board_.vouched(seams_.driver.trusted(), needed, least))
-    pull_.begin(*v);
+    pull_.begin(*v, progress());
   if (context_.now() < reported_at_ + report_every) return;
   hotstuff::bytes now = report();
   const bool changed = now != reported_;

@@ -40,6 +40,7 @@ class hotstuff_snapshots {
 
  private:
   [[nodiscard]] hotstuff::bytes report() const;
+  [[nodiscard]] member_progress progress() const;
   void taken(const kept_snapshot& s);
   void install(loaded_snapshot loaded, const kept_snapshot& s);
   [[nodiscard]] std::string take_backup();

@@ -173,9 +173,11 @@ kv::result<kv::reply> member_rules::answer(const kv::lease_question& q, bool awa
   const kv::store& store = state_.store();
   if (q.what == kv::lease_question::kind::list) return awaited ? list_leases(store, q, {}) : kv::reply();
   const auto l = store.leases().find(q.id);
-  if (!l) return kv::reply{.revision = store.current(), .body = kv::lease_answer{.id = q.id, .ttl_s = -1}};
+  const auto* const held = ledger_->held.find(holding_of(q.id)); // a false snapshot may lack it
+  if (!l || held == nullptr)
+    return kv::reply{.revision = store.current(), .body = kv::lease_answer{.id = q.id, .ttl_s = -1}};
   if (q.what == kv::lease_question::kind::time) {
-    const std::uint64_t until_ms = ledger_->held.find(holding_of(q.id))->until_ms;
+    const std::uint64_t until_ms = held->until_ms;
     const auto left_s = static_cast<std::int64_t>((until_ms - std::min(until_ms, now_ms_)) / 1000);
     return awaited ? tell_lease(store, *l, q, std::min(left_s, l->ttl_s)) : kv::reply();
   }

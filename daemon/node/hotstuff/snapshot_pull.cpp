@@ -18,13 +18,13 @@ storage::error bad_source(const std::string& what) {
 
 } // namespace
 
-void snapshot_pull::begin(const vouched_snapshot& v) {
+void snapshot_pull::begin(const vouched_snapshot& v, member_progress own) {
   if (v.sources.empty()) return;
   const auto& [source, file_bytes] =
       v.sources[(context_.options.self.boot.value() / 2 + attempts_++) % v.sources.size()];
   patience_ = context_.options.timeout * (2 << std::min<std::size_t>(failures_ / v.sources.size(), 5));
   busy_ = true;
-  context_.tasks.spawn(run({source, {v.summary, file_bytes}}));
+  context_.tasks.spawn(run({source, {v.summary, file_bytes}, std::move(own)}));
 }
 
 void snapshot_pull::take(node_id from, snapshot_piece p) {
@@ -102,6 +102,7 @@ coro::task<storage::result<void>> snapshot_pull::check_and_load(attempt* a) {
   auto finish = [&]() -> storage::result<void> {
     auto loaded = loader->finish(file->path());
     if (!loaded) return loaded.error();
+    if (!a->own.precedes(*loaded)) return bad_source("its state does not follow this member's state");
     a->loaded = std::move(*loaded);
     const auto published = a->file->publish(*file);
     if (!published) return published.error();

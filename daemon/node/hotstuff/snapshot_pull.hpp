@@ -28,7 +28,7 @@ class snapshot_pull {
 
   [[nodiscard]] bool busy() const { return busy_; }
   /// Tries the next of its sources.
-  void begin(const vouched_snapshot& v);
+  void begin(const vouched_snapshot& v, member_progress own);
   void take(node_id from, snapshot_piece p);
   /// Notices a source that is late.
   void maintain();
@@ -37,6 +37,7 @@ class snapshot_pull {
   struct attempt {
     node_id source;
     kept_snapshot wanted;
+    member_progress own;
     std::shared_ptr<storage::snapshot_receiver> file{};
     std::optional<loaded_snapshot> loaded{};
   };

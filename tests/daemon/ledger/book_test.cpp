@@ -5,6 +5,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -196,6 +197,25 @@ TEST_CASE("a book that was written and read continues like the original") {
     hotstuff::byte_reader cut(std::span(saved).first(size));
     REQUIRE_FALSE(book::read(test::toy_hashes, cut).has_value());
   }
+}
+
+TEST_CASE("a book without an epoch, or with an approval of another charter than the next, is refused") {
+  book_rig r;
+  const bytes approved = encode(test::successor_of(test::toy_charter()));
+  r.approve(0, approved);
+  bytes saved = written(r.kept);
+  const auto is_read = [&] {
+    hotstuff::byte_reader from(saved);
+    return book::read(test::toy_hashes, from).has_value();
+  };
+  REQUIRE(is_read());
+  SUBCASE("the epoch follows the chain's id") {
+    *std::ranges::search(saved, r.kept.chain()).end() = std::byte{0};
+  }
+  SUBCASE("an approval begins with its serial") {
+    std::ranges::search(saved, approved).front() = std::byte{1};
+  }
+  CHECK_FALSE(is_read());
 }
 
 TEST_CASE("holdings end in the order of their times, also after they were written and read") {

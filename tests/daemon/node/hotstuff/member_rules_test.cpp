@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace quorumd::test {
@@ -259,6 +260,55 @@ TEST_CASE("a common snapshot keeps the owner and the end of a lease") {
   CHECK(copy.keys().contains("a/1"));
   copy.apply(r.chain.block({r.chain.batch(b, 10'000), r.chain.batch(2, 10'000)}));
   CHECK(copy.keys().empty());
+}
+
+TEST_CASE("questions about a lease that a false snapshot has left without an owner do not stop the member") {
+  rules_rig r;
+  r.lease_a_key();
+  node::loaded_snapshot forged = r.member.snapshot().second;
+  forged.ledger.held = {};
+  chartered_store copy(std::move(forged));
+  const auto body =
+      body_of({bytes_of(kv::lease_question{kv::lease_question::kind::time, lease}),
+               bytes_of(kv::lease_question{kv::lease_question::kind::renew, lease}), bytes_of(kv::put{.key = "a/2"})});
+  copy.apply(r.chain.block({r.chain.batch(a, 0, body)}));
+  CHECK(copy.keys().contains("a/2"));
+}
+
+TEST_CASE("a snapshot follows a member's state only if its block, epoch, seats and entries do") {
+  const auto progress_of = [](const rules_rig& r) {
+    return node::member_progress{r.member.ledger().book, r.member.store().applied()};
+  };
+  rules_rig ahead;
+  CHECK_FALSE(node::member_progress().precedes({{}, ahead.member.ledger()}));
+  ahead.lease_a_key();
+  node::member_progress earlier = progress_of(ahead);
+  for (std::uint64_t ms = 1; ms < 9; ++ms) ahead.pass_time_to(ms);
+  const node::loaded_snapshot s = ahead.member.snapshot().second;
+  CHECK(node::member_progress().precedes(s));
+  CHECK(earlier.precedes(s));
+  CHECK_FALSE(progress_of(ahead).precedes(s));
+  CHECK_FALSE(progress_of(rules_rig(toy_charter(5))).precedes(s));
+  earlier.last_entry = s.state.store->applied().next();
+  CHECK_FALSE(earlier.precedes(s));
+
+  ledger::charter rotating = toy_charter();
+  rotating.weights.push_back({2, 2, 2, 2});
+  rotating.period_ms = 1000;
+  rules_rig later(rotating);
+  later.pass_time_to(2000);
+  CHECK(progress_of(later).precedes(s));
+  later.member.apply(later.chain.block({later.chain.batch(a, 2000)}));
+  REQUIRE(later.member.ledger().book.anchor().members.epoch == hotstuff::epoch_number(2));
+  CHECK_FALSE(progress_of(later).precedes(s));
+}
+
+TEST_CASE("a snapshot whose header names another block than its content is refused") {
+  rules_rig r;
+  r.lease_a_key();
+  CHECK(r.member.load_as(node::plain_mark(2, 1)).has_value());
+  CHECK_FALSE(r.member.load_as(node::plain_mark(3, 1)).has_value());
+  CHECK_FALSE(r.member.load_as(node::plain_mark(2, 2)).has_value());
 }
 
 } // namespace quorumd::test
