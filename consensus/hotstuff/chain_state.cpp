@@ -1,5 +1,6 @@
 #include "consensus/hotstuff/chain_state.hpp"
 
+#include "consensus/types/invariant.hpp"
 #include "consensus/types/planted.hpp"
 
 #include <algorithm>
@@ -24,13 +25,17 @@ chain_state::chain_state(application& app, anchor from, std::vector<block_ref> j
 }
 
 void chain_state::commit(const digest& block, const chain_proof& proof, std::vector<committed_block>& out) {
+  QUORUMD_INVARIANT((proof.later.empty() ? proof.top : proof.later.front().parent).block == block,
+                    "a proof commits only the branch that it certifies");
   const std::vector<block_ref> blocks = tree_.path_to(block);
   const certified_path path(blocks, proof);
   if (path.committed() == 0) return;
   std::optional<committee> next;
-  tree_root root;
+  tree_root root = tree_.root();
   for (std::size_t at = 0; at < path.committed() && (!next || planted(bug::commit_beyond_epoch)); ++at) {
     const hotstuff::block& b = *blocks[at];
+    QUORUMD_INVARIANT(b.epoch() == members_.epoch, "a committee commits only blocks of its own epoch");
+    QUORUMD_INVARIANT(b.parent.block == root.id, "a committed block is the child of the last committed one");
     if (auto ends = app_.commit(b)) next = std::move(ends);
     if (planted(bug::stay_in_epoch) && !proof.later.empty()) next.reset();
     const bool proves = next || at + 1 == path.committed() || path.has_short_proof(at);
@@ -41,6 +46,8 @@ void chain_state::commit(const digest& block, const chain_proof& proof, std::vec
 }
 
 void chain_state::jump_to(anchor a) {
+  QUORUMD_INVARIANT(a.root.height > tree_.root().height && a.members.epoch >= members_.epoch,
+                    "the committed chain only grows");
   if (a.members.epoch != members_.epoch) tree_.clear();
   members_ = std::move(a.members);
   tree_.move_root(a.root);

@@ -1,5 +1,6 @@
 #include "consensus/hotstuff/committee.hpp"
 
+#include "consensus/types/invariant.hpp"
 #include "consensus/types/planted.hpp"
 
 #include <algorithm>
@@ -13,6 +14,7 @@ std::optional<std::size_t> committee::seat_of(node_id id) const {
 
 std::size_t committee::leader_seat(view_number v) const {
   const auto voters = std::ranges::count_if(seats, [](const seat& s) { return s.weight != 0; });
+  QUORUMD_INVARIANT(voters != 0, "a committee has a member with a weight");
   std::uint64_t skipped = v.prev().value() % static_cast<std::uint64_t>(voters);
   for (std::size_t at = first_leader % seats.size();; at = (at + 1) % seats.size())
     if (seats[at].weight != 0 && skipped-- == 0) return at;

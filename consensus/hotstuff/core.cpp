@@ -1,6 +1,7 @@
 #include "consensus/hotstuff/core.hpp"
 
 #include "consensus/hotstuff/codec.hpp"
+#include "consensus/types/invariant.hpp"
 #include "consensus/types/planted.hpp"
 
 #include <algorithm>
@@ -157,9 +158,11 @@ core::objection core::receive(std::size_t from, const proposal& p) {
 
 void core::hold_and_vote(const proposal& p) {
   const block& b = *p.block;
+  QUORUMD_INVARIANT(b.at.view == view() || planted(bug::vote_in_earlier_view), "a member votes only in its view");
   chain_.tree().add(p.block);
   for (const batch_ref& each : b.batches)
     if (each->origin == self_) own_proposed_ = each->id;
+  QUORUMD_INVARIANT(high().at >= b.parent.at, "a voter has learned the certificate of the block's parent");
   const bool is_new = b.at > signer_.voted();
   if (const auto given = votes() ? signer_.vote_for(b, p.opener) : std::nullopt) {
     std::vector<block_ref> unsaved = chain_.tree().take_unjournaled(b.id);
@@ -275,6 +278,7 @@ core::objection core::learn(node_id from, const standing& s) {
 
 /// The certificate is valid, and of this epoch.
 void core::learn(node_id from, const certificate& q) {
+  QUORUMD_INVARIANT(q.epoch == members().epoch, "a certificate counts only in its own epoch");
   for (const seat_signature& s : q.votes) watch_.note(members().seats[s.seat], {q.epoch, q.at, q.block, s.value});
   const bool is_higher = q.at > high().at;
   signer_.saw(q);
@@ -314,6 +318,7 @@ void core::follow_chain() {
 }
 
 void core::enter(view_number v, std::optional<timeout_certificate> opener) {
+  QUORUMD_INVARIANT(v > view() || (v == view_number(1) && high().at.view <= v), "views rise within an epoch");
   pace_.enter(v, std::move(opener), now_);
   ballot_.reset();
   has_untold_ = false;
@@ -337,6 +342,7 @@ void core::time_out() {
 }
 
 void core::send_timeout(std::vector<node_id> to) {
+  QUORUMD_INVARIANT(shown().view() == view(), "a timeout's certificates prove the view that it signs");
   const signature value = signer_.time_out(view());
   out_.hold(std::move(to), timeout{shown(), value, signer_.state().last_vote});
 }
@@ -446,6 +452,7 @@ ready core::take_output() {
     out_.send(others(), e);
     out_.save();
   }
+  QUORUMD_INVARIANT(high().epoch == members().epoch, "the signer's promises belong to the chain's epoch");
   if (out_.next().write) out_.next().write->state = saved();
   return std::exchange(out_.next(), {});
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "consensus/hotstuff/messages.hpp"
+#include "consensus/types/invariant.hpp"
 #include "consensus/types/planted.hpp"
 
 #include <algorithm>
@@ -60,7 +61,10 @@ class outbox {
   }
   /// The message waits for every write so far.
   void hold(std::vector<node_id> to, message m) { held_.push_back({written_, {std::move(to), std::move(m)}}); }
-  void persisted(std::uint64_t number) { durable_ = std::max(durable_, number); }
+  void persisted(std::uint64_t number) {
+    QUORUMD_INVARIANT(number <= written_, "only a write that has begun becomes durable");
+    durable_ = std::max(durable_, number);
+  }
 
   /// A held message that may leave now.
   [[nodiscard]] std::optional<outgoing> release() {
