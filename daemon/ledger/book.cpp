@@ -1,5 +1,6 @@
 #include "daemon/ledger/book.hpp"
 
+#include "consensus/types/invariant.hpp"
 #include "consensus/types/planted.hpp"
 
 #include <algorithm>
@@ -42,6 +43,7 @@ std::optional<digest> book::approval_of(node_id id) const {
 }
 
 book::outcome book::take(const hotstuff::block& b) {
+  QUORUMD_INVARIANT(b.height == height().next(), "the book takes each committed block once, in order");
   outcome out;
   at_.root = {b.id, b.height, b.at};
   for (const hotstuff::batch_ref& each : b.batches) {
@@ -123,6 +125,7 @@ bool book::is_ready(const charter& c, std::uint64_t moment_ms) const {
 void book::begin_epoch(std::shared_ptr<const charter> c, const hotstuff::block& last) {
   const std::size_t next_leader = at_.members.leader_seat(last.at.view) + 1;
   if (c != charter_) {
+    QUORUMD_INVARIANT(c->serial == charter_->serial + 1, "charters come into force in the order of their serials");
     approvals_.clear();
     successor_.reset();
     time_ms_ = time_by_clocks(); // a liar and one wrong clock may have moved it

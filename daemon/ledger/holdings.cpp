@@ -1,5 +1,7 @@
 #include "daemon/ledger/holdings.hpp"
 
+#include "consensus/types/invariant.hpp"
+
 namespace quorumd::ledger {
 
 const holdings::holding* holdings::find(const key& k) const {
@@ -35,7 +37,9 @@ void holdings::renew(const key& k, std::uint64_t from_ms) {
 void holdings::erase(const key& k) {
   const auto found = all_.find(k);
   if (found == all_.end()) return;
-  --counts_[{found->second.owner, k.what}];
+  std::size_t& owned = counts_[{found->second.owner, k.what}];
+  QUORUMD_INVARIANT(owned != 0, "each holding counts against its owner's share");
+  --owned;
   ends_.erase({found->second.until_ms, k});
   all_.erase(found);
 }
@@ -66,10 +70,12 @@ bool holdings::give_up_session(node_id owner, std::uint64_t idle_since_ms) {
 
 std::vector<holdings::key> holdings::take_ended(std::uint64_t time_ms, std::size_t most,
                                                 std::uint64_t missed_before_ms) {
+  QUORUMD_INVARIANT(ends_.size() == all_.size(), "each holding has exactly one end");
   std::vector<key> ended;
   for (; most != 0 && has_ended(time_ms); --most) {
     const key k = ends_.begin()->second;
     holding& h = all_.at(k);
+    QUORUMD_INVARIANT(h.until_ms <= time_ms, "no holding ends before its time");
     if (h.spared || h.until_ms >= missed_before_ms) {
       erase(ended.emplace_back(k));
     } else {
