@@ -1,5 +1,6 @@
 #include "daemon/node/groups/further_group.hpp"
 
+#include "consensus/types/invariant.hpp"
 #include "daemon/node/administration/group_members.hpp"
 #include "daemon/node/raft/raft_ordering.hpp"
 
@@ -39,6 +40,8 @@ further_group::further_group(const group_commons& c, group_id id, coro::loop& lo
     , line_(c.streams, id, c.groups)
     , observer_(c.observer, id, c.board)
     , tasks_(loop) {
+  QUORUMD_INVARIANT(id > wire::first_group && id.value() <= first.groups.count,
+                    "a further group has a log of its own, and the first group's roster names it");
   group_options o = share_of(c.options, id, first.groups.count);
   o.corrupt = std::move(from.corrupt);
   if (!o.corrupt.empty()) static_cast<observer&>(observer_).corrupt(o.corrupt);

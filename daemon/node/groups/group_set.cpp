@@ -1,5 +1,7 @@
 #include "daemon/node/groups/group_set.hpp"
 
+#include "consensus/types/invariant.hpp"
+
 #include <boost/asio/co_spawn.hpp>
 
 #include <algorithm>
@@ -15,13 +17,15 @@ coro::task<void> note_lag(further_group* g, coro::duration at_most, std::atomic<
 } // namespace
 
 void group_set::start() {
-  if (closed_) return;
+  if (closed_ || seams_.groups != 1) return;
   const std::shared_ptr<const roster> first = commons_.board.members();
+  QUORUMD_INVARIANT(first->groups.count <= wire::groups_max, "a roster names no more groups than a node has slots");
   seams_.groups = first->groups.count;
   for (std::size_t n = 2; n <= first->groups.count; ++n) {
     const auto from = std::make_shared<recovered_replica>(std::move(recovered_[group_id(n)]));
     loop_of(n).post([this, n, first, from] {
       slot& s = slots_[n];
+      QUORUMD_INVARIANT(!s.owner, "a member runs one replica of a group, so it votes once");
       s.owner = std::make_unique<further_group>(commons_, group_id(n), loop_of(n), *first, std::move(*from));
       s.owner->start();
       s.running = s.owner.get();
@@ -35,6 +39,7 @@ void group_set::start() {
 
 coro::task<void> group_set::run_step(std::size_t number, const step* s) {
   co_await boost::asio::post(loop_of(number).get_executor(), coro::use_task); // the group's start may still be queued
+  QUORUMD_INVARIANT(slots_[number].owner != nullptr, "a group has started before it catches up, drains or ends");
   co_await (*s)(*slots_[number].owner);
 }
 

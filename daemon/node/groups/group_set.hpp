@@ -38,7 +38,7 @@ class group_set final : public keyspace_directory {
 
   // --- on the first group's loop ---
 
-  /// The board has the first group's roster. Call it once.
+  /// The board has the first group's roster. Once further groups have started, it has no effect.
   void start();
   /// Waits until the groups have applied what they recovered as committed, or the time is up: whether they have.
   [[nodiscard]] coro::task<bool> catch_up(coro::duration at_most);

@@ -1,5 +1,6 @@
 #include "daemon/node/groups/peer_switch.hpp"
 
+#include "consensus/types/invariant.hpp"
 #include "consensus/types/planted.hpp"
 
 #include <algorithm>
@@ -35,6 +36,7 @@ group_id receiver_of(const wire::peer_message& m) {
 } // namespace
 
 void peer_switch::attach(group_id group, receiver to) {
+  QUORUMD_INVARIANT(group.value() <= wire::groups_max && !groups_.contains(group), "each group has one receiver");
   for (const auto& [id, s] : streams_) {
     to(without_messages(s.up));
     if (!s.is_full) continue;

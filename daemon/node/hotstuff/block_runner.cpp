@@ -1,5 +1,6 @@
 #include "daemon/node/hotstuff/block_runner.hpp"
 
+#include "consensus/types/invariant.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/ledger/batch_body.hpp"
 
@@ -133,6 +134,8 @@ bool block_runner::proceed() {
 /// A large store waits until the log has a third of its size. Otherwise the cost of snapshots for each write would grow
 /// with the store. A new member needs the snapshot of its charter.
 void block_runner::finish_block() {
+  QUORUMD_INVARIANT(!running_ && first_->next == first_->outcome.counted.size() && entries_.empty(),
+                    "a block ends after all its commands");
   const std::uint64_t intervals = state_.store().stored_bytes() / 3 / first_->rights->snapshot_every_bytes;
   if (first_->outcome.snapshot_due) {
     wants_snapshot_ = first_->outcome.new_charter || ++ledger_->skipped_snapshots >= intervals;
@@ -147,6 +150,7 @@ void block_runner::finish_block() {
 }
 
 void block_runner::replace(ledger_state s) {
+  QUORUMD_INVARIANT(!ledger_ || s.book.height() > ledger_->book.height(), "a snapshot undoes no applied block");
   ledger_ = std::move(s);
   rules_.end_batch();
   blocks_.clear();

@@ -1,6 +1,7 @@
 #include "daemon/node/hotstuff/chain_log.hpp"
 
 #include "consensus/hotstuff/codec.hpp"
+#include "consensus/types/invariant.hpp"
 #include "daemon/node/hotstuff/common_snapshot.hpp"
 
 #include <algorithm>
@@ -29,6 +30,7 @@ bool fills_answer(const std::vector<hotstuff::committed_block>& blocks, std::siz
 } // namespace
 
 void chain_log::append(hotstuff::committed_block b) {
+  QUORUMD_INVARIANT(b.block->height == at_.last.next(), "the log has the committed blocks without gaps");
   at_.last = b.block->height;
   at_.last_at = {b.block->epoch(), b.block->at};
   recent_bytes_ += b.block->size();
@@ -47,6 +49,7 @@ void chain_log::submit(storage::write w) {
 
 void chain_log::flush() {
   if (unwritten_ != 0) {
+    QUORUMD_INVARIANT(unwritten_ <= recent_.size(), "a block stays in memory until it is written");
     storage::write w{.group = chain_group,
                      .hard = hard_state{term(at_.last_at.first.value()), {}},
                      .commit = log_index(at_.last.value())};
@@ -106,6 +109,8 @@ void chain_log::install(const snapshot_mark& mark) {
 }
 
 void chain_log::shorten(const snapshot_mark& mark, hotstuff::block_height keep) {
+  QUORUMD_INVARIANT(mark.index.value() <= durable_.value(),
+                    "a snapshot shortens the log only after its block is durable");
   at_.first = std::max(at_.first, keep);
   wal_.truncate_prefix(chain_group, mark, log_index(at_.first.value()));
 }

@@ -1,6 +1,7 @@
 #include "daemon/node/hotstuff/core_driver.hpp"
 
 #include "consensus/hotstuff/codec.hpp"
+#include "consensus/types/invariant.hpp"
 #include "daemon/ledger/batch_body.hpp"
 
 #include <algorithm>
@@ -69,6 +70,7 @@ bool core_driver::accepts(const hotstuff::batch& b) const {
 }
 
 std::optional<hotstuff::committee> core_driver::commit(const hotstuff::block& b) {
+  QUORUMD_INVARIANT(b.parent.block == book_->anchor().root.id, "the book and the core stand at the same block");
   const ledger::book::outcome out = book_->take(b);
   if (out.unknown_charter && !std::exchange(stopped_, true))
     context_.fatal.fatal(coro::fatal_cause::version, "a quorum has approved a charter that this version cannot read. "

@@ -1,5 +1,7 @@
 #include "daemon/node/hotstuff/own_batches.hpp"
 
+#include "consensus/types/invariant.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
@@ -41,6 +43,7 @@ hotstuff::batch_ref own_batches::sign(hotstuff::core& core, const hotstuff::orig
 
 void own_batches::send(hotstuff::core& core, const hotstuff::origin_head& head, hotstuff::bytes body,
                        batch_riders riders) {
+  QUORUMD_INVARIANT(!displaced_, "no batch follows one that can never count");
   const bool follows = !flights_.empty() && !flights_.back().counted;
   const hotstuff::origin_head after =
       follows ? hotstuff::origin_head{flights_.back().batch->sequence, flights_.back().batch->id} : head;
@@ -91,11 +94,12 @@ void own_batches::batch_begins(const hotstuff::batch& b, log_index first, term o
 
 void own_batches::batch_applied(const hotstuff::batch& b) {
   if (flights_.empty() || flights_.front().batch->id != b.id) return;
+  QUORUMD_INVARIANT(flights_.front().counted.has_value(), "only a batch that has counted confirms reads");
   const flight done = std::move(flights_.front());
   flights_.pop_front();
   const coro::time_point now = context_.now();
   group_metrics::put_stages& stages = context_.stages.metrics().put;
-  if (!done.riders.writes.empty()) stages.apply.record(now - done.counted.value_or(now), done.riders.writes.size());
+  if (!done.riders.writes.empty()) stages.apply.record(now - *done.counted, done.riders.writes.size());
   for (const batch_riders::write& w : done.riders.writes)
     if (w.received != coro::time_point()) stages.whole.record(now - w.received);
   answer_reads(done.riders, context_.state.applied());

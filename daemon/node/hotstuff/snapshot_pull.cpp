@@ -1,5 +1,7 @@
 #include "daemon/node/hotstuff/snapshot_pull.hpp"
 
+#include "consensus/types/invariant.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
@@ -19,6 +21,7 @@ storage::error bad_source(const std::string& what) {
 } // namespace
 
 void snapshot_pull::begin(const vouched_snapshot& v, member_progress own) {
+  QUORUMD_INVARIANT(!busy_, "a member pulls one snapshot at a time");
   if (v.sources.empty()) return;
   const auto& [source, file_bytes] =
       v.sources[(context_.options.self.boot.value() / 2 + attempts_++) % v.sources.size()];

@@ -1,10 +1,13 @@
 #include "daemon/node/hotstuff/state_saver.hpp"
 
+#include "consensus/types/invariant.hpp"
+
 #include <utility>
 
 namespace quorumd::node {
 
 void state_saver::begin(job j) {
+  QUORUMD_INVARIANT(!busy_, "a saver writes one snapshot at a time");
   busy_ = true;
   abandoned_ = false;
   source_.emplace(context_.state, j.ledger);
