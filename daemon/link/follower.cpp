@@ -1,5 +1,6 @@
 #include "daemon/link/follower.hpp"
 
+#include "consensus/types/invariant.hpp"
 #include "consensus/types/planted.hpp"
 #include "daemon/link/marks/copy_report.hpp"
 
@@ -172,6 +173,7 @@ mode_rule::standing follower::standing() const {
 // --- copying ---
 
 coro::task<void> follower::advance() {
+  QUORUMD_INVARIANT(is_loaded_, "a link copies only after it has read the mark");
   const bool is_good = rule_.mode() == link_mode::good;
   const bool is_whole = copy_.mark() && copy_.mark()->whole;
   if (transfer_ || !is_whole || needs_transfer_ || (latest_ > position_ && !is_good)) return step_transfer();
@@ -227,6 +229,7 @@ coro::task<void> follower::follow_changes() {
   const revision through = news.next.at.prev();
   if (staged.size() != 0 || (planted(bug::marks_echo) && through != position_))
     co_await write_whole(std::move(staged), through);
+  QUORUMD_INVARIANT(through >= position_, "a watch never moves the copy back");
   position_ = through;
 }
 

@@ -1,5 +1,6 @@
 #include "daemon/link/replica.hpp"
 
+#include "consensus/types/invariant.hpp"
 #include "consensus/types/planted.hpp"
 
 #include <algorithm>
@@ -66,6 +67,7 @@ bool replica::fits(std::size_t changes, std::size_t bytes) const {
 
 coro::task<void> replica::write_whole(client::jump changes, revision at, std::optional<moment> as_of) {
   link::mark next = mark_.value_or(link::mark());
+  QUORUMD_INVARIANT(at && (!next.whole || at >= next.revision), "a whole copy shows a revision, and never goes back");
   next.as_of = as_of.value_or(next.as_of);
   next.revision = at;
   next.whole = true;
@@ -78,6 +80,8 @@ coro::task<void> replica::write_part(client::jump changes, pass so_far) {
   if (planted(bug::part_as_whole)) return write_whole(std::move(changes), so_far.at, {});
   link::mark next = mark_.value_or(link::mark());
   if (std::exchange(next.whole, false)) next.whole_at = marked_at_;
+  QUORUMD_INVARIANT(so_far.at && so_far.since <= so_far.first && so_far.first <= so_far.at,
+                    "the revisions of a pass are in order, so that any link can continue it");
   next.pass = std::move(so_far);
   return write(std::move(changes), std::move(next));
 }
@@ -100,6 +104,7 @@ kv::txn replica::transaction(const client::jump& changes, const std::string& nex
   if (planted(bug::jump_unconditional)) t.compares.clear();
   const std::size_t width = width_for(changes.size());
   for (std::size_t n = 0; const auto& [key, c] : changes.changes()) {
+    QUORUMD_INVARIANT(key.starts_with(keys_.prefix), "a link changes only the keys of its prefix");
     if (n++ % width == 0) t.success.push_back({kv::txn()});
     std::vector<kv::operation>& list = std::get<kv::txn>(t.success.back().what).success;
     if (c.what == client::change::kind::erase)

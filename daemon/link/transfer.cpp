@@ -1,5 +1,6 @@
 #include "daemon/link/transfer.hpp"
 
+#include "consensus/types/invariant.hpp"
 #include "consensus/types/planted.hpp"
 
 #include <algorithm>
@@ -100,6 +101,7 @@ coro::task<bool> transfer::step() {
   auto reading = pass_.doing == pass::step::sweep ? sweep_page() : copy_page();
   const bool was_read = co_await std::move(reading);
   if (!was_read) co_return false;
+  QUORUMD_INVARIANT(!floats_, "the pass knows the revision of each page that it has read");
   // A whole copy stays whole as long as it can. Any other records its progress with each page.
   bool writes = !copy_.mark() || !copy_.mark()->whole;
   if (pass_.next.empty()) {
