@@ -15,7 +15,7 @@ std::string objection_to_prefixes(std::span<const std::string> all) {
       return "expected a prefix without spaces and commas, got " + in_quotes(all[i]);
     for (const std::string& earlier : all.first(i))
       if (kv::overlap(earlier, all[i]))
-        return "expected prefixes that do not overlap, because each key has one home, got " + in_quotes(earlier) +
+        return "expected prefixes that do not overlap, because each key has one source, got " + in_quotes(earlier) +
                " and " + in_quotes(all[i]);
   }
   return {};

@@ -184,16 +184,17 @@ const key_spec key_specs[] = {
      "long. With measured timing, this is the value that each new leader starts from. Must exceed twice the heartbeat, "
      "and should be well above the network's round trip"},
     {"raft.timing", timing_value{AT(raft.timing)},
-     "With measured, the node measures how late its leader is heard, and sets its patience with a silent leader "
+     "With measured, the node measures how late its leader is heard, and sets its election timeout "
      "itself. With advise, it only measures, for 'quorumd timing'. With fixed, it does neither",
      "measured, or advise if raft.heartbeat or raft.election_timeout differs from its default", "", "measured"},
     {"raft.timing_policy", timing_policy_value{AT(raft.timing_policy)},
-     "How far the patience exceeds the measured lateness: by a constant factor, or by a table that was learned from "
+     "How far the election timeout exceeds the measured lateness: by a constant factor, or by a table that was learned "
+     "from "
      "simulated networks"},
     {"raft.patience_min", duration_value{AT(raft.patience_min), ms(10), seconds(60)},
-     "The measured patience does not fall below this, unless raft.election_timeout is lower"},
+     "The measured election timeout does not fall below this, unless raft.election_timeout is lower"},
     {"raft.patience_max", duration_value{AT(raft.patience_max), ms(10), seconds(60)},
-     "The measured patience does not rise above this, unless raft.election_timeout is higher"},
+     "The measured election timeout does not rise above this, unless raft.election_timeout is higher"},
     {"raft.disk_stall", duration_value{AT(raft.disk_stall), ms(10), seconds(600)},
      "A leader whose disk has not finished a write for this long hands leadership to a member whose disk is at least "
      "four times as fast, if there is one. A multiple of the tick"},
@@ -235,7 +236,8 @@ const key_spec key_specs[] = {
     {"storage.snapshot_every_entries", count_value{AT(storage.snapshot_every_entries), 100, 1'000'000'000'000},
      "The node also takes a snapshot after this many entries, which matters if they are small"},
     {"storage.snapshot_rate", size_value{AT(storage.snapshot_rate), 0, 1024 * gib},
-     "Maximum bytes a second for writing or receiving a snapshot. 0B: as fast as the disk allows. Snapshots also slow "
+     "Maximum bytes per second for writing or receiving a snapshot. 0B: as fast as the disk allows. Snapshots also "
+     "slow "
      "down while the log's syncs take longer than usual. Both limits are lifted while the volume is full, and after "
      "the log has grown by three intervals between snapshots"},
     {"storage.trailing_entries", count_value{AT(storage.trailing_entries), 0, 100'000'000},
@@ -272,7 +274,7 @@ const key_spec key_specs[] = {
      "limits how much the history may grow meanwhile. Above it, the export fails as compacted"},
 
     {"runtime.loops", count_value{AT(runtime.loops), 0, 64},
-     "Number of threads for network and state. 0: half the processors that affinity and CPU quota allow, at least 1 "
+     "Number of threads for network and state. 0: half the CPUs that affinity and CPU quota allow, at least 1 "
      "and at most 8"},
     {"runtime.memory_bytes", size_value{AT(runtime.memory_bytes), 0, 16'384 * gib},
      "Memory limit of this node. It lowers the defaults of quota, history and queues, and puts are refused before the "
@@ -355,9 +357,9 @@ const key_spec key_specs[] = {
      list_value{AT(link.endpoints), "HOST:PORT", "[centre1.example:2379, centre2.example:2379]", true},
      "The client ports of the centre. The site dials only these"},
     {"link.reads", list_value{AT(link.reads), "a prefix of keys, without spaces and commas", "[config/]", true},
-     "Prefixes whose home is the centre. This cluster gets a read-only copy of each"},
+     "Prefixes whose source is the centre. This cluster gets a read-only copy of each"},
     {"link.writes", list_value{AT(link.writes), "a prefix of keys, without spaces and commas", "[site/s17/]", true},
-     "Prefixes whose home is this cluster. The centre gets a read-only copy of each"},
+     "Prefixes whose source is this cluster. The centre gets a read-only copy of each"},
     {"link.ca", path_value{AT(link.ca), 4000},
      "The CAs, in PEM, that issue the certificates of the centre's client ports. With it the link uses TLS", "none", "",
      "/etc/quorumd/link/ca.crt"},
@@ -366,7 +368,7 @@ const key_spec key_specs[] = {
     {"link.key", path_value{AT(link.key), 4000}, "The private key of link.cert in PEM, without a passphrase", "none",
      "", "/etc/quorumd/link/s17.key"},
     {"link.check_every", duration_value{AT(link.check_every), ms(100), seconds(3600)},
-     "The time between two checks of the line. The other times of the link are multiples of it"},
+     "The time between two checks of the connection. The other times of the link are multiples of it"},
 
     {"admin.users", list_value{.at = AT(admin.users), .colons = true},
      "Users, by name or number, that may use the admin socket besides root and the daemon's own user. `ann:read` "

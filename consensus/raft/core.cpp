@@ -36,7 +36,7 @@ const char* describe(change_error error) {
   case change_error::not_ready:
     return "the leader has only just been elected";
   case change_error::pending:
-    return "another change of the members is under way";
+    return "another membership change is in progress";
   case change_error::invalid:
     return "this is no valid list of members";
   }

@@ -113,7 +113,7 @@ result<void> append_to_log(file_system& fs, const std::string& directory, const 
   if (!written) return written.error();
   // The new segment has room for one small batch, unless the volume is full.
   if (*written != log_engine::outcome::written)
-    return error(error_code::no_space, directory, "the volume has no room for the log: free some space");
+    return error(error_code::no_space, directory, "the volume is too full for the log: free some space");
   return {};
 }
 

@@ -24,7 +24,7 @@ std::string reason_text(const timing_report& r) {
   case patience_reason::late:
     return "the leader was heard " + timeout_text(std::max(r.line.largest, r.line.percentile)) + " late";
   case patience_reason::calm:
-    return "the line is calm";
+    return "the network is stable";
   case patience_reason::false_election:
     return "a leader was replaced although it was well";
   case patience_reason::idle:

@@ -164,7 +164,7 @@ storage::result<std::unique_ptr<etcd_export>> etcd_export::begin(std::unique_ptr
   if (*room / 2 < from->bytes())
     return storage::error(storage::error_code::no_space, directory,
                           "a snapshot in etcd's format needs " + std::to_string(2 * from->bytes()) +
-                              " free bytes here. Make room, or use 'quorumd snapshot save'");
+                              " free bytes here. Free some space, or use 'quorumd snapshot save'");
   auto scratch = files.open(scratch_path, storage::file_system::mode::truncate);
   if (!scratch) return scratch.error();
   if (auto nameless = files.remove(scratch_path); !nameless) return nameless.error();

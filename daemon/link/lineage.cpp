@@ -33,7 +33,7 @@ coro::task<void> lineage::judge(source::sighting seen) {
     throw trouble{
         "the copy of " + keys_.prefix + " is from " +
         (m->home == seen.name ? "another cluster that is also called " : "the cluster ") + m->home +
-        ". Its home was wiped or restored, or two clusters claim the prefix. The copy is kept. To replace it, "
+        ". Its source was wiped or restored, or two clusters claim the prefix. The copy is kept. To replace it, "
         "run 'quorumd link reset' in the copy's cluster"};
   copy_.set_home(seen.name, seen.id);
   if (seen.is_new) doubt();

@@ -35,7 +35,7 @@ void mode_rule::checked(coro::time_point now, coro::duration slowest, standing c
   if (is_refused_) return;
   if (mode_ == link_mode::cut_off) {
     mode_ = link_mode::strained;
-    why_ = "the line answers, but has not been calm for long";
+    why_ = "the connection works, but has not been stable for long";
   }
   if (slowest > answer_in_time) {
     const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(slowest).count();

@@ -44,7 +44,7 @@ coro::task<void> replica::load() {
   const page found = co_await target_.get(mark_key_);
   take_mark(found.keys());
   if (text_ && !mark_)
-    throw trouble{target_.name() + " has a mark of " + keys_.prefix +
+    throw trouble{target_.name() + " has a checkpoint of " + keys_.prefix +
                   " that cannot be read. Run 'quorumd link reset' there"};
   if (text_) co_return;
   client::client_body body = client::range_read{
@@ -123,7 +123,7 @@ void replica::learn_limits(const client::call_error& e, const client::jump& chan
   const bool too_large = said == kv::errc::request_too_large || e.code() == wire::request_errc::too_large;
   trouble refused = target_.refusal("write " + keys_.prefix, e);
   refused.is_of_write = true;
-  if (too_large) refused.what += ". Raise limits.request_bytes_max there: a value needs 8 KiB more than at its home";
+  if (too_large) refused.what += ". Raise limits.request_bytes_max there: a value needs 8 KiB more than at its source";
   if ((!too_many && !too_large) || changes.size() <= 1) throw refused;
   if (too_many)
     changes_max_ = changes.size() / 2;

@@ -44,7 +44,7 @@ coro::task<std::optional<page>> transfer::read(client::range_read r) {
   std::optional<page> found = co_await home_.read(r);
   if (!found) {
     if (floats_ && pass_.doing != pass::step::changes)
-      throw trouble{"the home says that its present revision is compacted"};
+      throw trouble{"the source says that its present revision is compacted"};
     floats_ = true;
     if (pass_.doing == pass::step::changes) pass_.doing = pass::step::values;
     co_return found;

@@ -118,7 +118,7 @@ class mirroring {
       wait_for_other_mirror();
       const auto& m = copy_.mark();
       if (copy_.has_moved() && (!m || m->source != identity_))
-        throw failure("somebody removed or replaced the mirror's mark in the target");
+        throw failure("somebody removed or replaced the mirror's checkpoint in the target");
       if (m && m->has_ended() && (copy_.has_moved() || !plan_.overwrite)) return found_ended();
       if (m && !(plan_.overwrite && must_compare_)) {
         check_revision(look());
@@ -129,7 +129,7 @@ class mirroring {
       follow();
       return standing{.mark = *m, .source_revision = m->revision, .is_equal = true};
     } catch (const start_over& why) {
-      if (why.lacks_history) plan_.from.tell("the source cannot tell the changes since the last jump");
+      if (why.lacks_history) plan_.from.tell("the source cannot tell the changes since the last delta");
       if (why.must_verify) verified_.reset();
       must_compare_ |= why.lacks_history;
     } catch (const objection& o) {

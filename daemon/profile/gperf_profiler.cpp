@@ -73,7 +73,7 @@ class cpu_watch {
     if (!begun_) return failed("cannot start the CPU profiler. Perhaps CPUPROFILE in the environment has started it");
     ProfilerStop();
     begun_ = false;
-    return {.error = {}, .note = "samples of where the process spent its CPU, 100 a second", .bytes = file_.read()};
+    return {.error = {}, .note = "samples of where the process spent its CPU, 100 per second", .bytes = file_.read()};
   }
 
  private:
@@ -146,7 +146,7 @@ std::optional<std::string> gperf_profiler::begin(const void* who, client::profil
   if (what.length.count() < 1 || what.length > length_max)
     return "a profile takes 1 to " + std::to_string(length_max.count()) + " seconds";
   const void* nobody = nullptr;
-  if (!who_.compare_exchange_strong(nobody, who)) return "another profile is under way";
+  if (!who_.compare_exchange_strong(nobody, who)) return "another profile is in progress";
   over_.store(false);
   home_.post(
       [this, what, &back, done = std::move(done)]() mutable { tasks_.spawn(run(what, &back, std::move(done))); });

@@ -145,7 +145,7 @@ void log_observer::patience_changed(std::chrono::microseconds before, const clie
   // Clients that come and go switch between two values all the time.
   const bool idles = now.reason == client::patience_reason::idle;
   const bool wakes = std::exchange(idle_patience_, idles) && now.patience < before;
-  spdlog::log(idles || wakes ? spdlog::level::debug : spdlog::level::info, "patience {} to {} from {}: {}",
+  spdlog::log(idles || wakes ? spdlog::level::debug : spdlog::level::info, "election timeout {} to {} from {}: {}",
               now.patience > before ? "rises" : "falls", client::timeout_text(now.patience),
               client::timeout_text(before), client::reason_text(now));
 }

@@ -21,7 +21,7 @@ std::uint64_t memory_limit::look() {
 void memory_limit::take(std::uint64_t bytes) {
   if (std::exchange(bytes_, bytes) == bytes) return;
   if (bytes == 0) return spdlog::info("this member has no memory limit any more");
-  spdlog::info("the memory limit of {} MiB ({}) has room for {} MiB of keys and history", bytes / config::mib,
+  spdlog::info("the memory limit of {} MiB ({}) allows {} MiB of keys and history", bytes / config::mib,
                is_configured_ ? "runtime.memory_bytes" : "cgroup", kv::capacity_of(bytes) / config::mib);
 }
 

@@ -64,7 +64,7 @@ groups:
           summary: "the leader changed {{ $value | humanize }} times within 15 minutes"
           description: >-
             Slow disks, a slow network or a busy machine: compare the p99 of syncs and of loop lag with
-            the patience that quorumd timing shows.
+            the election timeout that quorumd timing shows.
 
       - alert: QuorumdSlowSync
         expr: >-

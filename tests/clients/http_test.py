@@ -142,7 +142,7 @@ class Profiles(unittest.TestCase):
 
         try:
             eventually(is_under_way)
-            self.assertIn("another profile is under way", self.curl(self.watched, "heap?seconds=1"))
+            self.assertIn("another profile is in progress", self.curl(self.watched, "heap?seconds=1"))
             began = time.monotonic()
             run(["curl", "-s", f"http://{client}/health"])
             self.assertLess(time.monotonic() - began, 5)

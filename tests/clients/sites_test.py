@@ -85,8 +85,8 @@ class Sites(unittest.TestCase):
         eventually(lambda: row("config/")["mode"] == row("site/s17/")["mode"] == "good")
         self.assertFalse(json.loads(centre.admin("link", "status", "-w", "json", node=2).stdout)["links"][0]["by_calendar"])
         etcdctl = ["etcdctl", "--endpoints", site.client((site.leader() + 1) % 3)]
-        self.assertIn("Their home is the cluster centre", run([*etcdctl, "put", "config/a", "2"], check=False).stderr)
-        self.assertIn("Their home is the cluster s17", centre.admin("del", "", "--prefix", check=False).stderr)
+        self.assertIn("Their source is the cluster centre", run([*etcdctl, "put", "config/a", "2"], check=False).stderr)
+        self.assertIn("Their source is the cluster s17", centre.admin("del", "", "--prefix", check=False).stderr)
         for seconds, outcome in ((-30, "SUCCESS"), (30, "FAILURE")):
             since = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=seconds)
             script = (f'value("quorumd-link/mark/config/") > "{{\\"as_of\\":\\"{since:%Y-%m-%dT%H:%M:%S}"\n'

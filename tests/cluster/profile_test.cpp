@@ -109,7 +109,7 @@ TEST_CASE("profiles are for one operator at a time") {
     second = c.run(one);
   }
   CHECK(second.code == 2);
-  CHECK(second.errors.find("another profile is under way") != std::string::npos);
+  CHECK(second.errors.find("another profile is in progress") != std::string::npos);
   longer->signal(SIGKILL);
   while (second.code != 0 && std::chrono::steady_clock::now() < until) {
     std::this_thread::sleep_for(milliseconds(100));

@@ -49,10 +49,10 @@ TEST_CASE("timing: followers that heard their leader late outlast a silence beyo
   freeze(c, leader, milliseconds(1600));
   for (const std::size_t i : {follower, (leader + 2) % 3})
     REQUIRE(eventually([&] { return timing_of(c, i).patience >= seconds(3); }, seconds(10)));
-  CHECK(c.logged(follower, "patience rises to "));
+  CHECK(c.logged(follower, "election timeout rises to "));
   CHECK(c.logged(follower, "from 2s: the leader was heard 1."));
   CHECK(has_part(done(c.at(leader, {"timing"})).output, "election_timeout 2s: no false alarm in "));
-  CHECK(has_part(done(c.at(leader, {"status"})).errors, c.node_name(follower) + " has patience "));
+  CHECK(has_part(done(c.at(leader, {"status"})).errors, c.node_name(follower) + " has election timeout "));
   CHECK(has_part(done(c.at(leader, {"status", "--output", "json"})).output, R"("patience_reason":"late")"));
   CHECK(has_part(done(c.at(leader, {"latency"})).output, "s: the leader was heard 1."));
   raw_connection http(c.client_place(follower));
@@ -123,7 +123,7 @@ TEST_CASE("timing: on lines with delay, jitter and loss the patience rises, and 
   };
   REQUIRE(eventually(has_learned, seconds(150)));
   const std::size_t follower = c.follower();
-  CHECK(c.logged(follower, "patience rises to "));
+  CHECK(c.logged(follower, "election timeout rises to "));
   for (const word& w : acknowledged) {
     const auto read = [&] { return c.run({"get", w.key, "--socket", c.socket(follower)}).output == "value\n"; };
     REQUIRE(eventually(read, seconds(30)));

@@ -216,8 +216,7 @@ class page {
 
   void process() {
     if (const auto ns = value("process.cpu_ns"))
-      one("process_cpu_seconds_total", "counter", "Processor time that the process has used.", {},
-          prometheus_seconds(*ns));
+      one("process_cpu_seconds_total", "counter", "CPU time that the process has used.", {}, prometheus_seconds(*ns));
     some("process_resident_memory_bytes", "Resident memory.", "process.resident_bytes");
     some("process_virtual_memory_bytes", "Virtual memory.", "process.virtual_bytes");
     some("process_open_fds", "Open file descriptors.", "process.open_files");

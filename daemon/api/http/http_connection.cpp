@@ -76,7 +76,7 @@ bool http_connection::take_input() {
   }
   pipelined_ = exchange_.is_pending() && !lasts() && !reader_.input().empty();
   if (reader_.input().size() <= read_room) return true;
-  watcher().bad_client(remote(), "it sent too much data while a request was under way");
+  watcher().bad_client(remote(), "it sent too much data while a request was in flight");
   break_off();
   return false;
 }

@@ -18,7 +18,7 @@ void metrics_endpoint::serve(std::int32_t id, form f) {
   });
   if (begun) return;
   service_.leave_place();
-  client_.respond(id, {503, "text/plain", "too many requests for metrics are under way; try again\n"});
+  client_.respond(id, {503, "text/plain", "too many requests for metrics are in flight; try again\n"});
 }
 
 void metrics_endpoint::respond(std::int32_t id, form f, const client::metrics_reply& m) {

@@ -157,7 +157,7 @@ command_spec snapshot_command() {
               "                 member, with the same file and options, then start them\n"
               "\n"
               "FILE may be a pipe, and '-' is standard output or input. gzip and zip files are unpacked. Both need\n"
-              "room for a copy in TMPDIR, or in /var/tmp.\n"
+              "space for a copy in TMPDIR, or in /var/tmp.\n"
               "\n"
               "With --keyspace, 'save' writes that keyspace alone, in etcd's format. 'quorumd keyspace create\n"
               "--from FILE' loads it.\n"

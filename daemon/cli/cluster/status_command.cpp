@@ -264,7 +264,7 @@ command_spec status_command() {
               "\n"
               "Narrow terminals show fewer columns. Notes after the table name members that run an older version,\n"
               "stores that use four fifths of their quota, certificates that expire within 30 days, members whose\n"
-              "patience a bad line has raised, and a node that answers beyond its machine without TLS.\n"
+              "election timeout a bad network has raised, and a node that answers beyond its machine without TLS.\n"
               "They also tell if the routes to keyspaces differ, or if 'default' is open beside tenants.\n"
               "\n"
               "In a keyspace other than 'default', only the node that answers shows revision, keys and store_bytes.\n"

@@ -120,7 +120,7 @@ std::string expiring_certificates(std::span<const client::status_row> rows) {
 }
 
 std::string patience_text(const client::timing_report& t) {
-  return "patience " + client::timeout_text(t.patience) + ": " + client::reason_text(t);
+  return "election timeout " + client::timeout_text(t.patience) + ": " + client::reason_text(t);
 }
 
 std::string changed_patience(std::span<const client::status_row> rows) {

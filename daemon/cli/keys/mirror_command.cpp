@@ -166,7 +166,7 @@ command_spec mirror_command() {
                       {"from-user", "NAME[:PASSWORD]", option_kind::text,
                        "--user for the source; the password may be in MIRROR_FROM_PASSWORD"}},
           .details =
-              "The mirror copies one revision, and then moves the changes in transactions. Each also sets a mark\n"
+              "The mirror copies one revision, and then moves the changes in transactions. Each sets a checkpoint\n"
               "below quorumd-mirror/ in the target. So a mirror can be killed, and any other one continues there.\n"
               "After --until-equal has ended the mirrors, only --overwrite writes to the copy again.\n"
               "\n"

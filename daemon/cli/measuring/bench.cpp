@@ -307,7 +307,7 @@ command_spec bench_command() {
                       {"connections", "C", option_kind::positive, "connections for these clients (default 1)"},
                       {"key-space", "K", option_kind::positive, "different keys, chosen at random (default 10000)"},
                       {"warmup", "N", option_kind::count, "operations before the measurement (default 0)"},
-                      {"rate", "R", option_kind::positive, "open loop: start R operations a second"},
+                      {"rate", "R", option_kind::positive, "open loop: start R operations per second"},
                       {"seed", "S", option_kind::count, "seed for keys and values (default 1)"}},
           .details =
               "In a closed loop, the default, each client starts its next operation when the last one ends. With\n"

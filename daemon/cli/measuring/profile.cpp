@@ -100,7 +100,7 @@ command_spec profile_command() {
                       {"out", "FILE", option_kind::text,
                        "output file or '-' (default quorumd.cpu.prof, quorumd.heap.prof)", false, 'o'}},
           .details =
-              "  cpu      samples of the running code, 100 a second\n"
+              "  cpu      samples of the running code, 100 per second\n"
               "  heap     all allocations during this time, and those that still exist. Slows allocations down\n"
               "  mailbox  how long batches waited in the mailboxes between loops and for their locks, and how late\n"
               "           the loops' timers ran\n"

@@ -34,11 +34,11 @@ int run_timing(const invocation& in) {
 
 command_spec timing_command() {
   return {.name = "timing",
-          .summary = "show how long each member waits for a silent leader, and why",
-          .details = "A follower gives its leader up after some silence: its patience. With raft.timing: measured,\n"
-                     "each follower derives it from how late the leader is heard.\n"
+          .summary = "show each member's election timeout, and its reason",
+          .details = "A follower waits one election timeout for a silent leader. With raft.timing: measured,\n"
+                     "each follower derives the timeout from how late the leader is heard.\n"
                      "\n"
-                     "Prints for each member the patience in force and its reason. For each follower, it adds the\n"
+                     "Prints for each member the timeout in force and its reason. For each follower, it adds the\n"
                      "measured lateness, and the false alarms that other timeouts would have raised in the last day.\n"
                      "A false alarm is a silence of a leader that was well. It causes an election if a majority has\n"
                      "one at the same time. docs/internals/timing.md explains the rules.",

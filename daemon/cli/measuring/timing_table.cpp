@@ -44,7 +44,7 @@ std::string other_timeouts(const client::timing_report& t) {
                     observed_text(t.line.observed);
   for (const client::alarm_count& c : t.line.alarms)
     if (c.timeout != t.configured) out += "; " + timeout_text(c.timeout) + ": " + alarms_text(c.alarms);
-  return out + "\n  measured patience, now " + timeout_text(t.advised) + ": " + alarms_text(t.line.advised_alarms) +
+  return out + "\n  measured timeout, now " + timeout_text(t.advised) + ": " + alarms_text(t.line.advised_alarms) +
          "\n";
 }
 

@@ -93,10 +93,10 @@ command_spec top_command() {
       .summary = "watch the cluster live: roles, throughput, latency, queues, memory",
       .options = {{"interval", "2s", option_kind::duration, "time between two frames (with --once, the default is 1s)"},
                   {"once", "", option_kind::flag, "print one frame as text. This is the default without a terminal"}},
-      .details = "Columns: puts and reads a second, with the p50 and p99 of their time from arrival to answer; BATCH,\n"
+      .details = "Columns: puts and reads per second, with their p50 and p99 latency from arrival to answer; BATCH,\n"
                  "puts at a time; SYNC99, p99 of the log's syncs; LAG99, p99 of the loops' lag; QUEUED, requests in\n"
                  "queues; BEHIND, committed entries that are not applied yet; CONN, client connections; CPU, in\n"
-                 "percent of one processor; MEMORY, resident; DISK, size of the log; KEYS.\n"
+                 "percent of one core; MEMORY, resident; DISK, size of the log; KEYS.\n"
                  "\n"
                  "A follower's puts are those that it forwarded to the leader. The admin socket and root also see the\n"
                  "busiest and the largest keyspaces, if the cluster has any. Press q to quit.",

@@ -149,7 +149,7 @@ coro::task<int> change_mark(command_context* s, std::string prefix, bool release
   if (!found->second && !force)
     co_return complain(error(config::exit_code::unavailable,
                              shown(prefix) + " is no copy in this cluster. 'quorumd link status' lists the copies" +
-                                 (releases ? "" : ". Run this in the cluster that has the copy, never at the home")));
+                                 (releases ? "" : ". Run this in the cluster that has the copy, never at the source")));
   const std::string mark_key = link::mark_key_of(prefix);
   const std::string mode_key = link::mode_key_of(prefix);
   const std::string blank = link::mark().text();
@@ -166,7 +166,7 @@ coro::task<int> change_mark(command_context* s, std::string prefix, bool release
            "The keys have no leases, so delete any copied locks");
   co_return say_done(
       *s, "The keys under " + shown(prefix) +
-              (releases ? " are writable" : " will be replaced by those of the home, when the link reaches both"));
+              (releases ? " are writable" : " will be replaced by those of the source, when the link reaches both"));
 }
 
 int run_link(const invocation& in) {
@@ -205,13 +205,14 @@ command_spec link_command() {
       .arguments = {{.name = "status|allow|deny|release|reset"}, {.name = "SITE|PREFIX", .optional = true}},
       .options = {{"reads", "PREFIX", option_kind::text,
                    "allow: keys of the centre that the site copies; may be repeated", true},
-                  {"writes", "PREFIX", option_kind::text, "allow: keys whose home is the site; may be repeated", true},
+                  {"writes", "PREFIX", option_kind::text, "allow: keys whose source is the site; may be repeated",
+                   true},
                   {"dir", "DIR", option_kind::text, "allow: the folder of a CA, which issues the site's certificate"},
                   {"force", "", option_kind::flag, "reset: also replace keys that are no copy yet"}},
       .details = "status shows each prefix with its mode and age, at a site or at the centre. An age with ~ rests on\n"
                  "the calendar clocks. allow, at the centre, gives a site exactly these rights and prints its\n"
                  "configuration. deny shuts it out. In the cluster that has a copy, release makes the keys writable,\n"
-                 "and reset lets the link replace them, after the home was wiped or restored.",
+                 "and reset lets the link replace them, after the source was wiped or restored.",
       .examples = {"quorumd link allow s17 --reads config/ --writes site/s17/ --dir tls", "quorumd link status",
                    "quorumd link deny s17", "quorumd link reset config/"},
       .run = run_link};

@@ -85,7 +85,7 @@ std::optional<std::string> clash(const site_terms& t, std::string_view other, co
     for (const std::string& prefix : mine)
       if (!r.end.empty() && kv::overlap(prefix, r.key))
         return shown(prefix) + " overlaps " + shown(r.key) + ", which the site " + shown(other) +
-               (writes ? " writes" : " reads from the centre") + ". Each key has one home";
+               (writes ? " writes" : " reads from the centre") + ". Each key has one source";
   }
   return std::nullopt;
 }
@@ -108,7 +108,7 @@ coro::task<int> check_copies(command_context* s, const site_terms* t) {
       if (std::ranges::any_of(t->reads, overlaps) ||
           (std::ranges::any_of(t->writes, overlaps) && std::ranges::count(t->writes, copy) == 0))
         co_return refuse_site("a prefix overlaps " + shown(copy) +
-                              ", which is a copy. Each key has one home. 'quorumd " + "link release' ends a copy");
+                              ", which is a copy. Each key has one source. 'quorumd " + "link release' ends a copy");
     }
     next = marks->more && !marks->kvs.empty() ? std::string(marks->kvs.back().key) + '\0' : "";
   }

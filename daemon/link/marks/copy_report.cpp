@@ -41,7 +41,7 @@ client::links_reply report_copies(const kv::store& s, const moment& now) {
     row.mode = mode_in(s, prefix);
     const std::optional<mark> m = mark::parse(committed->value());
     if (!m) {
-      row.note = "its mark cannot be read. Run 'quorumd link reset' or 'quorumd link release'";
+      row.note = "its checkpoint cannot be read. Run 'quorumd link reset' or 'quorumd link release'";
       continue;
     }
     row.other = m->home;
@@ -60,7 +60,8 @@ std::string explain(const kv::error& e, const kv::store& s) {
     if (record->newest().create() != e.bound()) continue;
     const std::optional<mark> m = mark::parse(record->newest().value());
     const std::string home = m && !m->home.empty() ? "the cluster " + m->home : "another cluster";
-    return "the keys under '" + absl::CHexEscape(std::string(prefix)) + "' are a read-only copy. Their home is " + home;
+    return "the keys under '" + absl::CHexEscape(std::string(prefix)) + "' are a read-only copy. Their source is " +
+           home;
   }
   return e.message();
 }

@@ -166,7 +166,7 @@ member_answer member_admin::join(const client::join_request& r) const {
   if (!seams_.core.soft().serving && !planted(bug::join_anywhere))
     return refusal(request_errc::not_leader, "only the leader says who may join");
   if (under_way()) // the node must hear only what is final
-    return refusal(request_errc::refused, "a change of the members is under way: it will be known in a moment");
+    return refusal(request_errc::refused, "a membership change is in progress: it will be known in a moment");
   const node_id id = in_force_.find_newcomer(r.name, r.address);
   if (!id) return refusal(request_errc::refused, not_added_yet(r, seams_.self.cluster_name));
   const bool known = seams_.state.members().recorded(id).has_value();
@@ -346,7 +346,7 @@ void member_admin::change(const client::member_change& c, coro::time_point deadl
     return done(refusal(request_errc::timeout, "the time was up before the leader came to it"));
   if (under_way())
     return done(refusal(request_errc::refused,
-                        "another change of the members is under way: 'quorumd member list' shows when it is over"));
+                        "another membership change is in progress: 'quorumd member list' shows when it is over"));
   plan p = plan_of(c);
   if (!p.refusal.empty()) return done(refusal(p.error, p.refusal));
   seams_.incarnations.record(); // the recorded directory of a removed member becomes void

@@ -124,7 +124,7 @@ const char* describe(request_errc code) {
   case request_errc::no_quorum:
     return "no leader with a quorum behind it was found in time; nothing was changed";
   case request_errc::no_space:
-    return "there is no room: only deletes and compactions are taken until there is";
+    return "out of space: only deletes and compactions are accepted until space is free";
   case request_errc::invalid:
     return "the request contradicts itself; nothing was changed";
   case request_errc::denied:

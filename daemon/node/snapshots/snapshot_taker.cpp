@@ -185,7 +185,7 @@ coro::task<storage::result<storage::snapshot_file>> snapshot_taker::take() {
   const storage::error why_not =
       given_up_.empty()
           ? storage::error(storage::error_code::no_space, context_.place.directory,
-                           "given up: the log waits for the room that it takes")
+                           "given up: the log needs its disk space")
           : storage::error(storage::error_code::corrupt, context_.place.directory, "given up: " + given_up_);
   // The worker publishes or removes the file.
   auto finish = [w = std::move(*writer), publish, why_not]() mutable -> storage::result<storage::snapshot_file> {

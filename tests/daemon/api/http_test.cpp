@@ -46,7 +46,7 @@ class told_profiler final : public api::profiler {
   std::optional<std::string> begin(const void* who, client::profile_request what, coro::loop& back,
                                    receiver done) override {
     const std::lock_guard lock(mutex_);
-    if (who_ != nullptr) return "another profile is under way";
+    if (who_ != nullptr) return "another profile is in progress";
     who_ = who;
     asked_ = what;
     end_ = [&back, done = std::move(done)](const outcome& o) { back.post([done, o] { done(o); }); };

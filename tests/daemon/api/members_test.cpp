@@ -141,6 +141,6 @@ TEST_CASE("a change without a majority fails at its deadline, and others are ref
   const members_answer late(rig.call(change(member_action::remove, "n2"), std::chrono::milliseconds(300)));
   CHECK(late.code == wire::request_errc::unknown);
   const members_answer second(rig.call(change(member_action::remove, "n2"), std::chrono::milliseconds(300)));
-  CHECK(second.says("another change of the members is under way"));
+  CHECK(second.says("another membership change is in progress"));
   rig.release_disk();
 }

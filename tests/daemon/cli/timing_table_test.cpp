@@ -40,22 +40,22 @@ std::vector<client::status_row> timed_rows() {
 
 TEST_CASE("timing shows for each follower what was measured, and what other timeouts would have done") {
   CHECK(timing_text(timed_rows()) == R"(n1 leads (raft.timing: advise)
-  patience 300ms: raft.election_timeout sets it
+  election timeout 300ms: raft.election_timeout sets it
   a heartbeat leaves every 50ms
 
 n2 follows n1 (raft.timing: measured)
-  patience 1.42s: the leader was heard 681ms late
+  election timeout 1.42s: the leader was heard 681ms late
   1 false election since its start
   the leader was late by 681ms at most in 10 minutes, and by 0.3ms at p99.9 of the last day
   election_timeout 300ms: 14 false alarms in the last day; 200ms: 1,400; 740ms: none
-  measured patience, now 1.42s: 2
+  measured timeout, now 1.42s: 2
 
 n3: its version does not report its timing
 
 n4: unreachable at n4:2380
 )");
   CHECK(changed_patience(timed_rows()) ==
-        "n2 has patience 1.42s: the leader was heard 681ms late. See 'quorumd timing'");
+        "n2 has election timeout 1.42s: the leader was heard 681ms late. See 'quorumd timing'");
   std::vector<client::status_row> calm = timed_rows();
   for (const auto reason : {client::patience_reason::calm, client::patience_reason::idle}) {
     calm[1].timing->reason = reason;

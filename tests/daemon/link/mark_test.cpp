@@ -50,7 +50,8 @@ TEST_CASE("the member that told the time knows the age, whatever its calendar sa
   CHECK(row({as_of - 3'600'000, boot_id(0xa1), 7000}).age == std::chrono::milliseconds(2001));
   CHECK(row({as_of + 500, boot_id(7), 1}).by_calendar);
   CHECK_FALSE(row({as_of - 1, boot_id(7), 1}).age.has_value());
-  CHECK(explain(s.apply(log_index(3), kv::put{.key = "c/a"}).error(), s).ends_with("Their home is the cluster centre"));
+  CHECK(
+      explain(s.apply(log_index(3), kv::put{.key = "c/a"}).error(), s).ends_with("Their source is the cluster centre"));
 }
 
 } // namespace quorumd::link

@@ -171,7 +171,7 @@ class Instrument {
       "aria-valuetext",
       rate === null
         ? `${time}: not known`
-        : `${time}: ${rateText(rate)} a second${p50 === null ? "" : `, p50 ${timeText(p50)}, p99 ${timeText(p99)}`}`,
+        : `${time}: ${rateText(rate)} per second${p50 === null ? "" : `, p50 ${timeText(p50)}, p99 ${timeText(p99)}`}`,
     );
   }
 }

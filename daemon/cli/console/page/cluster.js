@@ -68,7 +68,7 @@ const columns = [
     "CPU",
     "number wide",
     (m) => (m.cpu === undefined ? "–" : `${(m.cpu * 100).toFixed(m.cpu < 0.1 ? 1 : 0)}\u202f%`),
-    "Of one processor",
+    "Of one core",
   ],
   ["Clients", "number wide", (m) => (m.connections === undefined ? "–" : grouped(m.connections))],
   ["Watches", "number wide", (m) => (m.watches === undefined ? "–" : grouped(m.watches))],

@@ -30,7 +30,7 @@ const row = (l) =>
     h("td", { class: "prefix" }, h("bdi", {}, l.prefix ?? `base64 ${l.prefix_base64}`), l.note ? h("p", { class: "quiet" }, l.note) : ""),
     h("td", {}, h("span", { class: "state", "data-level": levels[l.mode] }, l.mode)),
     h("td", { class: "number" }, ageText(l)),
-    h("td", { class: "other wide" }, l.here === "copy" ? "copy from " : "home, copied to ", l.other || "?", l.whole ? "" : ", not whole"),
+    h("td", { class: "other wide" }, l.here === "copy" ? "copy from " : "source, copied to ", l.other || "?", l.whole ? "" : ", not whole"),
     h("td", { class: "number wide" }, grouped(l.revision)),
     h("td", { class: "number wide" }, bytesText(l.bytes)),
   );
