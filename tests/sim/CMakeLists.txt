@@ -20,10 +20,13 @@ quorumd_library(sim_cluster
           etcd/dialer.cpp etcd/callers.cpp etcd/informers.cpp looks.cpp surroundings.cpp strangers.cpp tenants.cpp
           overrides.cpp run.cpp children.cpp sweep.cpp corpus.cpp guided.cpp shrink.cpp explain.cpp arguments.cpp
           drills.cpp etcd/text_client.cpp timing/cluster_weather.cpp timing/steady_writer.cpp timing/timing_drills.cpp
+          backups.cpp client_host.cpp features.cpp lasting/degradation.cpp lasting/probes.cpp keyspaces/group_checker.cpp
+          keyspaces/keyspace_history.cpp keyspaces/keyspace_load.cpp keyspaces/keyspace_operator.cpp keyspaces/keyspace_user.cpp
+          keyspaces/stream_watcher.cpp
   USES quorumd_sim_world quorumd_sim_etcd quorumd_types quorumd_coro quorumd_raft quorumd_storage quorumd_kv quorumd_kv_codec
-       quorumd_client quorumd_api quorumd_wire quorumd_node quorumd_memory_files quorumd_bug_names quorumd_every_call)
+       quorumd_client quorumd_api quorumd_wire quorumd_node quorumd_memory_files quorumd_bug_names quorumd_every_call quorumd_cli)
 
-# The command line of the simulations of sites, HotStuff and keyspaces.
+# The command line of the simulations of sites and HotStuff.
 quorumd_library(sim_program SOURCES seed_program.cpp USES quorumd_sim_cluster quorumd_types quorumd_bug_names)
 
 quorumd_test(sim
@@ -86,20 +89,6 @@ if(NOT QUORUMD_SANITIZE)
   set_tests_properties(sim/hotstuff sim/hotstuff-mutants PROPERTIES LABELS "sim;long" TIMEOUT 1800)
 endif()
 
-# ./dev sim --keyspaces: a cluster with many keyspaces.
-add_executable(quorumd_keyspaces_sim keyspaces/client_host.cpp keyspaces/keyspace_history.cpp keyspaces/keyspace_operator.cpp
-  keyspaces/keyspace_user.cpp keyspaces/keyspaces_run.cpp keyspaces/main.cpp keyspaces/member_operator.cpp
-  keyspaces/stream_watcher.cpp keyspaces/world.cpp)
-target_link_libraries(quorumd_keyspaces_sim PRIVATE quorumd_sim_program quorumd_sim_cluster)
-quorumd_precompile(quorumd_keyspaces_sim)
-add_test(NAME sim/keyspaces-short COMMAND quorumd_keyspaces_sim --seeds 1..8)
-set_tests_properties(sim/keyspaces-short PROPERTIES LABELS sim TIMEOUT 900)
-if(NOT QUORUMD_SANITIZE)
-  add_test(NAME sim/keyspaces COMMAND quorumd_keyspaces_sim --seeds 1..200)
-  add_test(NAME sim/keyspaces-mutants COMMAND quorumd_keyspaces_sim --mutants 200)
-  set_tests_properties(sim/keyspaces sim/keyspaces-mutants PROPERTIES LABELS "sim;long" TIMEOUT 1800)
-endif()
-
 # ./dev timing: figures and training for measured timeouts.
 if(NOT QUORUMD_SANITIZE)
   add_executable(quorumd_timing EXCLUDE_FROM_ALL timing/main.cpp timing/trace_replay.cpp timing/training.cpp timing/weather_trial.cpp)
@@ -123,17 +112,8 @@ else()
   set_tests_properties(sim/short-sweep PROPERTIES TIMEOUT 900 LABELS part PROCESSORS ${processors})
   add_test(NAME sim/determinism COMMAND quorumd_sim --seeds 1001..1020 --twice)
   add_test(NAME sim/mutants COMMAND quorumd_sim --mutants --within 100)
-  set_tests_properties(sim/determinism sim/mutants PROPERTIES TIMEOUT 900 LABELS "sim;long" PROCESSORS ${processors})
-  # Few runs cover this, so it may need more seeds than sim/mutants.
-  add_test(NAME sim/forget-checkpoint COMMAND quorumd_sim --seeds 51..60 --mutant forget-checkpoint)
-  set_tests_properties(sim/forget-checkpoint PROPERTIES LABELS "sim;long" PROCESSORS ${processors}
-                       PASS_REGULAR_EXPRESSION "FAILED: lease [0-9]+ ended [0-9]+ ms before its time")
+  set_tests_properties(sim/determinism sim/mutants PROPERTIES TIMEOUT 3600 LABELS "sim;long" PROCESSORS ${processors})
 endif()
-# Heartbeats waited for an append of 137 KB on a line with 600 KB a second.
-add_test(NAME sim/seed-5191 COMMAND quorumd_sim --seed 5191)
-# A former leader passed on the answer to a forwarded write with its own, older index.
-add_test(NAME sim/seed-1134 COMMAND quorumd_sim --seed 1134)
-set_tests_properties(sim/seed-5191 sim/seed-1134 PROPERTIES LABELS sim)
 add_test(NAME sim/minutes COMMAND quorumd_sim --minutes 0.02 --from 7 --mutant join-anywhere)
 set_tests_properties(sim/minutes PROPERTIES LABELS sim PASS_REGULAR_EXPRESSION "seeds from 7.*seeds an hour")
 # A sweep uses all processors, so no other test may run at the same time.

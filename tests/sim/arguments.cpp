@@ -57,6 +57,8 @@ bool take_flag(std::string_view option, arguments& a) {
     a.trace = true;
   else if (option == "--twice")
     a.twice = true;
+  else if (option == "--keyspaces")
+    a.with += a.with.empty() ? "keyspaces" : ",keyspaces";
   else if (option == "--guided")
     a.guided = true;
   else if (option == "--report" && a.what == task::one)
@@ -72,6 +74,10 @@ std::string take_value(std::string_view option, std::string_view value, argument
     if (!find_mutant(value)) return "unknown mutant " + quoted(value) + "; see --list-mutants";
     a.spec.mutant = value;
     return {};
+  }
+  if (option == "--with") {
+    a.with += (a.with.empty() ? "" : ",") + std::string(value);
+    return check_features(a.with);
   }
   if (auto wrong = a.spec.changed.take(option.substr(2), value)) return std::move(*wrong);
   if (auto wrong = a.spec.seed.take(option.substr(2), value)) return std::move(*wrong);
@@ -90,7 +96,7 @@ std::string take_value(std::string_view option, std::string_view value, argument
 
 bool takes_value(std::string_view option) {
   for (const std::string_view known : {"--mutant", "--from", "--within", "--jobs", "--without", "--plain", "--skip",
-                                       "--clients", "--nodes", "--trouble-ms", "--redraw", "--turn"})
+                                       "--clients", "--nodes", "--trouble-ms", "--redraw", "--turn", "--with"})
     if (option == known) return true;
   return false;
 }
@@ -107,6 +113,8 @@ std::string misplaced(const arguments& a) {
   if (a.from && a.what != task::minutes) return "--from needs --minutes";
   if (a.twice && a.what != task::seeds && a.what != task::minutes) return "--twice needs --seeds or --minutes";
   if (a.guided && a.what != task::seeds && a.what != task::minutes) return "--guided needs --seeds or --minutes";
+  if (!a.with.empty() && (a.guided || a.what == task::mutants))
+    return "--guided and --mutants choose the features themselves";
   if (a.guided && a.twice) return "--guided and --twice exclude each other";
   return {};
 }
@@ -127,6 +135,7 @@ std::string parse(int argc, const char* const* argv, arguments& a) {
     const std::string wrong = t != nullptr ? take_task(*t, value, a) : take_value(option, value, a);
     if (!wrong.empty()) return wrong.starts_with("--") ? wrong : std::string(option) + ": " + wrong;
   }
+  a.spec.seed.set_seed(seed_with(a.with, a.spec.seed.seed()).value_or(a.spec.seed.seed()));
   return misplaced(a);
 }
 

@@ -19,6 +19,7 @@ struct arguments {
   std::pair<std::uint64_t, std::uint64_t> seeds;
   std::chrono::duration<double> minutes{};
   std::optional<std::uint64_t> from;
+  std::string with; ///< features, with commas between them
   std::uint64_t within = 400;
   unsigned jobs = 2;
   bool trace = false;

@@ -6,9 +6,6 @@
 #include <utility>
 
 namespace quorumd::sim {
-namespace {
-constexpr std::uint64_t spare_entries = 64; // entries that may follow a snapshot while the next one is taken
-} // namespace
 
 using namespace std::chrono_literals;
 
@@ -142,6 +139,8 @@ void cluster::boot(member& m) {
       process::seams{
           .clock = clock_, .network = fabric_, .disk = m.disk, .fatal = m, .observer = m, .peers = m, .clients = m},
       plan_, m.id, m.starts, m.told ? &*m.told : nullptr, m.file ? &*m.file : nullptr);
+  if (plan_.load.keyspaces != 0) m.proc->share_routes();
+  if (plan_.has_operator()) m.proc->offer_admin_socket();
   m.now = member::phase::up;
   m.seen_any = false;
   m.patience = {};
@@ -168,7 +167,7 @@ void cluster::maybe_edit_file(member& m) {
   if (!edits.per_mille(plan_.edits_per_mille)) return;
   m.file = draw_edited_file(edits.fork(1));
   // With one append a sync, a backlog would take minutes.
-  if (plan_.log_worker.most > plan_.election_timeout() / 2) m.file->inflight_appends_max = 0;
+  if (plan_.lasting_sync() > plan_.election_timeout() / 2) m.file->inflight_appends_max = 0;
   ++counters_[counter::edited_files];
   m.tell(told::topic::fault, "starts with an edited configuration file: " + m.file->text());
 }
@@ -280,6 +279,11 @@ void cluster::slow_disk(node_id id, coro::duration length) {
   });
 }
 
+void cluster::slow_disk_for_good(node_id id, coro::duration sync) {
+  at(id).disk_slow_until = coro::time_point::max();
+  at(id).proc->set_log_worker({.least = sync, .most = sync, .pause_part = 1});
+}
+
 void cluster::fill_disk(node_id id, coro::duration length) {
   member& m = at(id);
   m.begins(told::topic::full_disk, "has a full disk");
@@ -331,18 +335,28 @@ bool cluster::outside(node_id id) const {
   return at(id).outside;
 }
 
-std::vector<node_id> cluster::members() const {
+const node::roster& cluster::roster() const {
   const member* knows = nullptr;
   for (const auto& m : members_) {
     if (m->now != member::phase::up || !m->proc->has_node()) continue;
     if (knows == nullptr || m->id == leader() || (knows->id != leader() && m->seen.applied > knows->seen.applied))
       knows = m.get();
   }
+  static const node::roster unknown;
+  return knows == nullptr ? unknown : knows->proc->the_node().the_raft().members().admin().in_force();
+}
+
+std::vector<node_id> cluster::members() const {
   std::vector<node_id> all;
-  if (knows == nullptr) return all;
-  for (const auto& [id, record] : knows->proc->the_node().the_raft().members().admin().in_force().records)
-    all.push_back(id);
+  for (const auto& [id, record] : roster().records) all.push_back(id);
   return all;
+}
+
+std::vector<node_id> cluster::with_data() const {
+  std::vector<node_id> all;
+  for (const auto& [id, record] : roster().records)
+    if (!record.witness) all.push_back(id);
+  return all.empty() ? ids() : all;
 }
 
 void cluster::heal() {
@@ -392,10 +406,12 @@ void cluster::after_step() {
   for (const auto& m : members_) {
     if (m->now == member::phase::crashing) begin_end(*m);
     if (m->now == member::phase::ending && m->proc->ended()) end(*m);
-    if (m->now == member::phase::up && m->id.value() == clock_.last_owner()) look_at(*m);
-    if (m->now == member::phase::up && m->id.value() == clock_.last_owner()) look_at_leader(*m);
-    if (m->now == member::phase::up && m->id.value() == clock_.last_owner()) look_at_learners(*m);
-    if (m->now == member::phase::up && m->id.value() == clock_.last_owner()) look_at_patience(*m);
+    if (m->now != member::phase::up || m->id.value() != clock_.last_owner()) continue;
+    look_at(*m);
+    look_at_leader(*m);
+    look_at_learners(*m);
+    look_at_patience(*m);
+    if (plan_.load.keyspaces != 0) complain(groups_.look(m->name(), m->proc->the_node()));
   }
   look_at_service();
 }
@@ -435,36 +451,6 @@ void cluster::end(member& m) {
   m.seen = {};
   clock_.record("gone", m.id.value());
   clock_.after(m.back_after, [this, who = &m] { boot(*who); });
-}
-
-/// The average time in which a member writes two snapshots: one that is under way at the last entry, and the next one.
-/// Each slice is a job, and has at least an eighth of its maximum size.
-coro::duration cluster::two_snapshots(const member& m) const {
-  const kv::store& s = m.proc->the_node().the_keyspace().store();
-  const std::uint64_t records = s.current().value() - s.compacted().value() + s.keys();
-  const std::uint64_t slices = 1 + 8 * s.stored_bytes() / plan_.group.snapshots.slice_bytes;
-  return plan_.snapshot_worker.most * std::min(records, slices);
-}
-
-std::string cluster::why_not_settled() const {
-  const member* first = nullptr;
-  for (const node_id id : members()) {
-    const auto& m = members_[id.value() - 1];
-    const std::string name = "n" + std::to_string(m->id.value());
-    if (m->now != member::phase::up) return name + " is not up";
-    if (m->seen.applied != m->seen.last) return name + " has not applied its log";
-    const std::uint64_t kept = m->seen.last - m->seen.first.prev();
-    const node::snapshot_policy& s = plan_.group.snapshots;
-    // On a slow disk, with about one record at a time, the snapshots may take longer than this test waits. After a long
-    // calm there are thousands of records.
-    const bool prompt = two_snapshots(*m) < 10s;
-    if (prompt && kept > s.trailing_entries + 2 * s.every_entries + spare_entries)
-      return name + " keeps " + std::to_string(kept) + " entries, though it may take snapshots";
-    if (first != nullptr && (m->seen.last != first->seen.last || m->seen.last_term != first->seen.last_term))
-      return name + " has a different log than n" + std::to_string(first->id.value());
-    if (first == nullptr) first = m.get();
-  }
-  return {};
 }
 
 void cluster::gather(counters& into) {

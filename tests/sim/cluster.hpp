@@ -7,6 +7,7 @@
 #include "tests/sim/committed_changes.hpp"
 #include "tests/sim/counters.hpp"
 #include "tests/sim/disk_trials.hpp"
+#include "tests/sim/keyspaces/group_checker.hpp"
 #include "tests/sim/plan.hpp"
 #include "tests/sim/process.hpp"
 #include "tests/sim/sim_disk.hpp"
@@ -59,6 +60,8 @@ class cluster {
   /// Pauses the thread of the node's group just after it has read the clock. Its other threads continue.
   void hold_up(node_id id, coro::duration length);
   void slow_disk(node_id id, coro::duration length);
+  /// Each sync of the log takes that long, while the process runs.
+  void slow_disk_for_good(node_id id, coro::duration sync);
   void fill_disk(node_id id, coro::duration length);
   void fail_sync(node_id id, std::uint64_t syncs);
 
@@ -71,12 +74,14 @@ class cluster {
   [[nodiscard]] bool outside(node_id id) const;
   /// The members according to the leader, or to the node that has applied most.
   [[nodiscard]] std::vector<node_id> members() const;
+  /// Those that are no witnesses; all nodes if none is up.
+  [[nodiscard]] std::vector<node_id> with_data() const;
   /// Ends every disturbance. Nodes that are down come back soon.
   void heal();
   /// After heal(): disks no longer stall, so no leader has a reason to step down.
   void calm();
   /// From now on, no node may campaign that has heard from the leader and can hear it.
-  void expect_quiet() { quiet_ = true; }
+  void expect_quiet(bool quiet = true) { quiet_ = quiet; }
   /// From its next start on, the node uses this configuration file.
   void edit_file(node_id id, const edited_file& file);
   /// Starts a node that is down.
@@ -90,6 +95,7 @@ class cluster {
   void complain(complaint c);
   [[nodiscard]] const complaint& wrong() const { return complaint_; }
 
+  [[nodiscard]] const plan& the_plan() const { return plan_; }
   [[nodiscard]] fabric& network() { return fabric_; }
   [[nodiscard]] std::vector<node_id> ids() const;
   [[nodiscard]] bool up(node_id id) const;
@@ -129,6 +135,7 @@ class cluster {
   class member;
   [[nodiscard]] member& at(node_id id) const { return *members_[id.value() - 1]; }
   [[nodiscard]] static std::string standing(const member& m);
+  [[nodiscard]] const node::roster& roster() const;
   void boot(member& m);
   void maybe_edit_file(member& m);
   void begin_end(member& m);
@@ -146,7 +153,6 @@ class cluster {
   void look_at_start(member& m);
   void look_at_files(member& m);
   void compare_state(member& m);
-  [[nodiscard]] coro::duration two_snapshots(const member& m) const;
   void gather_stages(const member& m, counters& into);
 
   scheduler& clock_;
@@ -158,6 +164,7 @@ class cluster {
   listener* listener_ = nullptr;
   std::vector<std::unique_ptr<member>> members_;
   election_checker elections_;
+  group_checker groups_;
   log_checker logs_;
   members_checker configurations_;
   committed_log committed_;

@@ -41,6 +41,8 @@ seen_change change_of(const kv::event& e) {
 complaint committed_changes::applied(const entry& e, const kv::store& s, coro::time_point now) {
   if (e.index() <= last_) return {};
   last_ = e.index();
+  hashes_[last_] = s.content_hash();
+  keys_[s.current()] = s.keys();
   if (on_command_ && e.kind() == entry_kind::command)
     if (complaint wrong = on_command_(kv::decode_command(e.payload())->what, s.current().value()); !wrong.empty())
       return wrong;
@@ -60,8 +62,7 @@ complaint committed_changes::applied(const entry& e, const kv::store& s, coro::t
   return history_.add(s.current().value(), std::move(changes));
 }
 
-std::optional<std::uint64_t> committed_changes::revision_at(log_index index) const {
-  if (index > last_) return std::nullopt;
+std::uint64_t committed_changes::revision_at(log_index index) const {
   const auto after = revisions_.upper_bound(index);
   return after == revisions_.begin() ? 1 : std::prev(after)->second;
 }

@@ -8,8 +8,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <iterator>
 #include <map>
-#include <optional>
 #include <set>
 #include <span>
 
@@ -30,8 +30,13 @@ class committed_changes {
   void set_on_expired(on_expired f) { on_expired_ = std::move(f); }
 
   [[nodiscard]] const change_history& history() const { return history_; }
-  /// The state's revision after that entry; nothing if no node has applied it.
-  [[nodiscard]] std::optional<std::uint64_t> revision_at(log_index index) const;
+  /// The state's revision after that entry, or after last() if that is earlier.
+  [[nodiscard]] std::uint64_t revision_at(log_index index) const;
+  /// kv::store::content_hash() after an applied entry.
+  [[nodiscard]] std::uint64_t hash_at(log_index index) const { return std::prev(hashes_.upper_bound(index))->second; }
+  [[nodiscard]] std::uint64_t keys_at(revision r) const { return keys_.at(r); }
+  /// The last entry that any store has applied.
+  [[nodiscard]] log_index last() const { return last_; }
   [[nodiscard]] lease_checker& leases() { return leases_; }
   /// A client requests a compaction. Unless the run reaches a limit in the settings, nothing else may compact the
   /// history.
@@ -46,6 +51,8 @@ class committed_changes {
   log_index last_;
   change_history history_;
   std::map<log_index, std::uint64_t> revisions_; ///< for each entry that created a revision
+  std::map<log_index, std::uint64_t> hashes_;
+  std::map<revision, std::uint64_t> keys_;
   lease_checker leases_;
   std::set<revision> compactions_;
   revision compacted_;

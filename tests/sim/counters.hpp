@@ -95,6 +95,8 @@ enum class counter : std::size_t {
   lost_newcomers,
   patience_rose,
   patience_fell,
+  backups,
+  tested_verdicts,
   count,
 };
 
@@ -190,6 +192,8 @@ inline constexpr std::array<counter_info, static_cast<std::size_t>(counter::coun
     {"disks lost while their member joined", true},
     {"rises of a patience", true},
     {"falls of a patience", true},
+    {"backups restored", true},
+    {"voters taken away after a verdict", true},
 }};
 
 class counters {

@@ -23,6 +23,7 @@ using testing::memory_files;
 constexpr const char* wal_directory = "/data/wal";
 constexpr const char* snapshot_directory = "/data/snapshots";
 constexpr group_id group{1};
+constexpr group_id last_group{4}; // of any run
 
 using storage::recovered_group;
 
@@ -65,10 +66,12 @@ struct recovered_log {
 
 storage::result<recovered_log> recover(memory_files& disk, const storage::wal_options& o, prng p,
                                        const storage::entry_repair& repair = {}) {
-  auto newest = storage::newest_snapshot(disk, snapshot_directory, group);
-  if (!newest) return newest.error();
   std::vector<storage::group_snapshot> snapshots;
-  if (newest->newest) snapshots.push_back({group, newest->newest->info.mark});
+  for (group_id each = group; each <= last_group; each = each.next()) {
+    auto newest = storage::newest_snapshot(disk, snapshot_directory, each);
+    if (!newest) return newest.error();
+    if (newest->newest) snapshots.push_back({each, newest->newest->info.mark});
+  }
   sim_entropy random(p);
   const auto log = storage::wal::open(disk, wal_directory, o, random, snapshots, {}, repair);
   if (!log) return log.error();

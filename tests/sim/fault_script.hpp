@@ -102,6 +102,7 @@ class fault_script {
   /// Numbers and reports a new fault.
   fault drawn(fault f) {
     f.number = ++numbered_;
+    kinds_ |= std::uint32_t{1} << static_cast<unsigned>(f.kind);
     if (listener_) listener_(f);
     return f;
   }
@@ -110,6 +111,8 @@ class fault_script {
     if (listener_) listener_(f);
     return f;
   }
+  /// One bit for each fault_kind that was drawn.
+  [[nodiscard]] std::uint32_t kinds() const { return kinds_; }
   [[nodiscard]] bool leaves_out(const fault& f) const {
     return without_.kinds.contains(f.kind) || without_.numbers.contains(f.number);
   }
@@ -119,6 +122,7 @@ class fault_script {
   std::optional<std::vector<fault>> repeated_;
   left_out without_;
   std::uint64_t numbered_ = 0;
+  std::uint32_t kinds_ = 0;
 };
 
 } // namespace quorumd::sim

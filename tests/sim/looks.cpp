@@ -6,15 +6,48 @@
 #include <utility>
 #include <vector>
 
-// Checks of the members besides their logs: promises to a leader, memory, learners that wait for
-// promotion, patience, and measured times.
+// Checks of the members besides the safety of their logs: agreement at rest, promises to a leader, memory, learners
+// that wait for promotion, patience, and measured times.
 namespace quorumd::sim {
 
 using namespace std::chrono_literals;
 
 namespace {
 constexpr std::size_t frames_under_way = 65536; // log entries in memory, in addition to all counted bytes
+constexpr std::uint64_t spare_entries = 64;     // entries that may follow a snapshot while the next one is taken
+
+/// The average time in which a member writes two snapshots: one that is under way at the last entry, and the next one.
+/// Each slice is a job, and has at least an eighth of its maximum size.
+coro::duration two_snapshots(const plan& p, const replica& r) {
+  const kv::store& s = r.group.the_keyspace().store();
+  const std::uint64_t records = s.current().value() - s.compacted().value() + s.keys();
+  const std::uint64_t slices = 1 + 8 * r.group.queues().stored_bytes() / p.group.snapshots.slice_bytes;
+  return p.snapshot_worker.most * (p.load.keyspaces != 0 ? slices : std::min(records, slices));
+}
 } // namespace
+
+std::string cluster::why_not_settled() const {
+  std::map<group_id, std::pair<log_index, term>> ends;
+  for (const node_id id : members()) {
+    if (!up(id)) return name_of(id) + " is not up";
+    const std::vector<replica> all = replicas_of(at(id).proc->the_node());
+    if (all.size() < roster().groups.count) return name_of(id) + " lacks a group";
+    for (const replica& r : all) {
+      const auto it = [&](const std::string& what) {
+        return name_of(id) + what + " in group " + std::to_string(r.id.value());
+      };
+      const std::pair end(r.core.last_index(), r.core.term_at(r.core.last_index()));
+      if (r.group.queues().applied() != end.first) return it(" has not applied its log");
+      if (ends.try_emplace(r.id, end).first->second != end) return it(" has another log than the others");
+      const std::uint64_t kept = end.first - r.core.first_index().prev();
+      const node::snapshot_policy& s = plan_.group.snapshots;
+      // On a slow disk, with about one record at a time, the snapshots may take longer than this test waits.
+      if (kept > s.trailing_entries + 2 * s.every_entries + spare_entries && two_snapshots(plan_, r) < 10s)
+        return it(" may take snapshots, but keeps " + std::to_string(kept) + " entries");
+    }
+  }
+  return {};
+}
 
 /// As long as a former leader answers reads because of promises, no other node may be elected (thesis §6.4.1).
 void cluster::look_at_leases(const member& leads) {
@@ -50,6 +83,7 @@ void cluster::look_at_learners(member& m) {
   const bool at_rest =
       !core.changing_members() && m.state().applied() >= members.index && m.disturbed_at < clock_.now();
   if (std::exchange(promoting_, led) != led || !at_rest) return promotions_.begin_anew();
+  if (plan_.has_groups()) return; // a learner must catch up in all of them
   std::vector<promotion_checker::learner> learners;
   for (const raft::peer_progress& p : core.progress()) {
     const auto record = members.records.find(p.id);

@@ -30,8 +30,10 @@ constexpr const char* usage =
       [--mutant NAME] [--twice]              seed that the clock gives; says how far it is once a minute
       [--guided]                             either sweep: keeps the runs that did something new, and every second run is
                                              a variation of one of them
-  --mutants [--within N] [--jobs J]          each deliberate bug must be caught by a sweep of at most N seeds, and the
-                                             same seeds must pass without it
+      [--with FEATURE,...]                   only the seeds that have these features; for one run, the next such seed.
+                                             A wrong name lists all. --keyspaces stands for --with keyspaces
+  --mutants [--within N] [--jobs J]          each deliberate bug must be caught within N runs that have the features it
+      [--mutant NAME]                        needs, and the seed that catches it must pass without it
   --list-mutants
 
 One run (--seed, --explain, --shrink) can differ from its seed's. Its faults are then those of the seed's own run, at
@@ -39,7 +41,7 @@ the same moments, and what is left out moves no other:
   --skip 3,5-9           without the faults and changes of members of these numbers (--explain shows them)
   --without KIND,...     without crash, crash-within-write, crash-all, stop, partition, one-way, cut, pause, slow-disk,
                          full-disk, failing-sync, slow-candidate, crash-candidate, split, change, line, garble,
-                         flips, sessions, leases, watches, port, edits, etcd
+                         flips, sessions, leases, watches, port, edits, etcd, keyspaces, backups, lasting
   --clients N  --nodes N  --trouble-ms N
   --plain PART,...       these have their defaults: costs, network, lines, workers, log, consensus, node, snapshots, streams
 
@@ -51,6 +53,7 @@ One run can also come from more than its seed, as the variations of a guided swe
 
 /// Sweeps with fewer runs need not cover everything.
 constexpr std::uint64_t long_enough = 100;
+constexpr std::uint64_t long_enough_for_pairs = 400;
 
 void print(const counters& c) {
   for (std::size_t i = 0; i < counter_infos.size(); ++i)
@@ -100,16 +103,23 @@ bool good(const sweep_result& r) {
                 static_cast<int>(counter_infos[i].name.size()), counter_infos[i].name.data());
     all = false;
   }
+  if (r.runs < long_enough_for_pairs) return all;
+  for (const std::string& pair : r.pairs.missing()) {
+    std::printf("FAILED: the sweep had no %s\n", pair.c_str());
+    all = false;
+  }
   return all;
 }
 
-int run_sweep(const arguments& a, const sweep_options& o) {
+int run_sweep(const arguments& a, sweep_options o) {
+  o.with = a.with;
   const sweep_result r = sweep(o);
   std::printf("%" PRIu64 " seeds in %.1f s, %" PRIu64 " steps, %zu failed\n", r.runs, r.seconds, r.steps,
               r.failures.size());
   if (o.at_most) std::printf("%.0f seeds an hour\n", static_cast<double>(r.runs) / r.seconds * 3600);
   print(r.counts);
-  const bool passes = good(r);
+  std::puts(r.pairs.text().c_str());
+  const bool passes = a.with.empty() ? good(r) : r.failures.empty() && r.runs != 0;
   for (const sweep_failure& f : r.failures)
     std::printf("failed: seed %" PRIu64 "; replay: %s\n", f.seed, replay_command({f.seed, a.spec.mutant, {}}).c_str());
   return passes ? 0 : 1;
@@ -146,25 +156,23 @@ int run_minutes(const arguments& a) {
                        .twice = a.twice});
 }
 
-/// The known seed alone, or else a sweep.
-sweep_result catch_mutant(std::string_view name, const arguments& a) {
-  if (const std::uint64_t known = known_seed_of_mutant(name); known != 0) {
-    sweep_result r = sweep({.first = known, .last = known, .jobs = 1, .mutant = name, .quiet = true});
-    if (!r.failures.empty() || seeds_of_mutant(name) > a.within) return r;
-  }
-  return sweep({.last = a.within, .jobs = a.jobs, .mutant = name, .quiet = true, .stop_at_first = true});
-}
-
 int run_mutants(const arguments& a) {
   std::set<std::uint64_t> found_by;
   bool good = true;
   for (const std::string_view name : mutant_names()) {
-    if (seeds_of_mutant(name) > a.within && known_seed_of_mutant(name) == 0) {
+    if (!a.spec.mutant.empty() && name != a.spec.mutant) continue;
+    if (a.spec.mutant.empty() && seeds_of_mutant(name) > a.within) {
       std::printf("%-26.*s left out: needs up to %" PRIu64 " seeds (--within)\n", static_cast<int>(name.size()),
                   name.data(), seeds_of_mutant(name));
       continue;
     }
-    const sweep_result r = catch_mutant(name, a);
+    const sweep_result r = sweep({.last = UINT64_MAX,
+                                  .jobs = a.jobs,
+                                  .mutant = name,
+                                  .quiet = true,
+                                  .stop_at_first = true,
+                                  .with = features_of_mutant(name),
+                                  .runs_max = a.within});
     if (r.failures.empty()) {
       std::printf("%-26.*s NOT CAUGHT by %" PRIu64 " seeds\n", static_cast<int>(name.size()), name.data(), r.runs);
       good = false;
@@ -172,8 +180,8 @@ int run_mutants(const arguments& a) {
     }
     const sweep_failure& f = r.failures.front();
     found_by.insert(f.seed);
-    std::printf("%-26.*s caught by seed %" PRIu64 ": %s\n", static_cast<int>(name.size()), name.data(), f.seed,
-                f.why.c_str());
+    std::printf("%-26.*s caught within %" PRIu64 " runs, by seed %" PRIu64 ": %s\n", static_cast<int>(name.size()),
+                name.data(), r.runs, f.seed, f.why.c_str());
     std::fflush(stdout);
   }
   for (const std::uint64_t seed : found_by)

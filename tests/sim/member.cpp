@@ -2,6 +2,7 @@
 
 #include "consensus/raft/quorum.hpp"
 #include "consensus/storage/snapshot_file.hpp"
+#include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/node/group/group.hpp"
 
 #include <algorithm>
@@ -109,6 +110,11 @@ void cluster::member::entry_applied(const entry& e) {
   if (now == phase::crashing || (now == phase::ending && crashed)) return; // effects of a crashed process do not count
   const node::applier& a = state();
   const std::uint64_t what = e.kind() == entry_kind::withheld ? 0 : mix(payload + static_cast<std::uint64_t>(e.kind()));
+  if (owner.plan_.load.keyspaces != 0) { // the entries in between went to other keyspaces
+    owner.committed_.starts_after(name(), e.index().prev());
+    if (e.kind() == entry_kind::command && !a.is_witness() && kv::keyspace_of(e.payload()))
+      owner.complain(name_of(id) + " applies a command of another keyspace to `default`");
+  }
   owner.complain(owner.committed_.applied(name(), e.index(), {e.term(), what, the_raft().core().hard().term}));
   owner.compare_state(*this);
   if (e.kind() == entry_kind::members)
@@ -181,20 +187,20 @@ void cluster::member::snapshot_installed(log_index index) {
 void cluster::compare_state(member& m) {
   const node::applier& a = m.state();
   const std::uint64_t members = hash_of(a.members().encode());
-  complain(rosters_.holds(m.name(), a.applied(), members));
+  complain(rosters_.holds(m.name(), a.store().applied(), members));
   if (a.is_witness()) return;
   // The state's hash shows a difference in these counts only when it lets a session reach its limit on one member.
   std::uint64_t kept_bytes = 0;
   for (const auto& session : a.store().sessions().capture()) kept_bytes += session->kept_bytes;
-  complain(states_.holds(m.name(), a.applied(), mix(a.store().content_hash() ^ mix(members + kept_bytes))));
+  complain(states_.holds(m.name(), a.store().applied(), mix(a.store().content_hash() ^ mix(members + kept_bytes))));
 }
 
-/// A broken transfer may leave a file to be resumed. There may be only one in total.
+/// A broken transfer may leave a file to be resumed. There may be only one for each group.
 void cluster::look_at_files(member& m) {
   const std::vector<std::string> paths = m.disk.memory().paths();
   const auto unfinished =
       std::count_if(paths.begin(), paths.end(), [](const std::string& p) { return p.ends_with(".part"); });
-  if (unfinished > 1)
+  if (std::cmp_greater(unfinished, plan_.group.groups))
     complain("n" + std::to_string(m.id.value()) + " has " + std::to_string(unfinished) + " unfinished transfers");
 }
 
@@ -297,8 +303,8 @@ log_index cluster::recovered(node_id id) const {
 
 complaint cluster::why_too_old(node_id id, std::uint64_t revision) const {
   const log_index recovered = at(id).recovered;
-  const std::optional<std::uint64_t> least = changes_.revision_at(recovered);
-  if (least && revision >= *least) return {};
+  if (revision >= changes_.revision_at(recovered) && (changes_.last() >= recovered || plan_.load.keyspaces != 0))
+    return {};
   return name_of(id) + " answers with revision " + std::to_string(revision) + ", although entry " +
          std::to_string(recovered.value()) + " was committed by its log when it started";
 }

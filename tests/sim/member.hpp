@@ -38,6 +38,13 @@ class cluster::member final : public coro::fatal_hook,
     if (!why.empty() && !owner.plan_.false_rows)
       owner.complain("n" + std::to_string(id.value()) + " found its state corrupt: " + why);
   }
+  void group_changed(group_id in, const std::string& what) override {
+    tell(told::topic::member, "in group " + std::to_string(in.value()) + ": " + what);
+  }
+  void group_trouble(group_id in, const std::string& what) override {
+    group_changed(in, what);
+    if (what.starts_with("this member is corrupt")) corrupt(what);
+  }
   void patience_changed(std::chrono::microseconds before, const client::timing_report& t) override;
   void snapshot_failed(const std::string& why) override { note("snapshot failed: " + why); }
   void snapshot_sending(node_id to, log_index index) override;
@@ -51,6 +58,7 @@ class cluster::member final : public coro::fatal_hook,
       owner.complain("n" + std::to_string(id.value()) + " got a bad frame: " + why);
   }
   void bad_client(const std::string& remote, const std::string& why) override {
+    if (owner.plan_.load.keyspaces != 0 && why.find("keyspace") != std::string::npos) return note("refuses: " + why);
     if (owner.fabric_.has_left(remote)) return note("hears nothing more of " + remote + ": " + why);
     owner.complain("n" + std::to_string(id.value()) + " takes " + remote + " for an invalid client: " + why);
   }

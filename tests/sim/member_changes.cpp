@@ -149,9 +149,17 @@ void member_changes::act() {
   }
 }
 
+/// Further groups cannot tell two data directories of one number apart, so real members never reuse one.
+std::vector<node_id> member_changes::unused() const {
+  std::vector<node_id> all = cluster_.ids();
+  const std::vector<node_id> members = cluster_.members();
+  std::erase_if(all, [&](node_id id) { return cluster_.starts(id) != 0 || std::ranges::count(members, id) != 0; });
+  return all;
+}
+
 /// Adds a node that is not a member, with an empty disk.
 void member_changes::add(const node::roster& now) {
-  std::vector<node_id> others = cluster_.ids();
+  std::vector<node_id> others = plan_.has_groups() ? unused() : cluster_.ids();
   std::erase_if(others, [&](node_id id) { return now.records.contains(id); });
   // A deposed leader may not know that another leader has added the node.
   for (const node_id seen_by : cluster_.ids()) {
@@ -182,6 +190,12 @@ void member_changes::lose_a_disk(node::node& leading) {
     if (cluster_.outside(id)) continue;
     if (!cluster_.up(id) || cluster_.the_node(id).the_raft().core().changing_members()) return;
     if (!cluster_.the_node(id).the_keyspace().state().members().recorded(who)) return;
+    if (!plan_.has_groups()) continue;
+    const std::vector<replica> all = replicas_of(cluster_.the_node(id));
+    const auto follows = [&](const replica& r) {
+      return !r.core.changing_members() && r.core.members().voters == voters;
+    };
+    if (all.size() != plan_.group.groups || !std::ranges::all_of(all, follows)) return;
   }
   lost_ = who;
   lost_at_ = clock_.now();
@@ -243,7 +257,14 @@ void member_changes::bring_back() {
     lost_ = node_id();
     return;
   }
-  ask(change_of(member_action::replace, lost_));
+  client::member_change c = change_of(member_action::replace, lost_);
+  if (const std::vector<node_id> spares = unused(); plan_.has_groups()) {
+    if (n.the_raft().members().admin().in_force().records.at(lost_).leaving) return;
+    if (spares.empty()) return ask(change_of(member_action::remove, lost_));
+    c.members[0].new_name = name_of(spares.front());
+    c.members[0].address = address_of(spares.front());
+  }
+  ask(std::move(c));
 }
 
 void member_changes::ask(client::member_change c) {

@@ -41,6 +41,7 @@ class member_changes {
   void look_at_voters(node_id leader, const std::vector<node_id>& before, const std::vector<node_id>& now);
   void transfer();
   void poll_joins();
+  [[nodiscard]] std::vector<node_id> unused() const;
   [[nodiscard]] node_id any_of(const std::vector<node_id>& ids);
 
   /// A change that was requested from a node. A paused node may not have read it yet.

@@ -112,6 +112,9 @@ void overrides::apply(plan& p) const {
   if (without_others.contains("port")) p.load.lines = 0;
   if (without_others.contains("edits")) p.edits_per_mille = 0;
   if (without_others.contains("etcd")) p.load.api_clients = p.load.informers = 0;
+  if (without_others.contains("keyspaces") && !p.load.flood) p.load.keyspaces = 0;
+  if (without_others.contains("backups")) p.load.backups = false;
+  if (without_others.contains("lasting")) p.lasting = lasting_fault::none;
   if (clients) p.load.clients = *clients;
   p.load.session_clients = without_others.contains("sessions") ? 0 : std::min(p.load.session_clients, p.load.clients);
   if (nodes) p.nodes = *nodes;

@@ -14,8 +14,8 @@
 namespace quorumd::sim {
 
 /// Everything that a run can leave out besides the kinds of faults.
-inline constexpr std::array<std::string_view, 7> other_things{"flips", "sessions", "leases", "watches",
-                                                              "port",  "edits",    "etcd"};
+inline constexpr std::array<std::string_view, 10> other_things{"flips", "sessions", "leases",    "watches", "port",
+                                                               "edits", "etcd",     "keyspaces", "backups", "lasting"};
 /// Parts of a plan that can have their defaults.
 inline constexpr std::array<std::string_view, 9> plan_parts{"costs",     "network", "lines",     "workers", "log",
                                                             "consensus", "node",    "snapshots", "streams"};

@@ -269,6 +269,19 @@ void speak_etcd(plan& o, prng p) {
   o.load.large_bytes_max = std::uint64_t{400} * 1024;
 }
 
+/// Their clients write thousands of keys, so some of the smallest limits would make a run last for minutes.
+void have_keyspaces(plan& o, prng p) {
+  o.load.keyspaces = p.between(1, p.pick(std::array<std::uint64_t, 4>{3, 3, 8, 30}));
+  o.group.groups = p.between(1, 4);
+  if (o.has_groups() && o.spares != 0) o.spares += 2; // a member's number is never used again
+  o.group.answers_held_max = 1h;                      // so a client always reads its own write at the same member
+  o.group.snapshots.every_entries = std::max<std::uint64_t>(o.group.snapshots.every_entries, 20);
+  o.group.snapshots.slice_bytes = std::max<std::size_t>(o.group.snapshots.slice_bytes, 4096);
+  o.group.transfers.slice_bytes = std::max<std::size_t>(o.group.transfers.slice_bytes, 65536);
+  o.wal.segment_bytes = std::max<std::size_t>(o.wal.segment_bytes, 32768);
+  o.port = {}; // a keyspace gets only a part of each limit
+}
+
 } // namespace
 
 std::string describe(const plan& p) {
@@ -281,6 +294,8 @@ std::string describe(const plan& p) {
   };
   number("nodes", p.nodes);
   number("spares", p.spares);
+  number("keyspaces", p.load.keyspaces);
+  number("groups", p.group.groups);
   number("begins with a witness", p.first_witness ? 1 : 0);
   time("network: delay us", p.network.delay_most);
   number("read", p.network.read_max);
@@ -412,7 +427,7 @@ plan draw_plan(const seeds& s) {
   o.load.watchers = watches.below(4) == 0 ? 0 : watches.between(1, 4);
   o.packers = root.fork(23).next();
   o.adds_witnesses = root.fork(24).coin();
-  o.first_witness = o.adds_witnesses && o.spares != 0 && root.fork(43).coin();
+  o.first_witness = o.adds_witnesses && (o.spares != 0 ? root.fork(43).coin() : root.fork(43).below(4) == 0);
   o.load.hoards_answers = root.fork(71).below(4) == 0;
   if (root.fork(12).below(4) == 0) become_storm(o, root.fork(13));
   prng lines = root.fork(51);
@@ -451,6 +466,15 @@ plan draw_plan(const seeds& s) {
   if (files.below(3) == 0) o.edits_per_mille = files.pick(std::array<std::uint64_t, 3>{200, 500, 1000});
   if (root.fork(92).below(4) == 0) speak_etcd(o, root.fork(93));
   draw_surroundings(o, root);
+  if (o.load.is_special()) return o;
+  if (root.fork(130).below(4) == 0) have_keyspaces(o, root.fork(131));
+  o.load.backups = root.fork(132).below(5) == 0;
+  if (prng last = root.fork(133); last.coin())
+    o.lasting = static_cast<lasting_fault>(last.between(1, lasting_names.size() - 1));
+  if (o.lasting == lasting_fault::slow_disk) { // with one entry for each sync, the log could never catch up
+    o.group.raft.inflight_appends_max = 256;
+    o.group.ahead_bytes_max = std::max<std::size_t>(o.group.ahead_bytes_max, 2048);
+  }
   return o;
 }
 

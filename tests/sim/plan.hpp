@@ -9,6 +9,7 @@
 #include "tests/sim/sim_network.hpp"
 #include "tests/sim/sim_worker.hpp"
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -36,6 +37,14 @@ struct fault_weights {
            failing_sync;
   }
 };
+
+/// The fault of a run's last phase, which nothing heals.
+enum class lasting_fault : std::uint8_t { none, slow_disk, cut_link, full_disk, wrong_clock };
+inline constexpr std::array<std::string_view, 5> lasting_names{"none", "lasting-slow-disk", "lasting-cut",
+                                                               "lasting-full-disk", "lasting-wrong-clock"};
+[[nodiscard]] constexpr std::string_view name_of(lasting_fault f) {
+  return lasting_names[static_cast<std::size_t>(f)];
+}
 
 struct load_plan {
   std::uint64_t clients = 4;
@@ -68,10 +77,15 @@ struct load_plan {
   std::uint64_t leases = 0; ///< grants, renewals, revocations and expiries of leases, which puts refer to
   bool fixed_lease = false; ///< one of them has a fixed id, which is granted and revoked repeatedly
   std::uint64_t watchers = 0;
+  std::uint64_t keyspaces = 0; ///< besides `default`, with clients of their own
+  bool backups = false;
+  bool flood = false;         ///< one keyspace is flooded, and nothing else happens
   bool tenants = false;       ///< authentication is on, and tenants are the only clients
   bool drills = false;        ///< the run consists of drills
   bool timing_drills = false; ///< or of drills for measured timeouts
 
+  /// Whether the run has clients of its own instead of the usual ones.
+  [[nodiscard]] bool is_special() const { return flood || tenants || drills || timing_drills; }
   /// Hosts that are not nodes.
   [[nodiscard]] std::uint64_t hosts() const { return lines + api_clients + informers; }
 };
@@ -134,18 +148,30 @@ struct plan {
   std::int64_t slow_times = 1;       ///< until the cluster is healed
   coro::duration hold_pause_most{};  ///< between two paused threads; 0: none
   std::uint64_t lost_newcomers_per_mille = 0; ///< changes after which a new member loses its disk
+  lasting_fault lasting = lasting_fault::none;
 
+  [[nodiscard]] bool has_groups() const { return load.keyspaces != 0 && group.groups > 1; }
+  /// Whether clients use the admin sockets.
+  [[nodiscard]] bool has_operator() const {
+    return load.keyspaces != 0 || load.backups || lasting != lasting_fault::none;
+  }
   [[nodiscard]] bool changes_members() const { return spares != 0; }
   /// Whether a stable majority must be served within failover_most(). This is not so if occasional slow writes may make
-  /// elections fail, if slow disks or narrow lines delay members that catch up, or if the voters change.
+  /// elections fail, if slow disks or narrow lines delay members that catch up, if the voters change, or if a witness
+  /// may know more than the others.
   [[nodiscard]] bool bounds_failover() const {
     const bool stalls =
         log_worker.stall_per_mille + prepare_worker.stall_per_mille + snapshot_worker.stall_per_mille != 0;
     const bool slow = log_worker.most > election_timeout() / 2 || slow_member != 0;
-    return !changes_members() && !stalls && !slow && snapshot_worker.per_mib == coro::duration::zero() &&
-           network.slow_per_mille == 0 && network.bytes_a_second == 0 && !weather;
+    return !changes_members() && !first_witness && !stalls && !slow &&
+           snapshot_worker.per_mib == coro::duration::zero() && network.slow_per_mille == 0 &&
+           network.bytes_a_second == 0 && !weather;
   }
   [[nodiscard]] coro::duration failover_most() const;
+  /// The longest sync once the lasting fault has begun.
+  [[nodiscard]] coro::duration lasting_sync() const {
+    return lasting == lasting_fault::slow_disk ? std::chrono::seconds(1) : log_worker.most;
+  }
   /// The options of that member's log worker.
   [[nodiscard]] worker_options log_worker_of(node_id id) const {
     return id.value() <= fast_disks ? worker_options() : log_worker;

@@ -1,11 +1,14 @@
 #include "tests/sim/run.hpp"
 
+#include "tests/sim/backups.hpp"
 #include "tests/sim/checkers/linearizability.hpp"
 #include "tests/sim/children.hpp"
 #include "tests/sim/clients.hpp"
 #include "tests/sim/cluster.hpp"
 #include "tests/sim/drills.hpp"
 #include "tests/sim/etcd/informers.hpp"
+#include "tests/sim/keyspaces/keyspace_load.hpp"
+#include "tests/sim/lasting/degradation.hpp"
 #include "tests/sim/lease_cycles.hpp"
 #include "tests/sim/member_changes.hpp"
 #include "tests/sim/nemesis.hpp"
@@ -48,6 +51,8 @@ class run final : private cluster::listener {
     clock_.set_visit_cost(plan_.visit_cost);
     clock_.set_coverage(coverage_);
     cluster_.set_listener(*this);
+    if (plan_.has_operator()) host_.emplace(clock_, cluster_, std::bind_front(&run::poll, this));
+    if (plan_.load.keyspaces != 0) keyspaces_.emplace(*host_, records_);
   }
 
   run_result result() {
@@ -64,16 +69,23 @@ class run final : private cluster::listener {
       cluster_.boot_all();
       timing_practice.emplace(clock_, cluster_, plan_, std::bind_front(&run::until, this)).run();
       end_coverage();
+    } else if (plan_.load.flood) {
+      cluster_.boot_all();
+      keyspaces_->flood();
+      end_coverage();
     } else {
       trouble();
       if (good()) recovery();
       if (good()) end();
+      if (good() && plan_.lasting != lasting_fault::none) degrade();
     }
+    host_.reset();
     run_result r;
     cluster_.gather(counters_);
     clients_.gather(counters_);
     r.complaint = cluster_.wrong();
     r.counts = counters_;
+    r.faults = script_.kinds() | (degradation_ ? bit_of(plan_.lasting) : 0);
     r.hash = clock_.trace().hash();
     r.events = clock_.trace().events();
     r.steps = clock_.steps();
@@ -111,6 +123,15 @@ class run final : private cluster::listener {
     }
     return good();
   }
+  /// Like until(), for a condition that is too expensive for every step.
+  bool poll(const std::function<bool()>& condition, coro::duration at_most) {
+    const coro::time_point limit = clock_.now() + at_most;
+    while (good() && !condition()) {
+      if (clock_.now() >= limit) return false;
+      go_on(std::min<coro::duration>(limit - clock_.now(), 10ms));
+    }
+    return good();
+  }
   /// Called often enough to know when something was new, and before the compiler's 8-bit counters overflow.
   void look_at_coverage() {
     if (clock_.elapsed() < look_again_) return;
@@ -141,6 +162,9 @@ class run final : private cluster::listener {
     if (plan_.load.leases != 0 && plan_.load.fixed_lease) cycles_.start();
     watchers_.start();
     informers_.start();
+    if (keyspaces_) keyspaces_->start();
+    if (plan_.load.backups)
+      host_->spawn([&] { return backups_.emplace(*host_, records_, counters_).work(clock_.now() + plan_.trouble); });
     nemesis_.start();
     changes_.start();
     take_turns(seeds_);
@@ -169,7 +193,7 @@ class run final : private cluster::listener {
     users.stop();
     if (!until([&] { return users.idle(); }, 60s)) cluster_.complain("the administrator waits for ever");
     if (!until([&] { return cluster_.why_ports_hold().empty(); }, 10s)) cluster_.complain(cluster_.why_ports_hold());
-    if (!until([&] { return cluster_.why_not_settled().empty(); }, 20s)) cluster_.complain(cluster_.why_not_settled());
+    if (!poll([&] { return cluster_.why_not_settled().empty(); }, 20s)) cluster_.complain(cluster_.why_not_settled());
   }
 
   /// Some members leave, including the leader.
@@ -270,10 +294,12 @@ class run final : private cluster::listener {
     // With a small window and a long line, a client reads only a hundred kilobytes a second.
     if (!until([&] { return informers_.why_behind().empty(); }, 400s)) cluster_.complain(informers_.why_behind());
     informers_.leave();
+    if (host_) host_->finish("a backup, or a request to a keyspace");
+    if (good() && keyspaces_) keyspaces_->expect_service();
     // Requests that clients gave up before their deadline must be answered by then.
     if (!until([&] { return cluster_.why_ports_hold().empty(); }, 10s)) cluster_.complain(cluster_.why_ports_hold());
     if (good()) leases_end();
-    if (!until([&] { return cluster_.why_not_settled().empty(); }, 20s))
+    if (!poll([&] { return cluster_.why_not_settled().empty(); }, 20s))
       cluster_.complain("the nodes do not agree after everything was healed: " + cluster_.why_not_settled());
     if (good() && !until([&] { return cluster_.why_nodes_hold().empty(); }, 5s + 20 * plan_.log_worker.most))
       cluster_.complain("memory is not given back: " + cluster_.why_nodes_hold());
@@ -295,6 +321,14 @@ class run final : private cluster::listener {
       for (const operation& op : clients_.history()) clock_.trace().note(clock_.now(), describe(op));
     if (j.is == judgement::verdict::violation) cluster_.complain("not linearizable: " + j.why);
     if (j.is == judgement::verdict::undecided) cluster_.complain("linearizability is undecided: " + j.why);
+  }
+
+  void degrade() {
+    watchers_.stop();
+    changes_.stop();
+    cluster_.expect_quiet(false);
+    tell("the phase with a lasting fault begins");
+    if (until([&] { return bool(cluster_.leader()); }, 10s)) degradation_.emplace(*host_, counters_).run();
   }
 
   /// Lets the leases expire without renewals.
@@ -336,6 +370,11 @@ class run final : private cluster::listener {
   nemesis nemesis_;
   member_changes changes_;
   std::optional<cluster_weather> weather_;
+  keyspace_records records_;
+  std::optional<keyspace_load> keyspaces_;
+  std::optional<backups> backups_;
+  std::optional<degradation> degradation_;
+  std::optional<client_host> host_; ///< ends first, because its tasks use the four above
 };
 
 } // namespace

@@ -4,6 +4,7 @@
 #include "tests/sim/counters.hpp"
 #include "tests/sim/coverage.hpp"
 #include "tests/sim/fault_script.hpp"
+#include "tests/sim/features.hpp"
 #include "tests/sim/overrides.hpp"
 #include "tests/sim/plan.hpp"
 #include "tests/sim/seeds.hpp"
@@ -34,6 +35,7 @@ struct run_options {
 struct run_result {
   std::string complaint; ///< empty if there was no error
   counters counts;
+  fault_set faults = 0;     ///< the kinds that it has drawn
   std::uint64_t hash = 0;   ///< hash of the trace
   std::uint64_t events = 0; ///< number of events in it
   std::uint64_t steps = 0;

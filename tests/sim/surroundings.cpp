@@ -158,6 +158,15 @@ void have_tenants(plan& o) {
   o.spares = o.seed % 32 == 15 ? 1 : 0;
 }
 
+void have_flood(plan& o, prng p) {
+  become_steady(o);
+  o.load = {.clients = 0, .keyspaces = p.between(2, 8), .flood = true};
+  o.group.groups = p.between(1, 4);
+  o.group.slice_cost = 7;
+  o.visit_cost = 100us;
+  o.trouble = 3s;
+}
+
 void have_drills(plan& o) {
   become_steady(o);
   o.load = {.clients = 0, .drills = true};
@@ -207,6 +216,7 @@ void draw_surroundings(plan& o, const seeds::of_plan& root) {
   if (o.seed % 64 == 21) return stay_on_leases(o);
   if (o.seed % 64 == 27) return stay_far(o);
   if (o.seed % 64 == 29) return have_timing_drills(o);
+  if (o.seed % 64 == 37) return have_flood(o, root.fork(124));
   if (o.seed % 64 == 45) return stay_distant(o, root.fork(123));
   const bool plain_lines = o.network.bytes_a_second == 0 && o.load.large_per_mille == 0 && o.absent == 0;
   prng which = root.fork(70);

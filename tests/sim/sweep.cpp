@@ -22,6 +22,7 @@ struct report {
   std::uint64_t events = 0;
   std::uint64_t steps = 0;
   coro::duration virtual_time{};
+  fault_set faults = 0;
 };
 
 /// Runs the seed in a newly started program.
@@ -38,11 +39,11 @@ class sweeper {
  public:
   explicit sweeper(const sweep_options& o)
       : options_(o)
-      , next_(o.first) {}
+      , next_(seed_with(o.with, o.first)) {}
 
   sweep_result run() {
-    while (more() || processes_.running() != 0) {
-      while (processes_.running() < options_.jobs && more()) start(next_++);
+    while ((more() || processes_.running() != 0) && (!options_.stop_at_first || result_.failures.empty())) {
+      while (processes_.running() < options_.jobs && more()) start(*next_);
       for (const ended_child& c : processes_.wait()) finish(c);
       tell_progress();
     }
@@ -55,11 +56,14 @@ class sweeper {
  private:
   [[nodiscard]] std::chrono::duration<double> elapsed() const { return std::chrono::steady_clock::now() - begin_; }
   [[nodiscard]] bool more() const {
-    return next_ <= options_.last && !(options_.stop_at_first && !result_.failures.empty()) &&
+    return next_ && *next_ <= options_.last && started_ < options_.runs_max &&
+
            (!options_.at_most || elapsed() < *options_.at_most);
   }
 
   void start(std::uint64_t seed) {
+    ++started_;
+    next_ = seed_with(options_.with, seed + 1);
     processes_.start(seed, [&](int out) { write_report({seed, std::string(options_.mutant), {}}, out); });
   }
 
@@ -80,6 +84,7 @@ class sweeper {
     ++result_.runs;
     result_.steps += r.steps;
     result_.counts.add(r.counts);
+    result_.pairs.add(draw_plan(seed), r.faults);
     if (!r.complaint.empty()) {
       if (!options_.quiet) {
         std::printf("seed %" PRIu64 " FAILED: %s\n  replay: %s\n", seed, r.complaint.c_str(),
@@ -87,7 +92,7 @@ class sweeper {
         std::fflush(stdout);
       }
       result_.failures.push_back({seed, std::move(r.complaint)});
-    } else if (options_.twice || seed % twice_every == 0 || seed == options_.first) {
+    } else if (options_.twice || (!options_.quiet && (seed % twice_every == 0 || seed == options_.first))) {
       start_again(seed, r.hash);
     }
   }
@@ -106,7 +111,8 @@ class sweeper {
   }
 
   sweep_options options_;
-  std::uint64_t next_;
+  std::optional<std::uint64_t> next_;
+  std::uint64_t started_ = 0;
   children processes_;
   std::map<std::uint64_t, std::uint64_t> hashes_; ///< for seeds that run a second time
   sweep_result result_;
@@ -121,7 +127,7 @@ void write_report(const run_spec& s, int fd, std::vector<fault> earlier) {
 }
 
 void write_report(const run_result& r, int fd) {
-  const report what{r.counts, r.hash, r.events, r.steps, r.virtual_time};
+  const report what{r.counts, r.hash, r.events, r.steps, r.virtual_time, r.faults};
   write_all(fd, &what, sizeof what);
   write_all(fd, r.complaint.data(), r.complaint.size());
 }
@@ -133,6 +139,7 @@ run_result read_report(const ended_child& c) {
     std::memcpy(&what, c.output.data(), sizeof what);
     r.complaint = c.output.substr(sizeof what);
     r.counts = what.counts;
+    r.faults = what.faults;
     r.hash = what.hash;
     r.events = what.events;
     r.steps = what.steps;

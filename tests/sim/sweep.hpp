@@ -20,7 +20,9 @@ struct sweep_options {
   std::string_view mutant; ///< the deliberate bug, or empty
   bool quiet = false;      ///< prints nothing
   bool stop_at_first = false;
-  bool twice = false; ///< runs every seed a second time
+  bool twice = false;      ///< runs every seed a second time
+  std::string_view with{}; ///< it skips the seeds that lack one of these features
+  std::uint64_t runs_max = UINT64_MAX;
 };
 
 struct sweep_failure {
@@ -31,6 +33,7 @@ struct sweep_failure {
 struct sweep_result {
   std::vector<sweep_failure> failures; ///< sorted by seed
   counters counts;
+  pair_table pairs;
   std::uint64_t runs = 0;
   std::uint64_t steps = 0;
   double seconds = 0;

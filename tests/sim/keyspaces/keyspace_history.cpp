@@ -24,6 +24,19 @@ std::string keyspace_history::shown(std::string_view key, revision written, std:
   return {};
 }
 
+std::string keyspace_history::copied(coro::time_point began, const kv::store& s) {
+  if (const auto later = highest_.lower_bound(began);
+      later != highest_.begin() && s.current() < std::prev(later)->second)
+    return "it lacks the acknowledged revision " + std::to_string(std::prev(later)->second.value());
+  const std::string end = kv::prefix_end(register_prefix);
+  const auto registers = s.range({.key = register_prefix, .range_end = end});
+  for (const kv::key_value_view& v : registers->kvs) {
+    if (std::string wrong = shown(v.key, v.mod_revision, v.value); !wrong.empty()) return wrong;
+    read(v.key, v.mod_revision, s.current());
+  }
+  return {};
+}
+
 std::string keyspace_history::check_reads() const {
   for (const reading& r : reads_)
     for (auto w = writes_.upper_bound(r.written); w != writes_.end() && w->first <= r.at; ++w)

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "coro/clock.hpp"
-#include "daemon/kv/result.hpp"
+#include "daemon/kv/store.hpp"
 
 #include <map>
 #include <string>
@@ -22,6 +22,8 @@ class keyspace_history {
   [[nodiscard]] std::string shown(std::string_view key, revision written, std::string_view value);
   /// At revision `at`, the register had the version `written`; 0: none.
   void read(std::string_view key, revision written, revision at) { reads_.push_back({std::string(key), written, at}); }
+  /// A backup that began at that time holds this store.
+  [[nodiscard]] std::string copied(coro::time_point began, const kv::store& s);
   /// Looks for a read that missed a write.
   [[nodiscard]] std::string check_reads() const;
 

@@ -39,27 +39,29 @@ std::vector<std::string> parts_for(const client::keyspace_row& row, keyspace_his
 } // namespace
 
 coro::task<keyspace_operator::rows> keyspace_operator::ask(client::keyspace_request r) {
-  client::client& c = host_.open("", admin_endpoint_of(random_.pick(world_.with_data())));
-  const client::call_result answer = co_await c.call(r, world_.clock().now() + 1s);
+  const plan& p = host_.nodes().the_plan();
+  client::client& c = host_.open("", admin_endpoint_of(random_.pick(host_.nodes().with_data())));
+  const client::call_result answer =
+      co_await c.call(r, host_.clock().now() + 1s + 10 * p.log_worker.most + 30 * p.network.delay_most);
   co_await host_.close(&c);
   if (r.action != keyspace_action::list)
-    world_.note("action " + std::to_string(static_cast<int>(r.action)) + " on " + r.name + ": " +
-                (answer ? "done" : answer.error().message()));
+    host_.note("action " + std::to_string(static_cast<int>(r.action)) + " on " + r.name + ": " +
+               (answer ? "done" : answer.error().message()));
   if (!answer) co_return std::nullopt;
   co_return std::get<client::keyspaces_reply>(answer->reply.body).rows;
 }
 
 void keyspace_operator::forget(const std::string& name) {
-  keyspace_history& history = world_.history_of(known_.extract(name).mapped().id);
-  if (!history.doomed) world_.complain(name, "it vanished without a deletion");
-  history.deleted = world_.clock().now();
+  keyspace_history& history = records_.history_of(known_.extract(name).mapped().id);
+  if (!history.doomed) host_.complain(name, "it vanished without a deletion");
+  history.deleted = host_.clock().now();
 }
 
 void keyspace_operator::learn(const client::keyspace_row& row) {
   const std::string& name = row.record.name;
   if (const auto before = known_.find(name); before != known_.end() && before->second.id != row.id) forget(name);
-  if (world_.history_of(row.id).deleted != coro::time_point::max())
-    world_.complain(name, "it returned after its deletion");
+  if (records_.history_of(row.id).deleted != coro::time_point::max())
+    host_.complain(name, "it returned after its deletion");
   known_[name] = row;
 }
 
@@ -83,7 +85,7 @@ coro::task<void> keyspace_operator::create(std::string name, bool loads) {
 }
 
 coro::task<void> keyspace_operator::load(client::keyspace_row row) {
-  const std::vector<std::string> parts = parts_for(row, world_.history_of(row.id));
+  const std::vector<std::string> parts = parts_for(row, records_.history_of(row.id));
   client::keyspace_request r{.action = keyspace_action::load, .name = row.record.name, .id = row.id};
   for (; row.record.state == keyspace_state::loading && r.part != parts.size(); ++r.part) {
     r.bytes = parts[r.part];
@@ -102,7 +104,7 @@ coro::task<void> keyspace_operator::change(client::keyspace_row row) {
       .name = row.record.name, .id = row.id, .settings = row.record.settings, .before = row.record.settings};
   r.action = random_.coin() ? keyspace_action::remove : keyspace_action::update;
   r.settings.quota_bytes = client::keyspace_quota_least * random_.between(8, 200);
-  if (r.action == keyspace_action::remove) world_.history_of(row.id).doomed = true;
+  if (r.action == keyspace_action::remove) records_.history_of(row.id).doomed = true;
   const rows changed = co_await ask(r);
   if (changed && r.action == keyspace_action::remove) forget(r.name);
 }
@@ -123,7 +125,7 @@ coro::task<void> keyspace_operator::create_all() {
 }
 
 coro::task<void> keyspace_operator::work(coro::time_point until) {
-  while (world_.clock().now() < until) {
+  while (host_.clock().now() < until) {
     co_await host_.loop().timers().sleep_for(random_.between(coro::duration(1ms), coro::duration(400ms)));
     co_await list();
     const std::string name = keyspace_name(draw_keyspace(random_, keyspaces_));

@@ -1,14 +1,15 @@
 #pragma once
 
-#include "tests/sim/keyspaces/client_host.hpp"
+#include "tests/sim/client_host.hpp"
+#include "tests/sim/keyspaces/keyspace_records.hpp"
 
 namespace quorumd::sim {
 
 /// Creates, loads, updates and deletes keyspaces, and checks that the catalog keeps what it has acknowledged.
 class keyspace_operator {
  public:
-  keyspace_operator(keyspaces_world& w, client_host& h, prng p, std::uint64_t keyspaces)
-      : world_(w)
+  keyspace_operator(keyspace_records& r, client_host& h, prng p, std::uint64_t keyspaces)
+      : records_(r)
       , host_(h)
       , random_(p)
       , keyspaces_(keyspaces) {}
@@ -30,7 +31,7 @@ class keyspace_operator {
   void learn(const client::keyspace_row& row);
   void forget(const std::string& name);
 
-  keyspaces_world& world_;
+  keyspace_records& records_;
   client_host& host_;
   prng random_;
   const std::uint64_t keyspaces_;

@@ -28,11 +28,10 @@ void keyspace_user::enter(std::string keyspace, node_id member) {
   connections_ = 0;
 }
 
-coro::task<void> keyspace_user::wander(std::uint64_t keyspaces, coro::time_point until) {
-  const coro::duration think_most = random_.pick(std::array<coro::duration, 3>{10ms, 40ms, 200ms});
+coro::task<void> keyspace_user::wander(std::uint64_t keyspaces, coro::duration think_most, coro::time_point until) {
   while (now() < until) {
-    const std::uint64_t number = random_.below(8) == 0 ? 0 : draw_keyspace(random_, keyspaces);
-    enter(keyspace_name(number), random_.pick(world_.with_data()));
+    const std::uint64_t number = draw_keyspace(random_, keyspaces);
+    enter(keyspace_name(number), random_.pick(host_.nodes().with_data()));
     for (std::uint64_t left = random_.between(1, 40); left != 0 && now() < until; --left) {
       co_await step();
       co_await host_.loop().timers().sleep_for(random_.between(coro::duration(100us), think_most));
@@ -43,14 +42,14 @@ coro::task<void> keyspace_user::wander(std::uint64_t keyspaces, coro::time_point
 }
 
 coro::task<void> keyspace_user::flood(std::string keyspace, coro::time_point until) {
-  enter(std::move(keyspace), random_.pick(world_.with_data()));
+  enter(std::move(keyspace), random_.pick(host_.nodes().with_data()));
   while (now() < until) co_await fill_and_delete(30);
   co_await host_.close(client_);
 }
 
 coro::task<void> keyspace_user::probe(std::string keyspace, coro::duration bound, coro::time_point until) {
   bound_ = bound;
-  const std::vector<node_id> members = world_.with_data();
+  const std::vector<node_id> members = host_.nodes().with_data();
   for (std::uint64_t n = 0; n < members.size() || now() < until; ++n) {
     enter(keyspace, members[n % members.size()]);
     co_await write(false);
@@ -101,7 +100,7 @@ coro::task<void> keyspace_user::step() {
 
 coro::task<void> keyspace_user::write(bool compares) {
   const std::string key = register_key(random_.below(register_count));
-  const std::string value = world_.new_value(keyspace_);
+  const std::string value = records_.new_value(keyspace_);
   const revision expected = versions_[key];
   const kv::put put{.key = key, .value = value};
   kv::txn t;
@@ -182,7 +181,7 @@ coro::task<void> keyspace_user::lease() {
 }
 
 coro::task<void> keyspace_user::fill_and_delete(std::uint64_t hundreds) {
-  const std::string value = world_.new_value(keyspace_);
+  const std::string value = records_.new_value(keyspace_);
   for (std::uint64_t hundred = 0; hundred != hundreds; ++hundred) {
     std::vector<std::string> keys;
     for (std::uint64_t n = 0; n != 100; ++n) keys.push_back("b" + std::to_string(hundred * 100 + n));

@@ -1,6 +1,7 @@
 #pragma once
 
-#include "tests/sim/keyspaces/client_host.hpp"
+#include "tests/sim/client_host.hpp"
+#include "tests/sim/keyspaces/keyspace_records.hpp"
 
 namespace quorumd::sim {
 
@@ -12,13 +13,13 @@ namespace quorumd::sim {
 /// A client that visits keyspaces, one request at a time, and checks their answers.
 class keyspace_user {
  public:
-  keyspace_user(keyspaces_world& w, client_host& h, prng p)
-      : world_(w)
+  keyspace_user(keyspace_records& r, client_host& h, prng p)
+      : records_(r)
       , host_(h)
       , random_(p) {}
 
   /// Sends random requests to random keyspaces and members.
-  [[nodiscard]] coro::task<void> wander(std::uint64_t keyspaces, coro::time_point until);
+  [[nodiscard]] coro::task<void> wander(std::uint64_t keyspaces, coro::duration think_most, coro::time_point until);
   /// Fills the keyspace with many keys, and deletes them with one command, again and again.
   [[nodiscard]] coro::task<void> flood(std::string keyspace, coro::time_point until);
   /// Writes and reads at each member. Each request must be answered within the bound.
@@ -34,11 +35,11 @@ class keyspace_user {
   [[nodiscard]] coro::task<void> fill_and_delete(std::uint64_t hundreds);
   void enter(std::string keyspace, node_id member);
   void check(const kv::key_value_view& v);
-  void complain(const std::string& what) { world_.complain(keyspace_ + " at " + client_->node_name(), what); }
-  [[nodiscard]] keyspace_history& history() { return world_.history_of(client_->server().cluster); }
-  [[nodiscard]] coro::time_point now() const { return world_.clock().now(); }
+  void complain(const std::string& what) { host_.complain(keyspace_ + " at " + client_->node_name(), what); }
+  [[nodiscard]] keyspace_history& history() { return records_.history_of(client_->server().cluster); }
+  [[nodiscard]] coro::time_point now() const { return host_.clock().now(); }
 
-  keyspaces_world& world_;
+  keyspace_records& records_;
   client_host& host_;
   prng random_;
   std::optional<coro::duration> bound_;

@@ -5,9 +5,9 @@ namespace quorumd::sim {
 coro::task<void> stream_watcher::watch(coro::time_point until) {
   const std::string zero(1, '\0');
   const etcd::watch_request all{.key = zero, .end = zero};
-  while (world_.clock().now() < until) {
+  while (host_.clock().now() < until) {
     const auto line = etcd::make_grpc_line(host_.loop(), host_.network(),
-                                           client_endpoint_of(world_.with_data().front()), *this, 65'535);
+                                           client_endpoint_of(host_.nodes().with_data().front()), *this, 65'535);
     line->greet(client::greeting_for_keyspace(keyspace_));
     (void)line->begin({.of = &etcd::watch_call, .message = etcd::message_of(all)});
     last_ = 0;
@@ -21,7 +21,7 @@ void stream_watcher::answered(std::uint64_t, std::string_view message) {
   const auto response = etcd::read_watch(message);
   if (!response) return nonsense("a message is invalid");
   for (const seen_change& e : response->events) {
-    if (e.is.number != 0 && world_.owner_of(e.is.value) != keyspace_) nonsense("an event has a foreign value");
+    if (e.is.number != 0 && records_.owner_of(e.is.value) != keyspace_) nonsense("an event has a foreign value");
     if (last_ != 0 && e.is.mod != last_ && e.is.mod != last_ + 1)
       nonsense("it has a gap after revision " + std::to_string(last_));
     last_ = e.is.mod;

@@ -1,0 +1,40 @@
+#pragma once
+
+#include "tests/sim/client_host.hpp"
+#include "tests/sim/keyspaces/keyspace_records.hpp"
+
+#include <optional>
+#include <string>
+
+namespace quorumd::sim {
+
+/// Takes backups at random members during the faults, and restores each on a disk of its own. A backup must hold a
+/// state that the cluster had, with every write that was acknowledged before it began. It must outlive the host.
+class backups {
+ public:
+  backups(client_host& h, keyspace_records& r, counters& n)
+      : host_(h)
+      , records_(r)
+      , counters_(n)
+      , random_(h.clock().random().fork(3002)) {}
+
+  /// After that time, it continues until one backup has succeeded.
+  [[nodiscard]] coro::task<void> work(coro::time_point until);
+
+ private:
+  /// Appends all groups to file_, as `quorumd snapshot save` does.
+  [[nodiscard]] coro::task<bool> save();
+  /// Returns the number of groups, or 0 if this was the first one. Nothing: it failed.
+  [[nodiscard]] coro::task<std::optional<std::uint64_t>> save(group_id group);
+  [[nodiscard]] coro::task<client::call_result> ask(client::client_body body);
+  [[nodiscard]] complaint restore(coro::time_point began, std::uint64_t revision_before);
+
+  client_host& host_;
+  keyspace_records& records_;
+  counters& counters_;
+  prng random_;
+  client::client* client_ = nullptr;
+  std::string file_;
+};
+
+} // namespace quorumd::sim

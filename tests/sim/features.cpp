@@ -1,0 +1,127 @@
+#include "tests/sim/features.hpp"
+
+#include "tests/sim/words.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace quorumd::sim {
+namespace {
+
+struct feature {
+  std::string_view name;
+  bool (*is_in)(const plan&);
+};
+
+constexpr std::array paired_features{
+    feature{"keyspaces", [](const plan& p) { return p.load.keyspaces != 0; }},
+    feature{"groups", [](const plan& p) { return p.has_groups(); }},
+    feature{"witness", [](const plan& p) { return p.first_witness; }},
+    feature{"members", [](const plan& p) { return p.changes_members(); }},
+    feature{"users", [](const plan& p) { return p.load.tenants; }},
+    feature{"leases", [](const plan& p) { return p.load.leases != 0 && !p.load.tenants; }},
+    feature{"sessions", [](const plan& p) { return p.load.session_clients != 0; }},
+    feature{"watches", [](const plan& p) { return p.load.watchers != 0; }},
+    feature{"etcd", [](const plan& p) { return p.load.api_clients != 0; }},
+    feature{"large", [](const plan& p) { return p.load.large_per_mille != 0 && !p.load.tenants; }},
+    feature{"backups", [](const plan& p) { return p.load.backups; }},
+    feature{"read-leases", [](const plan& p) { return p.lease_ticks != 0; }},
+    feature{"timing", [](const plan& p) { return p.measures_timing(); }},
+    feature{"upgrade", [](const plan& p) { return p.earlier_starts != 0; }},
+    feature{"edits", [](const plan& p) { return p.edits_per_mille != 0; }},
+    feature{"narrow", [](const plan& p) { return p.network.bytes_a_second != 0; }},
+};
+/// These only select seeds, as the lasting faults do.
+constexpr std::array conditions{
+    feature{"three", [](const plan& p) { return p.nodes == 3; }},
+    feature{"drills", [](const plan& p) { return p.load.drills; }},
+    feature{"timing-drills", [](const plan& p) { return p.load.timing_drills; }},
+    feature{"pausing-jobs", [](const plan& p) { return p.log_worker.pause_part != 0; }},
+    feature{"slow-disks", [](const plan& p) { return p.log_worker.most > p.election_timeout() / 2; }},
+    feature{"slow-member", [](const plan& p) { return p.slow_member != 0; }},
+    feature{"absent", [](const plan& p) { return p.absent != 0; }},
+    feature{"only-adds", [](const plan& p) { return p.only_adds; }},
+    feature{"restless", [](const plan& p) { return p.changes_members() && p.several_changes_per_mille != 0; }},
+    feature{"lost-newcomers", [](const plan& p) { return p.lost_newcomers_per_mille != 0; }},
+    feature{"holds", [](const plan& p) { return p.hold_pause_most != coro::duration::zero(); }},
+    feature{"young-reads", [](const plan& p) { return p.load.stale_gets > load_plan().stale_gets; }},
+};
+
+bool has_feature(const plan& p, std::string_view name) {
+  const auto holds = [&](const feature& f) { return f.name == name && f.is_in(p); };
+  return name == name_of(p.lasting) || std::ranges::any_of(paired_features, holds) ||
+         std::ranges::any_of(conditions, holds);
+}
+
+constexpr std::size_t fault_count = fault_names.size() + lasting_names.size() - 1;
+
+std::string_view fault_name(std::size_t bit) {
+  return bit < fault_names.size() ? fault_names[bit] : lasting_names[bit - fault_names.size() + 1];
+}
+
+/// Runs with users have neither the usual clients nor the probes.
+bool can_meet(std::string_view feature, std::string_view fault) {
+  return feature != "users" || (fault != "line" && fault != "hold" && !fault.starts_with("lasting"));
+}
+
+std::string right_aligned(std::string_view text, std::size_t width) {
+  return std::string(width - std::min(width, text.size()), ' ') + std::string(text);
+}
+
+} // namespace
+
+std::string check_features(std::string_view list) {
+  std::vector<std::string_view> known(lasting_names.begin() + 1, lasting_names.end());
+  for (const feature& f : paired_features) known.push_back(f.name);
+  for (const feature& f : conditions) known.push_back(f.name);
+  for (const std::string_view one : split(list))
+    if (std::ranges::count(known, one) == 0) return quoted(one) + " is not one of: " + join(known);
+  return seed_with(list, 1) ? std::string() : "no seed has all of " + quoted(list);
+}
+
+std::optional<std::uint64_t> seed_with(std::string_view list, std::uint64_t from) {
+  constexpr std::uint64_t tries = 200'000;
+  if (list.empty()) return from;
+  const std::vector<std::string_view> names = split(list);
+  for (std::uint64_t seed = from; seed - from != tries; ++seed) {
+    const plan p = draw_plan(seed);
+    if (std::ranges::all_of(names, [&](std::string_view name) { return has_feature(p, name); })) return seed;
+  }
+  return std::nullopt;
+}
+
+void pair_table::add(const plan& p, fault_set met) {
+  for (std::size_t f = 0; f != paired_features.size(); ++f)
+    for (std::size_t bit = 0; bit != fault_count; ++bit)
+      if ((met >> bit & 1U) != 0 && paired_features[f].is_in(p)) ++runs_[{f, bit}];
+}
+
+std::uint64_t pair_table::runs(std::size_t feature, std::size_t fault) const {
+  const auto found = runs_.find({feature, fault});
+  return found == runs_.end() ? 0 : found->second;
+}
+
+std::string pair_table::text() const {
+  constexpr std::size_t name_width = 20;
+  std::string table(name_width, ' ');
+  for (const feature& f : paired_features) table += " " + std::string(f.name);
+  for (std::size_t bit = 0; bit != fault_count; ++bit) {
+    table += "\n" + right_aligned(fault_name(bit), name_width);
+    for (std::size_t f = 0; f != paired_features.size(); ++f) {
+      const std::string_view name = paired_features[f].name;
+      table += " " + right_aligned(can_meet(name, fault_name(bit)) ? std::to_string(runs(f, bit)) : "-", name.size());
+    }
+  }
+  return table;
+}
+
+std::vector<std::string> pair_table::missing() const {
+  std::vector<std::string> all;
+  for (std::size_t f = 0; f != paired_features.size(); ++f)
+    for (std::size_t bit = 0; bit != fault_count; ++bit)
+      if (runs(f, bit) == 0 && can_meet(paired_features[f].name, fault_name(bit)))
+        all.push_back(std::string(paired_features[f].name) + " with " + std::string(fault_name(bit)));
+  return all;
+}
+
+} // namespace quorumd::sim

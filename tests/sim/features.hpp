@@ -1,0 +1,41 @@
+#pragma once
+
+#include "tests/sim/fault_script.hpp"
+#include "tests/sim/plan.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace quorumd::sim {
+
+/// Names a word of the list that is no feature; empty if all are. Commas separate them.
+[[nodiscard]] std::string check_features(std::string_view list);
+/// The first seed from this one on whose plan has all these features; nothing if no plan seems to have them.
+[[nodiscard]] std::optional<std::uint64_t> seed_with(std::string_view list, std::uint64_t from);
+
+/// One bit for each fault_kind, and then one for each lasting_fault.
+using fault_set = std::uint32_t;
+[[nodiscard]] constexpr fault_set bit_of(lasting_fault f) {
+  return fault_set{1} << (fault_names.size() + static_cast<std::size_t>(f) - 1);
+}
+
+/// Counts the runs in which each feature met each fault.
+class pair_table {
+ public:
+  void add(const plan& p, fault_set met);
+  [[nodiscard]] std::string text() const;
+  /// The pairs that a seed can draw, but no run has met.
+  [[nodiscard]] std::vector<std::string> missing() const;
+
+ private:
+  [[nodiscard]] std::uint64_t runs(std::size_t feature, std::size_t fault) const;
+
+  std::map<std::pair<std::size_t, std::size_t>, std::uint64_t> runs_;
+};
+
+} // namespace quorumd::sim
