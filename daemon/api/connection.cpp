@@ -67,6 +67,9 @@ coro::task<void> connection::serve() {
   const coro::time_point until = loop_.now() + delivery_max;
   while (stopped_ && !broken_ && stream_->undelivered_bytes() != 0 && loop_.now() < until)
     co_await loop_.timers().sleep_for(delivery_look_every);
+  wire::byte_buffer farewell;
+  if (stopped_ && !broken_) encode_farewell(farewell);
+  if (!farewell.empty()) (void)stream_->write_some(farewell.bytes()); // without it, the client only knows less
   stream_->close();
   answers_hold(0); // a client may leave without having taken everything
 }

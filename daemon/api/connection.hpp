@@ -63,6 +63,8 @@ class connection : protected service::protocol {
   [[nodiscard]] virtual bool reads_always() const { return false; }
   /// The reader has ended. The protocol ends the client's calls that the group does not end itself.
   virtual void reading_ended() {}
+  /// The node stops, and every request that was read has its answer. The protocol may append its last bytes.
+  virtual void encode_farewell(wire::byte_buffer&) {}
   /// Whether the client's flow control has held an answer back since the previous call. The socket does not show that.
   [[nodiscard]] virtual bool is_held_up() { return false; }
   /// The reason to close the connection now; empty if there is none.

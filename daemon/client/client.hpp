@@ -257,12 +257,13 @@ class client {
   std::uint64_t written_bytes_ = 0;
   std::uint64_t crossed_bytes_ = 0; ///< see follow_progress()
   std::size_t in_flight_ = 0;
-  bool given_up_ = false;     ///< a request was sent whose reply nobody waits for any more
-  coro::time_point heard_at_; ///< when bytes last arrived, or were written while the server owed no answer
-  bool owes_answer_ = false;  ///< a whole request was written since bytes last arrived
-  std::size_t silences_ = 0;  ///< servers that were left because they did not answer; see patience()
-  bool up_ = false;           ///< connected, and the hello is complete
-  bool moving_ = false;       ///< to another endpoint, after everything in flight has ended
+  bool heard_farewell_ = false; ///< the server has read none of the unanswered requests
+  bool given_up_ = false;       ///< a request was sent whose reply nobody waits for any more
+  coro::time_point heard_at_;   ///< when bytes last arrived, or were written while the server owed no answer
+  bool owes_answer_ = false;    ///< a whole request was written since bytes last arrived
+  std::size_t silences_ = 0;    ///< servers that were left because they did not answer; see patience()
+  bool up_ = false;             ///< connected, and the hello is complete
+  bool moving_ = false;         ///< to another endpoint, after everything in flight has ended
   std::optional<coro::time_point> hello_deadline_;
   std::optional<coro::time_point> probe_deadline_; ///< see end_silence()
   std::string endpoint_name_;

@@ -30,6 +30,12 @@ bool has_views(const client_reply& r) {
          std::holds_alternative<kv::auth_answer>(done->body);
 }
 
+/// Whether the server stops, and has answered every request that it has read.
+bool is_farewell(const client_reply& r) {
+  const auto* e = std::get_if<client_error>(&r.body);
+  return r.id == 0 && e != nullptr && e->code == request_errc::shutting_down;
+}
+
 /// Writes the greeting into an empty buffer, so that it ends at a word boundary: frames are built in place.
 void greet_keyspace(byte_buffer& out, std::string_view keyspace) {
   std::string greeting = greeting_for_keyspace(keyspace);
@@ -95,6 +101,7 @@ coro::task<std::string> client::establish(client_endpoint to) {
   enqueued_bytes_ = 0;
   written_bytes_ = 0;
   given_up_ = false;
+  heard_farewell_ = false;
   owes_answer_ = false;
   current_ = to;
   endpoint_name_ = to.name();
@@ -270,6 +277,10 @@ std::string client::take_frames() {
     if (!*frame) return {};
     auto reply = decode_reply(**frame);
     if (reply.has_error()) return "the server sent invalid data: " + reply.error().what();
+    if (is_farewell(*reply)) {
+      heard_farewell_ = true;
+      return "the server is shutting down";
+    }
     take_reply(std::move(*reply));
   }
 }
@@ -360,7 +371,7 @@ void client::lose_connection(const std::string& why) {
   calls_.for_each_open([this](client_call& c) {
     if (!c.encoded || c.end != call_end::none) return;
     // A request of which only a part arrived has no effect.
-    const bool arrived = c.frame_end <= written_bytes_ && !planted(bug::call_written_unsent);
+    const bool arrived = c.frame_end <= written_bytes_ && !heard_farewell_ && !planted(bug::call_written_unsent);
     if (c.direct) c.code = arrived ? request_errc::unknown : request_errc::not_applied;
     complete(c, arrived ? call_end::lost : call_end::unsent);
   });

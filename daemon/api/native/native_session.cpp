@@ -151,6 +151,12 @@ void native_session::reading_ended() {
   watches_.end_all();
 }
 
+/// Tells the client that its unanswered requests had no effect.
+void native_session::encode_farewell(wire::byte_buffer& last) {
+  client::encode_reply(
+      last, 0, client::client_error{.code = wire::request_errc::shutting_down, .text = {}, .leader = {}, .store = {}});
+}
+
 /// How long the client may pause within a large request.
 coro::duration native_session::frame_patience() {
   const bool wanted = the_service().memory().requests.left() < request_frame_max(the_service().options());

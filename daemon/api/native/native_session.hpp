@@ -64,6 +64,7 @@ class native_session final : public connection, private diagnostic_requests::wri
   [[nodiscard]] coro::task<bool> read_once() override;
   std::size_t take_from(service& s) override { return s.take(out()); }
   void reading_ended() override;
+  void encode_farewell(wire::byte_buffer& last) override;
   [[nodiscard]] std::string complaint(coro::time_point now) override;
 
   [[nodiscard]] coro::duration frame_patience();

@@ -247,6 +247,7 @@ ordering::departure raft_ordering::depart() {
 }
 
 void raft_ordering::end() {
+  writes_.end();
   cluster_.end();
   snapshots_.end();
 }
