@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/api/memory_queue.hpp"
 #include "daemon/api/part_limit.hpp"
 
 #include <algorithm>
@@ -113,6 +114,7 @@ struct shared_memory {
   [[nodiscard]] std::size_t held() const { return requests.held() + replies.held(); }
 
   shared_pool requests;
+  memory_queue large_requests; ///< they wait for `requests`
   shared_pool replies;
   shared_pool joins; ///< the most that the large watch responses in the making can take; each needs a few turns
   shared_pool watches;

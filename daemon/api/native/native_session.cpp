@@ -1,6 +1,8 @@
 #include "daemon/api/native/native_session.hpp"
 
 #include <algorithm>
+#include <chrono>
+#include <cstdint>
 #include <cstring>
 #include <string>
 #include <utility>
@@ -11,6 +13,9 @@ namespace {
 constexpr std::size_t read_bytes = std::size_t{64} * 1024;
 /// How long a client may pause within a request while other clients need its memory.
 constexpr auto stall_when_full = std::chrono::seconds(1);
+/// About the rate at which a fast cluster answers large writes.
+constexpr std::size_t freed_bytes_per_ms = std::size_t{512} * 1024;
+constexpr std::size_t memory_pause_max_ms = 100;
 
 std::size_t request_frame_max(const session_options& o) {
   constexpr std::size_t operation_bytes = 128;
@@ -55,6 +60,7 @@ coro::task<void> native_session::turn_away(std::unique_ptr<coro::stream> s, wire
 
 coro::task<bool> native_session::read_once() {
   if (!the_service().may_ask()) {
+    turn_.leave();
     co_await resumed();
     co_return true;
   }
@@ -65,7 +71,7 @@ coro::task<bool> native_session::read_once() {
     co_return all_good;
   }
   if (!make_room_for_frame()) {
-    co_await resumed();
+    co_await wait_for_memory();
     co_return true;
   }
   auto reading = read_into(reader_.prepare());
@@ -84,10 +90,27 @@ coro::task<bool> native_session::read_once() {
 bool native_session::make_room_for_frame() {
   const std::size_t wanted = reader_.wanted();
   if (wanted <= read_bytes || frame_bytes_ != 0) return true;
-  if (!the_service().has_room_for(wanted, 0)) return false;
+  const std::size_t ahead = turn_.bytes_ahead(the_service().memory().requests.left());
+  if (!the_service().has_room_for(ahead + wanted, 0)) return false;
   frame_bytes_ = wanted;
   the_service().memory().requests.take(wanted);
+  turn_.leave();
   return true;
+}
+
+/// Other loops free memory without a signal. So a request looks again, and does so sooner near the front of the queue.
+coro::task<void> native_session::wait_for_memory() {
+  const shared_pool& pool = the_service().memory().requests;
+  // Neither a guest nor a request that cannot fit may hold others up.
+  if (the_service().guest().is_guest() || reader_.wanted() > pool.held() + pool.left()) {
+    turn_.leave();
+    co_await resumed();
+    co_return;
+  }
+  turn_.enter(reader_.wanted());
+  const std::size_t ahead = turn_.bytes_ahead(memory_pause_max_ms * freed_bytes_per_ms);
+  const std::chrono::milliseconds pause(static_cast<std::int64_t>(1 + ahead / freed_bytes_per_ms));
+  co_await the_service().loop().timers().sleep_for(pause);
 }
 
 bool native_session::take_frames() {
@@ -147,6 +170,7 @@ bool native_session::has_place(const client::client_request& r) {
 
 /// The client has left, so nobody would read its profile or its events.
 void native_session::reading_ended() {
+  turn_.leave();
   diagnostics_.cancel();
   watches_.end_all();
 }

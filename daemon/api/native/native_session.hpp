@@ -2,6 +2,7 @@
 
 #include "daemon/api/auth/invitations.hpp"
 #include "daemon/api/connection.hpp"
+#include "daemon/api/memory_queue.hpp"
 #include "daemon/api/native/admin_requests.hpp"
 #include "daemon/api/native/diagnostic_requests.hpp"
 #include "daemon/api/native/direct_replies.hpp"
@@ -69,6 +70,7 @@ class native_session final : public connection, private diagnostic_requests::wri
 
   [[nodiscard]] coro::duration frame_patience();
   [[nodiscard]] bool make_room_for_frame();
+  [[nodiscard]] coro::task<void> wait_for_memory();
   [[nodiscard]] bool take_frames();
   [[nodiscard]] bool has_place(const client::client_request& r);
   [[nodiscard]] bool refuse_too_large(const std::string& why);
@@ -81,6 +83,7 @@ class native_session final : public connection, private diagnostic_requests::wri
   watch_requests watches_;
   request_router router_;
   wire::frame_reader reader_;
+  memory_queue::place turn_{the_service().memory().large_requests};
   std::size_t frame_bytes_ = 0;    ///< size of the large frame that is being read
   coro::time_point listens_since_; ///< since when the session waits for the rest of a large frame
   bool refused_ = false;           ///< the client asked for something that it may not have
