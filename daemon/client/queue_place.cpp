@@ -32,6 +32,7 @@ kv::range_request name_queue::holder() const {
 queue_place::queue_place(std::string_view name, std::string value, lease_id lease)
     : queue_(name)
     , key_(queue_.prefix() + short_hex(lease.value()))
+    , release_key_(key_ + std::string(release_suffix))
     , value_(std::move(value))
     , lease_(lease) {}
 
@@ -81,9 +82,8 @@ queue_place::standing queue_place::looked(revision at, const std::optional<named
 
 kv::command queue_place::announce_release() const {
   kv::txn t;
-  t.compares.push_back(created_at(queue_.prefix(), created_));
-  t.compares.back().range_end = queue_.end();
-  t.failure.push_back({kv::put{.key = key_, .value = {}, .lease = lease_, .ignore_value = true}});
+  t.compares.push_back(created_at(key_, created_));
+  t.success.push_back({kv::put{.key = release_key_, .value = {}, .lease = lease_}});
   return t;
 }
 

@@ -10,6 +10,8 @@
 
 namespace quorumd::client {
 
+inline constexpr std::string_view release_suffix = ".released";
+
 /// The keys of all clients that want one name, by etcd's recipe for locks and elections: NAME/LEASE, where LEASE is
 /// hexadecimal. The client with the oldest key has the name. The requests are views of this object.
 class name_queue {
@@ -68,12 +70,14 @@ class queue_place {
   [[nodiscard]] const std::string& before() const { return before_; }
   [[nodiscard]] revision watch_from() const { return watch_from_; }
 
-  /// If others wait, puts the key again unchanged. The next one can then tell a release from a lease that was revoked.
+  /// Puts a second key, with release_suffix, that ends with the lease. History then tells a release from a revocation.
+  /// That key is younger than this one, so observers of an election never see it.
   [[nodiscard]] kv::command announce_release() const;
 
  private:
   name_queue queue_;
   std::string key_;
+  std::string release_key_;
   std::string value_;
   lease_id lease_;
   revision created_;

@@ -1,12 +1,15 @@
 #include "daemon/cli/keys/claim.hpp"
 
 #include "config/exit_codes.hpp"
+#include "consensus/types/hex.hpp"
 #include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 
 #include <algorithm>
+#include <array>
 #include <csignal>
+#include <string_view>
 #include <utility>
 
 namespace quorumd::cli {
@@ -17,6 +20,26 @@ constexpr std::chrono::milliseconds try_every{300};
 /// How long a member waits for a change before it answers. Shorter than the time after which a client leaves a silent
 /// member.
 constexpr std::chrono::milliseconds change_wait{1000};
+/// The low 16 bits of a claim's lease. They tell its key from those of other clients, which announce no release.
+constexpr std::uint64_t claim_tag = 0x10cd;
+/// The search for the previous claim goes back by so many revisions, step by step. The last step covers revoked_grace
+/// at 260,000 writes a second.
+constexpr std::array<std::uint64_t, 3> search_depths{16, 1024, 65536};
+constexpr std::chrono::milliseconds search_wait{20};
+
+/// The latest deletion in a queue.
+struct departure {
+  revision at;
+  bool is_tagged = false;
+  bool was_announced = false;
+
+  void note(const kv::event& e, std::string_view prefix) {
+    if (!e.deletion() || e.kv.key.find('/', prefix.size()) != std::string_view::npos) return; // a longer name's
+    if (e.kv.mod_revision != at) *this = {.at = e.kv.mod_revision};
+    is_tagged = is_tagged || e.kv.key.ends_with(short_hex(claim_tag));
+    was_announced = was_announced || e.kv.key.ends_with(client::release_suffix);
+  }
+};
 
 volatile std::sig_atomic_t signal_came = 0;
 
@@ -63,7 +86,7 @@ coro::time_point claim::last_answer_at() const {
 coro::task<std::optional<int>> claim::stand() {
   // With an id of its own, the grant can be repeated when a leader is lost. If its outcome stays unknown, the next step
   // shows whether the lease exists.
-  const lease_id id(session_.entropy.next() >> 1 | 1);
+  const lease_id id(session_.entropy.next() >> 17 << 16 | claim_tag);
   const coro::duration asked = client::uptime();
   client::client_body grant = kv::command(kv::grant_lease{.id = id, .ttl_s = ttl_.count()});
   const client::call_result granted = co_await ask(std::move(grant));
@@ -123,7 +146,8 @@ coro::task<boost::system::result<claim::standing, client::call_error>> claim::lo
 
 coro::task<std::optional<int>> claim::wait(bool (*over)()) {
   bool told = false;
-  bool may_still_work = false; // the claim before this one
+  bool searched = false;
+  revision waited_at;
   while (!over()) {
     // A claim that only waits does no harm, so a late renewal may still save it.
     if (lost() || life_->left() < -session_.timeout) co_return complain(loss());
@@ -142,12 +166,14 @@ coro::task<std::optional<int>> claim::wait(bool (*over)()) {
     if (*answer == standing::lost) life_->end();
     if (lost()) continue;
     if (*answer == standing::has_name) {
+      bool may_still_work = false;
+      if (!std::exchange(searched, true)) may_still_work = co_await predecessor_may_work(waited_at);
       if (!may_still_work && !is_running_out()) {
         gives_up_at_ = coro::time_point::max();
         keeping_.spawn(watch_own_key());
         co_return std::nullopt;
       }
-      const coro::duration pause = std::exchange(may_still_work, false) ? takeover_pause : try_every;
+      const coro::duration pause = may_still_work ? takeover_pause : try_every;
       co_await session_.loop.timers().sleep_for(pause);
       continue;
     }
@@ -157,17 +183,45 @@ coro::task<std::optional<int>> claim::wait(bool (*over)()) {
       if (late()) co_return complain(error(config::exit_code::not_yet, what));
       if (!std::exchange(told, true)) remark(what + ". Waiting for it");
     }
-    const bool announced = co_await await_deletion(place_->before(), over);
-    may_still_work = !announced;
+    waited_at = looked_at_;
+    co_await await_deletion(place_->before(), over);
   }
   co_return std::nullopt;
 }
 
-/// Waits until the key is deleted, or the caller must look again for another reason. Returns whether the key's owner
-/// has announced its release.
-coro::task<bool> claim::await_deletion(std::string key, bool (*over)()) {
+/// Whether the last key left the queue without an announcement. `waited_at` is the last revision at which this claim
+/// saw an older key, or 0. History has no times, so an old revocation counts too.
+coro::task<bool> claim::predecessor_may_work(revision waited_at) {
+  const client::name_queue& queue = place_->queue();
+  const revision from = waited_at ? waited_at : place_->created();
+  revision oldest(1);
+  departure last;
+  for (const std::uint64_t depth : search_depths) {
+    const revision start = from - std::min(depth, from.value() - 1);
+    for (kv::change_place next{start}; next.at <= looked_at_;) {
+      client::client_body body =
+          client::watch_request{.key = queue.prefix(), .range_end = queue.end(), .start = next, .wait = search_wait};
+      const client::call_result answer = co_await ask(std::move(body), last_answer_at());
+      if (answer.has_error() && answer.error().store().code() == kv::errc::compacted &&
+          answer.error().store().bound() > next.at) {
+        oldest = answer.error().store().bound();
+        next = {oldest};
+        continue;
+      }
+      const auto* changes = answer.has_error() ? nullptr : body_of<client::watch_reply>(answer);
+      if (changes == nullptr || session_.client.counters().connections != looked_on_) co_return true;
+      for (const kv::event& e : changes->events)
+        if (e.kv.mod_revision <= looked_at_) last.note(e, queue.prefix());
+      next = changes->next;
+    }
+    if (last.at || start <= oldest) break;
+  }
+  co_return !last.was_announced && (last.is_tagged || waited_at);
+}
+
+/// Waits until the key is deleted, or the caller must look again for another reason.
+coro::task<void> claim::await_deletion(std::string key, bool (*over)()) {
   kv::change_place next{looked_at_.next()};
-  bool announced = false;
   // Another connection may lead to a restored cluster, with other revisions.
   while (!over() && !lost() && !late() && session_.client.counters().connections == looked_on_) {
     // A renewal cannot move to another member while this request waits.
@@ -182,16 +236,12 @@ coro::task<bool> claim::await_deletion(std::string key, bool (*over)()) {
       break;
     }
     for (const kv::event& e : changes->events) {
-      if (!e.deletion()) {
-        announced = true;
-        continue;
-      }
+      if (!e.deletion()) continue;
       if (key == place_->key()) life_->end();
-      co_return announced;
+      co_return;
     }
     next = changes->next;
   }
-  co_return false;
 }
 
 coro::task<void> claim::watch_own_key() {

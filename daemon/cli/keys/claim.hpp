@@ -59,7 +59,8 @@ class claim {
   coro::task<client::call_result> ask(client::client_body body, coro::time_point latest = coro::time_point::max());
   /// The deadline of a request while the claim waits.
   [[nodiscard]] coro::time_point last_answer_at() const;
-  [[nodiscard]] coro::task<bool> await_deletion(std::string key, bool (*over)());
+  [[nodiscard]] coro::task<void> await_deletion(std::string key, bool (*over)());
+  [[nodiscard]] coro::task<bool> predecessor_may_work(revision waited_at);
 
   command_context& session_;
   const std::string name_;

@@ -94,7 +94,7 @@ coro::task<int> with_claim(command_context* s, claim* mine, const claim_wanted* 
     if (const int code = say_held(*s, *mine, *w, elected); code != config::exit_code::ok) co_return code;
   auto holding = w->command.empty() ? hold(s, mine) : run_held(s, mine, w);
   const int code = co_await std::move(holding);
-  if (!elected) co_await mine->announce_release(); // observers of an election would take the put for a proclamation
+  co_await mine->announce_release();
   co_return code;
 }
 
