@@ -15,7 +15,20 @@ kv::compare created_at(std::string_view key, revision r) {
           .value = {}};
 }
 
+/// Whether the key ends with the id of a lease. Short numbers are more likely names that a person gave.
+bool names_lease(std::string_view key) {
+  if (key.ends_with(release_suffix)) key.remove_suffix(release_suffix.size());
+  const std::string_view id = key.substr(key.rfind('/') + 1);
+  return id.size() >= 10 && id.size() <= 16 && id.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
+
 } // namespace
+
+std::string without_lease(std::string_view key) {
+  return "the key " + std::string(key) +
+         " has no lease, so it never expires. A mirror, link or import may have copied it. Delete it if its owner has "
+         "stopped and no mirror still writes here";
+}
 
 name_queue::name_queue(std::string_view name)
     : prefix_(std::string(name) + "/")
@@ -77,7 +90,7 @@ queue_place::standing queue_place::looked(revision at, const std::optional<named
   if (!older) return standing::has_name;
   before_ = older->key;
   watch_from_ = at.next();
-  return standing::waits;
+  return !older->lease && names_lease(before_) ? standing::blocked : standing::waits;
 }
 
 kv::command queue_place::announce_release() const {
@@ -92,7 +105,7 @@ std::optional<queue_place::named_key> first_key(const kv::txn_reply& r, std::siz
       response < r.responses.size() ? std::get_if<kv::range_reply>(&r.responses[response].what) : nullptr;
   if (range == nullptr || range->kvs.empty()) return std::nullopt;
   const kv::key_value_view& v = range->kvs.front();
-  return queue_place::named_key{.key = v.key, .created = v.create_revision, .value = v.value};
+  return queue_place::named_key{.key = v.key, .created = v.create_revision, .value = v.value, .lease = v.lease};
 }
 
 } // namespace quorumd::client

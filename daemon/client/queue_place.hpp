@@ -40,13 +40,15 @@ class queue_place {
   enum class standing {
     waits, ///< an older key exists
     has_name,
-    lost, ///< the client's own key is gone: it ended with its lease, or somebody deleted it
+    blocked, ///< the older key is a lock's, but has no lease, so waiting would never end
+    lost,    ///< the client's own key is gone: it ended with its lease, or somebody deleted it
   };
   /// A key that an answer names.
   struct named_key {
     std::string_view key;
     revision created;
     std::string_view value{};
+    lease_id lease{};
   };
 
   queue_place(std::string_view name, std::string value, lease_id lease);
@@ -85,6 +87,9 @@ class queue_place {
   std::string before_;
   revision watch_from_;
 };
+
+/// Explains to people that this key of a queue has no lease. Only they can know whether its owner still works.
+[[nodiscard]] std::string without_lease(std::string_view key);
 
 /// The first key that this operation of a transaction has read.
 [[nodiscard]] std::optional<queue_place::named_key> first_key(const kv::txn_reply& r, std::size_t response);

@@ -132,6 +132,7 @@ coro::task<v1::lock> acquire(lease_keeper* keeper, line* l, line* watching, std:
   for (;;) {
     const standing now = co_await look_at_queue(l, &place);
     if (now == standing::lost || !lease.is_alive()) throw lease_has_ended();
+    if (now == standing::blocked) throw v1::error(v1::errc::invalid, client::without_lease(place.before()));
     if (now == standing::has_name) {
       keeper->tie(id, place);
       co_return v1::lock{lease, place.key(), static_cast<std::int64_t>(place.created().value())};

@@ -20,8 +20,10 @@ constexpr auto renew_every = std::chrono::seconds(own_ttl_s) / 3;
 std::optional<client::queue_place::named_key> key_in(const pb::TxnResponse& r, int response) {
   if (response >= r.responses_size() || r.responses(response).response_range().kvs_size() == 0) return std::nullopt;
   const auto& kv = r.responses(response).response_range().kvs(0);
-  return client::queue_place::named_key{
-      .key = kv.key(), .created = revision(static_cast<std::uint64_t>(kv.create_revision())), .value = kv.value()};
+  return client::queue_place::named_key{.key = kv.key(),
+                                        .created = revision(static_cast<std::uint64_t>(kv.create_revision())),
+                                        .value = kv.value(),
+                                        .lease = lease_id(static_cast<std::uint64_t>(kv.lease()))};
 }
 
 } // namespace
@@ -97,6 +99,9 @@ coro::task<contender::outcome> contender::wait_for_others() {
       co_return outcome::has_name;
     case client::queue_place::standing::lost:
       co_return outcome::key_lost;
+    case client::queue_place::standing::blocked:
+      steps_.fail(concurrency_error(client::without_lease(place_->before())));
+      co_return outcome::call_over;
     case client::queue_place::standing::waits:
       break;
     }

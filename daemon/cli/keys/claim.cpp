@@ -117,6 +117,7 @@ coro::task<std::string> claim::holder() {
   const kv::key_value_view& v = oldest->kvs.front();
   std::string out;
   append_escaped(out, v.value.empty() ? v.key : v.value);
+  if (!v.lease) out += " (the key " + shown(v.key) + " has no lease, so it never expires)";
   co_return out;
 }
 
@@ -165,6 +166,11 @@ coro::task<std::optional<int>> claim::wait(bool (*over)()) {
     }
     if (*answer == standing::lost) life_->end();
     if (lost()) continue;
+    if (*answer == standing::blocked) {
+      std::string key;
+      append_escaped(key, place_->before());
+      co_return complain(error(config::exit_code::unavailable, client::without_lease(key)));
+    }
     if (*answer == standing::has_name) {
       bool may_still_work = false;
       if (!std::exchange(searched, true)) may_still_work = co_await predecessor_may_work(waited_at);
