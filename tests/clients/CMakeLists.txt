@@ -7,7 +7,7 @@ foreach(client advisories as_etcd certificates console differential etcd3gw etcd
                lock long_life
                leadership
                mirror_random mirror_switch npm_etcd3 patroni patroni_keyspaces prometheus python_etcd3 range_stream recipes routes
-               paused_calls
+               paused_calls runbooks
                keyspace_routes
                second_year sites sites_line situations starts strangers system_calls takeover tls users)
   add_test(NAME clients/${client} COMMAND /usr/bin/python3 -W ignore -B ${CMAKE_CURRENT_SOURCE_DIR}/${client}_test.py)
@@ -18,7 +18,7 @@ endforeach()
 # These need time on a busy machine.
 set_tests_properties(clients/as_etcd clients/backups clients/console clients/hotstuff clients/mirror clients/mirror_random
   clients/mirror_switch clients/patroni_keyspaces clients/recipes clients/sites_line clients/situations clients/takeover
-  clients/starts
+  clients/runbooks clients/starts
   PROPERTIES TIMEOUT 900)
 set_tests_properties(clients/leadership PROPERTIES TIMEOUT 900)
 # Its members have several loops, so it also runs under ThreadSanitizer.

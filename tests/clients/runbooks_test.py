@@ -1,0 +1,189 @@
+"""Runs the commands of the tutorial and of three guides as the pages have them, and checks their effect.
+
+The upgrade begins with the build that QUORUMD_OLD_PROGRAM names, or else with this one.
+"""
+
+import os
+import shutil
+import unittest
+
+from cluster import QUORUMD, eventually, need
+from runbooks_rig import Fleet, Machine, Page, enter_namespaces
+
+
+def members(machine):
+    return {member["name"]: member for member in machine.json("member list")["members"]}
+
+
+def wait_for_voters(machine, *names):
+    """The cluster has exactly these members, and all of them vote and are connected."""
+    def settled():
+        found = {name: (member["role"], member["connected"]) for name, member in members(machine).items()}
+        assert found == dict.fromkeys(names, ("voter", True)), found
+        return not machine.json("member list")["changing"]
+    eventually(settled)
+
+
+def wait_for_greeting(*machines, value="hello"):
+    """Each machine's own state has the value."""
+    eventually(lambda: all(machine.ask("get greeting --stale") == value for machine in machines))
+
+
+def write_greeting(machine, value):
+    machine.sh(f"quorumd put greeting {value} --retry --timeout 30s")
+
+
+def configure_to_join(machine):
+    example = Page.read("operating/members.md").take("Add a member", "yaml")
+    machine.configure(example.replace("n4", machine.name).replace("10.0.0.4", "10.0.0." + machine.name[1:]))
+
+
+class Rig(unittest.TestCase):
+    def test_a_block_that_nobody_takes_fails_its_page(self):
+        for extra in ("```sh\nforgotten\n```", "1. Step:\n\n   ```\n   forgotten\n   ```", "## B\n~~~console\n$ forgotten\n~~~"):
+            with self.assertRaisesRegex(AssertionError, "neither runs.*forgotten"):
+                with Page("# A\n```sh\n# comment\ntrue\n```\n" + extra) as page:
+                    self.assertEqual(page.take("A"), "# comment\ntrue\n")
+
+    def test_a_wrong_command_fails_its_block(self):
+        with Machine(1) as machine, self.assertRaisesRegex(AssertionError, "unknown option"):
+            machine.sh("quorumd version --wrong\ntrue")
+
+
+class Members(unittest.TestCase):
+    def test_the_guide_changes_members_and_leaders(self):
+        with Page.read("operating/members.md") as page:
+            with Fleet() as fleet:
+                self.assertRegex(fleet.follow(page.take("Add, remove and move members")), r"n3 +voter")
+                self.add_and_remove(page, fleet)
+                self.move(page, fleet)
+                self.choose_the_leader(page, fleet)
+            with Fleet(members=2) as fleet:
+                self.add_a_witness(page, fleet)
+
+    def add_and_remove(self, page, fleet):
+        n1, _, _, n4 = fleet.machines
+        n4.configure(page.take("Add a member", "yaml"))
+        fleet.follow(page.take("Add a member"))
+        wait_for_voters(n1, "n1", "n2", "n3", "n4")
+        wait_for_greeting(n4)
+        fleet.follow(page.take("Remove a member"))
+        wait_for_voters(n1, "n1", "n2", "n3")
+        eventually(lambda: (n4.folder / "run/quorumd.exit").read_text() == "70")
+
+    def move(self, page, fleet):
+        n1, n2, _ = fleet.members
+        fleet.follow(page.take("Move a member to another address"))
+        wait_for_voters(n1, "n1", "n2", "n3")
+        self.assertEqual(members(n1)["n2"]["address"], "10.0.1.2:2380")
+        self.assertIn("10.0.1.2:2380", n2.sh("ss -ltn"))
+        write_greeting(n1, "moved")
+        wait_for_greeting(n2, value="moved")
+
+    def choose_the_leader(self, page, fleet):
+        n1 = fleet.members[0]
+        eventually(lambda: n1.ask("leader transfer n3") == "n3" and n1.ask("leader") == "n3")
+        for leader in ("n2", "n1"):
+            fleet.follow(page.take("The leader"))
+            eventually(lambda: n1.ask("leader") == leader)
+        fleet.follow(page.take("Leadership by timetable"))
+        self.assertIn("Europe/Berlin=90", members(n1)["n2"]["priority_at"])
+        self.assertRegex(members(n1)["n3"]["priority_at"], "UTC=0;.*New_York=90")
+
+    def add_a_witness(self, page, fleet):
+        n1, n2, n3, _ = fleet.machines
+        configure_to_join(n3)
+        fleet.follow(page.take("Two machines and a witness"))
+        wait_for_voters(n1, "n1", "n2", "n3")
+        self.assertTrue(members(n1)["n3"]["witness"])
+        n2.lose()
+        write_greeting(n1, "alone")
+
+
+class Backup(unittest.TestCase):
+    def test_the_guide_survives_each_loss(self):
+        with Page.read("operating/backup.md") as page, Fleet() as fleet:
+            for step in (self.back_up, self.restore, self.replace, self.recover, self.export):
+                step(page, fleet)
+
+    def back_up(self, page, fleet):
+        for heading, file in (("Back up", "backup.snap"), ("Daily backups", "/var/lib/quorumd-backup/demo-*.snap"),
+                              ("Daily backups", "/var/backups/quorumd/demo-*.snap"),
+                              ("Pipes and archives", "backup.snap.gz")):
+            fleet.follow(page.take(heading))
+            self.assertEqual(fleet.members[0].json("snapshot status " + file)["keys"], 1)
+
+    def restore(self, page, fleet):
+        n1, n2, n3 = fleet.members
+        write_greeting(n1, "later")
+        before = n1.json("member list")["cluster"]
+        n3.lose()
+        for member in (n2, n3):
+            shutil.copy(n1.home / "backup.snap", member.home)
+        fleet.follow(page.take("Restore a backup"), {"every member that has data": [n1, n2]})
+        wait_for_voters(n1, "n1", "n2", "n3")
+        wait_for_greeting(n1, n2, n3)
+        self.assertNotEqual(n1.json("member list")["cluster"], before)
+
+    def replace(self, page, fleet):
+        n1, _, n3, n4 = fleet.machines
+        before = eventually(lambda: members(n1)["n3"]["incarnation"].strip("0"))
+        fleet.follow(page.take("Replace a lost member"))
+        wait_for_voters(n1, "n1", "n2", "n3")
+        wait_for_greeting(n3)
+        self.assertNotIn(before, members(n1)["n3"]["incarnation"])
+        n3.lose()
+        configure_to_join(n4)
+        fleet.follow(page.take("Replace a lost member"))
+        wait_for_voters(n1, "n1", "n2", "n4")
+        wait_for_greeting(n4)
+
+    def recover(self, page, fleet):
+        n1, n2, _, n4 = fleet.machines
+        write_greeting(n1, "last")
+        wait_for_greeting(n1, value="last")
+        n2.lose()
+        n4.lose()
+        heading = "Recover from a lost majority"
+        self.assertIn("term", fleet.follow(page.take(heading), {"every survivor": [n1]}))
+        fleet.follow(page.take(heading))
+        wait_for_voters(n1, "n1")
+        fleet.follow(page.take(heading))
+        wait_for_voters(n1, "n1", "n2")
+        wait_for_greeting(n1, n2, value="last")
+
+    def export(self, page, fleet):
+        n1 = fleet.members[0]
+        n1.sh("quorumd put leased x --lease $(quorumd lease grant 600)")
+        fleet.follow(page.take("Export and import keys"))
+        n1.sh("quorumd del greeting; quorumd del leased")
+        fleet.follow(page.take("Export and import keys"))
+        self.assertEqual(n1.ask("export"), "greeting\tlast")
+
+
+class Upgrades(unittest.TestCase):
+    def test_the_guide_upgrades_and_goes_back(self):
+        old = os.environ.get("QUORUMD_OLD_PROGRAM", QUORUMD)
+        with Page.read("operating/upgrades.md") as page, Fleet(program=old) as fleet:
+            n1 = fleet.members[0]
+            fleet.follow(page.take("Rolling upgrade"))
+            self.assertEqual(n1.json("snapshot status before-upgrade.snap")["keys"], 1)
+            # The first command does not run, because a test build has no package. packaging/bare_test upgrades one.
+            install, rest = page.take("Rolling upgrade").split("\n", 1)
+            self.assertRegex(install, r"^apt-get install \./quorumd_\*\.deb +#")
+            for program in (QUORUMD, old):
+                leader = eventually(lambda: n1.ask("leader"))
+                for member in sorted(fleet.members, key=lambda m: m.name == leader):
+                    member.install(program)
+                    member.sh("systemctl restart quorumd\n" + rest)
+                    member.sh(f"quorumd put restarts/$(date +%s%N) {member.name} --retry --timeout 30s")
+                version = n1.ask("version").split()[1]
+                eventually(lambda: [(row["version"], row["lag"]) for row in n1.json("status")] == [(version, 0)] * 3)
+            wait_for_greeting(*fleet.members)
+            self.assertEqual(len(n1.ask("export --prefix restarts/").splitlines()), 6)
+
+
+if __name__ == "__main__":
+    need("unshare", "ip", "ss")
+    enter_namespaces()
+    unittest.main()
