@@ -63,6 +63,7 @@ TEST_CASE("a node that knows a later change of members is accepted and answered,
   rig_node a(w.loop, w.net, knowing(1, 5, 2));
   rig_node d(w.loop, w.net, knowing(4, 9, 4));
   REQUIRE(a.seen.saw("up n4"));
+  REQUIRE(d.seen.saw("up n1"));
   d.wire->send(n1, heartbeat_of(3));
   REQUIRE(a.seen.received(1));
   a.wire->send(n4, heartbeat_of(3));

@@ -159,6 +159,7 @@ transport_options options_for(std::uint64_t id, std::uint64_t boot) {
   o.self = identity(id, boot);
   o.listen = {"127.0.0.1", 0};
   o.heartbeat = std::chrono::seconds(30); // tests about silence set it themselves
+  o.flush_timeout = {};                   // a stop must not wait for a stepped clock
   o.redial_min = std::chrono::milliseconds(1);
   o.redial_max = std::chrono::milliseconds(20);
   return o;
@@ -166,15 +167,16 @@ transport_options options_for(std::uint64_t id, std::uint64_t boot) {
 
 rig_node::rig_node(coro::loop& l, named_network& net, transport_options o, coro::network* through)
     : loop(l)
+    , net_(net)
+    , name_(o.self.name)
     , stopping_(l) {
-  const std::string own = o.self.name;
   coro::network& carrier = through != nullptr ? *through : net;
   wire = std::make_unique<transport>(l, carrier, random_, std::move(o), seen, seen);
   on(l, [&] {
     REQUIRE(wire->start().has_value());
     port_ = wire->listening().port;
   });
-  net.set(own, port_);
+  net.set(name_, port_);
 }
 
 rig_node::~rig_node() {
@@ -190,6 +192,7 @@ coro::task<void> stop_and_tell(transport* t, std::promise<void>* done) {
 } // namespace
 
 void rig_node::stop() {
+  net_.set(name_, 0); // another test may get the port
   std::promise<void> done;
   on(loop, [&] { stopping_.spawn(stop_and_tell(wire.get(), &done)); });
   done.get_future().get();

@@ -5,6 +5,7 @@
 #include "coro/task_group.hpp"
 #include "tests/support/named_network.hpp"
 #include "tests/support/sample.hpp"
+#include "tests/support/stepped_clock.hpp"
 #include "wire/transport.hpp"
 
 #include <condition_variable>
@@ -42,12 +43,19 @@ auto on(coro::loop& l, F f) {
 using namespace testing;
 
 /// The addresses of a test's nodes.
-struct world {
-  coro::steady_clock clock;
+template <class Clock>
+struct basic_world {
+  Clock clock;
   coro::loop loop{"wire", clock};
   named_network net;
-  world() { loop.start(); }
-  ~world() { loop.stop(); }
+  basic_world() { loop.start(); }
+  ~basic_world() { loop.stop(); }
+};
+using world = basic_world<coro::steady_clock>;
+
+/// For tests of timeouts: time stands still outside of pass().
+struct stepped_world : basic_world<stepped_clock> {
+  void pass(coro::duration length) { clock.pass(loop, length); }
 };
 
 /// Records the events of a transport.
@@ -110,6 +118,8 @@ class rig_node {
   std::unique_ptr<transport> wire;
 
  private:
+  named_network& net_;
+  std::string name_;
   coro::system_entropy random_;
   coro::task_group stopping_;
   std::uint16_t port_ = 0;

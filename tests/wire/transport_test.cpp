@@ -68,8 +68,6 @@ TEST_CASE("a pair of nodes ends up with one stream") {
   for (int round = 0; round < 10; ++round) {
     rig_node a(w.loop, w.net, options_for(1));
     rig_node b(w.loop, w.net, options_for(2));
-    std::size_t at_a = 0;
-    std::size_t at_b = 0;
     for (int i = 0; i < 20; ++i) { // until a request and its answer arrive without a loss
       a.wire->send(n2, status_query{.id = 7, .group = group_id(1)});
       b.wire->send(n1, status_query{.id = 8, .group = group_id(1)});
@@ -77,10 +75,9 @@ TEST_CASE("a pair of nodes ends up with one stream") {
       REQUIRE(b.seen.saw("up n1"));
       on(w.loop, [] {});
     }
-    at_a = a.seen.count("up n2") - a.seen.count("down n2");
-    at_b = b.seen.count("up n1") - b.seen.count("down n1");
-    CHECK(at_a <= 1);
-    CHECK(at_b <= 1);
+    // On the loop, no event comes between two counts.
+    CHECK(on(w.loop, [&] { return a.seen.count("up n2") - a.seen.count("down n2"); }) <= 1);
+    CHECK(on(w.loop, [&] { return b.seen.count("up n1") - b.seen.count("down n1"); }) <= 1);
     CHECK(a.seen.count("up n2") <= 3);
     CHECK(b.seen.count("up n1") <= 3);
   }
@@ -98,10 +95,7 @@ TEST_CASE("a lost stream is dialed again") {
   on(w.loop, [&] { a.wire->disconnect(n2, "the test says so"); });
   REQUIRE(a.seen.saw("down n2: the test says so"));
   REQUIRE(a.seen.saw("up n2", ups));
-  for (std::size_t tries = 0; b.seen.messages().empty() && tries < 1000; ++tries) {
-    a.wire->send(n2, status_query{.id = 1, .group = group_id(1)});
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
-  }
+  a.wire->send(n2, status_query{.id = 1, .group = group_id(1)});
   CHECK(b.seen.received(1));
 }
 
@@ -111,11 +105,13 @@ TEST_CASE("a stopping node says goodbye, and its next boot is accepted") {
   rig_node a(w.loop, w.net, options_for(1));
   w.net.set("n1", 0); // only n1 dials, so there is only one stream
   {
-    rig_node b(w.loop, w.net, options_for(2));
+    transport_options o = options_for(2);
+    o.flush_timeout = std::chrono::seconds(10);
+    rig_node b(w.loop, w.net, std::move(o));
     REQUIRE(a.seen.saw("up n2 boot 202"));
     REQUIRE(b.seen.saw("up n1"));
-    b.wire->send(n1, status_query{.id = 5, .group = group_id(1)}); // queued before the stop, so it still arrives
-    on(w.loop, [] {});
+    // The message is queued before the stop, so it still arrives.
+    on(w.loop, [&] { b.wire->send(n1, status_query{.id = 5, .group = group_id(1)}); });
   }
   REQUIRE(a.seen.saw("down n2: the other end closed it: n2 is stopping"));
   REQUIRE(a.seen.received(1));
@@ -203,10 +199,10 @@ TEST_CASE("another incarnation is refused") {
 
 // A connection without a valid greeting is closed and reported. Other streams are not affected.
 TEST_CASE("garbage and silence instead of a greeting") {
-  world w;
+  stepped_world w;
   transport_options o = options_for(1);
   o.handshake_timeout = std::chrono::milliseconds(30);
-  o.heartbeat = std::chrono::milliseconds(500);
+  o.heartbeat = std::chrono::milliseconds(50);
   o.handshakes_max = 3;
   rig_node a(w.loop, w.net, std::move(o));
   raw_peer member(a.port());
@@ -221,6 +217,7 @@ TEST_CASE("garbage and silence instead of a greeting") {
   CHECK(http.hear().empty());
 
   raw_peer silent(a.port());
+  w.pass(std::chrono::milliseconds(200));
   CHECK(silent.hear().empty());
   CHECK(a.seen.saw("refused n0: no greeting within the time limit"));
   CHECK(a.seen.count("down n2") == 0);
@@ -285,9 +282,9 @@ TEST_CASE("a frame that never ends closes its stream") {
 
 // The first part of a frame may arrive with the greeting. The frame then has as much time as any other.
 TEST_CASE("a frame that begins with the greeting may end later") {
-  world w;
+  stepped_world w;
   transport_options o = options_for(1);
-  o.heartbeat = std::chrono::milliseconds(200);
+  o.heartbeat = std::chrono::milliseconds(20);
   rig_node a(w.loop, w.net, std::move(o));
   raw_peer slow(a.port());
   byte_buffer frame;
@@ -297,6 +294,8 @@ TEST_CASE("a frame that begins with the greeting may end later") {
   first.append(frame.bytes().first(20));
   slow.say(first);
   REQUIRE(slow.hear_hello().has_value());
+  REQUIRE(a.seen.saw("up n2"));
+  w.pass(std::chrono::milliseconds(90));
   REQUIRE_FALSE(slow.hear().empty()); // the transport watches the stream and sends a probe
   byte_buffer rest;
   rest.append(frame.bytes().subspan(20));
@@ -423,7 +422,7 @@ TEST_CASE("a queue above its hard limit closes the stream") {
 // The consumer is slower than the stream. It holds a limited amount, and the rest waits in the socket. The stream stays
 // open, however long that takes, and continues later.
 TEST_CASE("unfinished messages are limited") {
-  world w;
+  stepped_world w;
   transport_options o = options_for(1);
   o.heartbeat = std::chrono::milliseconds(20);
   o.inbound_bytes_max = std::size_t{1} << 20;
@@ -442,7 +441,7 @@ TEST_CASE("unfinished messages are limited") {
     }
   });
   CHECK(a.seen.received(4));
-  std::this_thread::sleep_for(std::chrono::milliseconds(300));
+  w.pass(std::chrono::milliseconds(300));
   CHECK(a.seen.messages().size() <= 12); // the limit, and the data of one turn
   CHECK(a.seen.count("down n2") == 0);
   a.seen.hold(false);
@@ -453,7 +452,7 @@ TEST_CASE("unfinished messages are limited") {
 
 // A silent stream is probed. If the member answers, the stream stays; otherwise it is closed.
 TEST_CASE("silence is probed, then ends the stream") {
-  world w;
+  stepped_world w;
   transport_options o = options_for(1);
   o.heartbeat = std::chrono::milliseconds(20);
   rig_node a(w.loop, w.net, std::move(o));
@@ -464,12 +463,16 @@ TEST_CASE("silence is probed, then ends the stream") {
   encode_probe(probe);
   byte_buffer answer;
   encode_probe_reply(answer);
+  constexpr auto silence = std::chrono::milliseconds(90); // the probe comes after 60 ms, and the end after 120 ms
+
   for (int i = 0; i < 5; ++i) { // the member answers, so the stream stays
+    w.pass(silence);
     const std::vector<std::byte> frame = dumb.hear();
     REQUIRE(std::ranges::equal(frame, content(probe)));
     dumb.say(answer);
   }
   CHECK(a.seen.count("down n2") == 0);
+  w.pass(2 * silence);
   REQUIRE(std::ranges::equal(dumb.hear(), content(probe)));
   CHECK(a.seen.saw("down n2: silent for"));
   CHECK(dumb.hear_goodbye().starts_with("silent for"));

@@ -54,12 +54,14 @@ TEST_CASE("members meet over TLS, and only with their own certificates") {
   secure_network two = secured(w.net, ca, "n2", workers);
   secure_network false_two = secured(w.net, ca, "n3", workers);
   rig_node a(w.loop, w.net, wire::test::options_for(1), &one);
+  w.net.set("n1", 0); // only n1 dials, so no second stream comes up late
   {
     rig_node b(w.loop, w.net, wire::test::options_for(2), &two);
     REQUIRE(a.seen.saw("up n2"));
     REQUIRE(b.seen.saw("up n1"));
   }
   REQUIRE(a.seen.saw("down n2"));
+  w.net.set("n1", a.port());
   const std::size_t before = a.seen.count("up n2");
   {
     rig_node b(w.loop, w.net, wire::test::options_for(2), &false_two);
@@ -95,7 +97,7 @@ TEST_CASE("a node that claims a later change of members needs a known member to 
 
   on(w.loop, [&] { b.wire->set_members(claim.self.members_index, claim.self.members, claim.self.members); });
   CHECK(a.seen.saw("up n9"));
-  CHECK(a.seen.count("up n2") != 0);
+  CHECK(a.seen.saw("up n2"));
 }
 
 TEST_CASE("a node that trusts unknown members needs no confirmation") {
