@@ -22,10 +22,9 @@ coro::task<void> put_number(client::client* c, std::uint64_t number, coro::time_
 
 /// A port without a listener.
 client::client_endpoint closed_port(test_loop* t) {
-  auto listening = t->network.listen(t->loop, {"127.0.0.1", 0});
-  const coro::endpoint at = listening.value()->local();
-  listening.value()->close();
-  return {at, {}};
+  auto& bound = t->reserved_ports.emplace_back(
+      t->loop.get_executor(), boost::asio::ip::tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0));
+  return {{"127.0.0.1", bound.local_endpoint().port()}, {}};
 }
 
 coro::task<void> fragments(test_loop* t) {

@@ -7,9 +7,11 @@
 #include "coro/loop.hpp"
 #include "coro/task_group.hpp"
 #include "daemon/client/client.hpp"
+#include "tests/support/stepped_clock.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/error.hpp>
+#include <boost/asio/ip/tcp.hpp>
 #include <boost/system/system_error.hpp>
 
 #include <deque>
@@ -189,6 +191,8 @@ class test_loop {
           ended.set_value();
       });
     });
+    while (end.wait_for(coro::duration::zero()) != std::future_status::ready)
+      clock_.pass(loop, testing::stepped_clock::step);
     end.get();
   }
 
@@ -205,12 +209,13 @@ class test_loop {
   }
 
  private:
-  coro::steady_clock clock_;
+  testing::stepped_clock clock_;
 
  public:
   coro::loop loop;
   coro::asio_network network;
   coro::system_entropy entropy;
+  std::deque<boost::asio::ip::tcp::socket> reserved_ports; ///< bound, so that no other test listens there
 };
 
 } // namespace quorumd::tests
