@@ -43,6 +43,11 @@ void use(asio_network& net, const std::shared_ptr<slow_names>& names) {
   net.names().replace_resolver([names](const std::string& host) { return (*names)(host); });
 }
 
+task<void> until_asked(loop* l, std::shared_ptr<slow_names> names) {
+  const duration moment = 1ms;
+  while (names->asked == 0) co_await l->timers().sleep_for(moment);
+}
+
 task<void> dial_both(loop* l, std::shared_ptr<slow_names> names) {
   asio_network net;
   use(net, names);
@@ -52,12 +57,16 @@ task<void> dial_both(loop* l, std::shared_ptr<slow_names> names) {
   error_code second = errors::fault;
   error_code healthy = errors::fault;
   task_group g(*l);
+  error_code endless;
+  task_group waiting(*l); // a dial that waited for this one would never end
+  waiting.spawn(dial_to(&net, l, {"hangs", port}, 1h, &endless));
+  co_await until_asked(l, names);
   g.spawn(dial_to(&net, l, {"hangs", port}, 500ms, &first));
   g.spawn(dial_to(&net, l, {"hangs", port}, 500ms, &second));
-  const time_point began = l->now();
   co_await dial_to(&net, l, {"healthy", port}, 10s, &healthy);
-  CHECK(l->now() - began < 400ms);
   co_await g.join();
+  names->release();
+  co_await waiting.join();
   CHECK_MESSAGE(!healthy, healthy.message());
   CHECK(first == errors::timed_out);
   CHECK(second == errors::timed_out);
@@ -70,8 +79,7 @@ task<void> cancel_while_it_hangs(loop* l, std::shared_ptr<slow_names> names) {
   error_code why;
   task_group g(*l);
   g.spawn(dial_to(&net, l, {"hangs", 1}, 1h, &why));
-  const duration moment = 20ms;
-  co_await l->timers().sleep_for(moment);
+  co_await until_asked(l, names);
   g.cancel();
   try {
     co_await g.join();
@@ -88,18 +96,15 @@ TEST_CASE("a look-up that hangs delays no other and is not repeated") {
   const auto names = std::make_shared<slow_names>();
   running_loop l("loop");
   l.run(dial_both(&l.get(), names));
-  names->release();
 }
 
 // The end of the loop does not wait for a hanging look-up, and the late answer is dropped.
 TEST_CASE("a loop ends while a look-up hangs") {
   const auto names = std::make_shared<slow_names>();
-  const auto began = std::chrono::steady_clock::now();
   {
     running_loop l("loop");
     l.run(cancel_while_it_hangs(&l.get(), names));
   }
-  CHECK(std::chrono::steady_clock::now() - began < 5s);
   CHECK(names->asked == 1);
   names->release();
   std::this_thread::sleep_for(20ms); // the look-up returns now

@@ -275,8 +275,9 @@ std::uint64_t puts_before(bool bulk, std::uint64_t n, std::size_t value_bytes) {
   raw_connection other(at(rig));
   wire::byte_buffer one;
   put(one, 1, "other", "v");
+  client::encode_request(one, 2, 20s, client::health_request{});
   REQUIRE(other.send(one));
-  std::this_thread::sleep_for(50ms);
+  REQUIRE(replies(other, 1).contains(2)); // so the put has arrived
   rig.release_disk();
   const auto reply = other.receive(10s);
   REQUIRE(reply.has_value());

@@ -50,6 +50,7 @@ class deposed_leader final : private wire::peer_handler, private wire::peer_obse
     o.self.boot = boot_id(2);
     o.self.client_address = leader_address;
     o.listen = {"127.0.0.1", 0};
+    o.election_timeout = 60s; // keeps the stream while the node is late
     return o;
   }
   coro::task<void> start() {
@@ -88,6 +89,7 @@ TEST_CASE("not_leader names the leader's client address") {
   for (const std::size_t loops : {1U, 2U}) {
     node_rig::options two = with(loops);
     two.members = 2;
+    two.only_follows = true;
     node_rig rig(two);
     deposed_leader n2(rig.peer_port());
     raw_connection c(at(rig));
@@ -109,6 +111,7 @@ TEST_CASE("not_leader names the leader's client address") {
 TEST_CASE("a leader that calls a valid command invalid is named as the member to upgrade") {
   node_rig::options two = with(1);
   two.members = 2;
+  two.only_follows = true;
   node_rig rig(two);
   deposed_leader n2(rig.peer_port());
   n2.answer_with(request_errc::invalid);

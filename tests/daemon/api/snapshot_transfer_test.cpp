@@ -90,6 +90,7 @@ class other_end final : private wire::peer_handler, private wire::peer_observer 
     o.self.incarnation = incarnation(2);
     o.self.boot = boot_id(2);
     o.listen = {"127.0.0.1", 0};
+    o.election_timeout = 60s; // keeps the stream while the node is late
     return o;
   }
   coro::task<void> start() {
@@ -252,6 +253,7 @@ TEST_CASE("a damaged compressed chunk is refused, and the log names its sender")
   failures log;
   node_rig::options three = with(1);
   three.members = 3;
+  three.only_follows = true;
   three.observer = &log;
   node_rig rig(three);
   wire::local_identity self = node_rig::identity(2, 3);
@@ -285,6 +287,7 @@ TEST_CASE("a damaged compressed chunk is refused, and the log names its sender")
 TEST_CASE("chunks of an earlier leader take no room from the next one's snapshot") {
   node_rig::options three = with(1);
   three.members = 3;
+  three.only_follows = true;
   node_rig rig(three);
   other_end n2(rig.peer_port(), node_rig::identity(2, 3));
   sent_file file;
@@ -311,6 +314,7 @@ TEST_CASE("known blocks are named only to members that can leave them out, and a
     failures log;
     node_rig::options three = with(1);
     three.members = 3;
+    three.only_follows = true;
     three.observer = &log;
     node_rig rig(three);
     wire::local_identity self = node_rig::identity(2, 3);

@@ -312,7 +312,7 @@ TEST_CASE("grpc: a deadline, and a call that is given up") {
   CHECK(late.code == "14");
   CHECK(late.text == "etcdserver: request timed out, possibly due to previous leader failure");
   const std::int32_t given_up = s.client.begin(kv_put, grpc_client::framed(put_request("given up", "1")));
-  for (int i = 0; i < 5; ++i) REQUIRE(s.client.turn(20ms));
+  REQUIRE(s.client.call("/etcdserverpb.Maintenance/Status", pb::StatusRequest()).ok()); // so the put has arrived
   s.client.reset(given_up);
   CHECK(s.client.wait(given_up).reset != 0);
   s.rig.release_disk();
@@ -428,7 +428,7 @@ TEST_CASE("grpc: a stop is announced, and calls under way are answered") {
   served_rig s;
   s.rig.hold_disk();
   const std::int32_t id = s.client.begin(kv_put, grpc_client::framed(put_request("a", "1")));
-  for (int i = 0; i < 5; ++i) REQUIRE(s.client.turn(20ms));
+  REQUIRE(s.client.call("/etcdserverpb.Maintenance/Status", pb::StatusRequest()).ok()); // so the put has arrived
   s.rig.stop_reading();
   CHECK(comes_true([&] {
     s.client.turn(20ms);
