@@ -54,7 +54,7 @@ TEST_CASE("the admin socket serves root and the users in the configuration") {
   REQUIRE(denied.code == 2);
   REQUIRE(denied.output.empty());
   REQUIRE(denied.errors.find("user 65534 is neither root") != std::string::npos);
-  REQUIRE(c.logged(0, "denied on the admin socket: user 65534"));
+  REQUIRE(c.logged_within(0, "denied on the admin socket: user 65534", seconds(20)));
 
   REQUIRE(c.stop(0) == 0);
   c.start(0, {"admin.users=65534"});

@@ -55,7 +55,7 @@ void leave_unharmed(cluster& c, std::size_t i, int round) {
 // Invalid data at the client port ends its connection, with a log line that names the sender. Other clients, connected
 // or new, are served as before.
 TEST_CASE("invalid data at the client port ends the sender's connection") {
-  cluster c("bad_client");
+  cluster c("bad_client", {.steady = true});
   c.start_all();
   c.wait_all_healthy();
   raw_connection beside(c.client_place(0));

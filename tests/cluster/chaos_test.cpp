@@ -105,7 +105,7 @@ TEST_CASE("an import survives a series of different faults") {
   constexpr std::size_t rounds = 12;
   constexpr std::size_t words_a_round = 1500;
   const auto words = make_words(rounds * words_a_round);
-  import_run run(c, {"--timeout", "2s"});
+  import_run run(c);
   chaos faults(c, seed);
   for (std::size_t i = 0; i < rounds; ++i) {
     run.feed(words, i * words_a_round, (i + 1) * words_a_round);

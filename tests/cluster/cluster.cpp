@@ -157,6 +157,8 @@ bool cluster::logged_within(std::size_t i, const std::string& text, milliseconds
 void cluster::start(std::size_t i, const std::vector<std::string>& set) {
   launch l;
   l.arguments = {nodes_[i].program, "serve", "--config", config(i)};
+  if (options_.steady)
+    l.arguments.insert(l.arguments.end(), {"--set", "raft.election_timeout=2s", "--set", "raft.disk_stall=20s"});
   for (const std::vector<std::string>* list : {&std::as_const(options_.set), &set})
     for (const std::string& s : *list) {
       l.arguments.emplace_back("--set");

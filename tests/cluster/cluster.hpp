@@ -52,6 +52,7 @@ struct cluster_options {
   std::vector<host> hosts;            ///< one for each node; empty: all use one address of this machine
   std::vector<std::string> groups;    ///< the control group of each node, as in `launch`
   bool moved_clocks = false;          ///< each node has its own clocks; not together with `lose_unsynced`
+  bool steady = false;                ///< the leader and the streams outlast the stalls of a busy machine
 };
 
 /// Real daemons with their own address and folder, which depend on the test's name and this process. This object ends

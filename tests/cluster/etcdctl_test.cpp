@@ -34,7 +34,7 @@ command_result etcdctl(cluster& c, const std::string& endpoints, std::vector<std
 
 TEST_CASE("etcdctl puts, reads, deletes, compares and compacts through any member") {
   if (!has_etcdctl()) return;
-  cluster c("etcdctl", {.nodes = 3});
+  cluster c("etcdctl", {.nodes = 3, .steady = true});
   c.start_all();
   c.wait_all_healthy();
   const auto says = [&](std::size_t i, const std::vector<std::string>& words, const std::string& input = {}) {

@@ -22,7 +22,7 @@ long count_of(const std::string& json, const std::string& name) {
 // After puts through a follower and at the leader, the leader reports all stages of all puts, the follower those that
 // it forwarded, and both report their disks.
 TEST_CASE("latency shows where the time of puts went, on every node") {
-  cluster c("latency", {.nodes = 3});
+  cluster c("latency", {.nodes = 3, .steady = true});
   c.start_all();
   c.wait_all_healthy();
   const std::size_t leader = c.wait_leader();
@@ -33,10 +33,7 @@ TEST_CASE("latency shows where the time of puts went, on every node") {
   };
   bench(leader);
   bench(follower);
-  if (c.wait_leader() != leader) {
-    MESSAGE("skipped: the leader changed");
-    return;
-  }
+  REQUIRE(c.wait_leader() == leader);
   const auto of = [&](std::size_t i) {
     const command_result r = c.anywhere({"latency", "--node", c.node_name(i), "--output", "json"});
     REQUIRE(r.code == 0);

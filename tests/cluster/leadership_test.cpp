@@ -21,7 +21,7 @@ std::uint64_t counted(cluster& c, std::size_t i, const std::string& name) {
 } // namespace
 
 TEST_CASE("the member with the highest priority leads, also after it was away") {
-  cluster c("priorities", {.nodes = 3});
+  cluster c("priorities", {.nodes = 3, .steady = true});
   c.start_all();
   c.wait_all_healthy();
   const std::size_t first = c.wait_leader();

@@ -54,7 +54,7 @@ void check_hold(cluster& c, const std::vector<std::size_t>& nodes, const std::ve
 // The new member starts before it is added, waits, and votes when it has caught up. The cluster prints the command that
 // starts it.
 TEST_CASE("a member joins, is promoted, leads, and is removed") {
-  cluster c("members_join", {.nodes = 3, .spares = 1});
+  cluster c("members_join", {.nodes = 3, .spares = 1, .steady = true});
   c.start(0);
   c.start(1);
   c.start(2);
@@ -67,11 +67,12 @@ TEST_CASE("a member joins, is promoted, leads, and is removed") {
   done(added);
   REQUIRE(added.output.find("n4 is a voter") != std::string::npos);
   c.wait_healthy(3);
+  c.wait_healthy(1); // it has applied the promotion
   REQUIRE(has_role(c, 3, 1, "voter"));
   check_hold(c, {0, 1, 2, 3}, words);
 
   done(c.at(1, {"leader", "transfer", "n4"}));
-  REQUIRE(leader_of(c, 0) == 3);
+  REQUIRE(eventually([&] { return leader_of(c, 0) == 3; }, seconds(20))); // n1 may hear of it after n2
   done(c.at(0, {"put", "written", "through n1 at n4"}));
 
   // A leader can remove itself. It stops with the exit code for a foreign data directory.

@@ -8,7 +8,7 @@ using namespace quorumd::testing;
 
 // SIGHUP applies a new log.level, logs changes that need a restart and mistakes, and never ends the daemon.
 TEST_CASE("SIGHUP reads the configuration again") {
-  cluster c("reload");
+  cluster c("reload", {.steady = true});
   c.start_all();
   c.wait_all_healthy();
   const auto rewrite = [&](const std::string& more) {

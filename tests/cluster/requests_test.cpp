@@ -11,7 +11,7 @@ using namespace quorumd::testing;
 
 // A write through one node is visible through every other one at once. A follower forwards puts to the leader.
 TEST_CASE("a put through any node is read through any other at once") {
-  cluster c("requests");
+  cluster c("requests", {.steady = true});
   c.start_all();
   c.wait_all_healthy();
   for (std::size_t i = 0; i < 9; ++i) {

@@ -59,6 +59,7 @@ cluster_options with(const std::string& compression) {
   o.set = {"storage.segment_bytes=1MiB",      "storage.snapshot_every_bytes=1MiB",
            "storage.trailing_entries=100",    "storage.reserve_bytes=1MiB",
            "limits.request_bytes_max=256KiB", "raft.snapshot_compression=" + compression};
+  o.steady = true;
   return o;
 }
 
@@ -74,7 +75,7 @@ TEST_CASE("a member that was away gets a compressed snapshot") {
   CHECK(sent.wire < sent.file / 2);
   // A follower sends it, because the leader has other work.
   const std::size_t leader = c.wait_leader();
-  CHECK(c.logged(leader, " has sent n"));
+  CHECK(c.logged_within(leader, " has sent n", seconds(20)));
   const command_result own = c.anywhere({"latency", "--node", c.node_name(leader), "--output", "json"});
   CHECK(reading(own.output, "snapshot.sent_bytes") == 0);
 }

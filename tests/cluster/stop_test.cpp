@@ -10,7 +10,7 @@ using quorumd::wire::request_errc;
 // The leader gets SIGTERM during an import. It exits with 0, and another member leads soon. No put has an unknown
 // outcome or waits for an election timeout.
 TEST_CASE("SIGTERM transfers the leadership") {
-  cluster c("stop_leader");
+  cluster c("stop_leader", {.steady = true});
   c.start_all();
   const auto words = make_words(6000);
   for (std::size_t round = 0; round < 3; ++round) {

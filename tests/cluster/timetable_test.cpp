@@ -43,7 +43,7 @@ class plain_writers {
 
 // The timeout is long, so that a busy machine causes no election of its own.
 TEST_CASE("timetable: the leader follows the clock, and the hand-overs fail no put") {
-  cluster c("timetable", {.set = {"raft.election_timeout=2s"}, .moved_clocks = true});
+  cluster c("timetable", {.moved_clocks = true, .steady = true});
   c.start_all();
   c.wait_all_healthy();
   const std::size_t first = c.wait_leader();
