@@ -190,17 +190,18 @@ raft:
   # as long. With measured timing, this is the value that each new leader starts from. Must exceed twice the
   # heartbeat, and should be well above the network's round trip. (10ms to 1m)
   election_timeout: 300ms
-  # With measured, the node measures how late its leader is heard, and sets its election timeout
-  # itself. With advise, it only measures, for 'quorumd timing'. With fixed, it does neither. Default:
-  # measured, or advise if raft.heartbeat or raft.election_timeout differs from its default. (fixed, advise,
-  # measured)
+  # With measured, the node measures how late its leader is heard, and sets its election timeout itself. With
+  # advise, it only measures, for 'quorumd timing'. With fixed, it does neither. Default: measured, or advise
+  # if raft.heartbeat or raft.election_timeout differs from its default. (fixed, advise, measured)
   # timing: measured
-  # How far the election timeout exceeds the measured lateness: by a constant factor, or by a table that was learned
-  # from simulated networks. (constant, learned)
+  # How far the election timeout exceeds the measured lateness: by a constant factor, or by a table that was
+  # learned from simulated networks. (constant, learned)
   timing_policy: constant
-  # The measured election timeout does not fall below this, unless raft.election_timeout is lower. (10ms to 1m)
+  # The measured election timeout does not fall below this, unless raft.election_timeout is lower. (10ms to
+  # 1m)
   patience_min: 100ms
-  # The measured election timeout does not rise above this, unless raft.election_timeout is higher. (10ms to 1m)
+  # The measured election timeout does not rise above this, unless raft.election_timeout is higher. (10ms to
+  # 1m)
   patience_max: 10s
   # A leader whose disk has not finished a write for this long hands leadership to a member whose disk is at
   # least four times as fast, if there is one. A multiple of the tick. (10ms to 10m)
@@ -248,9 +249,9 @@ storage:
   # The node also takes a snapshot after this many entries, which matters if they are small. (100 to
   # 1000000000000)
   snapshot_every_entries: 1000000
-  # Maximum bytes per second for writing or receiving a snapshot. 0B: as fast as the disk allows. Snapshots also
-  # slow down while the log's syncs take longer than usual. Both limits are lifted while the volume is full,
-  # and after the log has grown by three intervals between snapshots. (0B to 1TiB)
+  # Maximum bytes per second for writing or receiving a snapshot. 0B: as fast as the disk allows. Snapshots
+  # also slow down while the log's syncs take longer than usual. Both limits are lifted while the volume is
+  # full, and after the log has grown by three intervals between snapshots. (0B to 1TiB)
   snapshot_rate: 0B
   # Number of entries before a snapshot that stay in the log. A follower that was away briefly then needs no
   # snapshot. (0 to 100000000)
@@ -291,8 +292,8 @@ history:
 
 # Threads.
 runtime:
-  # Number of threads for network and state. 0: half the CPUs that affinity and CPU quota allow, at
-  # least 1 and at most 8. (0 to 64)
+  # Number of threads for network and state. 0: half the CPUs that affinity and CPU quota allow, at least 1
+  # and at most 8. (0 to 64)
   loops: 0
   # Memory limit of this node. It lowers the defaults of quota, history and queues, and puts are refused
   # before the data outgrows it. 0B: the limit of the cgroup, if there is one; otherwise at least 32MiB. (0B
@@ -396,7 +397,8 @@ link:
   # cert: /etc/quorumd/link/s17.crt
   # The private key of link.cert in PEM, without a passphrase. Default: none. (at most 4000 bytes)
   # key: /etc/quorumd/link/s17.key
-  # The time between two checks of the connection. The other times of the link are multiples of it. (100ms to 1h)
+  # The time between two checks of the connection. The other times of the link are multiples of it. (100ms to
+  # 1h)
   check_every: 5s
 
 # Access to the admin socket.

@@ -189,8 +189,7 @@ const key_spec key_specs[] = {
      "measured, or advise if raft.heartbeat or raft.election_timeout differs from its default", "", "measured"},
     {"raft.timing_policy", timing_policy_value{AT(raft.timing_policy)},
      "How far the election timeout exceeds the measured lateness: by a constant factor, or by a table that was learned "
-     "from "
-     "simulated networks"},
+     "from simulated networks"},
     {"raft.patience_min", duration_value{AT(raft.patience_min), ms(10), seconds(60)},
      "The measured election timeout does not fall below this, unless raft.election_timeout is lower"},
     {"raft.patience_max", duration_value{AT(raft.patience_max), ms(10), seconds(60)},
@@ -237,8 +236,8 @@ const key_spec key_specs[] = {
      "The node also takes a snapshot after this many entries, which matters if they are small"},
     {"storage.snapshot_rate", size_value{AT(storage.snapshot_rate), 0, 1024 * gib},
      "Maximum bytes per second for writing or receiving a snapshot. 0B: as fast as the disk allows. Snapshots also "
-     "slow "
-     "down while the log's syncs take longer than usual. Both limits are lifted while the volume is full, and after "
+     "slow down while the log's syncs take longer than usual. Both limits are lifted while the volume is full, and "
+     "after "
      "the log has grown by three intervals between snapshots"},
     {"storage.trailing_entries", count_value{AT(storage.trailing_entries), 0, 100'000'000},
      "Number of entries before a snapshot that stay in the log. A follower that was away briefly then needs no "

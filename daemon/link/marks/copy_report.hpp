@@ -11,8 +11,8 @@
 namespace quorumd::link {
 
 inline constexpr const char* diverged_text = "the source has lost writes, as if its disk was put back, or somebody has "
-                                             "changed the copy. The link has stopped. To "
-                                             "replace the copy, run 'quorumd link reset' in the copy's cluster";
+                                             "changed the copy. The link has stopped. To replace the copy, run "
+                                             "'quorumd link reset' in the copy's cluster";
 
 [[nodiscard]] moment moment_of(const coro::clock& c, boot_id boot);
 /// The copies of the store, as a member sees them at that moment.
