@@ -9,6 +9,8 @@ import select
 import signal
 import subprocess
 import unittest
+import urllib.error
+import urllib.request
 
 from balancer import Balancer
 from cluster import PATIENCE, QUORUMD, Cluster, eventually, run
@@ -81,6 +83,57 @@ class Lock(unittest.TestCase):
     def test_a_deleted_key(self):
         self.assertEqual(self.hand_over(lambda _: self.cluster.cli(0, "del", self.read("key")), ttl="600s"), 2)
 
+    def arrive_after(self, disturb, *verb):
+        holder = self.start(*verb, "--", "sh", "-c", TREE)
+        self.await_job()
+        disturb(self.read("key"))
+        successor = self.cluster.cli(0, *verb, "--try", "--", "flock", "-n", self.cluster.file("busy"), "true", check=False)
+        self.assertEqual((successor.returncode, holder.wait(PATIENCE)), (0, 2))
+
+    def test_a_lock_arrives_after_a_revocation(self):
+        self.cluster.cli(0, "lock", "L", "--", "true")
+        self.arrive_after(lambda key: self.cluster.cli(0, "lease", "revoke", key[2:]), "lock", "L")
+
+    def test_a_candidate_arrives_after_a_deletion_and_other_writes(self):
+        def disturb(key):
+            self.cluster.cli(0, "compact", "2")
+            self.cluster.cli(0, "del", key)
+            self.cluster.cli(0, "bench", "put", "--total", "40")
+
+        self.arrive_after(disturb, "elect", "E", "me")
+
+    def test_observers_do_not_see_a_release(self):
+        observer = self.start("elect", "E", "--listen")
+        for name in ("first", "second"):
+            holder = self.start("elect", "E", name)
+            self.assertEqual(observer.stdout.readline(), holder.stdout.readline())
+            holder.terminate()
+            self.assertEqual(holder.wait(PATIENCE), 0)
+
+    def test_a_copied_lock_is_reported_and_kept(self):
+        c = self.cluster
+        copy = c.cli(0, "lock", "L", "--", QUORUMD, "--endpoint", c.client(0), "export").stdout
+        c.cli(0, "import", "-", stdin=copy)
+        key = copy.split()[0]
+        for verb in (("lock", "L"), ("elect", "L", "me")):
+            done = c.cli(0, *verb, "--wait", "10s", "--", "true", check=False)
+            self.assertEqual(done.returncode, 2)
+            self.assertIn(f"{key} has no lease", done.stderr)
+        for call in ("lock/lock", "election/campaign"):
+            with self.assertRaises(urllib.error.HTTPError) as refused:
+                urllib.request.urlopen(f"http://{c.client(0)}/v3/{call}", b'{"name":"TA=="}', PATIENCE).close()
+            self.assertIn(f"{key} has no lease", refused.exception.read().decode())
+            eventually(lambda: c.cli(0, "export").stdout == copy)
+        c.cli(0, "del", key)
+        c.cli(0, "lock", "L", "--try", "--", "true")
+
+    def test_a_key_that_a_person_has_put_still_holds_the_name(self):
+        self.cluster.cli(0, "put", "L/maintenance", "")
+        waiter = self.start("lock", "L", "--", "true")
+        self.assertIn("never expires). Waiting for it", waiter.stderr.readline())
+        self.cluster.cli(0, "del", "L/maintenance")
+        self.assertEqual(waiter.wait(PATIENCE), 0)
+
     def test_a_holder_that_is_cut_off(self):
         way = Balancer(self.cluster)
         self.addCleanup(way.close)
@@ -92,7 +145,7 @@ class Lock(unittest.TestCase):
     def test_a_command_cleans_up_under_the_lock_and_the_release_is_announced(self):
         script = "trap 'sleep 1; touch clean; exit 7' TERM; echo $QUORUMD_LOCK_KEY >key; while :; do sleep 1; done"
         holder = self.start("lock", "L", "--", "sh", "-c", script)
-        events = self.start("watch", self.read("key"), "--revision", "1")
+        events = self.start("watch", self.read("key"), "--prefix", "--revision", "1")
         successor = self.start("lock", "L", "--", "test", "-e", "clean")
         self.assertIn("Waiting for it", successor.stderr.readline())
         holder.terminate()

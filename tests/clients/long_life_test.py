@@ -155,6 +155,8 @@ class LongLife(unittest.TestCase):
         self.assertEqual(db("alive"), "yes")
         c.cli(0, "del", key)
         eventually(lambda: db("alive") == "no")
+        c.cli(0, "put", key, "a copy")
+        self.assertIn(f"{key} has no lease", db("acquire L 10"))
 
 
 if __name__ == "__main__":
