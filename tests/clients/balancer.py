@@ -12,6 +12,7 @@ class Balancer:
         self.cluster = cluster
         self.target = target
         self.silent = set()
+        self.before_sending = lambda _data: None
         self.listener = socket.create_server((cluster.ip, 0))
         self.address = f"{cluster.ip}:{self.listener.getsockname()[1]}"
         threading.Thread(target=self.accept, daemon=True).start()
@@ -28,6 +29,7 @@ class Balancer:
         with source:
             with contextlib.suppress(OSError):
                 while data := source.recv(65536):
+                    self.before_sending(data)
                     if member not in self.silent:
                         sink.sendall(data)
             with contextlib.suppress(OSError):

@@ -148,6 +148,14 @@ class LongLife(unittest.TestCase):
             self.expect(watch, value)
         self.assertIn("1 to 4,096 bytes", db("jwt"))
 
+    def test_a_put_that_crosses_a_stop_goes_to_the_next_member(self):
+        c = self.use(Cluster("crossing"))
+        way = self.use(Balancer(c))
+        way.before_sending = lambda data: b"in flight" in data and c.stop(0)
+        run([QUORUMD, "--endpoint", f"{way.address},{c.client(1)}", "--timeout", "30s", "put", "k", "in flight"])
+        self.assertEqual(c.processes[0].wait(PATIENCE), 0)
+        self.assertIn('"version":1', c.cli(1, "get", "k", "-w", "json").stdout)
+
     def test_a_lock_of_the_library_ends_with_its_key(self):
         c = self.use(Cluster("key", nodes=1))
         db = self.library(c.client(0))

@@ -248,14 +248,12 @@ class Rotation(unittest.TestCase):
         both = c.file("both.crt")
         replace(both, old_ca + new_ca)
         ended = threading.Event()
-        between_puts = threading.Lock()
         outcomes = []
 
         def write():
-            while not ended.wait(0.001):
-                with between_puts:
-                    outcomes.append(run([QUORUMD, "--endpoint", c.endpoints(), "--cacert", both, "put", "key", "value"],
-                                        check=False))
+            while not ended.is_set():
+                outcomes.append(run([QUORUMD, "--endpoint", c.endpoints(), "--cacert", both, "put", "key", "value"],
+                                    check=False))
 
         writer = threading.Thread(target=write)
         writer.start()
@@ -269,8 +267,7 @@ class Rotation(unittest.TestCase):
             self.read_again(2)
             replace(c.file("ca.crt"), new_ca)
             self.read_again(3)
-            with between_puts:  # a put that meets the stop may have an unknown outcome
-                c.stop(0)  # members meet again with the new certificates alone
+            c.stop(0)  # members meet again with the new certificates alone
             c.start(0)
             eventually(lambda: c.healthy(0))
         finally:
