@@ -160,6 +160,30 @@ TEST_CASE("a large request that waits for the memory of the one before it") {
   for (const auto& [id, code] : replies(c, 2)) CHECK(code == request_errc::none);
 }
 
+TEST_CASE("a large request leaves the memory to one that has waited longer") {
+  node_rig rig({.loops = 1, .clients = {.queues_bytes_max = std::size_t{4} << 20}});
+  REQUIRE(served(rig.call(kv::command(kv::put{.key = "key", .value = "value"}))));
+  rig.hold_disk();
+  wire::byte_buffer out;
+  put(out, 1, "key", std::string(1'000'000, 'v'));
+  raw_connection first(at(rig));
+  REQUIRE(first.send(out));
+  REQUIRE(comes_true([&] { return rig.held_bytes() >= 1'000'000; }));
+  std::vector<std::unique_ptr<raw_connection>> waiting;
+  for (const std::size_t bytes : {1'400'000U, 500'000U}) {
+    out.clear();
+    client::encode_request(out, 1, 5s, client::client_hello{.software = "test"});
+    put(out, 2, "key", std::string(bytes, 'v'));
+    waiting.push_back(std::make_unique<raw_connection>(at(rig)));
+    REQUIRE(waiting.back()->send(std::string_view(reinterpret_cast<const char*>(out.bytes().data()), 1000)));
+    REQUIRE(waiting.back()->receive(10s).has_value());
+    REQUIRE(served(rig.call(client::range_read{.request = {.key = "small"}, .serializable = true})));
+  }
+  CHECK(rig.held_bytes() < 1'500'000);
+  rig.release_disk();
+  CHECK(comes_true([&] { return rig.held_bytes() >= 1'900'000; }));
+}
+
 // When all clients together hold nearly all memory, those that read nothing are closed. The others continue.
 TEST_CASE("clients that read nothing are closed when memory is short") {
   node_rig rig(
