@@ -15,6 +15,8 @@ QUORUMD = os.environ.get("QUORUMD_BIN") or os.path.join(os.path.dirname(__file__
 PATIENCE = 30.0  # time limit in seconds for things that should happen soon
 # Every node gets these too, for example CLUSTER_SETTINGS="runtime.loops=2 log.level=debug". A test's own settings win.
 MORE_SETTINGS = os.environ.get("CLUSTER_SETTINGS", "").split()
+# With these, the leader and the streams outlast the stalls of a busy machine.
+STEADY = ("raft.election_timeout=2s", "raft.disk_stall=20s")
 
 
 def eventually(holds, patience=PATIENCE, pause=0.1):
@@ -216,9 +218,12 @@ class ClusterTest(unittest.TestCase):
 
 
 def free_port(ip):
-    with socket.socket() as s:
-        s.bind((ip, 0))
-        return s.getsockname()[1]
+    """The port stays bound, so the kernel gives it to no other socket. A server with SO_REUSEADDR can listen there."""
+    s = socket.socket()
+    atexit.register(s.close)
+    s.bind((ip, 0))
+    s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    return s.getsockname()[1]
 
 
 def need(*programs):

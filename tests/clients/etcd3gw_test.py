@@ -8,10 +8,12 @@ import unittest.mock
 import etcd3gw
 from etcd3gw.utils import _encode
 
-from cluster import ClusterTest, eventually
+from cluster import STEADY, ClusterTest, eventually
 
 
 class Etcd3gw(ClusterTest):
+    SETTINGS = STEADY
+
     def clients(self):
         """The default path of the API, and the other ones."""
         host = self.cluster.ip

@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import QUORUMD, Cluster, eventually, free_port, run
+from cluster import QUORUMD, STEADY, Cluster, eventually, free_port, run
 from etcd_like import AS_ETCD, EtcdLike
 
 MIB = 1 << 20
@@ -22,7 +22,7 @@ class Hosted(Cluster):
 
     def __init__(self, nodes, settings, wrappers):
         self.wrappers, self.starting = wrappers, 0
-        super().__init__("host", nodes, (*SMALL_LOG, "raft.election_timeout=2s", "raft.disk_stall=20s", *settings))
+        super().__init__("host", nodes, (*SMALL_LOG, *STEADY, *settings))
 
     def start(self, i):
         self.starting = i

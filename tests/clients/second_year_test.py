@@ -10,7 +10,7 @@ import shutil
 import subprocess
 import unittest
 
-from cluster import QUORUMD, Cluster, GuardedCluster, eventually, run
+from cluster import QUORUMD, STEADY, Cluster, GuardedCluster, eventually, run
 
 EXAMPLE = pathlib.Path(__file__).parents[2] / "config/quorumd.example.yaml"
 
@@ -24,7 +24,7 @@ class SecondYear(unittest.TestCase):
         return {r["name"]: r.get("certificate_days_left") for r in json.loads(c.admin("status", "-w", "json").stdout)}
 
     def test_the_socket_serves_the_whole_cluster(self):
-        c = self.use(GuardedCluster("socket"))
+        c = self.use(GuardedCluster("socket", settings=STEADY))
         leader = c.leader()
         asked = (leader + 1) % 3
         c.admin("put", "a", "1", node=asked)
@@ -100,7 +100,7 @@ class SecondYear(unittest.TestCase):
             self.assertIn(why, done.stderr)
 
     def test_the_printed_steps_add_a_member(self):
-        c = self.use(GuardedCluster("steps"))
+        c = self.use(GuardedCluster("steps", settings=STEADY))
         asked = (c.leader() + 1) % 3
         socket = ("--socket", c.file(f"n{asked + 1}.sock"))
         for i in (3, 4):

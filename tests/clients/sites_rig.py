@@ -98,10 +98,7 @@ class Single:
 
     def __init__(self, name, ip="127.0.0.1", at=(), **settings):
         self.name, self.at, self.folder = name, at, folder()
-        ports = set()
-        while len(ports) < 2:
-            ports.add(free_port("127.0.0.1"))
-        self.endpoint, peer = (f"{host}:{port}" for host, port in zip((ip, "127.0.0.1"), ports))
+        self.endpoint, peer = (f"{host}:{free_port('127.0.0.1')}" for host in (ip, "127.0.0.1"))
         self.data = self.folder / "data"
         self.settings = {"cluster.name": name, "listen.client": self.endpoint, "listen.peer": peer,
                          "storage.reserve_bytes": "4MiB", "storage.segment_bytes": "4MiB",

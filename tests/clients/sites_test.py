@@ -10,7 +10,7 @@ import threading
 import unittest
 import urllib.request
 
-from cluster import QUORUMD, Cluster, GuardedCluster, eventually, run
+from cluster import QUORUMD, STEADY, Cluster, GuardedCluster, eventually, run
 from sites_rig import Single, converge, site_of
 
 QUICK = {"link_check_every": "300ms"}
@@ -63,8 +63,8 @@ class Sites(unittest.TestCase):
         eventually(lambda: self.assertIn(words, cluster.link(prefix)["note"]) is None)
 
     def test_the_printed_section_links_a_site_until_it_is_shut_out(self):
-        centre = self.use(GuardedCluster("centre"))
-        site = self.use(Cluster("s17", ip_offset=1))
+        centre = self.use(GuardedCluster("centre", settings=STEADY))
+        site = self.use(Cluster("s17", settings=STEADY, ip_offset=1))
         printed = centre.admin(*"link allow s17 --reads config/ --writes site/s17/ --dir".split(), centre.folder).stdout
         for i in range(3):
             with open(site.file(f"n{i + 1}.yaml"), "a", encoding="utf-8") as out:

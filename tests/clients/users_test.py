@@ -7,7 +7,7 @@ import shutil
 import subprocess
 import unittest
 
-from cluster import QUORUMD, ClusterTest, GuardedCluster, eventually, need, run
+from cluster import QUORUMD, STEADY, ClusterTest, GuardedCluster, eventually, need, run
 
 need("curl", "etcdctl", "/usr/lib/python3/dist-packages/etcd3", "/usr/lib/python3/dist-packages/etcd3gw")
 APP = ("--user", "app:secret")
@@ -21,7 +21,7 @@ def said(words, **how):
 
 class Users(ClusterTest):
     KIND = GuardedCluster
-    SETTINGS = ("admin.users=4001:read,4002:operate",)
+    SETTINGS = ("admin.users=4001:read,4002:operate", *STEADY)
 
     def quorumd(self, *words, node=0):
         return said([QUORUMD, "--endpoint", self.cluster.client(node), "--cacert", self.cluster.ca, *words])

@@ -17,16 +17,11 @@ MEMBERS = range(3)
 ELECTION_PATIENCE = 60  # seconds
 # Outgoing connections take their ports on 127.0.0.1. So they cannot take a free port of this address from a server.
 IP = f"127.{100 + (os.getpid() >> 16) % 50}.{(os.getpid() >> 8) % 256}.{os.getpid() % 256}"
-TAKEN_PORTS = set()
 
 
 def free_addresses():
     """Returns one IP:PORT for each member. No address is returned twice."""
-    ports = set()
-    while len(ports) < len(MEMBERS):
-        ports |= {harness.free_port(IP)} - TAKEN_PORTS
-    TAKEN_PORTS.update(ports)
-    return [f"{IP}:{port}" for port in ports]
+    return [f"{IP}:{harness.free_port(IP)}" for _ in MEMBERS]
 
 
 def port_of(address):
