@@ -92,21 +92,21 @@ class Relay:
 class Member:
     """One daemon. `peer` is its address in the charter. Relays connect only members on the same `side`."""
 
-    def __init__(self, name, home, peer, settings):
+    def __init__(self, name, home, peer, settings, program=QUORUMD):
         self.name, self.peer, self.endpoint = name, peer, new_address()
         self.data, self.log_file, self.lines = home, home.with_suffix(".log"), home.with_suffix(".yaml")
         self.settings = {"cluster.protocol": "hotstuff", "listen.peer": peer, "listen.client": self.endpoint, **settings}
-        self.process, self.side = None, 0
+        self.program, self.process, self.side = program, None, 0
 
     def draw_key(self, writes):
         prefixes = [word for prefix in writes for word in ("--writes", prefix)]
-        self.lines.write_text(run([QUORUMD, "charter", "key", "--data-dir", str(self.data), "--name", self.name,
+        self.lines.write_text(run([self.program, "charter", "key", "--data-dir", str(self.data), "--name", self.name,
                                    "--peer", self.peer, *prefixes]).stdout)
 
     def start(self):
         words = [w for key, value in self.settings.items() for w in ("--set", f"{key}={value}")]
         with open(self.log_file, "ab") as log:
-            self.process = spawn([QUORUMD, "serve", "--data-dir", self.data, "--name", self.name, *words], stderr=log)
+            self.process = spawn([self.program, "serve", "--data-dir", self.data, "--name", self.name, *words], stderr=log)
 
     def runs(self):
         return self.process is not None and self.process.poll() is None
@@ -125,7 +125,7 @@ class Member:
             self.process.wait()
 
     def cli(self, *words, **how):
-        return run([QUORUMD, "--socket", str(self.data / "admin.sock"), *map(str, words)], **how)
+        return run([self.program, "--socket", str(self.data / "admin.sock"), *map(str, words)], **how)
 
     def etcdctl_words(self, *words):
         return ["etcdctl", "--endpoints", self.endpoint, *map(str, words)]
@@ -189,17 +189,17 @@ class Consortium:
     """Members m1, m2, ..., each of which may write NAME/ and `shared`. With a `delay_s`, which may be 0, their streams
     go through relays. `terms` are arguments of `edited`."""
 
-    def __init__(self, size=4, shared=("locks/",), delay_s=None, backup=None, settings=SMALL, **terms):
-        self.folder, self.shared, self.delay_s = folder(), shared, delay_s
+    def __init__(self, size=4, shared=("locks/",), delay_s=None, backup=None, settings=SMALL, program=QUORUMD, **terms):
+        self.folder, self.shared, self.delay_s, self.program = folder(), shared, delay_s, program
         self.charter = self.folder / "charter.yaml"
         self.settings = {"cluster.charter": self.charter, **settings}
         self.daemons, self.relays = [], []
         self.members = [self.new_member(f"m{n + 1}") for n in range(size)]
         files = [word for m in self.members for word in ("--member", str(m.lines))] + (["--backup", str(backup)] if backup else [])
-        self.charter.write_text(edited(run([QUORUMD, "charter", "new", "registry", *files]).stdout, **terms))
+        self.charter.write_text(edited(run([program, "charter", "new", "registry", *files]).stdout, **terms))
 
     def new_daemon(self, name, peer):
-        m = Member(name, self.folder / f"{name}-{len(self.daemons)}", peer, self.settings)
+        m = Member(name, self.folder / f"{name}-{len(self.daemons)}", peer, self.settings, self.program)
         if self.delay_s is not None:
             m.settings["listen.peer"] = new_address()
         self.daemons.append(m)
