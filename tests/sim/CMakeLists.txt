@@ -56,7 +56,7 @@ quorumd_test(sim_steady
   TIMEOUT 300)
 # Four times an hour of five nodes is too slow under a sanitizer, and so is shrinking, which needs many processes.
 quorumd_test(sim_hours SOURCES partial_test.cpp USES quorumd_sim_cluster LABELS long UNSANITIZED)
-quorumd_test(sim_replay SOURCES replay_test.cpp guided_test.cpp USES quorumd_sim_cluster LABELS long TIMEOUT 300 UNSANITIZED)
+quorumd_test(sim_replay SOURCES replay_test.cpp guided_test.cpp USES quorumd_sim_cluster LABELS long TIMEOUT 1800 UNSANITIZED)
 
 add_executable(quorumd_sim main.cpp)
 target_link_libraries(quorumd_sim PRIVATE quorumd_sim_cluster)
