@@ -114,8 +114,8 @@ void core::ignore_witnesses(bool ignored) {
     for (const node_id id : state_->witnesses) state_->ask_for_vote(id);
 }
 
-void core::set_corrupt(std::vector<node_id> ids) {
-  state_->corrupt = std::move(ids);
+void core::set_unfit(std::vector<node_id> ids) {
+  state_->unfit = std::move(ids);
 }
 
 void core::hold_notices(bool held) {

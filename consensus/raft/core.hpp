@@ -174,8 +174,8 @@ class core {
   /// While set, this node neither becomes nor stays leader by the help of witnesses, and sends them only committed
   /// entries. So a member with data that cannot reach this node can still win their votes.
   void ignore_witnesses(bool ignored);
-  /// Sets the members whose state machines are corrupt. The leader never hands leadership to them.
-  void set_corrupt(std::vector<node_id> ids);
+  /// Sets the members that should not lead, such as corrupt ones. The leader never hands leadership to them.
+  void set_unfit(std::vector<node_id> ids);
   /// While set, followers learn of commits only from appends and regular heartbeats. For an owner that expects to
   /// propose again at once.
   void hold_notices(bool held);
@@ -195,7 +195,7 @@ class core {
   /// Hands leadership to the member after it has caught up (thesis §3.10). Gives up after an election timeout. Returns
   /// false, without effect, if this node does not lead or the member cannot.
   bool transfer_leadership(node_id to);
-  /// The best target for a transfer: the voter with the highest match that answered lately. Never a witness, a corrupt
+  /// The best target for a transfer: the voter with the highest match that answered lately. Never a witness, an unfit
   /// member or one of `except`. 0 if there is none.
   [[nodiscard]] node_id transfer_target(std::span<const node_id> except = {}) const;
   /// Starts an election at once, with a pre-vote.

@@ -177,7 +177,7 @@ node_id core::state::transfer_target(std::span<const node_id> except) const {
   };
   if (leading() != nullptr)
     for (const follower_progress& p : peers)
-      if (stays_voter(members(), p.id()) && !witnessed(p.id()) && !among(corrupt, p.id()) && heard_lately(p) &&
+      if (stays_voter(members(), p.id()) && !witnessed(p.id()) && !among(unfit, p.id()) && heard_lately(p) &&
           !among(except, p.id()) && (best == nullptr || p.match() > best->match()))
         best = &p;
   return best == nullptr ? node_id() : best->id();

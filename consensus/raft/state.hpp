@@ -163,7 +163,7 @@ struct core::state {
   log_index commit;
   snapshot_mark snapshot;               ///< the newest snapshot
   std::vector<node_id> witnesses;       ///< members without data, in any order
-  std::vector<node_id> corrupt;         ///< members that must not get leadership, in any order
+  std::vector<node_id> unfit;           ///< see core::set_unfit
   std::vector<follower_progress> peers; ///< all other members, sorted by id; on a leader also departing ones
   random_source random;
   std::uint64_t now = 1;          ///< ticks since the start

@@ -23,7 +23,7 @@ using testing::memory_files;
 constexpr const char* wal_directory = "/data/wal";
 constexpr const char* snapshot_directory = "/data/snapshots";
 constexpr group_id group{1};
-constexpr group_id last_group{4}; // of any run
+constexpr group_id last_group{4}; // no run has more
 
 using storage::recovered_group;
 

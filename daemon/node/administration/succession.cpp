@@ -27,6 +27,7 @@ void succession::maintain(std::uint64_t ticks) {
   now_ = ticks;
   priorities_.follow(seams_.admin.in_force().records); // a follower warns of a missing time zone before it leads
   backoff_.keep_only(seams_.admin.in_force().records);
+  std::erase_if(full_, [this](node_id id) { return !seams_.admin.in_force().records.contains(id); });
   backoff_.look(seams_.core.soft().leader, now_);
   if (follows_first_group(seams_) && seams_.board->first_leader() == seams_.self && why_not().empty()) {
     // A group that comes back with group 1 is no failed transfer, and must follow the next leader without a pause.
@@ -46,6 +47,11 @@ void succession::maintain(std::uint64_t ticks) {
 std::string succession::why_not() const {
   if (!seams_.corrupt.empty()) return seams_.corrupt;
   return seams_.wal.accepting_puts() ? std::string() : seams_.wal.space().message;
+}
+
+std::vector<node_id> succession::worse_leaders() const {
+  if (!seams_.has_slow_disk() || !why_not().empty()) return {};
+  return {full_.begin(), full_.end()};
 }
 
 void succession::seek_room() {
@@ -144,6 +150,8 @@ void succession::ask(node_id id) {
 }
 
 bool succession::answered(std::uint64_t query, node_id member, const client::status_row& its) {
+  full_.erase(member);
+  if (!its.accepting) full_.insert(member);
   if (query != fitness_query()) return false;
   if (!leads() || !keeps_up(member)) return true;
   if (const std::string why = why_not(); !why.empty()) {

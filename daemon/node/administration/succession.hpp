@@ -13,7 +13,9 @@
 
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
+#include <vector>
 
 namespace quorumd::node {
 
@@ -52,6 +54,8 @@ class succession {
   [[nodiscard]] std::uint64_t fitness_query() const { return wire::first_id_of(seams_.group); }
   /// Whether this node leads group 1 beside a witness, while another member that keeps up leads another group.
   [[nodiscard]] bool has_stray_groups() const { return bool(leader_of_strays()); }
+  /// The members that a leader with a slow disk must not give way to. Their volumes are full, so they would hand back.
+  [[nodiscard]] std::vector<node_id> worse_leaders() const;
 
  private:
   [[nodiscard]] node_id leader_of_strays() const;
@@ -81,6 +85,7 @@ class succession {
   std::uint64_t now_ = 0; ///< ticks, like the other times
   std::uint64_t asked_at_ = 0;
   std::uint64_t handed_over_at_ = 0;
+  std::set<node_id> full_; ///< by each member's last status
   choice candidate_;
   std::uint64_t candidate_since_ = 0;
 };

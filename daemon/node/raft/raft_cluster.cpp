@@ -126,7 +126,9 @@ void raft_cluster::maintain_members() {
   }
   if (context_.has_siblings() && !context_.is_further()) look_at_learners();
   if (!context_.is_further()) memory_.maintain(context_.loop.now(), admin_.in_force());
-  context_.core.set_corrupt(consistency_.corrupt_ids());
+  std::vector<node_id> unfit = succession_.worse_leaders();
+  for (const node_id id : consistency_.corrupt_ids()) unfit.push_back(id);
+  context_.core.set_unfit(std::move(unfit));
   if (context_.soft.serving) incarnations_.maintain(context_.clock.ticks());
 }
 

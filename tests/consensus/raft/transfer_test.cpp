@@ -130,7 +130,7 @@ TEST_CASE("the transfer target is the most advanced voter that answered lately")
 TEST_CASE("a leader that steps down never chooses a corrupt member") {
   cluster c(4);
   c.elect(1);
-  c[1].set_corrupt({id(2), id(4)});
+  c[1].set_unfit({id(2), id(4)});
   CHECK(c[1].transfer_target() == id(3));
   REQUIRE(c[1].change_members(these({2, 3, 4}), {}).has_value());
   c.settle();
