@@ -221,6 +221,8 @@ coro::task<void> peer_stream::run_writer() {
       continue;
     }
     if (!coro::would_block(put.error())) {
+      read_batch(); // the last answers of a member that has stopped
+      deliver();
       fail_io("writing", put.error());
       break;
     }

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -118,4 +119,20 @@ TEST_CASE("a member with a new address is dialed there") {
   REQUIRE(a.seen.saw("dial failed n2 elsewhere:1")); // no node listens there
   w.net.set("elsewhere", b.port());
   REQUIRE(a.seen.saw("up n2"));
+}
+
+TEST_CASE("the last messages of a member arrive although a write to it fails") {
+  world w;
+  rig_node a(w.loop, w.net, options_for(1));
+  auto leaving = std::make_unique<raw_peer>(a.port());
+  leaving->say_hello(make_hello(identity(2, 0), node_id(1)));
+  REQUIRE(a.seen.saw("up n2"));
+  byte_buffer last;
+  encode_peer(last, status_query{.id = 4, .group = group_id(1)});
+  on(w.loop, [&] {
+    leaving->say(last);
+    leaving.reset(); // it has not read the hello, so the kernel resets the connection
+    a.wire->send(node_id(2), status_query{.id = 5, .group = group_id(1)});
+  });
+  CHECK(a.seen.received(1));
 }
