@@ -27,7 +27,8 @@ cluster:
     # n2: node2.example:2380
     # n3: node3.example:2380
   # With raft, the members trust each other. With hotstuff they do not, and cluster.charter replaces
-  # cluster.name and cluster.members (docs/operating/hotstuff.md). A cluster keeps its protocol. (raft, hotstuff)
+  # cluster.name and cluster.members (docs/operating/hotstuff.md). A cluster keeps its protocol. (raft,
+  # hotstuff)
   protocol: raft
   # The charter of a HotStuff cluster. A member begins with it. Later the file counts only while it is newer
   # than the charter that the member knows. Default: none. (at most 4000 bytes)

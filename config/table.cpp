@@ -237,8 +237,7 @@ const key_spec key_specs[] = {
     {"storage.snapshot_rate", size_value{AT(storage.snapshot_rate), 0, 1024 * gib},
      "Maximum bytes per second for writing or receiving a snapshot. 0B: as fast as the disk allows. Snapshots also "
      "slow down while the log's syncs take longer than usual. Both limits are lifted while the volume is full, and "
-     "after "
-     "the log has grown by three intervals between snapshots"},
+     "after the log has grown by three intervals between snapshots"},
     {"storage.trailing_entries", count_value{AT(storage.trailing_entries), 0, 100'000'000},
      "Number of entries before a snapshot that stay in the log. A follower that was away briefly then needs no "
      "snapshot"},
