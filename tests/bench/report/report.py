@@ -18,9 +18,9 @@ ROOT = HERE.parents[2]
 MEASURED = HERE / "measured.txt"  # the output of the last run
 PLOTS = {
     "everyday": Plot("everyday", "CPU, us", "CPU of three members for a call, us (less is better)", "{} a second"),
-    "peers-rate": Plot("peers-rate", "writes/s", "Durable writes a second (more is better)", "{} at a time", ("floor",)),
+    "peers-rate": Plot("peers-rate", "writes/s", "Throughput, durable writes/s (more is better)", "{} at a time", ("floor",)),
     "peers-cpu": Plot("peers-rate", "CPU us/write", "CPU of three servers for a write, us (less is better)", "{} at a time"),
-    "peers-latency": Plot("peers-latency", "p99 ms", "Latency, p99, ms (less is better)", "{} writes a second"),
+    "peers-latency": Plot("peers-latency", "p50 ms", "Latency, p50, ms (less is better)", "{} writes a second"),
     "calls": Plot("calls", "calls/s", "Calls a second (more is better)", "{} at a time"),
     "encodings": Plot("encodings", "entries/s", "Entries a second (more is better)", "{} bytes"),
     "round-trip": Plot("round-trip", "share (%)", "Share of encoding in a round trip, % (less is better)", "{} KB"),
@@ -40,7 +40,9 @@ def machine(build):
     virtual = "hypervisor" in pathlib.Path("/proc/cpuinfo").read_text()
     memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / 2**30
     files = output_of("findmnt", "--noheadings", "--output", "FSTYPE", "--target", build).split()[-1]
-    return (f"Measured on {time.strftime('%Y-%m-%d')}, on a {'virtual ' if virtual else ''}machine with "
+    version = output_of(build / "quorumd", "version").split()[1]
+    return (f"Measured with quorumd {version} on {time.strftime('%Y-%m-%d')}, "
+            f"on a {'virtual ' if virtual else ''}machine with "
             f"{len(os.sched_getaffinity(0))} processors ({model[1] if model else platform.machine()}), "
             f"{memory:.0f} GiB of memory, Linux {platform.release().split('-')[0]} and {files}.")
 
@@ -55,6 +57,14 @@ def measure(build):
     return "\n".join([f"{machine(build)} The run took {(time.monotonic() - began) / 60:.0f} minutes.\n", *tables])
 
 
+def without(printed: str, words: str) -> str:
+    """A printed table and its note, without the rows and columns that have these words in their names."""
+    table, gap, note = printed.partition("\n\n")
+    rows = [line.split("|") for line in table.splitlines()]
+    return "\n".join("|".join(cell for name, cell in zip(rows[0], row) if words not in name)
+                     for row in rows if words not in row[1]) + gap + note
+
+
 def fill(template, measured):
     """Replaces each {{KIND|ARGUMENT|...}}, and wraps the paragraphs again."""
     tables = parse_tables(measured)
@@ -65,7 +75,8 @@ def fill(template, measured):
 
     kinds = {"machine": lambda: measured.splitlines()[0],
              "etcd": lambda: re.search(r"etcd \d+(\.\d+)+", measured)[0],
-             "table": lambda name: tables[name].text,
+             "quorumd": lambda: re.search(r"quorumd \d+(\.\d+)+", measured)[0],
+             "table": lambda name, omit=None: without(tables[name].text, omit) if omit else tables[name].text,
              "plot": lambda name: f"![{PLOTS[name].title}](../images/performance/{name}.svg)",
              "cell": lambda table, column, *row: figure(tables[table].number(column, *row)),
              "ratio": ratio}

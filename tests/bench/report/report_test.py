@@ -42,6 +42,10 @@ class Report(unittest.TestCase):
         with self.assertRaises(KeyError):
             fill("{{cell|calls|calls/s|2|quorumd}}", SAMPLE)
 
+    def test_a_table_can_omit_a_column_or_a_row(self):
+        self.assertEqual(fill("{{table|calls|way}}", SAMPLE), "| calls | calls/s |\n| --- | --- |\n| 1 | 500 |\n| 1 | 2,000 |\n")
+        self.assertEqual(fill("{{table|calls|p99}}", SAMPLE + "| p99 | c | 7 |\n"), fill("{{table|calls}}", SAMPLE))
+
     def test_bars_are_as_long_as_their_numbers(self):
         svg = ElementTree.fromstring(draw(Plot("calls", "calls/s", "Calls", "{}"), parse_tables(SAMPLE)["calls"]))
         short, long = (float(bar.get("width")) for bar in svg.findall("{*}rect"))

@@ -70,7 +70,7 @@ void heartbeats(table& t) {
   }
   t.method("All groups send a heartbeat to one peer at the same moment, every 50 ms, and each gets an answer. A way "
            "with fewer than 20 heartbeats a second for each group did not keep up. The costs are sums of both "
-           "processes. A quorumd node runs one group today. Its peer stream already merges the heartbeats of up to "
+           "processes. The peer stream merges the heartbeats of up to "
            "8,192 groups into one message, and this table measures that stream without Raft cores.");
 }
 
