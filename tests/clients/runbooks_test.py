@@ -8,7 +8,7 @@ import shutil
 import unittest
 
 from cluster import QUORUMD, eventually, need
-from runbooks_rig import Fleet, Machine, Page, enter_namespaces
+from runbooks_rig import ROOT, Fleet, Machine, Page, enter_namespaces
 
 
 def members(machine):
@@ -48,6 +48,31 @@ class Rig(unittest.TestCase):
     def test_a_wrong_command_fails_its_block(self):
         with Machine(1) as machine, self.assertRaisesRegex(AssertionError, "unknown option"):
             machine.sh("quorumd version --wrong\ntrue")
+
+
+class Tutorial(unittest.TestCase):
+    def start_cluster(self, machine):
+        """./dev run, with the program under test instead of an installation and a build."""
+        functions, dispatch = (ROOT / "dev").read_text().split("\ncommand=")
+        (machine.home / "dev").write_text(functions + "\ncmd_setup() { :; }; build_type() { :; }\ncommand=" + dispatch)
+        machine.sh("chmod +x dev; mkdir -p build/release; mv ../bin/quorumd build/release; ./dev run")
+
+    def test_the_commands_print_what_the_page_says(self):
+        with Page.read("getting-started/tutorial.md") as page, Machine(1) as machine:
+            self.start_cluster(machine)
+            self.assertIn("healthy: the cluster survives the loss of 1 voter", machine.sh(page.take("Connect")))
+            self.assertEqual(machine.sh(page.take("Write and read keys")), "OK\nhello\ngreeting\nhello\n")
+            swap = page.take("Compare and swap")
+            self.assertIn("SUCCESS", machine.sh(swap))
+            self.assertRegex(machine.sh(swap), r"(?s)FAILURE.*ann")
+            lock = page.take("Take a lock")
+            self.assertLess(int(machine.sh(lock)), int(machine.sh(lock)))
+            self.assertIn("acknowledged 400000", machine.sh(page.take("Kill the leader")))
+            self.assertRegex(machine.ask("status"), r"n2 +unreachable")
+            machine.sh("./dev run")
+            eventually(lambda: [row["keys"] for row in machine.json("status")] == [400_002] * 3)
+            machine.sh("./dev stop")
+            self.assertEqual(machine.sh("ss -Hltn"), "")
 
 
 class Members(unittest.TestCase):
@@ -184,6 +209,6 @@ class Upgrades(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    need("unshare", "ip", "ss")
+    need("unshare", "ip", "ss", "etcdctl")
     enter_namespaces()
     unittest.main()
