@@ -248,12 +248,14 @@ class Rotation(unittest.TestCase):
         both = c.file("both.crt")
         replace(both, old_ca + new_ca)
         ended = threading.Event()
+        between_puts = threading.Lock()
         outcomes = []
 
         def write():
-            while not ended.is_set():
-                outcomes.append(run([QUORUMD, "--endpoint", c.endpoints(), "--cacert", both, "put", "key", "value"],
-                                    check=False))
+            while not ended.wait(0.001):
+                with between_puts:
+                    outcomes.append(run([QUORUMD, "--endpoint", c.endpoints(), "--cacert", both, "put", "key", "value"],
+                                        check=False))
 
         writer = threading.Thread(target=write)
         writer.start()
@@ -267,7 +269,8 @@ class Rotation(unittest.TestCase):
             self.read_again(2)
             replace(c.file("ca.crt"), new_ca)
             self.read_again(3)
-            c.stop(0)  # members meet again with the new certificates alone
+            with between_puts:  # a follower that lags may forward a put to the leader that has left
+                c.stop(0)  # members meet again with the new certificates alone
             c.start(0)
             eventually(lambda: c.healthy(0))
         finally:

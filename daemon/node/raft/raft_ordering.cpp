@@ -247,7 +247,6 @@ ordering::departure raft_ordering::depart() {
 }
 
 void raft_ordering::end() {
-  writes_.end();
   cluster_.end();
   snapshots_.end();
 }

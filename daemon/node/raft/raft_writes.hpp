@@ -31,7 +31,6 @@ class raft_writes {
   [[nodiscard]] bool has_successor() const {
     return passes_on() && reachable_leader(context_.soft, context_.outside.transport);
   }
-  void end() { replies_.end(context_.options.raft.group); }
 
   void stream_began(node_id peer) { replies_.stream_began(peer); }
   void stream_lost(node_id peer) { forwards_.peer_lost(peer); }

@@ -32,7 +32,6 @@ reply_to forward_replies::answer_to(node_id peer, std::uint64_t id) {
     peers_.push_back(peer);
     s.slot = static_cast<std::uint32_t>(peers_.size());
   }
-  ++s.unanswered;
   return {.sink = this, .slot = s.slot, .generation = s.generation, .id = id};
 }
 
@@ -87,24 +86,7 @@ std::size_t forward_replies::reserved_bytes() const {
   return sum;
 }
 
-void forward_replies::end(group_id group) {
-  farewell_id_ = wire::first_id_of(group);
-  flush();
-}
-
-void forward_replies::stage_farewells() {
-  if (!farewell_id_) return;
-  for (auto& [peer, s] : streams_) {
-    if (s.unanswered != 0 || !transport_.connected(peer) || std::exchange(s.had_farewell, true)) continue;
-    wire::forward_reply farewell;
-    farewell.id = *farewell_id_;
-    farewell.error = request_errc::shutting_down;
-    outgoing_.push_back({peer, std::move(farewell)});
-  }
-}
-
 void forward_replies::flush() {
-  stage_farewells();
   const auto [applied, applied_term] = std::max(told_, std::pair(state_.reached(), core_.term_at(state_.reached())));
   for (wire::peer_outgoing& m : outgoing_) {
     streams_[m.to].staged_bytes = 0;
@@ -118,7 +100,6 @@ void forward_replies::flush() {
 void forward_replies::queue(const reply_to& to, wire::forward_reply reply) {
   const node_id peer = peers_[to.slot - 1];
   stream& s = streams_[peer];
-  --s.unanswered;
   if (s.generation == to.generation || !planted(bug::keep_reserved)) s.reserved_bytes -= to.reserved;
   if (s.generation != to.generation) return;
   s.staged_bytes += reply.result.bytes.size();

@@ -36,9 +36,6 @@ class forward_replies final : public reply_sink {
   /// A leader answered this node with its state at that entry. A former leader forwards the writes that wait in its
   /// queue, and may pass their answers on before it has applied them. Such an answer must name the leader's entry.
   void leader_applied(log_index index, term of) { told_ = std::max(told_, std::pair(index, of)); }
-  /// This node takes no more writes of the group. Each member gets a farewell after its last answer. It then knows that
-  /// its other writes had no effect.
-  void end(group_id group);
 
   void wrote(const reply_to& to, const kv::result<kv::reply>& r) override;
   void ranged(const reply_to& to, const kv::result<kv::range_reply>& r) override;
@@ -58,17 +55,13 @@ class forward_replies final : public reply_sink {
     std::uint32_t generation = 0;
     std::size_t reserved_bytes = 0; ///< for replies to come
     std::size_t staged_bytes = 0;   ///< replies that leave with the turn
-    std::size_t unanswered = 0;
-    bool had_farewell = false;
   };
-  void stage_farewells();
   void queue(const reply_to& to, wire::forward_reply reply);
 
   wire::peer_sender& transport_;
   const raft::core& core_;
   const apply_queues& state_;
-  std::pair<log_index, term> told_;          ///< the newest entry that a leader's answer named
-  std::optional<std::uint64_t> farewell_id_; ///< set by end()
+  std::pair<log_index, term> told_; ///< the newest entry that a leader's answer named
   chunk_arena arena_;
   std::map<node_id, stream> streams_;
   std::vector<node_id> peers_;

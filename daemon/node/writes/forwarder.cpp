@@ -32,7 +32,6 @@ void forwarder::forward(node_id leader, write_request r) {
 }
 
 void forwarder::answered(node_id leader, wire::forward_reply m, const apply_queues& state) {
-  if (m.error == request_errc::shutting_down && m.id == wire::first_id_of(seams_.group)) stopped_.insert(leader);
   const auto waiting = sent_.take(leader, m.id);
   if (!waiting) return;
   seams_.stages.forward_answered(m.id);
@@ -55,9 +54,7 @@ void forwarder::answer(const forward_table::record& of, const wire::forward_repl
 }
 
 void forwarder::peer_lost(node_id peer) {
-  // If this loop was held up for a whole restart of the member, writes may have left on its next stream.
-  const bool took_none = (stopped_.erase(peer) != 0 && !seams_.transport.connected(peer)) || planted(bug::call_unsent);
-  sent_.broken(peer, took_none ? request_errc::not_applied : request_errc::unknown);
+  sent_.broken(peer, planted(bug::call_unsent) ? request_errc::not_applied : request_errc::unknown);
 }
 
 void forwarder::expire(coro::time_point now) {

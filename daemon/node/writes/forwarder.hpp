@@ -13,7 +13,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <set>
 
 namespace quorumd::node {
 
@@ -57,7 +56,6 @@ class forwarder final : public request_queue {
   const coro::duration held_max_;
   forward_table sent_;
   held_answers held_;
-  std::set<node_id> stopped_; ///< their streams have brought the farewell of forward_replies::end()
 };
 
 } // namespace quorumd::node

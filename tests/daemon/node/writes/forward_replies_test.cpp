@@ -22,22 +22,4 @@ TEST_CASE("forward_replies: a former leader passes on the new leader's index, no
   CHECK(passed_on.applied_term == term(5));
 }
 
-TEST_CASE("forward_replies: the farewell follows the last answer") {
-  core_world w;
-  fake_transport transport;
-  transport.up.insert(n3);
-  forward_replies replies(transport, w.core, w.queues);
-  const reply_to taken = replies.answer_to(n3, 7);
-  replies.end(g1);
-  CHECK(transport.sent.empty());
-  replies.failed(taken, request_errc::unknown, {});
-  replies.flush();
-  replies.flush();
-  const auto sent = transport.take<wire::forward_reply>();
-  REQUIRE(sent.size() == 2);
-  CHECK(sent[0].id == 7);
-  CHECK(sent[1].id == 0);
-  CHECK(sent[1].error == request_errc::shutting_down);
-}
-
 } // namespace quorumd::node::test

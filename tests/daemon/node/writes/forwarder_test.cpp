@@ -81,25 +81,6 @@ TEST_CASE("forwarder: the outcome is unknown if the stream breaks or the time is
   CHECK(r.failures_counted == 2);
 }
 
-TEST_CASE("forwarder: after a farewell, the unanswered writes of that stream had no effect") {
-  forward_rig r;
-  wire::forward_reply farewell;
-  farewell.error = request_errc::shutting_down;
-  r.put(1);
-  r.forwards.answered(n2, farewell, r.queues);
-  r.put(2);
-  r.forwards.peer_lost(n2);
-  CHECK(r.client.heard() == answers{failure(1, request_errc::not_applied), failure(2, request_errc::not_applied)});
-  r.put(3);
-  SUBCASE("the next stream breaks") {}
-  SUBCASE("the member is back already") {
-    r.forwards.answered(n2, farewell, r.queues);
-    r.transport.up.insert(n2);
-  }
-  r.forwards.peer_lost(n2);
-  CHECK(r.client.heard() == answers{failure(3, request_errc::unknown)});
-}
-
 TEST_CASE("forwarder: refusals of the leader reach the client at once") {
   forward_rig r;
   wire::forward_reply no = r.done(r.put(1), 9);
