@@ -31,7 +31,8 @@ log_index applier::applied_of_shared() const {
 }
 
 void applier::at(log_index index, std::function<bool()> step) {
-  if (!drained() || !told_ || !step()) steps_.emplace_back(index, std::move(step));
+  // A step for an applied entry only reads. If it waited for the watchers, applied() would go back.
+  if (!drained() || (!told_ && index > applied()) || !step()) steps_.emplace_back(index, std::move(step));
 }
 
 /// Runs the steps that come before the next entry. False: one is not done.
