@@ -113,7 +113,8 @@ coro::task<void> is_older(script_connection* c, script_server* s) {
       c->refuse(r.what.id, request_errc::invalid, {}, "a command is of an unknown kind");
     } else {
       CHECK_FALSE(r.what.call);
-      const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(c->loop.now().time_since_epoch());
+      const auto now =
+          std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now().time_since_epoch());
       s->seen.push_back(value_of(r) + " " + std::to_string(now.count()));
       if (s->seen.size() == 1)
         c->refuse(r.what.id, request_errc::unknown, {}, "the leader changed");
