@@ -27,13 +27,18 @@ class watch_positions {
 
  private:
   using place = std::pair<std::size_t, std::int64_t>; ///< the hash of a range, and a revision
+  using counts = std::map<place, std::size_t>;
   /// For each container. A forgotten position is judged like one that the user has computed.
   static constexpr std::size_t entries_max = 16'384;
 
-  std::size_t& watchers_at(const place& p);
+  static void add(counts& to, const place& p);
+  /// False if there is none.
+  static bool take(counts& from, const place& p);
 
-  std::map<place, std::size_t> current_; ///< with the number of watchers there
-  std::map<place, std::size_t> stale_;
+  counts current_; ///< with the number of watchers there
+  counts stale_;
+  counts listed_; ///< with the number of lists, each of which a watch may follow
+  counts stale_listed_;
   std::set<std::size_t> told_; ///< the ranges that were refused since the last restore
   std::int64_t doubted_through_ = 0;
   std::uint64_t restores_ = 0;

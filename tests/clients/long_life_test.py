@@ -95,6 +95,20 @@ class LongLife(unittest.TestCase):
         db("put k newest")
         self.assertIn("newest", db(f"watch k {fresh}"))
 
+    def test_a_restore_reaches_each_watcher_that_has_only_listed(self):
+        c = self.use(Cluster("listed", nodes=1))
+        c.cli(0, "snapshot", "save", c.file("backup"))
+        db = self.library(c.client(0))
+        db("put k lost")
+        positions = [db("list k") for _ in range(2)]
+        self.restore(c)
+        db("put k missed")
+        db("put k later")
+        self.assertEqual([db(f"watch k {p}") for p in positions], ["compacted"] * 2)
+        fresh = db("list k")
+        db("put k newest")
+        self.assertIn("newest", db(f"watch k {fresh}"))
+
     def test_one_address_with_a_frozen_member(self):
         c = self.use(Cluster("frozen"))
         leader = c.leader()
@@ -163,6 +177,7 @@ class LongLife(unittest.TestCase):
         self.assertEqual(db("alive"), "yes")
         c.cli(0, "del", key)
         eventually(lambda: db("alive") == "no")
+        key = "L/694d7a3c5b1e0f02"
         c.cli(0, "put", key, "a copy")
         self.assertIn(f"{key} has no lease", db("acquire L 10"))
 
