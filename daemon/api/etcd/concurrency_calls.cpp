@@ -127,7 +127,8 @@ grpc_status leader_field_missing() {
 coro::task<void> proclaim(call_steps& steps, const election::ProclaimRequest& r) {
   if (!r.has_leader()) co_return steps.fail(leader_field_missing());
   const auto lease = lease_id(static_cast<std::uint64_t>(r.leader().lease()));
-  steps.write(while_leading(r.leader(), kv::put{.key = r.leader().key(), .value = r.value(), .lease = lease}));
+  steps.write(while_leading(
+      r.leader(), kv::put{.key = r.leader().key(), .value = r.value(), .lease = lease, .ignore_lease = !lease}));
   pb::TxnResponse ran;
   const bool done = co_await steps.answered(ran);
   if (!done) co_return;
