@@ -15,11 +15,12 @@ kv::compare created_at(std::string_view key, revision r) {
           .value = {}};
 }
 
-/// Whether the key ends with the id of a lease. Short numbers are more likely names that a person gave.
+/// Whether the key ends with the id of a lease. Shorter or decimal numbers are more likely containers or times.
 bool names_lease(std::string_view key) {
   if (key.ends_with(release_suffix)) key.remove_suffix(release_suffix.size());
   const std::string_view id = key.substr(key.rfind('/') + 1);
-  return id.size() >= 10 && id.size() <= 16 && id.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+  return id.size() >= 13 && id.size() <= 16 && id.find_first_not_of("0123456789abcdef") == std::string_view::npos &&
+         id.find_first_of("abcdef") != std::string_view::npos;
 }
 
 } // namespace

@@ -128,11 +128,24 @@ class Lock(unittest.TestCase):
         c.cli(0, "lock", "L", "--try", "--", "true")
 
     def test_a_key_that_a_person_has_put_still_holds_the_name(self):
-        self.cluster.cli(0, "put", "L/maintenance", "")
-        waiter = self.start("lock", "L", "--", "true")
-        self.assertIn("never expires). Waiting for it", waiter.stderr.readline())
-        self.cluster.cli(0, "del", "L/maintenance")
-        self.assertEqual(waiter.wait(PATIENCE), 0)
+        for key in ("L/maintenance", "L/1798482198", "L/20261228182500", "L/3f4e8a1b9c2d"):
+            self.cluster.cli(0, "put", key, "")
+            waiter = self.start("lock", "L", "--", "true")
+            self.assertIn("never expires). Waiting for it", waiter.stderr.readline())
+            self.cluster.cli(0, "del", key)
+            self.assertEqual(waiter.wait(PATIENCE), 0)
+
+    def test_a_proclamation_that_names_no_lease_keeps_the_lease(self):
+        def call(verb, **body):
+            url = f"http://{self.cluster.client(0)}/v3/election/{verb}"
+            with urllib.request.urlopen(url, json.dumps(body).encode(), PATIENCE) as answer:
+                return json.load(answer)
+
+        leader = call("campaign", name="RQ==", value="YQ==")["leader"]
+        lease = leader.pop("lease")
+        call("proclaim", leader=leader, value="Yg==")
+        pair = call("leader", name="RQ==")["kv"]
+        self.assertEqual((pair["value"], pair.get("lease")), ("Yg==", lease))
 
     def test_a_holder_that_is_cut_off(self):
         way = Balancer(self.cluster)
