@@ -16,7 +16,7 @@ namespace quorumd::node {
 namespace {
 constexpr auto learner_look_interval = std::chrono::milliseconds(250);
 // These keep a status with all groups within its bound.
-constexpr std::size_t posted_marks = 8;
+constexpr std::size_t posted_marks = 10;
 constexpr std::size_t corruption_text_max = 512;
 constexpr std::uint64_t goodbye_timeouts = 2; // election timeouts for a removed member to learn of its removal
 constexpr std::uint64_t routes_query = std::uint64_t{1} << 62; // no other question for a status has this id

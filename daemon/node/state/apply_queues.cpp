@@ -12,6 +12,13 @@
 namespace quorumd::node {
 namespace {
 
+// Members report a further group at different moments. Under a light load, its first lasting mark after a start may be
+// minutes away, so short-lived marks give them an index in common.
+constexpr std::uint64_t brief_mark_interval = 32;
+constexpr std::uint64_t brief_marks = 2;
+constexpr std::size_t light_load_max = 16; // entries in a batch, and busy keyspaces
+static_assert(applier::mark_interval % brief_mark_interval == 0);
+
 kv::keyspace_id keyspace_of(const entry& e) {
   return e.kind() == entry_kind::command ? kv::keyspace_of(e.payload()) : kv::keyspace_id();
 }
@@ -75,13 +82,15 @@ void apply_queues::take(std::vector<entry>& committed) {
     reached_ = committed.back().index();
     return default_.state->take(committed);
   }
+  const bool is_light = std::max(committed.size(), busy_.size()) <= light_load_max;
+  const std::uint64_t interval = is_light ? brief_mark_interval : applier::mark_interval;
   for (entry& e : committed) {
     const log_index index = e.index();
     QUORUMD_INVARIANT(index == reached_.next(), "entries are applied in order, without gaps");
     if (e.kind() == entry_kind::leader_start) term_start_ = index;
     route(std::move(e));
     reached_ = index;
-    if (shared_ && index.value() % applier::mark_interval == 0) mark();
+    if (shared_ && index.value() % interval == 0) mark();
   }
   committed.clear();
 }
@@ -161,6 +170,10 @@ std::uint64_t apply_queues::hash_of(kv::keyspace_id id, const applier& state) {
 }
 
 void apply_queues::mark() {
+  std::erase_if(marks_, [this](const auto& old) {
+    const log_index index = old->mark.index;
+    return index.value() % applier::mark_interval != 0 && index + brief_marks * brief_mark_interval <= reached_;
+  });
   if (marks_.size() + 1 == client::state_marks_max) marks_.pop_front();
   const auto m = marks_.emplace_back(
       std::make_shared<open_mark>(open_mark{{reached_, idle_hash_, default_.state->store().current()}, busy_.size()}));
