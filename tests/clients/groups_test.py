@@ -12,7 +12,7 @@ import tarfile
 import time
 import unittest
 
-from cluster import QUORUMD, Cluster, eventually, run
+from cluster import QUORUMD, STEADY, Cluster, eventually, run
 
 GROUPS = 4
 NAMES = tuple(f"k{n}" for n in range(16))
@@ -104,6 +104,23 @@ class Groups(unittest.TestCase):
         c.write("2")
         c.kill(2)
         eventually(lambda: c.leaders() == [None] * GROUPS)
+
+    def test_a_complete_transfer_has_no_note(self):
+        c = self.begin(settings=STEADY)
+        for _ in range(20):
+            self.assertEqual(c.admin("leader", "transfer").stderr, "")
+
+    def test_busy_groups_are_compared(self):
+        c = self.begin(settings=STEADY)
+        rows = json.loads(c.admin("keyspace", "list", "-w", "json").stdout)
+        for name in {row["group"]: row["name"] for row in rows if row["group"] != 1}.values():
+            c.processes.append(subprocess.Popen(
+                [QUORUMD, "--endpoint", c.endpoints(), "--keyspace", name, "bench", "put", "--rate", "80"]))
+            self.addCleanup(c.processes.pop)
+            self.addCleanup(c.kill, -1)
+        for _ in range(5):
+            self.assertNotIn("not compared", c.admin("status", "--verify").stdout)
+            self.assertNotIn("not compared", c.admin("hash").stderr)
 
     def test_all_members_are_exchanged(self):
         c = self.begin()

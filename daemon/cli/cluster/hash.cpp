@@ -42,10 +42,14 @@ const std::vector<std::string>* most_of(const holders_of& holders) {
   return nullptr;
 }
 
+bool has_more_than_default(std::span<const client::status_row> rows) {
+  return client::groups_in(rows) > 1 || std::ranges::any_of(rows, &client::status_row::has_keyspaces);
+}
+
 int show_hashes(const command_context& s, std::span<const client::status_row> rows, const hash_comparison& c) {
   const std::string text = comparison_text(c);
   const int code = print(s.json ? hash_json(rows, c) : hash_table(rows) + text + "\n");
-  if (client::groups_in(rows) > 1 || std::ranges::any_of(rows, &client::status_row::has_keyspaces)) {
+  if (has_more_than_default(rows)) {
     const client::verification all = client::verify_all_groups(rows);
     const std::string note =
         "these hashes cover only the keyspace 'default'. With all keyspaces: " + verification_text(all);
@@ -64,7 +68,9 @@ coro::task<int> ask_hashes(command_context* s) {
     if (rows.has_error()) co_return complain(rows.error());
     if (const auto hidden = hidden_hashes(*rows)) co_return complain(*hidden);
     const hash_comparison c = compare_hashes(*rows);
-    if (c.whole() || !c.differ.empty() || s->loop.now() >= until) co_return show_hashes(*s, *rows, c);
+    const bool is_whole =
+        c.whole() && (!has_more_than_default(*rows) || client::verify_all_groups(*rows).missing.empty());
+    if (is_whole || !c.differ.empty() || s->loop.now() >= until) co_return show_hashes(*s, *rows, c);
     co_await s->loop.timers().sleep_for(hash_interval);
   }
 }
@@ -169,7 +175,7 @@ command_spec hash_command() {
               "\n"
               "The rows are about the keyspace 'default'. A note compares the other keyspaces too.\n"
               "\n"
-              "Exits with 1 if members differ in any keyspace, and with 2 if some could not be compared.",
+              "Exits with 1 if members differ in any keyspace, and with 2 if some rows could not be compared.",
           .examples = {"quorumd hash", "quorumd hash --output json"},
           .run = run_hash};
 }

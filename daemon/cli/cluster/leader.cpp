@@ -10,10 +10,14 @@
 #include "daemon/cli/framework/terminal.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 namespace quorumd::cli {
 namespace {
+
+constexpr auto strays_wait_max = std::chrono::seconds(1);
+constexpr auto strays_interval = std::chrono::milliseconds(100);
 
 constexpr auto look_interval = std::chrono::milliseconds(100);
 
@@ -47,14 +51,20 @@ coro::task<int> transfer_all_groups(command_context* s, client::leader_transfer 
   client::client_body body = std::move(t);
   const int code = co_await ask(s, std::move(body));
   if (code != config::exit_code::ok) co_return code;
-  const auto rows = co_await ask_members(s);
   const auto has_strays = [](const client::status_row& r) {
     return r.leader == r.id &&
            std::ranges::any_of(r.further, [&](const auto& g) { return g.leader && g.leader != r.id; });
   };
-  if (rows.has_value() && std::ranges::any_of(*rows, has_strays))
-    remark("some groups have not followed yet. " + group_leaders(*rows));
-  co_return code;
+  // A member's row shows its further groups with a delay.
+  for (const coro::time_point until = s->loop.now() + strays_wait_max;;) {
+    const auto rows = co_await ask_members(s);
+    if (rows.has_error() || std::ranges::none_of(*rows, has_strays)) co_return code;
+    if (s->loop.now() >= until) {
+      remark("some groups have not followed yet. " + group_leaders(*rows));
+      co_return code;
+    }
+    co_await s->loop.timers().sleep_for(strays_interval);
+  }
 }
 
 int run_leader(const invocation& in) {
