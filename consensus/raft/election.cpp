@@ -37,7 +37,7 @@ void core::state::tick() {
     return;
   }
   // A node with a stalled disk could not store its vote, so it leaves the election to others.
-  if (now < election_due || promised() || !promotable() || disk_stalled()) return;
+  if (now < election_due || now < yields_until || promised() || !promotable() || disk_stalled()) return;
   pre_campaign();
 }
 

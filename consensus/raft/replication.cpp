@@ -163,6 +163,9 @@ void core::state::tell_transferee() {
   if (peer(l->transferee)->match() != log.last_index()) return;
   l->transfer_told = true;
   l->lease_given_up = true; // permanent, because the message may arrive after the transfer was given up
+  // An unfit node with a fast disk would overtake a successor with a slow one, again and again.
+  constexpr std::uint64_t successor_timeouts = 8;
+  if (std::ranges::count(unfit, opt.self) != 0) yields_until = now + successor_timeouts * opt.election_ticks;
   send(l->transferee, timeout_now{current_term});
 }
 

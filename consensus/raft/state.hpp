@@ -170,6 +170,7 @@ struct core::state {
   std::uint64_t election_due = 0; ///< the tick at which a follower campaigns
   std::uint64_t leader_heard = 0; ///< the tick of the leader's last message
   quorumd::term led_term;         ///< the newest term whose leader this node knew, or the term at the start
+  std::uint64_t yields_until = 0; ///< until this tick, this node leaves the election to its successor
   std::uint64_t promised_until;   ///< until this tick, this node helps no other node become leader
   std::uint64_t clock_us = 0;     ///< the owner's clock
   std::uint32_t ticks_owed = 0;   ///< ticks that have passed by that clock and are not counted yet

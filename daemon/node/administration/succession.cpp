@@ -50,7 +50,8 @@ std::string succession::why_not() const {
 }
 
 std::vector<node_id> succession::worse_leaders() const {
-  if (!seams_.has_slow_disk() || !why_not().empty()) return {};
+  if (!why_not().empty()) return {seams_.self};
+  if (!seams_.has_slow_disk()) return {};
   return {full_.begin(), full_.end()};
 }
 

@@ -54,7 +54,7 @@ class succession {
   [[nodiscard]] std::uint64_t fitness_query() const { return wire::first_id_of(seams_.group); }
   /// Whether this node leads group 1 beside a witness, while another member that keeps up leads another group.
   [[nodiscard]] bool has_stray_groups() const { return bool(leader_of_strays()); }
-  /// The members that a leader with a slow disk must not give way to. Their volumes are full, so they would hand back.
+  /// This node, if it should not lead. Otherwise, if its disk is slow, the full members, which would hand back.
   [[nodiscard]] std::vector<node_id> worse_leaders() const;
 
  private:

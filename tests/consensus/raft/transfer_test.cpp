@@ -136,3 +136,19 @@ TEST_CASE("a leader that steps down never chooses a corrupt member") {
   c.settle();
   CHECK(c[3].soft().serving);
 }
+
+TEST_CASE("transfer: an unfit node gives its successor more than one election timeout") {
+  for (const bool is_unfit : {false, true}) {
+    subject s(options_of(1), state_with(3));
+    if (is_unfit) s.c.set_unfit({id(1)});
+    s.win(3);
+    s.c.step(id(2), accepted(1, 1));
+    REQUIRE(s.c.transfer_leadership(id(2)));
+    s.c.step(id(2), heartbeat_response{.term = term(2), .round = 0});
+    s.settle();
+    s.tick(3 * options_of(1).election_ticks);
+    CHECK((s.c.soft().role == role::follower) == is_unfit);
+    s.tick(8 * options_of(1).election_ticks);
+    CHECK(s.c.soft().role == role::pre_candidate);
+  }
+}
