@@ -116,7 +116,8 @@ class Lock(unittest.TestCase):
         c.cli(0, "import", "-", stdin=copy)
         key = copy.split()[0]
         for verb in (("lock", "L"), ("elect", "L", "me")):
-            done = c.cli(0, *verb, "--wait", "10s", "--", "true", check=False)
+            self.assertEqual(c.cli(0, *verb, "--try", "--", "true", check=False).returncode, 75)
+            done = c.cli(0, *verb, "--", "true", check=False)
             self.assertEqual(done.returncode, 2)
             self.assertIn(f"{key} has no lease", done.stderr)
         for call in ("lock/lock", "election/campaign"):

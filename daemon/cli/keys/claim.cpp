@@ -166,7 +166,7 @@ coro::task<std::optional<int>> claim::wait(bool (*over)()) {
     }
     if (*answer == standing::lost) life_->end();
     if (lost()) continue;
-    if (*answer == standing::blocked) {
+    if (*answer == standing::blocked && gives_up_at_ == coro::time_point::max()) {
       std::string key;
       append_escaped(key, place_->before());
       co_return complain(error(config::exit_code::unavailable, client::without_lease(key)));
