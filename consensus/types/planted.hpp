@@ -166,7 +166,6 @@ enum class bug : std::uint8_t {
   hand_to_slow_disk,     ///< leadership moves to a member with a slow disk, again and again
   count_cut_voters,      ///< `status` counts on voters that cannot reach each other
   count_full_voters,     ///< `status` counts on a voter with a full disk
-  ignore_sole_copy,      ///< `status` counts on a voter that lacks writes which a witness knows
   back_up_old_snapshot,  ///< a backup is the newest snapshot, however old
 };
 

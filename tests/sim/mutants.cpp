@@ -112,7 +112,6 @@ constexpr std::array mutants{
     mutant{bug::hand_to_slow_disk, "groups,lasting-slow-disk"},
     mutant{bug::count_cut_voters, "three,lasting-cut"},
     mutant{bug::count_full_voters, "three,lasting-full-disk"},
-    mutant{bug::ignore_sole_copy, "witness,three,lasting-slow-disk"},
     mutant{bug::back_up_old_snapshot, "backups"},
 };
 

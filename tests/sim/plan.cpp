@@ -279,6 +279,8 @@ void have_keyspaces(plan& o, prng p) {
   o.group.snapshots.slice_bytes = std::max<std::size_t>(o.group.snapshots.slice_bytes, 4096);
   o.group.transfers.slice_bytes = std::max<std::size_t>(o.group.transfers.slice_bytes, 65536);
   o.wal.segment_bytes = std::max<std::size_t>(o.wal.segment_bytes, 32768);
+  // A further group shares its loop with the streams, and a turn of slow visits silences them.
+  if (o.has_groups() && o.visit_cost > 1us) o.group.raft.election_ticks = 30;
   o.port = {}; // a keyspace gets only a part of each limit
 }
 

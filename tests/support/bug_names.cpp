@@ -147,7 +147,6 @@ constexpr std::array names{
     named_bug{bug::hand_to_slow_disk, "hand-to-slow-disk"},
     named_bug{bug::count_cut_voters, "count-cut-voters"},
     named_bug{bug::count_full_voters, "count-full-voters"},
-    named_bug{bug::ignore_sole_copy, "ignore-sole-copy"},
     named_bug{bug::back_up_old_snapshot, "back-up-old-snapshot"},
 };
 

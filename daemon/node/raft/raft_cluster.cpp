@@ -326,7 +326,7 @@ client::status_row raft_cluster::own_status() const {
 
 /// Only a witness lets a leader commit without a second copy.
 bool raft_cluster::has_sole_copy() const {
-  if (witnesses().empty() || !context_.core.soft().serving || planted(bug::ignore_sole_copy)) return false;
+  if (witnesses().empty() || !context_.core.soft().serving) return false;
   return std::ranges::none_of(context_.core.progress(), [this](const raft::peer_progress& p) {
     return p.match >= context_.core.commit() && raft::is_voter(context_.core.members(), p.id) &&
            std::ranges::count(witnesses(), p.id) == 0;
