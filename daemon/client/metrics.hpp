@@ -14,7 +14,7 @@ enum class metric_unit : std::uint8_t { nanoseconds = 0, count = 1, bytes = 2 };
 
 /// The values of one measurement since the node's start.
 struct distribution {
-  std::string name; ///< such as put.commit; docs/operating/latency.md lists them
+  std::string name; ///< such as put.commit; docs/reference/metrics.md lists them
   std::string of;   ///< the member or loop that it belongs to, if there are several; otherwise empty
   metric_unit unit = metric_unit::nanoseconds;
   metrics::histogram values;

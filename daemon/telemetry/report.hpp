@@ -46,7 +46,7 @@ struct raw_report {
   std::int64_t certificate_days_left = -1; ///< until this node's certificate expires; -1: it has none
 };
 
-/// Names all measurements. docs/operating/latency.md lists the names. The command line prints them in this order.
+/// Names all measurements. docs/reference/metrics.md lists the names. The command line prints them in this order.
 [[nodiscard]] client::metrics_reply named(const raw_report& r, const wire::local_identity& self);
 
 /// The resources that the process uses. Zero if the system does not provide a value.
