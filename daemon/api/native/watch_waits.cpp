@@ -146,7 +146,7 @@ void watch_waits::begin(node::keyspace& space, const node::reply_to& to, const n
     one.fail(added.error());
   if (added) space.watching().note_arrival();
   if (added && asks_where) one.answer(w.start, {});
-  if (!added || asks_where) return one.leave();
+  if (!added || asks_where || has_ended_) return one.leave();
   space.watching().wake_at(one, space.now() + std::clamp(w.wait, std::chrono::milliseconds(0), wait_max));
 }
 
@@ -155,6 +155,7 @@ void watch_waits::resume(node::keyspace& space) {
 }
 
 void watch_waits::end_all() {
+  has_ended_ = true;
   while (!waits_.empty()) waits_.front()->leave();
 }
 

@@ -23,7 +23,7 @@ class watch_waits : public std::enable_shared_from_this<watch_waits> {
   void begin(node::keyspace& space, const node::reply_to& to, const node::credentials_ref& by, client::watch_request w);
   /// Continues requests whose client has room again.
   void resume(node::keyspace& space);
-  /// Answers all waiting requests with what they have.
+  /// Answers all waiting requests with what they have, also those whose rights are still being checked.
   void end_all();
 
  private:
@@ -31,6 +31,7 @@ class watch_waits : public std::enable_shared_from_this<watch_waits> {
 
   service& service_;
   std::list<std::unique_ptr<wait>> waits_;
+  bool has_ended_ = false;
 };
 
 } // namespace quorumd::api

@@ -54,7 +54,9 @@ void keyspace_load::expect_service() {
   if (!host_.finish("the creation of keyspaces")) return;
   expect_rest();
   for (std::uint64_t n = 1; n <= plan_.load.keyspaces; ++n) {
-    host_.spawn([&] { return new_user().probe(keyspace_name(n), 3s + 10 * (plan_.log_worker.most + plan_.network.delay_most), {}); });
+    host_.spawn([&] {
+      return new_user().probe(keyspace_name(n), 3s + 10 * (plan_.log_worker.most + plan_.network.delay_most), {});
+    });
     if (!host_.finish("a last request")) return;
   }
   host_.complain("a keyspace", records_.check_reads());
