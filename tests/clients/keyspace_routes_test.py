@@ -104,6 +104,15 @@ class Routes(TlsCase):
         for more in ((), ("--force-new-cluster", "--peer", c.peer(1))):
             self.assertIn("keyspaces.default_closed", run([QUORUMD, "recover", "--data-dir", c.file("n2"), *more]).stderr)
 
+    def test_the_saved_routes_of_earlier_versions_are_read(self):
+        c = self.begin(TlsCluster("routes", 3, (*TLS, "keyspaces.groups=1")))
+        c.create("blue", "--open")
+        c.kill(0)
+        c.kill(1)
+        shutil.copy(pathlib.Path(__file__).parents[1] / "cluster/fixtures/d89897f.routes", c.file("n2/routes"))
+        restart(c, 1)
+        eventually(lambda: "n1 reported keyspaces.default_closed" in c.admin("status", node=1).stderr)
+
     def test_damaged_routes_close_default_until_every_member_is_known(self):
         c = self.closed_by_a_dead_member()
         saved = pathlib.Path(c.file("n2/routes"))
