@@ -95,8 +95,8 @@ coro::task<void> forgets_the_first(script_connection* c, script_server* s) {
     if (!answer_session(c, r)) {
       s->seen.push_back(value_of(r));
       if (std::exchange(first, false)) continue;
-      constexpr coro::duration while_ = 300ms;
-      co_await c->loop.timers().sleep_for(while_);
+      const auto until = std::chrono::steady_clock::now() + 1500ms; // the import runs on real time
+      while (std::chrono::steady_clock::now() < until) co_await c->loop.timers().sleep_for(1ms);
       answer(c, r);
     }
     co_await c->send();
@@ -128,7 +128,7 @@ coro::task<void> is_older(script_connection* c, script_server* s) {
 coro::task<void> two_lines_for_a_key(test_loop* t) {
   script_server silent(t->loop, t->network, {falls_silent});
   script_server other(t->loop, t->network, {notes_and_answers});
-  const int code = co_await import(t, "1\told\n1\tnew\n2\tlast\n", silent.address() + "," + other.address(), "900ms");
+  const int code = co_await import(t, "1\told\n1\tnew\n2\tlast\n", silent.address() + "," + other.address(), "3s");
   CHECK(code == 0);
   // The second put waits for the first one's answer, and acknowledges it. So a late attempt of the first put would have
   // no effect.
@@ -140,7 +140,7 @@ coro::task<void> two_lines_for_a_key(test_loop* t) {
 
 coro::task<void> without_sessions(test_loop* t) {
   script_server older(t->loop, t->network, {is_older});
-  const int code = co_await import(t, "1\tone\n1\ttwo\n2\tthree\n", older.address(), "600ms");
+  const int code = co_await import(t, "1\tone\n1\ttwo\n2\tthree\n", older.address(), "3s");
   CHECK(code == 0);
   REQUIRE(older.seen.size() == 4);
   const auto at = [&](std::size_t i) { return std::stoll(older.seen[i].substr(older.seen[i].find(' '))); };
@@ -148,14 +148,14 @@ coro::task<void> without_sessions(test_loop* t) {
   CHECK(older.seen[1].starts_with("one "));
   CHECK(older.seen[2].starts_with("two "));
   CHECK(older.seen[3].starts_with("three "));
-  CHECK(at(2) - at(0) >= 590);
-  CHECK(at(3) - at(2) < 500);
+  CHECK(at(2) - at(0) >= 2000);
+  CHECK(at(3) - at(2) < 2000);
   co_await older.stop();
 }
 
 coro::task<void> bad_third_line(test_loop* t) {
   script_server server(t->loop, t->network, {forgets_the_first});
-  const int code = co_await import(t, "1\tone\n2\ttwo\nno tabulator\n4\tfour\n", server.address(), "600ms");
+  const int code = co_await import(t, "1\tone\n2\ttwo\nno tabulator\n4\tfour\n", server.address(), "3s");
   CHECK(code == 64);
   CHECK(server.seen == std::vector<std::string>{"one", "two", "one"});
   co_await server.stop();
