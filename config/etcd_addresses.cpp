@@ -192,8 +192,8 @@ secure_ports translate_addresses(translation& t, bool is_member) {
 }
 
 std::string founding_name_of(const etcd_flags& flags) {
-  const bool founds = flags.has("initial-cluster") && flags.text("initial-cluster-state", "new") == "new";
-  return founds ? name_of_token(flags) : std::string();
+  // People drop the token after the first start, so its default proves nothing.
+  return flags.has("initial-cluster-token") ? name_of_token(flags) : std::string();
 }
 
 } // namespace quorumd::config

@@ -31,7 +31,9 @@ bool records_another(const directory_list& all, node_id member, incarnation curr
 /// A name alone proves little: many clusters keep the default one, and one may get an address that another still dials.
 bool has_common_origin(const local_identity& self, const hello& other) {
   const auto is_same = [](const member& a, const member& b) { return a.name == b.name && a.address == b.address; };
-  return may_share_configuration(self, other) &&
+  // A founding name rules no split out, because nothing checks the flags of a member that has data.
+  return (may_share_configuration(self, other) ||
+          is_taken_over(self.cluster_name) != is_taken_over(other.cluster_name)) &&
          (self.cluster == other.cluster ||
           std::ranges::find_first_of(self.members, other.members, is_same) != self.members.end());
 }
@@ -40,8 +42,8 @@ bool has_common_origin(const local_identity& self, const hello& other) {
 
 bool may_share_configuration(const local_identity& self, const hello& other) {
   const auto may_begin = [](const auto& heir, const std::string& name) {
-    return is_taken_over(heir.cluster_name) && !is_taken_over(name) &&
-           (heir.founding_name.empty() || heir.founding_name == name);
+    return heir.founding_name.empty() ? is_taken_over(heir.cluster_name) && !is_taken_over(name)
+                                      : heir.founding_name == name;
   };
   return self.cluster_name == other.cluster_name || may_begin(self, other.cluster_name) ||
          may_begin(other, self.cluster_name);

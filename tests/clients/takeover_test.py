@@ -335,6 +335,18 @@ class Runbooks(TakeoverTest):
         self.refused(c.sh("rm -rf ./*"), "has already been bootstrapped")
         self.rebuild(c)
 
+    def test_a_survivor_without_its_token_refuses_emptied_members(self):
+        c = self.site(AS_ETCD, 3).restore(self.backup()).start()
+        eventually(lambda: sum(c.log(i).count("recording the data directory") for i in range(3)) >= 3)
+        c.write(A).kill(0)
+        c.leaves_out = ("--initial-cluster-token",)
+        c.launch(0)
+        c.wait_ready(0)
+        c.leaves_out = ()
+        for i in (1, 2):
+            c.kill(i)
+        self.refused(c.sh("rm -rf ./*", 1), "has already been bootstrapped", i=1)
+
     def rebuild(self, c):
         eventually(lambda: all(c.client(i).pairs() for i in (1, 2)))
         for i in range(3):

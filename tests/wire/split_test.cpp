@@ -50,9 +50,12 @@ TEST_CASE("a second history is a split, even if it has recorded the survivor") {
   survivor.founding_name = "demo";
   CHECK_FALSE(split_between(survivor, second).empty());
   survivor.founding_name = "other";
-  CHECK(split_between(survivor, second).empty());
+  CHECK_FALSE(may_share_configuration(second, make_hello(survivor, second.id))); // so it may start
+  CHECK_FALSE(split_between(survivor, second).empty());
   survivor.cluster_name = "other";
   CHECK(split_between(survivor, second).empty());
+  survivor.founding_name = "demo";
+  CHECK(may_share_configuration(second, make_hello(survivor, second.id)));
 }
 
 TEST_CASE("only a first member without a history learns of its earlier start") {
