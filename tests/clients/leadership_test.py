@@ -6,6 +6,7 @@ import json
 import os
 import pathlib
 import select
+import signal
 import socket
 import subprocess
 import threading
@@ -159,10 +160,10 @@ class Leadership(unittest.TestCase):
             c.write(value)
             for i in range(2):
                 c.expect(value, node=i)
-            c.kill(2)
+            c.processes[2].send_signal(signal.SIGSTOP)
             c.cut = True
             eventually(lambda: c.leaders(0) == c.leaders(1) == [None] * GROUPS)
-            c.join(2)
+            c.processes[2].send_signal(signal.SIGCONT)
             eventually(lambda: any(set(c.leaders(i)) == {f"n{i + 1}"} for i in range(2)))
             c.cut = False
 
