@@ -124,7 +124,10 @@ bool applier::begin_command(const entry& e) {
     auto command = reader_.next(waiting_, store());
     // The leader had checked it, so a later version wrote it.
     if (!command) return stop_at(e, command.error().what());
-    if (rules_ != nullptr && (ruling_ = rules_->before(e.index(), *command, somebody_waits(e)))) return true;
+    if (rules_ != nullptr) {
+      ruling_ = rules_->before(e.index(), *command, somebody_waits(e));
+      if (ruling_) return true;
+    }
     if (std::holds_alternative<kv::lease_question>(command->what))
       return stop_at(e, "it is a question, which none writes");
     command_ = std::move(*command);
