@@ -181,7 +181,8 @@ TEST_CASE("a story names the leaders and the faults of a run") {
   CHECK(any_has(e.lines, "(fault 1)"));
   CHECK(any_has(e.lines, "all faults are healed"));
   CHECK(any_has(e.lines, "to the end")); // a leader that leads until the end
-  CHECK(std::is_sorted(e.lines.begin(), e.lines.end(), [](const std::string& a, const std::string& b) {
+  const auto timed_end = e.lines.end() - (e.lines.back().starts_with("(and ") ? 1 : 0);
+  CHECK(std::is_sorted(e.lines.begin(), timed_end, [](const std::string& a, const std::string& b) {
     return a.substr(0, time_width) < b.substr(0, time_width);
   }));
 }
