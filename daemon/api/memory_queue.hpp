@@ -46,7 +46,7 @@ class memory_queue {
   };
 
  private:
-  std::mutex mutex_;
+  std::mutex mutex_; ///< all loops share the memory; only requests above 64 KiB take this lock
   std::list<std::size_t> wanted_;
 };
 

@@ -55,6 +55,7 @@ coro::task<std::optional<std::uint64_t>> backups::save(group_id group) {
     if (r.handle == 0) opened = reply;
     file_ += reply.bytes;
     r = {.handle = opened.handle, .offset = r.offset + reply.bytes.size(), .at_least = opened.index, .group = group};
+    // The protocol has no wait for a snapshot, so the client asks again.
     if (r.handle == 0) co_await host_.loop().timers().sleep_for(50ms);
   }
   co_return opened.groups;
