@@ -167,6 +167,26 @@ enum class bug : std::uint8_t {
   count_cut_voters,      ///< `status` counts on voters that cannot reach each other
   count_full_voters,     ///< `status` counts on a voter with a full disk
   back_up_old_snapshot,  ///< a backup is the newest snapshot, however old
+
+  // operators, tenants and etcd's API
+  found_again,         ///< an empty member founds a cluster although another member knows its earlier directory
+  hide_split,          ///< two clusters of one name refuse each other without an alarm
+  restore_unleased,    ///< a restore to a revision brings a key back without its ended lease
+  back_up_damage,      ///< a backup uses a damaged snapshot again and again
+  keep_deleted_values, ///< the values of a deleted keyspace stay in an idle log
+  removal_unknown,     ///< a leader that removes itself reports an unknown outcome
+  own_routes_only,     ///< a member ignores the routes of the other members
+  open_default,        ///< a client without a keyspace reaches a closed `default`
+  orphan_is_user,      ///< the certificate of a deleted keyspace counts as a user elsewhere
+  list_witness,        ///< a tenant's list of members names the witness
+  deny_when_cut_off,   ///< a cut-off member says that a new keyspace does not exist
+  paused_calls_hold,   ///< paused calls use up the budget of their connection
+  empty_db_size,       ///< an empty store reports a size of zero
+  voter_as_learner,    ///< MemberAdd calls a new voter a learner
+  drop_last_deletions, ///< a snapshot lacks the deletions of the compacted revision
+  hash_only_present,   ///< HashKV knows no past revision
+  strangers_list,      ///< strangers may list members and renew leases
+  ignore_memory_limit, ///< the limit of the container sizes nothing
 };
 
 #ifdef QUORUMD_PLANTED_BUGS

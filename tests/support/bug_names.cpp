@@ -148,10 +148,28 @@ constexpr std::array names{
     named_bug{bug::count_cut_voters, "count-cut-voters"},
     named_bug{bug::count_full_voters, "count-full-voters"},
     named_bug{bug::back_up_old_snapshot, "back-up-old-snapshot"},
+    named_bug{bug::found_again, "found-again"},
+    named_bug{bug::hide_split, "hide-split"},
+    named_bug{bug::restore_unleased, "restore-unleased"},
+    named_bug{bug::back_up_damage, "back-up-damage"},
+    named_bug{bug::keep_deleted_values, "keep-deleted-values"},
+    named_bug{bug::removal_unknown, "removal-unknown"},
+    named_bug{bug::own_routes_only, "own-routes-only"},
+    named_bug{bug::open_default, "open-default"},
+    named_bug{bug::orphan_is_user, "orphan-is-user"},
+    named_bug{bug::list_witness, "list-witness"},
+    named_bug{bug::deny_when_cut_off, "deny-when-cut-off"},
+    named_bug{bug::paused_calls_hold, "paused-calls-hold"},
+    named_bug{bug::empty_db_size, "empty-db-size"},
+    named_bug{bug::voter_as_learner, "voter-as-learner"},
+    named_bug{bug::drop_last_deletions, "drop-last-deletions"},
+    named_bug{bug::hash_only_present, "hash-only-present"},
+    named_bug{bug::strangers_list, "strangers-list"},
+    named_bug{bug::ignore_memory_limit, "ignore-memory-limit"},
 };
 
 // Contains all enumerators, in order.
-static_assert(names.size() == static_cast<std::size_t>(bug::back_up_old_snapshot) + 1);
+static_assert(names.size() == static_cast<std::size_t>(bug::ignore_memory_limit) + 1);
 
 } // namespace
 
