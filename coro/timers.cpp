@@ -86,11 +86,6 @@ void timers::wake(waiting_task& w, time_point deadline, boost::system::error_cod
   w(why);
 }
 
-std::optional<time_point> timers::earliest() const {
-  if (sleepers_.empty()) return std::nullopt;
-  return sleepers_.begin()->first.first;
-}
-
 std::size_t timers::fire_due() {
   const time_point t = now();
   std::size_t fired = 0;

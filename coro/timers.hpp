@@ -66,7 +66,10 @@ class timers {
 
   // --- for the driver of the loop ---
   void set_driver(driver* d) { driver_ = d; }
-  [[nodiscard]] std::optional<time_point> earliest() const;
+  [[nodiscard]] std::optional<time_point> earliest() const {
+    if (sleepers_.empty()) return std::nullopt;
+    return sleepers_.begin()->first.first;
+  }
   /// Posts every coroutine whose deadline has passed. Returns their number.
   std::size_t fire_due();
 
