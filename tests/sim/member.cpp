@@ -104,7 +104,7 @@ void cluster::member::role_changed(const raft::soft_state& s) {
   if (owner.listener_ != nullptr && now == phase::up) owner.listener_->role_changed(id, s.role);
 }
 
-void cluster::member::entry_applied(const entry& e) {
+void cluster::member::entry_applied(const entry& e, const kv::store&) {
   const std::uint64_t payload = hash_of(e.payload());
   owner.clock_.record("applied", id.value(), e.index().value(), payload);
   if (now == phase::crashing || (now == phase::ending && crashed)) return; // effects of a crashed process do not count

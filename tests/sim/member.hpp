@@ -26,7 +26,7 @@ class cluster::member final : public coro::fatal_hook,
   // --- events of the node ---
   void fatal(coro::fatal_cause cause, const std::string& reason) override;
   void role_changed(const raft::soft_state& s) override;
-  void entry_applied(const entry& e) override;
+  void entry_applied(const entry& e, const kv::store&) override;
   void snapshot_taken(log_index index, std::uint64_t) override;
   void snapshot_installed(log_index index) override;
   void member_refused(node_id who, const std::string& why) override;

@@ -92,7 +92,7 @@ void chartered_store::batch_applied(const hotstuff::batch& b) {
   if (check_) check_(b.origin, before_, keys());
 }
 
-void chartered_store::entry_applied(const entry&) {
+void chartered_store::entry_applied(const entry&, const kv::store&) {
   const std::uint64_t all = store().operations().transactions;
   if (std::exchange(transactions_, all) != all) visits_ += store().counted_visits();
 }

@@ -61,7 +61,7 @@ class chartered_store final : private node::block_runner::listener, private node
     outcomes_.push_back({.refusal = why});
   }
   void flush() override {}
-  void entry_applied(const entry&) override;
+  void entry_applied(const entry&, const kv::store&) override;
 
   node::pending_table pending_{[](const node::pending_table::record&, wire::request_errc) {}};
   node::sink_set sinks_;

@@ -11,6 +11,9 @@
 #include <string>
 #include <vector>
 
+namespace quorumd::kv {
+class store;
+}
 namespace quorumd::raft {
 struct soft_state;
 }
@@ -23,7 +26,7 @@ class observer {
   virtual ~observer() = default;
   virtual void role_changed(const raft::soft_state&) {}
   /// The entry was applied, and its client is not answered yet. Called for every write: keep it cheap.
-  virtual void entry_applied(const entry&) {}
+  virtual void entry_applied(const entry&, const kv::store&) {}
   /// A client changed users, members or settings, logged in, or was refused. Called on any loop.
   virtual void audited(const audit_record&) {}
   virtual void snapshot_taken(log_index, std::uint64_t /*bytes*/) {}

@@ -165,7 +165,7 @@ void applier::finish(const entry& e) {
   if (command_) {
     const kv::result<kv::reply> r = state_.store->finish();
     if (rules_ != nullptr) rules_->after(*command_, r);
-    observer_.entry_applied(e);
+    observer_.entry_applied(e, *state_.store);
     if (audited_user_ || !r) audit(e, r);
     answer(e, r);
     command_.reset();
@@ -174,7 +174,7 @@ void applier::finish(const entry& e) {
     return;
   }
   state_.store->skip(e.index() + index_offset_);
-  observer_.entry_applied(e);
+  observer_.entry_applied(e, *state_.store);
   if (ruling_) return answer_by_ruling(e);
   // A later leader may have replaced this node's entry.
   if (const auto waiting = pending_.take(e.index())) {

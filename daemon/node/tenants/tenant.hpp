@@ -63,7 +63,7 @@ class tenant final : public keyspace_host, public std::enable_shared_from_this<t
   [[nodiscard]] std::unique_ptr<keyspace> make_keyspace(std::unique_ptr<kv::store> store);
 
   // observer
-  void entry_applied(const entry& e) override {
+  void entry_applied(const entry& e, const kv::store&) override {
     ++writes_;
     log_.entry_applied(e);
   }

@@ -149,7 +149,7 @@ void chartered_machine::on_handshake_refused(node_id id, const std::string&, con
   if (other != nullptr && !other->joins && !other->leaves) complain_about(id, why);
 }
 
-void chartered_machine::entry_applied(const entry& e) {
+void chartered_machine::entry_applied(const entry& e, const kv::store&) {
   if (member_.lies || !life_->member) return;
   const kv::store& store = the_node().the_keyspace().store();
   if (stage_.states.applied(member_, e, store)) stage_.record.applied(e, store);

@@ -64,7 +64,7 @@ class chartered_machine final : coro::fatal_hook, node::observer, wire::peer_obs
   void complain_about(node_id other, const std::string& why);
 
   void fatal(coro::fatal_cause, const std::string& reason) override { complain("gave up: " + reason); }
-  void entry_applied(const entry& e) override;
+  void entry_applied(const entry& e, const kv::store&) override;
   void snapshot_installed(log_index at) override;
   void member_refused(node_id id, const std::string& why) override { complain_about(id, why); }
   void corrupt(const std::string& why) override { complain("calls itself corrupt: " + why); }

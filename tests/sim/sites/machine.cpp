@@ -80,7 +80,7 @@ void machine::role_changed(const raft::soft_state& s) {
   });
 }
 
-void machine::entry_applied(const entry&) {
+void machine::entry_applied(const entry&, const kv::store&) {
   if (!crashed_ && process_->started()) listener_.applied(*this);
 }
 

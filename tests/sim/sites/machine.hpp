@@ -42,7 +42,7 @@ class machine final : coro::fatal_hook, node::observer, wire::peer_observer, api
  private:
   void fatal(coro::fatal_cause, const std::string& reason) override;
   void role_changed(const raft::soft_state& s) override;
-  void entry_applied(const entry&) override;
+  void entry_applied(const entry&, const kv::store&) override;
   void mode_changed(const std::string& prefix, client::link_mode now, const std::string& why) override;
   [[nodiscard]] coro::task<void> end_links();
 

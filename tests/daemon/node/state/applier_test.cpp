@@ -26,7 +26,7 @@ struct machine final : observer {
       : state({.store = std::make_unique<kv::store>(kv::options{}), .members = {}}, witness, pending, sinks, *this,
               {}) {}
 
-  void entry_applied(const entry& e) override { seen.push_back(e.index()); }
+  void entry_applied(const entry& e, const kv::store&) override { seen.push_back(e.index()); }
   /// The next entry, with the command's payload or with the given bytes.
   entry next(entry_kind kind, std::span<const std::byte> payload) {
     return entry::make(group_id(1), term(3), state.applied().next(), kind, payload);
