@@ -72,7 +72,7 @@ result<std::size_t> connection::read(int side, std::span<std::byte> into) {
   pipe& p = e.in;
   if (p.arrived == 0) return error_code(failed::would_block);
   if (p.segments.front().fin) return error_code(failed::eof);
-  const std::size_t most = net.random_.between(1, std::min(into.size(), net.options_.read_max));
+  const std::size_t most = net.part_of(std::min(into.size(), net.options_.read_max));
   std::size_t got = 0;
   while (got < most && p.arrived != 0 && !p.segments.front().fin) {
     pipe::segment& s = p.segments.front();
@@ -99,7 +99,7 @@ result<std::size_t> connection::write(int side, std::span<const std::byte> from)
   if (from.empty()) return error_code(failed::invalid_argument);
   const std::size_t free = room(side);
   if (free == 0) return error_code(failed::would_block);
-  const std::size_t n = std::min(free, net.random_.between(1, std::min(from.size(), net.options_.write_max)));
+  const std::size_t n = std::min(free, net.part_of(std::min(from.size(), net.options_.write_max)));
   pipe::segment s;
   s.bytes.assign(from.begin(), from.begin() + static_cast<std::ptrdiff_t>(n));
   send(side, std::move(s));

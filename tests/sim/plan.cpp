@@ -27,6 +27,7 @@ network_options draw_network(prng p) {
   o.refuse_per_mille = p.coin() ? p.below(200) : 0;
   o.spurious_per_mille = p.below(20);
   o.reset_on_heal_per_mille = p.below(1001);
+  o.short_per_mille = p.pick(std::array<std::uint64_t, 4>{20, 20, 100, 500});
   return o;
 }
 

@@ -13,6 +13,16 @@ using namespace std::chrono_literals;
 /// Maximum number of handlers without progress of time. Above it, a handler repeats for ever.
 constexpr std::uint64_t steps_at_once_max = 2'000'000;
 
+// Most loops have nothing to do at a step, and Asio's poll of an idle loop took a quarter of a run's time. Its public
+// interface does not show the queue, but an explicit instantiation may name a private member.
+namespace asio_detail = boost::asio::detail;
+bool has_handlers(const asio_detail::scheduler& s);
+template <auto Queue>
+struct queue_reader {
+  friend bool has_handlers(const asio_detail::scheduler& s) { return !(s.*Queue).empty(); }
+};
+template struct queue_reader<&asio_detail::scheduler::op_queue_>;
+
 } // namespace
 
 scheduler::scheduler(const seeds& s, bool print, coro::duration step_cost)
@@ -33,7 +43,7 @@ void scheduler::turn(std::uint64_t number) {
 std::unique_ptr<coro::loop> scheduler::make_loop(std::string name, std::uint64_t owner) {
   owners_clock& c = clock(owner);
   auto l = std::make_unique<coro::loop>(std::move(name), c, coro::loop::drive::manual);
-  runners_.push_back({l.get(), owner, &c});
+  runners_.push_back({l.get(), &boost::asio::use_service<asio_detail::scheduler>(l->get_executor().context()), owner, &c});
   return l;
 }
 
@@ -118,8 +128,8 @@ bool scheduler::run_ready() {
   if (runners_.empty()) return false;
   const std::size_t first = picks_.below(runners_.size());
   for (std::size_t i = 0; i < runners_.size(); ++i) {
-    const std::size_t at = (first + i) % runners_.size();
-    if (runners_[at].paused || runners_[at].busy_until > now_) continue;
+    const std::size_t at = first + i - (first + i < runners_.size() ? 0 : runners_.size());
+    if (!has_handlers(*runners_[at].queue) || runners_[at].paused || runners_[at].busy_until > now_) continue;
     const std::uint64_t owner = runners_[at].owner;
     runners_[at].clock->held = runners_[at].held;
     const bool ran = runners_[at].loop->run_one_ready();

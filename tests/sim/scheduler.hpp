@@ -148,6 +148,7 @@ class scheduler final : public coro::clock {
   }
   struct runner {
     coro::loop* loop;
+    const boost::asio::detail::scheduler* queue;
     std::uint64_t owner;
     owners_clock* clock;
     bool paused = false;

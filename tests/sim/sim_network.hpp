@@ -25,6 +25,7 @@ struct network_options {
   coro::duration slow_most = std::chrono::milliseconds(50);
   std::size_t read_max = 65536;         ///< a read returns 1 to this many bytes
   std::size_t write_max = 65536;        ///< a write accepts 1 to this many bytes
+  std::uint64_t short_per_mille = 1000; ///< reads and writes that take less than they could
   std::size_t buffer_bytes = 262144;    ///< sent and not read yet, for each direction
   std::uint64_t refuse_per_mille = 0;   ///< dials that fail
   std::uint64_t spurious_per_mille = 0; ///< waits that return although the next try would block
@@ -100,6 +101,8 @@ class fabric {
   friend class host_network;
 
   [[nodiscard]] coro::duration delay();
+  /// The size of a read or a write.
+  [[nodiscard]] std::size_t part_of(std::size_t bytes) { return random_.per_mille(options_.short_per_mille) ? random_.between(1, bytes) : bytes; }
   /// The weather's delay for a segment that leaves at that time, and for a dial that begins now.
   [[nodiscard]] coro::duration transit(host_id from, host_id to, coro::time_point leaves);
   [[nodiscard]] coro::duration dial_delay(host_id from, const listener* to);

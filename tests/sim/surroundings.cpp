@@ -94,6 +94,7 @@ void become_steady(plan& o) {
   o = plan{.seed = o.seed, .visit_cost = 1us};
   o.wal.segment_bytes = std::size_t{1} << 20;
   o.wal.reserve_bytes = 65536;
+  o.network.short_per_mille = 20;
   o.faults.cut = 1;
   o.fault_pause_most = 1h;
   o.load.clients = 48;
