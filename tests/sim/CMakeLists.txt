@@ -14,20 +14,29 @@ quorumd_library(sim_etcd
   USES quorumd_sim_world quorumd_types quorumd_coro quorumd_kv)
 target_link_libraries(quorumd_sim_etcd PRIVATE quorumd_etcd_messages PkgConfig::NGHTTP2)
 
-quorumd_library(sim_cluster
-  SOURCES disk_trials.cpp sim_files.cpp sim_disk.cpp mutants.cpp plan.cpp process.cpp cluster.cpp situation.cpp member.cpp committed_changes.cpp commands.cpp
-          clients.cpp client_sessions.cpp port_clients.cpp load.cpp renewals.cpp lease_cycles.cpp watchers.cpp member_changes.cpp nemesis.cpp edited_file.cpp
-          etcd/dialer.cpp etcd/callers.cpp etcd/informers.cpp looks.cpp surroundings.cpp strangers.cpp tenants.cpp
-          overrides.cpp run.cpp children.cpp sweep.cpp corpus.cpp guided.cpp shrink.cpp explain.cpp arguments.cpp
-          drills.cpp etcd/text_client.cpp timing/cluster_weather.cpp timing/steady_writer.cpp timing/timing_drills.cpp
-          backups.cpp client_host.cpp features.cpp lasting/degradation.cpp lasting/probes.cpp keyspaces/group_checker.cpp
-          keyspaces/keyspace_history.cpp keyspaces/keyspace_load.cpp keyspaces/keyspace_operator.cpp keyspaces/keyspace_user.cpp
-          keyspaces/stream_watcher.cpp
-  USES quorumd_sim_world quorumd_sim_etcd quorumd_types quorumd_coro quorumd_raft quorumd_storage quorumd_kv quorumd_kv_codec
-       quorumd_client quorumd_api quorumd_wire quorumd_node quorumd_memory_files quorumd_bug_names quorumd_every_call quorumd_cli)
+# Clusters, their faults, and the checks of their protocols.
+quorumd_library(sim_nodes
+  SOURCES disk_trials.cpp sim_files.cpp sim_disk.cpp process.cpp machine.cpp cluster.cpp committed_changes.cpp edited_file.cpp
+          plan.cpp axes.cpp surroundings.cpp nemesis.cpp member_changes.cpp client_host.cpp keyspaces/group_checker.cpp
+          raft/raft_checker.cpp raft/raft_member.cpp hotstuff/agreement_checker.cpp hotstuff/false_batches.cpp
+          hotstuff/false_snapshots.cpp hotstuff/hotstuff_checker.cpp hotstuff/hotstuff_plan.cpp hotstuff/liar.cpp
+          hotstuff/rogue_leader.cpp hotstuff/tapped_network.cpp hotstuff/vote_checker.cpp
+  USES quorumd_sim_world quorumd_types quorumd_coro quorumd_raft quorumd_storage quorumd_kv quorumd_kv_codec quorumd_client quorumd_api
+       quorumd_wire quorumd_node quorumd_memory_files quorumd_link quorumd_hotstuff quorumd_ledger quorumd_node_hotstuff)
 
-# The command line of the simulations of sites and HotStuff.
-quorumd_library(sim_program SOURCES seed_program.cpp USES quorumd_sim_cluster quorumd_types quorumd_bug_names)
+quorumd_library(sim_clients
+  SOURCES commands.cpp clients.cpp client_sessions.cpp port_clients.cpp load.cpp renewals.cpp lease_cycles.cpp watchers.cpp
+          etcd/dialer.cpp etcd/callers.cpp etcd/informers.cpp etcd/text_client.cpp strangers.cpp tenants.cpp drills.cpp
+          timing/cluster_weather.cpp timing/steady_writer.cpp timing/timing_drills.cpp keyspaces/keyspace_history.cpp
+          keyspaces/keyspace_load.cpp keyspaces/keyspace_operator.cpp keyspaces/keyspace_user.cpp keyspaces/stream_watcher.cpp
+  USES quorumd_sim_nodes quorumd_sim_etcd quorumd_every_call)
+
+# Whole runs, and the searches among them.
+quorumd_library(sim_cluster
+  SOURCES mutants.cpp overrides.cpp run.cpp children.cpp sweep.cpp corpus.cpp guided.cpp shrink.cpp explain.cpp arguments.cpp
+          features.cpp backups.cpp quota_filler.cpp lasting/degradation.cpp lasting/probes.cpp lasting/work_meter.cpp
+          hotstuff/charter_change.cpp sites/copy_checker.cpp sites/location.cpp sites/site_clients.cpp sites/sites.cpp
+  USES quorumd_sim_clients quorumd_bug_names quorumd_cli)
 
 quorumd_test(sim
   SOURCES checkers/linearizability_test.cpp checkers/cluster_checkers_test.cpp checkers/watch_checker_test.cpp checkers/list_checker_test.cpp
@@ -62,33 +71,6 @@ add_executable(quorumd_sim main.cpp)
 target_link_libraries(quorumd_sim PRIVATE quorumd_sim_cluster)
 quorumd_precompile(quorumd_sim)
 
-# ./dev sim --sites: a centre and two sites.
-add_executable(quorumd_sites sites/copy_checker.cpp sites/machine.cpp sites/main.cpp sites/site_clients.cpp sites/sites_run.cpp
-  sites/world.cpp)
-target_link_libraries(quorumd_sites PRIVATE quorumd_sim_program quorumd_sim_cluster quorumd_link)
-quorumd_precompile(quorumd_sites)
-add_test(NAME sim/sites-short COMMAND quorumd_sites --seeds 1..8)
-set_tests_properties(sim/sites-short PROPERTIES LABELS sim TIMEOUT 900)
-if(NOT QUORUMD_SANITIZE)
-  add_test(NAME sim/sites COMMAND quorumd_sites --seeds 1..200)
-  add_test(NAME sim/sites-mutants COMMAND quorumd_sites --mutants 200)
-  set_tests_properties(sim/sites sim/sites-mutants PROPERTIES LABELS "sim;long" TIMEOUT 1800)
-endif()
-
-# A HotStuff cluster with a lying member.
-add_executable(quorumd_hotstuff_sim hotstuff/agreement_checker.cpp hotstuff/chartered_machine.cpp hotstuff/false_batches.cpp hotstuff/false_snapshots.cpp
-  hotstuff/hotstuff_plan.cpp hotstuff/hotstuff_run.cpp hotstuff/liar.cpp hotstuff/main.cpp hotstuff/member_clients.cpp
-  hotstuff/rogue_leader.cpp hotstuff/service_record.cpp hotstuff/tapped_network.cpp hotstuff/vote_checker.cpp)
-target_link_libraries(quorumd_hotstuff_sim PRIVATE quorumd_sim_program quorumd_sim_cluster quorumd_hotstuff quorumd_ledger quorumd_node_hotstuff)
-quorumd_precompile(quorumd_hotstuff_sim)
-add_test(NAME sim/hotstuff-short COMMAND quorumd_hotstuff_sim --seeds 1..8)
-set_tests_properties(sim/hotstuff-short PROPERTIES LABELS sim TIMEOUT 900)
-if(NOT QUORUMD_SANITIZE)
-  add_test(NAME sim/hotstuff COMMAND quorumd_hotstuff_sim --seeds 1..300)
-  add_test(NAME sim/hotstuff-mutants COMMAND quorumd_hotstuff_sim --mutants 100)
-  set_tests_properties(sim/hotstuff sim/hotstuff-mutants PROPERTIES LABELS "sim;long" TIMEOUT 1800)
-endif()
-
 # ./dev timing: figures and training for measured timeouts.
 if(NOT QUORUMD_SANITIZE)
   add_executable(quorumd_timing EXCLUDE_FROM_ALL timing/main.cpp timing/trace_replay.cpp timing/training.cpp timing/weather_trial.cpp)
@@ -109,7 +91,9 @@ if(QUORUMD_SANITIZE)
 else()
   add_test(NAME sim/sweep COMMAND quorumd_sim --seeds 1..600)
   add_test(NAME sim/short-sweep COMMAND quorumd_sim --seeds 1..30)
-  set_tests_properties(sim/short-sweep PROPERTIES TIMEOUT 900 LABELS part PROCESSORS ${processors})
+  add_test(NAME sim/short-hotstuff COMMAND quorumd_sim --hotstuff --seeds 31..100)
+  add_test(NAME sim/short-sites COMMAND quorumd_sim --sites --seeds 31..100)
+  set_tests_properties(sim/short-sweep sim/short-hotstuff sim/short-sites PROPERTIES TIMEOUT 900 LABELS part PROCESSORS ${processors})
   add_test(NAME sim/determinism COMMAND quorumd_sim --seeds 1001..1020 --twice)
   add_test(NAME sim/mutants COMMAND quorumd_sim --mutants --within 100)
   set_tests_properties(sim/determinism sim/mutants PROPERTIES TIMEOUT 3600 LABELS "sim;long" PROCESSORS ${processors})

@@ -57,8 +57,8 @@ bool take_flag(std::string_view option, arguments& a) {
     a.trace = true;
   else if (option == "--twice")
     a.twice = true;
-  else if (option == "--keyspaces")
-    a.with += a.with.empty() ? "keyspaces" : ",keyspaces";
+  else if (option == "--keyspaces" || option == "--hotstuff" || option == "--sites")
+    a.with.append(a.with.empty() ? "" : ",").append(option == "--sites" ? "links" : option.substr(2));
   else if (option == "--guided")
     a.guided = true;
   else if (option == "--report" && a.what == task::one)
@@ -77,7 +77,7 @@ std::string take_value(std::string_view option, std::string_view value, argument
   }
   if (option == "--with") {
     a.with += (a.with.empty() ? "" : ",") + std::string(value);
-    return check_features(a.with);
+    return {};
   }
   if (auto wrong = a.spec.changed.take(option.substr(2), value)) return std::move(*wrong);
   if (auto wrong = a.spec.seed.take(option.substr(2), value)) return std::move(*wrong);
@@ -113,8 +113,7 @@ std::string misplaced(const arguments& a) {
   if (a.from && a.what != task::minutes) return "--from needs --minutes";
   if (a.twice && a.what != task::seeds && a.what != task::minutes) return "--twice needs --seeds or --minutes";
   if (a.guided && a.what != task::seeds && a.what != task::minutes) return "--guided needs --seeds or --minutes";
-  if (!a.with.empty() && (a.guided || a.what == task::mutants))
-    return "--guided and --mutants choose the features themselves";
+  if (!a.with.empty() && a.guided) return "--guided chooses the features itself";
   if (a.guided && a.twice) return "--guided and --twice exclude each other";
   return {};
 }
@@ -129,13 +128,15 @@ std::string parse(int argc, const char* const* argv, arguments& a) {
     for (const named_task& one : tasks)
       if (one.option == option) t = &one;
     if (t == nullptr && !takes_value(option)) return "unknown: " + quoted(option);
+    if (option == "--mutants" && i + 1 != argc && number(argv[i + 1])) a.within = number(argv[++i]).value_or(0);
     const bool needs = t == nullptr || t->has_value;
     if (needs && i + 1 == argc) return std::string(option) + " needs a value";
     const std::string_view value = needs ? argv[++i] : "";
     const std::string wrong = t != nullptr ? take_task(*t, value, a) : take_value(option, value, a);
     if (!wrong.empty()) return wrong.starts_with("--") ? wrong : std::string(option) + ": " + wrong;
   }
-  a.spec.seed.set_seed(seed_with(a.with, a.spec.seed.seed()).value_or(a.spec.seed.seed()));
+  if (const std::string wrong = a.with.empty() ? "" : check_features(a.with); !wrong.empty()) return "--with: " + wrong;
+  if (!a.with.empty()) a.spec.seed.set_seed(seed_with(a.with, a.spec.seed.seed()).value_or(a.spec.seed.seed()));
   return misplaced(a);
 }
 

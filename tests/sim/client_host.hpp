@@ -26,6 +26,9 @@ class client_host {
   void spawn(std::function<coro::task<void>()> make);
   /// A client of the keyspace, which begins at that endpoint.
   [[nodiscard]] client::client& open(const std::string& keyspace, const coro::endpoint& at);
+  [[nodiscard]] client::client& open(const client::client_options& o) {
+    return clients_.emplace_back(*loop_, *network_, entropy_, o);
+  }
   [[nodiscard]] coro::task<void> close(client::client* c);
 
   bool until(const std::function<bool()>& condition, coro::duration at_most) { return run_(condition, at_most); }

@@ -18,7 +18,8 @@ void clients::open_session(client& c, node_id at) {
   c.what = client::doing::opening;
   c.asked = at;
   watch(c);
-  const kv::open_session open{.nonce = random_.next(), .idle_ms_max = random_.between(1000, 4000)};
+  const kv::open_session open{.nonce = random_.next(),
+                              .idle_ms_max = has_long_sessions(c) ? 3'600'000 : random_.between(1000, 4000)};
   if (at) return send_command(c, open);
   port_.open_session(line_of(c), {this, c.number, c.generation, 0}, c.deadline,
                      std::chrono::milliseconds(open.idle_ms_max));
@@ -49,7 +50,7 @@ void clients::send_to_nobody(const kv::command& command, const kv::session_call&
   if (!at) return;
   std::vector<node::write_request> batch(1);
   batch[0].deadline = clock_.at_owner(at.value(), clock_.now() + 1s);
-  batch[0].command = kv::encode_command(arena_, command, call);
+  batch[0].command = kv::encode_command(arena_, command, call, plan_.direct_caller());
   batch[0].grows = node::may_grow(command);
   batch[0].level = kv::needed_level(command, call);
   cluster_.the_node(at).submit(batch);
@@ -142,6 +143,7 @@ void clients::refused_in_session(client& c, const kv::error& e) {
   if (e.code() == kv::errc::session_answered || e.code() == kv::errc::session_call)
     cluster_.complain("a session's command is refused: " + e.message());
   const bool ended = e.code() == kv::errc::session_unknown;
+  if (ended && has_long_sessions(c)) cluster_.complain("a session has ended early");
   if (ended) c.call = {};
   const bool open = e.code() == kv::errc::answer_not_kept || (ended && c.tries != 0);
   close(c, open ? outcome::unknown : outcome::not_applied);

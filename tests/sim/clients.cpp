@@ -36,6 +36,9 @@ clients::clients(scheduler& s, cluster& c, renewals& r, const plan& p, counters&
   c.changes().set_on_expired([this](std::uint64_t lease, std::uint64_t revision, std::uint64_t command) {
     lease_ended(lease, revision, command);
   });
+  c.changes().set_on_foreign([this](std::uint64_t revision) {
+    add_fact({action::kind::put, "-", {}, {}, 0}, revision);
+  });
 }
 
 void clients::start() {
@@ -57,14 +60,21 @@ void clients::think(client& c) {
 
 /// A node that is up; 0 if there is none.
 node_id clients::some_node() {
-  std::vector<node_id> up = patient_ ? cluster_.members() : cluster_.ids();
+  std::vector<node_id> up = patient_ ? cluster_.members() : cluster_.trusted();
   std::erase_if(up, [&](node_id id) { return !cluster_.up(id); });
   return up.empty() ? node_id() : up[random_.below(up.size())];
+}
+
+/// With HotStuff, the only member that the client uses. Otherwise 0.
+node_id clients::own_member(const client& c) const {
+  if (!plan_.charter) return {};
+  return plan_.charter->member_for(by_api(c) ? c.number - plan_.load.clients : by_port(c) ? line_of(c) : c.number);
 }
 
 /// The node to ask; nothing if there is none.
 std::optional<node_id> clients::whom(const client& c) {
   if (by_api(c) || by_port(c)) return node_id();
+  if (plan_.charter) return cluster_.up(own_member(c)) ? std::optional(own_member(c)) : std::nullopt;
   const node_id up = some_node();
   return up ? std::optional(up) : std::nullopt;
 }
@@ -112,6 +122,7 @@ void clients::ask(client& c, node_id at, operation o) {
     asked_for_[asked.lease] = ++moment_;
     cluster_.changes().leases().asked(asked.lease, ttl_of(asked), clock_.now());
   }
+  if (asked.revokes()) cluster_.changes().revocation_asked(asked.then.front().lease);
   if (asked.what == operation::kind::compact) cluster_.changes().compaction_asked(revision(asked.compact_to));
   if (asked.writes())
     send_write(c, asked);
@@ -151,12 +162,12 @@ void clients::send_command(client& c, const kv::command& command) {
   const coro::time_point now = shown(c, clock_.now());
   batch[0].arrival = {.received = now, .handed = now};
   batch[0].deadline = shown(c, c.deadline);
-  batch[0].command = kv::encode_command(arena_, command, call);
+  batch[0].command = kv::encode_command(arena_, command, call, plan_.direct_caller());
   batch[0].grows = node::may_grow(command);
   batch[0].answers = node::answers_much(command);
   batch[0].bulk = c.number % 2 == 1;
   batch[0].level = kv::needed_level(command, call);
-  c.command = payload_hash(std::as_const(batch[0].command).payload());
+  c.command = command_hash(std::as_const(batch[0].command).payload());
   if (c.asked)
     cluster_.the_node(c.asked).submit(batch);
   else if (by_api(c))
@@ -167,7 +178,7 @@ void clients::send_command(client& c, const kv::command& command) {
 
 std::map<std::uint64_t, std::vector<std::uint64_t>> clients::made_by() const {
   std::map<std::uint64_t, std::vector<std::uint64_t>> out;
-  for (const auto& [revision, command] : cluster_.acknowledgements().commands())
+  for (const auto& [revision, command] : cluster_.changes().acknowledgements().commands())
     if (const auto found = sent_.find(command); found != sent_.end()) out[revision] = found->second;
   return out;
 }
@@ -180,6 +191,7 @@ void clients::send_read(client& c, const operation& o) {
   char* at = reinterpret_cast<char*>(r.hold.data());
   std::memcpy(at, get.key.data(), get.key.size());
   std::memcpy(at + get.key.size(), get.end.data(), get.end.size());
+  if (plan_.load.users) r.by = node::of_the_member();
   r.range = read_of(get);
   r.range.key = {at, get.key.size()};
   r.range.range_end = {at + get.key.size(), get.end.size()};
@@ -265,10 +277,10 @@ void clients::answered(client& c) {
     if (c.tries != 0) ++counters_[counter::settled_by_repeating];
     ++acknowledged_writes_;
     ++counters_[counter::acknowledged_writes];
-    cluster_.complain(cluster_.acknowledgements().acknowledged(o.revision, c.command));
+    cluster_.complain(cluster_.changes().acknowledgements().acknowledged(o.revision, c.command));
   } else if (o.what == operation::kind::grant) {
     granted_.push_back(o.lease);
-    renewals_.granted(o.lease, ttl_of(o));
+    renewals_.granted(o.lease, ttl_of(o), own_member(c));
     ++counters_[counter::leases_granted];
   } else if (o.revokes()) {
     ++counters_[counter::leases_revoked];
@@ -344,22 +356,28 @@ std::uint64_t clients::newest_at(coro::time_point then) const {
   return after == newest_since_.begin() ? 0 : std::prev(after)->revision;
 }
 
-/// Treats the expiry like a revocation by a client, because the history contains no time.
-void clients::lease_ended(std::uint64_t lease, std::uint64_t revision, std::uint64_t command) {
-  operation o;
-  o.id = history_.size() + 1;
+/// Adds a write to the history that none of these clients has asked for.
+operation& clients::add_fact(action a, std::uint64_t revision) {
+  operation& o = history_.emplace_back();
+  o.id = history_.size();
   o.client = clients_.size();
   o.what = operation::kind::write;
-  o.then = {{action::kind::revoke, {}, {}, {}, 0, lease}};
-  o.invoked = asked_for_[lease];
+  o.then = {std::move(a)};
   o.returned = ++moment_;
   o.asked_at = o.answered_at = clock_.now();
   o.result = outcome::ok;
   o.revision = revision;
   o.results.emplace_back();
+  ++operations_max_;
+  return o;
+}
+
+/// Treats the expiry like a revocation by a client, because the history contains no time.
+void clients::lease_ended(std::uint64_t lease, std::uint64_t revision, std::uint64_t command) {
+  operation& o = add_fact({action::kind::revoke, {}, {}, {}, 0, lease}, revision);
+  o.invoked = asked_for_[lease];
   sent_[command].push_back(o.id);
   std::erase(granted_, lease);
-  history_.push_back(std::move(o));
   ++counters_[counter::leases_expired];
 }
 

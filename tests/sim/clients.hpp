@@ -75,6 +75,7 @@ class clients final : private node::reply_sink {
   [[nodiscard]] bool by_port(const client& c) const { return plan_.load.lines != 0 && ((c.number + 1) / 2) % 2 == 1; }
   [[nodiscard]] std::uint64_t line_of(const client& c) const { return c.number / 2 % plan_.load.lines; }
   [[nodiscard]] std::optional<node_id> whom(const client& c);
+  [[nodiscard]] node_id own_member(const client& c) const;
   void watch(client& c);
   [[nodiscard]] coro::time_point shown(const client& c, coro::time_point when);
   void ask(client& c, node_id at, operation o);
@@ -83,6 +84,8 @@ class clients final : private node::reply_sink {
   void send_read(client& c, const operation& o);
   // Sessions (client_sessions.cpp).
   [[nodiscard]] bool has_sessions(const client& c) const { return c.number < plan_.load.session_clients; }
+  /// They outlast the run, so only a Byzantine member could end them.
+  [[nodiscard]] bool has_long_sessions(const client& c) const { return plan_.charter && c.number % 2 == 0; }
   void open_session(client& c, node_id at);
   void number_command(client& c);
   void maybe_leave_session(client& c);
@@ -111,6 +114,7 @@ class clients final : private node::reply_sink {
   [[nodiscard]] action draw_put();
   [[nodiscard]] std::uint64_t draw_lease();
   [[nodiscard]] operation draw_of_leases();
+  operation& add_fact(action a, std::uint64_t revision);
   void lease_ended(std::uint64_t lease, std::uint64_t revision, std::uint64_t command);
   [[nodiscard]] action draw_range(action::kind what);
   void remember(const operation& o);
@@ -141,8 +145,8 @@ class clients final : private node::reply_sink {
   std::vector<seen_revision> newest_since_; ///< the growth of newest_
   std::uint64_t moment_ = 0;
   std::uint64_t next_value_ = 1;
-  std::vector<std::uint64_t> granted_; ///< acknowledged leases, most of them not revoked
-  std::uint64_t leases_asked_ = 0;
+  std::vector<std::uint64_t> granted_;               ///< acknowledged leases, most of them not revoked
+  std::uint64_t leases_asked_ = 100;                 ///< strangers name lower ids
   std::map<std::uint64_t, std::uint64_t> asked_for_; ///< when each lease was requested
   std::uint64_t acknowledged_writes_ = 0;
   std::uint64_t operations_max_;

@@ -1,16 +1,12 @@
 #pragma once
 
 #include "tests/sim/checkers/cluster_checkers.hpp"
-#include "tests/sim/checkers/members_checker.hpp"
-#include "tests/sim/checkers/promotion_checker.hpp"
-#include "tests/sim/checkers/service_checker.hpp"
 #include "tests/sim/committed_changes.hpp"
 #include "tests/sim/counters.hpp"
 #include "tests/sim/disk_trials.hpp"
 #include "tests/sim/keyspaces/group_checker.hpp"
 #include "tests/sim/plan.hpp"
-#include "tests/sim/process.hpp"
-#include "tests/sim/sim_disk.hpp"
+#include "tests/sim/protocol_checker.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -22,9 +18,6 @@
 
 namespace quorumd::sim {
 
-/// Identifies a command in the checkers.
-[[nodiscard]] std::uint64_t payload_hash(std::span<const std::byte> payload);
-
 /// The nodes of a run. Starts, crashes and stops them, and checks them after every step. The first violation ends the
 /// run as its complaint.
 class cluster {
@@ -33,15 +26,20 @@ class cluster {
    public:
     virtual ~listener() = default;
     /// The node will not answer pending requests.
-    virtual void node_gone(node_id id) = 0;
-    virtual void role_changed(node_id id, raft::role now) = 0;
+    virtual void node_gone(node_id) {}
+    virtual void role_changed(node_id, raft::role) {}
+    /// The process has not opened its data directory yet.
+    virtual void starting(node_id, process&) {}
+    /// A correct member with data has applied an entry to `default`.
+    virtual void applied(node_id, const kv::store&) {}
   };
 
-  cluster(scheduler& s, const plan& p, counters& c);
+  /// `shared`: the network of another cluster, which outlives this one.
+  cluster(scheduler& s, const plan& p, counters& c, fabric* shared = nullptr);
   /// Call shut_down() first.
   ~cluster();
 
-  void set_listener(listener& l) { listener_ = &l; }
+  void add_listener(listener& l) { listeners_.push_back(&l); }
 
   void boot_all();
   /// The machine or the process fails, and comes back after a while.
@@ -72,32 +70,50 @@ class cluster {
   /// Crashes the node and empties its disk. It starts as if nothing had happened, until it is expelled.
   void impersonate(node_id id);
   [[nodiscard]] bool outside(node_id id) const;
-  /// The members according to the leader, or to the node that has applied most.
-  [[nodiscard]] std::vector<node_id> members() const;
+  /// The members according to the leader, or to the node that has applied most. Without a Byzantine one.
+  [[nodiscard]] std::vector<node_id> members() const { return protocol_->members(); }
   /// Those that are no witnesses; all nodes if none is up.
-  [[nodiscard]] std::vector<node_id> with_data() const;
+  [[nodiscard]] std::vector<node_id> with_data() const { return protocol_->with_data(); }
+  [[nodiscard]] std::vector<node_id> voters() const { return protocol_->voters(); }
+  /// Grows with each term of any group, or with each view that did not end by plan.
+  [[nodiscard]] std::uint64_t leaderships() const { return protocol_->leaderships(); }
+  /// All nodes are down, and their disks may have another history now. The protocol's checks begin anew, and changes()
+  /// no longer follows the log.
+  void forget_history();
+  [[nodiscard]] bool has_forgotten() const { return has_forgotten_; }
   /// Ends every disturbance. Nodes that are down come back soon.
   void heal();
   /// After heal(): disks no longer stall, so no leader has a reason to step down.
   void calm();
   /// From now on, no node may campaign that has heard from the leader and can hear it.
   void expect_quiet(bool quiet = true) { quiet_ = quiet; }
+  [[nodiscard]] bool is_quiet() const { return quiet_; }
   /// From its next start on, the node uses this configuration file.
   void edit_file(node_id id, const edited_file& file);
   /// Starts a node that is down.
-  void come_back(node_id id) { boot(at(id)); }
+  void come_back(node_id id) { boot(machine_of(id)); }
 
   /// Ends the run at any point. Every process ends as in a crash.
   void shut_down();
 
   /// Call it after every step of the scheduler.
   void after_step();
+  // The protocol's checker reports these for the listeners.
+  void applied(node_id id, const entry& e, const kv::store& store);
+  void role_changed(node_id id, raft::role now);
   void complain(complaint c);
   [[nodiscard]] const complaint& wrong() const { return complaint_; }
 
   [[nodiscard]] const plan& the_plan() const { return plan_; }
   [[nodiscard]] fabric& network() { return fabric_; }
   [[nodiscard]] std::vector<node_id> ids() const;
+  /// The nodes that clients may ask: all but a Byzantine one.
+  [[nodiscard]] std::vector<node_id> trusted() const;
+  [[nodiscard]] machine& machine_of(node_id id) const { return *machines_[id.value() - plan_.first_host]; }
+  [[nodiscard]] scheduler& clock() const { return clock_; }
+  [[nodiscard]] counters& counts() const { return counters_; }
+  /// For clients of `default`; empty while authentication is off.
+  [[nodiscard]] std::string& root_token() { return root_token_; }
   [[nodiscard]] bool up(node_id id) const;
   /// Whether the node is neither up nor about to end.
   [[nodiscard]] bool down(node_id id) const;
@@ -115,15 +131,14 @@ class cluster {
   [[nodiscard]] process& the_process(node_id id);
   [[nodiscard]] sim_disk& disk(node_id id);
   /// The node that believes to lead the highest term; 0 if there is none.
-  [[nodiscard]] node_id leader() const;
+  [[nodiscard]] node_id leader() const { return protocol_->leader(); }
   /// The reason why the node may not answer with that revision: its log was further when it started.
   [[nodiscard]] complaint why_too_old(node_id id, std::uint64_t revision) const;
-  [[nodiscard]] acknowledgement_checker& acknowledgements() { return acknowledgements_; }
   [[nodiscard]] committed_changes& changes() { return changes_; }
   /// A number for coverage that combines the leader, missing nodes, and differences of logs and members.
-  [[nodiscard]] std::uint32_t situation() const;
+  [[nodiscard]] std::uint32_t situation() const { return protocol_->situation(); }
   /// The reason why the nodes are not all up with equal, fully applied logs. Empty if they are.
-  [[nodiscard]] std::string why_not_settled() const;
+  [[nodiscard]] std::string why_not_settled() const { return protocol_->why_not_settled(); }
   /// Names a node that uses more memory than it may without requests.
   [[nodiscard]] std::string why_nodes_hold() const;
   /// Names resources that client ports still hold although no client waits. Empty if there are none.
@@ -132,55 +147,28 @@ class cluster {
   void gather(counters& into);
 
  private:
-  class member;
-  [[nodiscard]] member& at(node_id id) const { return *members_[id.value() - 1]; }
-  [[nodiscard]] static std::string standing(const member& m);
-  [[nodiscard]] const node::roster& roster() const;
-  void boot(member& m);
-  void maybe_edit_file(member& m);
-  void begin_end(member& m);
-  void end(member& m);
-  void look_at(member& m);
-  void look_at_members(const member& m, const log_view& log);
-  void look_at_leader(member& m);
-  void look_at_candidate(const member& m);
-  void look_at_service();
-  void look_at_leases(const member& leads);
-  void look_at_memory(const member& m, const raft::core& core);
-  void look_at_learners(member& m);
-  void look_at_patience(member& m);
-  void set_pace(const member& m);
-  void look_at_start(member& m);
-  void look_at_files(member& m);
-  void compare_state(member& m);
-  void gather_stages(const member& m, counters& into);
+  void boot(machine& m);
+  void maybe_edit_file(machine& m);
+  void begin_end(machine& m);
+  void end(machine& m);
+  void set_pace(const machine& m);
 
   scheduler& clock_;
   const plan& plan_;
   counters& counters_;
-  fabric fabric_;
+  const std::unique_ptr<fabric> own_fabric_;
+  fabric& fabric_;
   prng random_;
   disk_trials trials_;
-  listener* listener_ = nullptr;
-  std::vector<std::unique_ptr<member>> members_;
-  election_checker elections_;
-  group_checker groups_;
-  log_checker logs_;
-  members_checker configurations_;
-  committed_log committed_;
-  state_checker states_;
-  state_checker rosters_;
-  progress_checker progress_;
-  acknowledgement_checker acknowledgements_;
+  std::vector<listener*> listeners_;
+  std::vector<std::unique_ptr<machine>> machines_;
   committed_changes changes_;
-  service_checker service_;
-  coro::time_point look_again_; ///< when to check next whether a majority is served
-  promotion_checker promotions_;
-  std::pair<node_id, term> promoting_; ///< the leader and its term at the last check of the learners
-  coro::time_point look_at_learners_again_;
+  std::unique_ptr<protocol_checker> protocol_;
+  std::string root_token_;
   complaint complaint_;
   bool quiet_ = false;
   bool healed_ = false;
+  bool has_forgotten_ = false;
   bool closing_ = false;
 };
 

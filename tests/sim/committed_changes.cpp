@@ -2,7 +2,6 @@
 
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/history.hpp"
-#include "tests/sim/cluster.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -32,6 +31,18 @@ std::vector<seen_change> changes_of(const kv::store& s) {
 
 } // namespace
 
+std::uint64_t payload_hash(std::span<const std::byte> payload) {
+  return kv::hash_of_text({reinterpret_cast<const char*>(payload.data()), payload.size()});
+}
+
+std::uint64_t command_hash(std::span<const std::byte> payload) {
+  const auto c = kv::decode_command(payload);
+  if (!c || !c->by) return payload_hash(payload);
+  chunk_arena arena(1024);
+  const proposal plain = kv::encode_command(arena, c->what, c->call);
+  return payload_hash(plain.payload());
+}
+
 seen_change change_of(const kv::event& e) {
   seen_change c{.key = std::string(e.kv.key), .is = version_of(e.kv), .sub = e.sub, .prev = {}};
   if (e.prev) c.prev = version_of(*e.prev);
@@ -46,7 +57,8 @@ complaint committed_changes::applied(const entry& e, const kv::store& s, coro::t
   if (on_command_ && e.kind() == entry_kind::command)
     if (complaint wrong = on_command_(kv::decode_command(e.payload())->what, s.current().value()); !wrong.empty())
       return wrong;
-  const bool bounded = s.settings() && (s.settings()->keep_revisions != 0 || s.settings()->keep_for_ms != 0);
+  const bool bounded = s.settings() && (s.settings()->keep_revisions != 0 || s.settings()->keep_for_ms != 0 ||
+                                        s.settings()->history_bytes_max < kv::settings().history_bytes_max);
   if (s.compacted() != compacted_ && !bounded && !compactions_.contains(s.compacted()))
     return "history was compacted at " + std::to_string(s.compacted().value()) + " without a request";
   compacted_ = s.compacted();
@@ -59,6 +71,10 @@ complaint committed_changes::applied(const entry& e, const kv::store& s, coro::t
            " should exist";
   if (s.current().value() == history_.last()) return {};
   revisions_[e.index()] = s.current().value();
+  if (complaint wrong = acknowledgements_.committed(s.current().value(), command_hash(e.payload())); !wrong.empty())
+    return wrong;
+  if (on_foreign_ && std::ranges::none_of(changes, [](const seen_change& c) { return c.key.starts_with('k'); }))
+    on_foreign_(s.current().value());
   return history_.add(s.current().value(), std::move(changes));
 }
 
@@ -75,9 +91,13 @@ complaint committed_changes::leases_changed(const entry& e, const kv::store& s, 
   if (e.kind() != entry_kind::command || (s.leases().size() == 0 && leases_.standing() == 0)) return {};
   const auto command = kv::decode_command(e.payload());
   if (!command) return {};
-  if (const auto* g = std::get_if<kv::grant_lease>(&command->what)) {
-    const auto found = s.leases().find(g->id);
-    return found && found->granted == e.index() ? leases_.granted(g->id.value()) : complaint();
+  if (std::holds_alternative<kv::grant_lease>(command->what)) {
+    for (auto l = s.leases().next({}); l; l = s.leases().next(l->id)) {
+      if (l->granted != e.index()) continue;
+      leases_.adopt(l->id.value());
+      return leases_.granted(l->id.value());
+    }
+    return {};
   }
   const auto* by_time = std::get_if<kv::expire_lease>(&command->what);
   const auto* revoked = std::get_if<kv::revoke_lease>(&command->what);
@@ -86,8 +106,9 @@ complaint committed_changes::leases_changed(const entry& e, const kv::store& s, 
   if (!leases_.stands(id.value())) return {};
   if (s.leases().contains(id)) // the store may have skipped a command of a session
     return by_time == nullptr ? complaint() : "lease " + std::to_string(id.value()) + " should have ended, but exists";
-  complaint wrong = lease_ended(id.value(), by_time != nullptr, changes, now);
-  if (wrong.empty() && by_time != nullptr && on_expired_)
+  complaint wrong =
+      lease_ended(id.value(), by_time != nullptr || (by_calendar_ && !revocations_.contains(id.value())), changes, now);
+  if (wrong.empty() && (by_time != nullptr || by_calendar_) && on_expired_)
     on_expired_(id.value(), s.current().value(), payload_hash(e.payload()));
   return wrong;
 }

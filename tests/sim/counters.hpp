@@ -97,6 +97,11 @@ enum class counter : std::size_t {
   patience_fell,
   backups,
   tested_verdicts,
+  blocks,
+  charters,
+  converged_copies,
+  lost_sites,
+  quota_refusals,
   count,
 };
 
@@ -194,6 +199,11 @@ inline constexpr std::array<counter_info, static_cast<std::size_t>(counter::coun
     {"falls of a patience", true},
     {"backups restored", true},
     {"voters taken away after a verdict", true},
+    {"blocks of HotStuff", true},
+    {"changes of a charter", true},
+    {"copies that converged", true},
+    {"sites that lost their disk", false},
+    {"puts refused for the quota", true},
 }};
 
 class counters {

@@ -71,8 +71,9 @@ struct fault {
   fault_kind kind = fault_kind::crash;
   coro::time_point due;
   prng random{0};
-  node_id who;               ///< for faults that concern a candidate
-  std::uint64_t staying = 0; ///< for a split: bit n for member n
+  node_id who;                  ///< for faults that concern a candidate
+  std::uint64_t staying = 0;    ///< for a split: bit n for member n
+  std::uint64_t first_host = 1; ///< names its cluster
 };
 static_assert(std::is_trivially_copyable_v<fault>, "it is written to another process as it is");
 

@@ -14,16 +14,20 @@ struct feature {
 };
 
 constexpr std::array paired_features{
+    feature{"hotstuff", [](const plan& p) { return p.charter != nullptr; }},
+    feature{"links", [](const plan& p) { return p.links; }},
+    feature{"quota", [](const plan& p) { return p.small_quota; }},
+    feature{"learners", [](const plan& p) { return p.learners; }},
     feature{"keyspaces", [](const plan& p) { return p.load.keyspaces != 0; }},
     feature{"groups", [](const plan& p) { return p.has_groups(); }},
     feature{"witness", [](const plan& p) { return p.first_witness; }},
     feature{"members", [](const plan& p) { return p.changes_members(); }},
-    feature{"users", [](const plan& p) { return p.load.tenants; }},
-    feature{"leases", [](const plan& p) { return p.load.leases != 0 && !p.load.tenants; }},
+    feature{"users", [](const plan& p) { return p.load.users; }},
+    feature{"leases", [](const plan& p) { return p.load.leases != 0; }},
     feature{"sessions", [](const plan& p) { return p.load.session_clients != 0; }},
     feature{"watches", [](const plan& p) { return p.load.watchers != 0; }},
     feature{"etcd", [](const plan& p) { return p.load.api_clients != 0; }},
-    feature{"large", [](const plan& p) { return p.load.large_per_mille != 0 && !p.load.tenants; }},
+    feature{"large", [](const plan& p) { return p.load.large_per_mille != 0; }},
     feature{"backups", [](const plan& p) { return p.load.backups; }},
     feature{"read-leases", [](const plan& p) { return p.lease_ticks != 0; }},
     feature{"timing", [](const plan& p) { return p.measures_timing(); }},
@@ -33,6 +37,9 @@ constexpr std::array paired_features{
 };
 /// These only select seeds, as the lasting faults do.
 constexpr std::array conditions{
+    feature{"raft", [](const plan& p) { return !p.charter; }},
+    feature{"liar",
+            [](const plan& p) { return p.charter && std::ranges::any_of(p.charter->members, &member_plan::lies); }},
     feature{"three", [](const plan& p) { return p.nodes == 3; }},
     feature{"drills", [](const plan& p) { return p.load.drills; }},
     feature{"timing-drills", [](const plan& p) { return p.load.timing_drills; }},
@@ -59,9 +66,19 @@ std::string_view fault_name(std::size_t bit) {
   return bit < fault_names.size() ? fault_names[bit] : lasting_names[bit - fault_names.size() + 1];
 }
 
-/// Runs with users have neither the usual clients nor the probes.
+bool is_in(const plan& p, const open_pair& o) {
+  return has_feature(p, o.feature) && has_feature(p, o.fault);
+}
+
+bool is_open(std::string_view feature, std::string_view fault) {
+  return std::ranges::any_of(open_pairs, [&](const open_pair& o) { return o.feature == feature && o.fault == fault; });
+}
+
 bool can_meet(std::string_view feature, std::string_view fault) {
-  return feature != "users" || (fault != "line" && fault != "hold" && !fault.starts_with("lasting"));
+  if (feature == "hotstuff" && (fault.ends_with("candidate") || fault == "split"))
+    return false; // these aim at Raft's steps
+  if (fault == "lasting-narrow" && (feature == "narrow" || feature == "upgrade")) return false; // see draw_axes()
+  return !is_open(feature, fault);
 }
 
 std::string right_aligned(std::string_view text, std::size_t width) {
@@ -81,13 +98,28 @@ std::string check_features(std::string_view list) {
 
 std::optional<std::uint64_t> seed_with(std::string_view list, std::uint64_t from) {
   constexpr std::uint64_t tries = 200'000;
-  if (list.empty()) return from;
-  const std::vector<std::string_view> names = split(list);
+  const std::vector<std::string_view> names = list.empty() ? std::vector<std::string_view>() : split(list);
   for (std::uint64_t seed = from; seed - from != tries; ++seed) {
     const plan p = draw_plan(seed);
+    const auto is_left_out = [&](const open_pair& o) {
+      return is_in(p, o) && (std::ranges::count(names, o.feature) == 0 || std::ranges::count(names, o.fault) == 0);
+    };
+    if (std::ranges::any_of(open_pairs, is_left_out)) continue;
     if (std::ranges::all_of(names, [&](std::string_view name) { return has_feature(p, name); })) return seed;
   }
   return std::nullopt;
+}
+
+bool has_open_pair(const plan& p) {
+  return std::ranges::any_of(open_pairs, [&](const open_pair& o) { return is_in(p, o); });
+}
+
+std::string features_of(const plan& p) {
+  std::vector<std::string_view> all;
+  for (const feature& f : paired_features)
+    if (f.is_in(p)) all.push_back(f.name);
+  if (p.lasting != lasting_fault::none) all.push_back(name_of(p.lasting));
+  return join(all);
 }
 
 void pair_table::add(const plan& p, fault_set met) {
@@ -109,7 +141,10 @@ std::string pair_table::text() const {
     table += "\n" + right_aligned(fault_name(bit), name_width);
     for (std::size_t f = 0; f != paired_features.size(); ++f) {
       const std::string_view name = paired_features[f].name;
-      table += " " + right_aligned(can_meet(name, fault_name(bit)) ? std::to_string(runs(f, bit)) : "-", name.size());
+      table += " " + right_aligned(can_meet(name, fault_name(bit))  ? std::to_string(runs(f, bit))
+                                   : is_open(name, fault_name(bit)) ? "open"
+                                                                    : "-",
+                                   name.size());
     }
   }
   return table;

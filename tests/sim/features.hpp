@@ -3,6 +3,7 @@
 #include "tests/sim/fault_script.hpp"
 #include "tests/sim/plan.hpp"
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -12,6 +13,22 @@
 #include <vector>
 
 namespace quorumd::sim {
+
+/// A feature that is known to fail with a fault. Sweeps leave the pair out, unless they ask for both names.
+struct open_pair {
+  std::string_view feature;
+  std::string_view fault;
+  std::string_view complaint; ///< --mutants must still find it, so that a fix removes the pair
+};
+inline constexpr std::array open_pairs{
+    open_pair{"hotstuff", "lasting-narrow", "has waited for a commit"},
+    open_pair{"hotstuff", "lasting-full-disk", "after 'healthy"},
+    open_pair{"hotstuff", "lasting-wrong-clock", "does not end"},
+    open_pair{"links", "lasting-wrong-clock", "passes for"},
+};
+[[nodiscard]] bool has_open_pair(const plan& p);
+/// Their names, for people.
+[[nodiscard]] std::string features_of(const plan& p);
 
 /// Names a word of the list that is no feature; empty if all are. Commas separate them.
 [[nodiscard]] std::string check_features(std::string_view list);

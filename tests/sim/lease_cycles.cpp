@@ -32,19 +32,21 @@ void lease_cycles::later() {
 }
 
 void lease_cycles::ask() {
-  std::vector<node_id> up = cluster_.ids();
+  const plan& p = cluster_.the_plan();
+  std::vector<node_id> up = p.charter ? std::vector{p.charter->member_for(0)} : cluster_.ids();
   std::erase_if(up, [&](node_id id) { return !cluster_.up(id); });
   if (up.empty()) return later();
   asked_ = up[random_.below(up.size())];
   const lease_id id(lease_);
   const kv::command c = stands_ ? kv::command(kv::revoke_lease{id}) : kv::command(kv::grant_lease{id, ttl_s});
+  if (stands_) cluster_.changes().revocation_asked(lease_);
   if (!stands_) cluster_.changes().leases().asked(lease_, std::chrono::seconds(ttl_s), clock_.now());
   const coro::time_point now = clock_.at_owner(asked_.value(), clock_.now());
   std::vector<node::write_request> batch(1);
   batch[0].to = {this, 0, ++generation_, lease_};
   batch[0].arrival = {.received = now, .handed = now};
   batch[0].deadline = now + 1s;
-  batch[0].command = kv::encode_command(arena_, c);
+  batch[0].command = kv::encode_command(arena_, c, {}, p.direct_caller());
   batch[0].grows = false;
   batch[0].level = kv::needed_level(c, {});
   cluster_.the_node(asked_).submit(batch);

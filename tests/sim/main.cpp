@@ -19,7 +19,7 @@ using namespace quorumd::sim;
 namespace {
 
 constexpr const char* usage =
-    R"(quorumd_sim: three, five or seven real nodes in one process on virtual time; one seed decides everything
+    R"(quorumd_sim: clusters of real nodes in one process on virtual time; one seed decides everything
 
   --seed N [--trace] [--mutant NAME]         one run; prints its counters and the hash of its trace
   --explain N [--mutant NAME]                one run as a story: who led, faults, members, and what went wrong
@@ -31,9 +31,11 @@ constexpr const char* usage =
       [--guided]                             either sweep: keeps the runs that did something new, and every second run is
                                              a variation of one of them
       [--with FEATURE,...]                   only the seeds that have these features; for one run, the next such seed.
-                                             A wrong name lists all. --keyspaces stands for --with keyspaces
+                                             A wrong name lists all
+      [--keyspaces] [--hotstuff] [--sites]   short for --with keyspaces, hotstuff and links
   --mutants [--within N] [--jobs J]          each deliberate bug must be caught within N runs that have the features it
-      [--mutant NAME]                        needs, and the seed that catches it must pass without it
+      [--mutant NAME]                        needs, and the seed that catches it must pass without it. It also searches
+                                             for the faults that sweeps leave out. --with: the bugs of one feature
   --list-mutants
 
 One run (--seed, --explain, --shrink) can differ from its seed's. Its faults are then those of the seed's own run, at
@@ -41,7 +43,8 @@ the same moments, and what is left out moves no other:
   --skip 3,5-9           without the faults and changes of members of these numbers (--explain shows them)
   --without KIND,...     without crash, crash-within-write, crash-all, stop, partition, one-way, cut, pause, slow-disk,
                          full-disk, failing-sync, slow-candidate, crash-candidate, split, change, line, garble,
-                         flips, sessions, leases, watches, port, edits, etcd, keyspaces, backups, lasting
+                         flips, sessions, leases, watches, port, edits, etcd, keyspaces, backups, lasting,
+                         users, links, quota
   --clients N  --nodes N  --trouble-ms N
   --plain PART,...       these have their defaults: costs, network, lines, workers, log, consensus, node, snapshots, streams
 
@@ -156,11 +159,34 @@ int run_minutes(const arguments& a) {
                        .twice = a.twice});
 }
 
+bool finds_open_pairs(const arguments& a) {
+  bool good = true;
+  for (const open_pair& o : open_pairs) {
+    const std::string with = std::string(o.feature) + "," + std::string(o.fault);
+    if (with.find(a.with) == std::string::npos) continue;
+    const sweep_result r = sweep({.last = UINT64_MAX,
+                                  .jobs = a.jobs,
+                                  .quiet = true,
+                                  .stop_at_first = true,
+                                  .with = with,
+                                  .runs_max = a.within,
+                                  .wanted = o.complaint});
+    good = good && !r.failures.empty();
+    if (r.failures.empty())
+      std::printf("%s NO LONGER FAILS as known: remove it from open_pairs\n", with.c_str());
+    else
+      std::printf("%s fails within %" PRIu64 " runs, in seed %" PRIu64 ": %s\n", with.c_str(), r.runs,
+                  r.failures.front().seed, r.failures.front().why.c_str());
+  }
+  return good;
+}
+
 int run_mutants(const arguments& a) {
   std::set<std::uint64_t> found_by;
-  bool good = true;
+  bool good = !a.spec.mutant.empty() || finds_open_pairs(a);
   for (const std::string_view name : mutant_names()) {
     if (!a.spec.mutant.empty() && name != a.spec.mutant) continue;
+    if (features_of_mutant(name).find(a.with) == std::string_view::npos) continue;
     if (a.spec.mutant.empty() && seeds_of_mutant(name) > a.within) {
       std::printf("%-26.*s left out: needs up to %" PRIu64 " seeds (--within)\n", static_cast<int>(name.size()),
                   name.data(), seeds_of_mutant(name));

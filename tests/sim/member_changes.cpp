@@ -13,7 +13,7 @@ using client::member_action;
 
 namespace {
 
-constexpr coro::duration patience = 2s; // time limit of one change
+constexpr coro::duration change_time_max = 2s; // time limit of one change
 // After this time, every node has seen a requested change, or it will never happen.
 constexpr coro::duration settled = 300ms;
 
@@ -171,7 +171,7 @@ void member_changes::add(const node::roster& now) {
   const node_id who = any_of(others);
   if (!cluster_.outside(who)) cluster_.expel(who, "it starts again");
   client::member_change c = change_of(member_action::add, who);
-  c.promote = random_.below(4) != 0 || plan_.only_adds;
+  c.promote = random_.below(4) >= (plan_.learners ? 3 : 0) || plan_.only_adds;
   c.members[0].witness = plan_.adds_witnesses && random_.below(3) == 0;
   ask(std::move(c));
 }
@@ -281,7 +281,7 @@ void member_changes::ask(client::member_change c) {
   nemesis_.members_change(staying);
   asked_.push_back({leader, cluster_.starts(leader), std::make_shared<bool>(false)});
   cluster_.the_node(leader).call([this, leader, c = std::move(c),
-                                  until = clock_.at_owner(leader.value(), clock_.now() + patience),
+                                  until = clock_.at_owner(leader.value(), clock_.now() + change_time_max),
                                   begun = asked_.back().begun, &n = cluster_.the_node(leader)](node::keyspace&) {
     *begun = true;
     node::member_admin& admin = n.the_raft().members().admin();
@@ -321,11 +321,12 @@ void member_changes::transfer() {
   std::erase(others, cluster_.leader());
   nemesis_.members_change(others);
   node::node& n = cluster_.the_node(cluster_.leader());
-  n.call([this, &n, until = clock_.at_owner(cluster_.leader().value(), clock_.now() + patience)](node::keyspace&) {
-    n.the_raft().members().admin().transfer({}, until, [this](const node::member_answer& a) {
-      if (a.error == wire::request_errc::none) ++counters_[counter::transfers];
-    });
-  });
+  n.call(
+      [this, &n, until = clock_.at_owner(cluster_.leader().value(), clock_.now() + change_time_max)](node::keyspace&) {
+        n.the_raft().members().admin().transfer({}, until, [this](const node::member_answer& a) {
+          if (a.error == wire::request_errc::none) ++counters_[counter::transfers];
+        });
+      });
 }
 
 /// A node that is away asks a member whether it may join, like serve --join, and continues with the leader that the

@@ -23,11 +23,11 @@ nemesis::nemesis(scheduler& s, cluster& c, const plan& p, fault_script& f, count
     , plan_(p)
     , script_(f)
     , counters_(n)
-    , random_(s.random().fork(5))
-    , lines_{fault_kind::line, p.load.hosts() != 0 ? p.line_pause_most : coro::duration(), s.random().fork(11)}
-    , bits_{fault_kind::garble, p.garble_pause_most, s.random().fork(12)}
-    , clocks_{fault_kind::clock, p.clock_pause_most, s.random().fork(13)}
-    , holds_{fault_kind::hold, p.hold_pause_most, s.random().fork(14)} {}
+    , random_(sequence(5))
+    , lines_{fault_kind::line, p.load.hosts() != 0 ? p.line_pause_most : coro::duration(), sequence(11)}
+    , bits_{fault_kind::garble, p.garble_pause_most, sequence(12)}
+    , clocks_{fault_kind::clock, p.clock_pause_most, sequence(13)}
+    , holds_{fault_kind::hold, p.hold_pause_most, sequence(14)} {}
 
 void nemesis::start() {
   if (!script_.repeats()) {
@@ -39,7 +39,7 @@ void nemesis::start() {
     return;
   }
   for (const fault& f : script_.earlier()) {
-    if (f.kind == fault_kind::change) continue;
+    if (f.kind == fault_kind::change || f.first_host != plan_.first_host) continue;
     if (f.kind == fault_kind::slow_candidate && f.number != 0) {
       if (!script_.leaves_out(f)) candidates_.push_back(f);
       continue;
@@ -73,13 +73,14 @@ void nemesis::next_of(series& s) {
 
 /// Whether the faults have ended.
 bool nemesis::came_too_late(coro::time_point due) {
-  if (stopped_) (void)script_.turn({.due = due});
+  if (stopped_) (void)script_.turn({.due = due, .first_host = plan_.first_host});
   return stopped_;
 }
 
 /// Reports a new fault. It was due now, or during the current handler.
 void nemesis::happens(fault_kind k, coro::time_point due, node_id who, std::uint64_t staying) {
-  perform(script_.drawn({.kind = k, .due = due, .random = random_, .who = who, .staying = staying}));
+  perform(script_.drawn(
+      {.kind = k, .due = due, .random = random_, .who = who, .staying = staying, .first_host = plan_.first_host}));
 }
 
 node_id nemesis::victim() {
@@ -93,7 +94,7 @@ node_id nemesis::other_than(node_id id) {
   const auto ids = cluster_.ids();
   for (;;) {
     const node_id other = ids[random_.below(ids.size())];
-    if (other != id) return other;
+    if (other != id || ids.size() == 1) return other;
   }
 }
 
@@ -257,9 +258,11 @@ void nemesis::garble() {
 /// neither leases nor the age of answers.
 void nemesis::set_clock() {
   const node_id who = victim();
+  if (plan_.charter && random_.coin()) return clock_.set_calendar(who.value(), plan_.charter->draw_calendar(random_));
   if (plan_.machines_sleep && random_.coin())
     return cluster_.sleep(who, random_.between(coro::duration(5ms), coro::duration(2s)));
-  if (random_.coin() && plan_.load.leases == 0 && plan_.load.keyspaces == 0 && plan_.load.max_age == 0ms)
+  if (random_.coin() && plan_.load.leases == 0 && plan_.load.keyspaces == 0 && plan_.load.max_age == 0ms &&
+      !plan_.links)
     cluster_.stop_clock(who, random_.between(coro::duration(5ms), coro::duration(2s)));
   else
     cluster_.jump_clock(who, random_.between(coro::duration(1ms), coro::duration(1h)));
@@ -298,7 +301,7 @@ void nemesis::hold_up() {
 }
 
 void nemesis::block_for_a_while(std::vector<link> cut) {
-  block(std::move(cut), random_.between(coro::duration(50ms), coro::duration(2s)));
+  block(std::move(cut), random_.between(coro::duration(50ms), std::max<coro::duration>(2s, plan_.down_most)));
 }
 
 void nemesis::block(std::vector<link> cut, coro::duration length) {

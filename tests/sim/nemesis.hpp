@@ -16,10 +16,10 @@ class nemesis {
   void stop() { stopped_ = true; }
   /// Uses new random numbers from the clock.
   void draw_anew() {
-    random_ = clock_.random().fork(5);
-    lines_.random = clock_.random().fork(11);
-    bits_.random = clock_.random().fork(12);
-    holds_.random = clock_.random().fork(14);
+    random_ = sequence(5);
+    lines_.random = sequence(11);
+    bits_.random = sequence(12);
+    holds_.random = sequence(14);
   }
   /// A node campaigns or has won, which is a critical moment for a crash.
   void role_changed(node_id id, raft::role now);
@@ -35,6 +35,7 @@ class nemesis {
     coro::duration pause_most; ///< 0: no faults
     prng random;
   };
+  [[nodiscard]] prng sequence(std::uint64_t label) const { return clock_.random().fork(label).fork(plan_.first_host); }
   void next();
   void next_of(series& s);
   [[nodiscard]] fault_kind draw_kind();

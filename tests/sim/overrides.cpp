@@ -105,7 +105,7 @@ bool overrides::any() const {
 
 void overrides::apply(plan& p) const {
   for (const std::string_view part : plain) make_plain(p, part);
-  if (without.kinds.contains(fault_kind::change)) p.spares = 0;
+  if (without.kinds.contains(fault_kind::change) && !p.charter) p.spares = 0;
   if (without_others.contains("flips")) p.flips_a_start = 0;
   if (without_others.contains("leases")) p.load.leases = 0;
   if (without_others.contains("watches")) p.load.watchers = 0;
@@ -115,9 +115,12 @@ void overrides::apply(plan& p) const {
   if (without_others.contains("keyspaces") && !p.load.flood) p.load.keyspaces = 0;
   if (without_others.contains("backups")) p.load.backups = false;
   if (without_others.contains("lasting")) p.lasting = lasting_fault::none;
+  if (without_others.contains("users")) p.load.users = false;
+  if (without_others.contains("links")) p.links = false;
+  if (without_others.contains("quota")) p.small_quota = false;
   if (clients) p.load.clients = *clients;
   p.load.session_clients = without_others.contains("sessions") ? 0 : std::min(p.load.session_clients, p.load.clients);
-  if (nodes) p.nodes = *nodes;
+  if (nodes && !p.charter) p.nodes = *nodes;
   if (trouble) p.trouble = *trouble;
 }
 

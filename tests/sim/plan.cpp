@@ -1,5 +1,6 @@
 #include "tests/sim/plan.hpp"
 
+#include "tests/sim/axes.hpp"
 #include "tests/sim/surroundings.hpp"
 
 #include <algorithm>
@@ -180,22 +181,6 @@ void ask_for_young_states(plan& o, prng p) {
   o.network.slow_most = 150ms;
 }
 
-/// Some values have up to a MiB, and lines and disks transfer more at a time.
-void become_large(plan& o, prng p) {
-  o.load.large_per_mille = p.between(5, 30);
-  // Each KiB counts as a visit, and a value is applied in one step.
-  o.visit_cost = std::min<coro::duration>(o.visit_cost, 1us);
-  for (std::size_t* bytes : {&o.network.read_max, &o.network.write_max, &o.network.buffer_bytes}) *bytes = 262144;
-  o.transport.read_bytes = 262144;
-  // Otherwise a line transfers one MiB a second, which is too slow for the clients' deadlines.
-  o.transport.unsent_bytes_max = 131072;
-  o.wal.segment_bytes = std::size_t{2} * 1024 * 1024;
-  o.group.transfers.chunk_bytes = 65536;
-  o.group.transfers.window_bytes = o.group.transfers.chunk_bytes * 16;
-  for (std::size_t* bytes : {&o.group.snapshots.slice_bytes, &o.group.transfers.slice_bytes})
-    *bytes = std::max<std::size_t>(*bytes, 4096);
-}
-
 /// Limits the history so much that it is often compacted.
 void forget_soon(node::group_options& o, prng p) {
   o.store.compaction_slack = 5;
@@ -270,25 +255,10 @@ void speak_etcd(plan& o, prng p) {
   o.load.large_bytes_max = std::uint64_t{400} * 1024;
 }
 
-/// Their clients write thousands of keys, so some of the smallest limits would make a run last for minutes.
-void have_keyspaces(plan& o, prng p) {
-  o.load.keyspaces = p.between(1, p.pick(std::array<std::uint64_t, 4>{3, 3, 8, 30}));
-  o.group.groups = p.between(1, 4);
-  if (o.has_groups() && o.spares != 0) o.spares += 2; // a member's number is never used again
-  o.group.answers_held_max = 1h;                      // so a client always reads its own write at the same member
-  o.group.snapshots.every_entries = std::max<std::uint64_t>(o.group.snapshots.every_entries, 20);
-  o.group.snapshots.slice_bytes = std::max<std::size_t>(o.group.snapshots.slice_bytes, 4096);
-  o.group.transfers.slice_bytes = std::max<std::size_t>(o.group.transfers.slice_bytes, 65536);
-  o.wal.segment_bytes = std::max<std::size_t>(o.wal.segment_bytes, 32768);
-  // A further group shares its loop with the streams, and a turn of slow visits silences them.
-  if (o.has_groups() && o.visit_cost > 1us) o.group.raft.election_ticks = 30;
-  o.port = {}; // a keyspace gets only a part of each limit
-}
-
 } // namespace
 
 std::string describe(const plan& p) {
-  std::string s;
+  std::string s = p.charter ? p.charter->describe() + ", " : "";
   const auto number = [&](const char* name, std::uint64_t value) {
     s += std::string(name) + " " + std::to_string(value) + ", ";
   };
@@ -469,15 +439,7 @@ plan draw_plan(const seeds& s) {
   if (files.below(3) == 0) o.edits_per_mille = files.pick(std::array<std::uint64_t, 3>{200, 500, 1000});
   if (root.fork(92).below(4) == 0) speak_etcd(o, root.fork(93));
   draw_surroundings(o, root);
-  if (o.load.is_special()) return o;
-  if (root.fork(130).below(4) == 0) have_keyspaces(o, root.fork(131));
-  o.load.backups = root.fork(132).below(5) == 0;
-  if (prng last = root.fork(133); last.coin())
-    o.lasting = static_cast<lasting_fault>(last.between(1, lasting_names.size() - 1));
-  if (o.lasting == lasting_fault::slow_disk) { // with one entry for each sync, the log could never catch up
-    o.group.raft.inflight_appends_max = 256;
-    o.group.ahead_bytes_max = std::max<std::size_t>(o.group.ahead_bytes_max, 2048);
-  }
+  if (!o.load.is_special()) draw_axes(o, root);
   return o;
 }
 

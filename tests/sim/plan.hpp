@@ -4,6 +4,7 @@
 #include "consensus/storage/wal.hpp"
 #include "daemon/api/client_port.hpp"
 #include "daemon/node/node.hpp"
+#include "tests/sim/hotstuff/hotstuff_plan.hpp"
 #include "tests/sim/mutants.hpp"
 #include "tests/sim/seeds.hpp"
 #include "tests/sim/sim_network.hpp"
@@ -11,6 +12,7 @@
 
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -39,12 +41,14 @@ struct fault_weights {
 };
 
 /// The fault of a run's last phase, which nothing heals.
-enum class lasting_fault : std::uint8_t { none, slow_disk, cut_link, full_disk, wrong_clock };
-inline constexpr std::array<std::string_view, 5> lasting_names{"none", "lasting-slow-disk", "lasting-cut",
-                                                               "lasting-full-disk", "lasting-wrong-clock"};
+enum class lasting_fault : std::uint8_t { none, slow_disk, cut_link, full_disk, wrong_clock, narrow_uplinks };
+inline constexpr auto lasting_names = std::to_array<std::string_view>(
+    {"none", "lasting-slow-disk", "lasting-cut", "lasting-full-disk", "lasting-wrong-clock", "lasting-narrow"});
 [[nodiscard]] constexpr std::string_view name_of(lasting_fault f) {
   return lasting_names[static_cast<std::size_t>(f)];
 }
+
+inline constexpr std::uint64_t small_quota_bytes = std::uint64_t{2} << 20;
 
 struct load_plan {
   std::uint64_t clients = 4;
@@ -80,12 +84,12 @@ struct load_plan {
   std::uint64_t keyspaces = 0; ///< besides `default`, with clients of their own
   bool backups = false;
   bool flood = false;         ///< one keyspace is flooded, and nothing else happens
-  bool tenants = false;       ///< authentication is on, and tenants are the only clients
+  bool users = false;         ///< authentication is on. Tenants come and go, and the other clients are root
   bool drills = false;        ///< the run consists of drills
   bool timing_drills = false; ///< or of drills for measured timeouts
 
   /// Whether the run has clients of its own instead of the usual ones.
-  [[nodiscard]] bool is_special() const { return flood || tenants || drills || timing_drills; }
+  [[nodiscard]] bool is_special() const { return flood || drills || timing_drills; }
   /// Hosts that are not nodes.
   [[nodiscard]] std::uint64_t hosts() const { return lines + api_clients + informers; }
 };
@@ -149,13 +153,20 @@ struct plan {
   coro::duration hold_pause_most{};  ///< between two paused threads; 0: none
   std::uint64_t lost_newcomers_per_mille = 0; ///< changes after which a new member loses its disk
   lasting_fault lasting = lasting_fault::none;
+  std::shared_ptr<const hotstuff_plan> charter{}; ///< null: the cluster uses Raft
+  bool links = false;                             ///< it is a centre or a site
+  bool learners = false;                          ///< most new members do not become voters by themselves
+  bool small_quota = false;
+  host_id first_host = 1; ///< a node's id is its host
 
   [[nodiscard]] bool has_groups() const { return load.keyspaces != 0 && group.groups > 1; }
-  /// Whether clients use the admin sockets.
-  [[nodiscard]] bool has_operator() const {
-    return load.keyspaces != 0 || load.backups || lasting != lasting_fault::none;
-  }
-  [[nodiscard]] bool changes_members() const { return spares != 0; }
+  [[nodiscard]] bool lies(node_id id) const { return charter && charter->on(id).lies; }
+  /// For commands that pass no client port.
+  [[nodiscard]] kv::caller direct_caller() const { return load.users ? kv::the_member_itself : kv::caller(); }
+  /// HotStuff may need this much longer than Raft after a fault: its timeouts grow to ten seconds, and the liar may
+  /// lead first.
+  [[nodiscard]] coro::duration view_changes_most() const { return std::chrono::seconds(charter ? 90 : 0); }
+  [[nodiscard]] bool changes_members() const { return spares != 0 && !charter; }
   /// Whether a stable majority must be served within failover_most(). This is not so if occasional slow writes may make
   /// elections fail, if slow disks or narrow lines delay members that catch up, if the voters change, or if a witness
   /// may know more than the others.
@@ -165,7 +176,7 @@ struct plan {
     const bool slow = log_worker.most > election_timeout() / 2 || slow_member != 0;
     return !changes_members() && !first_witness && !stalls && !slow &&
            snapshot_worker.per_mib == coro::duration::zero() && network.slow_per_mille == 0 &&
-           network.bytes_a_second == 0 && !weather;
+           network.bytes_a_second == 0 && !weather && lasting != lasting_fault::narrow_uplinks;
   }
   [[nodiscard]] coro::duration failover_most() const;
   /// The longest sync once the lasting fault has begun.

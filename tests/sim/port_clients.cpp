@@ -75,6 +75,8 @@ client::client_options port_clients::draw_options(prng p) const {
     const node_id id(1 + (first + i) % all);
     o.endpoints.push_back({.tcp = client_endpoint_of(id), .socket_path = {}});
   }
+  if (plan_.charter) o.endpoints = {{client_endpoint_of(plan_.charter->member_for(lines_.size() - 1)), {}}};
+  if (plan_.load.users) o.token = [this] { return cluster_.root_token(); };
   o.bulk = p.below(4) == 0;
   o.patient = p.coin();
   o.connect_timeout = p.pick(std::array<std::chrono::milliseconds, 3>{100ms, 500ms, 2000ms});

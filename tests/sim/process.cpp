@@ -2,6 +2,7 @@
 
 #include "consensus/types/invariant.hpp"
 #include "consensus/types/planted.hpp"
+#include "daemon/link/marks/copy_report.hpp"
 #include "tests/sim/early_rights.hpp"
 
 #include <cstdlib>
@@ -44,15 +45,15 @@ coro::endpoint admin_endpoint_of(node_id id) {
   return {name_of(id), admin_port};
 }
 
-wire::local_identity identity_of(std::uint64_t nodes, node_id id) {
+wire::local_identity identity_of(std::uint64_t nodes, node_id id, host_id first) {
   wire::local_identity self;
-  self.cluster = cluster_id(77);
-  self.cluster_name = "sim";
+  self.cluster = cluster_id(76 + first);
+  self.cluster_name = first == 1 ? "sim" : "sim" + std::to_string(first);
   self.id = id;
   self.name = name_of(id);
   self.client_address = coro::to_string(client_endpoint_of(id));
   self.software = "sim";
-  for (std::uint64_t n = 1; n <= nodes; ++n)
+  for (std::uint64_t n = first; n < first + nodes; ++n)
     self.members.push_back({node_id(n), name_of(node_id(n)), address_of(node_id(n))});
   return self;
 }
@@ -65,7 +66,7 @@ process::process(seams s, const plan& p, node_id id, std::uint64_t start, const 
     , start_(start)
     , told_(told)
     , file_(file)
-    , identity_(identity_of(told == nullptr ? p.nodes : 0, id))
+    , identity_(identity_of(told == nullptr ? p.nodes : 0, id, p.first_host))
     , group_loop_(s.clock.make_loop(name_of(id) + " group", id.value()))
     , network_loop_(s.clock.make_loop(name_of(id) + " network", id.value()))
     , network_(s.network.attach(id.value()))
@@ -80,6 +81,7 @@ process::~process() {
   QUORUMD_INVARIANT(!started_ || ended_, "a simulated process is destroyed only after it ended");
   tasks_.reset();
   stop_.reset();
+  links_.reset();
   port_.reset();
   node_.reset();
   seams_.clock.release(*group_loop_);
@@ -105,10 +107,12 @@ storage::result<void> process::open() {
   if (plan_.staggered) o.group.snapshots.stagger = id_.value();
   if (start_ <= plan_.earlier_starts) o.hidden_features = later_features | plan_.earlier_lacks;
   if (file_ != nullptr) file_->apply(o);
+  o.hotstuff = charter_;
+  if (charter_) o.self.members.clear();
   auto opened = node::node::open(std::move(o), {.group_loop = *group_loop_,
                                                 .network_loop = *network_loop_,
                                                 .clock = seams_.clock.clock_of(id_.value()),
-                                                .network = *network_,
+                                                .network = peers_ != nullptr ? *peers_ : *network_,
                                                 .entropy = entropy_,
                                                 .fatal = seams_.fatal,
                                                 .files = seams_.disk.files(),
@@ -123,6 +127,23 @@ storage::result<void> process::open() {
   return {};
 }
 
+void process::have_links(link::options o, link::observer& observer) {
+  link_options_ = std::move(o);
+  link_options_.line.centre.network = network_.get();
+  link_options_.line.own = {.network = network_.get(), .endpoints = {{admin_endpoint_of(id_), {}}}};
+  links_ =
+      std::make_unique<link::links>(link::seams{.loop = *network_loop_, .entropy = entropy_, .observer = observer});
+}
+
+void process::run_links(bool yes) {
+  network_loop_->post([this, yes] { links_->set_leading(yes); });
+}
+
+client::links_reply process::report_links() const {
+  return links_->report(node_->the_keyspace().store(),
+                        link::moment_of(seams_.clock.clock_of(id_.value()), node_->self().boot));
+}
+
 void process::start() {
   started_ = true;
   stop_ = std::make_unique<coro::event>(*network_loop_);
@@ -134,7 +155,12 @@ coro::task<void> process::live(process* p) {
   const auto listening = co_await p->node_->start();
   QUORUMD_INVARIANT(!listening.has_error(), "a simulated node can always listen");
   p->serve_clients();
+  if (p->links_) {
+    p->links_->configure(p->link_options_);
+    p->links_->start();
+  }
   co_await p->stop_->wait();
+  if (p->links_) co_await p->links_->stop();
   const coro::duration grace = p->grace_;
   co_await p->port_->stop_reading();
   co_await p->node_->stop(grace);
@@ -153,9 +179,8 @@ void process::serve_clients() {
   auto listening = network_->listen(*network_loop_, client_endpoint_of(id_));
   QUORUMD_INVARIANT(listening.has_value(), "a simulated node can always listen");
   port_->serve(std::move(*listening));
-  if (has_admin_socket_)
-    port_->serve(network_->listen(*network_loop_, admin_endpoint_of(id_)).value(),
-                 [](const coro::credentials&) { return kv::admin_level::all; });
+  port_->serve(network_->listen(*network_loop_, admin_endpoint_of(id_)).value(),
+               [](const coro::credentials&) { return kv::admin_level::all; });
 }
 
 std::string process::why_port_holds() const {
@@ -177,6 +202,7 @@ std::string process::why_node_holds() const {
   if (const std::uint64_t n = d.proposed + d.forwarded + d.waiting + d.reads; n != 0)
     return holds(n, "requests without a waiting client");
   if (d.reserved_bytes != 0) return holds(d.reserved_bytes, "bytes set aside for answers to other members");
+  if (charter_) return {}; // its log and its streams never rest
   if (const std::size_t n = node_->the_raft().core().uncommitted_bytes(); n != 0)
     return holds(n, "bytes that are not committed");
   if (const std::size_t n = node_->the_raft().core().cached_bytes(); n > plan_.group.raft.cache_bytes_max)

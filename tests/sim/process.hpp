@@ -2,6 +2,7 @@
 
 #include "coro/task_group.hpp"
 #include "daemon/api/client_port.hpp"
+#include "daemon/link/links.hpp"
 #include "daemon/node/node.hpp"
 #include "tests/sim/edited_file.hpp"
 #include "tests/sim/plan.hpp"
@@ -40,8 +41,15 @@ class process {
 
   /// Before open(): makes it a member of another cluster than identity_of() describes.
   void belong_to(wire::local_identity self) { identity_ = std::move(self); }
-  /// Before start(): it also listens at admin_endpoint_of(), which stands for the admin socket.
-  void offer_admin_socket() { has_admin_socket_ = true; }
+  /// Before open(): it uses HotStuff. `peers` carries its streams to other members; null: the usual network.
+  void follow_charter(node::charter_options o, coro::network* peers) {
+    charter_ = std::move(o);
+    peers_ = peers;
+  }
+  /// Before start(): it is a member of a centre or a site. It sets the networks in the options.
+  void have_links(link::options o, link::observer& observer);
+  void run_links(bool yes);
+  [[nodiscard]] client::links_reply report_links() const;
   /// The node exchanges routes with the other members. Call it before open().
   void share_routes() { routes_ = std::make_shared<node::route_table>(client::member_routes(), "", false); }
   /// Recovers the node. Blocking, as in production.
@@ -96,17 +104,21 @@ class process {
   std::unique_ptr<coro::event> stop_;
   std::unique_ptr<coro::task_group> tasks_;
   coro::duration grace_{};
-  bool has_admin_socket_ = false;
+  std::optional<node::charter_options> charter_;
+  coro::network* peers_ = nullptr;
+  link::options link_options_;
+  std::unique_ptr<link::links> links_;
   std::shared_ptr<node::route_table> routes_;
   bool started_ = false;
   bool ended_ = false;
 };
 
 /// The members of the simulated cluster, equal on every node.
-[[nodiscard]] wire::local_identity identity_of(std::uint64_t nodes, node_id id);
+[[nodiscard]] wire::local_identity identity_of(std::uint64_t nodes, node_id id, host_id first = 1);
 [[nodiscard]] std::string name_of(node_id id);
 [[nodiscard]] std::string address_of(node_id id);
 [[nodiscard]] coro::endpoint client_endpoint_of(node_id id);
+/// Stands for the admin socket.
 [[nodiscard]] coro::endpoint admin_endpoint_of(node_id id);
 
 } // namespace quorumd::sim

@@ -27,11 +27,12 @@ renewals::renewals(scheduler& s, cluster& c, counters& n)
     , counters_(n)
     , random_(s.random().fork(10)) {}
 
-void renewals::granted(std::uint64_t lease, coro::duration ttl) {
+void renewals::granted(std::uint64_t lease, coro::duration ttl, node_id only_at) {
   const std::uint64_t times = random_.below(renewals_most + 1);
   if (times == 0 || stopped_) return;
   const coro::duration every = random_.between(random_.coin() ? coro::duration(50ms) : ttl / 2, ttl * 9 / 10);
-  all_.push_back({.lease = lease, .every = every, .left = times, .asked = {}, .asked_at = {}, .deadline = {}});
+  all_.push_back(
+      {.lease = lease, .only_at = only_at, .every = every, .left = times, .asked = {}, .asked_at = {}, .deadline = {}});
   later(all_.back(), every);
 }
 
@@ -56,7 +57,7 @@ void renewals::leads(node_id id) {
 
 void renewals::ask(std::size_t which, node_id of) {
   renewal& r = all_[which];
-  std::vector<node_id> up = of ? std::vector{of} : cluster_.ids();
+  std::vector<node_id> up = of || r.only_at ? std::vector{of ? of : r.only_at} : cluster_.ids();
   std::erase_if(up, [&](node_id id) { return !cluster_.up(id); });
   if (up.empty()) return later(r, 20ms);
   r.asked = up[random_.below(up.size())];
@@ -73,7 +74,7 @@ void renewals::ask(std::size_t which, node_id of) {
   const coro::time_point now = clock_.at_owner(r.asked.value(), clock_.now());
   batch[0].arrival = {.received = now, .handed = now};
   batch[0].deadline = clock_.at_owner(r.asked.value(), r.deadline);
-  batch[0].command = kv::encode_command(arena_, question);
+  batch[0].command = kv::encode_command(arena_, question, {}, cluster_.the_plan().direct_caller());
   batch[0].grows = false;
   batch[0].question = true;
   batch[0].level = kv::needed_level(question, {});

@@ -17,7 +17,7 @@ class renewals final : private node::reply_sink {
  public:
   renewals(scheduler& s, cluster& c, counters& n);
 
-  void granted(std::uint64_t lease, coro::duration ttl);
+  void granted(std::uint64_t lease, coro::duration ttl, node_id only_at);
   /// Renews nothing any more.
   void stop() { stopped_ = true; }
   [[nodiscard]] bool idle() const;
@@ -29,6 +29,7 @@ class renewals final : private node::reply_sink {
  private:
   struct renewal {
     std::uint64_t lease = 0;
+    node_id only_at; ///< 0: any member renews it
     coro::duration every{};
     std::uint64_t left = 0;       ///< remaining renewals
     std::uint64_t plans = 0;      ///< only the newest plan counts

@@ -7,12 +7,15 @@
 #include "tests/sim/cluster.hpp"
 #include "tests/sim/drills.hpp"
 #include "tests/sim/etcd/informers.hpp"
+#include "tests/sim/hotstuff/charter_change.hpp"
 #include "tests/sim/keyspaces/keyspace_load.hpp"
 #include "tests/sim/lasting/degradation.hpp"
 #include "tests/sim/lease_cycles.hpp"
 #include "tests/sim/member_changes.hpp"
 #include "tests/sim/nemesis.hpp"
+#include "tests/sim/quota_filler.hpp"
 #include "tests/sim/renewals.hpp"
+#include "tests/sim/sites/sites.hpp"
 #include "tests/sim/tenants.hpp"
 #include "tests/sim/timing/cluster_weather.hpp"
 #include "tests/sim/timing/timing_drills.hpp"
@@ -50,18 +53,18 @@ class run final : private cluster::listener {
     clock_.trace().set_told_to(o.tell);
     clock_.set_visit_cost(plan_.visit_cost);
     clock_.set_coverage(coverage_);
-    cluster_.set_listener(*this);
-    if (plan_.has_operator()) host_.emplace(clock_, cluster_, std::bind_front(&run::poll, this));
+    cluster_.add_listener(*this);
+    host_.emplace(clock_, cluster_, std::bind_front(&run::poll, this));
     if (plan_.load.keyspaces != 0) keyspaces_.emplace(*host_, records_);
+    if (plan_.charter && plan_.charter->next) add<charter_change>(*plan_.charter->next);
+    if (plan_.small_quota) add<quota_filler>();
+    if (plan_.links) sites_ = &add<sites>(script_);
   }
 
   run_result result() {
-    std::optional<tenants> users;
     std::optional<drills> practice;
     std::optional<timing_drills> timing_practice;
-    if (plan_.load.tenants) {
-      try_rights(users.emplace(clock_, cluster_, counters_));
-    } else if (plan_.load.drills) {
+    if (plan_.load.drills) {
       cluster_.boot_all();
       practice.emplace(clock_, cluster_, plan_, std::bind_front(&run::until, this)).run();
       end_coverage();
@@ -86,6 +89,7 @@ class run final : private cluster::listener {
     r.complaint = cluster_.wrong();
     r.counts = counters_;
     r.faults = script_.kinds() | (degradation_ ? bit_of(plan_.lasting) : 0);
+    if (counters_[counter::charters] != 0) r.faults |= fault_set{1} << static_cast<unsigned>(fault_kind::change);
     r.hash = clock_.trace().hash();
     r.events = clock_.trace().events();
     r.steps = clock_.steps();
@@ -99,7 +103,9 @@ class run final : private cluster::listener {
     nemesis_.stop();
     changes_.stop();
     if (weather_) weather_->stop();
+    if (users_) users_->stop();
     cluster_.shut_down();
+    if (sites_ != nullptr) sites_->shut_down();
     return r;
   }
 
@@ -108,6 +114,10 @@ class run final : private cluster::listener {
     plan p = draw_plan(s.seed);
     s.changed.apply(p);
     return p;
+  }
+  template <class Workload, class... Arguments>
+  Workload& add(Arguments&... a) {
+    return static_cast<Workload&>(*workloads_.emplace_back(std::make_unique<Workload>(*host_, a...)));
   }
   [[nodiscard]] bool good() const { return cluster_.wrong().empty(); }
   void tell(const char* what) { clock_.trace().tell(clock_.now(), told::moment(told::topic::phase, what)); }
@@ -118,6 +128,7 @@ class run final : private cluster::listener {
     while (good() && !condition()) {
       const bool more = clock_.step(limit);
       cluster_.after_step();
+      if (sites_ != nullptr) sites_->after_step();
       if (coverage_ != nullptr) look_at_coverage();
       if (!more && clock_.now() >= limit) return condition();
     }
@@ -155,45 +166,37 @@ class run final : private cluster::listener {
   }
 
   void trouble() {
-    if (clock_.trace().printing()) clock_.trace().note(clock_.now(), describe(plan_));
+    if (clock_.trace().printing()) clock_.trace().note(clock_.now(), features_of(plan_) + ": " + describe(plan_));
     cluster_.boot_all();
     if (plan_.weather) weather_.emplace(clock_, cluster_, *plan_.weather);
-    clients_.start();
-    if (plan_.load.leases != 0 && plan_.load.fixed_lease) cycles_.start();
-    watchers_.start();
-    informers_.start();
-    if (keyspaces_) keyspaces_->start();
-    if (plan_.load.backups)
-      host_->spawn([&] { return backups_.emplace(*host_, records_, counters_).work(clock_.now() + plan_.trouble); });
+    const coro::time_point end = clock_.now() + plan_.trouble;
     nemesis_.start();
     changes_.start();
     take_turns(seeds_);
     clock_.after(plan_.trouble / 9, [this] { some_leave(); });
-    go_on(plan_.trouble);
+    if (plan_.load.users) users_.emplace(clock_, cluster_, counters_);
+    start_clients(plan_.trouble, end);
+    go_on(end - clock_.now());
     end_coverage();
+  }
+
+  /// With users, the clients wait for root's token.
+  void start_clients(coro::duration wait_most, coro::time_point end) {
+    has_clients_ = until([this] { return !users_ || !cluster_.root_token().empty(); }, wait_most);
+    if (!has_clients_) return;
+    clients_.start();
+    if (plan_.load.leases != 0 && plan_.load.fixed_lease) cycles_.start();
+    watchers_.start();
+    informers_.start();
+    if (keyspaces_) keyspaces_->start(end);
+    if (plan_.load.backups) host_->spawn([&] { return backups_.emplace(*host_, records_, counters_).work(end); });
+    for (const auto& w : workloads_) w->start(std::max(end, clock_.now()));
   }
 
   /// The rest is similar in all runs.
   void end_coverage() {
     if (coverage_ != nullptr) coverage_->end(clock_.elapsed(), counters_);
     clock_.set_coverage(coverage_ = nullptr);
-  }
-
-  void try_rights(tenants& users) {
-    if (clock_.trace().printing()) clock_.trace().note(clock_.now(), describe(plan_));
-    cluster_.boot_all();
-    nemesis_.start();
-    changes_.start();
-    take_turns(seeds_);
-    go_on(plan_.trouble);
-    end_coverage();
-    nemesis_.stop();
-    changes_.finish();
-    cluster_.heal();
-    users.stop();
-    if (!until([&] { return users.idle(); }, 60s)) cluster_.complain("the administrator waits for ever");
-    if (!until([&] { return cluster_.why_ports_hold().empty(); }, 10s)) cluster_.complain(cluster_.why_ports_hold());
-    if (!poll([&] { return cluster_.why_not_settled().empty(); }, 20s)) cluster_.complain(cluster_.why_not_settled());
   }
 
   /// Some members leave, including the leader.
@@ -212,9 +215,12 @@ class run final : private cluster::listener {
     cluster_.heal();
     clients_.go_on(4000);
     tell("all faults are healed");
-    const coro::duration syncs = 20 * plan_.log_worker.most; // an election and a write need several syncs
-    if (!until([&] { return cluster_.leader() && all_up(); }, 10 * plan_.election_timeout() + 2s + syncs))
+    if (users_) users_->stop();
+    // An election and a write need several syncs.
+    const coro::duration syncs = 20 * plan_.log_worker.most + plan_.view_changes_most();
+    if (!poll([&] { return cluster_.leader() && all_up(); }, 10 * plan_.election_timeout() + 2s + syncs))
       cluster_.complain("no leader within ten election timeouts after everything was healed");
+    if (!has_clients_) start_clients(60s, clock_.now());
     const std::uint64_t before = clients_.acknowledged_writes();
     if (!until([&] { return clients_.acknowledged_writes() > before; }, 10 * plan_.election_timeout() + 5s + syncs))
       cluster_.complain("no write was acknowledged within twenty election timeouts after everything was healed");
@@ -225,6 +231,7 @@ class run final : private cluster::listener {
   /// Ends all disturbances, so the leader must keep leading.
   void calm() {
     cluster_.calm();
+    if (plan_.charter) return; // its members lead in turn
     const auto quiet = [&] {
       const node_id leader = cluster_.leader();
       return leader && !changes_.has_lost() && !cluster_.the_node(leader).the_raft().core().changing_members() &&
@@ -284,6 +291,11 @@ class run final : private cluster::listener {
   }
 
   void end() {
+    network_options whole = cluster_.network().options();
+    whole.short_per_mille = 0; // the rest is mostly heartbeats, and pieces of them only cost time
+    whole.read_max = std::max<std::size_t>(whole.read_max, 1000);
+    whole.write_max = std::max<std::size_t>(whole.write_max, 1000);
+    cluster_.network().set_options(whole);
     clients_.stop();
     renewals_.stop();
     cycles_.stop();
@@ -292,14 +304,17 @@ class run final : private cluster::listener {
     if (!until([&] { return clients_.idle() && renewals_.idle(); }, 10s + clients_.operation_most()))
       cluster_.complain("a client waits for ever");
     // With a small window and a long line, a client reads only a hundred kilobytes a second.
-    if (!until([&] { return informers_.why_behind().empty(); }, 400s)) cluster_.complain(informers_.why_behind());
+    if (!poll([&] { return informers_.why_behind().empty(); }, 400s)) cluster_.complain(informers_.why_behind());
     informers_.leave();
-    if (host_) host_->finish("a backup, or a request to a keyspace");
+    if (users_ && !poll([&] { return users_->idle(); }, 60s)) cluster_.complain("the administrator waits for ever");
+    host_->finish("a client or an operator");
+    for (const auto& w : workloads_)
+      if (good()) w->finish();
     if (good() && keyspaces_) keyspaces_->expect_service();
     // Requests that clients gave up before their deadline must be answered by then.
     if (!until([&] { return cluster_.why_ports_hold().empty(); }, 10s)) cluster_.complain(cluster_.why_ports_hold());
     if (good()) leases_end();
-    if (!poll([&] { return cluster_.why_not_settled().empty(); }, 20s))
+    if (!poll([&] { return cluster_.why_not_settled().empty(); }, 20s + plan_.view_changes_most()))
       cluster_.complain("the nodes do not agree after everything was healed: " + cluster_.why_not_settled());
     if (good() && !until([&] { return cluster_.why_nodes_hold().empty(); }, 5s + 20 * plan_.log_worker.most))
       cluster_.complain("memory is not given back: " + cluster_.why_nodes_hold());
@@ -314,7 +329,8 @@ class run final : private cluster::listener {
     linearizability_options o;
     o.guesses = clients_.made_by();
     const kv::settings& kept = plan_.group.initial;
-    o.compacts_itself = kept.keep_revisions != 0 || kept.keep_for_ms != 0;
+    o.compacts_itself =
+        kept.keep_revisions != 0 || kept.keep_for_ms != 0 || plan_.links || kept.quota_bytes == small_quota_bytes;
     const judgement j = check_linearizable(clients_.history(), std::move(o));
     counters_[counter::searched_revisions] += j.explored;
     if (j.is != judgement::verdict::linearizable && clock_.trace().printing())
@@ -328,7 +344,9 @@ class run final : private cluster::listener {
     changes_.stop();
     cluster_.expect_quiet(false);
     tell("the phase with a lasting fault begins");
-    if (until([&] { return bool(cluster_.leader()); }, 10s)) degradation_.emplace(*host_, counters_).run();
+    if (!until([&] { return bool(cluster_.leader()); }, 10s) || !degradation_.emplace(*host_, counters_).run()) return;
+    if (sites_ != nullptr && !cluster_.has_forgotten()) sites_->resume();
+    if (good()) degradation_->test_promise();
   }
 
   /// Lets the leases expire without renewals.
@@ -336,7 +354,8 @@ class run final : private cluster::listener {
     constexpr coro::duration ttl_most = 3s; // leases with a longer time to live are not awaited
     const lease_checker& leases = cluster_.changes().leases();
     const coro::duration syncs = 4 * plan_.log_worker.most; // the last grant and its end each wait for two
-    if (!until([&] { return leases.first_standing(ttl_most) == 0; }, ttl_most + plan_.election_timeout() + 1s + syncs))
+    if (!poll([&] { return leases.first_standing(ttl_most) == 0; },
+              ttl_most + plan_.election_timeout() + 1s + syncs + plan_.view_changes_most()))
       cluster_.complain("lease " + std::to_string(leases.first_standing(ttl_most)) +
                         " stands, and its time was over long ago");
   }
@@ -370,11 +389,15 @@ class run final : private cluster::listener {
   nemesis nemesis_;
   member_changes changes_;
   std::optional<cluster_weather> weather_;
+  std::optional<tenants> users_;
+  bool has_clients_ = false;
+  std::vector<std::unique_ptr<workload>> workloads_;
+  sites* sites_ = nullptr; ///< one of them
   keyspace_records records_;
   std::optional<keyspace_load> keyspaces_;
   std::optional<backups> backups_;
   std::optional<degradation> degradation_;
-  std::optional<client_host> host_; ///< ends first, because its tasks use the four above
+  std::optional<client_host> host_; ///< ends first, because its tasks use the members above
 };
 
 } // namespace

@@ -43,7 +43,8 @@ void scheduler::turn(std::uint64_t number) {
 std::unique_ptr<coro::loop> scheduler::make_loop(std::string name, std::uint64_t owner) {
   owners_clock& c = clock(owner);
   auto l = std::make_unique<coro::loop>(std::move(name), c, coro::loop::drive::manual);
-  runners_.push_back({l.get(), &boost::asio::use_service<asio_detail::scheduler>(l->get_executor().context()), owner, &c});
+  runners_.push_back(
+      {l.get(), &boost::asio::use_service<asio_detail::scheduler>(l->get_executor().context()), owner, &c});
   return l;
 }
 

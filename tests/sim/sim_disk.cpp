@@ -15,6 +15,7 @@ sim_disk::sim_disk(scheduler& s, std::uint64_t owner, prng p)
 
 memory_files::fault sim_disk::before(const memory_files::operation& o) {
   if (o.call == memory_files::call::read || o.call == memory_files::call::write) moved_bytes_ += o.bytes;
+  if (o.call == memory_files::call::write) written_bytes_ += o.bytes;
   if (!o.changes()) return memory_files::fault::none;
   if (std::exchange(named_, false) && on_named_) on_named_();
   named_ = o.call == memory_files::call::sync_directory && o.path.ends_with("/wal");

@@ -38,6 +38,7 @@ class sim_disk {
   [[nodiscard]] std::uint64_t used_bytes() const { return files_.used_bytes(); }
   /// All bytes that were read or written so far.
   [[nodiscard]] std::uint64_t moved_bytes() const { return moved_bytes_; }
+  [[nodiscard]] std::uint64_t written_bytes() const { return written_bytes_; }
   /// Lets tests change the content.
   [[nodiscard]] testing::memory_files& memory() { return files_; }
 
@@ -60,6 +61,7 @@ class sim_disk {
   std::function<void()> on_named_;
   bool named_ = false; ///< and nothing has changed since
   std::uint64_t moved_bytes_ = 0;
+  std::uint64_t written_bytes_ = 0;
   std::uint64_t failing_sync_ = 0; ///< 0: not planned
   std::uint64_t failed_syncs_ = 0;
 };

@@ -161,21 +161,32 @@ coro::duration fabric::delay() {
 }
 
 coro::duration fabric::transit(host_id from, host_id to, coro::time_point leaves) {
-  return weather_ == nullptr || are_near_(from, to)
-             ? coro::duration()
-             : weather_->transit(from, to, clock_.elapsed() + (leaves - clock_.now()));
+  weather* const w = are_far(from, to) ? wide_.weather : weather_;
+  return w == nullptr ? coro::duration() : w->transit(from, to, clock_.elapsed() + (leaves - clock_.now()));
 }
 
 coro::duration fabric::dial_delay(host_id from, const listener* to) {
-  if (weather_ == nullptr || to == nullptr || are_near_(from, to->host())) return {};
-  return weather_->dial(from, to->host(), clock_.elapsed()) + weather_->dial(to->host(), from, clock_.elapsed());
+  if (to == nullptr) return {};
+  weather* const w = are_far(from, to->host()) ? wide_.weather : weather_;
+  if (w == nullptr) return {};
+  return w->dial(from, to->host(), clock_.elapsed()) + w->dial(to->host(), from, clock_.elapsed());
 }
 
 coro::time_point fabric::sent(host_id from, host_id to, std::size_t bytes) {
-  if (options_.bytes_a_second == 0 || are_near_(from, to)) return clock_.now();
-  coro::time_point& free_at = free_at_[{from, to}];
-  free_at = std::max(free_at, clock_.now()) + coro::duration(std::chrono::seconds(1)) * bytes / options_.bytes_a_second;
+  if (from != to) bytes_[std::max(from, to)] += bytes;
+  const bool by_uplink = from != to && std::max(from, to) <= last_narrow_;
+  const std::size_t usual = are_far(from, to) ? wide_.bytes_a_second : options_.bytes_a_second;
+  const std::size_t rate = by_uplink ? uplink_bytes_a_second_ : usual;
+  if (rate == 0) return clock_.now();
+  coro::time_point& free_at = free_at_[{from, by_uplink ? 0 : to}];
+  free_at = std::max(free_at, clock_.now()) + coro::duration(std::chrono::seconds(1)) * bytes / rate;
   return free_at;
+}
+
+std::uint64_t fabric::bytes_among(host_id last) const {
+  std::uint64_t sum = 0;
+  for (const auto& [host, bytes] : bytes_) sum += host <= last ? bytes : 0;
+  return sum;
 }
 
 listener* fabric::listening(const std::string& at) const {

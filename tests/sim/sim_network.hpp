@@ -89,8 +89,20 @@ class fabric {
   void set_options(network_options o) { options_ = o; }
   /// Adds the weather's delays and losses to all lines. Null: none. It must live until it is replaced.
   void set_weather(weather* w) { weather_ = w; }
-  /// The weather and bytes_a_second spare the lines between hosts for which this is true.
-  void set_neighbours(std::function<bool(host_id, host_id)> f) { are_near_ = std::move(f); }
+  /// The network between two clusters.
+  struct wide_area {
+    std::function<bool(host_id, host_id)> separates{};
+    sim::weather* weather = nullptr;
+    std::size_t bytes_a_second = 0;
+  };
+  void set_wide_area(wide_area w) { wide_ = std::move(w); }
+  /// Each host up to `last` sends at most so much to all others up to `last` together.
+  void limit_uplinks(host_id last, std::size_t bytes_a_second) {
+    last_narrow_ = last;
+    uplink_bytes_a_second_ = bytes_a_second;
+  }
+  /// The bytes that the hosts up to `last` have sent to each other.
+  [[nodiscard]] std::uint64_t bytes_among(host_id last) const;
   [[nodiscard]] const network_options& options() const { return options_; }
   [[nodiscard]] const network_counters& counters() const { return counters_; }
 
@@ -102,10 +114,13 @@ class fabric {
 
   [[nodiscard]] coro::duration delay();
   /// The size of a read or a write.
-  [[nodiscard]] std::size_t part_of(std::size_t bytes) { return random_.per_mille(options_.short_per_mille) ? random_.between(1, bytes) : bytes; }
+  [[nodiscard]] std::size_t part_of(std::size_t bytes) {
+    return random_.per_mille(options_.short_per_mille) ? random_.between(1, bytes) : bytes;
+  }
   /// The weather's delay for a segment that leaves at that time, and for a dial that begins now.
   [[nodiscard]] coro::duration transit(host_id from, host_id to, coro::time_point leaves);
   [[nodiscard]] coro::duration dial_delay(host_id from, const listener* to);
+  [[nodiscard]] bool are_far(host_id a, host_id b) const { return wide_.separates && wide_.separates(a, b); }
   void maybe_flip(host_id from, host_id to, std::vector<std::byte>& bytes);
   /// The time when that many more bytes have left, after all earlier data between the two hosts.
   [[nodiscard]] coro::time_point sent(host_id from, host_id to, std::size_t bytes);
@@ -116,7 +131,10 @@ class fabric {
   network_options options_;
   prng random_;
   weather* weather_ = nullptr;
-  std::function<bool(host_id, host_id)> are_near_ = [](host_id, host_id) { return false; };
+  wide_area wide_;
+  host_id last_narrow_ = 0;
+  std::size_t uplink_bytes_a_second_ = 0;
+  std::map<host_id, std::uint64_t> bytes_; ///< by the higher of the two hosts
   network_counters counters_;
   std::set<std::pair<host_id, host_id>> blocked_;
   std::map<std::pair<host_id, host_id>, std::uint64_t> garbled_; ///< the next bits to flip, by sender and receiver

@@ -151,14 +151,6 @@ void stay_on_leases(plan& o) {
   o.trouble = 30s;
 }
 
-/// Users come and go. In every second of these runs, so do members.
-void have_tenants(plan& o) {
-  o.load.tenants = true;
-  o.load.clients = o.load.session_clients = o.load.watchers = 0;
-  o.load.lines = o.load.api_clients = o.load.informers = 0;
-  o.spares = o.seed % 32 == 15 ? 1 : 0;
-}
-
 void have_flood(plan& o, prng p) {
   become_steady(o);
   o.load = {.clients = 0, .keyspaces = p.between(2, 8), .flood = true};
@@ -211,7 +203,6 @@ void have_timing_drills(plan& o) {
 } // namespace
 
 void draw_surroundings(plan& o, const seeds::of_plan& root) {
-  if (o.seed % 16 == 15) return have_tenants(o);
   if (o.seed % 32 == 12) return have_drills(o);
   if (o.seed % 64 == 11) return stay_uneven(o, root.fork(73));
   if (o.seed % 64 == 21) return stay_on_leases(o);

@@ -57,7 +57,6 @@ class sweeper {
   [[nodiscard]] std::chrono::duration<double> elapsed() const { return std::chrono::steady_clock::now() - begin_; }
   [[nodiscard]] bool more() const {
     return next_ && *next_ <= options_.last && started_ < options_.runs_max &&
-
            (!options_.at_most || elapsed() < *options_.at_most);
   }
 
@@ -85,9 +84,10 @@ class sweeper {
     result_.steps += r.steps;
     result_.counts.add(r.counts);
     result_.pairs.add(draw_plan(seed), r.faults);
-    if (!r.complaint.empty()) {
+    if (!r.complaint.empty() && r.complaint.find(options_.wanted) != std::string::npos) {
       if (!options_.quiet) {
-        std::printf("seed %" PRIu64 " FAILED: %s\n  replay: %s\n", seed, r.complaint.c_str(),
+        std::printf("seed %" PRIu64 " FAILED: %s\n  with: %s\n  replay: %s\n", seed, r.complaint.c_str(),
+                    features_of(draw_plan(seed)).c_str(),
                     replay_command({seed, std::string(options_.mutant), {}}).c_str());
         std::fflush(stdout);
       }

@@ -64,6 +64,9 @@ coro::task<void> tenants::administer() {
   co_await order(kv::auth_command{kv::add_user{"guest", "hash"}});
   co_await order(kv::put{.key = strangers::secret_key, .value = "secret", .lease = {}});
   co_await order(kv::auth_command{kv::enable_auth{}});
+  const std::string root_digest = api::token_digest("root");
+  co_await order(kv::auth_command{kv::log_in{kv::root_name, "hash", root_digest, day_ms}});
+  cluster_.root_token() = "root." + std::to_string(logged_in_at_.value());
   const std::string digest = api::token_digest("guest");
   co_await order(kv::auth_command{kv::log_in{"guest", "hash", digest, day_ms}});
   strangers_.begin("guest." + std::to_string(logged_in_at_.value()));

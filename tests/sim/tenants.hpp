@@ -14,9 +14,9 @@
 
 namespace quorumd::sim {
 
-/// The clients of a run with authentication. An administrator gives one tenant after the other a key, and takes the
-/// right away again. Meanwhile the tenant writes, reads and watches through the client port, also where it has no
-/// right. Strangers ask all the time.
+/// Turns authentication on, and gives the cluster root's token. An administrator gives one tenant after the other a
+/// key, and takes the right away again. Meanwhile the tenant writes, reads and watches through the client port, also
+/// where it has no right. Strangers ask all the time.
 class tenants final : private node::reply_sink {
  public:
   tenants(scheduler& s, cluster& c, counters& n);

@@ -226,7 +226,7 @@ void watchers::start() {
 
 void watchers::come(watcher& w) {
   if (stopped_ || w.sits != nullptr) return;
-  std::vector<node_id> up = settled_ ? cluster_.members() : cluster_.ids();
+  std::vector<node_id> up = settled_ ? cluster_.members() : cluster_.trusted();
   std::erase_if(up, [&](node_id id) { return !cluster_.up(id); });
   if (up.empty()) return come_soon(w);
   w.at = up[random_.below(up.size())];

@@ -25,6 +25,11 @@ void lease_checker::asked(std::uint64_t lease, coro::duration ttl, coro::time_po
   if (!stands(lease)) all_.insert_or_assign(lease, l);
 }
 
+void lease_checker::adopt(std::uint64_t lease) {
+  const auto [at, is_new] = all_.try_emplace(lease);
+  if (is_new || at->second.ttl == coro::duration::max()) (at->second = {}).ttl = coro::duration::max();
+}
+
 void lease_checker::renewing(std::uint64_t lease, coro::time_point deadline) {
   const auto at = all_.find(lease);
   if (at == all_.end()) return;
@@ -39,7 +44,7 @@ complaint lease_checker::progressed(term of, coro::time_point now) {
     if (!l.granted || l.ended_at || now < l.renewable_until) continue;
     l.served += gap;
     // The first new leader restarts the lease, and each further one loses a part of a term.
-    if ((l.served - std::chrono::seconds(2)) / 3 > l.ttl)
+    if ((l.served - skew_ - std::chrono::seconds(2)) / 3 > l.ttl)
       return name_of_lease(id) + " stands, although leaders served for " + in_ms(l.served) + " without a renewal";
   }
   return {};
@@ -59,7 +64,7 @@ complaint lease_checker::ended(std::uint64_t lease, bool by_time, coro::time_poi
   l.ended_at = now;
   l.by_time = by_time;
   --standing_;
-  if (!by_time || now >= l.not_before) return {};
+  if (!by_time || now + skew_ >= l.not_before) return {};
   return name_of_lease(lease) + " ended " + in_ms(l.not_before - now) + " before its time";
 }
 
@@ -71,7 +76,7 @@ complaint lease_checker::renewed(std::uint64_t lease, coro::time_point asked_at)
   if (!l.ended_at) return {};
   if (*l.ended_at < asked_at)
     return name_of_lease(lease) + " was renewed " + in_ms(asked_at - *l.ended_at) + " after it had ended";
-  if (l.by_time && *l.ended_at < asked_at + l.ttl)
+  if (l.by_time && *l.ended_at + skew_ < asked_at + l.ttl)
     return name_of_lease(lease) + " was renewed, and had ended " + in_ms(asked_at + l.ttl - *l.ended_at) +
            " before its time";
   return {};

@@ -16,6 +16,12 @@ namespace quorumd::sim {
 /// at most once. A lease that nobody renews must end while the cluster serves, however often leaders change.
 class lease_checker {
  public:
+  /// A lease may end early by `skew`.
+  explicit lease_checker(coro::duration skew = {})
+      : skew_(skew) {}
+
+  /// Unless asked() knows the lease, the product's own client holds it, and it may end at any time.
+  void adopt(std::uint64_t lease);
   /// A client requests a lease. The promised time starts now.
   void asked(std::uint64_t lease, coro::duration ttl, coro::time_point now);
   /// A client requests a renewal, which may take effect until the deadline, also without an answer.
@@ -48,6 +54,7 @@ class lease_checker {
     bool by_time = false;
     std::optional<coro::time_point> ended_at;
   };
+  coro::duration skew_;
   std::map<std::uint64_t, lease> all_;
   std::size_t standing_ = 0;
   term last_term_;

@@ -28,7 +28,7 @@ extern const method watch_call;
 struct request {
   const method* of = nullptr;
   std::string message;
-  std::string token{}; ///< only in gRPC
+  std::string token{};
 };
 
 /// The result of a call as a gRPC code. Lower codes report errors of the request.

@@ -47,6 +47,7 @@ class callers::caller final : public line::user {
 
  private:
   [[nodiscard]] node_id next_node() {
+    if (const auto& charter = all_.cluster_.the_plan().charter) return charter->member_for(number_);
     const std::vector<node_id> ids = all_.cluster_.ids();
     return ids[random_.below(ids.size())];
   }

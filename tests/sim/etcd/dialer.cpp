@@ -10,6 +10,7 @@ constexpr std::size_t handlers_max = 1'000'000; // at the end of the run
 
 dialer::dialer(scheduler& s, cluster& c, std::uint64_t owner, host_id first, std::uint64_t clients)
     : clock_(s)
+    , token_(c.root_token())
     , owner_(owner) {
   if (clients == 0) return;
   loop_ = s.make_loop("etcd's clients", owner);
@@ -48,6 +49,7 @@ std::shared_ptr<line> dialer::dial(std::uint64_t client, node_id to, line::user&
   std::shared_ptr<line> l = random.below(3) == 0
                                 ? make_json_line(*loop_, *hosts_[client], client_endpoint_of(to), u)
                                 : make_grpc_line(*loop_, *hosts_[client], client_endpoint_of(to), u, window);
+  l->set_token(token_);
   run(l);
   return l;
 }

@@ -35,6 +35,7 @@ class dialer {
   static coro::task<void> end(dialer* d);
 
   scheduler& clock_;
+  const std::string& token_;
   const std::uint64_t owner_;
   std::unique_ptr<coro::loop> loop_;
   std::vector<std::unique_ptr<coro::network>> hosts_;

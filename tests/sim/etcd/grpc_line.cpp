@@ -52,7 +52,7 @@ class grpc_line final : public line {
                                                                              {"te", "trailers"}};
     std::vector<nghttp2_nv> pairs;
     for (const auto& [name, value] : headers) pairs.push_back(pair_of(name, value));
-    if (!r.token.empty()) pairs.push_back(pair_of("token", r.token));
+    if (!token_for(r).empty()) pairs.push_back(pair_of("token", token_for(r)));
     nghttp2_data_provider from{};
     from.read_callback = read;
     const std::int32_t id = nghttp2_submit_request(session_, nullptr, pairs.data(), pairs.size(), &from, nullptr);

@@ -28,7 +28,7 @@ class informers::informer final : public line::user {
 
   void come() {
     if (all_.over_ || line_) return;
-    std::vector<node_id> up = all_.settled_ ? all_.cluster_.members() : all_.cluster_.ids();
+    std::vector<node_id> up = all_.settled_ ? all_.cluster_.members() : all_.cluster_.trusted();
     std::erase_if(up, [&](node_id id) { return !all_.cluster_.up(id); });
     if (up.empty()) return come_soon();
     at_ = up[random_.below(up.size())];

@@ -47,6 +47,7 @@ class json_line final : public line {
     std::string json;
     static_cast<void>(pbu::BinaryToJsonString(&messages(), url_of(r.of->request), r.message, &json));
     out_ += "POST " + std::string(r.of->json) + " HTTP/1.1\r\nHost: quorumd\r\nContent-Type: application/json\r\n" +
+            (token_for(r).empty() ? "" : "Authorization: " + token_for(r) + "\r\n") +
             "Content-Length: " + std::to_string(json.size()) + "\r\n\r\n" + json;
     wake();
     return ++number_;

@@ -40,6 +40,8 @@ class line {
 
   /// Before run(): the connection begins with these bytes.
   void greet(std::string bytes) { out_ = std::move(bytes); }
+  /// For the calls that have no token of their own.
+  void set_token(std::string token) { token_ = std::move(token); }
   /// Starts a call, even before the connection exists. Returns its unique number.
   [[nodiscard]] virtual std::uint64_t begin(const request& r) = 0;
   /// Sends a further message of a call. Returns false if this protocol allows only one.
@@ -61,6 +63,7 @@ class line {
   void wake() { wake_.set(); }
   /// Null after leave().
   [[nodiscard]] user* who() const { return user_; }
+  [[nodiscard]] const std::string& token_for(const request& r) const { return r.token.empty() ? token_ : r.token; }
   bool wrong(const std::string& why);
 
  private:
@@ -74,6 +77,7 @@ class line {
   std::unique_ptr<coro::stream> stream_;
   coro::event wake_;
   coro::time_point rests_until_;
+  std::string token_;
   std::string out_;
   std::size_t sent_ = 0; ///< bytes of `out_` that were sent
 };

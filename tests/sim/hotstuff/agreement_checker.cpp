@@ -17,7 +17,7 @@ bool agreement_checker::compare(agreed& all, std::uint64_t at, const hotstuff::d
                                 const char* what) {
   const auto [known, is_first] = all.try_emplace(at, value);
   if (known->second != value)
-    findings_.complain(m.name() + " differs from another correct member in " + what + " " + std::to_string(at));
+    cluster_.complain(m.name() + " differs from another correct member in " + what + " " + std::to_string(at));
   return is_first;
 }
 
@@ -31,9 +31,8 @@ void agreement_checker::look_at(const member_plan& m, const node::hotstuff_order
   if (core == nullptr) return;
   const hotstuff::tree_root& root = state.driver().book().anchor().root;
   compare(blocks_, root.height.value(), root.id, m, "block");
-  epoch_ = std::max(epoch_, core->members().epoch);
   for (const hotstuff::evidence& e : core->accusations())
-    if (plan_.is_correct(e.member)) findings_.complain(m.name() + " accuses " + plan_.find(e.member)->name());
+    if (plan_.is_correct(e.member)) cluster_.complain(m.name() + " accuses " + plan_.find(e.member)->name());
   if (const auto& kept = state.snapshots().newest())
     compare(snapshots_, kept->summary.height.value(), kept->summary.digest, m, "the snapshot of block");
   look_at_ledger(m, state.runner());
@@ -46,17 +45,12 @@ void agreement_checker::look_at_ledger(const member_plan& m, const node::block_r
   const node::ledger_state& ledger = *runner.ledger();
   if (mark.height != ledger.book.height() || std::exchange(looked_at_[m.host], mark.height) == mark.height) return;
   if (*ledger.book.in_force() != plan_.first && *ledger.book.in_force() != plan_.next)
-    findings_.complain(m.name() + " follows a charter that no correct member has approved");
+    cluster_.complain(m.name() + " follows a charter that no correct member has approved");
   compare(marks_, mark.height.value(), sum_of(hotstuff::byte_writer().put(mark.hash)), m, "the mark of block");
   hotstuff::byte_writer all;
   ledger.book.write(all.put(ledger.skipped_snapshots));
   ledger.held.write(all);
   compare(ledgers_, mark.height.value(), sum_of(all), m, "the ledger after block");
-}
-
-std::string agreement_checker::summary() const {
-  return std::to_string(blocks_.empty() ? 0 : blocks_.rbegin()->first) + " blocks, " + std::to_string(epoch_.value()) +
-         " epochs, " + std::to_string(snapshots_.size()) + " snapshots, " + std::to_string(clock_.steps()) + " steps";
 }
 
 } // namespace quorumd::sim

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/node/hotstuff/hotstuff_ordering.hpp"
-#include "tests/sim/hotstuff/findings.hpp"
+#include "tests/sim/cluster.hpp"
 #include "tests/sim/hotstuff/hotstuff_plan.hpp"
 
 #include <map>
@@ -12,16 +12,15 @@ namespace quorumd::sim {
 /// Correct members have the same blocks, entries, stores, ledgers and snapshots, and accuse only the liar.
 class agreement_checker {
  public:
-  agreement_checker(const hotstuff_plan& p, const scheduler& clock, findings& f)
+  agreement_checker(const hotstuff_plan& p, cluster& c)
       : plan_(p)
-      , clock_(clock)
-      , findings_(f) {}
+      , cluster_(c) {}
 
   /// Whether this correct member is the first to apply the entry.
   bool applied(const member_plan& m, const entry& e, const kv::store& store);
   /// Call it after every step of a correct member.
   void look_at(const member_plan& m, const node::hotstuff_ordering& state);
-  [[nodiscard]] std::string summary() const;
+  [[nodiscard]] std::size_t blocks() const { return blocks_.size(); }
 
  private:
   /// Values that all members must agree on, by their heights or indexes.
@@ -31,15 +30,13 @@ class agreement_checker {
   void look_at_ledger(const member_plan& m, const node::block_runner& runner);
 
   const hotstuff_plan& plan_;
-  const scheduler& clock_;
-  findings& findings_;
+  cluster& cluster_;
   agreed blocks_;
   agreed entries_;
   agreed marks_;
   agreed ledgers_;
   agreed snapshots_;
   std::map<host_id, hotstuff::block_height> looked_at_; ///< the last ledger of each member
-  hotstuff::epoch_number epoch_;
 };
 
 } // namespace quorumd::sim

@@ -2,7 +2,6 @@
 
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/ledger/batch_body.hpp"
-#include "tests/sim/commands.hpp"
 
 namespace quorumd::sim {
 namespace {
@@ -15,26 +14,24 @@ bytes encoded(const kv::command& c, const kv::session_call& call = {}, const kv:
   return {p.payload().begin(), p.payload().end()};
 }
 
-/// The record knows no operation with this value, so it notices any effect.
 kv::put forged_put(std::string_view key, lease_id lease = {}) {
-  return {.key = key, .value = "forged", .lease = lease};
+  return {.key = key, .value = forged_value, .lease = lease};
 }
 
 lease_id foreign_lease(liar_context& c) {
-  const std::vector<lease_id> all = c.stage.record.leases();
-  return all.empty() ? lease_id(1) : c.one_of(all);
+  std::vector<lease_id> all{lease_id(1)};
+  for (auto l = c.store().leases().next({}); l; l = c.store().leases().next(l->id)) all.push_back(l->id);
+  return c.one_of(all);
 }
 
 bytes rightful_command(liar_context& c) {
-  const member_plan& self = c.machine.member();
-  operation& o = c.stage.record.begin(self, operation::kind::write);
-  o.then.push_back(
-      {.what = action::kind::put, .key = self.prefix() + "own", .end = {}, .value = service_record::value_for(o, 0)});
-  return encoded(command_of(o));
+  const std::string key = c.self.prefix() + "own";
+  const std::string value = std::to_string(c.random.next());
+  return encoded(kv::put{.key = key, .value = value});
 }
 
 bytes forbidden_command(liar_context& c) {
-  const std::string own = c.machine.member().prefix() + "0";
+  const std::string own = c.self.prefix() + "0";
   bytes unreadable = encoded(forged_put(own));
   std::ranges::fill(std::span(unreadable).first(8 * c.random.between(1, 3)), std::byte{0xff});
   const std::array all{encoded(forged_put(own), {}, kv::the_member_itself),
@@ -53,10 +50,10 @@ bytes forbidden_command(liar_context& c) {
 }
 
 bytes trespassing_command(liar_context& c) {
-  const std::string own = c.machine.member().prefix() + "0";
-  const std::string foreign = (c.random.coin() ? c.victim().prefix() : std::string(shared_prefix)) + "0";
-  const std::vector<session_id>& sessions = c.stage.record.sessions();
-  const session_id session = sessions.empty() ? session_id(1) : c.one_of(sessions);
+  const std::string own = c.self.prefix() + "0";
+  const std::string foreign = (c.random.coin() ? c.victim().prefix() : "k") + "0";
+  const auto sessions = c.store().sessions().capture();
+  const session_id session = sessions.empty() ? session_id(1) : c.one_of(sessions)->id;
   const auto nested = [](const kv::put& p) {
     const kv::txn inner{.compares = {}, .success = {{p}}, .failure = {}};
     return kv::txn{.compares = {}, .success = {{inner}}, .failure = {}};
@@ -65,6 +62,7 @@ bytes trespassing_command(liar_context& c) {
                        encoded(nested(forged_put(foreign))),
                        encoded(kv::delete_range{.key = foreign, .range_end = {}}),
                        encoded(kv::delete_range{.key = own, .range_end = "z"}),
+                       encoded(kv::delete_range{.key = "k", .range_end = own}),
                        encoded(forged_put(own, foreign_lease(c))),
                        encoded(nested(forged_put(own, foreign_lease(c)))),
                        encoded(kv::revoke_lease{foreign_lease(c)}),
@@ -79,7 +77,7 @@ bytes false_charter(liar_context& c, const ledger::book& book) {
   ledger::charter next = *book.in_force();
   ++next.serial;
   next.first = book.chain();
-  for (ledger::charter_member& m : next.members) m.prefixes = {m.id() == c.machine.member().id() ? "" : "none/"};
+  for (ledger::charter_member& m : next.members) m.prefixes = {m.id() == c.self.id() ? "" : "none/"};
   bytes text = ledger::encode(next);
   if (c.random.coin()) text.pop_back();
   return text;
@@ -88,8 +86,8 @@ bytes false_charter(liar_context& c, const ledger::book& book) {
 } // namespace
 
 hotstuff::batch_ref forge_batch(liar_context& c, const node::core_driver& driver) {
-  const member_plan* origin = &c.machine.member();
-  std::uint64_t clock_ms = c.stage.clock.clock_of(origin->host).calendar_ms();
+  const member_plan* origin = &c.self;
+  std::uint64_t clock_ms = c.clock.clock_of(origin->host).calendar_ms();
   std::vector<bytes> commands;
   bytes approval;
   if (c.tells(lie::foreign_origin, 100)) {

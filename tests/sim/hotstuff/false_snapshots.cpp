@@ -23,8 +23,7 @@ void false_snapshots::change(std::vector<std::byte>& block, bool of_ledger) {
 }
 
 std::optional<false_snapshots::false_file> false_snapshots::forge(const node::snapshot_summary& real) {
-  const auto file =
-      storage::open_newest_snapshot(context_.machine.disk().memory(), "/data/snapshots", node::chain_group);
+  const auto file = storage::open_newest_snapshot(context_.host.disk.memory(), "/data/snapshots", node::chain_group);
   if (!file || (*file)->info().mark.index.value() != real.height.value()) return std::nullopt;
   const std::uint64_t how = context_.random.below(8);
   storage::snapshot_info info = (*file)->info();
@@ -32,7 +31,7 @@ std::optional<false_snapshots::false_file> false_snapshots::forge(const node::sn
   testing::memory_files scratch;
   (void)scratch.make_directory("/forged");
   const auto writer = storage::snapshot_writer::create(scratch, "/forged", info).value();
-  node::content_digest sum(*context_.machine.member().keys);
+  node::content_digest sum(*context_.self.keys);
   for (std::vector<std::byte> block; (*file)->next(block).value();) {
     change(block, how != 7);
     (void)sum.add(block);
@@ -45,7 +44,7 @@ std::optional<false_snapshots::false_file> false_snapshots::forge(const node::sn
 }
 
 void false_snapshots::falsify(node::member_report& r) {
-  if (!r.snapshot || !context_.machine.is_up()) return;
+  if (!r.snapshot || !context_.host.runs()) return;
   if (std::exchange(real_, r.snapshot->summary.height) != r.snapshot->summary.height) {
     std::optional<false_file> made = forge(r.snapshot->summary);
     claimed_ = made ? made->claimed.height : hotstuff::block_height();
@@ -61,7 +60,7 @@ void false_snapshots::falsify(node::member_report& r) {
 void false_snapshots::serve(node_id to, const node::piece_request& r) {
   const auto f = files_.find(r.height);
   if (f == files_.end() || r.offset >= f->second.bytes.size()) return;
-  context_.stage.found.note("the liar serves a false snapshot to " + context_.stage.plan.find(to)->name());
+  context_.host.note("serves a false snapshot to " + context_.plan.find(to)->name());
   const auto rest = std::span(f->second.bytes).subspan(r.offset);
   const auto piece = rest.first(std::min(rest.size(), node::snapshot_piece_bytes));
   context_.send(to, node::encode_side(node::snapshot_piece{r, {piece.begin(), piece.end()}}));

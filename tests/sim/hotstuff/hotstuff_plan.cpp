@@ -17,7 +17,7 @@ member_plan draw_member(host_id host, bool signs_really, prng& p) {
                 .listed = {.name = name,
                            .key = test::toy_crypto::key_of(p.next()),
                            .address = name + ":2380",
-                           .prefixes = {name + "/", std::string(shared_prefix)}},
+                           .prefixes = {name + "/", ""}},
                 .keys = {}};
   if (signs_really) {
     const auto key = tls::ed25519_key::from_seed(m.listed.key);
@@ -43,27 +43,22 @@ void draw_timetable(ledger::charter& c, prng& p) {
 
 } // namespace
 
-hotstuff_plan::hotstuff_plan(prng p)
-    : signs_really(p.below(8) == 0)
+hotstuff_plan::hotstuff_plan(prng p, const kv::settings& settings, bool has_liar, bool changes)
+    : signs_really(p.below(16) == 0)
     , timeout(p.pick(std::array{200ms, 400ms, 1000ms}))
     , calendar(std::chrono::years(55) + std::chrono::milliseconds(p.below(60'000)))
-    , skew(p.pick(std::array{0ms, 50ms, 700ms}))
-    , think_most(p.pick(std::array<coro::duration, 3>{300ms, 1s, 3s})) {
-  network.delay_most = p.pick(std::array<coro::duration, 3>{300us, 3ms, 15ms});
-  network.slow_per_mille = p.pick(std::array<std::uint64_t, 2>{0, 5});
-  disk.most = p.pick(std::array<coro::duration, 3>{400us, 3ms, 15ms});
-  disk.pause_part = p.pick(std::array<std::uint64_t, 2>{0, 3});
-
+    , skew(p.pick(std::array{0ms, 50ms, 700ms})) {
   const std::uint64_t count = p.pick(std::array<std::uint64_t, 6>{4, 4, 4, 5, 6, 7});
   while (members.size() < count) members.push_back(draw_member(members.size() + 1, signs_really, p));
   member_plan& lying = members[p.below(count)];
-  lying.lies = true;
-  lying.listed.prefixes.pop_back();
+  lying.lies = has_liar;
+  if (has_liar) lying.listed.prefixes.pop_back();
+  first.settings = settings;
   first.name = "sim";
   first.snapshot_every_bytes = p.pick(std::array<std::uint64_t, 4>{16, 64, 256, 1024}) * 1024;
   for (const member_plan& m : members) first.members.push_back(m.listed);
   draw_timetable(first, p);
-  if (p.coin()) return;
+  if (!changes) return;
 
   if (count == 4 || p.below(3) == 0)
     members.emplace_back(draw_member(count + 1, signs_really, p)).joins = true;
@@ -78,8 +73,13 @@ hotstuff_plan::hotstuff_plan(prng p)
   draw_timetable(*next, p);
 }
 
-const member_plan& hotstuff_plan::liar() const {
-  return *std::ranges::find_if(members, &member_plan::lies);
+node_id hotstuff_plan::member_for(std::uint64_t client) const {
+  while (!members[client % members.size()].is_steady()) ++client;
+  return members[client % members.size()].machine_id();
+}
+
+std::chrono::milliseconds hotstuff_plan::draw_calendar(prng& p) const {
+  return calendar + std::chrono::milliseconds(p.between(0, static_cast<std::uint64_t>(skew.count())));
 }
 
 const member_plan* hotstuff_plan::find(node_id id) const {

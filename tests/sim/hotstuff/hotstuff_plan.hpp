@@ -2,7 +2,6 @@
 
 #include "daemon/ledger/charter.hpp"
 #include "tests/sim/sim_network.hpp"
-#include "tests/sim/sim_worker.hpp"
 
 #include <memory>
 #include <optional>
@@ -12,27 +11,29 @@
 
 namespace quorumd::sim {
 
-/// All members but the liar may write it.
-inline constexpr std::string_view shared_prefix = "shared/";
-
 struct member_plan {
   host_id host = 0;
-  ledger::charter_member listed; ///< its first prefix is its own
+  ledger::charter_member listed; ///< its first prefix is its own, and the liar has no other
   std::shared_ptr<const hotstuff::crypto> keys;
   bool lies = false;
   bool joins = false;  ///< only the next charter has it
   bool leaves = false; ///< only the first charter has it
 
+  [[nodiscard]] bool is_steady() const { return !lies && !joins && !leaves; }
+  [[nodiscard]] node_id machine_id() const { return node_id(host); }
   [[nodiscard]] node_id id() const { return listed.id(); }
   [[nodiscard]] const std::string& name() const { return listed.name; }
   [[nodiscard]] const std::string& prefix() const { return listed.prefixes.front(); }
 };
 
-/// All parts of a run that the seed decides in advance.
+/// The members and charters of a run with HotStuff.
 struct hotstuff_plan {
-  explicit hotstuff_plan(prng p);
+  hotstuff_plan(prng p, const kv::settings& settings, bool has_liar, bool changes);
 
-  [[nodiscard]] const member_plan& liar() const;
+  [[nodiscard]] const member_plan& on(node_id machine) const { return members[machine.value() - 1]; }
+  /// The machine of the correct member that this client belongs to. Sessions and leases work only there.
+  [[nodiscard]] node_id member_for(std::uint64_t client) const;
+  [[nodiscard]] std::chrono::milliseconds draw_calendar(prng& p) const;
   /// Null for a stranger.
   [[nodiscard]] const member_plan* find(node_id id) const;
   [[nodiscard]] bool is_correct(node_id id) const { return find(id) != nullptr && !find(id)->lies; }
@@ -45,9 +46,6 @@ struct hotstuff_plan {
   hotstuff::millis timeout{};
   std::chrono::milliseconds calendar{}; ///< the earliest calendar, at the start
   std::chrono::milliseconds skew{};     ///< every calendar is at most this far ahead of that one
-  coro::duration think_most{};          ///< between two requests of a client
-  network_options network;
-  worker_options disk;
 };
 
 } // namespace quorumd::sim

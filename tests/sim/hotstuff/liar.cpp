@@ -10,18 +10,17 @@ namespace quorumd::sim {
 
 using namespace std::chrono_literals;
 
-liar::liar(hotstuff_stage& s, chartered_machine& m, prng p)
-    : network_(s.network.attach(m.member().host), *this)
-    , context_{s, m, network_, p}
+liar::liar(machine& m, vote_checker& votes, prng p)
+    : network_(m.owner.network().attach(m.id.value()), *this)
+    , context_{m, votes, network_, p}
     , pause_most_(context_.random.pick(std::array<coro::duration, 3>{200ms, 600ms, 2s})) {
-  m.connect_by(network_);
   const std::uint64_t per_mille = context_.random.pick(std::array<std::uint64_t, 3>{150, 400, 800});
   std::string names;
   for (std::size_t n = 0; n < lie_names.size(); ++n) {
     context_.repertoire[n] = context_.random.per_mille(per_mille);
     if (context_.repertoire[n]) names.append(" ").append(lie_names[n]);
   }
-  s.found.note("lies:" + names);
+  m.note("lies:" + names);
   act();
 }
 
@@ -38,13 +37,13 @@ void liar::greets(wire::hello h, wire::byte_buffer& out) {
 }
 
 void liar::says(node_id to, const wire::peer_message& m) {
-  if (context_.stage.clock.now() < silent_until_[to] || context_.tells(lie::withhold, 20)) return;
+  if (context_.clock.now() < silent_until_[to] || context_.tells(lie::withhold, 20)) return;
   if (const auto* status = std::get_if<wire::status_answer>(&m)) return say_status(to, *status);
   if (const auto* own = std::get_if<wire::hotstuff_message>(&m)) {
     const std::span<const std::byte> bytes = own->bytes.bytes;
     remember(bytes);
     if (node::is_side_message(bytes)) return say_aside(to, node::decode_side(bytes).value());
-    if (leader_.suppresses(hotstuff::decode_message(*context_.machine.member().keys, bytes).value())) return;
+    if (leader_.suppresses(hotstuff::decode_message(*context_.self.keys, bytes).value())) return;
   }
   network_.send(to, m);
 }
@@ -75,7 +74,7 @@ void liar::say_status(node_id to, const wire::status_answer& a) {
 
 void liar::hears(node_id from, const wire::peer_message& m) {
   const auto* own = std::get_if<wire::hotstuff_message>(&m);
-  const node::core_driver* const driver = context_.machine.driver();
+  const node::core_driver* const driver = driver_of(context_.host);
   if (own == nullptr || driver == nullptr) return;
   const std::span<const std::byte> bytes = own->bytes.bytes;
   remember(bytes);
@@ -84,10 +83,10 @@ void liar::hears(node_id from, const wire::peer_message& m) {
     if (const auto* request = std::get_if<node::piece_request>(&side)) snapshots_.serve(from, *request);
     return;
   }
-  const hotstuff::message heard = hotstuff::decode_message(*context_.machine.member().keys, bytes).value();
+  const hotstuff::message heard = hotstuff::decode_message(*context_.self.keys, bytes).value();
   if (const auto* b = std::get_if<hotstuff::batch_ref>(&heard)) leader_.take(*b);
   if (const auto* v = std::get_if<hotstuff::vote>(&heard)) {
-    context_.stage.votes.seen(from, driver->core()->signatures().vote_text(v->epoch, v->at, v->block));
+    context_.votes.seen(from, driver->core()->signatures().vote_text(v->epoch, v->at, v->block));
     leader_.take(from, *v);
   }
 }
@@ -101,9 +100,9 @@ void liar::remember(std::span<const std::byte> message) {
 }
 
 void liar::act() {
-  scheduler& clock = context_.stage.clock;
+  scheduler& clock = context_.clock;
   clock.after(context_.random.between(coro::duration(1ms), pause_most_), [this] { act(); });
-  const node::core_driver* const driver = context_.machine.driver();
+  const node::core_driver* const driver = driver_of(context_.host);
   if (driver == nullptr) return;
   if (const hotstuff::batch_ref forged = forge_batch(context_, *driver)) {
     if (context_.random.coin())
@@ -112,7 +111,7 @@ void liar::act() {
       context_.spread(hotstuff::encode(forged), 700);
   }
   if (context_.tells(lie::withhold, 100))
-    for (const member_plan& m : context_.stage.plan.members)
+    for (const member_plan& m : context_.plan.members)
       if (context_.random.coin()) silent_until_[m.id()] = clock.now() + 10 * pause_most_;
   if (!remembered_.empty() && context_.tells(lie::replay, 300)) context_.spread(context_.one_of(remembered_), 500);
   if (context_.tells(lie::false_state, 200)) {
@@ -129,30 +128,30 @@ void liar::act() {
 }
 
 void liar::send_raft(node_id to) {
-  const group_id group = node::chain_group;
+  const group_id chain = node::chain_group;
   const term high(1000);
   chunk_arena arena(1024);
-  const kv::put forged{.key = "shared/0", .value = "forged", .lease = {}};
+  const kv::put forged{.key = "k0", .value = forged_value, .lease = {}};
   const hotstuff::bytes content(16);
   switch (context_.random.below(8)) {
   case 0:
-    return network_.send(to, wire::raft_message{group, raft::append_request{high, {}, {}, {}, 0, {}}});
+    return network_.send(to, wire::raft_message{chain, raft::append_request{high, {}, {}, {}, 0, {}}});
   case 1:
-    return network_.send(to, wire::raft_message{group, raft::timeout_now{high}});
+    return network_.send(to, wire::raft_message{chain, raft::timeout_now{high}});
   case 2:
-    return network_.send(to, wire::forward_request{1, group, 1s, kv::encode_command(arena, forged)});
+    return network_.send(to, wire::forward_request{1, chain, 1s, kv::encode_command(arena, forged)});
   case 3:
-    return network_.send(to, wire::snapshot_order{group, high, 1, context_.victim().id(), log_index(1)});
+    return network_.send(to, wire::snapshot_order{chain, high, 1, context_.victim().id(), log_index(1)});
   case 4:
-    return network_.send(to, wire::entry_query{group, high, log_index(1)});
+    return network_.send(to, wire::entry_query{chain, high, log_index(1)});
   case 5:
-    return network_.send(to, wire::entry_answer{group, high, log_index(1), std::nullopt, "lost"});
+    return network_.send(to, wire::entry_answer{chain, high, log_index(1), std::nullopt, "lost"});
   case 6:
     return network_.send(
         to,
-        wire::snapshot_chunk{group, high, {}, node::plain_mark(1000, 1), 1, 0, content.size(), true, {{}, content}});
+        wire::snapshot_chunk{chain, high, {}, node::plain_mark(1000, 1), 1, 0, content.size(), true, {{}, content}});
   default:
-    return network_.send(to, wire::relay_request{1, group, 1s, content});
+    return network_.send(to, wire::relay_request{1, chain, 1s, content});
   }
 }
 

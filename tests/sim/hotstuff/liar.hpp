@@ -14,7 +14,9 @@ namespace quorumd::sim {
 class liar final : tapped_network::tap {
  public:
   /// Before the machine's first start. The liar must outlive the machine's last one.
-  liar(hotstuff_stage& s, chartered_machine& m, prng p);
+  liar(machine& m, vote_checker& votes, prng p);
+  /// For the node's streams to the other members.
+  [[nodiscard]] coro::network& network() { return network_; }
 
  private:
   void greets(wire::hello h, wire::byte_buffer& out) override;

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "tests/sim/hotstuff/chartered_machine.hpp"
 #include "tests/sim/hotstuff/tapped_network.hpp"
+#include "tests/sim/hotstuff/vote_checker.hpp"
 
 #include <array>
 #include <bitset>
@@ -32,14 +32,21 @@ inline constexpr std::array<std::string_view, 13> lie_names{
     "false-snapshot", "false-state",    "false-greeting",    "raft-message",
     "garbage"};
 
+/// No put with this value may take effect.
+inline constexpr std::string_view forged_value = "forged";
+
 /// The liar lends this to its parts.
 struct liar_context {
-  hotstuff_stage& stage;
-  chartered_machine& machine; ///< a real node, which keeps the liar's view of the chain
+  machine& host; ///< a real node, which keeps the liar's view of the chain
+  vote_checker& votes;
   tapped_network& network;
   prng random;
   std::bitset<lie_names.size()> repertoire{};
+  scheduler& clock = host.owner.clock();
+  const hotstuff_plan& plan = *host.owner.the_plan().charter;
+  const member_plan& self = plan.on(host.id);
 
+  [[nodiscard]] const kv::store& store() const { return host.proc->the_node().the_keyspace().store(); }
   /// Whether the liar tells this lie now.
   [[nodiscard]] bool tells(lie l, std::uint64_t per_mille = 1000) {
     return repertoire[static_cast<std::size_t>(l)] && random.per_mille(per_mille);
@@ -50,12 +57,12 @@ struct liar_context {
   }
   [[nodiscard]] const member_plan& victim() {
     for (;;)
-      if (const member_plan& m = one_of(stage.plan.members); !m.lies) return m;
+      if (const member_plan& m = one_of(plan.members); !m.lies) return m;
   }
   void send(node_id to, std::span<const std::byte> message) { network.send(to, wire::hotstuff_message{{{}, message}}); }
   /// Sends it to each member by that chance.
   void spread(std::span<const std::byte> message, std::uint64_t per_mille = 1000) {
-    for (const member_plan& m : stage.plan.members)
+    for (const member_plan& m : plan.members)
       if (random.per_mille(per_mille)) send(m.id(), message);
   }
 };

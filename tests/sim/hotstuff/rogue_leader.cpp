@@ -22,7 +22,7 @@ bool rogue_leader::suppresses(const hotstuff::message& m) {
 }
 
 void rogue_leader::consider(const hotstuff::proposal& p) {
-  const node::core_driver* const driver = context_.machine.driver();
+  const node::core_driver* const driver = driver_of(context_.host);
   if (driver == nullptr || driver->core()->members().epoch != p.block->epoch()) return;
   const bool censors = context_.tells(lie::censor, 100);
   if (!censors && !context_.tells(lie::equivocate, 100) && !context_.tells(lie::replay, 100) &&
@@ -33,8 +33,7 @@ void rogue_leader::consider(const hotstuff::proposal& p) {
   censored_ = censors ? context_.victim().id() : node_id();
   blocks_left_ = censors ? UINT64_MAX : context_.random.between(2, 30);
   waiting_ = p.block->batches;
-  context_.stage.found.note(censors ? "the liar censors " + context_.stage.plan.find(censored_)->name()
-                                    : "the liar makes its own blocks");
+  context_.host.note(censors ? "censors " + context_.plan.find(censored_)->name() : "the liar makes its own blocks");
   propose(p.block->at, p.block->height, p.block->parent, p.opener);
 }
 
@@ -48,7 +47,7 @@ void rogue_leader::twist(std::vector<hotstuff::batch_ref>& batches, const node::
 
 void rogue_leader::propose(hotstuff::round at, hotstuff::block_height height, const hotstuff::certificate& parent,
                            const std::optional<hotstuff::timeout_certificate>& opener) {
-  const node::core_driver* const driver = context_.machine.driver();
+  const node::core_driver* const driver = driver_of(context_.host);
   if (driver == nullptr) return;
   const hotstuff::notary& notary = driver->core()->signatures();
   std::vector<hotstuff::batch_ref> batches;
@@ -73,7 +72,7 @@ void rogue_leader::propose(hotstuff::round at, hotstuff::block_height height, co
     for (std::size_t n = first; n != first + count; ++n)
       context_.send(s.id, hotstuff::encode(hotstuff::proposal{ballots_[n % ballots_.size()].block, opener}));
   }
-  const auto own_seat = static_cast<std::uint8_t>(*members_.seat_of(context_.machine.member().id()));
+  const auto own_seat = static_cast<std::uint8_t>(*members_.seat_of(context_.self.id()));
   for (ballot& b : ballots_) {
     const hotstuff::vote v{members_.epoch, at, b.block->id,
                            notary.tools().sign(notary.vote_text(members_.epoch, at, b.block->id))};

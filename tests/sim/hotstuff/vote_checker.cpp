@@ -41,7 +41,7 @@ void vote_checker::note(node_id signer, std::span<const std::byte> text, std::ui
   given now{{block_begins, text.end()}, start};
   given& before = votes_.try_emplace({signer, {text.begin(), block_begins}}, now).first->second;
   if (before.block != now.block && (start == 0 || before.start == 0 || before.start == start))
-    findings_.complain(plan_.find(signer)->name() + " has signed two votes in one round");
+    cluster_.complain(plan_.find(signer)->name() + " has signed two votes in one round");
   if (before.start != 0) before = std::move(now);
 }
 

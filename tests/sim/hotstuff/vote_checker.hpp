@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tests/sim/hotstuff/findings.hpp"
+#include "tests/sim/cluster.hpp"
 #include "tests/sim/hotstuff/hotstuff_plan.hpp"
 
 #include <map>
@@ -13,9 +13,9 @@ namespace quorumd::sim {
 /// No correct key signs two votes in one round. A crash may lose a vote that nobody has seen, and that one is void.
 class vote_checker {
  public:
-  vote_checker(const hotstuff_plan& p, findings& f)
+  vote_checker(const hotstuff_plan& p, cluster& c)
       : plan_(p)
-      , findings_(f) {}
+      , cluster_(c) {}
 
   /// The member's keys for one start. They report each vote that they sign or verify.
   [[nodiscard]] std::shared_ptr<const hotstuff::crypto> keys_for(const member_plan& m, std::uint64_t start);
@@ -32,7 +32,7 @@ class vote_checker {
   void note(node_id signer, std::span<const std::byte> text, std::uint64_t start);
 
   const hotstuff_plan& plan_;
-  findings& findings_;
+  cluster& cluster_;
   std::map<std::pair<node_id, hotstuff::bytes>, given> votes_; ///< by the text without the block
 };
 

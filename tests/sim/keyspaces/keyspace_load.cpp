@@ -27,8 +27,7 @@ coro::task<void> keyspace_load::operate(bool creates_first, coro::time_point unt
   co_await operator_.work(until);
 }
 
-void keyspace_load::start() {
-  const coro::time_point until = host_.clock().now() + plan_.trouble;
+void keyspace_load::start(coro::time_point until) {
   host_.spawn([&] { return operate(random_.below(4) != 0, until); });
   for (std::uint64_t n = random_.between(3, 8); n != 0; --n) {
     const coro::duration think_most = random_.pick(std::array<coro::duration, 3>{10ms, 40ms, 200ms});

@@ -14,7 +14,7 @@ class keyspace_load {
   keyspace_load(client_host& h, keyspace_records& r);
 
   /// They work for the time of the faults.
-  void start();
+  void start(coro::time_point until);
   /// Instead: one keyspace is flooded in a cluster without faults, and the others must answer promptly.
   void flood();
   /// After the faults: creates the missing keyspaces, and checks that each serves at each member.

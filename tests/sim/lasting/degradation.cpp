@@ -1,8 +1,10 @@
 #include "tests/sim/lasting/degradation.hpp"
 
+#include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/cli/framework/troubles.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace quorumd::sim {
@@ -12,6 +14,16 @@ using namespace std::chrono_literals;
 namespace {
 /// A verdict counts once it has stood for so long.
 constexpr coro::duration verdict_age = 6s;
+/// A narrow uplink has so much for each other member.
+constexpr std::size_t narrow_bytes_a_second = 200'000;
+
+bool promises_to_survive(const std::string& verdict, const std::vector<client::status_row>& rows, node_id lost) {
+  const client::hotstuff_report* const h = cli::hotstuff_in(rows);
+  if (h == nullptr) return verdict.find("survives the loss") != std::string::npos;
+  const auto seat = std::ranges::find(h->seats, name_of(lost), &client::seat_row::name);
+  return verdict.find("survives a ") != std::string::npos && seat != h->seats.end() &&
+         h->faulty() + seat->weight <= h->tolerated();
+}
 } // namespace
 
 degradation::degradation(client_host& h, counters& n)
@@ -21,24 +33,35 @@ degradation::degradation(client_host& h, counters& n)
     , plan_(cluster_.the_plan())
     , counters_(n)
     , random_(h.clock().random().fork(3003))
-    , members_(cluster_.the_node(cluster_.leader()).the_raft().members().admin().in_force())
+    , voters_(cluster_.voters())
+    , value_bytes_(plan_.lasting != lasting_fault::narrow_uplinks ? plan_.load.value_bytes_max
+                   : plan_.small_quota                            ? 100'000
+                                                                  : 1'000'000)
+    , transfer_time_(coro::duration(1s) * 4 * value_bytes_ / narrow_bytes_a_second)
     // A probe may try three members without success.
-    , stall_most_(12s + 10 * plan_.election_timeout() + 20 * plan_.lasting_sync())
+    , stall_most_(12s + 10 * plan_.election_timeout() + 20 * plan_.lasting_sync() + 3 * transfer_time_ +
+                  plan_.view_changes_most() / 6)
     , probes_(h) {}
 
-void degradation::run() {
+bool degradation::run() {
   host_.wait(random_.between(coro::duration(1s), coro::duration(2s)));
-  if (cluster_.leader() && random_.coin()) hand_over();
-  if (!cluster_.wrong().empty()) return;
+  if (!plan_.charter && cluster_.leader() && random_.coin()) hand_over();
+  if (!cluster_.wrong().empty()) return false;
+  const work_meter work(cluster_, probes_);
   begin();
-  if (!watch(stall_most_)) return;
-  const std::uint64_t before = terms();
-  if (!watch(30s) || !can_commit_) return;
-  // A back-off allows one more attempt to spread the leaders, and its reversal.
-  if (const std::uint64_t now = terms(); now > before + 2 * plan_.group.groups)
-    return host_.complain(situation_, std::to_string(now - before) + " more terms began within 30 s");
-  if (!are_groups_together()) return host_.complain(situation_, "no member serves all groups");
-  test_promise();
+  for (int n = 0; n != 4; ++n)
+    probes_.put(random_.pick(cluster_.with_data()), value_bytes_, 3s + 4 * plan_.lasting_sync() + 2 * transfer_time_);
+  if (!watch(stall_most_ - 3 * transfer_time_) || !await_progress()) return false;
+  const std::uint64_t before = cluster_.leaderships();
+  if (!watch(30s) || !can_commit_ || !await_progress()) return false;
+  // A back-off allows one more attempt to spread the leaders, and its reversal. HotStuff's members lead in turn, and
+  // each row of weights begins anew.
+  const std::uint64_t rows = plan_.charter ? 30 : 0;
+  if (const std::uint64_t now = cluster_.leaderships(); now > before + 2 * plan_.group.groups + rows)
+    host_.complain(situation_, std::to_string(now - before) + " more terms began within 30 s");
+  host_.complain(situation_, work.check());
+  if (!plan_.charter && !are_groups_together()) host_.complain(situation_, "no member serves all groups");
+  return cluster_.wrong().empty();
 }
 
 /// The fault then meets an election, or groups that are about to follow it.
@@ -51,11 +74,12 @@ void degradation::hand_over() {
 }
 
 void degradation::begin() {
-  std::vector<node_id> others = members_.members.voters;
+  std::vector<node_id> others = voters_;
   const node_id who = cluster_.leader() && random_.coin() ? cluster_.leader() : random_.pick(others);
   std::erase(others, who);
-  const bool is_spare =
-      others.size() >= 2 && std::ranges::any_of(others, [&](node_id id) { return !members_.records.at(id).witness; });
+  const bool is_spare = others.size() >= 2 && std::ranges::any_of(others, [&](node_id id) {
+                          return std::ranges::count(cluster_.with_data(), id) != 0;
+                        });
   situation_ = name_of(who) + " with a " + std::string(name_of(plan_.lasting));
   switch (plan_.lasting) {
   case lasting_fault::slow_disk:
@@ -75,12 +99,21 @@ void degradation::begin() {
     can_commit_ = is_spare;
     break;
   case lasting_fault::wrong_clock:
-    clock_.set_calendar(who.value(), random_.coin() ? 0h : 24h * 365);
+    set_wrong_clocks(who);
     break;
+  case lasting_fault::narrow_uplinks: {
+    network_options o = cluster_.network().options();
+    o.buffer_bytes = 8192; // a heartbeat waits behind it
+    cluster_.network().set_options(o);
+    cluster_.network().limit_uplinks(cluster_.ids().back().value(),
+                                     narrow_bytes_a_second * (cluster_.members().size() - 1));
+    situation_ = "narrow uplinks";
+    break;
+  }
   case lasting_fault::none:
     break;
   }
-  host_.note("from now on: " + situation_);
+  clock_.trace().tell(clock_.now(), told::moment(told::topic::phase, "from now on: " + situation_));
 }
 
 bool degradation::watch(coro::duration length) {
@@ -91,38 +124,54 @@ bool degradation::watch(coro::duration length) {
       host_.complain(situation_, "a lease in " + late + " does not end");
     const probes::stall s = probes_.longest_stall();
     if (s.length <= stall_most_) continue;
-    const std::string text = s.keyspace + " has taken no write for " + std::to_string(s.length / 1s) + " s";
-    if (can_commit_) host_.complain(situation_, text);
+    const std::string text = s.what + " has waited for a commit for " + std::to_string(s.length / 1s) + " s";
     for (const auto& [id, v] : verdicts_)
       if (v.text.starts_with("healthy") && v.last + verdict_age > clock_.now())
         host_.complain(situation_, text + ", but " + name_of(id) + " says " + v.text);
+    if (can_commit_) host_.complain(situation_, text);
   }
   return cluster_.wrong().empty();
 }
 
 void degradation::ask_status() {
-  for (const node_id id : members_.members.voters) {
+  for (const node_id id : voters_) {
     const auto answered = [this, id](const std::vector<client::status_row>& rows) {
       verdict& v = verdicts_[id];
       v.last = clock_.now();
-      if (const std::string text = cli::verdict_of(rows, name_of(id)); std::exchange(v.text, text) != text)
-        v.since = v.last;
+      v.text = cli::verdict_of(rows, name_of(id));
+      for (const node_id voter : voters_)
+        if (promises_to_survive(v.text, rows, voter))
+          v.spare_since.try_emplace(voter, v.last);
+        else
+          v.spare_since.erase(voter);
     };
     if (cluster_.up(id))
       cluster_.the_node(id).call([answered](node::keyspace& k) { k.cluster().collect_status(answered); });
   }
 }
 
-/// The sum of all groups' highest terms.
-std::uint64_t degradation::terms() {
-  std::map<group_id, term> highest;
-  for (const node_id id : members_.members.voters)
-    if (cluster_.up(id))
-      for (const replica& r : replicas_of(cluster_.the_node(id)))
-        highest[r.id] = std::max(highest[r.id], r.core.soft().term);
-  std::uint64_t sum = 0;
-  for (const auto& [group, t] : highest) sum += t.value();
-  return sum;
+bool degradation::await_progress() {
+  const coro::time_point began = clock_.now();
+  while (can_commit_ && probes_.longest_stall().length >= clock_.now() - began)
+    if (!watch(1s)) return false;
+  return true;
+}
+
+/// Other members may have had the same error before, until somebody repaired it.
+void degradation::set_wrong_clocks(node_id last) {
+  const std::chrono::milliseconds error =
+      random_.pick(std::array<std::chrono::milliseconds, 4>{-10min, 1h, 24h, 24h * 365});
+  for (std::uint64_t left = random_.below(3);; --left) {
+    const node_id who = left == 0 ? last : random_.pick(voters_);
+    const std::chrono::milliseconds right = std::chrono::milliseconds(clock_.clock_of(who.value()).calendar_ms()) -
+                                            std::chrono::floor<std::chrono::milliseconds>(clock_.elapsed());
+    clock_.set_calendar(who.value(), right + error);
+    probes_.put(who, 1, 3s + 4 * plan_.lasting_sync());
+    if (left == 0) return;
+    host_.note(name_of(who) + " has a wrong clock for a second");
+    host_.wait(1s);
+    clock_.set_calendar(who.value(), right);
+  }
 }
 
 bool degradation::are_groups_together() {
@@ -134,17 +183,18 @@ bool degradation::are_groups_together() {
 }
 
 void degradation::test_promise() {
-  const auto promise = std::ranges::find_if(verdicts_, [this](const auto& one) {
+  // The weights of a charter rotate, and a verdict speaks of the present row.
+  const coro::duration age = plan_.charter ? 25s : verdict_age;
+  const node_id lost = random_.pick(voters_);
+  const auto promise = std::ranges::find_if(verdicts_, [&](const auto& one) {
     const verdict& v = one.second;
-    return v.text.find("survives the loss") != std::string::npos && v.last - v.since >= verdict_age &&
-           v.last + 2s > clock_.now();
+    return v.spare_since.contains(lost) && v.last - v.spare_since.at(lost) >= age && v.last + 2s > clock_.now();
   });
   if (promise == verdicts_.end()) return;
-  const node_id lost = random_.pick(members_.members.voters);
   situation_ += ", and without " + name_of(lost) + " after '" + promise->second.text + "'";
   ++counters_[counter::tested_verdicts];
   cluster_.crash(lost, random_.coin(), 24h, "`status` says that the others do without it");
-  watch(stall_most_ + 10s);
+  if (watch(5s)) await_progress();
 }
 
 } // namespace quorumd::sim

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "tests/sim/lasting/probes.hpp"
+#include "tests/sim/lasting/work_meter.hpp"
 
 #include <map>
 #include <string>
@@ -15,7 +15,9 @@ class degradation {
  public:
   /// The cluster is at rest.
   degradation(client_host& h, counters& n);
-  void run();
+  /// Returns whether the cluster still serves.
+  bool run();
+  void test_promise();
 
  private:
   void begin();
@@ -23,9 +25,10 @@ class degradation {
   /// Checks the progress once a second. False after a complaint.
   bool watch(coro::duration length);
   void ask_status();
-  [[nodiscard]] std::uint64_t terms();
+  /// Watches until every probe has written again.
+  bool await_progress();
+  void set_wrong_clocks(node_id last);
   [[nodiscard]] bool are_groups_together();
-  void test_promise();
 
   client_host& host_;
   scheduler& clock_;
@@ -33,14 +36,16 @@ class degradation {
   const plan& plan_;
   counters& counters_;
   prng random_;
-  const node::roster members_;
+  const std::vector<node_id> voters_;
+  const std::size_t value_bytes_;      ///< for four large puts
+  const coro::duration transfer_time_; ///< that the bandwidth needs for them
   const coro::duration stall_most_;
   probes probes_;
   bool can_commit_ = true;
   std::string situation_;
   struct verdict {
     std::string text;
-    coro::time_point since;
+    std::map<node_id, coro::time_point> spare_since; ///< the voters whose loss it promises to survive
     coro::time_point last;
   };
   std::map<node_id, verdict> verdicts_; ///< by the member that was asked

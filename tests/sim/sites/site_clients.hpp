@@ -1,45 +1,34 @@
 #pragma once
 
-#include "tests/sim/sites/world.hpp"
+#include "tests/sim/client_host.hpp"
+#include "tests/sim/sites/location.hpp"
 
-#include <memory>
 #include <string>
 
 namespace quorumd::sim {
 
-/// The clients near one cluster. They change its own keys, try to change its copies, and compact its history. The
-/// cluster must serve them unless its own members are disturbed.
+/// The clients of a centre or a site. They change its own keys, try to change its copies, and compact its history.
 class site_clients {
  public:
-  site_clients(sites_world& w, location& l, prng p, bool compacts);
-  ~site_clients();
+  site_clients(client_host& h, location& l, const std::deque<copied_prefix>& copies, prng p);
 
-  /// Changes nothing more.
-  void rest() { rests_ = true; }
+  [[nodiscard]] coro::task<void> work(coro::time_point until);
   /// Replaces the copy's mark, as an operator does.
-  void reset(const std::string& prefix);
-  [[nodiscard]] bool is_idle() const { return tasks_->alive() == 0; }
+  [[nodiscard]] coro::task<void> reset(std::string prefix);
 
  private:
-  [[nodiscard]] coro::task<void> work();
   [[nodiscard]] coro::task<void> change_own(std::uint64_t changes);
   [[nodiscard]] coro::task<void> attack_copy();
-  [[nodiscard]] coro::task<void> write_blank_mark(std::string prefix);
   [[nodiscard]] coro::task<client::call_result> send(kv::command c);
-  [[nodiscard]] coro::task<void> end();
 
-  sites_world& world_;
+  client_host& host_;
   location& at_;
+  const std::deque<copied_prefix>& copies_;
   prng random_;
   const bool compacts_;
   const std::uint64_t keys_;
   const coro::duration think_most_;
-  bool rests_ = false;
-  sim_entropy entropy_;
-  std::unique_ptr<coro::loop> loop_;
-  std::unique_ptr<coro::network> network_;
-  std::unique_ptr<client::client> client_;
-  std::unique_ptr<coro::task_group> tasks_;
+  client::client* client_ = nullptr;
 };
 
 } // namespace quorumd::sim

@@ -42,7 +42,7 @@ class trial_run final : private cluster::listener {
       , plan_(plan_of_trial(t))
       , clock_(t.seed, false, 0s)
       , cluster_(clock_, plan_, counters_) {
-    cluster_.set_listener(*this);
+    cluster_.add_listener(*this);
   }
 
   trial_figures run() {

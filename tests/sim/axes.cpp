@@ -1,0 +1,134 @@
+#include "tests/sim/axes.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace quorumd::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Connections and disks transfer more at a time.
+void allow_megabytes(plan& o) {
+  // Each KiB counts as a visit, and a value is applied in one step.
+  o.visit_cost = std::min<coro::duration>(o.visit_cost, 1us);
+  for (std::size_t* bytes : {&o.network.read_max, &o.network.write_max, &o.network.buffer_bytes}) *bytes = 262144;
+  o.transport.read_bytes = 262144;
+  // Otherwise a line transfers one MiB a second, which is too slow for the clients' deadlines.
+  o.transport.unsent_bytes_max = 131072;
+  o.wal.segment_bytes = 524288;
+  o.group.transfers.chunk_bytes = 65536;
+  o.group.transfers.window_bytes = o.group.transfers.chunk_bytes * 16;
+  for (std::size_t* bytes : {&o.group.snapshots.slice_bytes, &o.group.transfers.slice_bytes})
+    *bytes = std::max<std::size_t>(*bytes, 65536);
+}
+
+/// With hundreds of keys, some of the smallest limits would make a run last for minutes.
+void allow_many_keys(plan& o) {
+  o.group.snapshots.every_entries = std::max<std::uint64_t>(o.group.snapshots.every_entries, 20);
+  o.group.snapshots.slice_bytes = std::max<std::size_t>(o.group.snapshots.slice_bytes, 4096);
+  o.group.transfers.slice_bytes = std::max<std::size_t>(o.group.transfers.slice_bytes, 65536);
+  o.wal.segment_bytes = std::max<std::size_t>(o.wal.segment_bytes, 32768);
+  for (std::size_t* bytes : {&o.network.read_max, &o.network.write_max}) *bytes = std::max<std::size_t>(*bytes, 1000);
+  o.port = {};
+}
+
+/// The faults last longer and come less often, and so do the clients' requests.
+void stretch(plan& o, coro::duration trouble) {
+  const std::int64_t times = std::max<std::int64_t>(trouble / o.trouble, 1);
+  for (coro::duration* d : {&o.trouble, &o.fault_pause_most, &o.line_pause_most, &o.change_pause_most,
+                            &o.garble_pause_most, &o.down_most, &o.hold_pause_most})
+    *d *= times;
+  o.load.think_most = std::max<coro::duration>(o.load.think_most, 50ms) * times;
+}
+
+void have_keyspaces(plan& o, prng p) {
+  allow_many_keys(o);
+  o.load.keyspaces = p.between(1, p.pick(std::array<std::uint64_t, 4>{3, 3, 8, 30}));
+  o.group.groups = p.between(1, 4);
+  if (o.has_groups() && o.spares != 0) o.spares += 2; // a member's number is never used again
+  o.group.answers_held_max = 1h;                      // so a client always reads its own write at the same member
+  // A further group shares its loop with the streams, and a turn of slow visits silences them.
+  if (o.has_groups() && o.visit_cost > 1us) o.group.raft.election_ticks = 30;
+}
+
+void have_small_quota(plan& o) {
+  allow_megabytes(o);
+  allow_many_keys(o);
+  o.small_quota = true;
+  o.group.initial.quota_bytes = small_quota_bytes;
+  o.group.initial.history_bytes_max = small_quota_bytes / 2;
+  o.load.large_bytes_max = small_quota_bytes / 8 / o.load.keys; // nobody deletes these keys to make room
+  o.group.snapshots.every_bytes = std::max(o.group.snapshots.every_bytes, small_quota_bytes / 2);
+  o.group.snapshots.every_entries = 120;
+}
+
+void have_links(plan& o) {
+  allow_many_keys(o);
+  stretch(o, 25s);
+  o.links = true;
+  o.drift_most_per_mille = 0; // the age of a copy is only as exact as the clock
+  o.network.buffer_bytes = std::max<std::size_t>(o.network.buffer_bytes, o.network.bytes_a_second == 0 ? 16384 : 0);
+}
+
+/// The product refuses the features that this takes away. A lasting fault takes the liar's place as the one faulty
+/// member.
+void have_charter(plan& o, prng p) {
+  allow_many_keys(o);
+  stretch(o, 20s);
+  o.group.initial.keep_for_ms = 0;
+  auto charter = std::make_shared<hotstuff_plan>(p, o.group.initial, o.lasting == lasting_fault::none, o.spares != 0);
+  if (o.links) charter->skew = 0ms; // see links with a lasting-wrong-clock
+  o.nodes = charter->first.members.size();
+  o.spares = charter->members.size() - o.nodes;
+  o.charter = std::move(charter);
+  o.first_witness = o.learners = false;
+  o.lease_ticks = 0;
+  o.absent = o.earlier_starts = o.load.compacts = o.crash_candidates_per_mille = 0;
+  o.group.timing = {};
+  o.load.deadline_most = std::max<coro::duration>(o.load.deadline_most, 3s);
+}
+
+void have_lasting_fault(plan& o, lasting_fault f) {
+  o.lasting = f;
+  if (o.lasting == lasting_fault::slow_disk) { // with one entry for each sync, the log could never catch up
+    o.group.raft.inflight_appends_max = 256;
+    o.group.ahead_bytes_max = std::max<std::size_t>(o.group.ahead_bytes_max, 2048);
+  }
+  if (o.lasting == lasting_fault::narrow_uplinks) {
+    allow_megabytes(o);
+    allow_many_keys(o);
+    o.group.raft.election_ticks = std::max<std::uint32_t>(o.group.raft.election_ticks, 30);
+    o.group.timing.least = std::max<node::micros>(o.group.timing.least, 300ms);
+    o.group.snapshots.every_bytes = node::snapshot_policy().every_bytes;
+    o.group.snapshots.every_entries = 120;
+    o.transport.block_bytes = o.transport.coalesce_bytes = 4096;
+    o.transport.frame_time_max = wire::transport_options().frame_time_max;
+    o.garble_pause_most = {};
+  }
+}
+
+} // namespace
+
+void become_large(plan& o, prng p) {
+  o.load.large_per_mille = p.between(5, 30);
+  allow_megabytes(o);
+}
+
+void draw_axes(plan& o, const seeds::of_plan& root) {
+  // Narrow links are sized for small values, and an earlier version cannot cut a large one into pieces.
+  const bool takes_megabytes = o.network.bytes_a_second == 0 && o.earlier_starts == 0 && o.slow_member == 0;
+  if (prng last = root.fork(133); last.coin()) {
+    const auto f = static_cast<lasting_fault>(last.between(1, lasting_names.size() - 1));
+    if (takes_megabytes || f != lasting_fault::narrow_uplinks) have_lasting_fault(o, f);
+  }
+  o.load.backups = root.fork(132).below(5) == 0;
+  o.learners = o.spares != 0 && root.fork(134).coin();
+  if (takes_megabytes && root.fork(135).below(8) == 0) have_small_quota(o);
+  if (root.fork(136).below(10) == 0) have_links(o);
+  if (root.fork(137).below(8) == 0) return have_charter(o, root.fork(138));
+  o.load.users = root.fork(139).below(8) == 0;
+  if (root.fork(130).below(4) == 0) have_keyspaces(o, root.fork(131));
+}
+
+} // namespace quorumd::sim

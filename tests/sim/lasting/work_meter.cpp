@@ -1,0 +1,57 @@
+#include "tests/sim/lasting/work_meter.hpp"
+
+#include <algorithm>
+#include <string>
+
+namespace quorumd::sim {
+
+using namespace std::chrono_literals;
+
+std::uint64_t work_meter::written() const {
+  std::uint64_t sum = 0;
+  for (const node_id id : cluster_.ids()) sum += cluster_.disk(id).written_bytes();
+  return sum;
+}
+
+complaint work_meter::check() const {
+  const plan& p = cluster_.the_plan();
+  const std::uint64_t members = cluster_.members().size();
+  const std::uint64_t groups = p.has_groups() ? p.group.groups : 1;
+  const coro::duration time = cluster_.clock().now() - began_;
+  const auto seconds = static_cast<std::uint64_t>(time / 1s) + 1;
+  std::uint64_t state = 0;
+  for (const node_id id : cluster_.with_data()) {
+    std::uint64_t own = 0;
+    for (const std::string& path : cluster_.disk(id).memory().paths())
+      if (path.find("/snapshots/") != std::string::npos) own += cluster_.disk(id).memory().contents(path).size();
+    state = std::max(state, own);
+  }
+  // The leaders add entries for the time and for leases.
+  const coro::duration upkeep = std::min(p.group.time_interval, p.group.leases.checkpoint_interval);
+  const std::uint64_t entries = probes_.requests() + (1 + std::min<std::uint64_t>(p.load.keyspaces, 5)) *
+                                                         static_cast<std::uint64_t>(time / upkeep);
+  const std::uint64_t entry_bytes = p.charter ? 1024 * members : 512; // with its certificates
+  const std::uint64_t data = probes_.bytes() + entries * entry_bytes;
+  const node::snapshot_policy& s = p.group.snapshots;
+  const std::uint64_t snapshots =
+      2 + (p.charter ? data / p.charter->first.snapshot_every_bytes : entries / s.every_entries + data / s.every_bytes);
+
+  const std::uint64_t heartbeats =
+      groups * static_cast<std::uint64_t>(time / (p.group.tick * p.group.raft.heartbeat_ticks));
+  // Each member is asked for the status of all once a second. One that lags may need each snapshot.
+  const std::uint64_t sent_most =
+      members * (2 * data + 512 * heartbeats + 4096 * members * seconds) + snapshots * state;
+  // A sync writes whole pages, and a segment is cleared before its use.
+  const std::uint64_t written_most =
+      members * (4 * data + 16'384 * entries + 8 * p.wal.segment_bytes + 2 * snapshots * state);
+  const auto excess = [&](const std::string& verb, std::uint64_t bytes, std::uint64_t most) {
+    const std::string text = "the members " + verb + " " + std::to_string(bytes) + " bytes in " +
+                             std::to_string(seconds) + " s, and " + std::to_string(most) + " are enough";
+    cluster_.clock().trace().note(cluster_.clock().now(), text);
+    return bytes > most ? text : complaint();
+  };
+  const complaint wrong = excess("sent", sent() - sent_before_, sent_most);
+  return wrong.empty() ? excess("wrote", written() - written_before_, written_most) : wrong;
+}
+
+} // namespace quorumd::sim

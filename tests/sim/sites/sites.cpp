@@ -1,0 +1,220 @@
+#include "tests/sim/sites/sites.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace quorumd::sim {
+
+using namespace std::chrono_literals;
+
+namespace {
+constexpr host_id first_added_host = 12;
+constexpr host_id hosts_a_cluster = 3;
+constexpr host_id last_added_host = first_added_host + 2 * hosts_a_cluster - 1;
+
+bool are_in_two_clusters(host_id a, host_id b) {
+  const auto cluster_of = [](host_id h) { return h < first_added_host ? 0 : h / hosts_a_cluster; };
+  return std::max(a, b) <= last_added_host && cluster_of(a) != cluster_of(b);
+}
+} // namespace
+
+sites::added_cluster::added_cluster(cluster& beside, plan p, fault_script& script)
+    : settings(std::move(p))
+    , nodes(beside.clock(), settings, beside.counts(), &beside.network())
+    , faults(beside.clock(), nodes, settings, script, beside.counts()) {}
+
+sites::sites(client_host& h, fault_script& script)
+    : host_(h)
+    , check_every_(1s + std::chrono::floor<std::chrono::seconds>(10 * main_.the_plan().log_worker.most))
+    , pause_most_(random_.pick(std::array<coro::duration, 3>{1s, 3s, 10s}))
+    , wipes_(random_.below(3) == 0)
+    , weather_({.kind = random_.pick(std::array{climate::calm, climate::bursts, climate::satellite, climate::radio}),
+                .haste = 4},
+               last_added_host, random_.fork(1))
+    , wide_{are_in_two_clusters, &weather_, random_.pick(std::array<std::size_t, 4>{0, 0, 16'000, 100'000})} {
+  main_.network().set_wide_area(wide_);
+  const bool is_centre = main_.the_plan().charter || random_.coin();
+  location& centre =
+      locations_.emplace_back(is_centre ? main_ : add_cluster(3, script), "config/", link::options(), copies_);
+  link::options links{.line = {.centre = {.network = nullptr, .endpoints = centre.endpoints()},
+                               .own = {},
+                               .check_every = check_every_,
+                               .changes_max = random_.pick(std::array<std::size_t, 3>{3, 20, 3969}),
+                               .bytes_max = random_.pick(std::array<std::size_t, 3>{1500, 8000, 1 << 20})},
+                      .reads = {centre.prefix},
+                      .writes = {}};
+  const auto add_site = [&](cluster& c, const std::string& prefix) {
+    links.writes = {prefix};
+    location& site = locations_.emplace_back(c, prefix, links, copies_);
+    copies_.push_back({centre, site, copy_checker(centre.prefix)});
+    copies_.push_back({site, centre, copy_checker(prefix)});
+  };
+  add_site(add_cluster(1, script), "site/a/");
+  if (!is_centre) add_site(main_, "site/b/");
+  for (location& l : locations_) clients_.emplace_back(h, l, copies_, random_.fork(10 + clients_.size()));
+}
+
+cluster& sites::add_cluster(std::uint64_t nodes, fault_script& script) {
+  const plan& beside = main_.the_plan();
+  plan p{.seed = beside.seed,
+         .nodes = nodes,
+         .visit_cost = beside.visit_cost,
+         .network = beside.network,
+         .transport = beside.transport,
+         .faults = beside.faults};
+  p.first_host = first_added_host + added_.size() * hosts_a_cluster;
+  p.wal.segment_bytes = 131'072;
+  p.wal.reserve_bytes = 65'536;
+  p.group.slice_cost = beside.group.slice_cost;
+  p.garble_pause_most = beside.garble_pause_most == 0s ? 0h : 24h; // its frames have the same time limit
+  p.fault_pause_most = 4 * pause_most_;
+  p.down_most = 4s;
+  return added_.emplace_back(main_, std::move(p), script).nodes;
+}
+
+void sites::start(coro::time_point until) {
+  for (added_cluster& c : added_) {
+    c.nodes.boot_all();
+    c.faults.start();
+  }
+  start_clients(until);
+  strike();
+  clock_.at(until, [this] { heal(); });
+}
+
+void sites::start_clients(coro::time_point until) {
+  for (site_clients& c : clients_) host_.spawn([&] { return c.work(until); });
+}
+
+void sites::after_step() {
+  for (added_cluster& c : added_) {
+    c.nodes.after_step();
+    if (!c.nodes.wrong().empty()) main_.complain(c.nodes.wrong());
+  }
+  if (awaits_disk_ != nullptr && awaits_disk_->nodes.down(awaits_disk_->nodes.ids().front()))
+    replace_disk(*std::exchange(awaits_disk_, nullptr));
+  if (clock_.now() < look_again_) return;
+  look_again_ = clock_.now() + 100ms;
+  for (location& l : locations_) l.check_ages();
+}
+
+void sites::strike() {
+  if (is_healed_) return;
+  clock_.after(random_.between(coro::duration(100ms), pause_most_), [this] { strike(); });
+  const location& site = locations_[random_.between(1, locations_.size() - 1)];
+  const std::uint64_t drawn = random_.below(10);
+  if (drawn < 3) return cut_off(site, random_.between(coro::duration(200ms), coro::duration(8s)));
+  if (drawn < 5) return cut_off(site, 0s);
+  if (drawn < 9) return lose_disk(locations_[1]);
+  locations_[random_.below(locations_.size())].move_calendar(std::chrono::milliseconds(random_.below(180'000)) - 60s);
+}
+
+/// Without a length, it resets the connections.
+void sites::cut_off(const location& site, coro::duration length) {
+  host_.note(site.prefix + " loses the centre for " + std::to_string(length / 1ms) + " ms");
+  fabric& net = main_.network();
+  const auto block = [&](node_id from, node_id to) {
+    if (length == 0s) return net.hang_up(from.value(), to.value());
+    net.block(from.value(), to.value());
+    clock_.after(length, [&net, from, to] { net.unblock(from.value(), to.value()); });
+  };
+  const std::uint64_t ways = random_.below(4);
+  for (const node_id a : site.nodes.ids())
+    for (const node_id b : locations_.front().nodes.ids()) {
+      if (ways != 0) block(a, b);
+      if (ways != 1) block(b, a);
+    }
+}
+
+/// The site of one member is wiped, or its disk is saved and put back later.
+void sites::lose_disk(location& site) {
+  const node_id only = site.nodes.ids().front();
+  if (site.nodes.has_forgotten() || !site.nodes.leader()) return;
+  awaits_disk_ = &site;
+  site.nodes.crash(only, random_.coin(), 500ms, wipes_ || saved_ ? "its disk is replaced" : "its disk is saved");
+}
+
+void sites::replace_disk(location& site) {
+  sim_disk& disk = site.nodes.disk(site.nodes.ids().front());
+  if (!wipes_ && !saved_) {
+    saved_ = disk.memory().copy();
+    saved_at_ = site.latest;
+    return;
+  }
+  ++main_.counts()[counter::lost_sites];
+  if (!is_healed_ && random_.below(4) != 0) cut_off(site, 10s); // so it works on unseen
+  disk.wipe();
+  if (saved_) disk.memory().put_back(*saved_);
+  site.nodes.forget_history();
+  site.latest = saved_at_;
+  for (copied_prefix& c : copies_) {
+    if (&c.home == &site) c.checker.home_lost(saved_at_, wipes_);
+    if (&c.target == &site) c.checker.copy_lost();
+  }
+}
+
+void sites::heal() {
+  is_healed_ = true;
+  wide_.weather = nullptr;
+  main_.network().set_wide_area(wide_);
+  for (added_cluster& c : added_) {
+    c.faults.stop();
+    c.nodes.heal();
+  }
+}
+
+void sites::finish() {
+  for (const copied_prefix& c : copies_) {
+    if (!c.checker.may_stop()) continue;
+    host_.wait(8 * check_every_); // the link gets its chance to follow the wrong source
+    host_.spawn([&] { return clients_.front().reset(c.checker.prefix()); });
+  }
+  host_.finish("the reset of a copy");
+  expect_convergence();
+  const auto are_good = [this] {
+    std::size_t good = 0;
+    for (const location& l : locations_) good += l.good_links();
+    return good == copies_.size();
+  };
+  if (!host_.until(are_good, 120 * check_every_)) main_.complain("the links are not good long after they converged");
+  expect_rest();
+  for (location& l : locations_) l.run_links(false);
+}
+
+void sites::resume() {
+  for (location& l : locations_) l.run_links(true);
+  start_clients(clock_.now() + 3s);
+  host_.wait(3s);
+  expect_convergence();
+}
+
+void sites::expect_convergence() {
+  const coro::time_point limit = clock_.now() + 120 * (check_every_ + main_.the_plan().lasting_sync());
+  for (const copied_prefix& c : copies_) {
+    if (!host_.until([&] { return !c.checker.may_stop() && c.checker.has_converged(); }, limit - clock_.now()))
+      return main_.complain("the copy of " + c.checker.prefix() + " at " + c.target.prefix + " does not converge");
+    ++main_.counts()[counter::converged_copies];
+  }
+}
+
+/// Each check writes one mark, and a link that turns strained checks twice as often.
+void sites::expect_rest() {
+  constexpr std::uint64_t checks = 5;
+  const change_history& centre = locations_.front().nodes.changes().history();
+  std::size_t next = centre.size();
+  host_.wait(checks * check_every_);
+  std::uint64_t puts = 0;
+  for (; next != centre.size(); ++next) puts += centre[next].is.number != 0 ? 1 : 0;
+  if (puts > (locations_.size() - 1) * (checks * 2 + 4))
+    main_.complain("idle links wrote " + std::to_string(puts) + " keys at the centre in five checks");
+}
+
+void sites::shut_down() {
+  is_healed_ = true;
+  for (added_cluster& c : added_) c.faults.stop();
+  for (added_cluster& c : added_) c.nodes.shut_down();
+  main_.network().set_wide_area({});
+}
+
+} // namespace quorumd::sim

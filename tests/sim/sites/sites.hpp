@@ -1,0 +1,65 @@
+#pragma once
+
+#include "tests/sim/nemesis.hpp"
+#include "tests/sim/sites/site_clients.hpp"
+#include "tests/sim/workload.hpp"
+
+#include <deque>
+#include <memory>
+
+namespace quorumd::sim {
+
+/// Makes the run's cluster a centre or a site, and adds one or two clusters behind a wide-area network. The sites read
+/// the centre's prefix, and the centre has copies of theirs. The added clusters suffer the usual faults and checks.
+class sites final : public workload {
+ public:
+  /// Before the first start of the run's cluster.
+  sites(client_host& h, fault_script& script);
+
+  void start(coro::time_point until) override;
+  void finish() override;
+  /// Links and clients work again for a while. The copies must converge during the lasting fault.
+  void resume();
+  /// Call it after every step of the scheduler.
+  void after_step();
+  void shut_down();
+
+ private:
+  struct added_cluster {
+    added_cluster(cluster& beside, plan p, fault_script& script);
+    const plan settings;
+    cluster nodes;
+    nemesis faults;
+  };
+
+  [[nodiscard]] cluster& add_cluster(std::uint64_t nodes, fault_script& script);
+  void start_clients(coro::time_point until);
+  void strike();
+  void cut_off(const location& site, coro::duration length);
+  void lose_disk(location& site);
+  void replace_disk(location& site);
+  void heal();
+  void expect_convergence();
+  void expect_rest();
+
+  client_host& host_;
+  scheduler& clock_ = host_.clock();
+  cluster& main_ = host_.nodes();
+  prng random_ = clock_.random().fork(1600);
+  const std::chrono::milliseconds check_every_;
+  const coro::duration pause_most_; ///< between two faults of the wide area
+  const bool wipes_;                ///< or else a site's disk is put back
+  weather weather_;
+  fabric::wide_area wide_;
+  std::deque<added_cluster> added_;
+  std::deque<copied_prefix> copies_;
+  std::deque<location> locations_; ///< the centre is the first
+  std::deque<site_clients> clients_;
+  coro::time_point look_again_;
+  bool is_healed_ = false;
+  location* awaits_disk_ = nullptr;
+  std::unique_ptr<testing::memory_files> saved_;
+  revision saved_at_;
+};
+
+} // namespace quorumd::sim
