@@ -66,8 +66,9 @@ void print(const counters& c) {
 
 int run_one(const arguments& a) {
   const run_result r = run_again(a.spec, {.print = a.trace});
-  std::printf("seed %" PRIu64 ": %.3f virtual seconds, %" PRIu64 " steps\n", a.spec.seed.seed(),
-              std::chrono::duration<double>(r.virtual_time).count(), r.steps);
+  std::printf("seed %" PRIu64 ": %.3f virtual seconds, %" PRIu64 " steps, with %s\n", a.spec.seed.seed(),
+              std::chrono::duration<double>(r.virtual_time).count(), r.steps,
+              features_of(draw_plan(a.spec.seed)).c_str());
   print(r.counts);
   std::printf("trace %016" PRIx64 " (%" PRIu64 " events)\n", r.hash, r.events);
   if (r.complaint.empty()) return 0;
