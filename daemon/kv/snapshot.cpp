@@ -1,6 +1,7 @@
 #include "daemon/kv/snapshot.hpp"
 
 #include "consensus/types/invariant.hpp"
+#include "consensus/types/planted.hpp"
 
 #include <boost/sort/pdqsort/pdqsort.hpp>
 
@@ -44,7 +45,8 @@ snapshot_cursor::snapshot_cursor(store& s, snapshot_scope scope)
               .time_ms = s.sessions_.now_ms(),
               .content_hash = s.content_hash(),
               .compacted_unasked = s.compacted_ - s.compacted_by_clients_,
-              .lacks_floor_deletions = scope == snapshot_scope::comparable || s.history_floor() != s.compacted_,
+              .lacks_floor_deletions = scope == snapshot_scope::comparable || s.history_floor() != s.compacted_ ||
+                                       planted(bug::drop_last_deletions),
               .is_lenient = scope == snapshot_scope::comparable || s.is_lenient_}
     , sessions_(s.sessions_.capture())
     , leases_(s.leases_, s.applied_)

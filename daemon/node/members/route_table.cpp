@@ -1,6 +1,7 @@
 #include "daemon/node/members/route_table.hpp"
 
 #include "consensus/raft/quorum.hpp"
+#include "consensus/types/planted.hpp"
 #include "wire/peer_message.hpp"
 
 #include <algorithm>
@@ -129,7 +130,7 @@ void route_table::publish(cluster_routes next) {
   next.common = {.default_closed = next.are_lost, .default_certificates = next.own.default_certificates};
   unite_routes(next.common, next.own);
   for (const auto& [id, its] : next.others) {
-    if (!its.routes) continue;
+    if (!its.routes || planted(bug::own_routes_only)) continue;
     unite_routes(next.common, *its.routes);
     // The restart may be meant to withdraw a certificate.
     if (!its.is_saved) unite_names(next.common.default_certificates, its.routes->default_certificates);
