@@ -91,6 +91,24 @@ bool stands_while_it_catches_up(bug b = bug::none) {
 } // namespace
 
 // Heartbeats overtake waiting data: see wire/outbound_queue.hpp.
+TEST_CASE("a member with a full disk gets a snapshot ever more rarely, and catches up once it has space") {
+  plan p = narrow_lines();
+  p.group.transfers.delegate = true;
+  test_cluster w(p);
+  const node_id behind = w.follower();
+  const node_id leader = w.cluster().leader();
+  w.go_on(1s);
+  w.cluster().crash(behind, false, 10s, "the test");
+  for (int i = 0; i < 100; ++i) w.add(kv::put{.key = "key", .value = std::string(3000, 'v'), .lease = {}});
+  w.submit();
+  w.cluster().fill_disk(behind, 70s);
+  w.go_on(69s);
+  CHECK(w.counts()[counter::snapshots_installed] == 0);
+  CHECK(w.counts()[counter::snapshots_broken] >= 5);
+  CHECK(w.counts()[counter::snapshots_broken] <= 26);
+  CHECK(w.until([&] { return w.core(behind).commit() == w.core(leader).commit(); }, 30s));
+}
+
 TEST_CASE("a member hears its leader while it receives a snapshot on a slow line") {
   CHECK_FALSE(stands_while_it_receives());
 }

@@ -33,6 +33,7 @@ node_id snapshot_delegation::choose(node_id to) const {
 
 void snapshot_delegation::start(node_id to, quorumd::term term) {
   if (orders_.contains(to)) return; // when it ends, the core asks again if necessary
+  if (own_.backs_off(to)) return context_.consensus.snapshot_sent(to, false, {}); // it asks again with a heartbeat
   const node_id by = context_.transfers.delegate ? choose(to) : node_id();
   const auto failed = disappointed_.find(to);
   const bool again = failed != disappointed_.end() && failed->second == by;

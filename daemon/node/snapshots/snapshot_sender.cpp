@@ -13,6 +13,8 @@ namespace quorumd::node {
 namespace {
 constexpr auto stall_limit = std::chrono::seconds(20);
 constexpr auto report_interval = std::chrono::seconds(1);
+constexpr coro::duration refusal_pause_least = std::chrono::milliseconds(100);
+constexpr coro::duration refusal_pause_most = std::chrono::seconds(10);
 } // namespace
 
 snapshot_sender::snapshot_sender(snapshot_context& context, snapshot_taker& taker, installed_followers& installed,
@@ -81,14 +83,29 @@ void snapshot_sender::offer(node_id to, quorumd::term term, log_index at_least) 
 
 coro::task<void> snapshot_sender::send(node_id to, std::shared_ptr<transfer> t) {
   while (damaged_ && !t->failed) co_await t->changed.wait(); // another one is being taken
+  const coro::time_point began = context_.loop.now();
   co_await send_file(to, *t);
   const bool success = t->done && !t->failed;
   transfers_.erase(to);
+  if (success) back_offs_.erase(to);
+  if (t->refused && !t->failed) note_refusal(to, context_.loop.now() - began);
   if (success && !t->leader) installed_.installed(to, t->mark.index);
   if (t->leader) report(*t, success ? wire::report_status::done : wire::report_status::failed, t->why);
   if (t->awaited) context_.consensus.snapshot_sent(to, success, t->mark.index);
   context_.observer.snapshot_send_ended(to, t->mark.index, success ? "" : t->why);
   context_.wake.set();
+}
+
+/// The pause doubles. It may grow beyond its usual limit if each attempt is long.
+void snapshot_sender::note_refusal(node_id by, coro::duration took) {
+  back_off& b = back_offs_[by];
+  b.pause = std::clamp(2 * b.pause, refusal_pause_least, std::max(refusal_pause_most, 4 * took));
+  b.until = context_.loop.now() + b.pause;
+}
+
+bool snapshot_sender::backs_off(node_id from) const {
+  const auto found = back_offs_.find(from);
+  return found != back_offs_.end() && context_.loop.now() < found->second.until;
 }
 
 coro::task<void> snapshot_sender::send_file(node_id to, transfer& t) {
@@ -239,6 +256,7 @@ void snapshot_sender::take(node_id from, wire::snapshot_known known) {
 }
 
 void snapshot_sender::peer_lost(node_id peer) {
+  back_offs_.erase(peer);
   const auto found = transfers_.find(peer);
   if (found != transfers_.end()) fail(*found->second, "the stream to it broke");
 }

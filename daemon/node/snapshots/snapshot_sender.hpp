@@ -35,6 +35,8 @@ class snapshot_sender {
   void take(node_id from, const wire::snapshot_credit& credit);
   void take(node_id from, wire::snapshot_known known);
   void peer_lost(node_id peer);
+  /// Whether the member has refused a snapshot so recently that the next one must wait. A full disk refuses every one.
+  [[nodiscard]] bool backs_off(node_id from) const;
   /// Ends all transfers.
   void stop_all(const std::string& why);
   /// Gives up transfers whose receivers are silent; called a few times a second.
@@ -71,6 +73,10 @@ class snapshot_sender {
     coro::event changed;
     [[nodiscard]] bool ended() const { return done || refused || failed; }
   };
+  struct back_off {
+    coro::duration pause{};
+    coro::time_point until;
+  };
   using open_reader = std::shared_ptr<storage::snapshot_reader>;
   /// The transfer may have ended when this returns.
   std::shared_ptr<transfer> begin(node_id to, quorumd::term term, node_id leader = {}, std::uint64_t order = 0,
@@ -83,6 +89,7 @@ class snapshot_sender {
   [[nodiscard]] coro::task<void> wait_for_newer(transfer& t);
   [[nodiscard]] coro::task<void> send_chunks(node_id to, transfer& t, storage::snapshot_reader& reader);
   [[nodiscard]] coro::task<void> check_own(transfer& t, storage::snapshot_reader& reader);
+  void note_refusal(node_id by, coro::duration took);
   void demand_newer(transfer& t, std::string why);
   void found_damaged(transfer& t, const storage::error& e);
   void fail(transfer& t, std::string why);
@@ -92,6 +99,7 @@ class snapshot_sender {
   installed_followers& installed_;
   coro::task_group& tasks_;
   std::map<node_id, std::shared_ptr<transfer>> transfers_;
+  std::map<node_id, back_off> back_offs_; ///< until the member takes a snapshot, or its stream ends
   std::uint64_t next_number_ = 1;
   std::uint64_t renewals_ = 0;
   coro::time_point reported_;
