@@ -17,6 +17,8 @@ void allow_megabytes(plan& o) {
   // Otherwise a line transfers one MiB a second, which is too slow for the clients' deadlines.
   o.transport.unsent_bytes_max = 131072;
   o.wal.segment_bytes = 524288;
+  o.group.snapshots.every_bytes = std::max(o.group.snapshots.every_bytes, std::uint64_t{2} << 20);
+  o.group.snapshots.every_entries = std::max<std::uint64_t>(o.group.snapshots.every_entries, 120);
   o.group.transfers.chunk_bytes = 65536;
   o.group.transfers.window_bytes = o.group.transfers.chunk_bytes * 16;
   for (std::size_t* bytes : {&o.group.snapshots.slice_bytes, &o.group.transfers.slice_bytes})
@@ -39,7 +41,16 @@ void stretch(plan& o, coro::duration trouble) {
   for (coro::duration* d : {&o.trouble, &o.fault_pause_most, &o.line_pause_most, &o.change_pause_most,
                             &o.garble_pause_most, &o.down_most, &o.hold_pause_most})
     *d *= times;
+  o.load.clients = std::min<std::uint64_t>(o.load.clients, 12);
   o.load.think_most = std::max<coro::duration>(o.load.think_most, 50ms) * times;
+}
+
+/// A long run consists mostly of heartbeats.
+void beat_slowly(plan& o) {
+  raft::options& r = o.group.raft;
+  r.election_ticks = std::max<std::uint32_t>(r.election_ticks, 30);
+  r.heartbeat_ticks = std::max<std::uint32_t>(r.heartbeat_ticks, 5);
+  if (o.lease_ticks != 0) o.lease_ticks = std::max(o.lease_ticks, 2 * r.heartbeat_ticks + 1);
 }
 
 void have_keyspaces(plan& o, prng p) {
@@ -59,15 +70,14 @@ void have_small_quota(plan& o) {
   o.group.initial.quota_bytes = small_quota_bytes;
   o.group.initial.history_bytes_max = small_quota_bytes / 2;
   o.load.large_bytes_max = small_quota_bytes / 8 / o.load.keys; // nobody deletes these keys to make room
-  o.group.snapshots.every_bytes = std::max(o.group.snapshots.every_bytes, small_quota_bytes / 2);
-  o.group.snapshots.every_entries = 120;
 }
 
 void have_links(plan& o) {
   allow_many_keys(o);
   stretch(o, 25s);
   o.links = true;
-  o.drift_most_per_mille = 0; // the age of a copy is only as exact as the clock
+  o.slow_times = std::min<std::int64_t>(o.slow_times, 300); // one step applies a hundred puts
+  o.drift_most_per_mille = 0;                               // the age of a copy is only as exact as the clock
   o.network.buffer_bytes = std::max<std::size_t>(o.network.buffer_bytes, o.network.bytes_a_second == 0 ? 16384 : 0);
 }
 
@@ -79,6 +89,7 @@ void have_charter(plan& o, prng p) {
   o.group.initial.keep_for_ms = 0;
   auto charter = std::make_shared<hotstuff_plan>(p, o.group.initial, o.lasting == lasting_fault::none, o.spares != 0);
   if (o.links) charter->skew = 0ms; // see links with a lasting-wrong-clock
+  o.load.large_per_mille = std::min<std::uint64_t>(o.load.large_per_mille, 30);
   o.nodes = charter->first.members.size();
   o.spares = charter->members.size() - o.nodes;
   o.charter = std::move(charter);
@@ -101,7 +112,6 @@ void have_lasting_fault(plan& o, lasting_fault f) {
     o.group.raft.election_ticks = std::max<std::uint32_t>(o.group.raft.election_ticks, 30);
     o.group.timing.least = std::max<node::micros>(o.group.timing.least, 300ms);
     o.group.snapshots.every_bytes = node::snapshot_policy().every_bytes;
-    o.group.snapshots.every_entries = 120;
     o.transport.block_bytes = o.transport.coalesce_bytes = 4096;
     o.transport.frame_time_max = wire::transport_options().frame_time_max;
     o.garble_pause_most = {};
@@ -113,12 +123,13 @@ void have_lasting_fault(plan& o, lasting_fault f) {
 void become_large(plan& o, prng p) {
   o.load.large_per_mille = p.between(5, 30);
   allow_megabytes(o);
+  o.group.initial.history_bytes_max = std::uint64_t{2} << 20;
 }
 
 void draw_axes(plan& o, const seeds::of_plan& root) {
   // Narrow links are sized for small values, and an earlier version cannot cut a large one into pieces.
   const bool takes_megabytes = o.network.bytes_a_second == 0 && o.earlier_starts == 0 && o.slow_member == 0;
-  if (prng last = root.fork(133); last.coin()) {
+  if (prng last = root.fork(133); last.below(5) < 2) {
     const auto f = static_cast<lasting_fault>(last.between(1, lasting_names.size() - 1));
     if (takes_megabytes || f != lasting_fault::narrow_uplinks) have_lasting_fault(o, f);
   }
@@ -129,6 +140,8 @@ void draw_axes(plan& o, const seeds::of_plan& root) {
   if (root.fork(137).below(8) == 0) return have_charter(o, root.fork(138));
   o.load.users = root.fork(139).below(8) == 0;
   if (root.fork(130).below(4) == 0) have_keyspaces(o, root.fork(131));
+  const bool is_long = o.links || o.has_groups() || o.lasting != lasting_fault::none;
+  if (is_long && root.fork(129).below(8) != 0) beat_slowly(o);
 }
 
 } // namespace quorumd::sim

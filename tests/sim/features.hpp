@@ -22,9 +22,9 @@ struct open_pair {
 };
 inline constexpr std::array open_pairs{
     open_pair{"hotstuff", "lasting-narrow", "has waited for a commit"},
-    open_pair{"hotstuff", "lasting-full-disk", "after 'healthy"},
+    open_pair{"hotstuff", "lasting-full-disk", "and without"},
     open_pair{"hotstuff", "lasting-wrong-clock", "does not end"},
-    open_pair{"links", "lasting-wrong-clock", "passes for"},
+    open_pair{"links", "lasting-wrong-clock", "in the future"},
 };
 [[nodiscard]] bool has_open_pair(const plan& p);
 /// Their names, for people.

@@ -10,6 +10,7 @@ namespace quorumd::sim {
 namespace {
 
 constexpr std::size_t short_bytes = 64;
+constexpr std::uint64_t large_values_max = 40; ///< in one run, because every snapshot copies them
 
 void shorten(std::vector<condition>& all) {
   for (condition& c : all)
@@ -38,7 +39,8 @@ std::string clients::draw_key() {
 action clients::draw_put() {
   std::string value = "v" + std::to_string(next_value_++);
   std::uint64_t bytes = random_.below(plan_.load.value_bytes_max + 1);
-  if (plan_.load.large_per_mille != 0 && random_.per_mille(plan_.load.large_per_mille)) {
+  if (plan_.load.large_per_mille != 0 && counters_[counter::large_values] < large_values_max &&
+      random_.per_mille(plan_.load.large_per_mille)) {
     bytes = random_.below(plan_.load.large_bytes_max + 1);
     if (bytes > 65536) ++counters_[counter::large_values];
   }

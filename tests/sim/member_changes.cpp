@@ -73,7 +73,10 @@ void member_changes::repeat() {
 }
 
 void member_changes::next() {
-  const coro::time_point due = clock_.now() + random_.between(coro::duration(30ms), plan_.change_pause_most);
+  const coro::time_point due =
+      clock_.now() +
+      random_.between(coro::duration(30ms),
+                      finishing_ ? std::min<coro::duration>(plan_.change_pause_most, 400ms) : plan_.change_pause_most);
   clock_.at(due, [this, due] {
     if (stopped_) return;
     const fault f{.kind = fault_kind::change, .due = due, .random = random_};

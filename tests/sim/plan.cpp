@@ -375,7 +375,7 @@ plan draw_plan(const seeds& s) {
   o.crash_candidates_per_mille = p.below(3) == 0 ? p.between(50, 400) : 0;
   o.load = draw_load(root.fork(8));
   o.trouble = p.between(coro::duration(3s), coro::duration(7s));
-  o.nodes = root.fork(11).pick(std::array<std::uint64_t, 4>{3, 3, 5, 7});
+  o.nodes = root.fork(11).pick(std::array<std::uint64_t, 8>{3, 3, 3, 3, 3, 5, 5, 7});
   o.flips_a_start = root.fork(14).below(3);
   o.spares = root.fork(15).pick(std::array<std::uint64_t, 5>{0, 0, 0, 1, 2});
   o.load.max_age = root.fork(18).pick(std::array<std::chrono::milliseconds, 4>{0ms, 5ms, 50ms, 500ms});

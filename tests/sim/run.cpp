@@ -329,8 +329,8 @@ class run final : private cluster::listener {
     linearizability_options o;
     o.guesses = clients_.made_by();
     const kv::settings& kept = plan_.group.initial;
-    o.compacts_itself =
-        kept.keep_revisions != 0 || kept.keep_for_ms != 0 || plan_.links || kept.quota_bytes == small_quota_bytes;
+    o.compacts_itself = kept.keep_revisions != 0 || kept.keep_for_ms != 0 || plan_.links ||
+                        kept.history_bytes_max < kv::settings().history_bytes_max;
     const judgement j = check_linearizable(clients_.history(), std::move(o));
     counters_[counter::searched_revisions] += j.explored;
     if (j.is != judgement::verdict::linearizable && clock_.trace().printing())

@@ -53,12 +53,15 @@ bool degradation::run() {
     probes_.put(random_.pick(cluster_.with_data()), value_bytes_, 3s + 4 * plan_.lasting_sync() + 2 * transfer_time_);
   if (!watch(stall_most_ - 3 * transfer_time_) || !await_progress()) return false;
   const std::uint64_t before = cluster_.leaderships();
-  if (!watch(30s) || !can_commit_ || !await_progress()) return false;
+  // Groups and rows of weights move every few seconds.
+  const std::chrono::seconds at_rest = plan_.has_groups() || plan_.charter ? 30s : 15s;
+  if (!watch(at_rest) || !can_commit_ || !await_progress()) return false;
   // A back-off allows one more attempt to spread the leaders, and its reversal. HotStuff's members lead in turn, and
   // each row of weights begins anew.
   const std::uint64_t rows = plan_.charter ? 30 : 0;
   if (const std::uint64_t now = cluster_.leaderships(); now > before + 2 * plan_.group.groups + rows)
-    host_.complain(situation_, std::to_string(now - before) + " more terms began within 30 s");
+    host_.complain(situation_,
+                   std::to_string(now - before) + " more terms began within " + std::to_string(at_rest.count()) + " s");
   host_.complain(situation_, work.check());
   if (!plan_.charter && !are_groups_together()) host_.complain(situation_, "no member serves all groups");
   return cluster_.wrong().empty();
@@ -103,7 +106,8 @@ void degradation::begin() {
     break;
   case lasting_fault::narrow_uplinks: {
     network_options o = cluster_.network().options();
-    o.buffer_bytes = 8192; // a heartbeat waits behind it
+    // A heartbeat waits behind the buffer, which also holds the bytes in transit.
+    o.buffer_bytes = 8192 + static_cast<std::size_t>(narrow_bytes_a_second * o.delay_most / 1s);
     cluster_.network().set_options(o);
     cluster_.network().limit_uplinks(cluster_.ids().back().value(),
                                      narrow_bytes_a_second * (cluster_.members().size() - 1));

@@ -13,6 +13,13 @@ std::uint64_t work_meter::written() const {
   return sum;
 }
 
+std::uint64_t work_meter::applied() const {
+  std::uint64_t most = 0;
+  for (const node_id id : cluster_.with_data())
+    if (cluster_.up(id)) most = std::max(most, cluster_.the_node(id).applied_in_all_groups());
+  return most;
+}
+
 complaint work_meter::check() const {
   const plan& p = cluster_.the_plan();
   const std::uint64_t members = cluster_.members().size();
@@ -28,22 +35,27 @@ complaint work_meter::check() const {
   }
   // The leaders add entries for the time and for leases.
   const coro::duration upkeep = std::min(p.group.time_interval, p.group.leases.checkpoint_interval);
-  const std::uint64_t entries = probes_.requests() + (1 + std::min<std::uint64_t>(p.load.keyspaces, 5)) *
-                                                         static_cast<std::uint64_t>(time / upkeep);
+  const std::uint64_t entries = applied() - std::min(applied(), applied_before_);
+  const std::uint64_t entries_most =
+      100 + probes_.requests() +
+      (1 + std::min<std::uint64_t>(p.load.keyspaces, 5)) * static_cast<std::uint64_t>(time / upkeep);
+  if (entries > 2 * entries_most) return "the logs grew by " + std::to_string(entries) + " entries";
   const std::uint64_t entry_bytes = p.charter ? 1024 * members : 512; // with its certificates
-  const std::uint64_t data = probes_.bytes() + entries * entry_bytes;
+  const std::uint64_t data = probes_.bytes() + (entries + 2 * seconds) * entry_bytes;
   const node::snapshot_policy& s = p.group.snapshots;
   const std::uint64_t snapshots =
       2 + (p.charter ? data / p.charter->first.snapshot_every_bytes : entries / s.every_entries + data / s.every_bytes);
 
   const std::uint64_t heartbeats =
       groups * static_cast<std::uint64_t>(time / (p.group.tick * p.group.raft.heartbeat_ticks));
-  // Each member is asked for the status of all once a second. One that lags may need each snapshot.
+  // Each member is asked for the status of all once a second. One that lags may need a snapshot every few seconds.
   const std::uint64_t sent_most =
-      members * (2 * data + 512 * heartbeats + 4096 * members * seconds) + snapshots * state;
+      members * (2 * data + 512 * heartbeats + 4096 * members * seconds) + seconds / 2 * state;
+  const std::uint64_t syncs = p.charter ? 4 * (entries + 2 * seconds) : entries; // HotStuff saves each vote
+  const auto attempts = static_cast<std::uint64_t>(p.lasting == lasting_fault::full_disk ? time / s.retry_after : 0);
   // A sync writes whole pages, and a segment is cleared before its use.
   const std::uint64_t written_most =
-      members * (4 * data + 16'384 * entries + 8 * p.wal.segment_bytes + 2 * snapshots * state);
+      members * (4 * data + 16'384 * syncs + 8 * p.wal.segment_bytes + 2 * snapshots * state) + attempts * state;
   const auto excess = [&](const std::string& verb, std::uint64_t bytes, std::uint64_t most) {
     const std::string text = "the members " + verb + " " + std::to_string(bytes) + " bytes in " +
                              std::to_string(seconds) + " s, and " + std::to_string(most) + " are enough";

@@ -19,12 +19,14 @@ class work_meter {
  private:
   [[nodiscard]] std::uint64_t sent() const { return cluster_.network().bytes_among(cluster_.ids().back().value()); }
   [[nodiscard]] std::uint64_t written() const;
+  [[nodiscard]] std::uint64_t applied() const;
 
   cluster& cluster_;
   const probes& probes_;
   const coro::time_point began_ = cluster_.clock().now();
   const std::uint64_t sent_before_ = sent();
   const std::uint64_t written_before_ = written();
+  const std::uint64_t applied_before_ = applied();
 };
 
 } // namespace quorumd::sim

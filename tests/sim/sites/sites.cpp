@@ -205,7 +205,7 @@ void sites::expect_rest() {
   std::size_t next = centre.size();
   host_.wait(checks * check_every_);
   std::uint64_t puts = 0;
-  for (; next != centre.size(); ++next) puts += centre[next].is.number != 0 ? 1 : 0;
+  for (; next != centre.size(); ++next) puts += centre[next].key.find("site/") != std::string::npos ? 1 : 0;
   if (puts > (locations_.size() - 1) * (checks * 2 + 4))
     main_.complain("idle links wrote " + std::to_string(puts) + " keys at the centre in five checks");
 }
