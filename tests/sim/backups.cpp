@@ -24,7 +24,7 @@ coro::task<void> backups::work(coro::time_point until) {
 }
 
 coro::task<client::call_result> backups::ask(client::client_body body) {
-  return client_->call(std::move(body), host_.clock().now() + 1min);
+  return client_->call(std::move(body), host_.clock().now() + 5s + 20 * host_.nodes().the_plan().log_worker.most);
 }
 
 coro::task<bool> backups::save() {
@@ -47,10 +47,11 @@ coro::task<std::optional<std::uint64_t>> backups::save(group_id group) {
   const client::call_result current = co_await ask(any);
   if (!current) co_return std::nullopt;
   client::snapshot_request r{.at_least = {}, .group = group};
+  const std::uint64_t connection = client_->counters().connections;
   client::snapshot_reply opened;
   while (r.handle == 0 || r.offset < opened.total) {
     const client::call_result answer = co_await ask(r);
-    if (!answer) co_return std::nullopt;
+    if (!answer || (r.handle == 0 && client_->counters().connections != connection)) co_return std::nullopt;
     const auto& reply = std::get<client::snapshot_reply>(answer->reply.body);
     if (r.handle == 0) opened = reply;
     file_ += reply.bytes;

@@ -92,8 +92,9 @@ class saving {
       // A user for backups may not read keys. The node says so only when it is up to date, which is all that counts.
       if (answer.has_error() && answer.error().store().code() != kv::errc::permission_denied)
         co_return complain(answer.error());
-      node_ = session_.client.endpoint();
     }
+    // A new connection may reach a node that is behind, also at the same address: after a restart, or through a proxy.
+    const std::uint64_t connection = session_.client.counters().connections;
     std::optional<coro::time_point> failing;
     for (log_index wanted;;) {
       client::client_body body =
@@ -109,7 +110,8 @@ class saving {
                  .bytes = {},
                  .note = {},
                  .groups = reply->groups};
-      if (std::exchange(node_, session_.client.endpoint()) != session_.client.endpoint() && !stale_) {
+      node_ = session_.client.endpoint();
+      if (session_.client.counters().connections != connection && !stale_) {
         opened->handle = 0;
         co_return std::nullopt;
       }
