@@ -11,7 +11,7 @@
 #include "daemon/api/native/native_session.hpp"
 #include "wire/peer_message.hpp"
 #include "wire/tls/invitation.hpp"
-#include "wire/tls/secure_stream.hpp"
+#include "wire/tls/named_server.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/error.hpp>
@@ -62,9 +62,10 @@ bool from_this_machine(const std::string& remote) {
 }
 
 keyspace_door::arrival arrival_of(const coro::stream& s) {
-  const auto* const secure = dynamic_cast<const tls::secure_stream*>(&s);
+  const coro::secured* const secure = coro::as_secured(s);
   if (secure == nullptr || !secure->encrypted()) return {};
-  keyspace_door::arrival a{.encrypted = true, .server_name = secure->server_name()};
+  keyspace_door::arrival a{.encrypted = true};
+  if (const auto* const named = dynamic_cast<const tls::named_server*>(&s)) a.server_name = named->server_name();
   if (const coro::certificate* const c = secure->peer_certificate())
     a.certificate = c->user.empty() ? c->common_name : c->user;
   return a;

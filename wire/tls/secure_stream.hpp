@@ -7,6 +7,7 @@
 #include "wire/byte_buffer.hpp"
 #include "wire/tls/context.hpp"
 #include "wire/tls/handshake_worker.hpp"
+#include "wire/tls/named_server.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -28,7 +29,7 @@ namespace quorumd::tls {
 /// Bytes count as written once the stream below has taken their records. OpenSSL encrypts whole records, and the socket
 /// may take half of one. The last byte is then reported as not written, until the rest has left. So a writer that
 /// continues with the bytes that were not taken, as with any stream, neither loses nor repeats one.
-class secure_stream final : public coro::stream, public coro::secured {
+class secure_stream final : public coro::stream, public coro::secured, public named_server {
  public:
   struct options {
     std::shared_ptr<const live_context> context;
@@ -43,7 +44,7 @@ class secure_stream final : public coro::stream, public coro::secured {
   /// Drives the handshake to its end; an error is why there is no connection. For those who dial.
   [[nodiscard]] coro::task<boost::system::error_code> shake_hands();
   /// The host name that the client asked for in this handshake (SNI), unchecked. Empty if it named none.
-  [[nodiscard]] const std::string& server_name() const { return server_name_; }
+  [[nodiscard]] const std::string& server_name() const override { return server_name_; }
 
   // coro::stream
   [[nodiscard]] boost::system::result<std::size_t> read_some(std::span<std::byte> into) override;
