@@ -22,7 +22,7 @@ quorumd_library(sim_nodes
           hotstuff/false_snapshots.cpp hotstuff/hotstuff_checker.cpp hotstuff/hotstuff_plan.cpp hotstuff/liar.cpp
           hotstuff/rogue_leader.cpp hotstuff/tapped_network.cpp hotstuff/vote_checker.cpp
   USES quorumd_sim_world quorumd_types quorumd_coro quorumd_raft quorumd_storage quorumd_kv quorumd_kv_codec quorumd_client quorumd_api
-       quorumd_wire quorumd_node quorumd_memory_files quorumd_link quorumd_hotstuff quorumd_ledger quorumd_node_hotstuff)
+       quorumd_wire quorumd_node quorumd_memory_files quorumd_link quorumd_hotstuff quorumd_ledger quorumd_node_hotstuff quorumd_server)
 
 quorumd_library(sim_clients
   SOURCES commands.cpp clients.cpp client_sessions.cpp port_clients.cpp load.cpp renewals.cpp lease_cycles.cpp watchers.cpp
@@ -31,12 +31,18 @@ quorumd_library(sim_clients
           keyspaces/keyspace_load.cpp keyspaces/keyspace_operator.cpp keyspaces/keyspace_user.cpp keyspaces/stream_watcher.cpp
   USES quorumd_sim_nodes quorumd_sim_etcd quorumd_every_call)
 
+# Locks, maintenance calls, routes, unread answers, and a member with other settings.
+quorumd_library(sim_usage
+  SOURCES usage/channel.cpp usage/inspector.cpp usage/lock_contenders.cpp usage/other_settings.cpp usage/proven_streams.cpp
+          usage/route_settings.cpp usage/routed_tenants.cpp usage/stalled_reader.cpp usage/tenant_life.cpp
+  USES quorumd_sim_clients quorumd_telemetry quorumd_tls)
+
 # Whole runs, and the searches among them.
 quorumd_library(sim_cluster
   SOURCES mutants.cpp overrides.cpp run.cpp children.cpp sweep.cpp corpus.cpp guided.cpp shrink.cpp explain.cpp arguments.cpp
           features.cpp backups.cpp quota_filler.cpp lasting/degradation.cpp lasting/probes.cpp lasting/work_meter.cpp
           hotstuff/charter_change.cpp sites/copy_checker.cpp sites/location.cpp sites/site_clients.cpp sites/sites.cpp
-  USES quorumd_sim_clients quorumd_bug_names quorumd_cli)
+  USES quorumd_sim_clients quorumd_sim_usage quorumd_bug_names quorumd_cli)
 
 quorumd_test(sim
   SOURCES checkers/linearizability_test.cpp checkers/cluster_checkers_test.cpp checkers/watch_checker_test.cpp checkers/list_checker_test.cpp

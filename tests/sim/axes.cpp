@@ -33,6 +33,7 @@ void allow_many_keys(plan& o) {
   o.wal.segment_bytes = std::max<std::size_t>(o.wal.segment_bytes, 32768);
   for (std::size_t* bytes : {&o.network.read_max, &o.network.write_max}) *bytes = std::max<std::size_t>(*bytes, 1000);
   o.port = {};
+  if (o.lasting == lasting_fault::unread) o.port.session.queue_bytes_max = std::size_t{1} << 20;
 }
 
 /// The faults last longer and come less often, and so do the clients' requests.
@@ -61,6 +62,9 @@ void have_keyspaces(plan& o, prng p) {
   o.group.answers_held_max = 1h;                      // so a client always reads its own write at the same member
   // A further group shares its loop with the streams, and a turn of slow visits silences them.
   if (o.has_groups() && o.visit_cost > 1us) o.group.raft.election_ticks = 30;
+  o.routes = p.below(3) == 0;
+  o.closes_default = o.routes && !o.load.users && !o.links && p.coin();
+  if (o.closes_default) o.load.lines = o.load.api_clients = o.load.informers = 0; // they have no certificates
 }
 
 void have_small_quota(plan& o) {
@@ -101,7 +105,17 @@ void have_charter(plan& o, prng p) {
 }
 
 void have_lasting_fault(plan& o, lasting_fault f) {
+  const bool fills_memory = f == lasting_fault::unread || f == lasting_fault::other_settings;
+  // That would take minutes. A long connection is slow too, because its bytes in flight count as unsent.
+  if (fills_memory && (o.network.bytes_a_second != 0 || o.network.delay_most > 5ms)) return;
   o.lasting = f;
+  if (fills_memory) {
+    allow_megabytes(o);
+    allow_many_keys(o);
+    o.group.snapshots.every_bytes = std::max(o.group.snapshots.every_bytes, small_quota_bytes / 2);
+    o.group.snapshots.every_entries = std::max<std::uint64_t>(o.group.snapshots.every_entries, 60);
+  }
+  if (f == lasting_fault::other_settings) o.group.initial.history_bytes_max /= 2; // the checker then allows compactions
   if (o.lasting == lasting_fault::slow_disk) { // with one entry for each sync, the log could never catch up
     o.group.raft.inflight_appends_max = 256;
     o.group.ahead_bytes_max = std::max<std::size_t>(o.group.ahead_bytes_max, 2048);
@@ -134,6 +148,8 @@ void draw_axes(plan& o, const seeds::of_plan& root) {
     if (takes_megabytes || f != lasting_fault::narrow_uplinks) have_lasting_fault(o, f);
   }
   o.load.backups = root.fork(132).below(5) == 0;
+  o.locks = root.fork(160).below(5) == 0;
+  o.maintenance = root.fork(161).below(4) == 0;
   o.learners = o.spares != 0 && root.fork(134).coin();
   if (takes_megabytes && root.fork(135).below(8) == 0) have_small_quota(o);
   if (root.fork(136).below(10) == 0) have_links(o);

@@ -102,6 +102,9 @@ enum class counter : std::size_t {
   converged_copies,
   lost_sites,
   quota_refusals,
+  lock_holders,
+  inspections,
+  routed_answers,
   count,
 };
 
@@ -204,6 +207,9 @@ inline constexpr std::array<counter_info, static_cast<std::size_t>(counter::coun
     {"copies that converged", true},
     {"sites that lost their disk", false},
     {"puts refused for the quota", true},
+    {"holders of a lock", true},
+    {"members inspected", true},
+    {"answers by a route", true},
 }};
 
 class counters {

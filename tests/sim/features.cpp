@@ -24,6 +24,9 @@ constexpr std::array paired_features{
     feature{"members", [](const plan& p) { return p.changes_members(); }},
     feature{"users", [](const plan& p) { return p.load.users; }},
     feature{"leases", [](const plan& p) { return p.load.leases != 0; }},
+    feature{"locks", [](const plan& p) { return p.locks; }},
+    feature{"maintenance", [](const plan& p) { return p.maintenance; }},
+    feature{"routes", [](const plan& p) { return p.routes; }},
     feature{"sessions", [](const plan& p) { return p.load.session_clients != 0; }},
     feature{"watches", [](const plan& p) { return p.load.watchers != 0; }},
     feature{"etcd", [](const plan& p) { return p.load.api_clients != 0; }},
@@ -40,6 +43,7 @@ constexpr std::array conditions{
     feature{"raft", [](const plan& p) { return !p.charter; }},
     feature{"liar",
             [](const plan& p) { return p.charter && std::ranges::any_of(p.charter->members, &member_plan::lies); }},
+    feature{"closed-default", [](const plan& p) { return p.closes_default; }},
     feature{"three", [](const plan& p) { return p.nodes == 3; }},
     feature{"drills", [](const plan& p) { return p.load.drills; }},
     feature{"timing-drills", [](const plan& p) { return p.load.timing_drills; }},
@@ -78,6 +82,7 @@ bool can_meet(std::string_view feature, std::string_view fault) {
   if (feature == "hotstuff" && (fault.ends_with("candidate") || fault == "split"))
     return false; // these aim at Raft's steps
   if (fault == "lasting-narrow" && (feature == "narrow" || feature == "upgrade")) return false; // see draw_axes()
+  if (feature == "narrow" && (fault == "lasting-unread" || fault == "lasting-settings")) return false;
   return !is_open(feature, fault);
 }
 

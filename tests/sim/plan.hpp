@@ -41,9 +41,19 @@ struct fault_weights {
 };
 
 /// The fault of a run's last phase, which nothing heals.
-enum class lasting_fault : std::uint8_t { none, slow_disk, cut_link, full_disk, wrong_clock, narrow_uplinks };
-inline constexpr auto lasting_names = std::to_array<std::string_view>(
-    {"none", "lasting-slow-disk", "lasting-cut", "lasting-full-disk", "lasting-wrong-clock", "lasting-narrow"});
+enum class lasting_fault : std::uint8_t {
+  none,
+  slow_disk,
+  cut_link,
+  full_disk,
+  wrong_clock,
+  narrow_uplinks,
+  unread,
+  other_settings
+};
+inline constexpr auto lasting_names =
+    std::to_array<std::string_view>({"none", "lasting-slow-disk", "lasting-cut", "lasting-full-disk",
+                                     "lasting-wrong-clock", "lasting-narrow", "lasting-unread", "lasting-settings"});
 [[nodiscard]] constexpr std::string_view name_of(lasting_fault f) {
   return lasting_names[static_cast<std::size_t>(f)];
 }
@@ -93,6 +103,9 @@ struct load_plan {
   /// Hosts that are not nodes.
   [[nodiscard]] std::uint64_t hosts() const { return lines + api_clients + informers; }
 };
+
+/// A member that is added and removed, and never starts.
+inline constexpr node_id without_machine(90);
 
 /// The host of a clients' connection.
 [[nodiscard]] constexpr host_id host_of_line(std::uint64_t line) {
@@ -157,6 +170,10 @@ struct plan {
   bool links = false;                             ///< it is a centre or a site
   bool learners = false;                          ///< most new members do not become voters by themselves
   bool small_quota = false;
+  bool locks = false;
+  bool maintenance = false; ///< etcd's maintenance and cluster calls
+  bool routes = false;      ///< tenants arrive by port, server name and certificate
+  bool closes_default = false;
   host_id first_host = 1; ///< a node's id is its host
 
   [[nodiscard]] bool has_groups() const { return load.keyspaces != 0 && group.groups > 1; }

@@ -107,6 +107,7 @@ storage::result<void> process::open() {
   if (plan_.staggered) o.group.snapshots.stagger = id_.value();
   if (start_ <= plan_.earlier_starts) o.hidden_features = later_features | plan_.earlier_lacks;
   if (file_ != nullptr) file_->apply(o);
+  for (extension* const e : extensions_) e->configure(o);
   o.hotstuff = charter_;
   if (charter_) o.self.members.clear();
   auto opened = node::node::open(std::move(o), {.group_loop = *group_loop_,
@@ -124,6 +125,7 @@ storage::result<void> process::open() {
                                                 .further_loops = {network_loop_.get()}});
   if (!opened) return opened.error();
   node_ = std::move(*opened);
+  if (routes_) routes_file_.emplace(seams_.disk.files(), "/data", *routes_).load();
   return {};
 }
 
@@ -159,12 +161,16 @@ coro::task<void> process::live(process* p) {
     p->links_->configure(p->link_options_);
     p->links_->start();
   }
+  coro::task_group saving(*p->network_loop_);
+  if (p->routes_file_) saving.spawn(p->routes_file_->run_saving(p->network_loop_.get(), &p->snapshot_worker_));
   co_await p->stop_->wait();
+  saving.cancel();
   if (p->links_) co_await p->links_->stop();
   const coro::duration grace = p->grace_;
   co_await p->port_->stop_reading();
   co_await p->node_->stop(grace);
   co_await p->port_->stop(grace);
+  co_await saving.join();
   p->ended_ = true;
 }
 
@@ -173,6 +179,8 @@ void process::serve_clients() {
   node::keyspace_host& host = faulty_host_ ? *faulty_host_ : *node_;
   api::client_port::options o = plan_.port;
   if (routes_) o.routes = routes_;
+  o.session.open_if_lenient = &node_->auth(); // as in `quorumd etcd`
+  for (extension* const e : extensions_) e->configure(o);
   port_ = std::make_unique<api::client_port>(
       *network_loop_, std::vector<coro::loop*>{group_loop_.get(), network_loop_.get()}, host, o, seams_.clients);
   port_->set_directory(node_->keyspaces());
@@ -181,6 +189,7 @@ void process::serve_clients() {
   port_->serve(std::move(*listening));
   port_->serve(network_->listen(*network_loop_, admin_endpoint_of(id_)).value(),
                [](const coro::credentials&) { return kv::admin_level::all; });
+  for (extension* const e : extensions_) e->listen(id_, *port_, *network_, *network_loop_);
 }
 
 std::string process::why_port_holds() const {

@@ -4,6 +4,7 @@
 #include "daemon/api/client_port.hpp"
 #include "daemon/link/links.hpp"
 #include "daemon/node/node.hpp"
+#include "daemon/server/routes_file.hpp"
 #include "tests/sim/edited_file.hpp"
 #include "tests/sim/plan.hpp"
 #include "tests/sim/sim_disk.hpp"
@@ -12,7 +13,9 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 namespace quorumd::sim {
 
@@ -28,6 +31,15 @@ class process {
     node::observer& observer;
     wire::peer_observer& peers;
     api::observer& clients;
+  };
+
+  /// Further settings and listeners of a node.
+  class extension {
+   public:
+    virtual ~extension() = default;
+    virtual void configure(node::node_options&) {}
+    virtual void configure(api::client_port::options&) {}
+    virtual void listen(node_id, api::client_port&, coro::network&, coro::loop&) {}
   };
 
   /// `told`: for a node that joins or has joined, the cluster's information for it. Null for one of the first members.
@@ -51,7 +63,12 @@ class process {
   void run_links(bool yes);
   [[nodiscard]] client::links_reply report_links() const;
   /// The node exchanges routes with the other members. Call it before open().
-  void share_routes() { routes_ = std::make_shared<node::route_table>(client::member_routes(), "", false); }
+  void share_routes(const client::member_routes& own = {}) {
+    routes_ = std::make_shared<node::route_table>(own, "", false);
+  }
+  [[nodiscard]] const node::route_table& routes() const { return *routes_; }
+  /// Call it before open().
+  void extend(extension& e) { extensions_.push_back(&e); }
   /// Recovers the node. Blocking, as in production.
   [[nodiscard]] storage::result<void> open();
   /// Starts the node's work.
@@ -74,6 +91,7 @@ class process {
   [[nodiscard]] const sim_worker& snapshot_worker() const { return snapshot_worker_; }
 
   [[nodiscard]] node::node& the_node() { return *node_; }
+  [[nodiscard]] const api::client_port& port() const { return *port_; }
   /// Names resources that clients still hold although none is waiting, or none is left. Empty if there are none.
   [[nodiscard]] std::string why_port_holds() const;
   /// Names memory that the node still uses without any requests. Empty if it is within limits.
@@ -109,6 +127,8 @@ class process {
   link::options link_options_;
   std::unique_ptr<link::links> links_;
   std::shared_ptr<node::route_table> routes_;
+  std::optional<daemon::routes_file> routes_file_;
+  std::vector<extension*> extensions_;
   bool started_ = false;
   bool ended_ = false;
 };

@@ -1,4 +1,7 @@
 #include "tests/sim/run.hpp"
+#include "tests/sim/usage/inspector.hpp"
+#include "tests/sim/usage/lock_contenders.hpp"
+#include "tests/sim/usage/routed_tenants.hpp"
 
 #include "tests/sim/backups.hpp"
 #include "tests/sim/checkers/linearizability.hpp"
@@ -58,6 +61,9 @@ class run final : private cluster::listener {
     if (plan_.load.keyspaces != 0) keyspaces_.emplace(*host_, records_);
     if (plan_.charter && plan_.charter->next) add<charter_change>(*plan_.charter->next);
     if (plan_.small_quota) add<quota_filler>();
+    if (plan_.locks) add<lock_contenders>();
+    if (plan_.routes) add<routed_tenants>(records_);
+    if (plan_.maintenance) add<inspector>();
     if (plan_.links) sites_ = &add<sites>(script_);
   }
 

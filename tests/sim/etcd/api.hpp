@@ -29,6 +29,7 @@ struct request {
   const method* of = nullptr;
   std::string message;
   std::string token{};
+  bool is_unread = false; ///< in gRPC, the client never opens this call's window again
 };
 
 /// The result of a call as a gRPC code. Lower codes report errors of the request.

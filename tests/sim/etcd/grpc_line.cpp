@@ -36,7 +36,11 @@ class grpc_line final : public line {
     nghttp2_session_callbacks_set_on_header_callback(c, header);
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(c, data);
     nghttp2_session_callbacks_set_on_stream_close_callback(c, closed);
-    nghttp2_session_client_new(&session_, c, this);
+    nghttp2_option* options = nullptr;
+    nghttp2_option_new(&options);
+    nghttp2_option_set_no_auto_window_update(options, 1);
+    nghttp2_session_client_new2(&session_, c, this, options);
+    nghttp2_option_del(options);
     nghttp2_session_callbacks_del(c);
     const nghttp2_settings_entry mine{NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, window};
     nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, &mine, 1);
@@ -57,6 +61,7 @@ class grpc_line final : public line {
     from.read_callback = read;
     const std::int32_t id = nghttp2_submit_request(session_, nullptr, pairs.data(), pairs.size(), &from, nullptr);
     call& c = calls_[id];
+    c.is_unread = r.is_unread;
     c.ends = !r.of->goes_on;
     add_framed(c.out, r.message);
     wake();
@@ -84,6 +89,7 @@ class grpc_line final : public line {
     std::string out;
     std::size_t sent = 0;
     bool ends = true; ///< the request ends after `out`
+    bool is_unread = false;
     std::string in;
     ending how{.code = ending::unavailable, .text = "the stream was reset"};
   };
@@ -110,7 +116,9 @@ class grpc_line final : public line {
                   void* user) {
     grpc_line& l = of(user);
     auto found = l.calls_.find(id);
-    if (found == l.calls_.end()) return 0;
+    nghttp2_session_consume_connection(l.session_, n);
+    if (found == l.calls_.end() || found->second.is_unread) return 0;
+    nghttp2_session_consume_stream(l.session_, id, n);
     found->second.in.append(reinterpret_cast<const char*>(bytes), n);
     for (;;) {
       std::string& in = found->second.in;

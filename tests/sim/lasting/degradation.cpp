@@ -47,8 +47,8 @@ bool degradation::run() {
   host_.wait(random_.between(coro::duration(1s), coro::duration(2s)));
   if (!plan_.charter && cluster_.leader() && random_.coin()) hand_over();
   if (!cluster_.wrong().empty()) return false;
-  const work_meter work(cluster_, probes_);
   begin();
+  const work_meter work(cluster_, probes_);
   for (int n = 0; n != 4; ++n)
     probes_.put(random_.pick(cluster_.with_data()), value_bytes_, 3s + 4 * plan_.lasting_sync() + 2 * transfer_time_);
   if (!watch(stall_most_ - 3 * transfer_time_) || !await_progress()) return false;
@@ -114,6 +114,13 @@ void degradation::begin() {
     situation_ = "narrow uplinks";
     break;
   }
+  case lasting_fault::unread:
+    reader_.emplace(host_, random_.pick(cluster_.with_data()), stall_most_).begin();
+    situation_ = "a client that stops reading";
+    break;
+  case lasting_fault::other_settings:
+    settings_.emplace(host_, who).begin();
+    break;
   case lasting_fault::none:
     break;
   }

@@ -1,8 +1,11 @@
 #pragma once
 
 #include "tests/sim/lasting/work_meter.hpp"
+#include "tests/sim/usage/other_settings.hpp"
+#include "tests/sim/usage/stalled_reader.hpp"
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -41,6 +44,8 @@ class degradation {
   const coro::duration transfer_time_; ///< that the bandwidth needs for them
   const coro::duration stall_most_;
   probes probes_;
+  std::optional<stalled_reader> reader_;
+  std::optional<other_settings> settings_;
   bool can_commit_ = true;
   std::string situation_;
   struct verdict {

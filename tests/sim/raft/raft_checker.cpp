@@ -85,14 +85,15 @@ const node::roster& raft_checker::roster() const {
 
 std::vector<node_id> raft_checker::members() const {
   std::vector<node_id> all;
-  for (const auto& [id, record] : roster().records) all.push_back(id);
+  for (const auto& [id, record] : roster().records)
+    if (id != without_machine) all.push_back(id);
   return all;
 }
 
 std::vector<node_id> raft_checker::with_data() const {
   std::vector<node_id> all;
   for (const auto& [id, record] : roster().records)
-    if (!record.witness) all.push_back(id);
+    if (!record.witness && id != without_machine) all.push_back(id);
   return all.empty() ? cluster_.ids() : all;
 }
 

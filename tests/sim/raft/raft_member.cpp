@@ -241,7 +241,7 @@ void raft_member::look_at_patience() {
   const node::timing_options& o = plan_.group.timing;
   const client::timing_report t = the_raft().timing();
   const patience_checker::rules r{.least = std::min(o.least, t.configured),
-                                  .most = plan_.patience_most(),
+                                  .most = std::max<coro::duration>(plan_.patience_most(), t.configured),
                                   .minute = o.minute,
                                   .tick = plan_.group.tick};
   if (const std::string wrong = patience_.look(r, t, the_raft().soft(), clock_.now()); !wrong.empty())

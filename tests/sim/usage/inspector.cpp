@@ -1,0 +1,166 @@
+#include "tests/sim/usage/inspector.hpp"
+
+#include "tests/sim/keyspaces/keyspace_user.hpp"
+
+#include "rpc.pb.h"
+
+#include <algorithm>
+#include <set>
+
+namespace quorumd::sim {
+
+using namespace std::chrono_literals;
+namespace pb = etcdserverpb;
+
+void inspector::start(coro::time_point until) {
+  for (int n = 0; n != 2; ++n) host_.spawn([&] { return wander(until); });
+}
+
+void inspector::finish() {
+  for (const node_id id : cluster_.members()) host_.spawn([&] { return inspect(id); });
+  if (!host_.finish("an inspection") || plan_.charter) return;
+  host_.spawn([this] { return add_absent_member(); });
+  host_.finish("the removal of a member that never started");
+}
+
+std::uint64_t inspector::id_of(node_id machine) const {
+  return (plan_.charter ? plan_.charter->on(machine).id() : machine).value();
+}
+
+coro::task<void> inspector::wander(coro::time_point until) {
+  while (host_.clock().now() < until) {
+    co_await inspect(draw_running(cluster_, random_));
+    co_await host_.loop().timers().sleep_for(random_.between(1ms, plan_.trouble / 10));
+  }
+}
+
+coro::task<void> inspector::inspect(node_id member) {
+  const bool is_tenant = plan_.load.keyspaces != 0 && random_.coin();
+  const std::string name = keyspace_name(is_tenant ? draw_keyspace(random_, plan_.load.keyspaces) : 0);
+  const channel::target to = is_tenant
+                                 ? channel::target{client_endpoint_of(member), client::greeting_for_keyspace(name)}
+                                 : channel::to_default(cluster_, member);
+  visit v{channel(host_, to), member, is_tenant, name + " at " + name_of(member)};
+  const bool has_status = co_await check_status(v);
+  if (!has_status) co_return;
+  ++cluster_.counts()[counter::inspections];
+  co_await check_members(v);
+  const bool has_hash = co_await check_hash(v, 0);
+  if (!has_hash) co_return;
+  // Other visits are likely to ask for the same round revision.
+  const std::int64_t past = std::max(v.compacted, v.current - v.current % (std::int64_t{1} << random_.below(8)));
+  co_await check_hash(v, past);
+  if (const etcd::ending why = v.by.error(); why.code == etcd::ending::out_of_range) {
+    const bool knows_floor = co_await check_hash(v, 0);
+    if (knows_floor && past >= v.compacted)
+      host_.complain(v.who, "the readable revision " + std::to_string(past) + " has no hash: " + why.text);
+  }
+  // HotStuff's snapshots must equal those of earlier versions, which lack that revision's deletions.
+  if (v.compacted > 1 && !plan_.charter) co_await check_oldest_events(v);
+}
+
+coro::task<bool> inspector::check_status(visit& v) {
+  const pb::StatusRequest request;
+  pb::StatusResponse s;
+  const bool is_answered = co_await v.by.call(etcd_method::status, request, s);
+  if (!is_answered) co_return false;
+  v.current = s.header().revision();
+  if (s.dbsize() <= 0 || s.dbsizeinuse() > s.dbsize()) // etcdctl divides them
+    host_.complain(v.who, "Status says that it uses " + std::to_string(s.dbsizeinuse()) + " of " +
+                              std::to_string(s.dbsize()) + " bytes");
+  if (s.header().member_id() != id_of(v.member)) host_.complain(v.who, "Status names another member");
+  if (v.is_tenant) co_return true;
+  if (static_cast<std::uint64_t>(v.current) > cluster_.changes().history().last())
+    host_.complain(v.who, "Status has an uncommitted revision");
+  if (!plan_.charter && s.leader() != 0 && leaders_.try_emplace(s.raftterm(), s.leader()).first->second != s.leader())
+    host_.complain(v.who, "Status names a second leader of term " + std::to_string(s.raftterm()));
+  co_return true;
+}
+
+coro::task<bool> inspector::check_hash(visit& v, std::int64_t at) {
+  pb::HashKVRequest request;
+  request.set_revision(at);
+  pb::HashKVResponse r;
+  const bool is_answered = co_await v.by.call(etcd_method::hash_kv, request, r);
+  if (!is_answered) co_return false;
+  v.compacted = r.compact_revision();
+  const auto known = hashes_.try_emplace({r.header().cluster_id(), v.compacted, r.hash_revision()}, r.hash()).first;
+  if (known->second != r.hash() || (at != 0 && at != r.hash_revision()))
+    host_.complain(v.who, "revision " + std::to_string(r.hash_revision()) + " has two hashes, or was not requested");
+  co_return true;
+}
+
+coro::task<void> inspector::check_members(visit& v) {
+  pb::MemberListRequest request;
+  request.set_linearizable(random_.coin());
+  pb::MemberListResponse r;
+  const bool is_answered = co_await v.by.call(etcd_method::member_list, request, r);
+  if (!is_answered) co_return;
+  std::set<std::uint64_t> listed;
+  for (const pb::Member& m : r.members())
+    if (!listed.insert(m.id()).second || m.peerurls_size() != 1 || !m.peerurls(0).ends_with("//" + m.name() + ":2380"))
+      host_.complain(v.who, "MemberList has a wrong row: " + m.ShortDebugString());
+  if (plan_.spares != 0) co_return;
+  std::set<std::uint64_t> serving; // a witness refuses tenants
+  for (const node_id id : cluster_.ids()) serving.insert(id_of(id));
+  if (v.is_tenant && plan_.first_witness) serving.erase(*serving.rbegin());
+  if (listed != serving)
+    host_.complain(v.who, "MemberList names " + std::to_string(listed.size()) + " members, and not the " +
+                              std::to_string(serving.size()) + " that serve it");
+}
+
+coro::task<void> inspector::check_oldest_events(visit& v) {
+  const std::int64_t from = v.compacted;
+  const std::string what = "a watch from the compacted revision " + std::to_string(from);
+  pb::WatchRequest request;
+  request.mutable_create_request()->set_key(std::string(1, '\0'));
+  request.mutable_create_request()->set_range_end(std::string(1, '\0'));
+  request.mutable_create_request()->set_start_revision(from);
+  const std::uint64_t call = v.by.begin(etcd_method::watch, request);
+  pb::WatchResponse r;
+  while (!r.canceled() && r.events_size() == 0) {
+    const bool is_answered = co_await v.by.next(call, r, call_timeout(plan_));
+    if (!is_answered) co_return;
+  }
+  if (r.compact_revision() != 0) {
+    const bool knows_floor = co_await check_hash(v, 0);
+    if (knows_floor && v.compacted == from) host_.complain(v.who, what + " is refused");
+  }
+  if (v.is_tenant) co_return;
+  const change_history& history = cluster_.changes().history();
+  std::size_t i = history.find({static_cast<std::uint64_t>(from)});
+  const auto got = etcd::read_watch(r.SerializeAsString());
+  for (const seen_change& e : got.value().events) {
+    if (i >= history.size() || e.key != history[i].key || e.is != history[i].is)
+      host_.complain(v.who, what + " gets the " + describe(e) + " out of turn");
+    ++i;
+  }
+}
+
+coro::task<void> inspector::add_absent_member() {
+  pb::MemberAddRequest add;
+  add.add_peerurls("http://" + address_of(without_machine));
+  add.set_islearner(random_.coin());
+  pb::MemberAddResponse added;
+  channel first(host_, {admin_endpoint_of(random_.pick(cluster_.with_data()))});
+  const std::uint64_t call = first.begin(etcd_method::member_add, add);
+  const bool is_added = co_await first.next(call, added, 2 * plan_.port.session.timeout_default);
+  if (is_added && (added.member().id() != without_machine.value() || added.member().islearner() != add.islearner()))
+    host_.complain("MemberAdd", "it answers " + add.ShortDebugString() + " with " + added.member().ShortDebugString());
+  // Otherwise another change may be in flight, or a member may be too old.
+  if (!is_added && plan_.spares == 0 && plan_.earlier_starts == 0) host_.complain("MemberAdd", first.error().text);
+
+  pb::MemberRemoveRequest removal;
+  removal.set_id(without_machine.value());
+  const auto lists_it = [this](node_id id) {
+    return cluster_.the_node(id).the_raft().members().admin().in_force().records.contains(without_machine);
+  };
+  while (!cluster_.leader() || lists_it(cluster_.leader())) {
+    channel by(host_, {admin_endpoint_of(draw_running(cluster_, random_))});
+    pb::MembersResponse left;
+    co_await by.call(etcd_method::member_remove, removal, left);
+    co_await host_.loop().timers().sleep_for(100ms);
+  }
+}
+
+} // namespace quorumd::sim
