@@ -87,12 +87,12 @@ coro::task<bool> contender::enter() {
 }
 
 coro::task<contender::outcome> contender::wait_for_others() {
-  for (bool first = true;; first = false) {
+  for (;;) {
     steps_.write(place_->look());
     pb::TxnResponse r;
     const bool looked = co_await steps_.answered(r);
     if (!looked) co_return outcome::call_over;
-    if (!first) header_ = r.header().SerializeAsString();
+    header_ = r.header().SerializeAsString();
     const std::int64_t at = r.header().revision();
     switch (place_->looked(revision(static_cast<std::uint64_t>(at)), key_in(r, 0), key_in(r, 1))) {
     case client::queue_place::standing::has_name:

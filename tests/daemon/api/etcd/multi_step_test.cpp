@@ -122,6 +122,16 @@ TEST_CASE("etcd lock: clients get it in the order of their requests") {
   }
 }
 
+TEST_CASE("etcd lock: an answer has no revision at which another client held the lock") {
+  multi_step_rig r;
+  REQUIRE(r.client.wait(r.lock("n", 0x4d)).ok());
+  const std::int32_t next = r.lock("n", 0x4e); // it travels with the release
+  const auto released = r.unlock("n/4d");
+  REQUIRE(released.ok());
+  CHECK(r.client.wait(next).as<v3lockpb::LockResponse>().header().revision() >=
+        released.as<v3lockpb::UnlockResponse>().header().revision());
+}
+
 TEST_CASE("etcd lock: a client that gives up leaves the queue") {
   multi_step_rig r;
   REQUIRE(r.client.wait(r.lock("n", 0x4d)).ok());
