@@ -1,7 +1,11 @@
+#include "tests/support/bug_names.hpp"
+#include "tests/support/planted_bug.hpp"
+
 #define DOCTEST_CONFIG_IMPLEMENT
 #include <doctest/doctest.h>
 
 #include <cstdio>
+#include <string_view>
 
 namespace {
 
@@ -30,7 +34,14 @@ class count_cases final : public doctest::IReporter {
 DOCTEST_REGISTER_LISTENER("count_cases", 1, count_cases);
 
 /// Doctest's own main, but a filter that no case passes is a failure: a test that runs nothing proves nothing.
+/// `--mutant NAME` before all other arguments plants that bug.
 int main(int argc, char** argv) {
+  const auto mutant = quorumd::test::bug_named(argc > 2 && std::string_view(argv[1]) == "--mutant" ? argv[2] : "none");
+  if (!mutant) {
+    std::fprintf(stderr, "no mutant has such a name\n");
+    return 1;
+  }
+  const quorumd::planted_bug planted(*mutant);
   doctest::Context context(argc, argv);
   const int result = context.run();
   if (context.shouldExit() || chosen != 0) return result;

@@ -44,6 +44,7 @@ constexpr std::array conditions{
     feature{"liar",
             [](const plan& p) { return p.charter && std::ranges::any_of(p.charter->members, &member_plan::lies); }},
     feature{"closed-default", [](const plan& p) { return p.closes_default; }},
+    feature{"crashing-candidates", [](const plan& p) { return p.crash_candidates_per_mille != 0; }},
     feature{"three", [](const plan& p) { return p.nodes == 3; }},
     feature{"drills", [](const plan& p) { return p.load.drills; }},
     feature{"timing-drills", [](const plan& p) { return p.load.timing_drills; }},

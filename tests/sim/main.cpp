@@ -188,9 +188,8 @@ int run_mutants(const arguments& a) {
   for (const std::string_view name : mutant_names()) {
     if (!a.spec.mutant.empty() && name != a.spec.mutant) continue;
     if (features_of_mutant(name).find(a.with) == std::string_view::npos) continue;
-    if (a.spec.mutant.empty() && seeds_of_mutant(name) > a.within) {
-      std::printf("%-26.*s left out: needs up to %" PRIu64 " seeds (--within)\n", static_cast<int>(name.size()),
-                  name.data(), seeds_of_mutant(name));
+    if (features_of_mutant(name) == by_unit_test) {
+      std::printf("%-26.*s is left to a unit test\n", static_cast<int>(name.size()), name.data());
       continue;
     }
     const sweep_result r = sweep({.last = UINT64_MAX,

@@ -341,9 +341,12 @@ void member_changes::poll_joins() {
   for (const node_id id : cluster_.ids()) {
     if (!cluster_.outside(id) || id == lost_) continue;
     const node_id leader = cluster_.leader();
-    cluster_.the_node(leader && random_.below(4) != 0 ? leader : any_of(up)).call([this, id](node::keyspace& space) {
+    const node_id asked = leader && random_.below(4) != 0 ? leader : any_of(up);
+    cluster_.the_node(asked).call([this, id, asked](node::keyspace& space) {
       const node::member_answer a = space.cluster().join({.name = name_of(id), .address = address_of(id)});
       if (a.error != wire::request_errc::none || stopped_) return;
+      if (cluster_.up(asked) && !cluster_.the_node(asked).the_raft().core().soft().serving)
+        cluster_.complain(name_of(asked) + " lets " + name_of(id) + " join, although it does not lead");
       clock_.after(1ms, [this, id, told = node::introduction_from(a.reply)] {
         if (stopped_ || !cluster_.outside(id)) return;
         ++counters_[counter::joins];

@@ -9,13 +9,12 @@ namespace {
 
 struct mutant {
   bug what = bug::none;
-  std::string_view needs{};
-  std::uint64_t seeds = 100; ///< a sweep finds the bug within this many
+  std::string_view needs = "raft";
 };
 
 constexpr std::array mutants{
     mutant{bug::ack_before_sync},
-    mutant{bug::vote_request_before_sync, "", 400},
+    mutant{bug::vote_request_before_sync, "crashing-candidates"},
     mutant{bug::two_votes_a_term},
     mutant{bug::commit_old_term},
     mutant{bug::accept_stale_batch},
@@ -23,28 +22,28 @@ constexpr std::array mutants{
     mutant{bug::cut_without_sync},
     mutant{bug::complete_by_index},
     mutant{bug::ignore_sessions, "sessions"},
-    mutant{bug::age_by_answer, "young-reads", 400},
+    mutant{bug::age_by_answer, "young-reads"},
     mutant{bug::skip_on_resume},
     mutant{bug::split_revision},
     mutant{bug::expire_by_follower, "leases"},
-    mutant{bug::renew_without_quorum, "leases", 400},
+    mutant{bug::renew_without_quorum, "leases"},
     mutant{bug::forget_checkpoint, "leases"},
     mutant{bug::skip_conflict_check},
     mutant{bug::read_without_round},
     mutant{bug::change_in_one_step, "members"},
-    mutant{bug::join_anywhere, "members", 10000},
+    mutant{bug::join_anywhere, "members"},
     mutant{bug::no_check_quorum},
-    mutant{bug::count_older_answers, "", 10000},
+    mutant{bug::count_older_answers, by_unit_test},
     mutant{bug::vote_without_log},
     mutant{bug::commit_beyond_match},
-    mutant{bug::truncate_always, "", 400},
-    mutant{bug::install_over_conflict, "", 400},
-    mutant{bug::count_learners, "members", 400},
+    mutant{bug::truncate_always},
+    mutant{bug::install_over_conflict},
+    mutant{bug::count_learners, "learners"},
     mutant{bug::new_majority_alone, "restless"},
-    mutant{bug::vote_before_joined, "members", 10000},
+    mutant{bug::vote_before_joined, by_unit_test},
     mutant{bug::read_before_commit},
-    mutant{bug::lease_without_promise, "read-leases", 10000},
-    mutant{bug::forget_promise, "read-leases", 10000},
+    mutant{bug::lease_without_promise, by_unit_test},
+    mutant{bug::forget_promise, by_unit_test},
     mutant{bug::lease_for_ever, "read-leases"},
     mutant{bug::witness_leads, "witness"},
     mutant{bug::elect_by_all, "absent"},
@@ -54,7 +53,7 @@ constexpr std::array mutants{
     mutant{bug::keep_backlog, "slow-member"},
     mutant{bug::promise_from_before, "read-leases,holds"},
     mutant{bug::promote_by_last_look, "only-adds"},
-    mutant{bug::lease_in_transfer, "read-leases,members", 10000},
+    mutant{bug::lease_in_transfer, by_unit_test},
     mutant{bug::torn_anywhere},
     mutant{bug::skip_checksum},
     mutant{bug::name_without_sync},
@@ -67,8 +66,8 @@ constexpr std::array mutants{
     mutant{bug::call_unsent},
     mutant{bug::call_written_unsent},
     mutant{bug::keep_places},
-    mutant{bug::accept_any_data, "members", 10000},
-    mutant{bug::publish_early, "", 10000},
+    mutant{bug::accept_any_data, "members"},
+    mutant{bug::publish_early, "slow-disks"},
     mutant{bug::never_shorten},
     mutant{bug::keep_replaced_progress, "drills"},
     mutant{bug::bulk_first, "narrow"},
@@ -76,12 +75,12 @@ constexpr std::array mutants{
     mutant{bug::decide_late},
     mutant{bug::count_structs, "sessions"},
     mutant{bug::newest_members, "members"},
-    mutant{bug::promote_early, "members", 10000},
+    mutant{bug::promote_early, "members,narrow"},
     mutant{bug::half_is_enough, "drills"},
-    mutant{bug::sleep_through_install, "", 10000},
+    mutant{bug::sleep_through_install, by_unit_test},
     mutant{bug::stale_after_start},
     mutant{bug::keep_reserved},
-    mutant{bug::recycle_in_use, "", 10000},
+    mutant{bug::recycle_in_use, by_unit_test},
     mutant{bug::keep_watches, "etcd"},
     mutant{bug::keep_truncated_members, "members"},
     mutant{bug::decide_when_proposed, "users"},
@@ -160,12 +159,6 @@ std::optional<bug> find_mutant(std::string_view name) {
   for (const mutant& m : mutants)
     if (test::name_of(m.what) == name) return m.what;
   return std::nullopt;
-}
-
-std::uint64_t seeds_of_mutant(std::string_view name) {
-  for (const mutant& m : mutants)
-    if (test::name_of(m.what) == name) return m.seeds;
-  return 0;
 }
 
 std::string_view features_of_mutant(std::string_view name) {

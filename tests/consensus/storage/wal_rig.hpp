@@ -58,6 +58,7 @@ class queue_worker final : public coro::worker {
     return true;
   }
   [[nodiscard]] bool empty() const { return jobs_.empty(); }
+  void swap_jobs(queue_worker& other) { jobs_.swap(other.jobs_); }
 
  private:
   struct item {
@@ -148,13 +149,13 @@ class running_wal {
   queue_worker prepare_worker;
   recording_completion done;
 
- private:
   template <class T>
   static coro::task<void> keep(coro::task<T> t, std::optional<T>* to) {
     T value = co_await std::move(t);
     to->emplace(std::move(value));
   }
 
+ private:
   std::unique_ptr<wal> log_;
 };
 

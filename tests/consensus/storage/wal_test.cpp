@@ -143,6 +143,31 @@ TEST_CASE("an installed snapshot restarts the log, and entries follow it") {
   CHECK(g.commit == log_index(50));
 }
 
+TEST_CASE("a segment is not reused while a read of it waits") {
+  memory_files disk;
+  auto log = start_wal(disk, 1);
+  std::optional<result<std::vector<entry>>> got;
+  queue_worker late;
+  for (std::uint64_t n = 1; n <= 100; ++n) {
+    write w = append(g1, n, 1, n, 1, 900);
+    w.commit = log_index(n - 1);
+    (*log)->submit(std::move(w));
+    log->pump();
+    if (n == 9) {
+      log->spawn(running_wal::keep((*log)->read(g1, log_index(1), log_index(2), 1 << 20), &got));
+      while (log->loop.run_one_ready()) {
+      }
+      late.swap_jobs(log->prepare_worker);
+    }
+    if (n % 10 == 0) (*log)->truncate_prefix(g1, {log_index(n - 2), term(1), {{node_id(1)}, {}, {}}}, log_index(n - 4));
+  }
+  CHECK((*log)->stats().segments_recycled > 5);
+  REQUIRE(late.run_one());
+  log->pump();
+  REQUIRE((got && got->has_value()));
+  CHECK(payload_of(got->value().front()) == std::string(900, 'b'));
+}
+
 // The log of a busy group does not grow for ever: old segments are reused.
 TEST_CASE("segments that no group needs are recycled") {
   memory_files disk;

@@ -1,5 +1,6 @@
 #include "tests/sim/raft/raft_member.hpp"
 
+#include "consensus/raft/quorum.hpp"
 #include "consensus/storage/snapshot_file.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 
@@ -70,6 +71,7 @@ void raft_member::snapshot_taken(log_index index, std::uint64_t) {
   ++counters_[counter::snapshots_taken];
   look_at_files();
   if (host.crashed) return;
+  if (the_raft().core().persisted_index() < index) host.blame("has a snapshot beyond its durable log");
   const auto taken = storage::open_newest_snapshot(host.disk.memory(), "/data/snapshots", group_id(1));
   if (!taken) return cluster_.complain(name_of(id) + " cannot read its own snapshot: " + taken.error().message());
   const snapshot_mark& mark = (*taken)->info().mark;
@@ -211,17 +213,56 @@ void raft_member::look_at() {
   const log_view view{s.first, s.last, [&](log_index i) { return core.term_at(i); }};
   cluster_.complain(records_.logs.has(host.name(), view));
   look_at_members(view);
+  if (!first_look && s.hard != before.hard) look_at_vote(s.hard);
+  if (host.impostor && s.commit) host.blame("takes part, although its disk was wiped");
+  if (s.soft != before.soft) learns_since_.clear();
   if (s.soft.role != raft::role::leader) return;
+  look_at_promotions();
   cluster_.complain(records_.elections.leads(host.name(), s.soft.term));
   const bool new_leader = first_look || before.soft.role != raft::role::leader || before.soft.term != s.soft.term;
   if (new_leader) {
     look_at_leases();
     cluster_.complain(records_.committed.leader_has_all(host.name(), s.soft.term, view));
-  } else if (s.commit > before.commit && core.term_at(s.commit) != s.soft.term) {
-    cluster_.complain(name_of(id) + " leads term " + std::to_string(s.soft.term.value()) + " and committed entry " +
-                      std::to_string(s.commit.value()) + " of term " + std::to_string(core.term_at(s.commit).value()) +
-                      " by counting");
+  } else if (s.commit > before.commit) {
+    look_at_commit(before);
   }
+}
+
+void raft_member::look_at_commit(const sight& before) {
+  const raft::core& core = the_raft().core();
+  const auto blame = [&](const std::string& how) {
+    host.blame("leads term " + std::to_string(seen.soft.term.value()) + " and committed entry " +
+               std::to_string(seen.commit.value()) + how);
+  };
+  if (const term of = core.term_at(seen.commit); of != seen.soft.term)
+    blame(" of term " + std::to_string(of.value()) + " by counting");
+  const entry* const changed = core.members_entry();
+  if (changed == nullptr || changed->index() > before.last) return; // other voters may have counted
+  const auto peers = core.progress();
+  const auto has_it = [&](node_id voter) {
+    return voter == id ||
+           std::ranges::any_of(peers, [&](const auto& p) { return p.id == voter && p.match >= seen.commit; });
+  };
+  if (!raft::quorum_holds(core.members(), has_it)) blame(" without a majority of the voters");
+}
+
+void raft_member::look_at_promotions() {
+  const raft::core& core = the_raft().core();
+  for (const node_id learner : core.members().learners) learns_since_.try_emplace(learner, seen.commit);
+  std::erase_if(learns_since_, [&](const auto& one) {
+    if (std::ranges::count(core.members().learners, one.first) != 0) return false;
+    for (const raft::peer_progress& p : core.progress())
+      if (p.id == one.first && p.match < one.second && std::ranges::count(core.members().voters, p.id) != 0)
+        host.blame("promotes " + name_of(p.id) + ", which has not caught up");
+    return true;
+  });
+}
+
+/// A candidate asks only when its own vote is durable. So it must remember that vote at every later start.
+void raft_member::look_at_vote(const hard_state& given) {
+  if (!given.vote || given.vote == id || plan_.changes_members() || cluster_.has_forgotten()) return;
+  hard_state& durable = cluster_.machine_of(given.vote).durable;
+  if (durable.term < given.term) durable = given;
 }
 
 /// Entries that wait to be applied must leave the memory, however slow the state machine is. Other limits apply to

@@ -82,6 +82,9 @@ class raft_member final : public node::observer {
 
   void compare_state();
   void look_at_candidate();
+  void look_at_commit(const sight& before);
+  void look_at_promotions();
+  void look_at_vote(const hard_state& given);
   void look_at_files();
   void look_at_leases();
   void look_at_members(const log_view& log);
@@ -96,6 +99,7 @@ class raft_member final : public node::observer {
   coro::time_point look_at_patience_again_;
   std::map<node_id, log_index> sending_;         ///< snapshots in flight
   node::snapshot_traffic sent_;                  ///< snapshots sent by the current process, as counted so far
+  std::map<node_id, log_index> learns_since_;    ///< while it leads: the commit index when it first saw each learner
   std::pair<bool, std::uint64_t> rights_before_; ///< whether authentication is on, and the revision of the users
   /// The last change of rights that it applied, across starts.
   struct {
