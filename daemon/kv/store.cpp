@@ -72,12 +72,18 @@ void store::begin(log_index index, const command& c, bool answered, const sessio
 /// command, whatever was known when the command was received.
 result<void> store::admit(const command& c, const caller& by) {
   if (result<void> allowed = allows(by, &c); !allowed) return allowed;
-  if (by.how == caller::kind::token) accounts_.use(by.name, sessions_.now_ms());
+  // A snapshot or a hash between two slices must not show the use yet. Commands that may end tokens have no slices.
+  if (by.how == caller::kind::token) token_ = by.name;
+  if (std::holds_alternative<pass_time>(c) || std::holds_alternative<auth_command>(c)) note_token();
   if (const result<identity> who = accounts_.recognise(by)) asker_ = who->user;
   const auto* closes = std::get_if<close_session>(&c);
   for (const session_id used : {call_.session, closes == nullptr ? session_id() : closes->session})
     if (used && !sessions_.is_of(used, asker_)) return error(errc::session_unknown);
   return {};
+}
+
+void store::note_token() {
+  if (!token_.empty()) accounts_.use(std::exchange(token_, {}), sessions_.now_ms());
 }
 
 bool store::proceed(std::size_t visits_max) {
@@ -90,6 +96,7 @@ bool store::proceed(std::size_t visits_max) {
 
 result<reply> store::finish() {
   QUORUMD_INVARIANT(busy() && outcome_ && !running_, "a command is finished once, when it has come to something");
+  note_token();
   applied_ = beginning_;
   beginning_ = {};
   if (call_) sessions_.settle(call_, *outcome_);

@@ -255,6 +255,7 @@ class store {
   void start(const checkpoint_leases& c);
   void start(const auth_command& c);
   [[nodiscard]] result<void> admit(const command& c, const caller& by);
+  void note_token();
   [[nodiscard]] sliced<result<reply>> execute(const delete_range& d);
   [[nodiscard]] sliced<result<reply>> execute(const txn& t);
   [[nodiscard]] sliced<result<reply>> end_lease(lease_id id);
@@ -350,10 +351,11 @@ class store {
   mutable operation_counts operations_;
 
   // The command under way.
-  log_index beginning_; ///< 0: none
-  session_call call_;   ///< set if the command belongs to a session
-  log_index asker_;     ///< the user who gave it, by the entry that added the user; 0: none was needed
-  change making_;       ///< main is 0 if no revision is being made
+  log_index beginning_;    ///< 0: none
+  session_call call_;      ///< set if the command belongs to a session
+  std::string_view token_; ///< the caller's, until its use is noted
+  log_index asker_;        ///< the user who gave it, by the entry that added the user; 0: none was needed
+  change making_;          ///< main is 0 if no revision is being made
   std::optional<run_state> state_;
   std::optional<sliced<result<reply>>> running_;
   std::optional<result<reply>> outcome_;

@@ -195,6 +195,23 @@ TEST_CASE("tokens: nobody gets one for a password that has changed since it was 
   CHECK(s.accounts().tokens() == 0);
 }
 
+TEST_CASE("tokens: a use changes the state only when its command ends") {
+  store s{options{}};
+  auth_rig r(s);
+  r.role("r", permission_type::read_write, "k", no_end);
+  r.user("u", "r");
+  r.enable();
+  r.log_in("u", "t", 60'000);
+  r(the_member_itself, pass_time{1000});
+  const std::uint64_t before = s.content_hash();
+  const command sliced = delete_range{.key = "k", .range_end = "l"};
+  s.begin(s.applied().next(), sliced, true, {}, token_of("t"));
+  CHECK(s.content_hash() == before);
+  REQUIRE(s.proceed(1000));
+  CHECK(s.finish().has_value());
+  CHECK(s.content_hash() != before);
+}
+
 TEST_CASE("tokens: a deliberate bug keeps one after its user is gone") {
   const planted_bug b(bug::keep_tokens);
   store s{options{}};
