@@ -50,7 +50,7 @@ void core::state::append_configuration(const configuration& next, std::span<cons
   for (follower_progress& p : peers)
     if (is_member(next, p.id()) && !is_member(members(), p.id())) p.reset(log.last_index());
   l->departed_at = e.index();
-  l->departing_since = now; // the entry may be committed before the next tick
+  if (!planted(bug::removal_unknown)) l->departing_since = now; // the entry may be committed before the next tick
   configs.append(e);
   log.append(std::move(e));
   configuration_changed();

@@ -175,7 +175,9 @@ result<void> store_builder::add(const record_view& r) {
                             .mod = r.mod_revision,
                             .sub = r.sub,
                             .number = r.version,
-                            .lease = r.lease};
+                            .lease = planted(bug::restore_unleased) && how_.as_of && !store_->leases_.contains(r.lease)
+                                         ? lease_id()
+                                         : r.lease};
   const std::uint64_t hash = version_hash(r.key, parts);
   version::owner v = version::make(parts, hash);
   if (parts.mod > header_.compacted || !r.tombstone()) store_->now_.versions_hash += hash;

@@ -60,10 +60,10 @@ class store {
   ~store();
 
   /// Begins to apply the command of the log entry `index`, which is above applied(). The command and its bytes must
-  /// stay until finish(). Validates it as validate() does; an error changes nothing but applied(). If `answered` is
-  /// false, nobody waits for the answer, and the reply may omit what the command read. A session's command that was
-  /// already applied is not applied again: it gets its earlier answer. A command that its caller may not give changes
-  /// nothing but applied() either.
+  /// stay until finish(), like the caller's name. Validates it as validate() does; an error changes nothing but
+  /// applied(). If `answered` is false, nobody waits for the answer, and the reply may omit what the command read. A
+  /// session's command that was already applied is not applied again: it gets its earlier answer. A command that its
+  /// caller may not give changes nothing but applied() either.
   void begin(log_index index, const command& c, bool answered = true, const session_call& call = {},
              const caller& by = {});
   /// Continues the command and visits at most visits_max records. Returns whether it is ready for finish().

@@ -2,6 +2,7 @@
 
 #include "consensus/storage/erasure_schedule.hpp"
 #include "consensus/types/hex.hpp"
+#include "consensus/types/planted.hpp"
 #include "daemon/node/state/catalog.hpp"
 
 #include <algorithm>
@@ -56,7 +57,7 @@ void keyspace_eraser::maintain() {
   seen_ = list->store().current();
   next_look_ = context_.loop.now() + erasure_delay;
   const std::uint64_t changes = catalog(&list->store()).vanished_changes();
-  if (changes == erased_) return;
+  if (changes == erased_ || planted(bug::keep_deleted_values)) return;
   running_ = true;
   context_.tasks.spawn(run(changes));
 }

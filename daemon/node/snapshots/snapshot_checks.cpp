@@ -1,5 +1,7 @@
 #include "daemon/node/snapshots/snapshot_checks.hpp"
 
+#include "consensus/types/planted.hpp"
+
 #include <algorithm>
 #include <chrono>
 
@@ -49,7 +51,7 @@ storage::result<snapshot_checks::outcome> snapshot_checks::found_damaged(const s
                                                                          const storage::error& e) {
   const std::optional<storage::snapshot_info> before = std::exchange(damaged_, which);
   if (before != which) observer_.snapshot_failed(e.message() + ". A new snapshot replaces it. Check the disk");
-  if (before && before != which) return e;
+  if ((before && before != which) || planted(bug::back_up_damage)) return e;
   return outcome{.needs_another = true};
 }
 
