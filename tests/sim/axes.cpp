@@ -42,6 +42,7 @@ void stretch(plan& o, coro::duration trouble) {
   for (coro::duration* d : {&o.trouble, &o.fault_pause_most, &o.line_pause_most, &o.change_pause_most,
                             &o.garble_pause_most, &o.down_most, &o.hold_pause_most})
     *d *= times;
+  o.slow_times = std::min<std::int64_t>(o.slow_times, 300); // one step may apply a hundred puts
   o.load.clients = std::min<std::uint64_t>(o.load.clients, 12);
   o.load.think_most = std::max<coro::duration>(o.load.think_most, 50ms) * times;
 }
@@ -80,8 +81,7 @@ void have_links(plan& o) {
   allow_many_keys(o);
   stretch(o, 25s);
   o.links = true;
-  o.slow_times = std::min<std::int64_t>(o.slow_times, 300); // one step applies a hundred puts
-  o.drift_most_per_mille = 0;                               // the age of a copy is only as exact as the clock
+  o.drift_most_per_mille = 0; // the age of a copy is only as exact as the clock
   o.network.buffer_bytes = std::max<std::size_t>(o.network.buffer_bytes, o.network.bytes_a_second == 0 ? 16384 : 0);
 }
 
@@ -104,16 +104,24 @@ void have_charter(plan& o, prng p) {
   o.load.deadline_most = std::max<coro::duration>(o.load.deadline_most, 3s);
 }
 
+operator_act draw_act(const plan& o, prng p) {
+  using enum operator_act;
+  // Only a founder's file begins a cluster.
+  std::vector all{restore, recover, damage_snapshots, o.changes_members() ? remove_leader : empty_directories};
+  if (o.load.keyspaces != 0) all.push_back(delete_keyspace);
+  return p.pick(all);
+}
+
 void have_lasting_fault(plan& o, lasting_fault f) {
   const bool fills_memory = f == lasting_fault::unread || f == lasting_fault::other_settings;
   // That would take minutes. A long connection is slow too, because its bytes in flight count as unsent.
-  if (fills_memory && (o.network.bytes_a_second != 0 || o.network.delay_most > 5ms)) return;
+  if ((fills_memory || f == lasting_fault::narrow_uplinks) &&
+      (o.network.bytes_a_second != 0 || o.network.delay_most > 5ms))
+    return;
   o.lasting = f;
   if (fills_memory) {
     allow_megabytes(o);
     allow_many_keys(o);
-    o.group.snapshots.every_bytes = std::max(o.group.snapshots.every_bytes, small_quota_bytes / 2);
-    o.group.snapshots.every_entries = std::max<std::uint64_t>(o.group.snapshots.every_entries, 60);
   }
   if (f == lasting_fault::other_settings) o.group.initial.history_bytes_max /= 2; // the checker then allows compactions
   if (o.lasting == lasting_fault::slow_disk) { // with one entry for each sync, the log could never catch up
@@ -156,6 +164,7 @@ void draw_axes(plan& o, const seeds::of_plan& root) {
   if (root.fork(137).below(8) == 0) return have_charter(o, root.fork(138));
   o.load.users = root.fork(139).below(8) == 0;
   if (root.fork(130).below(4) == 0) have_keyspaces(o, root.fork(131));
+  if (prng p = root.fork(128); o.lasting == lasting_fault::none && p.coin()) o.act = draw_act(o, p);
   const bool is_long = o.links || o.has_groups() || o.lasting != lasting_fault::none;
   if (is_long && root.fork(129).below(8) != 0) beat_slowly(o);
 }

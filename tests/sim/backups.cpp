@@ -14,17 +14,24 @@ using namespace std::chrono_literals;
 coro::task<void> backups::work(coro::time_point until) {
   while (host_.clock().now() < until || counters_[counter::backups] == 0) {
     co_await host_.loop().timers().sleep_for(random_.between(coro::duration(100ms), coro::duration(2s)));
-    const coro::time_point began = host_.clock().now();
-    const std::uint64_t revision_before = host_.nodes().changes().history().last();
-    client_ = &host_.open("", admin_endpoint_of(random_.pick(host_.nodes().with_data())));
-    const bool saved = co_await save();
-    if (saved) host_.complain("a backup of " + client_->node_name(), restore(began, revision_before));
-    co_await host_.close(client_);
+    co_await take(random_.pick(host_.nodes().with_data()));
   }
 }
 
+coro::task<bool> backups::take(node_id from) {
+  const coro::time_point began = host_.clock().now();
+  const std::uint64_t revision_before = host_.nodes().changes().history().last();
+  client_ = &host_.open("", admin_endpoint_of(from));
+  const bool saved = co_await save();
+  if (saved) host_.complain("a backup of " + client_->node_name(), restore(began, revision_before));
+  co_await host_.close(client_);
+  co_return saved;
+}
+
 coro::task<client::call_result> backups::ask(client::client_body body) {
-  return client_->call(std::move(body), host_.clock().now() + 5s + 20 * host_.nodes().the_plan().log_worker.most);
+  const plan& p = host_.nodes().the_plan();
+  const bool is_slow = p.network.bytes_a_second != 0 || p.network.delay_most >= 5ms; // a piece may have a megabyte
+  return client_->call(std::move(body), host_.clock().now() + (is_slow ? 60s : 5s) + 20 * p.log_worker.most);
 }
 
 coro::task<bool> backups::save() {
@@ -62,13 +69,18 @@ coro::task<std::optional<std::uint64_t>> backups::save(group_id group) {
   co_return opened.groups;
 }
 
-complaint backups::restore(coro::time_point began, std::uint64_t revision_before) {
-  const std::string path = "/saved/backup";
-  testing::memory_files disk;
+std::string backups::copy_to(testing::memory_files& disk) const {
+  std::string path = "/saved/backup";
   const auto bytes = std::as_bytes(std::span(file_));
   disk.make_directory("/saved").value();
   (void)disk.open(path, storage::file_system::mode::create).value();
   disk.set_contents(path, {bytes.begin(), bytes.end()});
+  return path;
+}
+
+complaint backups::restore(coro::time_point began, std::uint64_t revision_before) {
+  testing::memory_files disk;
+  const std::string path = copy_to(disk);
   // The first keyspace was created meanwhile. The command then reports a failure too.
   if (!node::check_all_groups(disk, path) && host_.nodes().the_plan().group.groups > 1) return {};
   ++counters_[counter::backups];

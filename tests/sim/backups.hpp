@@ -20,6 +20,10 @@ class backups {
 
   /// After that time, it continues until one backup has succeeded.
   [[nodiscard]] coro::task<void> work(coro::time_point until);
+  /// False if the member fails to give one.
+  [[nodiscard]] coro::task<bool> take(node_id from);
+  /// Writes the last one to that disk, and returns its path.
+  [[nodiscard]] std::string copy_to(testing::memory_files& disk) const;
 
  private:
   /// Appends all groups to file_, as `quorumd snapshot save` does.

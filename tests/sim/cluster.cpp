@@ -126,12 +126,13 @@ void cluster::boot(machine& m) {
                                                     .network = fabric_,
                                                     .disk = m.disk,
                                                     .fatal = m,
-                                                    .observer = protocol_->observer_of(m.id),
+                                                    .observer = m.is_estranged ? nobody_ : protocol_->observer_of(m.id),
                                                     .peers = m,
                                                     .clients = m},
                                      plan_, m.id, m.starts, m.told ? &*m.told : nullptr, m.file ? &*m.file : nullptr);
   if (plan_.load.keyspaces != 0) m.proc->share_routes();
   m.now = machine::phase::up;
+  if (m.is_estranged) m.proc->stop_if_started_before();
   protocol_->starting(m.id);
   for (listener* const l : listeners_) l->starting(m.id, *m.proc);
   const auto opened = m.proc->open();
@@ -144,7 +145,7 @@ void cluster::boot(machine& m) {
     crash(m.id, true, random_.between(coro::duration(10ms), coro::duration(200ms)), "it cannot open");
     return;
   }
-  protocol_->started(m.id);
+  if (!m.is_estranged) protocol_->started(m.id);
   m.proc->start();
 }
 
@@ -372,7 +373,7 @@ void cluster::after_step() {
   for (const auto& m : machines_) {
     if (m->now == machine::phase::crashing) begin_end(*m);
     if (m->now == machine::phase::ending && m->proc->ended()) end(*m);
-    if (m->now == machine::phase::up && m->id.value() == clock_.last_owner()) ran = m->id;
+    if (m->now == machine::phase::up && m->id.value() == clock_.last_owner() && !m->is_estranged) ran = m->id;
   }
   protocol_->stepped(ran);
 }

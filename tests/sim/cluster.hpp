@@ -164,6 +164,7 @@ class cluster {
   std::vector<std::unique_ptr<machine>> machines_;
   committed_changes changes_;
   std::unique_ptr<protocol_checker> protocol_;
+  node::observer nobody_;
   std::string root_token_;
   complaint complaint_;
   bool quiet_ = false;

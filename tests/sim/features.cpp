@@ -61,13 +61,14 @@ constexpr std::array conditions{
 
 bool has_feature(const plan& p, std::string_view name) {
   const auto holds = [&](const feature& f) { return f.name == name && f.is_in(p); };
-  return name == name_of(p.lasting) || std::ranges::any_of(paired_features, holds) ||
+  return name == name_of(p.lasting) || name == name_of(p.act) || std::ranges::any_of(paired_features, holds) ||
          std::ranges::any_of(conditions, holds);
 }
 
-constexpr std::size_t fault_count = fault_names.size() + lasting_names.size() - 1;
+constexpr std::size_t fault_count = first_act_bit + act_names.size() - 1;
 
 std::string_view fault_name(std::size_t bit) {
+  if (bit >= first_act_bit) return act_names[bit - first_act_bit + 1];
   return bit < fault_names.size() ? fault_names[bit] : lasting_names[bit - fault_names.size() + 1];
 }
 
@@ -84,6 +85,8 @@ bool can_meet(std::string_view feature, std::string_view fault) {
     return false; // these aim at Raft's steps
   if (fault == "lasting-narrow" && (feature == "narrow" || feature == "upgrade")) return false; // see draw_axes()
   if (feature == "narrow" && (fault == "lasting-unread" || fault == "lasting-settings")) return false;
+  if (feature == "hotstuff" && std::ranges::count(act_names, fault) != 0) return false;
+  if (fault == "emptied" && (feature == "members" || feature == "learners")) return false; // see draw_act()
   return !is_open(feature, fault);
 }
 
@@ -95,6 +98,7 @@ std::string right_aligned(std::string_view text, std::size_t width) {
 
 std::string check_features(std::string_view list) {
   std::vector<std::string_view> known(lasting_names.begin() + 1, lasting_names.end());
+  known.insert(known.end(), act_names.begin() + 1, act_names.end());
   for (const feature& f : paired_features) known.push_back(f.name);
   for (const feature& f : conditions) known.push_back(f.name);
   for (const std::string_view one : split(list))
@@ -125,6 +129,7 @@ std::string features_of(const plan& p) {
   for (const feature& f : paired_features)
     if (f.is_in(p)) all.push_back(f.name);
   if (p.lasting != lasting_fault::none) all.push_back(name_of(p.lasting));
+  if (p.act != operator_act::none) all.push_back(name_of(p.act));
   return join(all);
 }
 

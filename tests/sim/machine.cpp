@@ -44,7 +44,8 @@ void machine::fatal(coro::fatal_cause cause, const std::string& reason) {
   if (crashed) return note("fatal: " + reason); // like the frozen disk
   tell(told::topic::fault, "fatal: " + reason);
   const plan& p = owner.the_plan();
-  if (cause == coro::fatal_cause::identity && p.changes_members()) return owner.expel(id, "it is no longer a member");
+  if (cause == coro::fatal_cause::identity && (p.changes_members() || is_estranged))
+    return owner.expel(id, "it is no longer a member");
   if (cause != coro::fatal_cause::disk) blame("gave up: " + reason);
   owner.crash(id, false, random_.between(coro::duration(10ms), p.down_most + 10ms), "a fatal error");
 }
@@ -65,7 +66,8 @@ void machine::on_handshake_refused(node_id who, const std::string&, const std::s
       blame("refuses " + other->name() + ": " + why);
     return;
   }
-  if (why.find("SPLIT") != std::string::npos) owner.complain("members of one history report: " + why);
+  if (why.find("SPLIT") != std::string::npos && !is_estranged && !(who && owner.machine_of(who).is_estranged))
+    owner.complain("members of one history report: " + why);
   if (who && owner.machine_of(who).impostor) ++owner.counts()[counter::impostors];
 }
 

@@ -44,7 +44,7 @@ the same moments, and what is left out moves no other:
   --without KIND,...     without crash, crash-within-write, crash-all, stop, partition, one-way, cut, pause, slow-disk,
                          full-disk, failing-sync, slow-candidate, crash-candidate, split, change, line, garble,
                          flips, sessions, leases, watches, port, edits, etcd, keyspaces, backups, lasting,
-                         users, links, quota
+                         users, links, quota, locks, maintenance, routes, operator
   --clients N  --nodes N  --trouble-ms N
   --plain PART,...       these have their defaults: costs, network, lines, workers, log, consensus, node, snapshots, streams
 
@@ -56,7 +56,7 @@ One run can also come from more than its seed, as the variations of a guided swe
 
 /// Sweeps with fewer runs need not cover everything.
 constexpr std::uint64_t long_enough = 100;
-constexpr std::uint64_t long_enough_for_pairs = 400;
+constexpr std::uint64_t long_enough_for_pairs = 3000;
 
 void print(const counters& c) {
   for (std::size_t i = 0; i < counter_infos.size(); ++i)

@@ -121,6 +121,9 @@ void overrides::apply(plan& p) const {
   if (without_others.contains("locks")) p.locks = false;
   if (without_others.contains("maintenance")) p.maintenance = false;
   if (without_others.contains("routes") || p.load.keyspaces == 0) p.routes = p.closes_default = false;
+  if (without_others.contains("operator") || (p.act == operator_act::delete_keyspace && p.load.keyspaces == 0) ||
+      (p.act == operator_act::remove_leader && p.spares == 0))
+    p.act = operator_act::none;
   if (clients) p.load.clients = *clients;
   p.load.session_clients = without_others.contains("sessions") ? 0 : std::min(p.load.session_clients, p.load.clients);
   if (nodes && !p.charter) p.nodes = *nodes;

@@ -104,6 +104,22 @@ struct load_plan {
   [[nodiscard]] std::uint64_t hosts() const { return lines + api_clients + informers; }
 };
 
+/// See operator_acts.
+enum class operator_act : std::uint8_t {
+  none,
+  restore,
+  recover,
+  empty_directories,
+  damage_snapshots,
+  delete_keyspace,
+  remove_leader
+};
+inline constexpr auto act_names = std::to_array<std::string_view>(
+    {"none", "restore", "recover", "emptied", "damaged-snapshots", "deleted-keyspace", "removed-leader"});
+[[nodiscard]] constexpr std::string_view name_of(operator_act a) {
+  return act_names[static_cast<std::size_t>(a)];
+}
+
 /// A member that is added and removed, and never starts.
 inline constexpr node_id without_machine(90);
 
@@ -170,6 +186,7 @@ struct plan {
   bool links = false;                             ///< it is a centre or a site
   bool learners = false;                          ///< most new members do not become voters by themselves
   bool small_quota = false;
+  operator_act act = operator_act::none;
   bool locks = false;
   bool maintenance = false; ///< etcd's maintenance and cluster calls
   bool routes = false;      ///< tenants arrive by port, server name and certificate
@@ -193,7 +210,8 @@ struct plan {
     const bool slow = log_worker.most > election_timeout() / 2 || slow_member != 0;
     return !changes_members() && !first_witness && !stalls && !slow &&
            snapshot_worker.per_mib == coro::duration::zero() && network.slow_per_mille == 0 &&
-           network.bytes_a_second == 0 && !weather && lasting != lasting_fault::narrow_uplinks;
+           network.bytes_a_second == 0 && !weather && lasting != lasting_fault::narrow_uplinks &&
+           act == operator_act::none;
   }
   [[nodiscard]] coro::duration failover_most() const;
   /// The longest sync once the lasting fault has begun.

@@ -51,8 +51,8 @@ class process {
   /// The process was never started, or it has ended and was drained.
   ~process();
 
-  /// Before open(): makes it a member of another cluster than identity_of() describes.
-  void belong_to(wire::local_identity self) { identity_ = std::move(self); }
+  /// Before open(): it ends as the daemon does if another member knows an earlier directory of this founder.
+  void stop_if_started_before() { heeds_earlier_start_ = true; }
   /// Before open(): it uses HotStuff. `peers` carries its streams to other members; null: the usual network.
   void follow_charter(node::charter_options o, coro::network* peers) {
     charter_ = std::move(o);
@@ -129,6 +129,7 @@ class process {
   std::shared_ptr<node::route_table> routes_;
   std::optional<daemon::routes_file> routes_file_;
   std::vector<extension*> extensions_;
+  bool heeds_earlier_start_ = false;
   bool started_ = false;
   bool ended_ = false;
 };

@@ -16,6 +16,7 @@
 #include "tests/sim/lease_cycles.hpp"
 #include "tests/sim/member_changes.hpp"
 #include "tests/sim/nemesis.hpp"
+#include "tests/sim/operator_acts.hpp"
 #include "tests/sim/quota_filler.hpp"
 #include "tests/sim/renewals.hpp"
 #include "tests/sim/sites/sites.hpp"
@@ -87,6 +88,8 @@ class run final : private cluster::listener {
       if (good()) recovery();
       if (good()) end();
       if (good() && plan_.lasting != lasting_fault::none) degrade();
+      if (good() && plan_.act != operator_act::none && begin_last_phase("the operator acts"))
+        acts_.emplace(*host_, records_).run();
     }
     host_.reset();
     run_result r;
@@ -94,7 +97,7 @@ class run final : private cluster::listener {
     clients_.gather(counters_);
     r.complaint = cluster_.wrong();
     r.counts = counters_;
-    r.faults = script_.kinds() | (degradation_ ? bit_of(plan_.lasting) : 0);
+    r.faults = script_.kinds() | (degradation_ ? bit_of(plan_.lasting) : 0) | (acts_ ? bit_of(plan_.act) : 0);
     if (counters_[counter::charters] != 0) r.faults |= fault_set{1} << static_cast<unsigned>(fault_kind::change);
     r.hash = clock_.trace().hash();
     r.events = clock_.trace().events();
@@ -345,13 +348,18 @@ class run final : private cluster::listener {
     if (j.is == judgement::verdict::undecided) cluster_.complain("linearizability is undecided: " + j.why);
   }
 
-  void degrade() {
+  bool begin_last_phase(const char* what) {
     watchers_.stop();
     changes_.stop();
     cluster_.expect_quiet(false);
-    tell("the phase with a lasting fault begins");
-    if (!until([&] { return bool(cluster_.leader()); }, 10s) || !degradation_.emplace(*host_, counters_).run()) return;
-    if (sites_ != nullptr && !cluster_.has_forgotten()) sites_->resume();
+    tell(what);
+    return until([&] { return bool(cluster_.leader()); }, 10s);
+  }
+
+  void degrade() {
+    if (!begin_last_phase("the phase with a lasting fault begins") || !degradation_.emplace(*host_, counters_).run())
+      return;
+    if (sites_ != nullptr) sites_->resume();
     if (good()) degradation_->test_promise();
   }
 
@@ -402,6 +410,7 @@ class run final : private cluster::listener {
   keyspace_records records_;
   std::optional<keyspace_load> keyspaces_;
   std::optional<backups> backups_;
+  std::optional<operator_acts> acts_;
   std::optional<degradation> degradation_;
   std::optional<client_host> host_; ///< ends first, because its tasks use the members above
 };

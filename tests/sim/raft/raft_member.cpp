@@ -25,7 +25,8 @@ std::string text(const hard_state& h) {
 
 void raft_member::member_refused(node_id who, const std::string& why) {
   host.note("refuses n" + std::to_string(who.value()) + ": " + why);
-  if (!plan_.changes_members()) cluster_.complain("a member was refused: " + why);
+  if (!plan_.changes_members() && !cluster_.machine_of(who).is_estranged)
+    cluster_.complain("a member was refused: " + why);
 }
 
 void raft_member::role_changed(const raft::soft_state& s) {
@@ -212,7 +213,7 @@ void raft_member::look_at() {
   look_at_memory(core);
   const log_view view{s.first, s.last, [&](log_index i) { return core.term_at(i); }};
   cluster_.complain(records_.logs.has(host.name(), view));
-  look_at_members(view);
+  if (!cluster_.has_forgotten()) look_at_members(view); // `recover` changes the voters by force
   if (!first_look && s.hard != before.hard) look_at_vote(s.hard);
   if (host.impostor && s.commit) host.blame("takes part, although its disk was wiped");
   if (s.soft != before.soft) learns_since_.clear();
@@ -269,8 +270,9 @@ void raft_member::look_at_vote(const hard_state& given) {
 /// entries that are not durable or not committed.
 void raft_member::look_at_memory(const raft::core& core) {
   const raft::options& o = plan_.group.raft;
-  const std::size_t most = std::max(o.cache_bytes_max, o.backlog_bytes_max) + o.inflight_bytes_max +
-                           o.uncommitted_bytes_max + o.append_bytes_max + frames_under_way;
+  const std::size_t most =
+      std::max(o.cache_bytes_max, o.backlog_bytes_max) + o.inflight_bytes_max + o.uncommitted_bytes_max +
+      std::max(o.append_bytes_max, plan_.edits_per_mille != 0 ? frames_under_way : 0) + frames_under_way;
   if (core.cached_bytes() > most)
     cluster_.complain(name_of(id) + " has " + std::to_string(core.cached_bytes()) +
                       " bytes of its log in memory, of which " + std::to_string(most) + " exceed the limit");

@@ -1,0 +1,51 @@
+#pragma once
+
+#include "tests/sim/backups.hpp"
+
+#include <string>
+
+namespace quorumd::sim {
+
+/// The phase after a run's final checks: an operator does one drastic thing to a Raft cluster, through the product's
+/// code. It must outlive the host.
+class operator_acts {
+ public:
+  operator_acts(client_host& h, keyspace_records& r)
+      : host_(h)
+      , backups_(h, r, h.nodes().counts()) {}
+  void run();
+
+ private:
+  void restore();
+  void recover();
+  void empty_directories();
+  void damage_snapshots();
+  void delete_keyspace();
+  void remove_leader();
+
+  [[nodiscard]] bool back_up(node_id from);
+  [[nodiscard]] coro::task<void> save(node_id from);
+  /// Waits for the answer. After a failure, `error_` says why.
+  bool ask(node_id at, const std::string& keyspace, const client::client_body& request);
+  [[nodiscard]] coro::task<void> call(node_id at, std::string keyspace, client::client_body request);
+  /// Asks random members until one succeeds.
+  void insist(const std::string& keyspace, const client::client_body& request);
+  [[nodiscard]] bool take_down(const std::vector<node_id>& ids);
+  void expect_state(node_id at, std::uint64_t as_of);
+  void complain(const std::string& what) { host_.complain("after " + std::string(name_of(plan_.act)), what); }
+
+  client_host& host_;
+  cluster& cluster_ = host_.nodes();
+  const plan& plan_ = cluster_.the_plan();
+  const change_history& history_ = cluster_.changes().history();
+  const coro::duration wait_most_ =
+      20 * plan_.election_timeout() + 40 * plan_.log_worker.most + std::chrono::seconds(10);
+  prng random_ = host_.clock().random().fork(3005);
+  sim_entropy entropy_{random_.fork(1)};
+  backups backups_;
+  wire::request_errc code_ = wire::request_errc::none;
+  std::string error_;
+  std::vector<client::status_row> rows_; ///< the last status
+};
+
+} // namespace quorumd::sim
