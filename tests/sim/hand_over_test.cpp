@@ -21,6 +21,22 @@ plan with_room(std::uint64_t seed) {
 
 } // namespace
 
+TEST_CASE("a node that stops runs a chain of calls to its end") {
+  plan p;
+  p.wal.segment_bytes = p.wal.reserve_bytes = 65536;
+  test_cluster w(p);
+  const node_id id = w.follower();
+  node::node& n = w.cluster().the_node(id);
+  int left = 1000;
+  const std::function<void(node::keyspace&)> step = [&](node::keyspace&) {
+    if (--left != 0) n.call(step);
+  };
+  n.call(step);
+  w.cluster().stop(id, 0s, 1h);
+  REQUIRE(w.until([&] { return w.cluster().down(id); }, 10s));
+  CHECK(left == 0);
+}
+
 // Requests come so often that some are always on their way to the former leader.
 TEST_CASE("hand-overs of the leadership fail no write and no read") {
   test_cluster w(with_room(1));

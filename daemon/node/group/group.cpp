@@ -192,7 +192,9 @@ void group::fail_all() {
   queues_.end();
   ordering_->end();
   keyspaces_.end();
-  calls_inbox_.take([](const std::function<void()>& f) { f(); }); // answers that the steps above left for later
+  // The steps above leave answers for later. Each may start a client's next step, whose refusal comes later too.
+  while (calls_inbox_.take([](const std::function<void()>& f) { f(); })) {
+  }
   sinks_.flush();
 }
 
