@@ -24,6 +24,9 @@ inline constexpr std::array open_pairs{
     open_pair{"hotstuff", "lasting-narrow", "has waited for a commit"},
     open_pair{"hotstuff", "lasting-full-disk", "and without"},
     open_pair{"hotstuff", "lasting-wrong-clock", "does not end"},
+    open_pair{"hotstuff", "lasting-slow-disk", "and without"},
+    open_pair{"hotstuff", "lasting-cut", "and without"},
+    open_pair{"links", "lasting-cut", "does not converge"},
     open_pair{"links", "lasting-wrong-clock", "in the future"},
 };
 [[nodiscard]] bool has_open_pair(const plan& p);

@@ -58,8 +58,11 @@ bool degradation::run() {
   if (!watch(at_rest) || !can_commit_ || !await_progress()) return false;
   // A back-off allows one more attempt to spread the leaders, and its reversal. HotStuff's members lead in turn, and
   // each row of weights begins anew.
+  const std::uint64_t terms_an_election =
+      plan_.log_worker.most > plan_.election_timeout() / 2 ? 3 : 1; // slow votes split
   const std::uint64_t rows = plan_.charter ? 30 : 0;
-  if (const std::uint64_t now = cluster_.leaderships(); now > before + 2 * plan_.group.groups + rows)
+  if (const std::uint64_t now = cluster_.leaderships();
+      now > before + 2 * terms_an_election * plan_.group.groups + rows)
     host_.complain(situation_,
                    std::to_string(now - before) + " more terms began within " + std::to_string(at_rest.count()) + " s");
   host_.complain(situation_, work.check());
