@@ -42,6 +42,7 @@ class machine final : public coro::fatal_hook, public wire::peer_observer, publi
   bool crashed = false;                     ///< and was not stopped
   bool outside = false;                     ///< its disk is empty, and it does not start before it joins a cluster
   bool impostor = false;                    ///< its disk was wiped, and it starts as if nothing had happened
+  bool promoted_by_hand = false;            ///< then it may lag
   bool is_estranged = false;                ///< it may found another history, so the protocol's checker ignores it
   std::optional<node::introduction> told;   ///< when it joined
   std::optional<edited_file> file;          ///< once it was edited

@@ -231,6 +231,7 @@ void member_changes::find_lost_newcomer() {
   if (!leader) return;
   node::node& n = cluster_.the_node(leader);
   for (const auto& [id, record] : n.the_raft().members().admin().in_force().records) {
+    if (id == without_machine) continue;
     const auto recorded = n.the_keyspace().state().members().recorded(id);
     const bool there = cluster_.up(id) && !cluster_.outside(id);
     if (!recorded || (there && cluster_.the_node(id).self().incarnation == *recorded)) continue;
@@ -274,6 +275,10 @@ void member_changes::ask(client::member_change c) {
   const node_id leader = cluster_.leader();
   if (!leader) return;
   asked_at_ = clock_.now();
+  for (const node_id id : cluster_.ids())
+    if (c.action == member_action::promote &&
+        std::ranges::count(c.members, name_of(id), &client::member_spec::name) != 0)
+      cluster_.machine_of(id).promoted_by_hand = true;
   clock_.record("members", leader.value(), static_cast<std::uint64_t>(c.action));
   if (clock_.trace().heeded())
     clock_.trace().tell(clock_.now(),

@@ -253,7 +253,8 @@ void raft_member::look_at_promotions() {
   std::erase_if(learns_since_, [&](const auto& one) {
     if (std::ranges::count(core.members().learners, one.first) != 0) return false;
     for (const raft::peer_progress& p : core.progress())
-      if (p.id == one.first && p.match < one.second && std::ranges::count(core.members().voters, p.id) != 0)
+      if (p.id == one.first && p.match < one.second && std::ranges::count(core.members().voters, p.id) != 0 &&
+          !cluster_.machine_of(p.id).promoted_by_hand)
         host.blame("promotes " + name_of(p.id) + ", which has not caught up");
     return true;
   });

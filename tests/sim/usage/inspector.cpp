@@ -100,7 +100,7 @@ coro::task<void> inspector::check_members(visit& v) {
   for (const pb::Member& m : r.members())
     if (!listed.insert(m.id()).second || m.peerurls_size() != 1 || !m.peerurls(0).ends_with("//" + m.name() + ":2380"))
       host_.complain(v.who, "MemberList has a wrong row: " + m.ShortDebugString());
-  if (plan_.spares != 0) co_return;
+  if (plan_.spares != 0 || (plan_.charter && plan_.charter->next)) co_return;
   std::set<std::uint64_t> serving; // a witness refuses tenants
   for (const node_id id : cluster_.ids()) serving.insert(id_of(id));
   if (v.is_tenant && plan_.first_witness) serving.erase(*serving.rbegin());
