@@ -17,7 +17,7 @@
 namespace quorumd::sim {
 
 [[nodiscard]] std::uint64_t payload_hash(std::span<const std::byte> payload);
-/// Identifies an encoded command in the checkers, whoever its caller is.
+/// Identifies an encoded command in the checkers, without its caller.
 [[nodiscard]] std::uint64_t command_hash(std::span<const std::byte> payload);
 
 /// The changes of keys and leases by the committed log. The first store that applies an entry defines them, and the

@@ -109,7 +109,7 @@ void degradation::begin() {
     break;
   case lasting_fault::narrow_uplinks: {
     network_options o = cluster_.network().options();
-    // A heartbeat waits behind the buffer, which also holds the bytes in transit.
+    // A heartbeat waits for the buffer, which also holds the bytes in transit.
     o.buffer_bytes = 8192 + static_cast<std::size_t>(narrow_bytes_a_second * o.delay_most / 1s);
     cluster_.network().set_options(o);
     cluster_.network().limit_uplinks(cluster_.ids().back().value(),

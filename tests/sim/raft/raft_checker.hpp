@@ -34,7 +34,7 @@ class raft_checker final : public protocol_checker {
   [[nodiscard]] std::string standing(node_id id) const override;
 
  private:
-  /// Whom a leader can hear.
+  /// The members that a leader can hear.
   struct reach {
     std::optional<coro::time_point> deaf_since; ///< since when it leads without hearing a quorum
     coro::time_point look_again;                ///< when to check that next

@@ -27,7 +27,7 @@ class channel final : private etcd::line::user {
     coro::endpoint at;
     std::string greeting{};
     std::string token{};
-    std::uint32_t window = 65'535; ///< of each call
+    std::uint32_t window = 65'535; ///< for each call
   };
   /// The way on which that member gives a client all rights to the keys of `default`.
   [[nodiscard]] static target to_default(cluster& c, node_id id);

@@ -50,7 +50,7 @@ class inspector final : public workload {
   prng random_;
   /// By the keyspace's cluster id, the compacted revision and the hashed one.
   std::map<std::tuple<std::uint64_t, std::int64_t, std::int64_t>, std::uint32_t> hashes_;
-  std::map<std::uint64_t, std::uint64_t> leaders_; ///< of `default`, by term
+  std::map<std::uint64_t, std::uint64_t> leaders_; ///< in `default`, by term
 };
 
 } // namespace quorumd::sim
