@@ -54,11 +54,11 @@ coro::task<std::optional<std::uint64_t>> backups::save(group_id group) {
   const client::call_result current = co_await ask(any);
   if (!current) co_return std::nullopt;
   client::snapshot_request r{.at_least = {}, .group = group};
-  const std::uint64_t connection = client_->counters().connections;
+  const boot_id confirmed = client_->server().boot;
   client::snapshot_reply opened;
   while (r.handle == 0 || r.offset < opened.total) {
     const client::call_result answer = co_await ask(r);
-    if (!answer || (r.handle == 0 && client_->counters().connections != connection)) co_return std::nullopt;
+    if (!answer || (r.handle == 0 && client_->server().boot != confirmed)) co_return std::nullopt;
     const auto& reply = std::get<client::snapshot_reply>(answer->reply.body);
     if (r.handle == 0) opened = reply;
     file_ += reply.bytes;

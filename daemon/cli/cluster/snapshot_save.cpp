@@ -92,9 +92,10 @@ class saving {
       // A user for backups may not read keys. The node says so only when it is up to date, which is all that counts.
       if (answer.has_error() && answer.error().store().code() != kv::errc::permission_denied)
         co_return complain(answer.error());
+      node_ = session_.client.endpoint();
     }
-    // A new connection may reach a node that is behind, also at the same address: after a restart, or through a proxy.
-    const std::uint64_t connection = session_.client.counters().connections;
+    // Another process at the same address may lag: after a restart, or through a proxy.
+    const boot_id confirmed = session_.client.server().boot;
     std::optional<coro::time_point> failing;
     for (log_index wanted;;) {
       client::client_body body =
@@ -110,8 +111,8 @@ class saving {
                  .bytes = {},
                  .note = {},
                  .groups = reply->groups};
-      node_ = session_.client.endpoint();
-      if (session_.client.counters().connections != connection && !stale_) {
+      const bool has_moved = std::exchange(node_, session_.client.endpoint()) != session_.client.endpoint();
+      if ((has_moved || session_.client.server().boot != confirmed) && !stale_) {
         opened->handle = 0;
         co_return std::nullopt;
       }
