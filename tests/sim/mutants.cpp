@@ -130,7 +130,7 @@ constexpr std::array mutants{
     mutant{bug::restore_unleased, "restore,leases"},
     mutant{bug::back_up_damage, "damaged-snapshots"},
     mutant{bug::keep_deleted_values, "deleted-keyspace"},
-    mutant{bug::removal_unknown, "removed-leader"},
+    mutant{bug::removal_unknown, by_unit_test},
     mutant{bug::own_routes_only, "routes"},
     mutant{bug::open_default, "closed-default"},
     mutant{bug::orphan_is_user, "routes"},
