@@ -37,8 +37,8 @@ struct job final : coro::worker::job {
 };
 
 /// The disk, loop and two workers of a node. Its jobs may pause.
-struct machine {
-  explicit machine(std::uint64_t pause_part, std::uint64_t seed = 1)
+struct job_rig {
+  explicit job_rig(std::uint64_t pause_part, std::uint64_t seed = 1)
       : clock(seed, false, coro::duration::zero())
       , loop(clock.make_loop("n1", 1))
       , disk(clock, 1, prng(2))
@@ -49,7 +49,7 @@ struct machine {
     f = disk.files().open(path, file_system::mode::create).value();
     REQUIRE(disk.files().sync_directory("/data").has_value());
   }
-  ~machine() { clock.release(*loop); }
+  ~job_rig() { clock.release(*loop); }
 
   void until(const std::function<bool()>& condition) {
     while (!condition() && clock.step(clock.now() + 1s)) {
@@ -111,7 +111,7 @@ TEST_CASE("two fibers pause in turn, and each continues where it was") {
 
 // Between the write and the sync of the log's worker, a job of another worker begins, finds the written data, and ends.
 TEST_CASE("another job can run between the write and the sync of a job that pauses") {
-  machine m(1);
+  job_rig m(1);
   job writes([&m] { write_sectors(*m.f, 1); });
   job looks([&m] { CHECK(m.f->size().value() == sector.size()); });
   m.first.submit(writes, *m.loop);
@@ -128,7 +128,7 @@ TEST_CASE("another job can run between the write and the sync of a job that paus
 }
 
 TEST_CASE("a job that does not pause runs at one moment") {
-  machine m(0);
+  job_rig m(0);
   job writes([&m] { write_sectors(*m.f, 5); });
   m.first.submit(writes, *m.loop);
   m.until([&] { return m.visible() != 0; });
@@ -138,7 +138,7 @@ TEST_CASE("a job that does not pause runs at one moment") {
 
 // The power fails between two calls of a job. The job ends with a dead disk, and its earlier effects stay.
 TEST_CASE("a crash during a job keeps the effects of its earlier calls") {
-  machine m(4);
+  job_rig m(4);
   std::uint64_t written = 0;
   job writes([&] { written = write_sectors(*m.f, 9); });
   job waits([&m] { CHECK(m.f->write(0, sector).has_error()); });
@@ -159,7 +159,7 @@ TEST_CASE("a crash during a job keeps the effects of its earlier calls") {
 
 TEST_CASE("a job pauses at the same moments in every run of a seed") {
   const auto hash_of = [](std::uint64_t seed) {
-    machine m(2, seed);
+    job_rig m(2, seed);
     job writes([&m] { write_sectors(*m.f, 4); });
     job others([&m] { write_sectors(*m.f, 6); });
     m.first.submit(writes, *m.loop);
