@@ -136,6 +136,7 @@ TEST_CASE("one diverged voter and silent witnesses do not stop the others") {
   test_cluster w(compared());
   w.go_on(1s);
   change(w, {.action = member_action::add, .members = {spec(4, true), spec(5, true)}});
+  for (const std::uint64_t n : {4U, 5U}) w.cluster().machine_of(node_id(n)).promoted_by_hand = true;
   change(w, {.action = member_action::promote, .members = {spec(4, false), spec(5, false)}, .force = true});
   REQUIRE(w.core(w.cluster().leader()).members().voters.size() == 5);
   check_one_differs(w);
