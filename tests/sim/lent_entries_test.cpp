@@ -19,6 +19,9 @@ struct lending {
     w.go_on(2s);
     w.write(1);
     nodes = nodes_of(w);
+    const log_index last = w.core(nodes.leader).last_index();
+    for (const node_id id : w.cluster().ids())
+      REQUIRE(w.until([&] { return w.core(id).persisted_index() >= last; }, 10s));
     asked = {.group = group_id(1), .term = w.core(nodes.other).hard().term, .index = w.core(nodes.other).last_index()};
   }
   void ask(std::size_t times) {

@@ -94,6 +94,7 @@ bool stands_while_it_catches_up(bug b = bug::none) {
 TEST_CASE("a member with a full disk gets a snapshot ever more rarely, and catches up once it has space") {
   plan p = narrow_lines();
   p.group.transfers.delegate = true;
+  p.wal.segment_bytes = p.wal.reserve_bytes = 16384; // otherwise the log makes room
   test_cluster w(p);
   const node_id behind = w.follower();
   const node_id leader = w.cluster().leader();
