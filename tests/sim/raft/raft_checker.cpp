@@ -35,7 +35,10 @@ void raft_checker::stepped(node_id ran) {
     m.look_at_patience();
     look_at_leader(m);
     look_at_learners(m);
-    if (plan_.load.keyspaces != 0) cluster_.complain(groups_.look(m.host.name(), m.host.proc->the_node()));
+    // `recover` changes the voters of all groups at once, so group 1 may commit that first.
+    const bool is_recovered = plan_.act == operator_act::recover && cluster_.has_forgotten();
+    if (plan_.load.keyspaces != 0 && !is_recovered)
+      cluster_.complain(groups_.look(m.host.name(), m.host.proc->the_node()));
   }
   look_at_service();
 }

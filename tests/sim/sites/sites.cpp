@@ -26,7 +26,8 @@ sites::added_cluster::added_cluster(cluster& beside, plan p, fault_script& scrip
 
 sites::sites(client_host& h, fault_script& script)
     : host_(h)
-    , check_every_(1s + std::chrono::floor<std::chrono::seconds>(10 * main_.the_plan().log_worker.most))
+    , check_every_(1s + std::chrono::floor<std::chrono::seconds>(10 * main_.the_plan().log_worker.most +
+                                                                 40 * main_.the_plan().network.delay_most))
     , pause_most_(random_.pick(std::array<coro::duration, 3>{1s, 3s, 10s}))
     , wipes_(random_.below(3) == 0)
     , weather_({.kind = random_.pick(std::array{climate::calm, climate::bursts, climate::satellite, climate::radio}),
