@@ -250,7 +250,8 @@ void connection::look_after(coro::time_point now, bool crowded) {
   leave_if_evicted();
   if (broken_) return;
   // A watch sends nothing more, and this member may know its user by now. A node that stops may never answer.
-  if (!stopped_) service_.meet(service_.guest().last_shown());
+  // Once the writer is cancelled, serve() waits for no further answer.
+  if (!stopped_ && !writing_.cancelled()) service_.meet(service_.guest().last_shown());
   if (const std::string why = complaint(now); !why.empty()) {
     observer_.bad_client(stream_->remote(), why);
     break_off();
