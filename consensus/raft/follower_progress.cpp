@@ -23,13 +23,12 @@ void follower_progress::reset(log_index last) {
 void follower_progress::accepted(log_index match, log_index first_kept) {
   match_ = std::max(match_, match);
   switch (state_) {
-  case state_type::probe:
-    break;
   case state_type::replicate:
     window.free_to(match_);
     next_ = std::max(next_, match_.next());
     check_due_ = false;
     return;
+  case state_type::probe: // a slow disk may still acknowledge entries from before the snapshot that was just sent
   case state_type::snapshot:
     if (match_.next() < first_kept) return;
     break;

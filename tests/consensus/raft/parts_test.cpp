@@ -241,6 +241,17 @@ TEST_CASE("progress: the window of a follower") {
   CHECK(w.size() == 0);
 }
 
+TEST_CASE("progress: a late answer from before a snapshot causes no second snapshot") {
+  follower_progress p(id(2), 8, 1000);
+  p.reset(log_index(30));
+  p.become_snapshot(log_index(20));
+  p.snapshot_ended(true, log_index(20));
+  p.accepted(log_index(5), log_index(21));
+  CHECK(p.next() == log_index(21));
+  p.accepted(log_index(20), log_index(21));
+  CHECK(p.state() == state_of::replicate);
+}
+
 // From probing to replicating and back, and the state during a snapshot.
 TEST_CASE("progress: the states of a follower") {
   follower_progress p(id(2), 8, 1000);
