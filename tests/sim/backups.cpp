@@ -1,11 +1,11 @@
 #include "tests/sim/backups.hpp"
 
-#include "consensus/storage/backup_file.hpp"
+#include "daemon/cli/cluster/backup_download.hpp"
 #include "daemon/node/recovery/offline.hpp"
 #include "tests/support/memory_files.hpp"
 
 #include <span>
-#include <vector>
+#include <variant>
 
 namespace quorumd::sim {
 
@@ -21,52 +21,25 @@ coro::task<void> backups::work(coro::time_point until) {
 coro::task<bool> backups::take(node_id from) {
   const coro::time_point began = host_.clock().now();
   const std::uint64_t revision_before = host_.nodes().changes().history().last();
-  client_ = &host_.open("", admin_endpoint_of(from));
-  const bool saved = co_await save();
-  if (saved) host_.complain("a backup of " + client_->node_name(), restore(began, revision_before));
-  co_await host_.close(client_);
-  co_return saved;
-}
-
-coro::task<client::call_result> backups::ask(client::client_body body) {
   const plan& p = host_.nodes().the_plan();
   const bool is_slow = p.network.bytes_a_second != 0 || p.network.delay_most >= 5ms; // a piece may have a megabyte
-  return client_->call(std::move(body), host_.clock().now() + (is_slow ? 60s : 5s) + 20 * p.log_worker.most);
-}
-
-coro::task<bool> backups::save() {
+  const auto timeout = std::chrono::ceil<std::chrono::milliseconds>((is_slow ? 60s : 5s) + 20 * p.log_worker.most);
+  sim_entropy entropy(random_.fork(1));
+  const client::client_options of_default;
+  client::client& c = host_.open("", admin_endpoint_of(from));
+  cli::command_context context{host_.loop(), host_.network(), entropy, c, of_default, timeout};
   file_.clear();
-  std::vector<std::uint64_t> sizes;
-  for (group_id next(2);;) {
-    const std::size_t before = file_.size();
-    const std::optional<std::uint64_t> groups = co_await save(next);
-    if (!groups) co_return false;
-    sizes.push_back(file_.size() - before);
-    if (*groups == 0) break;
-    next = next.value() < *groups ? next.next() : wire::first_group;
-  }
-  if (sizes.size() > 1) file_ += storage::backup_index(sizes);
-  co_return true;
-}
-
-coro::task<std::optional<std::uint64_t>> backups::save(group_id group) {
-  const client::range_read any{.request = {.key = "-"}, .serializable = false};
-  const client::call_result current = co_await ask(any);
-  if (!current) co_return std::nullopt;
-  client::snapshot_request r{.at_least = {}, .group = group};
-  const boot_id confirmed = client_->server().boot;
-  client::snapshot_reply opened;
-  while (r.handle == 0 || r.offset < opened.total) {
-    const client::call_result answer = co_await ask(r);
-    if (!answer || (r.handle == 0 && client_->server().boot != confirmed)) co_return std::nullopt;
-    const auto& reply = std::get<client::snapshot_reply>(answer->reply.body);
-    if (r.handle == 0) opened = reply;
-    file_ += reply.bytes;
-    r = {.handle = opened.handle, .offset = r.offset + reply.bytes.size(), .at_least = opened.index, .group = group};
-    // The protocol has no wait for a snapshot, so the client asks again.
-    if (r.handle == 0) co_await host_.loop().timers().sleep_for(50ms);
-  }
-  co_return opened.groups;
+  cli::backup_download download(context, false, [this](std::string_view bytes, double) {
+    file_ += bytes;
+    return storage::result<void>();
+  });
+  const cli::backup_download::failure failed = co_await download.run(true);
+  if (failed)
+    host_.note("no backup: " + std::visit([](const auto& e) { return e.message(); }, *failed));
+  else
+    host_.complain("a backup of " + c.node_name(), restore(began, revision_before));
+  co_await host_.close(&c);
+  co_return !failed;
 }
 
 std::string backups::copy_to(testing::memory_files& disk) const {

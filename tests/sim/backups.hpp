@@ -3,7 +3,6 @@
 #include "tests/sim/client_host.hpp"
 #include "tests/sim/keyspaces/keyspace_records.hpp"
 
-#include <optional>
 #include <string>
 
 namespace quorumd::sim {
@@ -26,18 +25,12 @@ class backups {
   [[nodiscard]] std::string copy_to(testing::memory_files& disk) const;
 
  private:
-  /// Appends all groups to file_, as `quorumd snapshot save` does.
-  [[nodiscard]] coro::task<bool> save();
-  /// Returns the number of groups, or 0 if this was the first one. Nothing: it failed.
-  [[nodiscard]] coro::task<std::optional<std::uint64_t>> save(group_id group);
-  [[nodiscard]] coro::task<client::call_result> ask(client::client_body body);
   [[nodiscard]] complaint restore(coro::time_point began, std::uint64_t revision_before);
 
   client_host& host_;
   keyspace_records& records_;
   counters& counters_;
   prng random_;
-  client::client* client_ = nullptr;
   std::string file_;
 };
 

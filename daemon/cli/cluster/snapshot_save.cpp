@@ -6,6 +6,7 @@
 #include "consensus/storage/snapshot_file.hpp"
 #include "consensus/types/hex.hpp"
 #include "coro/entropy.hpp"
+#include "daemon/cli/cluster/backup_download.hpp"
 #include "daemon/cli/cluster/backup_folder.hpp"
 #include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
@@ -20,19 +21,13 @@
 #include "daemon/etcd_files/etcd_export.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 namespace quorumd::cli {
 namespace {
-
-constexpr auto wait_interval = std::chrono::milliseconds(200);
-/// The command fails if a node fails to take a snapshot for this long.
-constexpr auto failing_max = std::chrono::seconds(15);
 
 /// The place for a backup: a file, a stream, or a directory that keeps the newest few.
 struct destination {
@@ -47,140 +42,6 @@ struct destination {
     return keep == 0 ? storage::parent_of(path) : path;
   }
 };
-
-/// Copies one group's snapshot from a node, to the end of the file.
-class saving {
- public:
-  saving(command_context& s, new_file& to, bool stale, group_id group)
-      : session_(s)
-      , to_(to)
-      , stale_(stale)
-      , group_(group)
-      , begin_(to.size()) {}
-
-  /// Returns the exit code.
-  coro::task<int> run() {
-    for (client::snapshot_reply opened;;) {
-      std::optional<int> failed = co_await open(&opened);
-      if (failed) co_return *failed;
-      if (opened.handle == 0) continue; // another node answers now
-      total_ = opened.total;
-      index_ = opened.index;
-      groups_ = opened.groups;
-      is_keyspace_ = total_ == 0 || !session_.options.keyspace.empty();
-      failed = co_await copy(opened.handle);
-      co_return failed.value_or(config::exit_code::ok);
-    }
-  }
-  [[nodiscard]] std::uint64_t index() const { return index_.value(); }
-  /// 0 if the node has sent the first group, whichever was asked for.
-  [[nodiscard]] std::uint64_t groups() const { return groups_; }
-  [[nodiscard]] std::uint64_t copied() const { return to_.size() - begin_; }
-  [[nodiscard]] const std::string& node() const { return node_; }
-  /// Whether the node has sent one keyspace, in etcd's format. A port or a certificate may have selected it.
-  [[nodiscard]] bool is_keyspace() const { return is_keyspace_; }
-
- private:
-  /// Waits until the node has a snapshot of everything that was acknowledged before. Returns the exit code if that
-  /// fails. Without a handle, the caller must try again.
-  coro::task<std::optional<int>> open(client::snapshot_reply* opened) {
-    if (!stale_) {
-      client::client_body body = client::range_read{
-          .request = {.key = std::string_view("\0", 1), .count_only = true, .skip_count = true}, .serializable = false};
-      const coro::time_point deadline = session_.deadline();
-      const client::call_result answer = co_await session_.client.call(std::move(body), deadline);
-      // A user for backups may not read keys. The node says so only when it is up to date, which is all that counts.
-      if (answer.has_error() && answer.error().store().code() != kv::errc::permission_denied)
-        co_return complain(answer.error());
-      node_ = session_.client.endpoint();
-    }
-    // Another process at the same address may lag: after a restart, or through a proxy.
-    const boot_id confirmed = session_.client.server().boot;
-    std::optional<coro::time_point> failing;
-    for (log_index wanted;;) {
-      client::client_body body =
-          client::snapshot_request{.handle = 0, .offset = 0, .at_least = wanted, .group = group_, .stale = stale_};
-      const coro::time_point deadline = session_.deadline();
-      const client::call_result answer = co_await session_.client.call(std::move(body), deadline);
-      if (answer.has_error()) co_return complain(answer.error());
-      const auto* reply = body_of<client::snapshot_reply>(answer);
-      if (reply == nullptr) co_return complain(unexpected_answer(session_));
-      *opened = {.handle = reply->handle,
-                 .index = reply->index,
-                 .total = reply->total,
-                 .bytes = {},
-                 .note = {},
-                 .groups = reply->groups};
-      const bool has_moved = std::exchange(node_, session_.client.endpoint()) != session_.client.endpoint();
-      if ((has_moved || session_.client.server().boot != confirmed) && !stale_) {
-        opened->handle = 0;
-        co_return std::nullopt;
-      }
-      if (reply->handle != 0) co_return std::nullopt;
-      wanted = reply->index;
-      if (reply->note.empty())
-        failing.reset();
-      else if (!failing)
-        failing = session_.loop.now();
-      if (failing && session_.loop.now() - *failing > failing_max)
-        co_return complain(error(config::exit_code::unavailable,
-                                 node_ + ": the node cannot take a snapshot: " + std::string(reply->note)));
-      // The client asks again instead of waiting at the node, because a snapshot may take longer than any deadline.
-      co_await session_.loop.timers().sleep_for(wait_interval);
-    }
-  }
-
-  coro::task<std::optional<int>> copy(std::uint64_t handle) {
-    progress_bar bar("bytes", session_.loop.now());
-    while (total_ == 0 || copied() < total_) {
-      client::client_body body =
-          client::snapshot_request{.handle = handle, .offset = copied(), .at_least = {}, .group = group_};
-      const coro::time_point deadline = session_.deadline();
-      const client::call_result answer = co_await session_.client.call(std::move(body), deadline);
-      bar.clear();
-      if (answer.has_error()) co_return complain(answer.error());
-      const auto* piece = body_of<client::snapshot_reply>(answer);
-      if (piece == nullptr) co_return complain(unexpected_answer(session_));
-      if (total_ == 0) total_ = piece->total;
-      if (is_keyspace_ && piece->bytes.empty()) continue; // the node still converts
-      if (piece->bytes.empty() || piece->total != total_)
-        co_return complain(error(config::exit_code::unavailable,
-                                 session_.client.endpoint() + ": the snapshot ends after " + std::to_string(copied()) +
-                                     " of " + std::to_string(total_) + " bytes"));
-      if (auto written = to_.append(piece->bytes); !written) co_return complain(written.error());
-      bar.update(static_cast<double>(copied()) / static_cast<double>(total_), to_.size(), session_.loop.now());
-    }
-    bar.clear();
-    co_return std::nullopt;
-  }
-
-  command_context& session_;
-  new_file& to_;
-  const bool stale_;
-  const group_id group_;
-  const std::uint64_t begin_;
-  std::uint64_t groups_ = 0;
-  std::string node_; ///< the node that answers
-  std::uint64_t total_ = 0;
-  log_index index_;
-  bool is_keyspace_ = false;
-};
-
-/// Copies all groups, and leaves the first group's copy in `last`. That group comes last, because it claims the
-/// certificate of a keyspace before the keyspace exists. Returns the exit code.
-coro::task<int> save_groups(command_context* s, new_file* to, bool stale, group_id next, std::optional<saving>* last) {
-  std::vector<std::uint64_t> sizes;
-  for (;;) {
-    saving& one = last->emplace(*s, *to, stale, next);
-    if (const int code = co_await one.run(); code != config::exit_code::ok) co_return code;
-    sizes.push_back(one.copied());
-    if (one.groups() == 0) break;
-    next = next.value() < one.groups() ? next.next() : group_id(1);
-  }
-  if (sizes.size() == 1) co_return config::exit_code::ok;
-  const auto written = to->append(storage::backup_index(sizes));
-  co_return written ? config::exit_code::ok : complain(written.error());
-}
 
 /// Reads the whole file again and compares its checksums.
 storage::result<void> verify(storage::file_system& files, const new_file& written, bool wants_all) {
@@ -218,7 +79,7 @@ storage::result<std::unique_ptr<new_file>> in_etcd_format(storage::file_system& 
 }
 
 /// The file has no name yet, so the error names its source.
-storage::error of_copy(storage::error e, const saving& one) {
+storage::error of_copy(storage::error e, const backup_download& one) {
   e.path = "the backup from " + one.node();
   if (e.code == storage::error_code::corrupt) e.detail += ". Nothing was saved. Ask another member";
   return e;
@@ -251,7 +112,7 @@ storage::result<delivery> deliver(storage::file_system& files, const destination
   return delivery{to.path};
 }
 
-std::string delivery_text(const delivery& d, std::uint64_t bytes, const saving& one, bool json, bool prunes) {
+std::string delivery_text(const delivery& d, std::uint64_t bytes, const backup_download& one, bool json, bool prunes) {
   std::string out;
   if (!json) {
     out = (d.path == "-" ? "standard output" : d.path) + ": " + grouped(bytes) + " bytes, up to entry " +
@@ -290,10 +151,14 @@ coro::task<int> save(command_context* s, storage::file_system* files, const dest
   if (code != config::exit_code::ok) co_return code;
   auto file = new_file::create(*files, to->directory());
   if (!file) co_return complain(file.error());
-  std::optional<saving> last;
-  code = co_await save_groups(s, file->get(), stale, group_id(to->for_etcd ? 1 : 2), &last);
-  if (code != config::exit_code::ok) co_return code;
-  const saving& one = last.value();
+  progress_bar bar("bytes", s->loop.now());
+  backup_download one(*s, stale, [&](std::string_view bytes, double share) {
+    bar.update(share, (*file)->size() + bytes.size(), s->loop.now());
+    return (*file)->append(bytes);
+  });
+  const backup_download::failure failed = co_await one.run(!to->for_etcd);
+  bar.clear();
+  if (failed) co_return std::visit([](const auto& e) { return complain(e); }, *failed);
   if (one.is_keyspace() && to->for_quorumd)
     co_return complain(usage("snapshot save: a keyspace is saved only in etcd's format. Leave out --format"));
   const auto whole = one.is_keyspace() ? verify_keyspace(*files, **file) : verify(*files, **file, !to->for_etcd);
