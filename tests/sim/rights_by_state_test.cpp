@@ -1,4 +1,5 @@
 #include "daemon/api/auth/tokens.hpp"
+#include "tests/sim/etcd/text_client.hpp"
 #include "tests/sim/strangers.hpp"
 #include "tests/sim/test_cluster.hpp"
 #include "tests/support/planted_bug.hpp"
@@ -111,6 +112,18 @@ TEST_CASE("rights by state: a member that joins from the log, and then a learner
   CHECK(w.refuses(w.fourth));
   CHECK_FALSE(w.cluster().the_node(w.fourth).is_joining());
   CHECK(w.refuses(w.fourth, 1));
+}
+
+TEST_CASE("rights by state: a watch with a token that its member does not know yet may try again") {
+  guarded_cluster w;
+  etcd::dialer hosts(w.clock(), w.cluster(), 110, host_of_line(2), 1);
+  const etcd::text_client watch(
+      hosts, w.follower(),
+      etcd::json_post("watch", R"({"create_request":{"key":"aw=="}})", "Authorization: root.1000\r\n"));
+  REQUIRE(w.until([&] { return watch.has("created"); }, 5s));
+  w.guard();
+  CHECK(watch.has("watch again"));
+  CHECK_FALSE(watch.has("invalid auth token"));
 }
 
 TEST_CASE("rights by state: the strangers find a member that answers at once") {

@@ -63,6 +63,9 @@ kv::result<void> watch_stream::allows(std::string_view key, std::string_view ran
 }
 
 void watch_stream::rights_lost() {
+  // The token may be valid, so the client must not take this for a refusal.
+  if (the_keyspace().store().accounts().enabled() && the_keyspace().accounts().gate().is_late(options_.by))
+    return end({grpc_code::unavailable, "etcdserver: this member does not know the token yet: watch again"});
   std::vector<std::pair<std::int64_t, std::string>> lost;
   for (const auto& [id, w] : watches_) {
     const auto [key, range_end] = the_keyspace().watching().hub().range_of(w.id);

@@ -76,7 +76,14 @@ class watch_waits::wait final : public node::watch_client {
     const auto [key, range_end] = keyspace_.watching().hub().range_of(id);
     const auto allowed = allows(key, range_end);
     if (allowed) return;
-    fail(allowed.error());
+    if (keyspace_.accounts().gate().is_late(by_)) // the token may be valid
+      finish([&](wire::byte_buffer& b) {
+        client::encode_reply(b, to_.id,
+                             client::client_error{.code = wire::request_errc::timeout,
+                                                  .text = "this member does not know the token yet"});
+      });
+    else
+      fail(allowed.error());
     leave_soon();
   }
   [[nodiscard]] kv::result<void> allows(std::string_view key, std::string_view range_end) const {
