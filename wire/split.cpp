@@ -67,7 +67,8 @@ std::optional<std::string> find_split(const local_identity& self, const hello& o
 
 bool knows_earlier_start(const local_identity& self, const hello& other) {
   if (planted(bug::found_again)) return false;
-  return self.directories.empty() && !self.members_index && self.cluster_name == other.cluster_name &&
+  return self.directories.empty() && !self.members_index &&
+         (self.cluster_name == other.cluster_name || planted(bug::any_cluster_bars)) &&
          records_another(other.directories, self.id, self.incarnation);
 }
 

@@ -343,7 +343,7 @@ void segment_pool::met_full_volume(const error& why, std::uint64_t needed) {
 }
 
 void segment_pool::now_full(const error& why, std::uint64_t needed) {
-  full_ = true;
+  if (!std::exchange(full_, true)) ++counters_.times_full;
   why_ = why.message();
   needed_ = std::max(needed_, needed);
   shrink_reserve_ = reserve_.value_or(0) > options_.segment_bytes;
@@ -470,6 +470,7 @@ void segment_pool::add_to(wal_stats& s) const {
   const std::lock_guard lock(mutex_);
   s.segments_prepared += counters_.segments_prepared;
   s.segments_recycled += counters_.segments_recycled;
+  s.times_full += counters_.times_full;
   s.segments_removed += counters_.segments_removed;
   s.disk_bytes += (ready_.size() + spares_.size()) * options_.segment_bytes + (filling_ ? filled_ : 0);
   for (const auto& f : freed_) s.disk_bytes += f->bytes;

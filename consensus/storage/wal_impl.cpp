@@ -105,8 +105,11 @@ void wal::impl::submit(write&& w) {
 }
 
 void wal::impl::enqueue(write&& w, std::size_t bytes) {
+  if (queue_.empty() && clock_ != nullptr) {
+    queued_since_ = clock_->now();
+    if (queued_bytes_ == 0) backlog_.begin(bytes, queued_since_);
+  }
   queued_bytes_ += bytes;
-  if (queue_.empty() && clock_ != nullptr) queued_since_ = clock_->now();
   queue_.push_back(std::move(w));
 }
 
@@ -227,6 +230,7 @@ void wal::impl::run_batch() {
   writes_ += active_.size();
   if (!active_.empty()) metrics_.batch_writes.record(active_.size());
   queued_bytes_ -= active_bytes_;
+  backlog_.advance(active_bytes_, queued_bytes_, clock_->now());
   active_bytes_ = 0;
   for (write& w : active_)
     if (w.entries.capacity() > 0 && empty_vectors_.size() < 64) empty_vectors_.push_back(std::move(w.entries));
@@ -439,6 +443,7 @@ wal_stats wal::impl::stats() const {
   const std::lock_guard lock(mutex_);
   s.writes = writes_;
   s.queued_bytes = queued_bytes_;
+  if (clock_ != nullptr) s.backlog = backlog_.delay(clock_->now());
   return s;
 }
 

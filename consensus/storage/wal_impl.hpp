@@ -1,5 +1,6 @@
 #pragma once
 
+#include "consensus/storage/backlog_gauge.hpp"
 #include "consensus/storage/erasure_schedule.hpp"
 #include "consensus/storage/log_engine.hpp"
 #include "consensus/storage/segment_pool.hpp"
@@ -149,6 +150,7 @@ class wal::impl {
   std::uint64_t writes_ = 0;
   log_metrics metrics_;           ///< queue, batch_writes and prepare
   coro::time_point queued_since_; ///< when the oldest write in the queue was submitted
+  backlog_gauge backlog_;
   bool truncations_held_ = false; ///< the remaining ones wait for a later batch
   bool log_waits_ = false;        ///< waits for a prepared segment or for free space
   bool room_wanted_ = false;      ///< it waits for free space

@@ -118,7 +118,7 @@ result<std::unique_ptr<file>> recovery::fresh_file(const std::string& path) {
   }
   if (spares_.empty()) {
     result<std::unique_ptr<file>> made = fs_.open(path, file_system::mode::create);
-    if (made || made.error().code != error_code::no_space) return made;
+    if (made || made.error().code != error_code::no_space || planted(bug::create_before_free)) return made;
     // The free bytes show neither a user's quota nor a lack of inodes.
     if (const result<void> dropped = drop_reserve(); !dropped) return dropped.error();
     return fs_.open(path, file_system::mode::create);

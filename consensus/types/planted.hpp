@@ -186,6 +186,12 @@ enum class bug : std::uint8_t {
   drop_last_deletions, ///< a snapshot lacks the deletions of the compacted revision
   hash_only_present,   ///< HashKV knows no past revision
   strangers_list,      ///< strangers may list members and renew leases
+  restart_leases,      ///< each new leader gives the leases their full time again
+  any_cluster_bars,    ///< a member of a cluster with another token prevents a first start
+  repair_by_founders,  ///< a repair without a snapshot asks only the founding members
+  create_before_free,  ///< a start on a full disk creates a file before it frees its reserve
+  refused_as_silent,   ///< `status` says that a refused member does not answer
+  no_debug_vars,       ///< /debug/vars is missing
   ignore_memory_limit, ///< the limit of the container sizes nothing
 };
 

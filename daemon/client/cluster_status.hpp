@@ -92,6 +92,7 @@ struct status_row {
   std::vector<node_id> unreached{}; ///< the voters that it dials without success
   bool sole_copy = false;           ///< it leads a group, and has committed entries that no other voter with data holds
   std::string default_closure{};    ///< why it closes `default` to unlisted clients; empty if it does not
+  std::uint32_t log_backlog_s = 0;  ///< about how long its writes wait for the disk
 
   /// Whether the row has the figures of the store. In a keyspace, only the row of the answering node has them.
   [[nodiscard]] bool has_store() const { return error.empty() && (!of_keyspace || revision); }

@@ -184,6 +184,7 @@ void fill(schema::StatusRow::Builder to, const status_row& r) {
   }
   copy_text(r.default_closure, [&](unsigned n) { return to.initDefaultClosure(n); });
   to.setSoleCopy(r.sole_copy);
+  to.setLogBacklogS(r.log_backlog_s);
   to.setAccepting(r.accepting);
   to.setStoreBytes(r.store_bytes);
   to.setHistoryBytes(r.history_bytes);
@@ -254,7 +255,8 @@ status_row read(schema::StatusRow::Reader from) {
           .split = std::string(text(from.getSplit())),
           .unreached = std::move(unreached),
           .sole_copy = from.getSoleCopy(),
-          .default_closure = std::string(text(from.getDefaultClosure()))};
+          .default_closure = std::string(text(from.getDefaultClosure())),
+          .log_backlog_s = from.getLogBacklogS()};
 }
 
 } // namespace quorumd::client::detail

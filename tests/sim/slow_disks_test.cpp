@@ -1,3 +1,4 @@
+#include "daemon/cli/framework/troubles.hpp"
 #include "tests/sim/test_cluster.hpp"
 
 #include <doctest/doctest.h>
@@ -44,6 +45,15 @@ term newest_term(test_cluster& w) {
   return newest;
 }
 
+std::string verdict_at_leader(test_cluster& w) {
+  std::string text;
+  w.cluster().the_node(w.cluster().leader()).call([&](node::keyspace& k) {
+    k.cluster().collect_status([&](const std::vector<client::status_row>& rows) { text = cli::verdict_of(rows); });
+  });
+  REQUIRE(w.until([&] { return !text.empty(); }, 2s));
+  return text;
+}
+
 } // namespace
 
 TEST_CASE("members with equally slow disks serve slowly and keep their leader") {
@@ -82,6 +92,50 @@ TEST_CASE("a leader whose disk hangs is replaced within two seconds by a member 
   w.add(kv::put{.key = "k", .value = "v", .lease = {}});
   w.submit();
   CHECK(w.until([&] { return w.cluster().leader() != leader && served(w); }, 2s));
+}
+
+TEST_CASE("`status` does not count on a follower whose disk falls behind") {
+  plan p = with_syncs_of(1ms);
+  p.wal.batch_bytes_max = 4096;
+  test_cluster w(p);
+  w.go_on(1s);
+  coro::duration sync = 1s;
+  SUBCASE("it is slow") {}
+  SUBCASE("it hangs") {
+    sync = 30s;
+  }
+  w.cluster().slow_disk_for_good(w.follower(), sync);
+  const std::string value(3000, 'v');
+  for (int i = 0; i != 20; ++i) w.add(kv::put{.key = "k", .value = value, .lease = {}});
+  w.submit();
+  w.go_on(8s);
+  REQUIRE(w.answered() == 20);
+  CHECK(verdict_at_leader(w).starts_with("degraded: The disk of " + name_of(w.follower()) + " does not keep up"));
+  CHECK(verdict_at_leader(w).ends_with("cannot lose a voter"));
+  w.cluster().heal();
+  w.go_on(30s);
+  CHECK(verdict_at_leader(w).starts_with("healthy"));
+}
+
+TEST_CASE("a preferred member whose volume was full a moment ago does not lead yet") {
+  plan p = with_syncs_of(1ms);
+  p.wal.segment_bytes = p.wal.reserve_bytes = 16384;
+  test_cluster w(p);
+  w.go_on(1s);
+  const node_id preferred = w.follower();
+  const storage::wal& log = w.cluster().the_node(preferred).log();
+  w.cluster().fill_disk(preferred, 1h);
+  for (int i = 0; i != 1000 && log.accepting_puts(); ++i) acknowledged(w, 1, 1s);
+  REQUIRE_FALSE(log.accepting_puts());
+  w.cluster().heal();
+  client::member_change c{.action = client::member_action::update, .members = {{.name = name_of(preferred)}}};
+  c.members[0].priority = client::priority_most;
+  w.cluster().the_node(w.cluster().leader()).call([&](node::keyspace& k) {
+    k.cluster().change_members(c, node::of_the_member(), k.now() + 5s, [](const node::member_answer&) {});
+  });
+  const auto leads = [&] { return w.cluster().leader() == preferred; };
+  CHECK_FALSE(w.until(leads, 9s));
+  CHECK(w.until(leads, 20s));
 }
 
 } // namespace quorumd::sim

@@ -165,6 +165,12 @@ constexpr std::array names{
     named_bug{bug::drop_last_deletions, "drop-last-deletions"},
     named_bug{bug::hash_only_present, "hash-only-present"},
     named_bug{bug::strangers_list, "strangers-list"},
+    named_bug{bug::restart_leases, "restart-leases"},
+    named_bug{bug::any_cluster_bars, "any-cluster-bars"},
+    named_bug{bug::repair_by_founders, "repair-by-founders"},
+    named_bug{bug::create_before_free, "create-before-free"},
+    named_bug{bug::refused_as_silent, "refused-as-silent"},
+    named_bug{bug::no_debug_vars, "no-debug-vars"},
     named_bug{bug::ignore_memory_limit, "ignore-memory-limit"},
 };
 

@@ -44,6 +44,11 @@ const client::status_row* partitioned_from(const client::status_row& r, std::spa
   return nullptr;
 }
 
+/// A commit that needed this member would take longer than clients wait by default.
+bool has_backlog(const client::status_row& r) {
+  return r.log_backlog_s >= 5;
+}
+
 quorum quorum_of(std::span<const client::status_row> rows) {
   quorum q;
   for (const client::status_row& r : rows) {
@@ -52,7 +57,7 @@ quorum quorum_of(std::span<const client::status_row> rows) {
     if (!r.error.empty()) continue;
     ++q.answer;
     q.has_sole_copy = q.has_sole_copy || r.sole_copy;
-    if (!r.accepting && !planted(bug::count_full_voters)) continue;
+    if ((!r.accepting || has_backlog(r)) && !planted(bug::count_full_voters)) continue;
     if (!r.corrupt.empty() || !serves_all_groups(r, rows) || partitioned_from(r, rows) != nullptr) continue;
     ++q.sound;
     if (!r.witness) ++q.with_data;
@@ -152,6 +157,19 @@ void add_member(std::vector<trouble>& all, const client::status_row& r, const qu
                  .commands = {quota ? quota_command(r) : "df -h /var/lib/quorumd"}});
 }
 
+void add_backlogs(std::vector<trouble>& all, std::span<const client::status_row> rows, const quorum& q) {
+  const auto slow_voters = std::ranges::count_if(rows, [](const auto& r) { return !r.learner && has_backlog(r); });
+  const bool stops = q.answer < q.needed() + static_cast<std::size_t>(slow_voters);
+  for (const client::status_row& r : rows)
+    if (has_backlog(r) && r.accepting) // otherwise an earlier trouble names the cause
+      all.push_back({.how = stops && !r.learner ? trouble::severity::stops : trouble::severity::threatens,
+                     .member = r.name,
+                     .title = "The disk of " + plain_name(r) + " does not keep up",
+                     .text = "Its writes wait for " + std::to_string(r.log_backlog_s) + " s.",
+                     .advice = "Repair or relieve that disk before you stop another member.",
+                     .commands = {"quorumd latency"}});
+}
+
 void add_replication(std::vector<trouble>& all, std::span<const client::status_row> rows, const quorum& q) {
   for (const client::status_row& r : rows)
     if (const client::status_row* const other = partitioned_from(r, rows))
@@ -199,6 +217,7 @@ std::vector<trouble> raft_troubles(std::span<const client::status_row> rows, std
   if (std::ranges::none_of(rows, leads)) all.push_back(no_leader(rows, q));
   for (const client::status_row& r : rows) add_member(all, r, q);
   add_replication(all, rows, q);
+  add_backlogs(all, rows, q);
   add_memory_alarm(all, rows);
   for (trouble& t : group_troubles(rows)) all.push_back(std::move(t));
   return all;

@@ -240,6 +240,7 @@ struct StatusRow {
   unreached @39 :List(UInt64);  # the voters that it dials without success
   soleCopy @40 :Bool;  # it leads a group, and has committed entries that no other voter with data holds
   defaultClosure @41 :Text;  # why it closes `default` to unlisted clients; empty if it does not
+  logBacklogS @42 :UInt32;  # about how long its writes wait for the disk
 }
 
 struct Routes {

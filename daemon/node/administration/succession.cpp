@@ -14,6 +14,7 @@ constexpr std::uint64_t query_ticks = 50;
 constexpr std::uint64_t hand_over_ticks = 100;     // until the next try
 constexpr std::uint64_t well_ticks = 500;          // a preferred member has to keep up for so long before it leads
 constexpr std::uint64_t answer_ticks = 300;        // then a silent candidate is passed over
+constexpr std::uint64_t hold_down_ticks = 1000;    // after the volume has filled up
 constexpr std::uint64_t keeps_up_entries = 10'000; // it may lag so much, because it gets them before it leads
 
 /// witness_rule and leader_gathering have the reasons.
@@ -25,6 +26,8 @@ bool follows_first_group(const succession::seams& s) {
 
 void succession::maintain(std::uint64_t ticks) {
   now_ = ticks;
+  if (const std::uint64_t n = seams_.wal.stats().times_full; std::exchange(times_full_, n) != n)
+    held_down_until_ = now_ + hold_down_ticks;
   priorities_.follow(seams_.admin.in_force().records); // a follower warns of a missing time zone before it leads
   backoff_.keep_only(seams_.admin.in_force().records);
   std::erase_if(full_, [this](node_id id) { return !seams_.admin.in_force().records.contains(id); });

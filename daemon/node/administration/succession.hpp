@@ -56,6 +56,8 @@ class succession {
   [[nodiscard]] bool has_stray_groups() const { return bool(leader_of_strays()); }
   /// This node, if it should not lead. Otherwise, if its disk is slow, the full members, which would hand back.
   [[nodiscard]] std::vector<node_id> worse_leaders() const;
+  /// A volume that was full a moment ago may be full again soon, so this node asks for no leadership yet.
+  [[nodiscard]] bool was_full_lately() const { return now_ < held_down_until_; }
 
  private:
   [[nodiscard]] node_id leader_of_strays() const;
@@ -85,6 +87,8 @@ class succession {
   std::uint64_t now_ = 0; ///< ticks, like the other times
   std::uint64_t asked_at_ = 0;
   std::uint64_t handed_over_at_ = 0;
+  std::uint64_t held_down_until_ = 0;
+  std::uint64_t times_full_ = 0;
   std::set<node_id> full_; ///< by each member's last status
   choice candidate_;
   std::uint64_t candidate_since_ = 0;

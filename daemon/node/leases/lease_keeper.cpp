@@ -189,7 +189,8 @@ kv::checkpoint_leases lease_keeper::take_inherited() {
     const coro::duration left = t.until - now;
     // The store does not report a checkpoint that changes nothing, so `telling` would stay.
     const bool changes = left > coro::duration::zero() && remaining_of(*l) - left >= milliseconds(1);
-    if (t.inherited && !t.telling && changes) c.list.push_back(checkpoint_of(l->id, t, left));
+    if (t.inherited && !t.telling && changes && !planted(bug::restart_leases))
+      c.list.push_back(checkpoint_of(l->id, t, left));
   }
   return c;
 }

@@ -229,6 +229,9 @@ void raft_cluster::take(node_id from, const wire::status_query& m) {
   seams_.log().time_write([this, from, id = m.id] {
     client::status_row row = own_status();
     if (has_slow_disk() && !planted(bug::hand_to_slow_disk)) row.error = "its disk is slow";
+    // Groups must be able to follow the leader of group 1.
+    if (succession_.was_full_lately() && context_.outside.board.first_leader() != context_.options.raft.self)
+      row.error = "its disk was full a moment ago";
     context_.outside.transport.send(from, wire::status_answer{.id = id, .row = client::encode_status(row)});
   });
 }

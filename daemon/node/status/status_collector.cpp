@@ -1,6 +1,7 @@
 #include "daemon/node/status/status_collector.hpp"
 
 #include "consensus/raft/quorum.hpp"
+#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <array>
@@ -21,7 +22,7 @@ void add_lag_of_groups(std::vector<client::status_row>& rows) {
 }
 
 void explain_absence(client::status_row& row, const wire::absence& a) {
-  row.refused = a.why != wire::absence::cause::silent;
+  row.refused = a.why != wire::absence::cause::silent && !planted(bug::refused_as_silent);
   row.error = row.refused ? "refused, because " + a.reason
                           : "unreachable at " + row.address + (a.reason.empty() ? "" : ": " + a.reason);
   if (a.why == wire::absence::cause::split) row.split = a.reason;
@@ -32,6 +33,7 @@ void explain_absence(client::status_row& row, const wire::absence& a) {
 client::status_row row_of_state(const wire::local_identity& self, const applier& state, const readiness& ready,
                                 const storage::wal& wal) {
   const kv::store& store = state.store();
+  const storage::wal_stats log = wal.stats();
   return {.id = self.id,
           .name = self.name,
           .address = self.client_address,
@@ -39,7 +41,7 @@ client::status_row row_of_state(const wire::local_identity& self, const applier&
           .applied = store.applied(),
           .revision = store.current(),
           .keys = store.keys(),
-          .disk_bytes = wal.stats().disk_bytes,
+          .disk_bytes = log.disk_bytes,
           .accepting = wal.accepting_puts(),
           .store_bytes = store.stored_bytes(),
           .history_bytes = store.history_bytes(),
@@ -49,7 +51,8 @@ client::status_row row_of_state(const wire::local_identity& self, const applier&
           .witness = state.is_witness(),
           .keys_hash = state.is_witness() ? 0 : store.keys_hash(),
           .compacted = store.compacted(),
-          .open = ready.holds() && !state.is_witness() && !store.accounts().enabled()};
+          .open = ready.holds() && !state.is_witness() && !store.accounts().enabled(),
+          .log_backlog_s = static_cast<std::uint32_t>(log.backlog / std::chrono::seconds(1))};
 }
 
 void status_collector::asked_by(node_id from, const wire::status_query& m) const {

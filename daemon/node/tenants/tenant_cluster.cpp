@@ -32,6 +32,7 @@ client::status_row without_store(const client::status_row& whole) {
   row.memory_alarm = whole.memory_alarm;
   row.unreached = whole.unreached;
   row.sole_copy = whole.sole_copy;
+  row.log_backlog_s = whole.log_backlog_s;
   row.speaks = whole.speaks;
   row.witness = whole.witness;
   row.learner = whole.learner;

@@ -1,0 +1,39 @@
+#pragma once
+
+#include "coro/clock.hpp"
+
+#include <algorithm>
+#include <cstddef>
+
+namespace quorumd::storage {
+
+/// Measures how long bytes stay in a queue. It times the present content, and then the content of that moment, so it
+/// needs no time for each write.
+class backlog_gauge {
+ public:
+  /// The queue was empty, and now has these bytes.
+  void begin(std::size_t queued, coro::time_point now) {
+    last_ = {};
+    timed_ = queued;
+    since_ = now;
+  }
+  /// `done` bytes have left the queue, and `queued` remain.
+  void advance(std::size_t done, std::size_t queued, coro::time_point now) {
+    timed_ -= std::min(timed_, done);
+    if (timed_ != 0) return;
+    last_ = now - since_;
+    timed_ = queued;
+    since_ = now;
+  }
+  /// 0 if the queue is empty.
+  [[nodiscard]] coro::duration delay(coro::time_point now) const {
+    return timed_ == 0 ? coro::duration() : std::max(last_, now - since_);
+  }
+
+ private:
+  std::size_t timed_ = 0; ///< bytes that have been in the queue since `since_`
+  coro::time_point since_;
+  coro::duration last_{};
+};
+
+} // namespace quorumd::storage
