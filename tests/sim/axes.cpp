@@ -60,7 +60,6 @@ void have_keyspaces(plan& o, prng p) {
   o.load.keyspaces = p.between(1, p.pick(std::array<std::uint64_t, 4>{3, 3, 8, 30}));
   o.group.groups = p.between(1, 4);
   if (o.has_groups() && o.spares != 0) o.spares += 2; // a member's number is never used again
-  o.group.answers_held_max = 1h;                      // so a client always reads its own write at the same member
   // A further group shares its loop with the streams, and a turn of slow visits silences them.
   if (o.has_groups() && o.visit_cost > 1us) o.group.raft.election_ticks = 30;
   o.routes = p.below(3) == 0;
@@ -91,6 +90,8 @@ void have_charter(plan& o, prng p) {
   allow_many_keys(o);
   stretch(o, 20s);
   o.group.initial.keep_for_ms = 0;
+  if (o.lasting == lasting_fault::moving_leader) o.lasting = lasting_fault::none; // its leader always moves
+  if (o.lasting == lasting_fault::none && p.fork(77).below(6) == 0) o.act = operator_act::damage_snapshots;
   auto charter = std::make_shared<hotstuff_plan>(p, o.group.initial, o.lasting == lasting_fault::none, o.spares != 0);
   if (o.links) charter->skew = 0ms; // see links with a lasting-wrong-clock
   o.load.large_per_mille = std::min<std::uint64_t>(o.load.large_per_mille, 30);
@@ -108,6 +109,7 @@ operator_act draw_act(const plan& o, prng p) {
   using enum operator_act;
   // Only a founder's file begins a cluster.
   std::vector all{restore, recover, damage_snapshots, o.changes_members() ? remove_leader : empty_directories};
+  if (!o.changes_members()) all.push_back(rebuild);
   if (o.load.keyspaces != 0) all.push_back(delete_keyspace);
   return p.pick(all);
 }
@@ -124,6 +126,7 @@ void have_lasting_fault(plan& o, lasting_fault f) {
     allow_many_keys(o);
   }
   if (f == lasting_fault::other_settings) o.group.initial.history_bytes_max /= 2; // the checker then allows compactions
+  if (f == lasting_fault::moving_leader) o.group.leases = {}; // frequent checkpoints would hide a loss of time
   if (o.lasting == lasting_fault::slow_disk) { // with one entry for each sync, the log could never catch up
     o.group.raft.inflight_appends_max = 256;
     o.group.ahead_bytes_max = std::max<std::size_t>(o.group.ahead_bytes_max, 2048);
@@ -155,7 +158,9 @@ void draw_axes(plan& o, const seeds::of_plan& root) {
     const auto f = static_cast<lasting_fault>(last.between(1, lasting_names.size() - 1));
     if (takes_megabytes || f != lasting_fault::narrow_uplinks) have_lasting_fault(o, f);
   }
+  o.group.answers_held_max = 1h; // so a client always reads its own write at the same member
   o.load.backups = root.fork(132).below(5) == 0;
+  if (root.fork(162).below(3) == 0) o.wal.start_room_bytes = 8192; // its disks behave like XFS
   o.locks = root.fork(160).below(5) == 0;
   o.maintenance = root.fork(161).below(4) == 0;
   o.learners = o.spares != 0 && root.fork(134).coin();

@@ -136,7 +136,10 @@ void clients::watch(client& c) {
   ++c.generation;
   c.deadline = clock_.now() +
                (patient_ ? coro::duration(4s) : random_.between(plan_.load.deadline_least, plan_.load.deadline_most));
-  clock_.at(c.deadline + grace, [this, n = c.number, g = c.generation] { wait_no_longer(n, g); });
+  // A slow machine notices the deadline only between two of its long steps.
+  const bool is_slow = c.asked && c.asked.value() == plan_.slow_member;
+  clock_.at(c.deadline + grace + (is_slow ? 4 : 0) * clock_.longest_work(),
+            [this, n = c.number, g = c.generation] { wait_no_longer(n, g); });
 }
 
 /// A time by the clock of the node that the client asks.

@@ -31,6 +31,7 @@ cluster::cluster(scheduler& s, const plan& p, counters& c, fabric* shared)
     set_pace(*machines_.back());
     machines_.back()->outside = n >= p.first_host + p.nodes;
     machines_.back()->disk.set_on_named([this, m = machines_.back().get()] {
+      if (m->is_damaged) return;
       if (m->disk.failed_syncs() != 0) return; // after a failed sync, the durable content is unknown
       if (const std::string wrong = trials_.cut_power(m->disk.memory(), m->durable); !wrong.empty())
         complain(name_of(m->id) + ": " + wrong);
@@ -117,8 +118,11 @@ void cluster::boot(machine& m) {
   if (m.starts <= plan_.earlier_starts) ++counters_[counter::earlier_versions];
   m.crashed = false;
   m.ends(told::topic::down);
+  const wire::local_identity self = identity_of(plan_.nodes, m.id, plan_.first_host);
+  const bool may_have_outgrown = plan_.changes_members() && !m.told && !has_forgotten_;
   for (std::uint64_t i = 0; m.starts > 1 && i < plan_.flips_a_start; ++i)
-    if (const std::string wrong = trials_.flip_a_bit(m.disk.memory()); !wrong.empty())
+    if (const std::string wrong = trials_.flip_a_bit(m.disk.memory(), may_have_outgrown ? &self : nullptr);
+        !wrong.empty())
       complain("n" + std::to_string(m.id.value()) + ": " + wrong);
   fabric_.boot(m.id.value());
   maybe_edit_file(m);

@@ -3,6 +3,7 @@
 #include "consensus/storage/segment_reader.hpp"
 #include "consensus/storage/snapshot_file.hpp"
 #include "consensus/storage/wal_format.hpp"
+#include "daemon/node/recovery/node_recovery.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -150,10 +151,34 @@ storage::result<recovered_log> without(const place& last, const memory_files& di
   return recover(*shorter, o, p);
 }
 
+/// Whether a start on the damaged disk misses a change of members that the sound log has committed.
+bool asks_former_members(memory_files& damaged, const recovered_group& sound, const wire::local_identity& self,
+                         const storage::wal_options& wal) {
+  bool misses = false;
+  const auto look = [&](const node::wanted_entries& wanted, const std::string&) -> storage::result<void> {
+    const auto is_missed = [&](const entry& e) {
+      return e.index() <= sound.commit && e.index() > wanted.transport.self.members_index;
+    };
+    misses =
+        wanted.lost.front().header.kind != entry_kind::members && std::ranges::any_of(sound.configurations, is_missed);
+    return storage::error(error_code::stopped, {}, "the trial is over");
+  };
+  node::recovery_options o;
+  o.data_dir = "/data";
+  o.transport.self = self;
+  o.wal = wal;
+  o.group = group;
+  o.slice_bytes = 65536;
+  sim_entropy entropy(prng(1));
+  node::observer nobody;
+  (void)node::node_recovery(std::move(o), {damaged, entropy, nobody}).run({}, {.snapshot = {}, .entries = look});
+  return misses;
+}
+
 } // namespace
 
-std::string disk_trials::flip_a_bit(const memory_files& disk) {
-  return random_.below(4) == 0 ? flip_in_snapshot(disk) : flip_in_log(disk);
+std::string disk_trials::flip_a_bit(const memory_files& disk, const wire::local_identity* self) {
+  return random_.below(4) == 0 ? flip_in_snapshot(disk) : flip_in_log(disk, self);
 }
 
 std::string disk_trials::flip_in_snapshot(const memory_files& disk) {
@@ -172,7 +197,7 @@ std::string disk_trials::flip_in_snapshot(const memory_files& disk) {
   return {};
 }
 
-std::string disk_trials::flip_in_log(const memory_files& disk) {
+std::string disk_trials::flip_in_log(const memory_files& disk, const wire::local_identity* self) {
   const prng entropy = random_.fork(random_.next());
   const std::vector<segment> all = segments_of(disk);
   if (all.empty()) return {};
@@ -193,6 +218,7 @@ std::string disk_trials::flip_in_log(const memory_files& disk) {
   if (!before) return {}; // it would not start anyway, and the node reports that itself
   const auto damaged = disk.copy();
   damaged->flip(hit.path, offset, mask);
+  const auto unrepaired = damaged->copy();
   std::uint64_t repaired = 0;
   const auto after = recover(*damaged, options_, entropy, repair_from(disk, *damaged, repaired));
   counters_[counter::flips_repaired] += repaired;
@@ -203,6 +229,8 @@ std::string disk_trials::flip_in_log(const memory_files& disk) {
     if (after.error().code == error_code::corrupt || after.error().code == error_code::version) return {};
     return where + " is reported as: " + after.error().message();
   }
+  if (repaired != 0 && self != nullptr && asks_former_members(*unrepaired, before->group, *self, options_))
+    return "the repair of " + where + " does not ask the newest members";
   if (same(after->group, before->group)) {
     if (after->damaged || repaired != 0 || !is_seen) return {};
     return where + " was not detected: the log reports no damage";

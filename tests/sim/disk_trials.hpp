@@ -4,6 +4,7 @@
 #include "tests/sim/counters.hpp"
 #include "tests/sim/prng.hpp"
 #include "tests/support/memory_files.hpp"
+#include "wire/transport.hpp"
 
 #include <string>
 
@@ -24,15 +25,15 @@ class disk_trials {
   /// Flips one random bit, as on a decaying disk. The start must refuse, or the flip must not change what the log
   /// remembers, if necessary after a repair from another member. Only the very last batch may be lost, because it looks
   /// like an unfinished one (docs/disk-format.md). Reads must report the damage. In a snapshot, every bit counts.
-  /// Returns the undetected change, or an empty text.
-  [[nodiscard]] std::string flip_a_bit(const testing::memory_files& disk);
+  /// Returns the undetected change, or an empty text. With `self`, a repair must also ask the newest members.
+  [[nodiscard]] std::string flip_a_bit(const testing::memory_files& disk, const wire::local_identity* self);
 
   /// Cuts the power, so that some unsynced data is lost. The remaining log must be usable and contain at least the
   /// durable term and vote. Returns the error, or an empty text.
   [[nodiscard]] std::string cut_power(const testing::memory_files& disk, const hard_state& durable);
 
  private:
-  [[nodiscard]] std::string flip_in_log(const testing::memory_files& disk);
+  [[nodiscard]] std::string flip_in_log(const testing::memory_files& disk, const wire::local_identity* self);
   [[nodiscard]] std::string flip_in_snapshot(const testing::memory_files& disk);
 
   storage::wal_options options_;

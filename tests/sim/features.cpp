@@ -45,6 +45,7 @@ constexpr std::array conditions{
             [](const plan& p) { return p.charter && std::ranges::any_of(p.charter->members, &member_plan::lies); }},
     feature{"closed-default", [](const plan& p) { return p.closes_default; }},
     feature{"crashing-candidates", [](const plan& p) { return p.crash_candidates_per_mille != 0; }},
+    feature{"xfs", [](const plan& p) { return p.wal.start_room_bytes != 0; }},
     feature{"three", [](const plan& p) { return p.nodes == 3; }},
     feature{"drills", [](const plan& p) { return p.load.drills; }},
     feature{"timing-drills", [](const plan& p) { return p.load.timing_drills; }},
@@ -81,12 +82,14 @@ bool is_open(std::string_view feature, std::string_view fault) {
 }
 
 bool can_meet(std::string_view feature, std::string_view fault) {
-  if (feature == "hotstuff" && (fault.ends_with("candidate") || fault == "split"))
+  if (feature == "hotstuff" && (fault.ends_with("candidate") || fault == "split" || fault == "lasting-elections"))
     return false; // these aim at Raft's steps
   if (fault == "lasting-narrow" && (feature == "narrow" || feature == "upgrade")) return false; // see draw_axes()
   if (feature == "narrow" && (fault == "lasting-unread" || fault == "lasting-settings")) return false;
-  if (feature == "hotstuff" && std::ranges::count(act_names, fault) != 0) return false;
-  if (fault == "emptied" && (feature == "members" || feature == "learners")) return false; // see draw_act()
+  if (feature == "hotstuff" && std::ranges::count(act_names, fault) != 0 && fault != "damaged-snapshots")
+    return false; // the product refuses them, or they need a new key
+  if ((fault == "emptied" || fault == "rebuild") && (feature == "members" || feature == "learners"))
+    return false; // see draw_act()
   return !is_open(feature, fault);
 }
 

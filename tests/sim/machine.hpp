@@ -44,6 +44,7 @@ class machine final : public coro::fatal_hook, public wire::peer_observer, publi
   bool impostor = false;                    ///< its disk was wiped, and it starts as if nothing had happened
   bool promoted_by_hand = false;            ///< then it may lag
   bool is_estranged = false;                ///< it may found another history, so the protocol's checker ignores it
+  bool is_damaged = false;                  ///< bits were flipped on its disk
   std::optional<node::introduction> told;   ///< when it joined
   std::optional<edited_file> file;          ///< once it was edited
   const ledger::charter* charter = nullptr; ///< once its operator has supplied a later one

@@ -4,7 +4,6 @@
 #include "tests/sim/shrink.hpp"
 #include "tests/sim/sweep.hpp"
 
-#include <malloc.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -224,14 +223,6 @@ int run_list() {
   return 0;
 }
 
-/// Keeps freed memory in the process, because disks and segments are created and destroyed thousands of times.
-void keep_memory() {
-  constexpr int mib = 1 << 20;
-  ::mallopt(M_MMAP_THRESHOLD, 32 * mib);
-  ::mallopt(M_TRIM_THRESHOLD, 1024 * mib);
-  ::mallopt(M_TOP_PAD, 64 * mib);
-}
-
 } // namespace
 
 int main(int argc, char** argv) {
@@ -244,7 +235,6 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "quorumd_sim: %s\n\n%s", wrong.c_str(), usage);
     return 64;
   }
-  keep_memory();
   switch (a.what) {
   case arguments::task::report:
     write_report(a.spec, STDOUT_FILENO);

@@ -2,6 +2,7 @@
 
 #include "daemon/cli/framework/troubles.hpp"
 #include "daemon/node/recovery/offline.hpp"
+#include "tests/sim/usage/channel.hpp"
 
 #include <algorithm>
 #include <map>
@@ -25,6 +26,8 @@ void operator_acts::run() {
     return delete_keyspace();
   case operator_act::remove_leader:
     return remove_leader();
+  case operator_act::rebuild:
+    return rebuild();
   case operator_act::none:
     return;
   }
@@ -37,6 +40,7 @@ coro::task<void> operator_acts::call(node_id at, std::string keyspace, client::c
   error_ = answer ? "" : answer.error().message();
   if (const auto* status = answer ? std::get_if<client::status_reply>(&answer->reply.body) : nullptr)
     rows_ = status->rows;
+  if (const auto* list = answer ? std::get_if<client::members_reply>(&answer->reply.body) : nullptr) members_ = *list;
   co_await host_.close(&c);
 }
 
@@ -45,9 +49,9 @@ bool operator_acts::ask(node_id at, const std::string& keyspace, const client::c
   return host_.finish("an operator's request") && code_ == wire::request_errc::none;
 }
 
-void operator_acts::insist(const std::string& keyspace, const client::client_body& request) {
+void operator_acts::insist(const std::string& keyspace, const client::client_body& request, node_id at) {
   const coro::time_point limit = host_.clock().now() + wait_most_;
-  while (cluster_.wrong().empty() && !ask(random_.pick(cluster_.with_data()), keyspace, request)) {
+  while (cluster_.wrong().empty() && !ask(at ? at : random_.pick(cluster_.with_data()), keyspace, request)) {
     if (host_.clock().now() > limit) complain("the cluster does not serve: " + error_);
     host_.wait(200ms);
   }
@@ -72,6 +76,31 @@ bool operator_acts::take_down(const std::vector<node_id>& ids) {
                    wait_most_))
     complain("a process does not end");
   return cluster_.wrong().empty();
+}
+
+/// A few faults meet the work that the act has begun. Afterwards they are healed.
+void operator_acts::disturb() {
+  for (std::uint64_t left = random_.below(5); left != 0; --left) {
+    const node_id who = draw_running(cluster_, random_);
+    const coro::duration length = random_.between(coro::duration(1ms), plan_.election_timeout());
+    switch (random_.below(4)) {
+    case 0:
+      cluster_.crash(who, random_.coin(), length, "during the operator's work");
+      break;
+    case 1:
+      cluster_.crash_within_write(who, random_.between(1, 20), length);
+      break;
+    case 2:
+      cluster_.fill_disk(who, length);
+      break;
+    default:
+      cluster_.network().block(who.value(), random_.pick(cluster_.ids()).value());
+    }
+    host_.wait(random_.between(coro::duration(), plan_.election_timeout()));
+  }
+  cluster_.heal();
+  host_.wait(1s);
+  cluster_.calm();
 }
 
 /// The node's `default` has that revision with the keys, values and leases that the cluster had then.
@@ -118,9 +147,7 @@ void operator_acts::restore() {
       cluster_.come_back(id);
       expect_state(id, (as_of ? as_of : saved.current).value());
     }
-    host_.wait(random_.between(coro::duration(), plan_.election_timeout()));
-    cluster_.crash(node_id(random_.between(1, plan_.nodes)), random_.coin(), 100ms, "in its first moments");
-    host_.wait(1s);
+    disturb();
     insist("", kv::command(kv::put{.key = "restored", .value = "1"}));
   }
 }
@@ -142,6 +169,53 @@ void operator_acts::recover() {
   if (!host_.until(has_replayed, wait_most_)) return complain("the survivor has lost writes");
   expect_state(survivor, applied);
   insist("", kv::command(kv::put{.key = "recovered", .value = "1"}));
+  grow(survivor, node_id(survivor.value() % plan_.nodes + 1));
+}
+
+/// An empty node joins, and must come to serve.
+void operator_acts::grow(node_id leader, node_id newcomer) {
+  const std::string name = name_of(newcomer);
+  insist("", client::member_change{.action = client::member_action::add,
+                                   .members = {{.name = name, .address = address_of(newcomer)}}});
+  insist("", client::join_request{.name = name, .address = address_of(newcomer)}, leader);
+  if (!cluster_.wrong().empty()) return;
+  cluster_.add_listener(*this);
+  cluster_.join(newcomer, node::introduction_from(members_));
+  disturb();
+  insist("", kv::command(kv::put{.key = "grown", .value = "1"}), newcomer);
+}
+
+void operator_acts::start_empty(node_id id) {
+  cluster_.disk(id).wipe();
+  cluster_.machine_of(id).durable = {};
+  cluster_.machine_of(id).is_estranged = true;
+  cluster_.come_back(id);
+}
+
+void operator_acts::configure(node::node_options& o) {
+  o.self.cluster_name = members_.cluster_name;
+  o.self.cluster = members_.cluster;
+}
+
+/// One founder after the other starts empty, with a new token. The old members must report it as refused, and must not
+/// stop it.
+void operator_acts::rebuild() {
+  members_.cluster_name = "rebuilt";
+  members_.cluster = cluster_id(4711);
+  cluster_.add_listener(*this);
+  const node_id last = cluster_.ids().back();
+  for (const node_id id : cluster_.ids()) {
+    if (!take_down({id})) return;
+    start_empty(id);
+    const auto is_refused = [id](const client::status_row& r) { return r.id == id && r.refused; };
+    for (const coro::time_point limit = host_.clock().now() + wait_most_; id != last && cluster_.wrong().empty();) {
+      host_.wait(random_.between(coro::duration(1ms), plan_.election_timeout()));
+      if (!cluster_.up(id)) complain(name_of(id) + " does not run");
+      if (ask(last, "", client::status_request{.all = true}) && std::ranges::any_of(rows_, is_refused)) break;
+      if (host_.clock().now() > limit) complain("`status` does not say that " + name_of(id) + " is refused");
+    }
+  }
+  insist("", kv::command(kv::put{.key = "rebuilt", .value = "1"}), cluster_.ids().front());
 }
 
 /// One or two founders start with empty directories and their old files, and may meet the others only later. Each must
@@ -155,11 +229,8 @@ void operator_acts::empty_directories() {
     if (const node_id id = random_.pick(kept); id != survivor) std::erase(kept, emptied.emplace_back(id));
   if (!take_down(emptied)) return;
   for (const node_id id : emptied) {
-    cluster_.disk(id).wipe();
-    cluster_.machine_of(id).durable = {};
-    cluster_.machine_of(id).is_estranged = true;
     for (const node_id other : kept) cluster_.network().block(id.value(), other.value());
-    cluster_.come_back(id);
+    start_empty(id);
   }
   if (random_.coin()) host_.wait(random_.between(coro::duration(), 5 * plan_.election_timeout()));
   cluster_.network().unblock_all();
@@ -180,6 +251,7 @@ void operator_acts::empty_directories() {
 void operator_acts::damage_snapshots() {
   const node_id member = random_.pick(cluster_.with_data());
   if (!back_up(member)) return;
+  cluster_.machine_of(member).is_damaged = true;
   testing::memory_files& disk = cluster_.disk(member).memory();
   for (const std::string& path : disk.paths())
     if (path.ends_with(".snap")) disk.flip(path, random_.below(disk.contents(path).size()), std::byte{1});
@@ -193,6 +265,7 @@ void operator_acts::delete_keyspace() {
   insist(r.name, kv::command(kv::put{.key = "key", .value = secret}));
   r.action = client::keyspace_action::remove;
   insist("", r);
+  disturb();
   const coro::time_point limit = host_.clock().now() + 5min;
   for (const node_id id : cluster_.members()) {
     const testing::memory_files& disk = cluster_.disk(id).memory();

@@ -6,9 +6,9 @@
 
 namespace quorumd::sim {
 
-/// The phase after a run's final checks: an operator does one drastic thing to a Raft cluster, through the product's
+/// The phase after a run's final checks: an operator does one drastic thing to a cluster, through the product's
 /// code. It must outlive the host.
-class operator_acts {
+class operator_acts final : private cluster::listener, private process::extension {
  public:
   operator_acts(client_host& h, keyspace_records& r)
       : host_(h)
@@ -22,14 +22,23 @@ class operator_acts {
   void damage_snapshots();
   void delete_keyspace();
   void remove_leader();
+  void rebuild();
+  // Once this listens, nodes start with the name and id of the cluster in `members_`.
+  void starting(node_id, process& p) override { p.extend(*this); }
+  using process::extension::configure;
+  void configure(node::node_options& o) override;
+
+  void grow(node_id leader, node_id newcomer);
+  void disturb();
+  void start_empty(node_id id);
 
   [[nodiscard]] bool back_up(node_id from);
   [[nodiscard]] coro::task<void> save(node_id from);
   /// Waits for the answer. After a failure, `error_` says why.
   bool ask(node_id at, const std::string& keyspace, const client::client_body& request);
   [[nodiscard]] coro::task<void> call(node_id at, std::string keyspace, client::client_body request);
-  /// Asks random members until one succeeds.
-  void insist(const std::string& keyspace, const client::client_body& request);
+  /// Asks until it succeeds. Without `at`, it asks random members.
+  void insist(const std::string& keyspace, const client::client_body& request, node_id at = {});
   [[nodiscard]] bool take_down(const std::vector<node_id>& ids);
   void expect_state(node_id at, std::uint64_t as_of);
   void complain(const std::string& what) { host_.complain("after " + std::string(name_of(plan_.act)), what); }
@@ -45,6 +54,7 @@ class operator_acts {
   backups backups_;
   wire::request_errc code_ = wire::request_errc::none;
   std::string error_;
+  client::members_reply members_;        ///< the last list
   std::vector<client::status_row> rows_; ///< the last status
 };
 

@@ -49,11 +49,12 @@ enum class lasting_fault : std::uint8_t {
   wrong_clock,
   narrow_uplinks,
   unread,
-  other_settings
+  other_settings,
+  moving_leader
 };
-inline constexpr auto lasting_names =
-    std::to_array<std::string_view>({"none", "lasting-slow-disk", "lasting-cut", "lasting-full-disk",
-                                     "lasting-wrong-clock", "lasting-narrow", "lasting-unread", "lasting-settings"});
+inline constexpr auto lasting_names = std::to_array<std::string_view>(
+    {"none", "lasting-slow-disk", "lasting-cut", "lasting-full-disk", "lasting-wrong-clock", "lasting-narrow",
+     "lasting-unread", "lasting-settings", "lasting-elections"});
 [[nodiscard]] constexpr std::string_view name_of(lasting_fault f) {
   return lasting_names[static_cast<std::size_t>(f)];
 }
@@ -112,10 +113,11 @@ enum class operator_act : std::uint8_t {
   empty_directories,
   damage_snapshots,
   delete_keyspace,
-  remove_leader
+  remove_leader,
+  rebuild
 };
 inline constexpr auto act_names = std::to_array<std::string_view>(
-    {"none", "restore", "recover", "emptied", "damaged-snapshots", "deleted-keyspace", "removed-leader"});
+    {"none", "restore", "recover", "emptied", "damaged-snapshots", "deleted-keyspace", "removed-leader", "rebuild"});
 [[nodiscard]] constexpr std::string_view name_of(operator_act a) {
   return act_names[static_cast<std::size_t>(a)];
 }

@@ -1,5 +1,6 @@
 #include "tests/sim/process.hpp"
 
+#include "consensus/storage/reserve.hpp"
 #include "consensus/types/invariant.hpp"
 #include "consensus/types/planted.hpp"
 #include "daemon/link/marks/copy_report.hpp"
@@ -114,6 +115,7 @@ storage::result<void> process::open() {
     };
   o.hotstuff = charter_;
   if (charter_) o.self.members.clear();
+  storage::make_start_room(seams_.disk.files(), o.data_dir, o.wal.start_room_bytes);
   auto opened = node::node::open(std::move(o), {.group_loop = *group_loop_,
                                                 .network_loop = *network_loop_,
                                                 .clock = seams_.clock.clock_of(id_.value()),

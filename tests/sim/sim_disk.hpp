@@ -18,7 +18,7 @@ class sim_disk {
   sim_disk& operator=(const sim_disk&) = delete;
 
   /// The node's view of the disk.
-  [[nodiscard]] storage::file_system& files() { return seen_; }
+  [[nodiscard]] sim_files& files() { return seen_; }
 
   /// From now on, every call fails and has no effect.
   void freeze() { files_.freeze(); }

@@ -50,6 +50,9 @@ class slow_file final : public storage::file {
 
 result<std::unique_ptr<storage::file>> sim_files::open(const std::string& path, mode m) {
   fiber::pause();
+  if (creation_room_ != 0 && (m == mode::create || m == mode::truncate))
+    if (const auto free = under_.free_bytes(path); free && *free < creation_room_ && !under_.open(path, mode::read))
+      return storage::error(storage::error_code::no_space, path, "the disk has no room for another file");
   result<std::unique_ptr<storage::file>> opened = under_.open(path, m);
   if (!opened) return opened;
   return std::unique_ptr<storage::file>(std::make_unique<slow_file>(std::move(*opened)));

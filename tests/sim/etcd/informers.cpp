@@ -34,6 +34,7 @@ class informers::informer final : public line::user {
     at_ = up[random_.below(up.size())];
     line_ = all_.dialer_.dial(number_, at_, *this, random_);
     ++visits_;
+    start_ = all_.cluster_.starts(at_);
     if (watched_.empty())
       list();
     else
@@ -53,11 +54,12 @@ class informers::informer final : public line::user {
     const std::string name = "etcd's client " + std::to_string(number_);
     if (!line_ || !watches_) return name + " watches nothing";
     const std::vector<node_id> members = all_.cluster_.members();
-    if (std::find(members.begin(), members.end(), at_) == members.end()) {
+    // A real client notices a half-open connection by its keepalive.
+    if (std::ranges::count(members, at_) == 0 || all_.cluster_.starts(at_) != start_) {
       all_.dialer_.post([this, visit = visits_] {
         if (visits_ == visit) move();
       });
-      return name + " is at " + name_of(at_) + ", which is not a member";
+      return name + " is at " + name_of(at_) + ", which has restarted or is not a member";
     }
     for (const watched& w : watched_)
       if (w.sees.behind(history()))
@@ -261,6 +263,7 @@ class informers::informer final : public line::user {
   prng random_;
   std::shared_ptr<line> line_;
   node_id at_;
+  std::uint64_t start_ = 0; ///< of that node, when it connected
   std::uint64_t visits_ = 0;
   std::uint64_t call_ = 0;
   std::optional<std::string> message_;

@@ -6,8 +6,8 @@ namespace quorumd::sim::etcd {
 
 class text_client::text_line final : private line::user, public line {
  public:
-  text_line(dialer& d, node_id to, std::string text)
-      : line(d.loop(), d.host(0), client_endpoint_of(to), *this)
+  text_line(coro::loop& l, coro::network& n, node_id to, std::string text)
+      : line(l, n, client_endpoint_of(to), *this)
       , unsent_(std::move(text)) {}
 
   std::string received;
@@ -32,13 +32,19 @@ class text_client::text_line final : private line::user, public line {
 };
 
 text_client::text_client(dialer& d, node_id to, std::string text)
-    : dialer_(d)
-    , line_(std::make_shared<text_line>(d, to, std::move(text))) {
+    : loop_(d.loop())
+    , line_(std::make_shared<text_line>(d.loop(), d.host(0), to, std::move(text))) {
   d.post([&d, l = line_] { d.run(l); });
 }
 
+text_client::text_client(client_host& h, node_id to, std::string text)
+    : loop_(h.loop())
+    , line_(std::make_shared<text_line>(h.loop(), h.network(), to, std::move(text))) {
+  h.spawn([&] { return line::run(line_, &h.tasks()); });
+}
+
 text_client::~text_client() {
-  dialer_.post([l = line_] { l->leave(); });
+  loop_.post([l = line_] { l->leave(); });
 }
 
 const std::string& text_client::answer() const {

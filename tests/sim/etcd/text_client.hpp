@@ -1,5 +1,6 @@
 #pragma once
 
+#include "tests/sim/client_host.hpp"
 #include "tests/sim/etcd/dialer.hpp"
 
 #include <memory>
@@ -13,6 +14,7 @@ namespace quorumd::sim::etcd {
 class text_client {
  public:
   text_client(dialer& d, node_id to, std::string text);
+  text_client(client_host& h, node_id to, std::string text);
   text_client(const text_client&) = delete;
   text_client& operator=(const text_client&) = delete;
   ~text_client();
@@ -22,7 +24,7 @@ class text_client {
 
  private:
   class text_line;
-  dialer& dialer_;
+  coro::loop& loop_;
   std::shared_ptr<text_line> line_;
 };
 

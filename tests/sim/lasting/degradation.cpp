@@ -53,6 +53,7 @@ bool degradation::run() {
     probes_.put(random_.pick(cluster_.with_data()), value_bytes_, 3s + 4 * plan_.lasting_sync() + 2 * transfer_time_);
   if (!watch(stall_most_ - 3 * transfer_time_) || !await_progress()) return false;
   const std::uint64_t before = cluster_.leaderships();
+  transfers_ = 0;
   // Groups and rows of weights move every few seconds.
   const std::chrono::seconds at_rest = plan_.has_groups() || plan_.charter ? 30s : 15s;
   if (!watch(at_rest) || !can_commit_ || !await_progress()) return false;
@@ -62,7 +63,7 @@ bool degradation::run() {
       plan_.log_worker.most > plan_.election_timeout() / 2 ? 3 : 1; // slow votes split
   const std::uint64_t rows = plan_.charter ? 30 : 0;
   if (const std::uint64_t now = cluster_.leaderships();
-      now > before + 2 * terms_an_election * plan_.group.groups + rows)
+      now > before + (2 + transfers_) * terms_an_election * plan_.group.groups + rows)
     host_.complain(situation_,
                    std::to_string(now - before) + " more terms began within " + std::to_string(at_rest.count()) + " s");
   host_.complain(situation_, work.check());
@@ -72,11 +73,21 @@ bool degradation::run() {
 
 /// The fault then meets an election, or groups that are about to follow it.
 void degradation::hand_over() {
+  ++transfers_;
   node::node& n = cluster_.the_node(cluster_.leader());
   n.call([&n](node::keyspace&) {
     n.the_raft().members().admin().transfer({}, n.group_loop().now() + 2s, [](const node::member_answer&) {});
   });
   host_.wait(random_.between(coro::duration(0ms), coro::duration(100ms)));
+}
+
+/// A start must succeed with the member's reserve alone.
+void degradation::restart_without_room(node_id who) {
+  cluster_.crash(who, false, 24h, "it restarts on its full disk");
+  if (!host_.until([&] { return cluster_.down(who); }, 10s)) return host_.complain(situation_, "it does not end");
+  cluster_.disk(who).set_capacity(cluster_.disk(who).used_bytes());
+  cluster_.come_back(who);
+  if (!cluster_.up(who)) host_.complain(situation_, "it does not start");
 }
 
 void degradation::begin() {
@@ -102,6 +113,7 @@ void degradation::begin() {
   }
   case lasting_fault::full_disk:
     cluster_.fill_disk(who, 24h);
+    if (random_.below(3) == 0) restart_without_room(who);
     can_commit_ = is_spare;
     break;
   case lasting_fault::wrong_clock:
@@ -124,6 +136,9 @@ void degradation::begin() {
   case lasting_fault::other_settings:
     settings_.emplace(host_, who).begin();
     break;
+  case lasting_fault::moving_leader:
+    situation_ = "a leader that moves all the time";
+    break;
   case lasting_fault::none:
     break;
   }
@@ -132,6 +147,7 @@ void degradation::begin() {
 
 bool degradation::watch(coro::duration length) {
   for (const coro::time_point end = clock_.now() + length; clock_.now() < end && cluster_.wrong().empty();) {
+    if (plan_.lasting == lasting_fault::moving_leader && cluster_.leader() && random_.below(3) == 0) hand_over();
     ask_status();
     host_.wait(1s);
     if (const std::string late = probes_.overdue_lease(stall_most_); !late.empty() && can_commit_)

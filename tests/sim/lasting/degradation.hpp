@@ -25,6 +25,7 @@ class degradation {
  private:
   void begin();
   void hand_over();
+  void restart_without_room(node_id who);
   /// Checks the progress once a second. False after a complaint.
   bool watch(coro::duration length);
   void ask_status();
@@ -46,6 +47,7 @@ class degradation {
   probes probes_;
   std::optional<stalled_reader> reader_;
   std::optional<other_settings> settings_;
+  std::uint64_t transfers_ = 0; ///< of the leadership, since the count of terms began
   bool can_commit_ = true;
   std::string situation_;
   struct verdict {

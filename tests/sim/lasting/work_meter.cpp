@@ -33,11 +33,11 @@ complaint work_meter::check() const {
       if (path.find("/snapshots/") != std::string::npos) own += cluster_.disk(id).memory().contents(path).size();
     state = std::max(state, own);
   }
-  // The leaders add entries for the time and for leases.
+  // The leaders add entries for the time and for leases, above all new leaders.
   const coro::duration upkeep = std::min(p.group.time_interval, p.group.leases.checkpoint_interval);
   const std::uint64_t entries = applied() - std::min(applied(), applied_before_);
   const std::uint64_t entries_most =
-      100 + probes_.requests() +
+      100 + probes_.requests() + (p.lasting == lasting_fault::moving_leader ? 10 * seconds : 0) +
       (1 + std::min<std::uint64_t>(p.load.keyspaces, 5)) * static_cast<std::uint64_t>(time / upkeep);
   if (entries > 2 * entries_most) return "the logs grew by " + std::to_string(entries) + " entries";
   const std::uint64_t entry_bytes = p.charter ? 1024 * members : 512; // with its certificates

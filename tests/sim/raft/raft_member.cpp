@@ -160,7 +160,8 @@ void raft_member::look_at_start() {
   rights_before_ = {a.store().accounts().enabled(), a.store().accounts().revision()};
   if (enforced_.data == host.proc->the_node().self().incarnation && host.recovered < enforced_.entry)
     cluster_.complain(name_of(id) + " forgot the change of rights in entry " + std::to_string(enforced_.entry.value()));
-  if (the_raft().core().last_index() == log_index()) records_.configurations.committed({}, the_raft().core().members());
+  if (the_raft().core().last_index() == log_index() && !host.told)
+    records_.configurations.committed({}, the_raft().core().members());
   records_.committed.starts_after(host.name(), a.applied());
   if (a.applied()) compare_state();
   const bool forgot = hard.term < host.durable.term ||
@@ -271,8 +272,10 @@ void raft_member::look_at_vote(const hard_state& given) {
 /// entries that are not durable or not committed.
 void raft_member::look_at_memory(const raft::core& core) {
   const raft::options& o = plan_.group.raft;
+  // One entry may exceed each limit. This fault's clients write such entries.
+  const std::size_t oversized = plan_.lasting == lasting_fault::other_settings ? 2 * frames_under_way : 0;
   const std::size_t most =
-      std::max(o.cache_bytes_max, o.backlog_bytes_max) + o.inflight_bytes_max + o.uncommitted_bytes_max +
+      std::max(o.cache_bytes_max, o.backlog_bytes_max) + o.inflight_bytes_max + o.uncommitted_bytes_max + oversized +
       std::max(o.append_bytes_max, plan_.edits_per_mille != 0 ? frames_under_way : 0) + frames_under_way;
   if (core.cached_bytes() > most)
     cluster_.complain(name_of(id) + " has " + std::to_string(core.cached_bytes()) +

@@ -67,6 +67,7 @@ cluster& sites::add_cluster(std::uint64_t nodes, fault_script& script) {
   p.first_host = first_added_host + added_.size() * hosts_a_cluster;
   p.wal.segment_bytes = 131'072;
   p.wal.reserve_bytes = 65'536;
+  p.group.raft.election_ticks = std::max(p.group.raft.election_ticks, beside.group.raft.election_ticks); // as distant
   p.group.slice_cost = beside.group.slice_cost;
   p.garble_pause_most = beside.garble_pause_most == 0s ? 0h : 24h; // its frames have the same time limit
   p.fault_pause_most = 4 * pause_most_;
@@ -178,7 +179,9 @@ void sites::finish() {
     for (const location& l : locations_) good += l.good_links();
     return good == copies_.size();
   };
-  if (!host_.until(are_good, 120 * check_every_)) main_.complain("the links are not good long after they converged");
+  // Among distant members, an answer takes so long that `strained` is true.
+  if (main_.the_plan().network.delay_most <= 50ms && !host_.until(are_good, 120 * check_every_))
+    main_.complain("the links are not good long after they converged");
   expect_rest();
   for (location& l : locations_) l.run_links(false);
 }

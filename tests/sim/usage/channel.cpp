@@ -40,12 +40,15 @@ std::uint64_t channel::start(etcd_method m, const message& request, bool is_unre
 
 coro::task<bool> channel::next(std::uint64_t call, message& response, coro::duration timeout) {
   const coro::time_point deadline = host_.clock().now() + timeout;
-  for (coro::duration pause = 1ms; responses_[call].empty(); pause = std::min<coro::duration>(2 * pause, 20ms)) {
+  host_.clock().at(deadline, [&loop = host_.loop(), alarm = std::weak_ptr(news_)] {
+    if (const auto e = alarm.lock()) loop.post([e] { e->set(); });
+  });
+  while (responses_[call].empty()) {
     if (has_ended(call) || host_.clock().now() >= deadline) {
       error_ = endings_.contains(call) ? endings_[call] : etcd::ending{etcd::ending::unavailable, "no answer"};
       co_return false;
     }
-    co_await host_.loop().timers().sleep_for(pause);
+    co_await news_->wait();
   }
   if (!response.ParseFromString(responses_[call].front())) nonsense("an invalid " + response.GetTypeName());
   responses_[call].pop_front();

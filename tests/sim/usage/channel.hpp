@@ -49,12 +49,23 @@ class channel final : private etcd::line::user {
 
  private:
   [[nodiscard]] std::uint64_t start(etcd_method m, const message& request, bool is_unread);
-  void answered(std::uint64_t call, std::string_view bytes) override { responses_[call].emplace_back(bytes); }
-  void ended(std::uint64_t call, const etcd::ending& how) override { endings_[call] = how; }
-  void broke() override { is_broken_ = true; }
+  void answered(std::uint64_t call, std::string_view bytes) override {
+    responses_[call].emplace_back(bytes);
+    news_->set();
+  }
+  void ended(std::uint64_t call, const etcd::ending& how) override {
+    endings_[call] = how;
+    news_->set();
+  }
+  void broke() override {
+    is_broken_ = true;
+    news_->set();
+  }
   void nonsense(const std::string& why) override { host_.complain("a client of etcd's API", why); }
 
   client_host& host_;
+  /// Shared with the deadlines, which may outlive the channel.
+  const std::shared_ptr<coro::event> news_ = std::make_shared<coro::event>(host_.loop());
   const std::shared_ptr<etcd::line> line_;
   std::map<std::uint64_t, std::deque<std::string>> responses_;
   std::map<std::uint64_t, etcd::ending> endings_;

@@ -1,5 +1,6 @@
 #include "tests/sim/usage/inspector.hpp"
 
+#include "tests/sim/etcd/text_client.hpp"
 #include "tests/sim/keyspaces/keyspace_user.hpp"
 
 #include "rpc.pb.h"
@@ -16,7 +17,17 @@ void inspector::start(coro::time_point until) {
   for (int n = 0; n != 2; ++n) host_.spawn([&] { return wander(until); });
 }
 
+/// A page may refuse a stranger, but it must exist.
+void inspector::check_page(node_id member, const std::string& path) {
+  const etcd::text_client get(host_, member, "GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
+  if (!host_.until([&] { return get.has("\r\n") || !cluster_.up(member); }, 10 * call_timeout(plan_)) ||
+      get.has("HTTP/1.1 404"))
+    host_.complain(name_of(member), "it does not serve " + path);
+}
+
 void inspector::finish() {
+  for (const char* path : {"/health", "/livez", "/readyz", "/version", "/metrics", "/debug/vars"})
+    check_page(draw_running(cluster_, random_), path);
   for (const node_id id : cluster_.members()) host_.spawn([&] { return inspect(id); });
   if (!host_.finish("an inspection") || plan_.charter) return;
   host_.spawn([this] { return add_absent_member(); });

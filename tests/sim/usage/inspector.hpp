@@ -37,6 +37,7 @@ class inspector final : public workload {
   [[nodiscard]] coro::task<void> wander(coro::time_point until);
   [[nodiscard]] coro::task<void> inspect(node_id member);
   // These two return whether the member has answered.
+  void check_page(node_id member, const std::string& path);
   [[nodiscard]] coro::task<bool> check_status(visit& v);
   [[nodiscard]] coro::task<bool> check_hash(visit& v, std::int64_t at);
   [[nodiscard]] coro::task<void> check_members(visit& v);
