@@ -13,21 +13,21 @@ class backlog_gauge {
  public:
   /// The queue was empty, and now has these bytes.
   void begin(std::size_t queued, coro::time_point now) {
-    last_ = {};
     timed_ = queued;
     since_ = now;
   }
   /// `done` bytes have left the queue, and `queued` remain.
   void advance(std::size_t done, std::size_t queued, coro::time_point now) {
+    if (done == 0) return;
     timed_ -= std::min(timed_, done);
     if (timed_ != 0) return;
     last_ = now - since_;
     timed_ = queued;
     since_ = now;
   }
-  /// 0 if the queue is empty.
+  /// An empty queue keeps its last measurement, because the next bytes may take as long.
   [[nodiscard]] coro::duration delay(coro::time_point now) const {
-    return timed_ == 0 ? coro::duration() : std::max(last_, now - since_);
+    return timed_ == 0 ? last_ : std::max(last_, now - since_);
   }
 
  private:

@@ -114,7 +114,7 @@ struct wal_stats {
   std::uint64_t segments_removed = 0;
   std::uint64_t moved_bytes = 0; ///< live entries that were moved to the end of the log
   std::uint64_t queued_bytes = 0;
-  coro::duration backlog{}; ///< about how long a write waits until it is durable; 0 if none waits
+  coro::duration backlog{}; ///< about how long a write waits until it is durable
   std::uint64_t times_full = 0;
   std::uint64_t disk_bytes = 0; ///< segments in use, prepared and freed, and the reserve
   std::uint64_t sync_nanoseconds = 0;

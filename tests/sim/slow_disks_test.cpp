@@ -5,6 +5,9 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
 
 // Disks whose syncs take longer than an election timeout, or than a leader's disk may stall.
 namespace quorumd::sim {
@@ -52,6 +55,16 @@ std::string verdict_at_leader(test_cluster& w) {
   });
   REQUIRE(w.until([&] { return !text.empty(); }, 2s));
   return text;
+}
+
+node::member_answer change_at_leader(test_cluster& w, const client::member_change& c) {
+  std::optional<node::member_answer> answer;
+  w.cluster().the_node(w.cluster().leader()).call([&](node::keyspace& k) {
+    k.cluster().change_members(c, node::of_the_member(), k.now() + 5s,
+                               [&](const node::member_answer& a) { answer = a; });
+  });
+  REQUIRE(w.until([&] { return answer.has_value(); }, 10s));
+  return answer.value();
 }
 
 } // namespace
@@ -112,8 +125,26 @@ TEST_CASE("`status` does not count on a follower whose disk falls behind") {
   REQUIRE(w.answered() == 20);
   CHECK(verdict_at_leader(w).starts_with("degraded: The disk of " + name_of(w.follower()) + " does not keep up"));
   CHECK(verdict_at_leader(w).ends_with("cannot lose a voter"));
+  const node_id sound(6 - w.follower().value() - w.cluster().leader().value());
+  CHECK(change_at_leader(w, {.action = client::member_action::remove, .members = {{.name = name_of(sound)}}})
+            .text.find("whose log lags") != std::string::npos);
   w.cluster().heal();
   w.go_on(30s);
+  CHECK(verdict_at_leader(w).starts_with("healthy"));
+}
+
+TEST_CASE("`status` remembers a very slow disk between two writes, until it has recovered") {
+  test_cluster w(with_syncs_of(1ms));
+  w.go_on(1s);
+  w.cluster().slow_disk_for_good(w.follower(), 7s);
+  REQUIRE(acknowledged(w, 1, 1s) == 1);
+  w.go_on(5s);
+  for (int second = 0; second != 30; ++second) {
+    w.go_on(1s);
+    CHECK(verdict_at_leader(w).starts_with("degraded"));
+  }
+  w.cluster().heal();
+  w.go_on(10s);
   CHECK(verdict_at_leader(w).starts_with("healthy"));
 }
 
@@ -130,9 +161,7 @@ TEST_CASE("a preferred member whose volume was full a moment ago does not lead y
   w.cluster().heal();
   client::member_change c{.action = client::member_action::update, .members = {{.name = name_of(preferred)}}};
   c.members[0].priority = client::priority_most;
-  w.cluster().the_node(w.cluster().leader()).call([&](node::keyspace& k) {
-    k.cluster().change_members(c, node::of_the_member(), k.now() + 5s, [](const node::member_answer&) {});
-  });
+  REQUIRE(change_at_leader(w, c).error == node::request_errc::none);
   const auto leads = [&] { return w.cluster().leader() == preferred; };
   CHECK_FALSE(w.until(leads, 9s));
   CHECK(w.until(leads, 20s));

@@ -111,6 +111,7 @@ void append_rows(json_writer& w, std::span<const client::status_row> rows) {
       w.key("nearly_full").null();
     w.key("speaks").number(std::uint64_t{r.speaks});
     if (r.certificate_days >= 0) w.key("certificate_days_left").number(static_cast<std::uint64_t>(r.certificate_days));
+    if (r.log_backlog_s != 0) w.key("log_backlog_seconds").number(std::uint64_t{r.log_backlog_s});
     if (r.timing) append_patience(w, *r.timing);
     if (r.hotstuff) append_hotstuff(w, *r.hotstuff);
     append_groups(w, r);

@@ -167,7 +167,7 @@ void add_backlogs(std::vector<trouble>& all, std::span<const client::status_row>
                      .title = "The disk of " + plain_name(r) + " does not keep up",
                      .text = "Its writes wait for " + std::to_string(r.log_backlog_s) + " s.",
                      .advice = "Repair or relieve that disk before you stop another member.",
-                     .commands = {"quorumd latency"}});
+                     .commands = {"iostat -x 1"}});
 }
 
 void add_replication(std::vector<trouble>& all, std::span<const client::status_row> rows, const quorum& q) {

@@ -279,16 +279,12 @@ std::string member_admin::plan_one(const client::member_change& c, const client:
 /// Why the cluster could lose its majority with these members; empty if it does not.
 std::string member_admin::unsafe(const roster& next) const {
   if (next.members.voters == in_force_.members.voters) return {};
-  std::vector<std::string> live;
-  std::vector<std::string> silent;
-  for (const node_id id : next.members.voters) (alive(id) ? live : silent).push_back(next.name_of(id));
-  if (live.size() > next.members.voters.size() / 2) return {};
-  if (planted(bug::half_is_enough) && live.size() == silent.size()) return {};
-  return "of the " + std::to_string(next.members.voters.size()) + " voters there would be, " +
-         std::to_string(live.size()) + (live.size() == 1 ? " answers (" : " answer (") +
-         (live.empty() ? "none" : joined(live)) + ", not " + joined(silent) +
-         "): no majority, so nothing could be written. Start what is missing or add others first; --force does it all "
-         "the same";
+  voter_census all;
+  for (const node_id id : next.members.voters) {
+    const auto p = progress_of(id);
+    (!alive(id) ? all.silent : p && p->match < overdue_.value() ? all.lagging : all.sound).push_back(next.name_of(id));
+  }
+  return lacks_majority(all);
 }
 
 /// Which member may not support changes of the members; empty: none.
@@ -420,6 +416,7 @@ bool member_admin::groups_are_done() const {
 }
 
 void member_admin::maintain(coro::time_point now_is) {
+  overdue_.look(seams_.core.soft().serving, seams_.core.commit(), now_is);
   for (std::size_t i = 0; i < waiting_.size();) {
     note_progress(waiting_[i], now_is);
     auto over = outcome(waiting_[i], now_is);

@@ -7,6 +7,7 @@
 #include "daemon/client/members.hpp"
 #include "daemon/node/administration/catch_up_rounds.hpp"
 #include "daemon/node/administration/incarnation_recorder.hpp"
+#include "daemon/node/administration/overdue_index.hpp"
 #include "daemon/node/members/group_board.hpp"
 #include "daemon/node/members/member_answer.hpp"
 #include "daemon/node/members/peer_map.hpp"
@@ -127,6 +128,7 @@ class member_admin {
   roster introduced_;
   std::vector<waiter> waiting_;
   catch_up_rounds rounds_;
+  overdue_index overdue_;
   std::vector<node_id> ready_in_groups_;
   log_index last_before_; ///< the log's end at the last look at learners
 };

@@ -1,5 +1,6 @@
 #include "daemon/node/administration/member_refusals.hpp"
 
+#include "consensus/types/planted.hpp"
 #include "coro/net.hpp"
 
 namespace quorumd::node {
@@ -23,6 +24,22 @@ std::string discards_other_history(const client::member_change& c, const roster&
       return "the other members lack the data of " + m.name + ", because " + a.reason +
              "; --force continues without that data";
   return {};
+}
+
+std::string lacks_majority(const voter_census& v) {
+  const std::size_t voters = v.sound.size() + v.lagging.size() + v.silent.size();
+  if (v.sound.size() > voters / 2 || (planted(bug::half_is_enough) && 2 * v.sound.size() == voters)) return {};
+  const std::string start = "of the " + std::to_string(voters) + " voters there would be, ";
+  if (v.sound.size() + v.lagging.size() > voters / 2)
+    return start + "the majority needs " + joined(v.lagging) +
+           ", whose log lags by seconds: writes could stop. Wait, or repair the disk first; --force does it all the "
+           "same";
+  std::vector<std::string> live = v.sound;
+  live.insert(live.end(), v.lagging.begin(), v.lagging.end());
+  return start + std::to_string(live.size()) + (live.size() == 1 ? " answers (" : " answer (") +
+         (live.empty() ? "none" : joined(live)) + ", not " + joined(v.silent) +
+         "): no majority, so nothing could be written. Start what is missing or add others first; --force does it all "
+         "the same";
 }
 
 } // namespace quorumd::node

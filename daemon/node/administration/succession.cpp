@@ -37,6 +37,7 @@ void succession::maintain(std::uint64_t ticks) {
     backoff_ = {};
     asked_at_ = handed_over_at_ = 0;
   }
+  if (!leads() || why_not().empty()) rounds_ = 0;
   if (!leads()) {
     candidate_ = {};
     return;
@@ -62,6 +63,7 @@ void succession::seek_room() {
   candidate_ = {};
   if (now_ - asked_at_ < query_ticks) return;
   asked_at_ = now_;
+  ++rounds_;
   for (const auto& [id, p] : seams_.peers) ask(id);
 }
 
@@ -160,7 +162,8 @@ bool succession::answered(std::uint64_t query, node_id member, const client::sta
   if (!leads() || !keeps_up(member)) return true;
   if (const std::string why = why_not(); !why.empty()) {
     // Members with fast disks answer first. A corrupt leader refuses even deletes, so a full member is better.
-    const bool is_better = !seams_.corrupt.empty() || (its.accepting && backoff_.allows_urgent(member, now_));
+    const bool has_room = its.accepting && (its.error.empty() || rounds_ > 1); // fit members get the first round
+    const bool is_better = !seams_.corrupt.empty() || (has_room && backoff_.allows_urgent(member, now_));
     if (is_better && its.corrupt.empty()) hand_over_to(member, why);
   } else if (member == candidate_.id && now_ - candidate_since_ >= candidate_.after_ticks && may_lead(member)) {
     if (is_fit(its))

@@ -15,6 +15,7 @@
 namespace quorumd::node {
 namespace {
 constexpr auto learner_look_interval = std::chrono::milliseconds(250);
+constexpr auto retimed_backlog = std::chrono::seconds(5); // `status` reports it from here on
 // These keep a status with all groups within its bound.
 constexpr std::size_t posted_marks = 10;
 constexpr std::size_t corruption_text_max = 512;
@@ -125,6 +126,10 @@ void raft_cluster::maintain_members() {
     if (!context_.options.raft.witness) consistency_.maintain(context_.loop.now());
   }
   if (context_.has_siblings() && !context_.is_further()) look_at_learners();
+  // Otherwise an idle log would report its last backlog after the disk has recovered.
+  if (!context_.is_further() && !context_.admitted.is_closed() &&
+      context_.outside.wal.stats().backlog >= retimed_backlog)
+    seams_.log().time_write({});
   if (!context_.is_further()) memory_.maintain(context_.loop.now(), admin_.in_force());
   std::vector<node_id> unfit = succession_.worse_leaders();
   for (const node_id id : consistency_.corrupt_ids()) unfit.push_back(id);
