@@ -108,6 +108,7 @@ std::string misplaced(const arguments& a) {
   if (a.what == task::none) return "a task is missing, for example --seed 1";
   if (a.spec.changed.any() && !single)
     return "the options for changes (" + a.spec.changed.text().substr(1) + ") need --seed";
+  if (a.spec.changed.nodes && draw_plan(a.spec.seed).charter) return "--nodes cannot change the members of a charter";
   if (a.spec.seed.varied() && !single) return "--redraw and --turn need a single seed";
   if (a.trace && a.what != task::one) return "--trace needs --seed";
   if (a.from && a.what != task::minutes) return "--from needs --minutes";

@@ -431,7 +431,9 @@ void cluster::end(machine& m) {
   }
   m.now = machine::phase::down;
   clock_.record("gone", m.id.value());
-  clock_.after(m.back_after, [this, who = &m] { boot(*who); });
+  clock_.after(m.back_after, [this, who = &m, start = m.starts] {
+    if (who->starts == start) boot(*who);
+  });
 }
 
 void cluster::hold_up(node_id id, coro::duration length) {

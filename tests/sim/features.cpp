@@ -123,6 +123,17 @@ std::optional<std::uint64_t> seed_with(std::string_view list, std::uint64_t from
   return std::nullopt;
 }
 
+bool implies(std::string_view needs, std::string_view list) {
+  constexpr int samples = 40;
+  std::uint64_t seed = 0;
+  for (int n = 0; n != samples && !list.empty(); ++n) {
+    seed = seed_with(needs, seed + 1).value();
+    const plan p = draw_plan(seed);
+    if (!std::ranges::all_of(split(list), [&](std::string_view name) { return has_feature(p, name); })) return false;
+  }
+  return true;
+}
+
 bool has_open_pair(const plan& p) {
   return std::ranges::any_of(open_pairs, [&](const open_pair& o) { return is_in(p, o); });
 }

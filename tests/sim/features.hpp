@@ -38,9 +38,15 @@ inline constexpr std::array open_pairs{
 /// The first seed from this one on whose plan has all these features; nothing if no plan seems to have them.
 [[nodiscard]] std::optional<std::uint64_t> seed_with(std::string_view list, std::uint64_t from);
 
+/// Whether a plan with the features `needs` always has those of `list` too, judged by some seeds.
+[[nodiscard]] bool implies(std::string_view needs, std::string_view list);
+
 /// One bit for each fault_kind, lasting_fault and operator_act.
 using fault_set = std::uint64_t;
 inline constexpr std::size_t first_act_bit = fault_names.size() + lasting_names.size() - 1;
+[[nodiscard]] constexpr fault_set bit_of(fault_kind k) {
+  return fault_set{1} << static_cast<std::size_t>(k);
+}
 [[nodiscard]] constexpr fault_set bit_of(operator_act a) {
   return fault_set{1} << (first_act_bit + static_cast<std::size_t>(a) - 1);
 }

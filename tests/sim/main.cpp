@@ -66,8 +66,7 @@ void print(const counters& c) {
 int run_one(const arguments& a) {
   const run_result r = run_again(a.spec, {.print = a.trace});
   std::printf("seed %" PRIu64 ": %.3f virtual seconds, %" PRIu64 " steps, with %s\n", a.spec.seed.seed(),
-              std::chrono::duration<double>(r.virtual_time).count(), r.steps,
-              features_of(draw_plan(a.spec.seed)).c_str());
+              std::chrono::duration<double>(r.virtual_time).count(), r.steps, features_of(plan_of(a.spec)).c_str());
   print(r.counts);
   std::printf("trace %016" PRIx64 " (%" PRIu64 " events)\n", r.hash, r.events);
   if (r.complaint.empty()) return 0;
@@ -76,6 +75,7 @@ int run_one(const arguments& a) {
 }
 
 int run_explain(const arguments& a) {
+  std::printf("seed %" PRIu64 ", with %s\n", a.spec.seed.seed(), features_of(plan_of(a.spec)).c_str());
   const explanation e = explain(a.spec);
   for (const std::string& line : e.lines) std::puts(line.c_str());
   std::puts(e.complaint.empty() ? "no error" : ("FAILED: " + e.complaint).c_str());
@@ -159,11 +159,12 @@ int run_minutes(const arguments& a) {
                        .twice = a.twice});
 }
 
-bool finds_open_pairs(const arguments& a) {
+bool finds_open_pairs(const arguments& a, std::size_t& searches) {
   bool good = true;
   for (const open_pair& o : open_pairs) {
     const std::string with = std::string(o.feature) + "," + std::string(o.fault);
-    if (with.find(a.with) == std::string::npos) continue;
+    if (!implies(with, a.with)) continue;
+    ++searches;
     const sweep_result r = sweep({.last = UINT64_MAX,
                                   .jobs = a.jobs,
                                   .quiet = true,
@@ -183,14 +184,16 @@ bool finds_open_pairs(const arguments& a) {
 
 int run_mutants(const arguments& a) {
   std::set<std::uint64_t> found_by;
-  bool good = !a.spec.mutant.empty() || finds_open_pairs(a);
+  std::size_t searches = 0;
+  bool good = !a.spec.mutant.empty() || finds_open_pairs(a, searches);
   for (const std::string_view name : mutant_names()) {
     if (!a.spec.mutant.empty() && name != a.spec.mutant) continue;
-    if (features_of_mutant(name).find(a.with) == std::string_view::npos) continue;
     if (features_of_mutant(name) == by_unit_test) {
-      std::printf("%-26.*s is left to a unit test\n", static_cast<int>(name.size()), name.data());
+      if (a.with.empty()) std::printf("%-26.*s is left to a unit test\n", static_cast<int>(name.size()), name.data());
       continue;
     }
+    if (!implies(features_of_mutant(name), a.with)) continue;
+    ++searches;
     const sweep_result r = sweep({.last = UINT64_MAX,
                                   .jobs = a.jobs,
                                   .mutant = name,
@@ -208,6 +211,10 @@ int run_mutants(const arguments& a) {
     std::printf("%-26.*s caught within %" PRIu64 " runs, by seed %" PRIu64 ": %s\n", static_cast<int>(name.size()),
                 name.data(), r.runs, f.seed, f.why.c_str());
     std::fflush(stdout);
+  }
+  if (searches == 0) {
+    std::puts("FAILED: nothing was searched, because these options select no deliberate bug");
+    return 1;
   }
   for (const std::uint64_t seed : found_by)
     for (const sweep_failure& f : sweep({.first = seed, .last = seed, .jobs = 1, .quiet = true}).failures) {

@@ -2,6 +2,7 @@
 
 #include "daemon/cli/framework/troubles.hpp"
 #include "daemon/node/recovery/offline.hpp"
+#include "tests/sim/keyspaces/keyspace_user.hpp"
 #include "tests/sim/usage/channel.hpp"
 
 #include <algorithm>
@@ -46,7 +47,7 @@ coro::task<void> operator_acts::call(node_id at, std::string keyspace, client::c
 
 bool operator_acts::ask(node_id at, const std::string& keyspace, const client::client_body& request) {
   host_.spawn([&] { return call(at, keyspace, request); });
-  return host_.finish("an operator's request") && code_ == wire::request_errc::none;
+  return host_.finish("an operator's request") && error_.empty();
 }
 
 void operator_acts::insist(const std::string& keyspace, const client::client_body& request, node_id at) {
@@ -123,8 +124,26 @@ void operator_acts::expect_state(node_id at, std::uint64_t as_of) {
   }
 }
 
+operator_acts::tenant_keys operator_acts::tenants_at(node_id id) {
+  tenant_keys all;
+  for (std::uint64_t n = 1; n <= plan_.load.keyspaces; ++n) {
+    const std::string name = keyspace_name(n);
+    insist(name, kv::command(kv::put{.key = "~", .value = "1"}), id);
+    if (!cluster_.wrong().empty()) break;
+    const kv::store& store = cluster_.the_node(id).keyspaces().find(name).value().host->the_keyspace().store();
+    const auto found = store.range({.key = "!", .range_end = "~"});
+    for (const kv::key_value_view& v : found->kvs) all[name].emplace_back(v.key, change_of(kv::event{.kv = v}).is);
+  }
+  return all;
+}
+
+void operator_acts::expect_tenants(node_id at, const tenant_keys& before) {
+  if (tenants_at(at) != before) complain("a keyspace has other keys or values at " + name_of(at));
+}
+
 /// The founders start from a backup, often at an earlier revision, and sometimes once more from the same file.
 void operator_acts::restore() {
+  const tenant_keys tenants = tenants_at(cluster_.leader());
   if (!back_up(random_.pick(cluster_.with_data()))) return;
   testing::memory_files shelf;
   const node::snapshot_contents saved = node::examine_snapshot(shelf, backups_.copy_to(shelf), {}).value();
@@ -149,12 +168,14 @@ void operator_acts::restore() {
     }
     disturb();
     insist("", kv::command(kv::put{.key = "restored", .value = "1"}));
+    expect_tenants(node_id(1), tenants);
   }
 }
 
 /// One voter becomes a cluster of its own, with all that it has applied.
 void operator_acts::recover() {
   const node_id survivor = cluster_.leader();
+  const tenant_keys tenants = tenants_at(survivor);
   const std::uint64_t applied = cluster_.the_node(survivor).the_keyspace().store().current().value();
   if (!take_down(cluster_.ids())) return;
   cluster_.forget_history();
@@ -169,7 +190,11 @@ void operator_acts::recover() {
   if (!host_.until(has_replayed, wait_most_)) return complain("the survivor has lost writes");
   expect_state(survivor, applied);
   insist("", kv::command(kv::put{.key = "recovered", .value = "1"}));
-  grow(survivor, node_id(survivor.value() % plan_.nodes + 1));
+  expect_tenants(survivor, tenants);
+  const node_id newcomer(survivor.value() % plan_.nodes + 1);
+  if (newcomer == survivor) return;
+  grow(survivor, newcomer);
+  expect_tenants(newcomer, tenants);
 }
 
 /// An empty node joins, and must come to serve.
@@ -283,7 +308,8 @@ void operator_acts::delete_keyspace() {
 void operator_acts::remove_leader() {
   const node_id leader = cluster_.leader();
   const client::member_change removal{.action = client::member_action::remove, .members = {{.name = name_of(leader)}}};
-  if (!ask(leader, "", removal) && code_ == wire::request_errc::unknown) complain(error_);
+  had_effect_ = ask(leader, "", removal);
+  if (code_ == wire::request_errc::unknown) complain(error_);
   insist("", kv::command(kv::put{.key = "removed", .value = "1"}));
 }
 

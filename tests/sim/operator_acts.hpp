@@ -2,7 +2,10 @@
 
 #include "tests/sim/backups.hpp"
 
+#include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
 namespace quorumd::sim {
 
@@ -14,6 +17,8 @@ class operator_acts final : private cluster::listener, private process::extensio
       : host_(h)
       , backups_(h, r, h.nodes().counts()) {}
   void run();
+  /// False if the cluster has refused the act.
+  [[nodiscard]] bool had_effect() const { return had_effect_; }
 
  private:
   void restore();
@@ -41,6 +46,10 @@ class operator_acts final : private cluster::listener, private process::extensio
   void insist(const std::string& keyspace, const client::client_body& request, node_id at = {});
   [[nodiscard]] bool take_down(const std::vector<node_id>& ids);
   void expect_state(node_id at, std::uint64_t as_of);
+  using tenant_keys = std::map<std::string, std::vector<std::pair<std::string, seen_version>>>;
+  /// Once the node has caught up in each keyspace besides `default`.
+  [[nodiscard]] tenant_keys tenants_at(node_id id);
+  void expect_tenants(node_id at, const tenant_keys& before);
   void complain(const std::string& what) { host_.complain("after " + std::string(name_of(plan_.act)), what); }
 
   client_host& host_;
@@ -53,6 +62,7 @@ class operator_acts final : private cluster::listener, private process::extensio
   sim_entropy entropy_{random_.fork(1)};
   backups backups_;
   wire::request_errc code_ = wire::request_errc::none;
+  bool had_effect_ = true;
   std::string error_;
   client::members_reply members_;        ///< the last list
   std::vector<client::status_row> rows_; ///< the last status

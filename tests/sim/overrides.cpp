@@ -85,6 +85,10 @@ void make_plain(plan& p, std::string_view part) {
     o.snapshots = p.group.snapshots;
     o.transfers = p.group.transfers;
     o.leases = p.group.leases;
+    // The axes and their checks rely on these.
+    o.initial = p.group.initial;
+    o.groups = p.group.groups;
+    o.answers_held_max = p.group.answers_held_max;
     p.group = o;
   } else if (part == "snapshots") {
     const std::uint64_t every = p.group.snapshots.every_entries; // otherwise such a short log has no snapshots

@@ -97,8 +97,7 @@ class run final : private cluster::listener {
     clients_.gather(counters_);
     r.complaint = cluster_.wrong();
     r.counts = counters_;
-    r.faults = script_.kinds() | (degradation_ ? bit_of(plan_.lasting) : 0) | (acts_ ? bit_of(plan_.act) : 0);
-    if (counters_[counter::charters] != 0) r.faults |= fault_set{1} << static_cast<unsigned>(fault_kind::change);
+    r.faults = faults_met();
     r.hash = clock_.trace().hash();
     r.events = clock_.trace().events();
     r.steps = clock_.steps();
@@ -119,14 +118,20 @@ class run final : private cluster::listener {
   }
 
  private:
-  static plan plan_of(const run_spec& s) {
-    plan p = draw_plan(s.seed);
-    s.changed.apply(p);
-    return p;
-  }
   template <class Workload, class... Arguments>
   Workload& add(Arguments&... a) {
     return static_cast<Workload&>(*workloads_.emplace_back(std::make_unique<Workload>(*host_, a...)));
+  }
+  /// Without those that the cluster is known not to have noticed.
+  [[nodiscard]] fault_set faults_met() const {
+    fault_set met = script_.kinds();
+    if (counters_[counter::full_disks] == 0) met &= ~bit_of(fault_kind::full_disk);
+    if (counters_[counter::failed_syncs] == 0) met &= ~bit_of(fault_kind::failing_sync);
+    if (counters_[counter::crashes_within_a_write] == 0) met &= ~bit_of(fault_kind::crash_within_write);
+    if (counters_[counter::charters] != 0) met |= bit_of(fault_kind::change);
+    if (degradation_ && degradation_->had_effect()) met |= bit_of(plan_.lasting);
+    if (acts_ && acts_->had_effect()) met |= bit_of(plan_.act);
+    return met;
   }
   [[nodiscard]] bool good() const { return cluster_.wrong().empty(); }
   void tell(const char* what) { clock_.trace().tell(clock_.now(), told::moment(told::topic::phase, what)); }
@@ -353,7 +358,9 @@ class run final : private cluster::listener {
     changes_.stop();
     cluster_.expect_quiet(false);
     tell(what);
-    return until([&] { return bool(cluster_.leader()); }, 10s);
+    if (!until([&] { return bool(cluster_.leader()); }, 10s + plan_.view_changes_most()))
+      cluster_.complain("no leader before the last phase");
+    return good();
   }
 
   void degrade() {
@@ -416,6 +423,12 @@ class run final : private cluster::listener {
 };
 
 } // namespace
+
+plan plan_of(const run_spec& s) {
+  plan p = draw_plan(s.seed);
+  s.changed.apply(p);
+  return p;
+}
 
 run_result run_seed(const run_spec& s, const run_options& o, std::vector<fault> earlier) {
   run r(s, o, s.changed.any() ? fault_script(std::move(earlier), s.changed.without) : fault_script(o.on_fault));

@@ -60,4 +60,7 @@ inline constexpr std::uint64_t acknowledged_min = 10;
 /// The command that repeats the run.
 [[nodiscard]] std::string replay_command(const run_spec& s);
 
+/// The plan of the seed, with the changes.
+[[nodiscard]] plan plan_of(const run_spec& s);
+
 } // namespace quorumd::sim

@@ -183,7 +183,7 @@ class shrinker {
       all.back().clients = n;
     }
     for (const std::uint64_t n : {std::uint64_t{3}, std::uint64_t{5}}) {
-      if (n >= p.nodes) continue;
+      if (n >= p.nodes || p.charter) continue;
       all.push_back(best_);
       all.back().nodes = n;
     }

@@ -45,6 +45,7 @@ class hotstuff_checker::events final : public node::observer {
   void ordering_changed(const std::string& what) override { host_.note(what); }
   void ordering_trouble(const std::string& what) override { host_.note(what); }
   void space_changed(bool accepting, const std::string& detail) override {
+    if (!accepting) ++checker_.cluster_.counts()[counter::full_disks];
     host_.note(accepting ? "has space again" : detail);
   }
 

@@ -100,7 +100,8 @@ void degradation::begin() {
   situation_ = name_of(who) + " with a " + std::string(name_of(plan_.lasting));
   switch (plan_.lasting) {
   case lasting_fault::slow_disk:
-    cluster_.slow_disk_for_good(who, plan_.lasting_sync());
+    // Some disks are too slow for any client, and `status` must know that.
+    cluster_.slow_disk_for_good(who, is_spare && random_.below(4) == 0 ? 10s : plan_.lasting_sync());
     break;
   case lasting_fault::cut_link: {
     if (others.empty()) break;

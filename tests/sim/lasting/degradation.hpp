@@ -21,6 +21,10 @@ class degradation {
   /// Returns whether the cluster still serves.
   bool run();
   void test_promise();
+  /// A log that recycles its segments may never notice a full disk.
+  [[nodiscard]] bool had_effect() const {
+    return plan_.lasting != lasting_fault::full_disk || counters_[counter::full_disks] != full_disks_before_;
+  }
 
  private:
   void begin();
@@ -48,6 +52,7 @@ class degradation {
   std::optional<stalled_reader> reader_;
   std::optional<other_settings> settings_;
   std::uint64_t transfers_ = 0; ///< of the leadership, since the count of terms began
+  const std::uint64_t full_disks_before_ = counters_[counter::full_disks];
   bool can_commit_ = true;
   std::string situation_;
   struct verdict {

@@ -43,8 +43,9 @@ complaint work_meter::check() const {
   const std::uint64_t entry_bytes = p.charter ? 1024 * members : 512; // with its certificates
   const std::uint64_t data = probes_.bytes() + (entries + 2 * seconds) * entry_bytes;
   const node::snapshot_policy& s = p.group.snapshots;
-  const std::uint64_t snapshots =
-      2 + (p.charter ? data / p.charter->first.snapshot_every_bytes : entries / s.every_entries + data / s.every_bytes);
+  const std::uint64_t padded = data + 4096 * entries; // the interval counts whole pages of the log
+  const std::uint64_t snapshots = 2 + (p.charter ? data / p.charter->first.snapshot_every_bytes
+                                                 : entries / s.every_entries + padded / s.every_bytes);
 
   const std::uint64_t heartbeats =
       groups * static_cast<std::uint64_t>(time / (p.group.tick * p.group.raft.heartbeat_ticks));

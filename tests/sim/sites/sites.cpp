@@ -179,8 +179,9 @@ void sites::finish() {
     for (const location& l : locations_) good += l.good_links();
     return good == copies_.size();
   };
-  // Among distant members, an answer takes so long that `strained` is true.
-  if (main_.the_plan().network.delay_most <= 50ms && !host_.until(are_good, 120 * check_every_))
+  // Distant members or a Byzantine leader may delay answers so much that `strained` is true.
+  if (main_.the_plan().network.delay_most <= 50ms && main_.trusted() == main_.ids() &&
+      !host_.until(are_good, 120 * check_every_))
     main_.complain("the links are not good long after they converged");
   expect_rest();
   for (location& l : locations_) l.run_links(false);
