@@ -58,6 +58,8 @@ void beat_slowly(plan& o) {
 void have_keyspaces(plan& o, prng p) {
   allow_many_keys(o);
   o.load.keyspaces = p.between(1, p.pick(std::array<std::uint64_t, 4>{3, 3, 8, 30}));
+  // Among distant members, each creation takes ten seconds.
+  if (o.network.delay_most > 100ms) o.load.keyspaces = std::min<std::uint64_t>(o.load.keyspaces, 3);
   o.group.groups = p.between(1, 4);
   if (o.has_groups() && o.spares != 0) o.spares += 2; // a member's number is never used again
   // A further group shares its loop with the streams, and a turn of slow visits silences them.

@@ -298,7 +298,9 @@ void clients::answered(client& c) {
       cluster_.complain("a read exceeds its maximum age: revision " + std::to_string(o.not_below) +
                         " was acknowledged before, by this node or for long, " + describe(o));
   }
-  if (c.asked && o.answered_at < c.deadline) c.told[c.asked] = {cluster_.starts(c.asked), o.revision};
+  // The clock of a node is ahead while one of its loops is in a long step.
+  if (c.asked && o.answered_at < c.deadline && clock_.clock_of(c.asked.value()).now() < shown(c, c.deadline))
+    c.told[c.asked] = {cluster_.starts(c.asked), o.revision};
 }
 
 /// The newest revision that the node has reported to this client since it started. A node that is behind may hold an

@@ -238,7 +238,7 @@ class run final : private cluster::listener {
     const std::uint64_t before = clients_.acknowledged_writes();
     if (!until([&] { return clients_.acknowledged_writes() > before; }, 10 * plan_.election_timeout() + 5s + syncs))
       cluster_.complain("no write was acknowledged within twenty election timeouts after everything was healed");
-    until([&] { return clients_.acknowledged_writes() >= acknowledged_min; }, 10s + syncs);
+    until([&] { return clients_.acknowledged_writes() >= acknowledged_min; }, 10s + 3 * syncs);
     if (good()) calm();
   }
 

@@ -179,9 +179,8 @@ void sites::finish() {
     for (const location& l : locations_) good += l.good_links();
     return good == copies_.size();
   };
-  // Distant members or a Byzantine leader may delay answers so much that `strained` is true.
-  if (main_.the_plan().network.delay_most <= 50ms && main_.trusted() == main_.ids() &&
-      !host_.until(are_good, 120 * check_every_))
+  // Distant members delay answers so much that `strained` is true.
+  if (main_.the_plan().network.delay_most <= 50ms && !host_.until(are_good, 120 * check_every_))
     main_.complain("the links are not good long after they converged");
   expect_rest();
   for (location& l : locations_) l.run_links(false);
@@ -194,8 +193,9 @@ void sites::resume() {
   expect_convergence();
 }
 
+/// A link may copy only three keys with each commit, and a commit needs up to two syncs.
 void sites::expect_convergence() {
-  const coro::time_point limit = clock_.now() + 120 * (check_every_ + main_.the_plan().lasting_sync());
+  const coro::time_point limit = clock_.now() + 120 * (check_every_ + 4 * main_.the_plan().lasting_sync());
   for (const copied_prefix& c : copies_) {
     if (!host_.until([&] { return !c.checker.may_stop() && c.checker.has_converged(); }, limit - clock_.now()))
       return main_.complain("the copy of " + c.checker.prefix() + " at " + c.target.prefix + " does not converge");
