@@ -1,4 +1,4 @@
-// lock ENDPOINTS TIMES: takes a lock that often, and appends its fencing number to the key `fences` each time.
+// lock ENDPOINTS TIMES: takes a lock that often, and appends its fencing token to the key `fences` each time.
 #include <quorumd/client.hpp>
 
 #include <iostream>

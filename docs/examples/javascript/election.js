@@ -15,7 +15,7 @@ async function changed(db, prefix, revision) {
 }
 
 /**
- * Waits until its key is the oldest in the queue. Returns that key and the fencing number.
+ * Waits until its key is the oldest in the queue. Returns that key and the fencing token.
  * @param {Etcd3} db
  * @param {string} queue
  * @param {import("etcd3").Lease} lease

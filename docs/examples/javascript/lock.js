@@ -1,4 +1,4 @@
-// node lock.js ENDPOINTS TIMES: takes a lock that often, and appends its fencing number to the key `fences` each time.
+// node lock.js ENDPOINTS TIMES: takes a lock that often, and appends its fencing token to the key `fences` each time.
 import { setTimeout as sleep } from "node:timers/promises";
 import { Etcd3 } from "etcd3";
 
@@ -15,7 +15,7 @@ async function changed(db, prefix, revision) {
 }
 
 /**
- * Waits until its key is the oldest in the queue. Returns that key and the fencing number.
+ * Waits until its key is the oldest in the queue. Returns that key and the fencing token.
  * @param {Etcd3} db
  * @param {string} queue
  * @param {import("etcd3").Lease} lease

@@ -10,7 +10,7 @@ import grpc
 
 
 def acquire(db: etcd3.Etcd3Client, queue: str, lease: etcd3.Lease, value: str) -> tuple[str, int]:
-    """Waits until its key is the oldest in the queue. Returns that key and the fencing number."""
+    """Waits until its key is the oldest in the queue. Returns that key and the fencing token."""
     key = f"{queue}{lease.id:x}"
     db.put(key, value, lease)
     while lease.refresh()[0].TTL > 0:
