@@ -23,8 +23,8 @@ std::optional<vouched_snapshot> report_board::vouched(const ledger::charter& c, 
     const snapshot_summary s = candidate.snapshot->summary;
     if (s.height < std::max(needed, least) || (best && best->summary.height >= s.height)) continue;
     const auto has_it = [&](const member_report& r) { return r.snapshot && r.snapshot->summary == s; };
-    bool is_vouched = true;
-    for (std::size_t row = 0; row < c.weights.size() && is_vouched; ++row)
+    bool is_vouched = false;
+    for (std::size_t row = 0; row < c.weights.size() && !is_vouched; ++row)
       is_vouched = has_correct({.epoch = {}, .seats = c.seats_in(row)},
                                [&](const member_report& r) { return has_it(r) && r.log_begins > needed; });
     if (!is_vouched && !planted(bug::snapshot_on_one_word)) continue;

@@ -25,8 +25,9 @@ class report_board {
   void take(node_id from, member_report r) { reports_.insert_or_assign(from, std::move(r)); }
   void forget(node_id id) { reports_.erase(id); }
 
-  /// The newest snapshot of members whose logs no longer have the block `needed`. A member that is behind does not know
-  /// the current row, so they must hold more than a third in every row. Its height is at least `least`.
+  /// The newest snapshot of members whose logs no longer have the block `needed`. They must hold more than a third in
+  /// one row, which proves that one of them is correct. The members that have committed those blocks may have no weight
+  /// in the other rows. Its height is at least `least`.
   [[nodiscard]] std::optional<vouched_snapshot> vouched(const ledger::charter& c, hotstuff::block_height needed,
                                                         hotstuff::block_height least = {}) const;
   /// Compares this member's hashes and snapshot with those of the others.

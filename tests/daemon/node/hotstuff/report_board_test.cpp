@@ -65,13 +65,14 @@ TEST_CASE_FIXTURE(board_rig, "the newest vouched snapshot wins, and none while t
   CHECK(vouched_height() == 10);
 }
 
-TEST_CASE_FIXTURE(board_rig, "the members that vouch for a snapshot hold more than a third in every row") {
+TEST_CASE_FIXTURE(board_rig, "the members that vouch for a snapshot hold more than a third in one row") {
   charter = quorumd::test::toy_charter(5);
   charter.weights = {{1, 1, 1, 1, 0}, {0, 1, 1, 1, 1}};
   board.take(id_at(0), with_snapshot(10));
-  board.take(id_at(1), with_snapshot(10));
-  CHECK(vouched_height() == 0);
   board.take(id_at(4), with_snapshot(10));
+  CHECK(vouched_height() == 0);
+  board.take(id_at(0), {});
+  board.take(id_at(1), with_snapshot(10)); // these two and a silent liar are a quorum of the second row
   CHECK(vouched_height() == 10);
 }
 
