@@ -63,7 +63,7 @@ quorumd_test(sim_members
   TIMEOUT 300)
 
 # The sweep covers the same code under a sanitizer.
-quorumd_test(sim_rights SOURCES rights_by_state_test.cpp USES quorumd_sim_cluster UNSANITIZED)
+quorumd_test(sim_rights SOURCES rights_by_state_test.cpp usage/routes_test.cpp USES quorumd_sim_cluster UNSANITIZED)
 
 quorumd_test(sim_steady
   SOURCES steady_test.cpp sleep_test.cpp held_up_test.cpp slow_disks_test.cpp

@@ -23,7 +23,7 @@ keyspace_pass::~keyspace_pass() {
 bool keyspace_pass::is_provisional() const {
   if (tenant_ || rules_.by_default.self().by_charter) return false;
   const node::auth_view& auth = rules_.by_default.auth();
-  if (has_certificate()) return may_be_listed() || !auth.known();
+  if (has_certificate() || rules_.may_miss_certificate(holder_)) return may_be_listed() || !auth.known();
   return !selected_by_->is_settled && (may_be_listed() || (holder_.encrypted && !auth.known()));
 }
 

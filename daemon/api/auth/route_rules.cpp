@@ -41,12 +41,15 @@ const char* route_rules::closure_for(const client_arrival& a) const {
   if (all->common.default_closed && !is_listed && !planted(bug::open_default))
     return "the keyspace 'default' is closed to this client (keyspaces.default_closed). Select another keyspace, or "
            "use a listed certificate or the admin socket";
-  const bool may_miss_certificate =
-      a.encrypted && a.listener.empty() && !all->own.asks_certificates && all->common.asks_certificates;
-  if (may_miss_certificate && (directory.has_claims() || by_default.auth().is_blind()))
+  if (may_miss_certificate(a) && (directory.has_claims() || by_default.auth().is_blind()))
     return "certificates select keyspaces in this cluster, but this member asks for none. Set tls.client_certs as on "
            "the other members";
   return nullptr;
+}
+
+bool route_rules::may_miss_certificate(const client_arrival& a) const {
+  const auto all = routes.now();
+  return a.encrypted && a.listener.empty() && !all->own.asks_certificates && all->common.asks_certificates;
 }
 
 } // namespace quorumd::api

@@ -20,7 +20,7 @@ struct client_arrival {
   bool is_admin = false; ///< it uses the admin socket
 };
 
-/// Keeps tenants out of a wrong keyspace where a member's configuration or state lacks their route. Each answer is a
+/// Keeps tenants out of a wrong keyspace where a member's configuration or state lacks their route. Each text is a
 /// reason for the client, or null. From any loop.
 struct route_rules {
   const node::keyspace_host& by_default;
@@ -31,6 +31,8 @@ struct route_rules {
   [[nodiscard]] const char* doubt_about(const client_arrival& a, bool gets_default) const;
   /// Why `default` is closed to the client while its authentication is off.
   [[nodiscard]] const char* closure_for(const client_arrival& a) const;
+  /// Whether the client may have a certificate that only other members ask for.
+  [[nodiscard]] bool may_miss_certificate(const client_arrival& a) const;
 };
 
 } // namespace quorumd::api

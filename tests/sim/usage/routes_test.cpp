@@ -1,0 +1,77 @@
+#include "tests/sim/test_cluster.hpp"
+#include "tests/sim/usage/channel.hpp"
+#include "tests/sim/usage/proven_streams.hpp"
+
+#include "rpc.pb.h"
+
+#include <doctest/doctest.h>
+
+#include <functional>
+
+namespace quorumd::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// All members have a port with TLS, but one asks for no certificates there.
+struct uneven_routes final : cluster::listener, process::extension {
+  static constexpr std::uint16_t tls_port = 3000;
+
+  void starting(node_id id, process& p) override {
+    p.share_routes({.ports = {{"", tls_port, true}}, .asks_certificates = id != lax});
+    p.extend(*this);
+  }
+  void listen(node_id id, api::client_port& port, coro::network& n, coro::loop& l) override {
+    port.serve_keyspace(with_handshakes(n.listen(l, {name_of(id), tls_port}).value(), id != lax), "");
+  }
+
+  node_id lax{3};
+};
+
+coro::task<void> create_at_leader(client_host* h, std::string name, std::vector<std::string> certificates) {
+  client::keyspace_request r{.action = client::keyspace_action::create, .name = name, .settings = {.open = true}};
+  r.settings.certificates = std::move(certificates);
+  client::client& c = h->open("", admin_endpoint_of(h->nodes().leader()));
+  const client::call_result answer = co_await c.call(r, h->clock().now() + 5s);
+  CHECK(answer.has_value());
+}
+
+coro::task<void> put_with_certificate(client_host* h, node_id at) {
+  channel by(*h, {{name_of(at), uneven_routes::tls_port}, handshake_with("", "late")});
+  etcdserverpb::PutRequest put;
+  put.set_key("of a tenant");
+  etcdserverpb::PutResponse written;
+  const bool is_written = co_await by.call(etcd_method::put, put, written);
+  CHECK_FALSE(is_written);
+}
+
+} // namespace
+
+TEST_CASE("a lagging member that asks for no certificates writes no tenant's key to `default`") {
+  plan p;
+  p.seed = p.load.keyspaces = p.group.groups = 1;
+  uneven_routes routes;
+  test_cluster w(p);
+  w.cluster().add_listener(routes);
+  for (const node_id id : w.cluster().ids()) w.cluster().crash(id, false, id == routes.lax ? 3s : 1s, "for its routes");
+  w.go_on(5s);
+  client_host host(w.clock(), w.cluster(), std::bind_front(&test_cluster::until, &w));
+  host.spawn([&] { return create_at_leader(&host, "first", {}); });
+  w.go_on(3s);
+
+  const node_id leader = w.cluster().leader();
+  const log_index before = w.core(leader).last_index();
+  host.spawn([&] { return create_at_leader(&host, "late", {"late"}); });
+  REQUIRE(w.until([&] { return w.core(leader).last_index() > before; }, 2s)); // all members had to answer first
+  w.cluster().network().block(leader.value(), routes.lax.value());
+  REQUIRE(w.until([&] { return w.cluster().the_node(leader).keyspaces().has_claims(); }, 2s));
+  host.spawn([&] { return put_with_certificate(&host, routes.lax); });
+  w.go_on(20ms);
+  REQUIRE_FALSE(w.cluster().the_node(routes.lax).keyspaces().has_claims());
+  w.cluster().heal();
+  REQUIRE(host.finish("the put"));
+  w.go_on(1s);
+  CHECK(w.cluster().the_node(w.cluster().leader()).the_keyspace().store().keys() == 0);
+}
+
+} // namespace quorumd::sim
