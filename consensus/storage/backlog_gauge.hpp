@@ -11,8 +11,9 @@ namespace quorumd::storage {
 /// needs no time for each write.
 class backlog_gauge {
  public:
-  /// The queue was empty, and now has these bytes.
+  /// Bytes have entered the queue. Only the first ones begin a measurement.
   void begin(std::size_t queued, coro::time_point now) {
+    if (timed_ != 0) return;
     timed_ = queued;
     since_ = now;
   }

@@ -107,7 +107,7 @@ void wal::impl::submit(write&& w) {
 void wal::impl::enqueue(write&& w, std::size_t bytes) {
   if (queue_.empty() && clock_ != nullptr) {
     queued_since_ = clock_->now();
-    if (queued_bytes_ == 0) backlog_.begin(bytes, queued_since_);
+    backlog_.begin(bytes, queued_since_);
   }
   queued_bytes_ += bytes;
   queue_.push_back(std::move(w));
@@ -230,7 +230,7 @@ void wal::impl::run_batch() {
   writes_ += active_.size();
   if (!active_.empty()) metrics_.batch_writes.record(active_.size());
   queued_bytes_ -= active_bytes_;
-  backlog_.advance(active_bytes_, queued_bytes_, clock_->now());
+  written_bytes_ = active_bytes_;
   active_bytes_ = 0;
   for (write& w : active_)
     if (w.entries.capacity() > 0 && empty_vectors_.size() < 64) empty_vectors_.push_back(std::move(w.entries));
@@ -251,6 +251,7 @@ void wal::impl::batch_done() {
   bool failed;
   {
     const std::lock_guard lock(mutex_);
+    backlog_.advance(std::exchange(written_bytes_, 0), queued_bytes_, clock_->now());
     failed = failure_.has_value();
     const auto outcome = std::exchange(outcome_, log_engine::outcome::nothing);
     room_wanted_ = outcome == log_engine::outcome::no_room;

@@ -147,6 +147,7 @@ class wal::impl {
   std::map<group_id, attachment> attached_;
   std::size_t queued_bytes_ = 0; ///< submitted and not durable yet
   std::size_t active_bytes_ = 0;
+  std::size_t written_bytes_ = 0; ///< the last batch, until the home loop has heard of it
   std::uint64_t writes_ = 0;
   log_metrics metrics_;           ///< queue, batch_writes and prepare
   coro::time_point queued_since_; ///< when the oldest write in the queue was submitted
