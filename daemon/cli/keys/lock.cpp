@@ -217,7 +217,7 @@ command_spec lock_command() {
                  "\n"
                  "The lock is the key NAME/LEASE, which etcd's clients use too. It ends with the command, or --ttl\n"
                  "after the holder's last sign of life. The command gets the key in QUORUMD_LOCK_KEY, and a fencing\n"
-                 "number that rises with every holder in QUORUMD_LOCK_REVISION.\n"
+                 "token that rises with every holder in QUORUMD_LOCK_REVISION.\n"
                  "\n"
                  "If the lock is lost or cannot be renewed, the command and all its processes get SIGTERM and then\n"
                  "SIGKILL, and the exit code is 2. They also end if quorumd is killed or stopped. After a signal to\n"
