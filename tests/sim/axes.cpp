@@ -161,6 +161,9 @@ void draw_axes(plan& o, const seeds::of_plan& root) {
     if (takes_megabytes || f != lasting_fault::narrow_uplinks) have_lasting_fault(o, f);
   }
   o.group.answers_held_max = 1h; // so a client always reads its own write at the same member
+  // An earlier version cannot send a heartbeat within a large append, which takes several round trips.
+  if (o.earlier_starts != 0 && o.network.delay_most > 5ms)
+    o.group.raft.append_bytes_max = std::min<std::size_t>(o.group.raft.append_bytes_max, 16384);
   o.load.backups = root.fork(132).below(5) == 0;
   if (root.fork(162).below(3) == 0) o.wal.start_room_bytes = 8192; // its disks behave like XFS
   o.locks = root.fork(160).below(5) == 0;

@@ -124,6 +124,7 @@ TEST_CASE("rights by state: a watch with a token that its member does not know y
   w.guard();
   CHECK(watch.has("watch again"));
   CHECK_FALSE(watch.has("invalid auth token"));
+  hosts.close();
 }
 
 TEST_CASE("rights by state: the strangers find a member that answers at once") {

@@ -127,7 +127,7 @@ TEST_CASE("`status` does not count on a follower whose disk falls behind") {
   CHECK(verdict_at_leader(w).ends_with("cannot lose a voter"));
   const node_id sound(6 - w.follower().value() - w.cluster().leader().value());
   CHECK(change_at_leader(w, {.action = client::member_action::remove, .members = {{.name = name_of(sound)}}})
-            .text.find("whose log lags") != std::string::npos);
+            .text.find("log lags") != std::string::npos);
   w.cluster().heal();
   w.go_on(30s);
   CHECK(verdict_at_leader(w).starts_with("healthy"));

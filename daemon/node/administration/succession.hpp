@@ -88,7 +88,7 @@ class succession {
   std::uint64_t asked_at_ = 0;
   std::uint64_t handed_over_at_ = 0;
   std::uint64_t held_down_until_ = 0;
-  std::uint64_t rounds_ = 0; ///< of questions, since this leader looks for room
+  std::uint64_t rounds_ = 0; ///< how often this leader has asked the others for room
   std::uint64_t times_full_ = 0;
   std::set<node_id> full_; ///< by each member's last status
   choice candidate_;

@@ -263,7 +263,7 @@ class informers::informer final : public line::user {
   prng random_;
   std::shared_ptr<line> line_;
   node_id at_;
-  std::uint64_t start_ = 0; ///< of that node, when it connected
+  std::uint64_t start_ = 0; ///< that node's number of starts when it connected
   std::uint64_t visits_ = 0;
   std::uint64_t call_ = 0;
   std::optional<std::string> message_;

@@ -51,7 +51,7 @@ class degradation {
   probes probes_;
   std::optional<stalled_reader> reader_;
   std::optional<other_settings> settings_;
-  std::uint64_t transfers_ = 0; ///< of the leadership, since the count of terms began
+  std::uint64_t transfers_ = 0; ///< leadership transfers since the count of terms began
   const std::uint64_t full_disks_before_ = counters_[counter::full_disks];
   bool can_commit_ = true;
   std::string situation_;

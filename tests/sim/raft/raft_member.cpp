@@ -15,6 +15,7 @@ namespace {
 
 /// An interval for snapshots that the log of no run reaches.
 constexpr std::uint64_t bounded_from = std::uint64_t{16} * 1024 * 1024;
+constexpr std::size_t other_settings_bytes = std::size_t{1024 + 256 + 2 * 64} * 1024; // its cache, append and entries
 constexpr std::size_t frames_under_way = 65536; // log entries in memory, in addition to all counted bytes
 
 std::string text(const hard_state& h) {
@@ -272,8 +273,8 @@ void raft_member::look_at_vote(const hard_state& given) {
 /// entries that are not durable or not committed.
 void raft_member::look_at_memory(const raft::core& core) {
   const raft::options& o = plan_.group.raft;
-  // One entry may exceed each limit. This fault's clients write such entries.
-  const std::size_t oversized = plan_.lasting == lasting_fault::other_settings ? 2 * frames_under_way : 0;
+  // That fault gives one member larger limits, and its clients write entries that exceed the usual ones.
+  const std::size_t oversized = plan_.lasting == lasting_fault::other_settings ? other_settings_bytes : 0;
   const std::size_t most =
       std::max(o.cache_bytes_max, o.backlog_bytes_max) + o.inflight_bytes_max + o.uncommitted_bytes_max + oversized +
       std::max(o.append_bytes_max, plan_.edits_per_mille != 0 ? frames_under_way : 0) + frames_under_way;

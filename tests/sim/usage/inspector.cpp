@@ -133,7 +133,7 @@ coro::task<void> inspector::check_oldest_events(visit& v) {
     const bool is_answered = co_await v.by.next(call, r, call_timeout(plan_));
     if (!is_answered) co_return;
   }
-  if (r.compact_revision() != 0) {
+  if (r.compact_revision() != 0 && r.cancel_reason().empty()) { // with a reason, its events were too large
     const bool knows_floor = co_await check_hash(v, 0);
     if (knows_floor && v.compacted == from) host_.complain(v.who, what + " is refused");
   }
