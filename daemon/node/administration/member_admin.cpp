@@ -282,7 +282,8 @@ std::string member_admin::unsafe(const roster& next) const {
   voter_census all;
   for (const node_id id : next.members.voters) {
     const auto p = progress_of(id);
-    (!alive(id) ? all.silent : p && p->match < overdue_.value() ? all.lagging : all.sound).push_back(next.name_of(id));
+    const bool lags = p && alive(id) && (p->match < overdue_.value() || seams_.peers.at(id).has_backlog);
+    (!alive(id) ? all.silent : lags ? all.lagging : all.sound).push_back(next.name_of(id));
   }
   return lacks_majority(all);
 }

@@ -15,7 +15,7 @@
 namespace quorumd::node {
 namespace {
 constexpr auto learner_look_interval = std::chrono::milliseconds(250);
-constexpr auto retimed_backlog = std::chrono::seconds(5); // `status` reports it from here on
+constexpr auto serious_backlog = std::chrono::seconds(5); // `status` reports it from here on
 // These keep a status with all groups within its bound.
 constexpr std::size_t posted_marks = 10;
 constexpr std::size_t corruption_text_max = 512;
@@ -126,15 +126,22 @@ void raft_cluster::maintain_members() {
     if (!context_.options.raft.witness) consistency_.maintain(context_.loop.now());
   }
   if (context_.has_siblings() && !context_.is_further()) look_at_learners();
-  // Otherwise an idle log would report its last backlog after the disk has recovered.
-  if (!context_.is_further() && !context_.admitted.is_closed() &&
-      context_.outside.wal.stats().backlog >= retimed_backlog)
-    seams_.log().time_write({});
+  if (!context_.is_further() && !context_.admitted.is_closed()) report_backlog();
   if (!context_.is_further()) memory_.maintain(context_.loop.now(), admin_.in_force());
   std::vector<node_id> unfit = succession_.worse_leaders();
   for (const node_id id : consistency_.corrupt_ids()) unfit.push_back(id);
   context_.core.set_unfit(std::move(unfit));
   if (context_.soft.serving) incarnations_.maintain(context_.clock.ticks());
+}
+
+/// Any member may lead next, and must then not count on this disk for a change of members.
+void raft_cluster::report_backlog() {
+  const bool had_one = std::exchange(has_backlog_, context_.outside.wal.stats().backlog >= serious_backlog);
+  if (has_backlog_) seams_.log().time_write({}); // otherwise an idle log would not notice its recovery
+  if (!had_one && !has_backlog_) return;
+  const wire::status_answer news{.id = routes_query, .row = client::encode_status(own_status())};
+  for (const auto& [id, p] : context_.peers)
+    if (p.up && !p.refused) context_.outside.transport.send(id, news);
 }
 
 /// Only a learner knows how far it is in the further groups.
@@ -248,6 +255,7 @@ void raft_cluster::take(node_id from, const wire::status_answer& m) {
     routes()->learn(from, {.routes = row->routes, .data = peer->second.incarnation});
     maintain_routes();
   }
+  if (row.has_value()) context_.peers[from].has_backlog = row->log_backlog_s >= serious_backlog.count();
   if (row.has_value() && !context_.is_further()) memory_.heard(context_.loop.now(), from, *row);
   if (row.has_value() && succession_.answered(m.id, from, *row)) return;
   status_.answered(context_.loop.now(), from, m.id, std::move(row));

@@ -116,6 +116,7 @@ class raft_cluster final : public cluster_view {
   [[nodiscard]] bool has_slow_disk() const { return context_.is_slow(seams_.log().last_write()); }
   [[nodiscard]] bool has_sole_copy() const;
   void post_standing();
+  void report_backlog();
   void look_at_learners();
   [[nodiscard]] std::vector<client::state_mark> marks() const;
 
@@ -128,6 +129,7 @@ class raft_cluster final : public cluster_view {
   leader_gathering gathering_;
   succession succession_;
   witness_rule witness_rule_;
+  bool has_backlog_ = false;
   bool awaits_first_leader_ = false;
   status_collector status_;
   member_memory memory_;
