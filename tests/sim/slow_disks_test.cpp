@@ -67,6 +67,13 @@ node::member_answer change_at_leader(test_cluster& w, const client::member_chang
   return answer.value();
 }
 
+/// Whether the leader refuses to remove the third member, because of follower().
+bool keeps_sound_follower(test_cluster& w) {
+  const node_id sound(6 - w.follower().value() - w.cluster().leader().value());
+  const client::member_change c{.action = client::member_action::remove, .members = {{.name = name_of(sound)}}};
+  return change_at_leader(w, c).text.find("log lags") != std::string::npos;
+}
+
 } // namespace
 
 TEST_CASE("members with equally slow disks serve slowly and keep their leader") {
@@ -125,9 +132,7 @@ TEST_CASE("`status` does not count on a follower whose disk falls behind") {
   REQUIRE(w.answered() == 20);
   CHECK(verdict_at_leader(w).starts_with("degraded: The disk of " + name_of(w.follower()) + " does not keep up"));
   CHECK(verdict_at_leader(w).ends_with("cannot lose a voter"));
-  const node_id sound(6 - w.follower().value() - w.cluster().leader().value());
-  CHECK(change_at_leader(w, {.action = client::member_action::remove, .members = {{.name = name_of(sound)}}})
-            .text.find("log lags") != std::string::npos);
+  CHECK(keeps_sound_follower(w));
   w.cluster().heal();
   w.go_on(30s);
   CHECK(verdict_at_leader(w).starts_with("healthy"));
@@ -143,9 +148,29 @@ TEST_CASE("`status` remembers a very slow disk between two writes, until it has 
     w.go_on(1s);
     CHECK(verdict_at_leader(w).starts_with("degraded"));
   }
+  REQUIRE(w.core(w.follower()).persisted_index() == w.core(w.cluster().leader()).last_index());
+  CHECK(keeps_sound_follower(w));
   w.cluster().heal();
   w.go_on(10s);
   CHECK(verdict_at_leader(w).starts_with("healthy"));
+}
+
+TEST_CASE("small writes do not starve one that needs all room for uncommitted entries") {
+  plan p = with_syncs_of(50ms);
+  p.group.raft.uncommitted_bytes_max = 2048;
+  test_cluster w(p);
+  w.go_on(1s);
+  const std::string value(3000, 'v');
+  for (int i = 0; i != 100; ++i) {
+    w.add(kv::put{.key = "small", .value = "v", .lease = {}});
+    w.submit_to(w.follower()); // so the leader takes them for another client's
+    w.go_on(20ms);
+    if (i != 20) continue;
+    REQUIRE(w.core(w.cluster().leader()).uncommitted_bytes() != 0);
+    w.add(kv::put{.key = "large", .value = value, .lease = {}});
+    w.submit();
+  }
+  CHECK(w.cluster().the_node(w.cluster().leader()).the_keyspace().store().keys() == 2);
 }
 
 TEST_CASE("a preferred member whose volume was full a moment ago does not lead yet") {

@@ -83,9 +83,12 @@ std::size_t write_path::ahead_of(kv::keyspace_id id, const applier* state) const
   return by_keyspace_.of(id) + (state != nullptr ? state->queued_bytes() : 0);
 }
 
-bool write_path::log_has_room(const write_request& r) const {
+bool write_path::exceeds_uncommitted(const write_request& r) const {
   const std::size_t uncommitted = seams_.core.uncommitted_bytes() + batch_bytes_.all;
-  if (leads() && uncommitted != 0 && uncommitted + r.command.encoded_bytes() > uncommitted_bytes_max_) return false;
+  return leads() && uncommitted != 0 && uncommitted + r.command.encoded_bytes() > uncommitted_bytes_max_;
+}
+
+bool write_path::log_has_room(const write_request& r) const {
   const applier* const state = seams_.state.find(r.keyspace);
   const std::size_t own = ahead_of(r.keyspace, state);
   if (seams_.state.is_shared() && own >= limits_.keyspace_ahead_bytes_max) return false;
@@ -96,10 +99,12 @@ bool write_path::log_has_room(const write_request& r) const {
 }
 
 write_request* write_path::next() {
+  bool is_full = false; // smaller writes must not pass then, or the log might never have room for a large one
   while (!gathering_ && may_take()) {
     write_request* const r = waiting_.next();
     if (r == nullptr) return nullptr;
-    if (!log_has_room(*r)) {
+    is_full = is_full || exceeds_uncommitted(*r);
+    if (is_full || !log_has_room(*r)) {
       waiting_.block();
       continue;
     }

@@ -115,6 +115,7 @@ class write_path final : public request_queue {
   [[nodiscard]] command_bytes ahead() const;
   [[nodiscard]] bool may_take() const;
   [[nodiscard]] bool log_has_room(const write_request& r) const;
+  [[nodiscard]] bool exceeds_uncommitted(const write_request& r) const;
   [[nodiscard]] std::size_t ahead_of(kv::keyspace_id id, const applier* state) const;
   [[nodiscard]] bool reserve_reply(write_request& r) const;
   [[nodiscard]] std::uint64_t uncommitted_entries() const;
