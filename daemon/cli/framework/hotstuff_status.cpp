@@ -99,7 +99,7 @@ std::vector<trouble> hotstuff_troubles(const client::hotstuff_report& h, std::sp
                      .member = s.name,
                      .title = escaped_text(s.name) + " does not vote yet",
                      .text = "By its own word, it waits for a snapshot.",
-                     .advice = "Members with more than a third of the weight in every row must hold it. In a new "
+                     .advice = "Members with more than a third of the weight in one row must hold it. In a new "
                                "cluster, they start with hotstuff.backup.",
                      .commands = {}});
   }

@@ -145,7 +145,7 @@ std::string hotstuff_cluster::waits() const {
     return "this member waits for a snapshot of the charter in cluster.charter, and no longer trusts the earlier "
            "members. If that charter is not in force yet, put the earlier file back";
   if (seams_.driver.core() == nullptr && in_force().serial == 1)
-    return "this member waits for the charter's backup. Members with more than a third of the weight in every row must "
+    return "this member waits for the charter's backup. Members with more than a third of the weight in one row must "
            "start with hotstuff.backup";
   if (seams_.driver.core() == nullptr)
     return "this member waits for a snapshot. The others admit it once a quorum has approved its charter";
