@@ -118,7 +118,7 @@ operator_act draw_act(const plan& o, prng p) {
 
 void have_lasting_fault(plan& o, lasting_fault f) {
   const bool fills_memory = f == lasting_fault::unread || f == lasting_fault::other_settings;
-  // That would take minutes. A long connection is slow too, because its bytes in flight count as unsent.
+  // That would take minutes.
   if ((fills_memory || f == lasting_fault::narrow_uplinks) &&
       (o.network.bytes_a_second != 0 || o.network.delay_most > 5ms))
     return;
@@ -131,6 +131,8 @@ void have_lasting_fault(plan& o, lasting_fault f) {
   if (f == lasting_fault::moving_leader) o.group.leases = {}; // frequent checkpoints would hide a loss of time
   if (o.lasting == lasting_fault::slow_disk) { // with one entry for each sync, the log could never catch up
     o.group.raft.inflight_appends_max = 256;
+    // The configuration allows no limit below the size of a request. Only an idle log would take that request.
+    o.group.raft.uncommitted_bytes_max = std::max<std::size_t>(o.group.raft.uncommitted_bytes_max, 32768);
     o.group.ahead_bytes_max = std::max<std::size_t>(o.group.ahead_bytes_max, 2048);
   }
   if (o.lasting == lasting_fault::narrow_uplinks) {
@@ -161,9 +163,6 @@ void draw_axes(plan& o, const seeds::of_plan& root) {
     if (takes_megabytes || f != lasting_fault::narrow_uplinks) have_lasting_fault(o, f);
   }
   o.group.answers_held_max = 1h; // so a client always reads its own write at the same member
-  // An earlier version cannot send a heartbeat within a large append, which takes several round trips.
-  if (o.earlier_starts != 0 && o.network.delay_most > 5ms)
-    o.group.raft.append_bytes_max = std::min<std::size_t>(o.group.raft.append_bytes_max, 16384);
   o.load.backups = root.fork(132).below(5) == 0;
   if (root.fork(162).below(3) == 0) o.wal.start_room_bytes = 8192; // its disks behave like XFS
   o.locks = root.fork(160).below(5) == 0;

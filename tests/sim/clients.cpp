@@ -136,10 +136,7 @@ void clients::watch(client& c) {
   ++c.generation;
   c.deadline = clock_.now() +
                (patient_ ? coro::duration(4s) : random_.between(plan_.load.deadline_least, plan_.load.deadline_most));
-  // A slow machine notices the deadline only between two of its long steps.
-  const bool is_slow = c.asked && c.asked.value() == plan_.slow_member;
-  clock_.at(c.deadline + grace + (is_slow ? 4 : 0) * clock_.longest_work(),
-            [this, n = c.number, g = c.generation] { wait_no_longer(n, g); });
+  clock_.at(c.deadline + grace, [this, n = c.number, g = c.generation] { wait_no_longer(n, g); });
 }
 
 /// A time by the clock of the node that the client asks.
@@ -225,6 +222,10 @@ std::string clients::asked_by(const client& c) const {
 void clients::wait_no_longer(std::uint32_t number, std::uint32_t generation) {
   client& c = clients_[number];
   if (!c.busy || c.generation != generation) return;
+  // A slow machine notices the deadline only between two of its long steps.
+  if (const coro::time_point by = c.deadline + grace + 4 * clock_.longest_work();
+      c.asked && c.asked.value() == plan_.slow_member && clock_.now() < by)
+    return clock_.at(by, [this, number, generation] { wait_no_longer(number, generation); });
   if (c.asked && cluster_.disturbed(c.asked) + grace >= c.deadline) { // it was paused, so it may take slightly longer
     clock_.at(std::max(cluster_.disturbed(c.asked), clock_.now()) + 2 * grace, [this, number, generation] {
       client& late = clients_[number];

@@ -54,7 +54,10 @@ bool connection::can_read(int side) const {
 
 std::size_t connection::room(int side) const {
   const end& e = ends[side];
-  const std::size_t limit = std::min(net.options_.buffer_bytes, e.unsent_max);
+  // On a long, wide line nearly all bytes are in flight, and TCP does not count those as unsent.
+  const bool is_long_and_wide =
+      net.options_.bytes_a_second == 0 && net.options_.delay_most > std::chrono::milliseconds(5);
+  const std::size_t limit = std::min(net.options_.buffer_bytes, is_long_and_wide ? SIZE_MAX : e.unsent_max);
   const std::size_t used = ends[1 - side].in.bytes;
   return used >= limit ? 0 : limit - used;
 }

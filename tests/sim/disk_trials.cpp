@@ -232,7 +232,9 @@ std::string disk_trials::flip_in_log(const memory_files& disk, const wire::local
   if (repaired != 0 && self != nullptr && asks_former_members(*unrepaired, before->group, *self, options_))
     return "the repair of " + where + " does not ask the newest members";
   if (same(after->group, before->group)) {
-    if (after->damaged || repaired != 0 || !is_seen) return {};
+    // With another segment id, the last batch looks like a remnant. It may have held only a commit index.
+    const bool is_in_last_header = &hit == last.of && offset - last.begin < storage::batch_header_bytes;
+    if (after->damaged || repaired != 0 || !is_seen || is_in_last_header) return {};
     return where + " was not detected: the log reports no damage";
   }
   if (&hit == last.of && offset >= last.begin) {

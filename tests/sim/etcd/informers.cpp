@@ -176,6 +176,8 @@ class informers::informer final : public line::user {
   }
 
   void take_response(const watch_response& r) {
+    // A member that cannot catch up refuses a new watch with a later token. Real clients then log in again.
+    if (r.id < 1 && !all_.settled_ && r.reason.ends_with("invalid auth token")) return move();
     if (r.id < 1 || static_cast<std::size_t>(r.id) > watched_.size())
       return nonsense("a response to watch " + std::to_string(r.id) + ", which does not exist: " + r.reason);
     if (within_ != 0 && within_ != r.id)

@@ -47,8 +47,8 @@ complaint work_meter::check() const {
   const std::uint64_t snapshots = 2 + (p.charter ? data / p.charter->first.snapshot_every_bytes
                                                  : entries / s.every_entries + padded / s.every_bytes);
 
-  const std::uint64_t heartbeats =
-      groups * static_cast<std::uint64_t>(time / (p.group.tick * p.group.raft.heartbeat_ticks));
+  const std::uint32_t beat_ticks = p.measures_timing() ? 2 : p.group.raft.heartbeat_ticks; // it follows the timeout
+  const std::uint64_t heartbeats = groups * static_cast<std::uint64_t>(time / (p.group.tick * beat_ticks));
   // Each member is asked for the status of all once a second. One that lags may need a snapshot every few seconds.
   const std::uint64_t sent_most =
       members * (2 * data + 512 * heartbeats + 4096 * members * seconds) + seconds / 2 * state;

@@ -278,7 +278,10 @@ void raft_member::look_at_memory(const raft::core& core) {
   const std::size_t most =
       std::max(o.cache_bytes_max, o.backlog_bytes_max) + o.inflight_bytes_max + o.uncommitted_bytes_max + oversized +
       std::max(o.append_bytes_max, plan_.edits_per_mille != 0 ? frames_under_way : 0) + frames_under_way;
-  if (core.cached_bytes() > most)
+  if (core.cached_bytes() <= most) return;
+  // Followers can commit without the leader's disk, until it gives way for that.
+  const bool leads = core.soft().role == raft::role::leader;
+  if (core.cached_bytes() > most + (leads ? host.proc->the_node().log().stats().queued_bytes : 0))
     cluster_.complain(name_of(id) + " has " + std::to_string(core.cached_bytes()) +
                       " bytes of its log in memory, of which " + std::to_string(most) + " exceed the limit");
 }

@@ -32,7 +32,10 @@ coro::task<void> site_clients::change_own(std::uint64_t changes) {
     t.success.push_back(random_.below(4) == 0 ? kv::operation{kv::delete_range{.key = key, .range_end = {}}}
                                               : kv::operation{kv::put{.key = key, .value = value, .lease = {}}});
   const client::call_result answer = co_await send(std::move(t));
-  if (!answer && answer.error().code() == wire::request_errc::refused) at_.nodes.complain(answer.error().message());
+  // A member that has just learned the routes of the others ends its earlier connections.
+  if (!answer && answer.error().code() == wire::request_errc::refused &&
+      !answer.error().message().ends_with("connect again"))
+    at_.nodes.complain(answer.error().message());
 }
 
 /// The checker sees it if the copy changes.

@@ -179,8 +179,8 @@ void sites::finish() {
     for (const location& l : locations_) good += l.good_links();
     return good == copies_.size();
   };
-  // Distant members delay answers so much that `strained` is true.
-  if (main_.the_plan().network.delay_most <= 50ms && !host_.until(are_good, 120 * check_every_))
+  // Distant members and slow disks, which get rarer checks, delay answers so much that `strained` is true.
+  if (check_every_ <= 3s && !host_.until(are_good, 120 * check_every_))
     main_.complain("the links are not good long after they converged");
   expect_rest();
   for (location& l : locations_) l.run_links(false);
