@@ -42,6 +42,9 @@ void chain_log::append(hotstuff::committed_block b) {
 }
 
 void chain_log::submit(storage::write w) {
+  // The log splits a large write, and the first part has the last block's epoch. A crash may have kept only that part.
+  for (const storage::recovered_group& g : wal_.recovered())
+    if (g.group == chain_group && w.hard) w.hard->term = std::max(w.hard->term, g.hard.term);
   w.number = raft::write_number(++numbered_);
   writes_.push_back({numbered_, at_.last, at_.last_at});
   wal_.submit(std::move(w));
