@@ -23,7 +23,10 @@ class keyspace_queue {
     auto& its = queue_of(r.keyspace);
     its.add(std::move(r));
   }
-  void add_again(Request r) { queue_of(r.keyspace).add_again(std::move(r)); }
+  void add_again(Request r) {
+    auto& its = queue_of(r.keyspace);
+    its.add_again(std::move(r));
+  }
 
   [[nodiscard]] Request* next() {
     while (!ready_.empty()) {
