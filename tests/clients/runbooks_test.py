@@ -53,9 +53,11 @@ class Rig(unittest.TestCase):
 class Tutorial(unittest.TestCase):
     def start_cluster(self, machine):
         """./dev run, with the program under test instead of an installation and a build."""
-        functions, dispatch = (ROOT / "dev").read_text().split("\ncommand=")
-        (machine.home / "dev").write_text(functions + "\ncmd_setup() { :; }; build_type() { :; }\ncommand=" + dispatch)
-        machine.sh("chmod +x dev; mkdir -p build/release; mv ../bin/quorumd build/release; ./dev run")
+        shutil.copy(ROOT / "dev", machine.home)
+        parts = shutil.copytree(ROOT / "cmake/dev", machine.home / "cmake/dev")
+        (parts / "setup.sh").write_text("cmd_setup() { :; }")
+        (parts / "build.sh").write_text("build_type() { :; }")
+        machine.sh("mkdir -p build/release; mv ../bin/quorumd build/release; ./dev run")
 
     def test_the_commands_print_what_the_page_says(self):
         with Page.read("getting-started/tutorial.md") as page, Machine(1) as machine:

@@ -1,0 +1,76 @@
+# ./dev bench.
+
+# bench_python SCRIPT [ARGUMENT ...]: executes a script of tests/bench. Its servers keep their data under build.
+bench_python() { PYTHONPATH=tests/bench:tests/clients TMPDIR=$PWD/build exec /usr/bin/python3 -uB "tests/bench/$1" "${@:2}"; }
+
+# bench_rivals SCRIPT [ARGUMENT ...]
+bench_rivals() {
+  install_servers "${peer_packages[@]}"
+  bench_python "$1" build/release "${@:2}"
+}
+bench_report() {
+  [[ " $* " == *" --no-run "* ]] || build_type tuned quorumd
+  QUORUMD_BIN=$PWD/build/tuned/quorumd bench_rivals report/report.py "$@"
+}
+bench_sites() { install_packages vde-wirefilter vdeplug; bench_python sites.py "$@"; }
+bench_failover() { FAILOVER_ROUNDS=${1:-20} exec build/release/tests/bench/bench_failover_gap --minimal; }
+bench_apart() { APART_MS=${1:-1} exec build/release/tests/bench/bench_members_apart --minimal; }
+# The figures are for OpenSSL's defaults. A machine's own configuration may choose much slower curves.
+bench_security() { OPENSSL_CONF=/dev/null bench_python security.py; }
+
+# For each benchmark: the targets that it needs, and its command, which gets the user's arguments too.
+beside_rivals='quorumd bench_floor bench_peers_load bench_watch_fan bench_rpc'
+declare -A benchmarks=(
+  [rpc]='bench_rpc: build/release/tests/bench/rpc/bench_rpc'
+  [peers]="$beside_rivals: bench_rivals peers/compare.py"
+  [limits]="$beside_rivals: bench_rivals peers/limits.py"
+  [goals]="$beside_rivals: bench_rivals peers/limits.py" # its earlier name
+  [report]="$beside_rivals bench_everyday: bench_report"
+  [growth]='quorumd: bench_python growth.py'
+  [everyday]='quorumd bench_everyday: bench_rivals peers/everyday.py'
+  [sites]='quorumd: bench_sites'
+  [hotstuff]='quorumd: bench_python hotstuff.py'
+  [keyspaces]='quorumd bench_keyspaces_load: bench_python keyspaces.py'
+  [move]='quorumd: bench_python move.py'
+  [security]='quorumd: bench_security'
+  [failover]='bench_failover_gap: bench_failover'
+  [apart]='bench_members_apart: bench_apart'
+  [http2]='bench_http2_share: build/release/tests/bench/bench_http2_share'
+  [members]='quorumd: tests/bench/members_under_load build/release'
+  [lists]='quorumd: tests/bench/lists build/release'
+  [floor]='quorumd bench_log_floor: tests/bench/share_of_floor build/release'
+  [costs]='quorumd quorumd_count_shim: tests/bench/write_costs build/release'
+  [etcd]='quorumd bench_watch_fan: tests/bench/beside_etcd build/release'
+)
+
+cmd_bench() {
+  local row=${benchmarks[${1:-none}]:-} targets words
+  cmd_setup
+  [ -n "$row" ] || { bench_own_nodes "$@"; return; }
+  read -ra targets <<<"${row%%:*}"
+  read -ra words <<<"${row#*:}"
+  build_type release "${targets[@]}"
+  "${words[@]}" "${@:2}"
+}
+
+bench_own_nodes() {
+  local endpoints=127.0.0.1:12379,127.0.0.1:22379,127.0.0.1:32379 started=0 status=0 clients
+  build_type release quorumd
+  trust_nodes
+  if ! any_running; then
+    start_nodes
+    started=1
+    wait_healthy || { cmd_stop; exit 1; }
+  fi
+  if [ $# -gt 0 ]; then
+    "$quorumd" --endpoint "$endpoints" bench "$@" || status=$?
+  else
+    for clients in 1 64 256; do
+      say "put, clients: $clients, values of 256 bytes"
+      "$quorumd" --endpoint "$endpoints" bench put --clients $clients --connections $((clients < 4 ? clients : 4)) \
+        --value-size 256 --total $((clients * 1000)) || status=$?
+    done
+  fi
+  [ $started -eq 0 ] || cmd_stop
+  return $status
+}

@@ -1,0 +1,78 @@
+# ./dev build. Each type of build is a preset in CMakePresets.json.
+
+# The number of parallel compilers. It depends on the processors and the free memory, 1.5 GiB for each.
+jobs_max() {
+  local processors by_memory
+  processors=$(nproc)
+  by_memory=$(awk '/^MemAvailable:/ { print int($2 / 1572864) }' /proc/meminfo)
+  [ "$by_memory" -ge 1 ] || by_memory=1
+  echo $((processors < by_memory ? processors : by_memory))
+}
+
+# configure TYPE: runs CMake, unless the build has these options already.
+configure() {
+  local type=$1 options
+  case $type in
+    release) options=(-DCMAKE_BUILD_TYPE=Release -DQUORUMD_BENCH=ON) ;;
+    recording) options=(-DCMAKE_BUILD_TYPE=Release -DQUORUMD_BENCH=ON -DQUORUMD_PROFILE=record) ;;
+    tuned) record_profile
+           options=(-DCMAKE_BUILD_TYPE=Release "-DQUORUMD_PROFILE=$(readlink -f build/recording/profile)") ;;
+    test) options=(-DCMAKE_BUILD_TYPE=Release -DQUORUMD_QUICK=ON) ;;
+    optimized) options=(-DCMAKE_BUILD_TYPE=Release) ;;
+    # Compiles each source separately, which finds missing includes.
+    debug) options=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_UNITY_BUILD=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON) ;;
+    asan | tsan) options=(-DCMAKE_BUILD_TYPE=Debug "-DQUORUMD_SANITIZE=$type") ;;
+    asan-quick | tsan-quick) options=(-DCMAKE_BUILD_TYPE=Debug "-DQUORUMD_SANITIZE=${type%-quick}" -DQUORUMD_QUICK=ON) ;;
+    guided) options=(-DCMAKE_BUILD_TYPE=Release -DQUORUMD_COUNT=ON) ;;
+    fuzz) options=(-DCMAKE_BUILD_TYPE=Debug -DQUORUMD_SANITIZE=asan -DQUORUMD_FUZZ=ON) ;;
+    *) die "--type $type: expected release, tuned, test, optimized, debug, asan or tsan" ;;
+  esac
+  if [[ $type =~ ^(release|recording|tuned)$ ]]; then options+=(-DQUORUMD_TESTS=OFF); else options+=(-DQUORUMD_TESTS=ON); fi
+  options+=("-DCMAKE_CXX_COMPILER=$compiler" "-DCMAKE_CXX_COMPILER_LAUNCHER=$PWD/cmake/compile")
+  [ ! -f "build/$type/build.ninja" ] || [ "$(cat "build/$type/options" 2>/dev/null)" != "${options[*]}" ] || return 0
+  say "Configuring build/$type"
+  mkdir -p "build/$type"
+  cmake --fresh -S . -B "build/$type" -G Ninja "${options[@]}" >"build/$type/configure.log" ||
+    { rm -f "build/$type/build.ninja"; die "cmake failed: see build/$type/configure.log"; }
+  echo "${options[*]}" >"build/$type/options"
+}
+
+# Makes build/recording/profile, unless it is newer than the program and its loads. It is a link to a file that is named
+# after its content, so another profile makes Ninja compile everything again.
+recorders=(quorumd bench_everyday bench_peers_load bench_watch_fan)
+record_profile() {
+  local folder=build/recording name
+  command -v "llvm-profdata$llvm" >/dev/null || die "the tuned build needs llvm-profdata$llvm"
+  build_type recording "${recorders[@]}"
+  [[ -e $folder/profile && -z $(find -H $folder/quorumd tests/bench/peers -type f -newer $folder/profile) ]] && return
+  say "Recording a profile"
+  rm -rf $folder/raw $folder/profile $folder/*.profdata
+  (LLVM_PROFILE_FILE=$PWD/$folder/raw/%p.profraw bench_python peers/train.py $folder)
+  "llvm-profdata$llvm" merge -o $folder/raw/all $folder/raw/*.profraw
+  name=$(sha256sum $folder/raw/all | cut -c 1-16).profdata
+  mv $folder/raw/all "$folder/$name"
+  ln -s "$name" $folder/profile
+}
+
+# build_type TYPE [TARGET ...]. If `limit` is set, its words precede Ninja's command.
+limit=()
+build_type() {
+  local type=$1
+  shift
+  configure "$type"
+  cmake/drop_stale_headers "build/$type"
+  say "Building build/$type"
+  local ninja=(ninja -C "build/$type" -j "$(jobs_max)")
+  quiet && ninja+=(--quiet)
+  "${limit[@]}" "${ninja[@]}" "$@"
+}
+
+cmd_build() {
+  local type=release
+  if [ "${1:-}" = --type ]; then
+    type=${2:?--type needs release, tuned, test, optimized, debug, asan or tsan}
+    shift 2
+  fi
+  cmd_setup
+  build_type "$type" "$@"
+}

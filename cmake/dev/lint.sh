@@ -1,0 +1,71 @@
+# ./dev fmt, lint and tidy.
+
+setup_linters() {
+  [ "$system" != debian-12 ] || install_packages "${lint_packages[@]}"
+  command -v clang-format-16 >/dev/null || die "the linters need Debian 12, or what it has in: ${lint_packages[*]}"
+}
+
+cmd_fmt() {
+  local how=(-i)
+  setup_linters
+  [ "${1:-}" = --check ] && how=(--dry-run -Werror --ferror-limit=1)
+  git ls-files -z '*.hpp' '*.cpp' | xargs -0 -r clang-format-16 "${how[@]}"
+}
+
+# Any finding is an error. False ones are marked in the sources.
+# The examples, and the console's scripts that begin with @ts-check.
+check_types() {
+  command -v npm >/dev/null || install_packages nodejs npm
+  mkdir -p build/types
+  rm -f build/types/*.js
+  cp docs/examples/javascript/*.{js,json} build/types
+  npm ci --prefix build/types --ignore-scripts --no-audit --no-fund --prefer-offline --loglevel error >/dev/null &&
+    build/types/node_modules/.bin/tsc -p build/types &&
+    build/types/node_modules/.bin/tsc --allowJs --noEmit --strict --target es2022 --module es2022 daemon/cli/console/page/main.js &&
+    mypy --strict --ignore-missing-imports --no-error-summary --cache-dir build/types/mypy docs/examples/python &&
+    mypy --strict --allow-untyped-calls --follow-imports silent --ignore-missing-imports --no-error-summary \
+      --cache-dir build/types/mypy tests/bench/sites.py tests/bench/hotstuff.py tests/bench/keyspaces*.py
+}
+
+cmd_lint() {
+  local scripts failed=()
+  setup_linters
+  cmd_fmt --check || failed+=(clang-format)
+  tests/tidy/check . || failed+=(tests/tidy/check)
+  tests/tidy/wording . || failed+=(tests/tidy/wording)
+  mapfile -t scripts < <(git grep -lE '^#!.*(/|env )(ba|da)?sh( |$)')
+  shellcheck -x --check-sourced -S warning "${scripts[@]}" || failed+=(shellcheck)
+  { git ls-files -z '*.py'; git grep -zl '^#!.*python3'; } | sort -zu | xargs -0 -r pyflakes3 || failed+=(pyflakes)
+  check_types || failed+=(types)
+  [ ${#failed[@]} -eq 0 ] || die "lint: errors in ${failed[*]}"
+}
+
+# The product's sources that still exist, the most recently changed one first. A commit without a parent has no changes.
+recent_sources() {
+  local file
+  git log -50 --min-parents=1 --format= --name-only -- '*.cpp' ':!tests' ':!cmake' | awk 'NF && !seen[$0]++' |
+    while read -r file; do [ ! -e "$file" ] || echo "$file"; done
+}
+
+# The sources that are new since clang-tidy checks tests too.
+new_sources() {
+  local since=ad7e6db
+  git cat-file -e "$since^{commit}" 2>/dev/null || { say "Left out: clang-tidy on new sources. Run: git fetch --unshallow"; return; }
+  git diff --name-only --no-renames --diff-filter=A $since -- '*.cpp'
+}
+
+# clang-tidy needs the commands of the debug build and the generated headers, but nothing compiled.
+cmd_tidy() {
+  local files=("$@") generated
+  cmd_setup
+  setup_linters
+  case ${1:-} in
+    '') mapfile -t files < <(git ls-files '*.cpp' ':!tests' ':!cmake'; new_sources) ;;
+    --recent) mapfile -t files < <(recent_sources | sed -n 1,8p; new_sources) ;;
+  esac
+  [ ${#files[@]} -gt 0 ] || return 0
+  build_type debug build.ninja
+  mapfile -t generated < <(ninja -C build/debug -t targets all | sed -nE 's/^([^/].*\.(capnp|pb)\.h): .*/\1/p')
+  build_type debug "${generated[@]}"
+  tests/tidy/batches clang-tidy-16 build/debug "$(jobs_max)" "${files[@]}" || die "clang-tidy found errors"
+}
