@@ -7,6 +7,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_L
     "builds from coroutines corrupts memory. Use clang 16 (./dev build does) or GCC 13 and later.")
 endif()
 
+option(QUORUMD_WERROR "Make warnings errors, as the presets do" OFF)
 option(QUORUMD_FUZZ "Build the libFuzzer targets (clang only)" OFF)
 option(QUORUMD_COUNT "Count the branches that a run of the simulator takes (clang only)" OFF)
 option(QUORUMD_TESTS "Build the tests and the simulator. The program then has deliberate bugs: never ship it" OFF)

@@ -9,12 +9,13 @@ find_package(Threads REQUIRED)
 add_library(quorumd_flags INTERFACE)
 target_compile_options(quorumd_flags INTERFACE
   -Wall -Wextra -Wshadow -Wnon-virtual-dtor -Wimplicit-fallthrough -fno-omit-frame-pointer)
-if(PROJECT_IS_TOP_LEVEL) # another project may have another compiler
-  target_compile_options(quorumd_flags INTERFACE -Werror)
-endif()
+set(werror $<$<BOOL:${QUORUMD_WERROR}>:-Werror>)
+target_compile_options(quorumd_flags INTERFACE ${werror})
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 19)
   # Designated initializers name the fields that differ from their defaults.
   target_compile_options(quorumd_flags INTERFACE -Wno-missing-designated-field-initializers)
+elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU") # it has no separate option for them
+  target_compile_options(quorumd_flags INTERFACE -Wno-missing-field-initializers)
 endif()
 # Sanitizer builds and debug builds need short compile times, and release builds need fast programs.
 target_compile_definitions(quorumd_flags INTERFACE

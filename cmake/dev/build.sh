@@ -11,30 +11,20 @@ jobs_max() {
 
 # configure TYPE: runs CMake, unless the build has these options already.
 configure() {
-  local type=$1 options
-  case $type in
-    release) options=(-DCMAKE_BUILD_TYPE=Release -DQUORUMD_BENCH=ON) ;;
-    recording) options=(-DCMAKE_BUILD_TYPE=Release -DQUORUMD_BENCH=ON -DQUORUMD_PROFILE=record) ;;
-    tuned) record_profile
-           options=(-DCMAKE_BUILD_TYPE=Release "-DQUORUMD_PROFILE=$(readlink -f build/recording/profile)") ;;
-    test) options=(-DCMAKE_BUILD_TYPE=Release -DQUORUMD_QUICK=ON) ;;
-    optimized) options=(-DCMAKE_BUILD_TYPE=Release) ;;
-    # Compiles each source separately, which finds missing includes.
-    debug) options=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_UNITY_BUILD=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON) ;;
-    asan | tsan) options=(-DCMAKE_BUILD_TYPE=Debug "-DQUORUMD_SANITIZE=$type") ;;
-    asan-quick | tsan-quick) options=(-DCMAKE_BUILD_TYPE=Debug "-DQUORUMD_SANITIZE=${type%-quick}" -DQUORUMD_QUICK=ON) ;;
-    guided) options=(-DCMAKE_BUILD_TYPE=Release -DQUORUMD_COUNT=ON) ;;
-    fuzz) options=(-DCMAKE_BUILD_TYPE=Debug -DQUORUMD_SANITIZE=asan -DQUORUMD_FUZZ=ON) ;;
-    *) die "--type $type: expected release, tuned, test, optimized, debug, asan or tsan" ;;
-  esac
-  if [[ $type =~ ^(release|recording|tuned)$ ]]; then options+=(-DQUORUMD_TESTS=OFF); else options+=(-DQUORUMD_TESTS=ON); fi
-  options+=("-DCMAKE_CXX_COMPILER=$compiler" "-DCMAKE_CXX_COMPILER_LAUNCHER=$PWD/cmake/compile")
-  [ ! -f "build/$type/build.ninja" ] || [ "$(cat "build/$type/options" 2>/dev/null)" != "${options[*]}" ] || return 0
+  local type=$1 options=("-DCMAKE_CXX_COMPILER=$compiler") stamp
+  [[ $(cmake --list-presets) == *"\"$type\""* ]] ||
+    die "--type $type: expected release, tuned, test, optimized, debug, asan or tsan"
+  if [ "$type" = tuned ]; then
+    record_profile
+    options+=("-DQUORUMD_PROFILE=$(readlink -f build/recording/profile)")
+  fi
+  stamp="${options[*]} $(sha256sum "$PWD"/CMake*Presets.json)"
+  [ ! -f "build/$type/build.ninja" ] || [ "$(cat "build/$type/options" 2>/dev/null)" != "$stamp" ] || return 0
   say "Configuring build/$type"
   mkdir -p "build/$type"
-  cmake --fresh -S . -B "build/$type" -G Ninja "${options[@]}" >"build/$type/configure.log" ||
+  cmake --fresh --preset "$type" "${options[@]}" >"build/$type/configure.log" ||
     { rm -f "build/$type/build.ninja"; die "cmake failed: see build/$type/configure.log"; }
-  echo "${options[*]}" >"build/$type/options"
+  echo "$stamp" >"build/$type/options"
 }
 
 # Makes build/recording/profile, unless it is newer than the program and its loads. It is a link to a file that is named

@@ -5,10 +5,10 @@ run_ctest() {
   local type=$1
   shift
   if quiet; then
-    ctest --test-dir "build/$type" --output-on-failure --no-label-summary -j "$(nproc)" "$@" |
+    ctest --preset "$type" -j "$(nproc)" "$@" |
       grep -vE '^ +Start +[0-9]+:|^ *[0-9]+/[0-9]+ +Test +#.* Passed '
   else
-    ctest --test-dir "build/$type" --output-on-failure --no-label-summary --progress -j "$(nproc)" "$@"
+    ctest --preset "$type" --progress -j "$(nproc)" "$@"
   fi
 }
 
@@ -124,7 +124,7 @@ cmd_test() {
   [ "$type" != release ] || type=optimized # the release itself has no tests
   if [ "$type" = tsan ]; then
     build_type tsan pool_tests
-    run_ctest tsan -L '^pool$' "${rest[@]}"
+    run_ctest tsan "${rest[@]}"
   else
     if [ -n "$name" ]; then
       build_type "$type" build.ninja

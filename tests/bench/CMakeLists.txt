@@ -9,7 +9,7 @@ endforeach()
 # quorumd_library.
 if(NOT QUORUMD_SANITIZE)
   add_library(quorumd_count_shim MODULE count_shim.cpp)
-  target_compile_options(quorumd_count_shim PRIVATE -Wall -Wextra -Wshadow -Werror)
+  target_compile_options(quorumd_count_shim PRIVATE -Wall -Wextra -Wshadow ${werror})
   target_link_libraries(quorumd_count_shim PRIVATE ${CMAKE_DL_LIBS})
   add_test(NAME bench/allocations COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/write_costs ${PROJECT_BINARY_DIR} --check)
   set_tests_properties(bench/allocations PROPERTIES LABELS "cluster;long" TIMEOUT 120 SKIP_RETURN_CODE 77)
