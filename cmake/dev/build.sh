@@ -44,6 +44,25 @@ record_profile() {
   ln -s "$name" $folder/profile
 }
 
+# Reads Ninja's output. It prints a status line every 15 seconds at most, on stderr, and passes on all diagnostics.
+thin_progress() {
+  local line shown=0 pattern='^\[[0-9]+/[0-9]+ after ([0-9]+)[.0-9]* s\] '
+  while IFS= read -r line || [ -n "$line" ]; do
+    if [[ ! $line =~ $pattern ]]; then
+      [[ $line == 'ninja: Entering directory'* ]] || printf '%s\n' "$line"
+    elif ((BASH_REMATCH[1] >= shown + 15)); then
+      shown=${BASH_REMATCH[1]}
+      printf '%s\n' "$line" >&2
+    fi
+  done
+}
+
+# follow_build PID LOG: shows the log of a build in the background until it ends, and returns its status.
+follow_build() {
+  tail -n +1 -f --pid "$1" "$2" >&2
+  wait "$1"
+}
+
 # build_type TYPE [TARGET ...]. If `limit` is set, its words precede Ninja's command.
 limit=()
 build_type() {
@@ -52,9 +71,12 @@ build_type() {
   configure "$type"
   cmake/drop_stale_headers "build/$type"
   say "Building build/$type"
-  local ninja=(ninja -C "build/$type" -j "$(jobs_max)")
-  quiet && ninja+=(--quiet)
-  "${limit[@]}" "${ninja[@]}" "$@"
+  local ninja=("${limit[@]}" ninja -C "build/$type" -j "$(jobs_max)" "$@")
+  if quiet; then
+    NINJA_STATUS='[%f/%t after %e s] ' "${ninja[@]}" | thin_progress
+  else
+    "${ninja[@]}"
+  fi
 }
 
 cmd_build() {

@@ -22,7 +22,7 @@ test_quick() {
   stage "Testing one whole cluster for each feature"
   run_ctest test -L '^quick$' || failed+=(clusters)
   stage "Building the other tests"
-  wait $builder || { cat build/test/build.log >&2; die "the build of the tests failed"; }
+  follow_build $builder build/test/build.log || die "the build of the tests failed"
   stage "Testing units and the simulator"
   run_ctest test -LE '^(long|quick)$' || failed+=(units)
   [ ${#failed[@]} -eq 0 ] || die "tests failed in: ${failed[*]}"
@@ -78,7 +78,7 @@ test_everything() {
   stage "Testing the simulator, and what a sanitizer would slow down"
   tests/resume ctest build/optimized -LE '^(unit|fuzz|cluster|part)$' || failed+=(optimized)
   stage "Building with sanitizers"
-  wait $builder || { cat build/sanitizers.log >&2; die "the builds with sanitizers failed"; }
+  follow_build $builder build/sanitizers.log || die "the builds with sanitizers failed"
   stage "Testing asan: all other tests"
   tests/resume ctest build/asan -LE '^(cluster|heavy)$' || failed+=(asan)
   stage "Testing tsan: tests with several threads"
