@@ -24,10 +24,9 @@ add_executable(quorumd main.cpp)
 target_link_libraries(quorumd PRIVATE quorumd_cli)
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT QUORUMD_SANITIZE)
   set_target_properties(quorumd PROPERTIES RULE_LAUNCH_LINK ${PROJECT_SOURCE_DIR}/cmake/link_archives)
-  target_sources(quorumd PRIVATE profile/fresh_memory.cpp) # defines __wrap_memset
-  target_link_libraries(quorumd PRIVATE -l:libz.a)         # protobuf's archive needs it
+  target_link_libraries(quorumd PRIVATE -l:libz.a) # protobuf's archive needs it
   # The linker's list of files says whose licenses the packages need (packaging/licenses).
   target_link_options(quorumd PRIVATE -static-libstdc++ -static-libgcc -Wl,--gc-sections
-    -Wl,--wrap=memset -Wl,--dependency-file=${CMAKE_CURRENT_BINARY_DIR}/linked_files
+    -Wl,--dependency-file=${CMAKE_CURRENT_BINARY_DIR}/linked_files
     -Wl,--export-dynamic-symbol=MallocHook_AddNewHook) # tests/bench/count_shim.cpp counts allocations with it
 endif()
