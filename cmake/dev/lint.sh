@@ -56,16 +56,20 @@ new_sources() {
 
 # clang-tidy needs the commands of the debug build and the generated headers, but nothing compiled.
 cmd_tidy() {
-  local files=("$@") generated
+  local files=("$@") older=() generated status=0
   cmd_setup
   setup_linters
   case ${1:-} in
     '') mapfile -t files < <(git ls-files '*.cpp' ':!tests' ':!cmake'; new_sources) ;;
-    --recent) mapfile -t files < <(recent_sources | sed -n 1,8p; new_sources) ;;
+    --recent) mapfile -t files < <(new_sources)
+              mapfile -t older < <(recent_sources | sed -n 1,8p | grep -vxFf <(printf '%s\n' "${files[@]}")) ;;
   esac
-  [ ${#files[@]} -gt 0 ] || return 0
+  [ $((${#files[@]} + ${#older[@]})) -gt 0 ] || return 0
   build_type debug build.ninja
   mapfile -t generated < <(ninja -C build/debug -t targets all | sed -nE 's/^([^/].*\.(capnp|pb)\.h): .*/\1/p')
   build_type debug "${generated[@]}"
-  tests/tidy/batches clang-tidy-16 build/debug "$(jobs_max)" "${files[@]}" || die "clang-tidy found errors"
+  tests/tidy/batches clang-tidy-16 build/debug "$(jobs_max)" "${files[@]}" || status=1
+  # These differ from commit to commit. In the batches of the new sources, they would invalidate the cached results.
+  [ ${#older[@]} -eq 0 ] || tests/tidy/batches clang-tidy-16 build/debug "$(jobs_max)" "${older[@]}" || status=1
+  [ $status -eq 0 ] || die "clang-tidy found errors"
 }
