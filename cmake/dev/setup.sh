@@ -1,7 +1,7 @@
 # ./dev setup: the compiler and the packages of this system.
 
 # The versions of clang and Boost on this system. On other systems than Debian, the script installs nothing.
-# shellcheck disable=SC1091
+# shellcheck source=/dev/null
 system=$(. /etc/os-release 2>/dev/null && echo "${ID:-}-${VERSION_ID:-}") || true
 case $system in
   debian-12) llvm=-16 boost=1.81 ;;
