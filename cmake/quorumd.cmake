@@ -14,8 +14,10 @@ target_compile_options(quorumd_flags INTERFACE ${werror})
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 19)
   # Designated initializers name the fields that differ from their defaults.
   target_compile_options(quorumd_flags INTERFACE -Wno-missing-designated-field-initializers)
-elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU") # it has no separate option for them
-  target_compile_options(quorumd_flags INTERFACE -Wno-missing-field-initializers)
+elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # GCC has no separate option for designated initializers. It also objects to a constructor's parameter with the name
+  # of a member, and takes the sources of a unity build for headers.
+  target_compile_options(quorumd_flags INTERFACE -Wno-missing-field-initializers -Wno-shadow -Wno-subobject-linkage)
 endif()
 # Sanitizer builds and debug builds need short compile times, and release builds need fast programs.
 target_compile_definitions(quorumd_flags INTERFACE
