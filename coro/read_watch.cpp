@@ -1,9 +1,11 @@
 #include "coro/read_watch.hpp"
 
 #include <boost/asio/associated_cancellation_slot.hpp>
-#include <boost/asio/detail/reactor_op.hpp>
 #include <boost/asio/error.hpp>
 #include <boost/asio/post.hpp>
+#ifndef QUORUMD_PUBLIC_ASIO
+#include <boost/asio/detail/reactor_op.hpp>
+#endif
 
 #include <poll.h>
 
@@ -12,15 +14,10 @@
 
 namespace quorumd::coro {
 
-/// Asio registers a socket for changes (EPOLLET). It arms the socket again only when an operation joins an empty queue.
-/// So two operations take turns: each change completes one, which then queues up behind the other.
 class read_watch::state : public std::enable_shared_from_this<state> {
-  using reactor = boost::asio::detail::reactor;
-
  public:
   state(loop& owner, int descriptor, registration& r)
       : loop_(owner)
-      , reactor_(boost::asio::use_service<reactor>(owner.get_executor().context()))
       , descriptor_(descriptor)
       , registration_(r) {}
 
@@ -51,10 +48,36 @@ class read_watch::state : public std::enable_shared_from_this<state> {
 
   /// An error that came with the data causes no further change.
   void emptied() { is_empty_ = !has_failed_; }
+
+#ifdef QUORUMD_PUBLIC_ASIO
+  /// Nothing watches the socket between two waits, so this asks the kernel.
+  [[nodiscard]] bool has_failed() {
+    if (!is_stopped_) (void)is_readable();
+    return has_failed_;
+  }
+
+  void take(boost::system::error_code why) {
+    loop_.get_executor().on_work_started(); // Asio subtracts it after this handler
+    is_started_ = false;
+    if (waiter_) loop_.ready().resume_from_socket(take_waiter(), why);
+  }
+
+ private:
+  /// Asio's wait outlasts a cancelled coroutine. It does not count as work, so it does not keep its loop from ending.
+  void start() {
+    if (std::exchange(is_started_, true)) return;
+    registration_.when_readable({shared_from_this()});
+    loop_.get_executor().on_work_finished();
+  }
+#else
   [[nodiscard]] bool has_failed() const { return has_failed_; }
 
  private:
-  /// An operation that only reports a change.
+  using reactor = boost::asio::detail::reactor;
+
+  /// An operation that only reports a change. Asio registers a socket for changes (EPOLLET), and arms it again only
+  /// when an operation joins an empty queue. So two notices take turns: each change completes one, which then queues up
+  /// after the other.
   struct notice : boost::asio::detail::reactor_op {
     explicit notice(int queue)
         : reactor_op(
@@ -96,6 +119,7 @@ class read_watch::state : public std::enable_shared_from_this<state> {
     queue(n);
     if (waiter_) loop_.ready().resume_from_socket(take_waiter(), {});
   }
+#endif
 
   bool is_readable() {
     pollfd p{.fd = descriptor_, .events = POLLIN, .revents = 0};
@@ -116,18 +140,26 @@ class read_watch::state : public std::enable_shared_from_this<state> {
   }
 
   loop& loop_;
-  reactor& reactor_;
   const int descriptor_;
   registration& registration_;
+#ifndef QUORUMD_PUBLIC_ASIO
+  reactor& reactor_ = boost::asio::use_service<reactor>(loop_.get_executor().context());
   notice failure_{reactor::except_op};
   notice first_{reactor::read_op};
   notice second_{reactor::read_op};
+#endif
   std::optional<waiting_task> waiter_;
   bool is_started_ = false;
   bool is_stopped_ = false;
   bool is_empty_ = true; ///< a notice will report whatever there is to read; the first one also reports the past
   bool has_failed_ = false;
 };
+
+#ifdef QUORUMD_PUBLIC_ASIO
+void read_watch::wait_handler::operator()(boost::system::error_code why) const {
+  watch->take(why);
+}
+#endif
 
 read_watch::read_watch(loop& owner, int descriptor, registration& r)
     : state_(std::make_shared<state>(owner, descriptor, r)) {}

@@ -111,6 +111,7 @@ task<void> wait_once(loop* l, stream_ptr* a, stream_ptr* b) {
   const std::array<std::byte, 1> one{};
   REQUIRE((*a)->write_some(one));
   co_await (*b)->readable();
+  (*a)->heed_abort(); // watches a socket that has nothing to read
 }
 
 } // namespace
