@@ -83,6 +83,11 @@ class call_error {
   [[nodiscard]] const std::string& message() const { return message_; }
   /// The store's error, if the code is `store`.
   [[nodiscard]] const kv::error& store() const { return store_; }
+  /// Whether the cluster has refused the request itself, so that a retry would not help.
+  [[nodiscard]] bool is_refusal() const {
+    return code_ == request_errc::store || code_ == request_errc::denied || code_ == request_errc::no_space ||
+           code_ == request_errc::too_large || code_ == request_errc::invalid || code_ == request_errc::refused;
+  }
   /// Whether the cluster has refused the user's password. The code is then `none`.
   [[nodiscard]] bool refuses_log_in() const { return is_refused_log_in(store_); }
   [[nodiscard]] static bool is_refused_log_in(const kv::error& e) {

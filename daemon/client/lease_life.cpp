@@ -22,7 +22,7 @@ coro::duration lease_life::interval() const {
 
 coro::duration lease_life::pause() const {
   const std::chrono::milliseconds after_failure(left().count() > 0 ? 100 : 500);
-  return std::max<coro::duration>(left() - ttl() + interval(), after_failure);
+  return std::max<coro::duration>(due_in(), after_failure);
 }
 
 coro::duration lease_life::attempt_limit(coro::duration timeout) const {
@@ -47,15 +47,6 @@ coro::task<boost::system::result<std::int64_t, call_error>> renew(coro::loop* l,
   else
     life->confirm(asked, std::chrono::seconds(lease->ttl_s));
   co_return lease->ttl_s;
-}
-
-coro::task<void> keep_renewing(coro::loop* l, client* c, std::shared_ptr<lease_life> life, coro::duration timeout) {
-  for (;;) {
-    const coro::duration pause = life->pause();
-    co_await l->timers().sleep_for(pause);
-    if (life->has_ended()) co_return;
-    const auto renewed = co_await renew(l, c, life.get(), timeout); // after a failure, the pause is short
-  }
 }
 
 } // namespace quorumd::client

@@ -4,7 +4,7 @@
 
 #include <atomic>
 #include <chrono>
-#include <memory>
+#include <cstdint>
 
 namespace quorumd::client {
 
@@ -32,6 +32,8 @@ class lease_life {
   [[nodiscard]] coro::duration left() const { return good_until() - uptime(); }
   /// The time between two renewals that succeed.
   [[nodiscard]] coro::duration interval() const;
+  /// The time until the next renewal is due. Negative after that time.
+  [[nodiscard]] coro::duration due_in() const { return left() - ttl() + interval(); }
   /// The time until the next attempt to renew.
   [[nodiscard]] coro::duration pause() const;
   /// The time limit of that attempt. It leaves time to ask another member, however long `timeout` is.
@@ -48,8 +50,5 @@ class lease_life {
 /// gone.
 [[nodiscard]] coro::task<boost::system::result<std::int64_t, call_error>>
 renew(coro::loop* l, client* c, lease_life* life, coro::duration timeout);
-/// Renews the lease until it has ended.
-[[nodiscard]] coro::task<void> keep_renewing(coro::loop* l, client* c, std::shared_ptr<lease_life> life,
-                                             coro::duration timeout);
 
 } // namespace quorumd::client

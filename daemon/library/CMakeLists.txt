@@ -2,7 +2,7 @@
 # component `library`.
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
-quorumd_library(library SOURCES engine.cpp key_calls.cpp lease_keeper.cpp line.cpp watch_positions.cpp way.cpp
+quorumd_library(library SOURCES engine.cpp key_calls.cpp lease_calls.cpp line.cpp watch_positions.cpp way.cpp
   USES quorumd_types quorumd_coro quorumd_kv quorumd_wire quorumd_tls quorumd_client)
 target_include_directories(quorumd_library PUBLIC include)
 

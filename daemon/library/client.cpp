@@ -109,9 +109,8 @@ lock client::acquire(std::string name, seconds ttl, std::string value, milliseco
   return block(&client::begin_acquire, std::move(name), ttl, std::move(value), wait);
 }
 void client::begin_acquire(detail::call<lock> c, std::string name, seconds ttl, std::string value, milliseconds wait) {
-  detail::engine::parts& p = engine_->on_loop();
   engine_->begin(std::move(c), effect::none,
-                 library::acquire(&p.leases, &p.line, &p.watching, std::move(name), ttl, std::move(value), wait));
+                 engine_->on_loop().leases.acquire(std::move(name), ttl, std::move(value), wait));
 }
 
 std::optional<key_value> client::holder(std::string name) {

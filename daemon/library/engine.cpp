@@ -7,6 +7,9 @@
 
 namespace quorumd::v1::detail {
 
+/// For one attempt at a lease that the user has dropped. The client's end waits no longer.
+constexpr std::chrono::seconds revoke_limit{2};
+
 void cancel(const std::shared_ptr<call_state>& c) {
   c->way_in->post([c] { c->cancel(); });
 }
@@ -14,10 +17,11 @@ void cancel(const std::shared_ptr<call_state>& c) {
 engine::parts::parts(engine& e)
     : line(e.loop_, e.network_, e.entropy_, e.way_.options, e.way_.timeout, history)
     , watching(e.loop_, e.network_, e.entropy_, e.way_.options, e.way_.timeout, history)
-    , leases(line,
+    , keeper(e.loop_, line.connection(), e.way_.timeout)
+    , leases(line, watching, keeper,
              [&e, way_in = e.door_](lease_id id) {
                way_in->post([&e, id] {
-                 if (e.parts_) e.parts_->leases.release(id);
+                 if (e.parts_) e.parts_->keeper.release(id, revoke_limit);
                });
              })
     , calls(e.loop_) {}
@@ -63,7 +67,7 @@ coro::task<void> engine::stop() {
   for (call_state* c : std::set(parts_->under_way))
     if (parts_->under_way.contains(c)) c->cancel();
   co_await parts_->calls.join();
-  co_await parts_->leases.stop();
+  co_await parts_->keeper.stop();
   co_await parts_->watching.stop();
   co_await parts_->line.stop();
   parts_.reset();

@@ -2,7 +2,7 @@
 
 #include "coro/asio_network.hpp"
 #include "coro/task_group.hpp"
-#include "daemon/library/lease_keeper.hpp"
+#include "daemon/library/lease_calls.hpp"
 #include "daemon/library/line.hpp"
 #include "daemon/library/way.hpp"
 #include "wire/tls/client_network.hpp"
@@ -59,7 +59,8 @@ class engine {
     library::known_history history;
     library::line line;
     library::line watching; ///< a line moves to another member only when no request waits, so watches have their own
-    library::lease_keeper leases;
+    quorumd::client::lease_keeper keeper;
+    library::lease_calls leases;
     coro::task_group calls;
     std::set<call_state*> under_way;
   };

@@ -32,6 +32,7 @@ class line {
   [[nodiscard]] coro::time_point deadline() const { return loop_.now() + timeout_; }
   [[nodiscard]] std::chrono::milliseconds timeout() const { return timeout_; }
   [[nodiscard]] client::client& connection() { return client_; }
+  [[nodiscard]] client::restore_detector& detector() { return history_.detector; }
   [[nodiscard]] std::uint64_t restores() const { return history_.detector.restores(); }
   [[nodiscard]] watch_positions& positions();
   /// How long a member may hold a request back, without being left as silent.

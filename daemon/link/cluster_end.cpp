@@ -19,12 +19,6 @@ constexpr std::chrono::seconds answer_limit_least{2};
 /// Until the speed of the line is known.
 constexpr std::size_t first_call_bytes = std::size_t{64} * 1024;
 
-bool is_refusal(const client::call_error& e) {
-  using enum request_errc;
-  const request_errc code = e.code();
-  return code == store || code == denied || code == no_space || code == too_large || code == invalid || code == refused;
-}
-
 std::string advice_for(const client::call_error& e) {
   if (e.code() != request_errc::store) return {};
   if (e.store().code() == kv::errc::user_needed) return ". The site needs link.cert, and the centre tls.client_certs";
@@ -55,7 +49,7 @@ coro::task<client::call_result> cluster_end::call(client::client_body body, coro
 }
 
 void cluster_end::expect_answer(const client::call_result& r) {
-  if (!r && !is_refusal(r.error())) {
+  if (!r && !r.error().is_refusal()) {
     client_.hang_up(); // the connection may be dead, or full of an answer that nobody waits for
     throw trouble{name_ + " does not answer: " + absl::StrReplaceAll(r.error().message(), {{"--cacert", "link.ca"}}),
                   false, this};

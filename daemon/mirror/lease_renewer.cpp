@@ -34,24 +34,24 @@ bool renew(remote& cluster, std::span<const std::int64_t> ids) {
 }
 
 lease_renewer::lease_renewer(const side& s)
-    : loop_(s.loop)
-    , cluster_(s)
+    : cluster_(s)
     , thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
 void lease_renewer::add(std::int64_t id, std::int64_t ttl_s, bool is_new) {
-  const coro::duration every = coro::duration(std::chrono::seconds(std::clamp<std::int64_t>(ttl_s, 1, 3600))) / 4;
+  const std::chrono::seconds ttl(std::clamp<std::int64_t>(ttl_s, 1, 3600));
   const std::lock_guard lock(mutex_);
-  leases_[id] = {.every = every, .next = loop_.now() + (is_new ? every : 0s)};
+  client::lease_life& life = leases_.try_emplace(id, lease_id(static_cast<std::uint64_t>(id))).first->second;
+  life.confirm(client::uptime() - (is_new ? 0s : ttl), ttl);
 }
 
 void lease_renewer::run(const std::stop_token& stop) {
+  constexpr auto tick = 100ms;
   std::unique_lock lock(mutex_);
-  while (!stopped_.wait_for(lock, stop, 100ms, [&] { return stop.stop_requested(); })) {
+  while (!stopped_.wait_for(lock, stop, tick, [&] { return stop.stop_requested(); })) {
     std::vector<std::int64_t> due;
-    const coro::time_point now = loop_.now();
-    for (auto& [id, when] : leases_) {
-      if (when.next > now) continue;
-      when.next = now + when.every;
+    for (auto& [id, life] : leases_) {
+      if (life.due_in() > tick) continue;
+      life.confirm(client::uptime(), std::chrono::floor<std::chrono::seconds>(life.ttl())); // renew() retries by itself
       due.push_back(id);
     }
     lock.unlock();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/client/lease_life.hpp"
 #include "daemon/mirror/remote.hpp"
 
 #include <condition_variable>
@@ -15,7 +16,7 @@ namespace quorumd::mirror {
 [[nodiscard]] bool renew(remote& cluster, std::span<const std::int64_t> ids);
 
 /// Keeps leases alive while it exists. It has a thread and a connection of its own, because one step of a switch can
-/// take longer than a lease lasts.
+/// take longer than a lease lasts. It has the schedule of client::lease_keeper, but speaks etcd's API, in batches.
 class lease_renewer {
  public:
   explicit lease_renewer(const side& s);
@@ -24,17 +25,12 @@ class lease_renewer {
   void add(std::int64_t id, std::int64_t ttl_s, bool is_new);
 
  private:
-  struct schedule {
-    coro::duration every;
-    coro::time_point next;
-  };
   void run(const std::stop_token& stop);
 
-  coro::loop& loop_;
   remote cluster_;   ///< only for the thread
   std::mutex mutex_; ///< for leases_, to which the switch adds while the thread renews
   std::condition_variable_any stopped_;
-  std::map<std::int64_t, schedule> leases_;
+  std::map<std::int64_t, client::lease_life> leases_;
   std::jthread thread_;
 };
 

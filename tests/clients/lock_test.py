@@ -83,6 +83,13 @@ class Lock(unittest.TestCase):
     def test_a_deleted_key(self):
         self.assertEqual(self.hand_over(lambda _: self.cluster.cli(0, "del", self.read("key")), ttl="600s"), 2)
 
+    def test_a_waiter_whose_key_is_deleted_gives_up(self):
+        self.cluster.cli(0, "put", "L/maintenance", "")
+        waiter = self.start("lock", "L", "--", "true")
+        self.assertIn("Waiting for it", waiter.stderr.readline())
+        self.cluster.cli(0, "del", self.cluster.cli(0, "get", "L/", "--prefix", "--keys-only").stdout.split()[0])
+        self.assertEqual(waiter.wait(10 + PATIENCE), 2)
+
     def arrive_after(self, disturb, *verb):
         holder = self.start(*verb, "--", "sh", "-c", TREE)
         self.await_job()

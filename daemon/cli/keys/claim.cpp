@@ -9,14 +9,13 @@
 #include <algorithm>
 #include <array>
 #include <csignal>
+#include <cstdint>
 #include <string_view>
 #include <utility>
 
 namespace quorumd::cli {
 namespace {
 
-/// Pause after a failure, so that a cluster that is down is not asked without end.
-constexpr std::chrono::milliseconds try_every{300};
 /// How long a member waits for a change before it answers. Shorter than the time after which a client leaves a silent
 /// member.
 constexpr std::chrono::milliseconds change_wait{1000};
@@ -67,20 +66,10 @@ claim::claim(command_context& s, std::string name, std::string value, std::chron
     , name_(std::move(name))
     , value_(std::move(value))
     , ttl_(ttl)
-    , keeping_(s.loop) {}
+    , keeper_(s.loop, s.client, s.timeout) {}
 
-claim::~claim() = default;
-
-/// Sends an idempotent request.
-coro::task<client::call_result> claim::ask(client::client_body body, coro::time_point latest) {
-  const coro::time_point deadline = std::min(session_.deadline(), latest);
-  client::call_result r = co_await session_.client.call(std::move(body), deadline, client::client::repeat::idempotent);
-  co_return r;
-}
-
-coro::time_point claim::last_answer_at() const {
-  return gives_up_at_ == coro::time_point::max() ? gives_up_at_
-                                                 : std::max(gives_up_at_, session_.loop.now()) + change_wait;
+coro::task<client::call_result> claim::ask(client::client_body body, coro::time_point deadline) {
+  return session_.client.call(std::move(body), deadline, client::client::repeat::idempotent);
 }
 
 coro::task<std::optional<int>> claim::stand() {
@@ -89,31 +78,29 @@ coro::task<std::optional<int>> claim::stand() {
   const lease_id id(session_.entropy.next() >> 17 << 16 | claim_tag);
   const coro::duration asked = client::uptime();
   client::client_body grant = kv::command(kv::grant_lease{.id = id, .ttl_s = ttl_.count()});
-  const client::call_result granted = co_await ask(std::move(grant));
+  const client::call_result granted = co_await ask(std::move(grant), session_.deadline());
   if (granted.has_error() && granted.error().code() != wire::request_errc::unknown) co_return complain(granted.error());
   const auto* done = granted.has_error() ? nullptr : body_of<kv::reply>(granted);
   const auto* made = done == nullptr ? nullptr : std::get_if<kv::grant_lease_reply>(&done->body);
-  life_ = std::make_shared<client::lease_life>(id);
-  life_->confirm(asked, made == nullptr ? ttl_ : std::chrono::seconds(made->ttl_s));
-  place_.emplace(name_, value_, id);
-  keeping_.spawn(client::keep_renewing(&session_.loop, &session_.client, life_, session_.timeout));
+  life_ = keeper_.keep(id, asked, made == nullptr ? ttl_ : std::chrono::seconds(made->ttl_s));
 
-  client::client_body body = place_->enter();
-  const client::call_result stood = co_await ask(std::move(body));
-  if (stood.has_error()) co_return complain(stood.error());
-  const auto* reply = body_of<kv::reply>(stood);
-  const auto* ran = reply == nullptr ? nullptr : std::get_if<kv::txn_reply>(&reply->body);
-  if (ran == nullptr || ran->responses.empty()) co_return complain(unexpected_answer(session_));
-  place_->entered(reply->revision, client::first_key(*ran, 0));
+  // A renewal cannot move to another member while a watch waits.
+  const auto hold_max =
+      std::min<coro::duration>({change_wait, coro::duration(session_.timeout) / 2, life_->ttl() / 10});
+  const client::lock_waiter::access cluster{session_.loop,   detector_,        session_.client,
+                                            session_.client, session_.timeout, hold_max};
+  waiter_.emplace(cluster, name_, value_, life_);
+  const auto entered = co_await waiter_->enter();
+  if (!entered) co_return complain(entered.error());
   co_return std::nullopt;
 }
 
 /// The holder of the name, according to the value of its key. Empty if nobody has it, or if that is unknown.
-coro::task<std::string> claim::holder() {
-  client::client_body body = client::range_read{.request = place_->queue().holder(), .serializable = false};
-  const client::call_result answer = co_await ask(std::move(body), last_answer_at());
+coro::task<std::string> claim::holder(limits l) {
+  client::client_body body = client::range_read{.request = waiter_->place().queue().holder(), .serializable = false};
+  const client::call_result answer = co_await ask(std::move(body), waiter_->deadline(l));
   const auto* oldest = answer.has_error() ? nullptr : body_of<kv::range_reply>(answer);
-  if (oldest == nullptr || oldest->kvs.empty() || oldest->kvs.front().key == place_->key()) co_return std::string();
+  if (oldest == nullptr || oldest->kvs.empty() || oldest->kvs.front().key == key()) co_return std::string();
   const kv::key_value_view& v = oldest->kvs.front();
   std::string out;
   append_escaped(out, v.value.empty() ? v.key : v.value);
@@ -133,81 +120,62 @@ error claim::loss() const {
                  : "no member renewed the lease in time, so somebody else may have the name"};
 }
 
-coro::task<boost::system::result<claim::standing, client::call_error>> claim::look(coro::time_point latest) {
-  client::client_body body = place_->look();
-  const client::call_result answer = co_await ask(std::move(body), latest);
-  if (answer.has_error()) co_return answer.error();
-  const auto* reply = body_of<kv::reply>(answer);
-  const auto* found = reply == nullptr ? nullptr : std::get_if<kv::txn_reply>(&reply->body);
-  if (found == nullptr) co_return unexpected_answer(session_);
-  looked_at_ = reply->revision;
-  looked_on_ = session_.client.counters().connections;
-  co_return place_->looked(reply->revision, client::first_key(*found, 0), client::first_key(*found, 1));
-}
-
-coro::task<std::optional<int>> claim::wait(bool (*over)()) {
-  bool told = false;
-  bool searched = false;
-  revision waited_at;
-  while (!over()) {
-    // A claim that only waits does no harm, so a late renewal may still save it.
-    if (lost() || life_->left() < -session_.timeout) co_return complain(loss());
-    const coro::time_point latest = told ? last_answer_at() : coro::time_point::max();
-    const auto answer = co_await look(latest);
-    if (answer.has_error()) {
+coro::task<std::optional<int>> claim::wait(coro::time_point until) {
+  using client::lock_waiter;
+  using standing = lock_waiter::standing;
+  const bool is_limited = until != coro::time_point::max();
+  const limits at_once{.until = session_.loop.now(), .is_interrupted = asked_to_end, .waits_if_blocked = is_limited};
+  const limits in_time{
+      .until = until, .overtime = change_wait, .is_interrupted = asked_to_end, .waits_if_blocked = is_limited};
+  for (bool told = false, searched = false;;) {
+    const auto now = co_await waiter_->wait(told ? in_time : at_once);
+    if (asked_to_end()) co_return std::nullopt;
+    coro::duration pause = lock_waiter::retry_pause;
+    if (now.has_error()) {
       // A witness takes the claim's writes, but cannot tell whether it holds the name. After a first answer, an outage
       // is more likely.
-      if (!told && answer.error().code() == wire::request_errc::not_leader) co_return complain(answer.error());
-      if (late())
+      if (!told && now.error().code() == wire::request_errc::not_leader) co_return complain(now.error());
+      if (session_.loop.now() >= until)
         co_return complain(error(config::exit_code::not_yet,
-                                 "the time to wait for " + shown(name_) + " is over: " + answer.error().message()));
-      co_await session_.loop.timers().sleep_for(try_every);
-      continue;
-    }
-    if (*answer == standing::lost) life_->end();
-    if (lost()) continue;
-    if (*answer == standing::blocked && gives_up_at_ == coro::time_point::max()) {
-      std::string key;
-      append_escaped(key, place_->before());
-      co_return complain(error(config::exit_code::unavailable, client::without_lease(key)));
-    }
-    if (*answer == standing::has_name) {
-      bool may_still_work = false;
-      if (!std::exchange(searched, true)) may_still_work = co_await predecessor_may_work(waited_at);
-      if (!may_still_work && !is_running_out()) {
-        gives_up_at_ = coro::time_point::max();
-        keeping_.spawn(watch_own_key());
-        co_return std::nullopt;
-      }
-      const coro::duration pause = may_still_work ? takeover_pause : try_every;
-      co_await session_.loop.timers().sleep_for(pause);
-      continue;
-    }
-    if (!told || late()) {
-      const std::string by = co_await holder();
+                                 "the time to wait for " + shown(name_) + " is over: " + now.error().message()));
+    } else if (*now == standing::lost) {
+      co_return complain(loss());
+    } else if (*now == standing::blocked) {
+      std::string before;
+      append_escaped(before, waiter_->place().before());
+      co_return complain(error(config::exit_code::unavailable, client::without_lease(before)));
+    } else if (*now == standing::waits) {
+      const std::string by = co_await holder(in_time);
       const std::string what = shown(name_) + " is held" + (by.empty() ? std::string() : " by " + by);
-      if (late()) co_return complain(error(config::exit_code::not_yet, what));
-      if (!std::exchange(told, true)) remark(what + ". Waiting for it");
+      if (session_.loop.now() >= until) co_return complain(error(config::exit_code::not_yet, what));
+      remark(what + ". Waiting for it");
+      told = true;
+      continue;
+    } else {
+      bool may_still_work = false;
+      if (!std::exchange(searched, true)) may_still_work = co_await predecessor_may_work(in_time);
+      if (!may_still_work && !is_running_out()) break;
+      if (may_still_work) pause = takeover_pause;
     }
-    waited_at = looked_at_;
-    co_await await_deletion(place_->before(), over);
+    co_await session_.loop.timers().sleep_for(pause);
   }
+  keeper_.add_guard(lock_waiter::guard(*waiter_, lock_waiter::detection::watch));
   co_return std::nullopt;
 }
 
-/// Whether the last key left the queue without an announcement. `waited_at` is the last revision at which this claim
-/// saw an older key, or 0. History has no times, so an old revocation counts too.
-coro::task<bool> claim::predecessor_may_work(revision waited_at) {
-  const client::name_queue& queue = place_->queue();
-  const revision from = waited_at ? waited_at : place_->created();
+/// Whether the last key left the queue without an announcement. History has no times, so an old revocation counts too.
+coro::task<bool> claim::predecessor_may_work(limits l) {
+  const client::name_queue& queue = waiter_->place().queue();
+  const revision waited_at = waiter_->waited_at();
+  const revision from = waited_at ? waited_at : fence();
   revision oldest(1);
   departure last;
   for (const std::uint64_t depth : search_depths) {
     const revision start = from - std::min(depth, from.value() - 1);
-    for (kv::change_place next{start}; next.at <= looked_at_;) {
+    for (kv::change_place next{start}; next.at <= waiter_->looked_at();) {
       client::client_body body =
           client::watch_request{.key = queue.prefix(), .range_end = queue.end(), .start = next, .wait = search_wait};
-      const client::call_result answer = co_await ask(std::move(body), last_answer_at());
+      const client::call_result answer = co_await ask(std::move(body), waiter_->deadline(l));
       if (answer.has_error() && answer.error().store().code() == kv::errc::compacted &&
           answer.error().store().bound() > next.at) {
         oldest = answer.error().store().bound();
@@ -215,9 +183,9 @@ coro::task<bool> claim::predecessor_may_work(revision waited_at) {
         continue;
       }
       const auto* changes = answer.has_error() ? nullptr : body_of<client::watch_reply>(answer);
-      if (changes == nullptr || session_.client.counters().connections != looked_on_) co_return true;
+      if (changes == nullptr || waiter_->has_reconnected()) co_return true;
       for (const kv::event& e : changes->events)
-        if (e.kv.mod_revision <= looked_at_) last.note(e, queue.prefix());
+        if (e.kv.mod_revision <= waiter_->looked_at()) last.note(e, queue.prefix());
       next = changes->next;
     }
     if (last.at || start <= oldest) break;
@@ -225,59 +193,18 @@ coro::task<bool> claim::predecessor_may_work(revision waited_at) {
   co_return !last.was_announced && (last.is_tagged || waited_at);
 }
 
-/// Waits until the key is deleted, or the caller must look again for another reason.
-coro::task<void> claim::await_deletion(std::string key, bool (*over)()) {
-  kv::change_place next{looked_at_.next()};
-  // Another connection may lead to a restored cluster, with other revisions.
-  while (!over() && !lost() && !late() && session_.client.counters().connections == looked_on_) {
-    // A renewal cannot move to another member while this request waits.
-    const auto wait = std::min<coro::duration>(
-        {change_wait, session_.timeout / 2, life_->ttl() / 10, gives_up_at_ - session_.loop.now()});
-    client::client_body body = client::watch_request{
-        .key = key, .range_end = {}, .start = next, .wait = std::chrono::ceil<std::chrono::milliseconds>(wait)};
-    const client::call_result answer = co_await ask(std::move(body), last_answer_at());
-    const auto* changes = answer.has_error() ? nullptr : body_of<client::watch_reply>(answer);
-    if (changes == nullptr) {
-      co_await session_.loop.timers().sleep_for(try_every);
-      break;
-    }
-    for (const kv::event& e : changes->events) {
-      if (!e.deletion()) continue;
-      if (key == place_->key()) life_->end();
-      co_return;
-    }
-    next = changes->next;
-  }
-}
-
-coro::task<void> claim::watch_own_key() {
-  bool (*const never)() = [] { return false; };
-  while (!lost()) {
-    co_await await_deletion(place_->key(), never);
-    const auto now = co_await look(coro::time_point::max());
-    if (now.has_error())
-      co_await session_.loop.timers().sleep_for(try_every);
-    else if (*now != standing::has_name)
-      life_->end();
-  }
-}
-
 coro::task<void> claim::announce_release() {
   if (lost() || is_running_out()) co_return;
-  client::client_body body = place_->announce_release();
-  const coro::time_point latest = session_.loop.now() + takeover_pause; // any longer would save no time
+  client::client_body body = waiter_->place().announce_release();
+  const auto latest = session_.loop.now() + std::min(session_.timeout, takeover_pause); // longer would save no time
   const client::call_result ignored = co_await ask(std::move(body), latest);
 }
 
 coro::task<void> claim::leave() {
-  keeping_.cancel();
-  co_await keeping_.join();
   // Others may take this process for the holder while it lives, so it must not wait for members beyond the lease.
-  if (!life_ || is_running_out()) co_return;
-  client::client_body body = kv::command(kv::revoke_lease{life_->id()});
-  const coro::time_point latest = session_.loop.now() + (limit().kill_at - client::uptime());
-  const client::call_result answer =
-      co_await ask(std::move(body), latest); // if this fails, the lease expires by itself
+  if (life_ && !is_running_out())
+    keeper_.release(life_->id(), std::min<coro::duration>(session_.timeout, limit().kill_at - client::uptime()));
+  co_await keeper_.stop();
 }
 
 } // namespace quorumd::cli

@@ -87,8 +87,9 @@ int say_held(const command_context& s, const claim& held, const claim_wanted& w,
 }
 
 coro::task<int> with_claim(command_context* s, claim* mine, const claim_wanted* w, bool elected) {
+  const coro::time_point until = w->patience ? s->loop.now() + *w->patience : coro::time_point::max();
   if (const auto refused = co_await mine->stand()) co_return *refused;
-  if (const auto refused = co_await mine->wait(asked_to_end)) co_return *refused;
+  if (const auto refused = co_await mine->wait(until)) co_return *refused;
   if (asked_to_end()) co_return config::exit_code::unavailable; // interrupted before it got the name
   if (w->command.empty())
     if (const int code = say_held(*s, *mine, *w, elected); code != config::exit_code::ok) co_return code;
@@ -101,7 +102,6 @@ coro::task<int> with_claim(command_context* s, claim* mine, const claim_wanted* 
 coro::task<int> run_claim(command_context* s, const claim_wanted* w, bool elected) {
   heed_signals();
   claim mine(*s, w->name, w->value, w->ttl);
-  if (w->patience) mine.give_up_at(s->loop.now() + *w->patience);
   const int code = co_await with_claim(s, &mine, w, elected);
   co_await mine.leave();
   co_return code;

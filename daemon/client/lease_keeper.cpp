@@ -1,0 +1,55 @@
+#include "daemon/client/lease_keeper.hpp"
+
+namespace quorumd::client {
+
+std::shared_ptr<lease_life> lease_keeper::keep(lease_id id, coro::duration asked, std::chrono::seconds ttl) {
+  auto life = std::make_shared<lease_life>(id);
+  life->confirm(asked, ttl);
+  leases_[id] = life;
+  renewing_.spawn(keep_renewing(life));
+  return life;
+}
+
+coro::task<void> lease_keeper::keep_renewing(std::shared_ptr<lease_life> life) {
+  for (;;) {
+    const coro::duration pause = life->pause(); // short after a failure
+    co_await loop_.timers().sleep_for(pause);
+    if (life->has_ended()) co_return;
+    const auto renewed = co_await renew(&loop_, &client_, life.get(), timeout_);
+  }
+}
+
+void lease_keeper::end(lease_id id) {
+  if (leases_.contains(id)) leases_.at(id)->end();
+}
+
+void lease_keeper::forget(lease_id id) {
+  end(id);
+  leases_.erase(id);
+}
+
+void lease_keeper::release(lease_id id, coro::duration attempt_limit) {
+  end(id);
+  if (leases_.erase(id) != 0) revoking_.spawn(revoke(id, attempt_limit));
+}
+
+coro::task<void> lease_keeper::revoke(lease_id id, coro::duration attempt_limit) {
+  constexpr std::chrono::milliseconds pause{50}; // a failure may come at once
+  for (;;) {
+    client_body body = kv::command(kv::revoke_lease{id});
+    const coro::time_point deadline = loop_.now() + attempt_limit;
+    const call_result answer = co_await client_.call(std::move(body), deadline, client::repeat::idempotent);
+    if (answer || answer.error().is_refusal() || answer.error().refuses_log_in() || renewing_.cancelled()) co_return;
+    co_await loop_.timers().sleep_for(pause);
+  }
+}
+
+coro::task<void> lease_keeper::stop() {
+  renewing_.cancel();
+  co_await renewing_.join();
+  co_await loop_.yield(); // for the leases of calls that were just cancelled
+  while (!leases_.empty()) forget(leases_.begin()->first);
+  co_await revoking_.join();
+}
+
+} // namespace quorumd::client
