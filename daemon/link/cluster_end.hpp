@@ -17,7 +17,7 @@ struct trouble {
   std::string what;
   bool is_refusal = true;              ///< otherwise an answer is missing
   const cluster_end* silent = nullptr; ///< the cluster that gave none
-  bool is_of_write = false;            ///< the copy's cluster has refused a jump
+  bool is_of_write = false;            ///< the copy's cluster has refused a delta
 };
 /// Thrown when the knowledge of a link is stale. It reads the mark again, and continues from there.
 struct start_over {};

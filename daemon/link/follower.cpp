@@ -14,7 +14,7 @@ using client::link_mode;
 
 /// Between two attempts that follow each other at once, so that no answer makes the link spin.
 constexpr std::chrono::milliseconds breath{50};
-/// A refused jump has crossed the line in vain. So the pause before the next one doubles, up to 64 checks.
+/// A refused delta has crossed the line in vain. So the pause before the next one doubles, up to 64 checks.
 constexpr unsigned pause_doublings_max = 6;
 
 } // namespace
@@ -191,7 +191,7 @@ coro::task<void> follower::step_transfer() {
     co_await transfer_->write_rest();
     co_await lineage_.prove(at);
   }
-  client::jump rest = transfer_->take_rest();
+  replication::delta rest = transfer_->take_rest();
   transfer_.reset();
   co_await write_whole(std::move(rest), at);
 }
@@ -208,13 +208,12 @@ coro::task<void> follower::follow_changes() {
     co_return;
   }
   const auto& news = std::get<client::watch_reply>(answer->reply.body);
-  client::jump staged;
+  replication::delta staged;
   for (auto e = news.events.begin(); e != news.events.end();) {
     const revision at = e->kv.mod_revision;
-    client::jump one;
+    replication::delta one;
     for (; e != news.events.end() && e->kv.mod_revision == at; ++e) {
-      const auto what = e->deletion() ? client::change::kind::erase : client::change::kind::put;
-      one.add(std::string(e->kv.key), {.what = what, .text = std::string(e->kv.value)});
+      one.add(std::string(e->kv.key), replication::change::of_key(e->deletion(), std::string(e->kv.value)));
     }
     const bool fits_alone = at < news.next.at && copy_.fits(one.size(), one.bytes());
     if (staged.size() != 0 && (!fits_alone || !copy_.fits(staged.size() + one.size(), staged.bytes() + one.bytes())))
@@ -233,7 +232,7 @@ coro::task<void> follower::follow_changes() {
   position_ = through;
 }
 
-coro::task<void> follower::write_whole(client::jump changes, revision at) {
+coro::task<void> follower::write_whole(replication::delta changes, revision at) {
   const auto reached = std::ranges::count_if(stamps_, [at](const stamp& s) { return s.latest <= at; });
   std::optional<moment> as_of;
   if (reached != 0) as_of = stamps_[static_cast<std::size_t>(reached - 1)].as_of;

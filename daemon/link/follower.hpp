@@ -48,7 +48,7 @@ class follower {
   [[nodiscard]] coro::task<void> advance();
   [[nodiscard]] coro::task<void> step_transfer();
   [[nodiscard]] coro::task<void> follow_changes();
-  [[nodiscard]] coro::task<void> write_whole(client::jump changes, revision at);
+  [[nodiscard]] coro::task<void> write_whole(replication::delta changes, revision at);
 
   coro::loop& loop_;
   coro::entropy& entropy_;

@@ -3,30 +3,16 @@
 #include "consensus/types/invariant.hpp"
 #include "consensus/types/planted.hpp"
 
-#include <algorithm>
+#include <utility>
 
 namespace quorumd::link {
-namespace {
-
-/// The encoding of a change, besides its key and value.
-constexpr std::size_t change_bytes = 96;
-
-/// Changes go into so many nested transactions of so many each, because each list may have only a few operations.
-std::size_t width_for(std::size_t changes) {
-  std::size_t width = 1;
-  while (width * width < changes) ++width;
-  return width;
-}
-
-} // namespace
 
 replica::replica(cluster_end& target, const cluster_end& line, const key_span& keys, const line_options& o)
     : target_(target)
     , line_(line)
     , keys_(keys)
     , mark_key_(mark_key_of(keys.prefix))
-    , changes_max_(o.changes_max)
-    , bytes_max_(o.bytes_max) {}
+    , limits_{.changes_max = o.changes_max, .bytes_max = o.bytes_max, .change_bytes = 96} {}
 
 coro::task<moment> replica::time() {
   const client::client_answer answer = co_await target_.ask(client::health_request{}, "tell its time");
@@ -62,10 +48,10 @@ void replica::set_home(std::string name, std::string id) {
 }
 
 bool replica::fits(std::size_t changes, std::size_t bytes) const {
-  return changes <= 1 || (changes <= changes_max_ && bytes + changes * change_bytes <= bytes_a_call());
+  return limits_.fits(changes, bytes, target_.bytes_a_call());
 }
 
-coro::task<void> replica::write_whole(client::jump changes, revision at, std::optional<moment> as_of) {
+coro::task<void> replica::write_whole(replication::delta changes, revision at, std::optional<moment> as_of) {
   link::mark next = mark_.value_or(link::mark());
   QUORUMD_INVARIANT(at && (!next.whole || at >= next.revision), "a whole copy shows a revision, and never goes back");
   next.as_of = as_of.value_or(next.as_of);
@@ -76,7 +62,7 @@ coro::task<void> replica::write_whole(client::jump changes, revision at, std::op
   return write(std::move(changes), std::move(next));
 }
 
-coro::task<void> replica::write_part(client::jump changes, pass so_far) {
+coro::task<void> replica::write_part(replication::delta changes, pass so_far) {
   if (planted(bug::part_as_whole)) return write_whole(std::move(changes), so_far.at, {});
   link::mark next = mark_.value_or(link::mark());
   if (std::exchange(next.whole, false)) next.whole_at = marked_at_;
@@ -92,47 +78,29 @@ coro::task<void> replica::write_diverged() {
   return write({}, std::move(next));
 }
 
-/// Compares the mark's text, because a restored cluster uses its revisions a second time.
-kv::txn replica::transaction(const client::jump& changes, const std::string& next) const {
-  kv::txn t;
-  if (text_) {
-    t.compares.push_back({.key = mark_key_, .range_end = {}, .target = kv::compare_target::value, .value = *text_});
-  } else {
-    t.compares.push_back({.key = mark_key_, .range_end = {}, .value = {}});
-    t.compares.push_back({.key = keys_.prefix, .range_end = keys_.end, .value = {}});
-  }
-  if (planted(bug::jump_unconditional)) t.compares.clear();
-  const std::size_t width = width_for(changes.size());
-  for (std::size_t n = 0; const auto& [key, c] : changes.changes()) {
+kv::txn replica::transaction(const replication::delta& changes, const std::string& next) const {
+  for (const auto& [key, c] : changes.changes())
     QUORUMD_INVARIANT(key.starts_with(keys_.prefix), "a link changes only the keys of its prefix");
-    if (n++ % width == 0) t.success.push_back({kv::txn()});
-    std::vector<kv::operation>& list = std::get<kv::txn>(t.success.back().what).success;
-    if (c.what == client::change::kind::erase)
-      list.push_back({kv::delete_range{.key = key, .range_end = {}}});
-    else
-      list.push_back({kv::put{.key = key, .value = c.text, .lease = {}}});
-  }
-  t.success.push_back({kv::put{.key = mark_key_, .value = next, .lease = {}}});
-  t.failure.push_back({kv::range_request{.key = mark_key_, .range_end = {}}});
+  kv::txn t = replication::checkpointed_write(changes, mark_key_, text_, next);
+  if (!text_) t.compares.push_back({.key = keys_.prefix, .range_end = keys_.end, .value = {}});
+  if (planted(bug::jump_unconditional)) t.compares.clear();
   return t;
 }
 
-void replica::learn_limits(const client::call_error& e, const client::jump& changes) {
+void replica::learn_limits(const client::call_error& e, const replication::delta& changes) {
+  using enum replication::delta_limits::excess;
   const kv::errc said = e.store().code();
   const bool too_many = said == kv::errc::too_many_operations;
   const bool too_large = said == kv::errc::request_too_large || e.code() == wire::request_errc::too_large;
   trouble refused = target_.refusal("write " + keys_.prefix, e);
   refused.is_of_write = true;
   if (too_large) refused.what += ". Raise limits.request_bytes_max there: a value needs 8 KiB more than at its source";
-  if ((!too_many && !too_large) || changes.size() <= 1) throw refused;
-  if (too_many)
-    changes_max_ = changes.size() / 2;
-  else
-    bytes_max_ = std::max<std::size_t>(changes.bytes() / 2, 1);
+  if ((!too_many && !too_large) || !limits_.lower(too_many ? operations : bytes, changes.size(), changes.bytes()))
+    throw refused;
   throw start_over{};
 }
 
-coro::task<void> replica::write(client::jump changes, link::mark next) {
+coro::task<void> replica::write(replication::delta changes, link::mark next) {
   if (planted(bug::mark_apart) && text_ && changes.size() != 0) co_await write({}, next);
   const std::uint64_t moved = line_.bytes_moved();
   next.bytes += moved - counted_;

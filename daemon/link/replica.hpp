@@ -1,8 +1,8 @@
 #pragma once
 
-#include "daemon/client/jump.hpp"
 #include "daemon/link/cluster_end.hpp"
 #include "daemon/link/marks/mark.hpp"
+#include "daemon/replication/delta.hpp"
 
 #include <optional>
 #include <string>
@@ -27,11 +27,11 @@ class replica {
 
   /// Whether one transaction can take that much.
   [[nodiscard]] bool fits(std::size_t changes, std::size_t bytes) const;
-  [[nodiscard]] std::size_t bytes_a_call() const { return std::min(target_.bytes_a_call(), bytes_max_); }
+  [[nodiscard]] std::size_t bytes_a_call() const { return std::min(target_.bytes_a_call(), limits_.bytes_max); }
   /// After these changes the copy shows that revision of the home. `as_of` replaces the mark's, if it is given.
-  [[nodiscard]] coro::task<void> write_whole(client::jump changes, revision at, std::optional<moment> as_of);
+  [[nodiscard]] coro::task<void> write_whole(replication::delta changes, revision at, std::optional<moment> as_of);
   /// After these changes the copy is between two revisions.
-  [[nodiscard]] coro::task<void> write_part(client::jump changes, pass so_far);
+  [[nodiscard]] coro::task<void> write_part(replication::delta changes, pass so_far);
   [[nodiscard]] coro::task<void> write_diverged();
   /// Whether something was written since the last call.
   [[nodiscard]] bool take_written() { return std::exchange(written_, false); }
@@ -43,10 +43,10 @@ class replica {
   }
 
  private:
-  [[nodiscard]] coro::task<void> write(client::jump changes, link::mark next);
-  [[nodiscard]] kv::txn transaction(const client::jump& changes, const std::string& next) const;
+  [[nodiscard]] coro::task<void> write(replication::delta changes, link::mark next);
+  [[nodiscard]] kv::txn transaction(const replication::delta& changes, const std::string& next) const;
   void take_mark(const kv::range_reply& r);
-  [[noreturn]] void learn_limits(const client::call_error& e, const client::jump& changes);
+  [[noreturn]] void learn_limits(const client::call_error& e, const replication::delta& changes);
 
   cluster_end& target_;
   const cluster_end& line_;
@@ -61,8 +61,7 @@ class replica {
   std::uint64_t counted_ = 0; ///< the line's bytes that a mark includes
   bool written_ = false;
 
-  std::size_t changes_max_;
-  std::size_t bytes_max_;
+  replication::delta_limits limits_;
 };
 
 } // namespace quorumd::link

@@ -31,7 +31,7 @@ transfer::transfer(source& home, replica& copy, const key_span& keys, revision p
   if (!pass_.next.starts_with(keys_.prefix)) pass_.next = keys_.prefix;
 }
 
-/// The usual jump has one page. Pins for those would use up the home's.
+/// The usual delta has one page. Pins for those would use up the home's.
 client::range_read transfer::next_page() const {
   return {.request = {.key = pass_.next,
                       .range_end = keys_.end,
@@ -69,8 +69,7 @@ coro::task<bool> transfer::copy_page() {
   if (!found) co_return false;
   for (const kv::key_value_view& one : found->keys().kvs) {
     if (!has_room(one.key.size() + one.value.size())) co_await write_part(std::string(one.key));
-    const auto what = one.version == 0 ? client::change::kind::erase : client::change::kind::put;
-    staged_.add(std::string(one.key), {.what = what, .text = std::string(one.value)});
+    staged_.add(std::string(one.key), replication::change::of_key(one.version == 0, std::string(one.value)));
   }
   pass_.next = found->next();
   co_return true;
@@ -90,7 +89,7 @@ coro::task<bool> transfer::sweep_page() {
   for (const kv::key_value_view& one : held.keys().kvs) {
     if (std::ranges::binary_search(wanted->keys().kvs, one.key, {}, &kv::key_value_view::key)) continue;
     if (!has_room(one.key.size())) co_await write_part(std::string(one.key));
-    if (!planted(bug::forget_deletions)) staged_.add(std::string(one.key), {.what = client::change::kind::erase});
+    if (!planted(bug::forget_deletions)) staged_.add(std::string(one.key), {.what = replication::change::kind::erase});
   }
   pass_.next = held.keys().more ? held.next() : end;
   co_return true;

@@ -24,7 +24,7 @@ class transfer {
   /// Writes the rest as a part, so that the copy can be compared before it counts as whole. A further step
   /// repeats the last page.
   [[nodiscard]] coro::task<void> write_rest() { return write_part(pass_.next = last_page_); }
-  [[nodiscard]] client::jump take_rest() { return std::exchange(staged_, {}); }
+  [[nodiscard]] replication::delta take_rest() { return std::exchange(staged_, {}); }
 
  private:
   // Both return false if a revision is compacted. They leave pass_.next empty after the last page.
@@ -45,7 +45,7 @@ class transfer {
   bool floats_;           ///< the next page is read at the home's present revision, which becomes pass_.at
   bool is_new_;           ///< no page of this pass was read
   std::string last_page_; ///< where it began
-  client::jump staged_;
+  replication::delta staged_;
 };
 
 } // namespace quorumd::link

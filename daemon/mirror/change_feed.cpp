@@ -44,11 +44,10 @@ void change_feed::take(const std::string& message) {
       revisions_.push_back({kv.mod_revision()});
     if (!source_.has(kv.key())) continue;
     revisions_.back().changes.add(kv.key().substr(source_.prefix().size()),
-                                  e.type() == mvccpb::Event::PUT ? change{.text = std::move(*kv.mutable_value())}
-                                                                 : change{change::kind::erase});
+                                  change::of_key(e.type() != mvccpb::Event::PUT, std::move(*kv.mutable_value())));
   }
   constexpr std::size_t change_bytes = 128; // in memory
-  const jump& last = revisions_.back().changes;
+  const delta& last = revisions_.back().changes;
   if (last.bytes() + last.size() * change_bytes > grpc_line::message_bytes_max) throw start_over{.lacks_history = true};
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "daemon/client/jump.hpp"
 #include "daemon/mirror/key_span.hpp"
+#include "daemon/replication/delta.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -9,15 +9,15 @@
 
 namespace quorumd::mirror {
 
-using client::change;
-using client::jump;
+using replication::change;
+using replication::delta;
 
 /// Watches the source, and hands out whole revisions in order.
 class change_feed {
  public:
   struct revision_changes {
     std::int64_t revision = 0;
-    jump changes{};
+    delta changes{};
   };
   change_feed(key_span& source, std::int64_t after);
 

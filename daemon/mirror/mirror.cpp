@@ -15,7 +15,7 @@ namespace {
 using namespace std::chrono_literals;
 using phase = mark::phase;
 
-/// Revisions are merged into one jump up to this size.
+/// Revisions are merged into one delta up to this size.
 constexpr std::size_t merged_bytes_max = std::size_t{1024} * 1024;
 /// An idle mirror renews the time in its mark this often.
 constexpr std::uint64_t renew_every_ms = 10'000;
@@ -53,7 +53,7 @@ bool is_one_cluster(remote& a, remote& b) {
 }
 
 /// Replaces deletions by ranges in which the source has no key at that revision. Returns false once `to` is too large.
-bool add_as_ranges(jump& to, std::span<const std::string* const> names, key_span& source, std::int64_t at,
+bool add_as_ranges(delta& to, std::span<const std::string* const> names, key_span& source, std::int64_t at,
                    const replica& copy) {
   if (names.empty()) return true;
   const std::string& first = *names.front();
@@ -259,7 +259,7 @@ class mirroring {
     for (coro::time_point moved = now();;) {
       if (feed.peek(plan_.until_equal ? 20ms : 500ms) != nullptr) {
         if (now() - looked_ > 1s) look();
-        take_jump(feed);
+        take_delta(feed);
         moved = now();
         watch_patience_ = plan_.from.timeout;
         continue;
@@ -292,8 +292,8 @@ class mirroring {
   }
 
   /// Writes all revisions that have arrived and fit into one transaction.
-  void take_jump(change_feed& feed) {
-    jump all;
+  void take_delta(change_feed& feed) {
+    delta all;
     std::int64_t to = copied();
     for (int n = 0; auto* next = feed.peek(0s); feed.pop()) {
       const std::size_t bytes = all.bytes() + next->changes.bytes();
@@ -310,8 +310,8 @@ class mirroring {
   }
 
   /// One revision may delete any number of keys.
-  void shrink(jump& large, std::int64_t revision) {
-    jump small;
+  void shrink(delta& large, std::int64_t revision) {
+    delta small;
     std::vector<const std::string*> erased;
     for (const auto& [name, c] : large.changes()) {
       if (c.what == change::kind::erase)

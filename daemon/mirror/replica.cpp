@@ -3,6 +3,7 @@
 #include "coro/entropy.hpp"
 
 #include <algorithm>
+#include <variant>
 #include <vector>
 
 namespace quorumd::mirror {
@@ -15,6 +16,38 @@ constexpr std::size_t round_steps_max = 256;
 constexpr std::size_t round_bytes_max = std::size_t{2} * 1024 * 1024;
 /// A larger copy is not scanned for each write, because the target visits every key for a scan.
 constexpr std::int64_t always_scanned_keys = 10'000;
+
+/// A replication::checkpointed_write() in etcd's API.
+pb::TxnRequest message_of(const kv::txn& from) {
+  pb::TxnRequest t;
+  for (const kv::compare& c : from.compares) {
+    pb::Compare& to = *t.add_compare();
+    to.set_key(std::string(c.key));
+    to.set_target(c.target == kv::compare_target::value ? pb::Compare::VALUE : pb::Compare::VERSION);
+    if (c.target == kv::compare_target::value)
+      to.set_value(std::string(c.value));
+    else
+      to.set_version(c.number);
+  }
+  for (const kv::operation& op : from.success) {
+    if (const auto* put = std::get_if<kv::put>(&op.what)) {
+      pb::PutRequest& to = *t.add_success()->mutable_request_put();
+      to.set_key(std::string(put->key));
+      to.set_value(std::string(put->value));
+      to.set_lease(static_cast<std::int64_t>(put->lease.value()));
+      to.set_ignore_value(put->ignore_value);
+    } else if (const auto* erase = std::get_if<kv::delete_range>(&op.what)) {
+      pb::DeleteRangeRequest& to = *t.add_success()->mutable_request_delete_range();
+      to.set_key(std::string(erase->key));
+      to.set_range_end(std::string(erase->range_end));
+    } else {
+      *t.add_success()->mutable_request_txn() = message_of(std::get<kv::txn>(op.what));
+    }
+  }
+  for (const kv::operation& op : from.failure)
+    t.add_failure()->mutable_request_range()->set_key(std::string(std::get<kv::range_request>(op.what).key));
+  return t;
+}
 
 /// A transaction that runs the one of these that expects the current mark. They are sorted by that mark.
 pb::TxnRequest whichever_fits(std::span<const pb::TxnRequest> sorted) {
@@ -60,11 +93,6 @@ void replica::take_mark(const pb::RangeResponse& r) {
   marked_at_ = text ? r.kvs(0).mod_revision() : 0;
 }
 
-bool replica::fits(std::size_t changes, std::size_t bytes) const {
-  const std::size_t change_bytes = 24 + 2 * keys_.prefix().size();
-  return changes <= 1 || (changes <= width_ * width_ && mark_bytes() + bytes + changes * change_bytes <= bytes_max_);
-}
-
 bool replica::may_erase(const std::string& first, const std::string& last) const {
   return std::ranges::all_of(left_out, [&](std::string_view own) {
     return keys_.prefix() + last < own || keys_.prefix() + first >= kv::prefix_end(own);
@@ -84,19 +112,6 @@ void replica::flush(mark::phase between) {
   commit(next);
 }
 
-void replica::fill(pb::RequestOp& op, const std::string& name, const change& c) const {
-  if (c.what == change::kind::erase) {
-    op.mutable_request_delete_range()->set_key(keys_.prefix() + name);
-    if (!c.text.empty()) op.mutable_request_delete_range()->set_range_end(keys_.prefix() + c.text);
-    return;
-  }
-  pb::PutRequest& put = *op.mutable_request_put();
-  put.set_key(keys_.prefix() + name);
-  put.set_value(c.text);
-  put.set_lease(c.lease);
-  put.set_ignore_value(c.what == change::kind::attach);
-}
-
 mark replica::signed_mark(mirror::mark next) const {
   next.source = source_;
   next.write = coro::system_entropy().next();
@@ -104,27 +119,14 @@ mark replica::signed_mark(mirror::mark next) const {
   return next;
 }
 
-/// Compares the mark's text, because a restored target uses its revisions a second time.
-pb::TxnRequest replica::transaction(const jump& changes, const std::optional<std::string>& before,
+pb::TxnRequest replica::transaction(const delta& changes, const std::optional<std::string>& before,
                                     const mirror::mark& next) const {
-  pb::TxnRequest t;
-  pb::Compare& unchanged = *t.add_compare();
-  unchanged.set_key(mark_key_);
-  unchanged.set_target(before ? pb::Compare::VALUE : pb::Compare::MOD);
-  if (before)
-    unchanged.set_value(*before);
-  else
-    unchanged.set_mod_revision(0);
-  t.add_failure()->mutable_request_range()->set_key(mark_key_);
-  pb::TxnRequest* nested = nullptr;
-  for (std::size_t n = 0; const auto& [name, c] : changes.changes()) {
-    if (n++ % width_ == 0) nested = t.add_success()->mutable_request_txn();
-    fill(*nested->add_success(), name, c);
+  delta keyed;
+  for (auto [name, c] : changes.changes()) {
+    if (c.what == change::kind::erase && !c.text.empty()) c.text.insert(0, keys_.prefix());
+    keyed.add(keys_.prefix() + name, std::move(c));
   }
-  pb::PutRequest& put = *t.add_success()->mutable_request_put();
-  put.set_key(mark_key_);
-  put.set_value(next.text());
-  return t;
+  return message_of(replication::checkpointed_write(keyed, mark_key_, before, next.text()));
 }
 
 /// Throws unless the target took the transaction, and learns its limits.
@@ -132,13 +134,10 @@ void replica::check(const grpc_status& s, const pb::ResponseHeader& h, std::size
   if (mentions(s, "lease not found") || mentions(s, "key not found")) throw start_over{}; // a lease has ended there
   const bool too_many = mentions(s, "too many operations");
   if (!too_many && !is_too_large(s)) return keys_.cluster().check(s, h);
-  if (changes <= 1)
+  using excess = replication::delta_limits::excess;
+  if (!limits_.lower(too_many ? excess::operations : excess::bytes, changes, bytes))
     throw failure(keys_.cluster().name() + ": " + s.text + ", with one change of " + std::to_string(bytes) +
                   " bytes. Raise the target's limit (--max-request-bytes, limits.request_bytes_max)");
-  if (too_many)
-    width_ /= 2;
-  else
-    bytes_max_ = std::min(kv::request_bytes_max, bytes_max_ / 2);
   throw start_over{};
 }
 
@@ -189,13 +188,13 @@ void replica::commit(mirror::mark next) {
 
 /// Sends as many transactions as steps take part. Each step needs the mark of the one before, so no step can overtake
 /// another. If `is_in_order`, each transaction has one step. Otherwise all are alike, and take whichever step is next.
-replica::round replica::commit_round(std::span<const jump> steps, bool is_in_order) {
+replica::round replica::commit_round(std::span<const delta> steps, bool is_in_order) {
   std::vector<pb::TxnRequest> chain;
   std::vector<std::uint64_t> writes;
   std::size_t changes = 0;
   std::size_t bytes = 0;
-  for (std::optional<std::string> before = text_; const jump& step : steps) {
-    const std::size_t more = step.bytes() + mark_bytes();
+  for (std::optional<std::string> before = text_; const delta& step : steps) {
+    const std::size_t more = step.bytes() + limits_.checkpoint_bytes;
     if (!chain.empty() &&
         (is_in_order ? bytes > round_bytes_max
                      : !fits_in_order(changes + step.size(), bytes + more) || bytes * chain.size() > round_bytes_max))
@@ -231,7 +230,7 @@ replica::round replica::commit_round(std::span<const jump> steps, bool is_in_ord
 }
 
 /// quorumd applies the writes of a connection in their order, and etcd in any order.
-void replica::commit_in_order(std::span<const jump> steps) {
+void replica::commit_in_order(std::span<const delta> steps) {
   const coro::time_point began = loop_.now();
   if (read_mark()) throw start_over{};
   // Without an order the bytes of a round grow with the square of its steps, so only a slow line gets many.

@@ -1,8 +1,7 @@
 #pragma once
 
-#include "daemon/client/jump.hpp"
-#include "daemon/kv/command.hpp"
 #include "daemon/mirror/key_span.hpp"
+#include "daemon/replication/delta.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -11,8 +10,8 @@
 
 namespace quorumd::mirror {
 
-using client::change;
-using client::jump;
+using replication::change;
+using replication::delta;
 
 /// The copy in the target, and its mark. Each write is a transaction that succeeds only if the mark is as this object
 /// last saw it. Otherwise it throws start_over. So a write takes effect once, even if it is repeated or two mirrors
@@ -26,7 +25,8 @@ class replica {
       , keys_(s)
       , source_(source)
       , overwrite_(overwrite)
-      , mark_key_(std::string(marks_prefix) + s.prefix) {}
+      , mark_key_(std::string(marks_prefix) + s.prefix)
+      , limits_{.change_bytes = 24 + 2 * s.prefix.size(), .checkpoint_bytes = 768 + 3 * mark_key_.size()} {}
 
   [[nodiscard]] key_span& keys() { return keys_; }
   /// Reads the mark, and forgets staged changes. Returns whether somebody else has changed it.
@@ -45,8 +45,8 @@ class replica {
   /// Sets mark::shares_leases in all further marks.
   void note_shared_leases() { shares_leases_ = true; }
 
-  /// Whether one transaction can take that much. The target's limits are learned from its refusals.
-  [[nodiscard]] bool fits(std::size_t changes, std::size_t bytes) const;
+  /// Whether one transaction can take that much.
+  [[nodiscard]] bool fits(std::size_t changes, std::size_t bytes) const { return limits_.fits(changes, bytes); }
   /// Likewise for a step of commit_in_order(), which needs some operations itself.
   [[nodiscard]] bool fits_in_order(std::size_t changes, std::size_t bytes) const { return fits(2 * changes, bytes); }
   /// Whether a deletion of this range of names would spare all marks.
@@ -58,23 +58,20 @@ class replica {
   /// Writes the staged changes, after which the copy is as this mark says.
   void commit(mirror::mark next);
   /// Writes each step as a revision of its own, in this order, and many in one round trip. The mark says the same.
-  void commit_in_order(std::span<const jump> steps);
+  void commit_in_order(std::span<const delta> steps);
 
  private:
   struct round {
     std::size_t sent = 0;
     std::size_t applied = 0;
   };
-  /// At most so much of a transaction is about the mark.
-  [[nodiscard]] std::size_t mark_bytes() const { return 768 + 3 * mark_key_.size(); }
   [[nodiscard]] bool read_mark();
   void take_mark(const pb::RangeResponse& r);
   [[nodiscard]] mirror::mark signed_mark(mirror::mark next) const;
-  [[nodiscard]] pb::TxnRequest transaction(const jump& changes, const std::optional<std::string>& before,
+  [[nodiscard]] pb::TxnRequest transaction(const delta& changes, const std::optional<std::string>& before,
                                            const mirror::mark& next) const;
-  void fill(pb::RequestOp& op, const std::string& name, const change& c) const;
   void check(const grpc_status& s, const pb::ResponseHeader& h, std::size_t changes, std::size_t bytes);
-  [[nodiscard]] round commit_round(std::span<const jump> steps, bool is_in_order);
+  [[nodiscard]] round commit_round(std::span<const delta> steps, bool is_in_order);
   void look_before_writing();
   void object_to_clients(std::int64_t since, std::int64_t until, bool is_whole);
 
@@ -97,10 +94,8 @@ class replica {
   std::int64_t last_of_others_ = 0; ///< a revision
   coro::time_point next_scan_;
 
-  jump staged_;
-  /// Changes go into up to this many nested transactions of this many each. That fits etcd's default of 128 operations.
-  std::size_t width_ = 63;
-  std::size_t bytes_max_ = kv::widest_limits.bytes;
+  delta staged_;
+  replication::delta_limits limits_;
 };
 
 } // namespace quorumd::mirror

@@ -97,11 +97,11 @@ void switchover::repeat(const std::string& why) const {
   throw start_over{};
 }
 
-/// A jump creates many keys at one revision, and a comparison creates them in the order of their names.
+/// A delta creates many keys at one revision, and a comparison creates them in the order of their names.
 void switchover::restore_order(const survey& found) {
   const auto misplaced = std::span(found.leased).subspan(found.well_ordered());
   if (misplaced.empty()) return;
-  std::vector<jump> steps;
+  std::vector<delta> steps;
   for (std::int64_t revision = 0; const leased_key& k : misplaced) {
     copy_.stage(k.name, {change::kind::erase}, phase::switching);
     if (std::exchange(revision, k.created) != k.created || steps.empty() ||
