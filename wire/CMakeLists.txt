@@ -11,6 +11,7 @@ quorumd_library(wire
 target_link_libraries(quorumd_wire PRIVATE quorumd_wire_schema PkgConfig::ZSTD absl::strings)
 
 if(PROJECT_IS_TOP_LEVEL)
+  add_subdirectory(http1)
   add_subdirectory(http2)
 endif()
 add_subdirectory(tls)

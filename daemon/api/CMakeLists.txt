@@ -35,8 +35,8 @@ quorumd_library(api
           native/admin_requests.cpp native/diagnostic_requests.cpp native/native_session.cpp native/request_router.cpp
           native/watch_requests.cpp native/watch_waits.cpp
           http/call_transport.cpp http/etcd_metrics.cpp http/health_endpoint.cpp http/http_connection.cpp
-          http/http_exchange.cpp http/http_router.cpp http/http_text.cpp http/metrics_endpoint.cpp http/pprof_endpoint.cpp
-          http/prometheus.cpp http/request_reader.cpp http/websocket.cpp
+          http/http_router.cpp http/metrics_endpoint.cpp http/pprof_endpoint.cpp
+          http/prometheus.cpp http/websocket.cpp
           etcd/json_call.cpp etcd/json_enumerators.cpp etcd/json_gateway.cpp etcd/json_pieces.cpp
           etcd/answer_encoder.cpp etcd/call.cpp etcd/call_intake.cpp etcd/call_output.cpp etcd/call_table.cpp
           etcd/dispatch.cpp etcd/grpc_connection.cpp etcd/open_calls.cpp etcd/page_sender.cpp
@@ -47,6 +47,6 @@ quorumd_library(api
           etcd/message_reader.cpp etcd/methods.cpp etcd/paged_answer.cpp etcd/requests.cpp etcd/responses.cpp
           etcd/staging.cpp etcd/watch_stream.cpp etcd/known_paths.cpp etcd/plain_streams.cpp http_response.cpp
           early_probe.cpp
-  USES quorumd_types quorumd_storage quorumd_metrics quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire quorumd_http2 quorumd_node_keyspace
+  USES quorumd_types quorumd_storage quorumd_metrics quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire quorumd_http1 quorumd_http2 quorumd_node_keyspace
        quorumd_link_marks quorumd_tls quorumd_node_accounts quorumd_node_members quorumd_node_requests quorumd_node_state)
 target_link_libraries(quorumd_api PRIVATE quorumd_etcd_messages PkgConfig::CRYPTO PkgConfig::CRYPT Boost::json absl::strings)

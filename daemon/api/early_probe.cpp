@@ -4,13 +4,13 @@
 #include "daemon/api/http_response.hpp"
 #include "daemon/api/opening.hpp"
 #include "wire/byte_buffer.hpp"
+#include "wire/http1/server.hpp"
 #include "wire/http2/multiplexer.hpp"
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <span>
-#include <string>
 #include <string_view>
 #include <utility>
 
@@ -32,35 +32,35 @@ http_response early_response(std::string_view target) {
 
 class http1_probe {
  public:
-  /// Appends the answer to `out` once the request line is complete. False: the connection is over.
-  bool take(std::span<const std::byte> bytes, wire::byte_buffer& out) {
-    if (answered_) return true;
-    line_.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
-    answered_ = line_.find('\n') != std::string::npos;
-    if (!answered_) return true;
-    const std::string_view rest = std::string_view(line_).substr(line_.find(' ') + 1);
-    const http_response r = early_response(rest.substr(0, rest.find(' ')));
-    std::string text = std::string("HTTP/1.1 ") + (r.status == 200 ? "200 OK" : "503 Service Unavailable") +
-                       "\r\nContent-Type: " + std::string(r.type) +
-                       "\r\nContent-Length: " + std::to_string(r.body.size()) + "\r\nConnection: close\r\n\r\n";
-    if (!line_.starts_with("HEAD")) text += r.body;
-    out.append(std::as_bytes(std::span(text)));
+  explicit http1_probe(wire::byte_buffer& out)
+      : http_(out, probe_bytes_max) {}
+
+  /// Answers once the head is complete. False: the connection is over.
+  bool take(std::span<const std::byte> bytes) {
+    if (!http_.keeps_alive()) return true;
+    http_.input().append(bytes);
+    if (!http_.parse().error && !http_.has_head()) return true;
+    const http_response r = early_response(http_.target());
+    http_.close_afterwards();
+    http_.respond(r.status, r.type, r.body);
     return true;
   }
 
  private:
-  std::string line_;
-  bool answered_ = false;
+  http1::server http_;
 };
 
 /// Sends its settings only after a request. gRPC's clients wait for them, so they send no calls here.
 class http2_probe final : http2::multiplexer::handler {
  public:
-  bool take(std::span<const std::byte> bytes, wire::byte_buffer& out) {
+  explicit http2_probe(wire::byte_buffer& out)
+      : out_(out) {}
+
+  bool take(std::span<const std::byte> bytes) {
     if (!http2_.receive(bytes, {})) return false;
     if (!answered_) return true;
     http2_.go_away();
-    http2_.send(out, probe_bytes_max);
+    http2_.send(out_, probe_bytes_max);
     return true;
   }
 
@@ -83,6 +83,7 @@ class http2_probe final : http2::multiplexer::handler {
   void body_left(std::int32_t, std::size_t) override {}
   void stream_closed(std::int32_t) override {}
 
+  wire::byte_buffer& out_;
   http2::multiplexer http2_{
       {.streams_max = 1, .stream_window = http2::window_at_first, .connection_window = http2::window_at_first}, *this};
   http_response response_ = early_response({});
@@ -93,11 +94,11 @@ class http2_probe final : http2::multiplexer::handler {
 /// Reads until the client closes the connection, because an earlier close could lose the answer.
 template <class Probe>
 coro::task<void> run_probe(coro::stream* s, opening o) {
-  Probe probe;
   wire::byte_buffer out;
+  Probe probe(out);
   std::array<std::byte, 4096> input{};
   std::span<const std::byte> fresh = o.first;
-  for (std::size_t taken = 0; !fresh.empty() && taken < probe_bytes_max && probe.take(fresh, out);) {
+  for (std::size_t taken = 0; !fresh.empty() && taken < probe_bytes_max && probe.take(fresh);) {
     auto writing = coro::transfer_all<const std::byte>(s, out.bytes());
     const coro::transferred written = co_await std::move(writing);
     if (written.error) break;

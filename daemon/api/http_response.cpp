@@ -2,8 +2,8 @@
 
 namespace quorumd::api {
 
-std::vector<http_header> headers_of(const http_response& r, std::string_view cors_origin) {
-  std::vector<http_header> all{{"X-Content-Type-Options", "nosniff"}};
+std::vector<http1::header> headers_of(const http_response& r, std::string_view cors_origin) {
+  std::vector<http1::header> all{{"X-Content-Type-Options", "nosniff"}};
   if (r.status == 405) all.push_back({"Allow", r.type == "application/json" ? "POST" : "GET"});
   if (!cors_origin.empty()) {
     all.push_back({"Access-Control-Allow-Origin", cors_origin});

@@ -6,6 +6,8 @@ quorumd_test(wire/transport
   SOURCES transport_members_test.cpp transport_patience_test.cpp transport_rig.cpp transport_test.cpp
   USES quorumd_wire quorumd_samples quorumd_named_network LABELS pool)
 
+quorumd_test(wire/http1 SOURCES http1/server_test.cpp USES quorumd_http1)
+
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 quorumd_test(wire/http2 SOURCES http2/hpack_test.cpp http2/request_rules_test.cpp http2/session_abuse_test.cpp http2/session_test.cpp USES quorumd_http2)

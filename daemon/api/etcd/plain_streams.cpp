@@ -26,9 +26,9 @@ void begin_response(http2::multiplexer& http2, std::int32_t id, const http_respo
   const std::string length_text = std::to_string(length.value_or(0));
   std::vector<http2::header_field> fields{{":status", status}, {"content-type", r.type}};
   if (length) fields.push_back({"content-length", length_text});
-  const std::vector<http_header> more = headers_of(r, cors_origin);
+  const std::vector<http1::header> more = headers_of(r, cors_origin);
   std::vector<std::string> names; // HTTP/2 allows no capitals
-  for (const http_header& h : more) names.push_back(absl::AsciiStrToLower({h.name.data(), h.name.size()}));
+  for (const http1::header& h : more) names.push_back(absl::AsciiStrToLower({h.name.data(), h.name.size()}));
   for (std::size_t i = 0; i < more.size(); ++i) fields.push_back({names[i], more[i].value});
   http2.begin_answer(id, fields);
 }

@@ -2,7 +2,6 @@
 
 #include "daemon/api/etcd_gateway.hpp"
 #include "daemon/api/http/http_exchange.hpp"
-#include "daemon/api/http/request_reader.hpp"
 #include "daemon/api/http/websocket.hpp"
 
 #include <cstddef>
@@ -18,18 +17,18 @@ namespace quorumd::api {
 /// of a WebSocket. One call at a time is open. Belongs to the connection's loop.
 class call_transport final : private etcd_gateway::call_sink {
  public:
-  call_transport(request_reader& reader, http_exchange& exchange, etcd_gateway& gateway)
-      : reader_(reader)
+  call_transport(http_exchange& exchange, etcd_gateway& gateway)
+      : http_(exchange.http)
       , exchange_(exchange)
       , gateway_(gateway) {}
 
-  /// Begins the call that the head of the reader's request names.
+  /// Begins the call that the head of the request names.
   void begin_post() { begin(false); }
   /// As begin_post(). All further input of the connection consists of frames.
   void begin_websocket();
   /// Moves the parsed part of the request's body to the open call.
   void take_body();
-  /// Takes all of the reader's input. False: the WebSocket has ended.
+  /// Takes all of the connection's input. False: the WebSocket has ended.
   [[nodiscard]] bool take_frames();
 
   /// The socket took so many bytes of the connection's output.
@@ -47,7 +46,6 @@ class call_transport final : private etcd_gateway::call_sink {
  private:
   struct call_state {
     etcd_gateway::call_traits traits;
-    bool chunked = false;
     bool request_complete = false;
     bool head_written = false;
     bool in_pieces = false; ///< the answer is one object, written while it is made
@@ -72,7 +70,7 @@ class call_transport final : private etcd_gateway::call_sink {
   void flush_frames();
   void finish();
 
-  request_reader& reader_;
+  http1::server& http_;
   http_exchange& exchange_;
   etcd_gateway& gateway_;
   std::optional<call_state> call_;

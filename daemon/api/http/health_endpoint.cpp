@@ -1,6 +1,6 @@
 #include "daemon/api/http/health_endpoint.hpp"
 
-#include "daemon/api/http/http_text.hpp"
+#include "wire/http1/target.hpp"
 
 #include <algorithm>
 #include <string>
@@ -39,12 +39,12 @@ bool health_endpoint::has_path(std::string_view path) {
 
 void health_endpoint::serve(std::int32_t id, std::string_view path, std::string_view query) {
   if (path == "/health") {
-    const bool but_space = has_parameter(query, "exclude=NOSPACE");
+    const bool but_space = http1::has_parameter(query, "exclude=NOSPACE");
     return begin(id, but_space ? check::health_but_for_space : check::health,
-                 has_parameter(query, "serializable=true"));
+                 http1::has_parameter(query, "serializable=true"));
   }
   const bool live = path == "/livez";
-  if (has_parameter(query, "verbose") || parameter_of(query, "verbose"))
+  if (http1::has_parameter(query, "verbose") || http1::parameter_of(query, "verbose"))
     return begin(id, live ? check::live_verbose : check::ready_verbose, live);
   begin(id, live ? check::live : check::ready, live);
 }

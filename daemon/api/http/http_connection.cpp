@@ -1,6 +1,6 @@
 #include "daemon/api/http/http_connection.hpp"
 
-#include <boost/beast/websocket/rfc6455.hpp>
+#include "wire/http1/target.hpp"
 
 #include <utility>
 
@@ -11,15 +11,15 @@ constexpr std::size_t read_room = std::size_t{16} * 1024;
 /// The id of every plain request, because one at a time is under way.
 constexpr std::int32_t only_plain_id = 0;
 
-routed_request routed(const http_request& request) {
-  const request_target target = target_of(request);
+routed_request routed(const http1::server& http) {
+  const http1::request_target target = http1::target_of(http.target());
   // The target's host overrides the header (RFC 9112, 3.2.2).
-  const std::string_view host = target.host.empty() ? header_of(request, "Host").value_or("") : target.host;
-  return {.method = std::string(request.method_string().data(), request.method_string().size()),
+  const std::string_view host = target.host.empty() ? http.field("Host").value_or("") : target.host;
+  return {.method = std::string(http.method()),
           .host = std::string(host),
           .path = std::string(target.path),
           .query = std::string(target.query),
-          .origin = std::string(header_of(request, "Origin").value_or(""))};
+          .origin = std::string(http.field("Origin").value_or(""))};
 }
 
 } // namespace
@@ -30,17 +30,16 @@ http_connection::http_connection(const service::parts& p, std::unique_ptr<coro::
     : connection(p, std::move(s), o, watcher)
     , gateway_(make_gateway(the_service(), *this))
     , routes_(make_routes(the_service(), *this))
-    , reader_(p.loop, gateway_->text_bytes_max())
-    , exchange_(p.loop, out(), *this)
-    , calls_(reader_, exchange_, *gateway_) {
+    , exchange_(p.loop, out(), gateway_->text_bytes_max(), *this)
+    , calls_(exchange_, *gateway_) {
   the_service().read_at(since());
-  reader_.input().append(begun);
+  http_.input().append(begun);
 }
 
 coro::task<bool> http_connection::read_once() {
   // While a client's answers or requests take all its memory, nothing more is read from it.
-  if ((exchange_.is_pending() && !lasts()) || !the_service().may_ask()) {
-    co_await exchange_.may_read().wait();
+  if ((exchange_.pending && !lasts()) || !the_service().may_ask()) {
+    co_await exchange_.may_read.wait();
     co_return true;
   }
   if (std::exchange(pipelined_, false)) {
@@ -49,12 +48,12 @@ coro::task<bool> http_connection::read_once() {
     co_return good;
   }
   if (!wants_input()) co_return false;
-  std::byte* const room = reader_.input().prepare(read_room);
+  std::byte* const room = http_.input().prepare(read_room);
   auto reading = read_into({room, read_room});
   const auto n = co_await std::move(reading);
   if (!n) co_return false;
   if (*n == 0) co_return true;
-  reader_.input().commit(*n);
+  http_.input().commit(*n);
   const bool good = take_input();
   auto turn = end_turn();
   co_await std::move(turn);
@@ -63,57 +62,56 @@ coro::task<bool> http_connection::read_once() {
 
 bool http_connection::take_input() {
   if (calls_.is_websocket()) return calls_.take_frames();
-  while ((!exchange_.is_pending() || calls_.takes_more()) && wants_input() && !reader_.input().empty()) {
-    const request_reader::progress step = reader_.parse();
+  while ((!exchange_.pending || calls_.takes_more()) && wants_input() && !http_.input().empty()) {
+    const http1::server::progress step = http_.parse();
     if (step.error) return reject(step.error->status, step.error->why);
     if (step.head_arrived) {
-      take_head(reader_.request());
-      if (exchange_.is_pending()) heard(); // the request of a stream may never be complete
+      take_head();
+      if (exchange_.pending) heard(); // the request of a stream may never be complete
     }
     if (calls_.is_websocket()) return calls_.take_frames();
-    if (reader_.has_head() && !take_parsed()) return false;
+    if (http_.has_head() && !take_parsed()) return false;
     if (step.needs_input) break;
   }
-  pipelined_ = exchange_.is_pending() && !lasts() && !reader_.input().empty();
-  if (reader_.input().size() <= read_room) return true;
+  pipelined_ = exchange_.pending && !lasts() && !http_.input().empty();
+  if (http_.input().size() <= read_room) return true;
   watcher().bad_client(remote(), "it sent too much data while a request was in flight");
   break_off();
   return false;
 }
 
 /// A call of etcd's API begins with its head, because its body may never end.
-void http_connection::take_head(const http_request& request) {
-  const routed_request asked = routed(request);
+void http_connection::take_head() {
+  const routed_request asked = routed(http_);
   const http_routes::verdict verdict = routes_->judge(asked);
-  exchange_.set_form(asked.method == "HEAD", verdict.shares_body ? asked.origin : std::string());
+  exchange_.cors_origin = verdict.shares_body ? asked.origin : std::string();
   if (verdict.may_call) {
-    if (boost::beast::websocket::is_upgrade(request)) return calls_.begin_websocket();
+    if (http_.asks_for_websocket()) return calls_.begin_websocket();
     if (asked.method == "POST") calls_.begin_post();
   }
-  if (request.version() < 11 || header_of(request, "Expect") != "100-continue") return;
-  write_text(out(), "HTTP/1.1 100 Continue\r\n\r\n");
+  if (http_.is_http_1_0() || http_.field("Expect") != "100-continue") return;
+  http_.inform(100);
   flush();
 }
 
 /// Handles the parsed part of a request whose head is complete.
 bool http_connection::take_parsed() {
-  const bool complete = reader_.is_complete();
-  if (complete) {
-    heard();
-    if (!reader_.keeps_alive()) exchange_.close_afterwards();
-  }
-  const std::size_t body_bytes = reader_.request().body().size();
+  const bool complete = http_.is_complete();
+  if (complete) heard();
+  const std::size_t body_bytes = http_.body().size();
   if (calls_.is_open()) {
     if (!complete && body_bytes == 0) return true;
     calls_.take_body();
     if (!wants_input()) return false;
-    if (complete) reader_.release();
+    if (complete) exchange_.next_request();
     return true;
   }
   if (body_bytes > http_routes::body_bytes_max) return reject(413, "body limit exceeded");
   if (!complete) return true;
-  exchange_.defer();
-  routes_->serve(only_plain_id, routed(reader_.release()));
+  exchange_.pending = true;
+  const routed_request asked = routed(http_);
+  exchange_.next_request();
+  routes_->serve(only_plain_id, asked);
   return true;
 }
 
@@ -128,14 +126,14 @@ void http_connection::respond(std::int32_t, const http_response& r) {
 /// The connection reads on, to notice that the client leaves. So it can serve no request afterwards.
 void http_connection::will_last(std::int32_t) {
   plain_lasts_ = true;
-  exchange_.close_afterwards();
-  exchange_.may_read().set();
+  http_.close_afterwards();
+  exchange_.may_read.set();
 }
 
 /// Refuses a request that breaks the HTTP/1.1 protocol.
 bool http_connection::reject(unsigned status, std::string_view why) {
-  exchange_.close_afterwards();
-  if (!reader_.has_head()) exchange_.set_form(false, {}); // the form is that of the previous request
+  http_.close_afterwards();
+  if (!http_.has_head()) exchange_.cors_origin.clear(); // it belongs to the previous request
   watcher().bad_client(remote(), "it broke the HTTP/1.1 protocol: " + std::string(why));
   if (calls_.is_open())
     gateway_->reject(why);
@@ -179,7 +177,7 @@ std::size_t http_connection::take_from(service&) {
 }
 
 void http_connection::take_left() {
-  if (the_service().may_ask()) exchange_.may_read().set();
+  if (the_service().may_ask()) exchange_.may_read.set();
   gateway_->resume();
 }
 
@@ -220,9 +218,9 @@ void http_connection::drop_replies() {
 
 std::string http_connection::complaint(coro::time_point now) {
   gateway_->look_after(now);
-  const bool late = now - reader_.waiting_since() >= the_service().options().handshake_timeout;
-  const bool incomplete = lasts() ? calls_.takes_more() && gateway_->has_incomplete_object()
-                                  : reader_.has_begun() && !exchange_.is_pending();
+  const bool late = now - exchange_.waiting_since >= the_service().options().handshake_timeout;
+  const bool incomplete =
+      lasts() ? calls_.takes_more() && gateway_->has_incomplete_object() : http_.has_begun() && !exchange_.pending;
   if (late && incomplete) return "it did not complete a request in time";
   return connection::complaint(now);
 }

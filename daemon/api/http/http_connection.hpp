@@ -4,7 +4,6 @@
 #include "daemon/api/etcd_gateway.hpp"
 #include "daemon/api/http/call_transport.hpp"
 #include "daemon/api/http/http_exchange.hpp"
-#include "daemon/api/http/request_reader.hpp"
 #include "daemon/api/http_routes.hpp"
 
 #include <memory>
@@ -69,17 +68,17 @@ class http_connection final : public connection,
   [[nodiscard]] bool take_parsed();
   [[nodiscard]] bool reject(unsigned status, std::string_view why);
 
-  void take_head(const http_request& request);
+  void take_head();
   /// Tells the service how many bytes this client's answers take.
   void count_output();
   /// Whether the request may take long. The connection then reads on, at least to notice that the client leaves.
   [[nodiscard]] bool lasts() const { return plain_lasts_ || calls_.lasts(); }
-  [[nodiscard]] bool wants_input() const { return exchange_.keeps_alive() || lasts(); }
+  [[nodiscard]] bool wants_input() const { return http_.keeps_alive() || lasts(); }
 
   const std::unique_ptr<etcd_gateway> gateway_;
   const std::unique_ptr<http_routes> routes_;
-  request_reader reader_;
   http_exchange exchange_;
+  http1::server& http_ = exchange_.http;
   call_transport calls_;
   bool plain_lasts_ = false; ///< the response to a plain request takes long
   bool pipelined_ = false;   ///< bytes of the next request came with the previous one

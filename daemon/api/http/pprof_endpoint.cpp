@@ -1,6 +1,6 @@
 #include "daemon/api/http/pprof_endpoint.hpp"
 
-#include "daemon/api/http/http_text.hpp"
+#include "wire/http1/target.hpp"
 
 #include <algorithm>
 #include <array>
@@ -78,7 +78,7 @@ pprof_target page_of(unsigned status, std::string body) {
 
 pprof_target timed(client::profile_kind what, std::string_view query, std::chrono::seconds by_default) {
   std::chrono::seconds length = by_default;
-  if (const auto given = parameter_of(query, "seconds")) {
+  if (const auto given = http1::parameter_of(query, "seconds")) {
     std::uint32_t n = 0;
     const char* const end = given->data() + given->size();
     const auto read = std::from_chars(given->data(), end, n);
@@ -130,15 +130,15 @@ pprof_page pprof_is_off() {
                   "to serve them at another address\n"};
 }
 
-http_header pprof_file_header(client::profile_kind what) {
+http1::header pprof_file_header(client::profile_kind what) {
   return {"Content-Disposition", what == client::profile_kind::cpu ? R"(attachment; filename="quorumd.cpu.prof")"
                                                                    : R"(attachment; filename="quorumd.heap.prof")"};
 }
 
 void respond_with_page(http_routes::responder& to, std::int32_t id, const pprof_page& page) {
   // With this header, `go tool pprof` shows the text of an error.
-  to.respond(id,
-             {page.status, page.type, page.body, page.status == 200 ? http_header{} : http_header{"X-Go-Pprof", "1"}});
+  to.respond(
+      id, {page.status, page.type, page.body, page.status == 200 ? http1::header{} : http1::header{"X-Go-Pprof", "1"}});
 }
 
 } // namespace

@@ -17,15 +17,11 @@ namespace quorumd::cli {
 namespace {
 
 http_response plain(unsigned status, std::string_view text) {
-  return {.status = status,
-          .type = "text/plain; charset=utf-8",
-          .headers = {},
-          .body = std::string(text) + "\n",
-          .fixed = {}};
+  return {.status = status, .type = "text/plain; charset=utf-8", .body = std::string(text) + "\n"};
 }
 
 http_response as_json(std::string body, unsigned status = 200) {
-  return {.status = status, .headers = {}, .body = std::move(body), .fixed = {}};
+  return {.status = status, .body = std::move(body)};
 }
 
 http_response refusal(unsigned status, std::string_view why) {
@@ -100,7 +96,7 @@ coro::task<http_response> console_service::answer(http_request r) {
   const gate::verdict v = gate_.judge(r);
   if (v.status == 308) {
     http_response moved = plain(v.status, v.why);
-    moved.headers = "Location: " + gate_.page_path() + "\r\n";
+    moved.location = gate_.page_path();
     co_return moved;
   }
   if (v.status != 200) co_return plain(v.status, v.why);
@@ -118,7 +114,7 @@ coro::task<http_response> console_service::answer(http_request r) {
   const auto file = std::find_if(files.begin(), files.end(), [&](const page_file& f) { return f.name == path; });
   if (file == files.end()) co_return plain(404, "there is nothing here");
   if (r.method != "GET") co_return plain(405, "only GET is answered here");
-  co_return http_response{.type = file->type, .headers = {}, .body = {}, .fixed = file->text};
+  co_return http_response{.type = file->type, .body = std::string(file->text)};
 }
 
 coro::task<http_response> console_service::read(std::string path, url_query q) {

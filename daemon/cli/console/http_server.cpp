@@ -1,25 +1,18 @@
 #include "daemon/cli/console/http_server.hpp"
 
 #include "wire/byte_buffer.hpp"
+#include "wire/http1/server.hpp"
 
-#include <boost/asio/buffer.hpp>
 #include <boost/asio/error.hpp>
-#include <boost/beast/http/error.hpp>
-#include <boost/beast/http/parser.hpp>
-#include <boost/beast/http/status.hpp>
-#include <boost/beast/http/string_body.hpp>
 
-#include <algorithm>
-#include <span>
+#include <array>
 #include <utility>
+#include <vector>
 
 namespace quorumd::cli {
 namespace {
 
-namespace beast_http = boost::beast::http;
-
 constexpr std::size_t read_room = std::size_t{16} * 1024;
-constexpr std::uint32_t header_bytes_max = 16 * 1024;
 constexpr std::chrono::milliseconds sweeps_every{1000};
 /// The pause after a failed accept, for example if the process has no file descriptor left.
 constexpr std::chrono::milliseconds accept_pause{100};
@@ -27,41 +20,48 @@ constexpr std::chrono::milliseconds accept_pause{100};
 /// Every answer has these headers. The page can load from and talk to this server only. Other pages can neither embed
 /// nor read it. The browser sends the address, which holds the token, to nobody. With trusted types, a script cannot
 /// turn text into markup.
-constexpr std::string_view safe_headers =
-    "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; "
-    "img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
-    "require-trusted-types-for 'script'; trusted-types 'none'\r\n"
-    "Cross-Origin-Opener-Policy: same-origin\r\n"
-    "Cross-Origin-Resource-Policy: same-origin\r\n"
-    "Referrer-Policy: no-referrer\r\n"
-    "X-Content-Type-Options: nosniff\r\n"
-    "X-Frame-Options: DENY\r\n"
-    "Cache-Control: no-store\r\n";
+constexpr auto safe_headers = std::to_array<http1::header>({
+    {"Content-Security-Policy", "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; "
+                                "img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+                                "require-trusted-types-for 'script'; trusted-types 'none'"},
+    {"Cross-Origin-Opener-Policy", "same-origin"},
+    {"Cross-Origin-Resource-Policy", "same-origin"},
+    {"Referrer-Policy", "no-referrer"},
+    {"X-Content-Type-Options", "nosniff"},
+    {"X-Frame-Options", "DENY"},
+    {"Cache-Control", "no-store"},
+});
 
-std::string head_of(const http_response& r, std::size_t length, bool keep) {
-  const auto phrase = beast_http::obsolete_reason(static_cast<beast_http::status>(r.status));
-  std::string head = "HTTP/1.1 " + std::to_string(r.status) + " ";
-  head.append(phrase.data(), phrase.size());
-  head += "\r\nContent-Type: ";
-  head += r.type;
-  head += "\r\nContent-Length: " + std::to_string(length) + "\r\n";
-  head += safe_headers;
-  head += r.headers;
-  if (!keep) head += "Connection: close\r\n";
-  return head + "\r\n";
+http_request take_http_request(http1::server& http) {
+  http_request r{.method = std::string(http.method() == "HEAD" ? "GET" : http.method()),
+                 .target = std::string(http.target()),
+                 .host = std::string(http.field("Host").value_or("")),
+                 .origin = std::string(http.field("Origin").value_or("")),
+                 .body = std::move(http.body())};
+  http.next_request();
+  return r;
+}
+
+void respond_safely(http1::server& http, const http_response& r) {
+  std::vector<http1::header> headers(safe_headers.begin(), safe_headers.end());
+  if (!r.location.empty()) headers.push_back({"Location", r.location});
+  http.respond(r.status, r.type, r.body, headers);
 }
 
 } // namespace
 
 struct http_server::connection {
+  connection(std::unique_ptr<coro::stream> s, std::size_t body_bytes_max, coro::time_point now)
+      : stream(std::move(s))
+      , http(out, body_bytes_max)
+      , since(now) {}
+
   std::unique_ptr<coro::stream> stream;
-  wire::byte_buffer in{0};
-  bool working = false;     ///< a request is being answered
-  bool begun = false;       ///< a request has begun and is not whole
-  bool closing = false;     ///< to make room for another
-  bool keep = true;         ///< after the request that was read last
-  bool head = false;        ///< which asks for the head alone
-  coro::time_point since{}; ///< when the last step ended
+  wire::byte_buffer out{0};
+  http1::server http;
+  bool working = false;   ///< a request is being answered
+  bool closing = false;   ///< to make room for another
+  coro::time_point since; ///< when the last step ended
 };
 
 http_server::http_server(coro::loop& l, std::unique_ptr<coro::acceptor> a, http_handler& h, http_limits limits)
@@ -82,7 +82,7 @@ coro::task<void> http_server::run() {
       continue;
     }
     if (!make_room()) continue; // the end of `accepted` closes the new connection
-    connections_.push_front({.stream = std::move(*accepted), .since = loop_.now()});
+    connections_.emplace_front(std::move(*accepted), limits_.body_bytes, loop_.now());
     tasks_.spawn(serve(connections_.begin()));
   }
 }
@@ -110,7 +110,7 @@ coro::task<void> http_server::sweep() {
     co_await loop_.timers().sleep_for(sweeps_every);
     for (connection& c : connections_) {
       if (c.working) continue; // requests to the cluster have deadlines
-      if (loop_.now() - c.since > (c.begun ? limits_.request_time : limits_.idle_time)) c.stream->close();
+      if (loop_.now() - c.since > (c.http.has_begun() ? limits_.request_time : limits_.idle_time)) c.stream->close();
     }
   }
 }
@@ -126,86 +126,48 @@ coro::task<void> http_server::serve(place c) {
 }
 
 coro::task<void> http_server::talk(connection* c) {
-  for (;;) {
-    http_request request;
-    unsigned refused = 0;
-    const bool whole = co_await read(c, &request, &refused);
-    if (!whole && refused == 0) co_return;
-    http_response response;
-    if (refused != 0) {
-      c->keep = false;
-      response = {.status = refused, .type = "text/plain", .headers = {}, .body = "not understood\n", .fixed = {}};
-    } else {
+  for (bool open = true; open && c->http.keeps_alive();) {
+    const http1::server::progress step = c->http.parse();
+    if (step.error) {
+      respond_safely(c->http, {.status = step.error->status, .type = "text/plain", .body = "not understood\n"});
+    } else if (c->http.is_complete()) {
       c->working = true;
-      response = co_await handler_.answer(std::move(request));
+      auto answering = handler_.answer(take_http_request(c->http));
+      const http_response response = co_await std::move(answering);
       c->working = false;
+      respond_safely(c->http, response);
+    } else {
+      if (step.needs_input) open = co_await read(c);
+      continue;
     }
-    c->since = loop_.now();
-    const bool written = co_await write(c, std::move(response), c->keep, c->head);
-    if (!written || !c->keep) co_return;
+    open = co_await write(c);
   }
 }
 
-/// Reads a request. Returns false if the client has left, or if `refused` has the status for an invalid request.
-coro::task<bool> http_server::read(connection* c, http_request* into, unsigned* refused) {
-  beast_http::request_parser<beast_http::string_body> parser;
-  parser.eager(true);
-  parser.header_limit(header_bytes_max);
-  parser.body_limit(limits_.body_bytes);
-  c->begun = !c->in.empty();
-  c->since = loop_.now();
-  while (!parser.is_done()) {
-    boost::system::error_code wrong;
-    std::size_t used = 0;
-    if (!c->in.empty()) used = parser.put(boost::asio::buffer(c->in.bytes().data(), c->in.size()), wrong);
-    c->in.consume(used);
-    if (wrong && wrong != beast_http::error::need_more) {
-      const bool large = wrong == beast_http::error::header_limit || wrong == beast_http::error::body_limit;
-      *refused = large ? 413 : 400;
-      co_return false;
-    }
-    if (used != 0) continue;
-    std::byte* const room = c->in.prepare(read_room);
-    const auto n = c->stream->read_some({room, read_room});
-    if (n.has_value()) {
-      c->in.commit(*n);
-      c->begun = true;
-      continue;
-    }
-    if (n.error() != boost::asio::error::would_block) co_return false;
+/// Reads once, or waits for bytes. Returns false if the client has left.
+coro::task<bool> http_server::read(connection* c) {
+  const auto n = c->stream->read_some({c->http.input().prepare(read_room), read_room});
+  if (n.has_value())
+    c->http.input().commit(*n);
+  else if (n.error() == boost::asio::error::would_block)
     co_await c->stream->readable();
-  }
-  const auto text_of = [&](beast_http::field f) {
-    const auto text = parser.get()[f];
-    return std::string(text.data(), text.size());
-  };
-  into->method = std::string(parser.get().method_string().data(), parser.get().method_string().size());
-  into->target = std::string(parser.get().target().data(), parser.get().target().size());
-  into->host = text_of(beast_http::field::host);
-  into->origin = text_of(beast_http::field::origin);
-  into->body = std::move(parser.get().body());
-  c->begun = false;
-  c->keep = parser.keep_alive();
-  c->head = into->method == "HEAD";
-  if (c->head) into->method = "GET";
+  else
+    co_return false;
   co_return true;
 }
 
 /// Returns false if the connection broke.
-coro::task<bool> http_server::write(connection* c, http_response r, bool keep, bool head) {
-  const std::string_view body = r.fixed.empty() ? std::string_view(r.body) : r.fixed;
-  const std::string first = head_of(r, body.size(), keep);
-  for (std::string_view part : {std::string_view(first), head ? std::string_view() : body}) {
-    while (!part.empty()) {
-      const auto n = c->stream->write_some(std::as_bytes(std::span(part)));
-      if (n.has_value()) {
-        part.remove_prefix(*n);
-        c->since = loop_.now();
-      } else if (n.error() == boost::asio::error::would_block) {
-        co_await c->stream->writable();
-      } else {
-        co_return false;
-      }
+coro::task<bool> http_server::write(connection* c) {
+  c->since = loop_.now();
+  while (!c->out.empty()) {
+    const auto n = c->stream->write_some(c->out.bytes());
+    if (n.has_value()) {
+      c->out.consume(*n);
+      c->since = loop_.now();
+    } else if (n.error() == boost::asio::error::would_block) {
+      co_await c->stream->writable();
+    } else {
+      co_return false;
     }
   }
   co_return true;

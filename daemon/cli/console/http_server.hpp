@@ -26,9 +26,8 @@ struct http_request {
 struct http_response {
   unsigned status = 200;
   std::string_view type = "application/json";
-  std::string headers; ///< further headers, each with its line end
   std::string body;
-  std::string_view fixed; ///< replaces `body` if not empty; must outlive the server
+  std::string location{}; ///< for a redirection
 };
 
 /// Answers the requests of a server. Each connection has at most one request under way.
@@ -45,8 +44,8 @@ struct http_limits {
   std::chrono::milliseconds idle_time{120000};           ///< between two requests, and for writing an answer
 };
 
-/// An HTTP/1.1 server for one person's browser. The number of connections and the memory of each are limited. At the
-/// limit, a new connection replaces the one that has been idle longest. Belongs to one loop.
+/// Runs an http1::server for each connection of one person's browser. The number of connections and the memory of each
+/// are limited. At the limit, a new connection replaces the one that has been idle longest. Belongs to one loop.
 class http_server {
  public:
   http_server(coro::loop& l, std::unique_ptr<coro::acceptor> a, http_handler& h, http_limits limits = {});
@@ -66,8 +65,8 @@ class http_server {
 
   coro::task<void> serve(place c);
   coro::task<void> talk(connection* c);
-  coro::task<bool> read(connection* c, http_request* into, unsigned* refused);
-  coro::task<bool> write(connection* c, http_response r, bool keep, bool head);
+  static coro::task<bool> read(connection* c);
+  coro::task<bool> write(connection* c);
   coro::task<void> sweep();
   [[nodiscard]] bool make_room();
 

@@ -1,8 +1,8 @@
 #include "daemon/cli/console/url_text.hpp"
 
 #include "consensus/types/hex.hpp"
+#include "wire/http1/target.hpp"
 
-#include <algorithm>
 #include <charconv>
 
 namespace quorumd::cli {
@@ -39,14 +39,8 @@ std::optional<std::string> url_decoded(std::string_view text) {
 }
 
 std::optional<std::string> url_query::text(std::string_view name) const {
-  for (std::string_view rest = text_; !rest.empty();) {
-    const std::size_t end = std::min(rest.find('&'), rest.size());
-    const std::string_view pair = rest.substr(0, end);
-    if (pair.starts_with(name) && pair.substr(name.size()).starts_with('='))
-      return url_decoded(pair.substr(name.size() + 1));
-    rest.remove_prefix(std::min(end + 1, rest.size()));
-  }
-  return std::nullopt;
+  const auto value = http1::parameter_of(text_, name);
+  return value ? url_decoded(*value) : std::nullopt;
 }
 
 std::optional<std::uint64_t> url_query::number(std::string_view name) const {

@@ -14,7 +14,7 @@ class echo final : public cli::http_handler {
  public:
   coro::task<http_response> answer(http_request r) override {
     ++asked;
-    co_return http_response{.headers = {}, .body = r.method + " " + r.target + " " + r.body, .fixed = {}};
+    co_return http_response{.body = r.method + " " + r.target + " " + r.body};
   }
   int asked = 0;
 };

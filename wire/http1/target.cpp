@@ -1,31 +1,11 @@
-#include "daemon/api/http/http_text.hpp"
+#include "wire/http1/target.hpp"
 
 #include <boost/beast/core/string.hpp>
-#include <boost/beast/http/status.hpp>
 
 #include <algorithm>
-#include <span>
+#include <cstddef>
 
-namespace quorumd::api {
-
-void write_text(wire::byte_buffer& out, std::string_view text) {
-  out.append(std::as_bytes(std::span(text)));
-}
-
-void write_head(wire::byte_buffer& out, const response_head& h) {
-  const auto phrase = boost::beast::http::obsolete_reason(static_cast<boost::beast::http::status>(h.status));
-  std::string head = "HTTP/1.1 " + std::to_string(h.status) + " ";
-  head.append(phrase.data(), phrase.size());
-  head += "\r\nContent-Type: ";
-  head += h.type;
-  if (h.length) head += "\r\nContent-Length: " + std::to_string(*h.length);
-  if (h.chunked) head += "\r\nTransfer-Encoding: chunked";
-  head += "\r\n";
-  for (const auto& [name, value] : h.more) head.append(name).append(": ").append(value).append("\r\n");
-  if (!h.keep) head += "Connection: close\r\n";
-  head += "\r\n";
-  write_text(out, head);
-}
+namespace quorumd::http1 {
 
 request_target target_of(std::string_view text) {
   request_target t;
@@ -64,4 +44,4 @@ std::optional<std::string_view> parameter_of(std::string_view query, std::string
   return std::nullopt;
 }
 
-} // namespace quorumd::api
+} // namespace quorumd::http1
