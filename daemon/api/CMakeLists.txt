@@ -28,11 +28,12 @@ endif()
 target_include_directories(quorumd_etcd_messages SYSTEM INTERFACE ${CMAKE_CURRENT_BINARY_DIR}/proto)
 
 quorumd_library(api
-  SOURCES client_port.cpp connection.cpp reply_account.cpp service.cpp auth/jwt.cpp auth/passwords.cpp auth/tokens.cpp
+  SOURCES client_port.cpp connection.cpp service.cpp access_control.cpp admission_control.cpp memory_budget.cpp
+          reply_account.cpp reply_outbox.cpp auth/jwt.cpp auth/passwords.cpp auth/tokens.cpp
           cluster_admin.cpp keyspace_route.cpp opening.cpp
           auth/early_writes.cpp auth/keyspace_door.cpp auth/keyspace_pass.cpp tenant_shares.cpp
           auth/catalog_check.cpp auth/route_rules.cpp
-          native/admin_requests.cpp native/diagnostic_requests.cpp native/native_session.cpp native/request_router.cpp
+          native/admin_requests.cpp native/diagnostic_requests.cpp native/native_session.cpp
           native/watch_requests.cpp native/watch_waits.cpp
           http/call_transport.cpp http/etcd_metrics.cpp http/health_endpoint.cpp http/http_connection.cpp
           http/http_router.cpp http/metrics_endpoint.cpp http/pprof_endpoint.cpp

@@ -348,12 +348,12 @@ std::unique_ptr<connection> client_port::open_session(place& p, std::unique_ptr<
                                                       const opening& begun, const keyspace_door::entry& e) {
   node::keyspace_host* const tenant = e.pass ? e.pass->tenant() : nullptr;
   tenant_shares::share* const share = e.pass ? e.pass->share() : nullptr;
-  const service::parts parts{.loop = p.loop,
-                             .node = tenant != nullptr ? *tenant : node_,
-                             .limiter = share != nullptr ? share->limiter : limiter_,
-                             .memory = share != nullptr ? share->memory : memory_,
-                             .measured = p.measured,
-                             .pass = e.pass};
+  const session_resources parts{.loop = p.loop,
+                                .node = tenant != nullptr ? *tenant : node_,
+                                .limiter = share != nullptr ? share->limiter : limiter_,
+                                .memory = share != nullptr ? share->memory : memory_,
+                                .measured = p.measured,
+                                .pass = e.pass};
   const coro::secured* const secured = coro::as_secured(*s);
   if (secured != nullptr && secured->encrypted()) o.https_clients = true;
   if (!o.own) o.own = owner_of(*s, !e.is_foreign);
@@ -380,8 +380,8 @@ std::unique_ptr<connection> client_port::open_session(place& p, std::unique_ptr<
   case spoken::http_1:
     return std::make_unique<http_connection>(
         parts, std::move(s), o, observer_, make_routes,
-        [this](service& of, etcd_gateway::host& host) {
-          return etcd::make_json_gateway(of, host, observer_, events_[of.node().group_number().value()]);
+        [this](service& of, etcd_gateway::host& host, http_routes& routes) {
+          return etcd::make_json_gateway(of, host, routes, observer_, events_[of.node().group_number().value()]);
         },
         begun.first);
   }

@@ -88,8 +88,8 @@ class cluster_admin {
 template <class Ask>
 void ask_admin(service& s, std::uint64_t id, std::size_t held, bool urgent, const service::access& a, Ask ask) {
   s.call(id, 0, held, urgent, a,
-         [&s, by = a.by, ask = std::move(ask)](node::keyspace& space, const node::reply_to& to) {
-           ask(cluster_admin(space, by), group_reply(s, space, to));
+         [out = &s.outbox(), by = a.by, ask = std::move(ask)](node::keyspace& space, const node::reply_to& to) {
+           ask(cluster_admin(space, by), group_reply(*out, space, to));
          });
 }
 

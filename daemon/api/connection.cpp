@@ -35,7 +35,7 @@ constexpr auto busy_guest_patience = std::chrono::seconds(5); ///< it may wait f
 
 } // namespace
 
-connection::connection(const service::parts& p, std::unique_ptr<coro::stream> s, const session_options& o,
+connection::connection(const session_resources& p, std::unique_ptr<coro::stream> s, const session_options& o,
                        observer& watcher)
     : loop_(p.loop)
     , observer_(watcher)
@@ -128,7 +128,7 @@ coro::task<void> connection::resumed() {
 }
 
 void connection::leave_if_evicted() {
-  const char* const why = broken_ ? nullptr : service_.eviction();
+  const char* const why = broken_ ? nullptr : service_.rights().eviction();
   if (why == nullptr) return;
   observer_.bad_client(stream_->remote(), why);
   break_off();
@@ -136,9 +136,10 @@ void connection::leave_if_evicted() {
 
 void connection::replies_came() {
   leave_if_evicted(); // the replies may have data that the client may no longer see
-  if (replies_unwritten_ == 0) replies_since_ = service_.made_at();
-  replies_unwritten_ += take_from(service_);
-  if (const std::size_t dropped = service_.take_dropped()) observer_.answers_dropped(stream_->remote(), dropped);
+  const answered came = take_replies();
+  if (replies_unwritten_ == 0) replies_since_ = came.made_at;
+  replies_unwritten_ += came.requests;
+  if (came.dropped != 0) observer_.answers_dropped(stream_->remote(), came.dropped);
   resume_.set();
   if (broken_) drop_replies();
   if (too_slow()) give_up_slow();
@@ -153,19 +154,19 @@ void connection::room_came() {
 
 void connection::answers_hold(std::size_t bytes) {
   if (bytes > held_)
-    service_.holds(bytes - held_);
+    service_.budget().holds(bytes - held_);
   else if (bytes < held_)
-    service_.left(held_ - bytes);
+    service_.budget().left(held_ - bytes);
   held_ = bytes;
 }
 
 void connection::answers_left(std::size_t bytes) {
   held_ -= bytes;
-  service_.left(bytes);
+  service_.budget().left(bytes);
 }
 
 void connection::drop_replies() {
-  service_.left(out_.size());
+  service_.budget().left(out_.size());
   out_.clear();
 }
 
@@ -211,10 +212,10 @@ coro::task<void> connection::write_out() {
 }
 
 /// The kernel takes little at a time, so every client stalls now and then. One that reads goes on within moments.
-bool connection::too_slow() const {
+bool connection::too_slow() {
   if (!stalled_) return false;
   const std::size_t most = service_.options().queue_bytes_max + reply_slack;
-  const std::size_t held = service_.reply_bytes();
+  const std::size_t held = service_.budget().reply_bytes();
   return held > 2 * most || (held > most && loop_.now() - stalled_since_ >= stall_max);
 }
 
@@ -226,12 +227,12 @@ bool connection::blocks_replies(coro::time_point now) {
   const bool was_short_before = now - std::exchange(asked_if_held_up_, now) < 3 * reply_patience;
   if (!is_held_up() || !was_short_before) held_up_since_ = now;
   const std::size_t factor =
-      std::clamp<std::size_t>(paused_bytes / (service_.reply_bytes() + 1), 1, paused_patience_factor_max);
+      std::clamp<std::size_t>(paused_bytes / (service_.budget().reply_bytes() + 1), 1, paused_patience_factor_max);
   return now - held_up_since_ >= reply_patience * static_cast<int>(factor);
 }
 
 void connection::give_up_slow() {
-  observer_.slow_client(stream_->remote(), service_.reply_bytes());
+  observer_.slow_client(stream_->remote(), service_.budget().reply_bytes());
   break_off();
 }
 
@@ -241,9 +242,9 @@ std::string connection::complaint(coro::time_point now) {
   return {};
 }
 
-bool connection::is_in_the_way(coro::time_point now) const {
-  return service_.guest().is_guest() &&
-         now - since_ >= (service_.has_requests() ? busy_guest_patience : guest_patience);
+bool connection::is_in_the_way(coro::time_point now) {
+  return service_.rights().guest().is_guest() &&
+         now - since_ >= (service_.admission().has_requests() ? busy_guest_patience : guest_patience);
 }
 
 void connection::look_after(coro::time_point now, bool crowded) {
@@ -251,7 +252,7 @@ void connection::look_after(coro::time_point now, bool crowded) {
   if (broken_) return;
   // A watch sends nothing more, and this member may know its user by now. A node that stops may never answer.
   // Once the writer is cancelled, serve() waits for no further answer.
-  if (!stopped_ && !writing_.cancelled()) service_.meet(service_.guest().last_shown());
+  if (!stopped_ && !writing_.cancelled()) service_.rights().meet(service_.rights().guest().last_shown());
   if (const std::string why = complaint(now); !why.empty()) {
     observer_.bad_client(stream_->remote(), why);
     break_off();
@@ -259,7 +260,7 @@ void connection::look_after(coro::time_point now, bool crowded) {
     give_up_slow();
   } else if (service_.options().only_health && now - since_ >= health_only_for) {
     break_off();
-  } else if (service_.has_overdrawn() || (crowded && is_in_the_way(now))) {
+  } else if (service_.budget().has_overdrawn() || (crowded && is_in_the_way(now))) {
     observer_.bad_client(stream_->remote(),
                          "other clients need its place or memory, and this member knows no role of it");
     break_off();
@@ -268,13 +269,13 @@ void connection::look_after(coro::time_point now, bool crowded) {
     break_off();
   }
   // Other clients may have returned memory.
-  service_.offer_room();
+  service_.budget().offer_room();
   resume_.set();
 }
 
 void connection::break_off() {
   broken_ = true;
-  service_.client_gone();
+  service_.outbox().client_gone();
   drop_replies();
   reading_.cancel();
   if (settled()) settled_.set();

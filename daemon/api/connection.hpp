@@ -24,7 +24,7 @@ namespace quorumd::api {
 /// service and leave in one write. Derived classes implement the protocol.
 ///
 /// A connection lives until every request that it passed on is answered.
-class connection : protected service::protocol {
+class connection : protected connection_events {
  public:
   virtual ~connection() = default;
   connection(const connection&) = delete;
@@ -43,16 +43,16 @@ class connection : protected service::protocol {
   void look_after(coro::time_point now, bool crowded);
 
  protected:
-  connection(const service::parts& p, std::unique_ptr<coro::stream> s, const session_options& o, observer& watcher);
+  connection(const session_resources& p, std::unique_ptr<coro::stream> s, const session_options& o, observer& watcher);
 
   /// Reads once, or waits until there is something to read or room for it. False: nothing more is to be read.
   [[nodiscard]] virtual coro::task<bool> read_once() = 0;
-  /// Takes the replies that arrived. Returns how many requests they answer.
-  virtual std::size_t take_from(service& s) = 0;
+  /// Takes the replies that arrived, with service::take().
+  virtual answered take_replies() = 0;
   /// Whether everything to be written is in out().
   [[nodiscard]] virtual bool all_made() const { return true; }
   /// The socket took so many bytes of out().
-  virtual void sent(std::size_t bytes) { service_.left(bytes); }
+  virtual void sent(std::size_t bytes) { service_.budget().left(bytes); }
   /// The socket took all of out(). The protocol may append more.
   virtual void make_more() {}
   /// Drops everything that is still to be written.
@@ -106,10 +106,10 @@ class connection : protected service::protocol {
   coro::task<void> write_out();
   void give_up_slow();
   void leave_if_evicted();
-  [[nodiscard]] bool too_slow() const;
+  [[nodiscard]] bool too_slow();
   [[nodiscard]] bool blocks_replies(coro::time_point now);
-  [[nodiscard]] bool is_in_the_way(coro::time_point now) const;
-  [[nodiscard]] bool settled() const { return service_.idle() && out_.empty() && all_made(); }
+  [[nodiscard]] bool is_in_the_way(coro::time_point now);
+  [[nodiscard]] bool settled() { return service_.admission().idle() && out_.empty() && all_made(); }
 
   coro::loop& loop_;
   observer& observer_;

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "coro/task.hpp"
+#include "daemon/api/http_routes.hpp"
 #include "daemon/api/service.hpp"
-#include "wire/byte_buffer.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -17,7 +17,7 @@ namespace quorumd::api {
 /// etcd's API in JSON, for one HTTP/1.1 connection. The gateway knows the calls and their messages. The connection
 /// knows how their texts travel. One call at a time is open.
 ///
-/// Belongs to the connection's loop, except where a comment names the group's loop.
+/// Belongs to the connection's loop.
 class etcd_gateway {
  public:
   /// The path and the headers of the request that begins a call.
@@ -62,13 +62,11 @@ class etcd_gateway {
    public:
     /// Runs a task. The connection lives until the task has ended.
     virtual void spawn(coro::task<void> t) = 0;
-    /// Takes the bytes that encode_plain() got.
-    virtual void take_plain_reply(std::int32_t id, std::string_view reply) = 0;
 
    protected:
     ~host() = default;
   };
-  using factory = std::function<std::unique_ptr<etcd_gateway>(service&, host&)>;
+  using factory = std::function<std::unique_ptr<etcd_gateway>(service&, host&, http_routes&)>;
 
   virtual ~etcd_gateway() = default;
 
@@ -89,9 +87,8 @@ class etcd_gateway {
   virtual void sent(std::int32_t id, std::size_t message_bytes) = 0;
 
   // --- the events of `connection` ---
-  /// Passes the replies that arrived to the sink and the host. Returns how many requests they answer, and sets `bytes`
-  /// to their size. Call close_ended() after it.
-  virtual std::size_t take_replies(std::size_t& bytes) = 0;
+  /// Passes the replies that arrived to the sink and the routes. Call close_ended() after it.
+  virtual answered take_replies() = 0;
   /// Frees the resources of a call that has ended.
   virtual void close_ended() = 0;
   /// Continues a call that waited for room.
@@ -103,18 +100,6 @@ class etcd_gateway {
   virtual void drop_replies() = 0;
   /// Whether no call waits for room or for its next page.
   [[nodiscard]] virtual bool settled() const = 0;
-
-  // --- see service::protocol ---
-  virtual void refuse(std::uint64_t id, node::request_errc why, std::string_view text) = 0;
-  virtual void refuse(std::uint64_t id, const kv::error& why) = 0;
-  virtual void reply_room_came() = 0;
-  // On the group's loop.
-  virtual void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::reply>& r) = 0;
-  virtual void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r) = 0;
-  virtual void encode(wire::byte_buffer& out, const node::reply_to& to, node::request_errc why,
-                      std::string_view text) = 0;
-  /// Appends the reply to a plain request (http_routes). It shares its way to the connection with the replies to calls.
-  virtual void encode_plain(wire::byte_buffer& out, const node::reply_to& to, std::string_view reply) = 0;
 };
 
 } // namespace quorumd::api

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/api/keyspace_route.hpp"
-#include "daemon/api/service.hpp"
+#include "daemon/api/reply_outbox.hpp"
 #include "daemon/node/requests/request.hpp"
 
 #include <cstdint>
@@ -12,15 +12,15 @@ namespace quorumd::api {
 /// Belongs to the group's loop.
 class group_reply {
  public:
-  group_reply(service& s, node::keyspace& space, const node::reply_to& to)
-      : service_(s)
+  group_reply(reply_outbox& outbox, node::keyspace& space, const node::reply_to& to)
+      : outbox_(outbox)
       , keyspace_(space)
       , to_(to) {}
 
   /// The id that the protocol gave to the request.
   [[nodiscard]] std::uint64_t id() const { return to_.id; }
-  [[nodiscard]] node::keyspace_host& node() const { return service_.node(); }
-  [[nodiscard]] const session_options& options() const { return service_.options(); }
+  [[nodiscard]] node::keyspace_host& node() const { return outbox_.session().node; }
+  [[nodiscard]] const session_options& options() const { return outbox_.session().options; }
   /// The members, with the addresses that keep this client in its keyspace.
   [[nodiscard]] client::members_reply as_reached(client::members_reply all) const {
     if (const auto& route = options().route)
@@ -28,15 +28,15 @@ class group_reply {
     return all;
   }
   /// Whether the client has room for a large reply.
-  [[nodiscard]] bool has_room() const { return service_.has_room(to_); }
+  [[nodiscard]] bool has_room() const { return outbox_.has_room(to_); }
   /// `encode` appends the reply to a wire::byte_buffer, unless the client has left.
   template <class Encode>
   void send(Encode encode) const {
-    service_.reply(keyspace_, to_, encode);
+    outbox_.reply(keyspace_, to_, encode);
   }
 
  private:
-  service& service_;
+  reply_outbox& outbox_;
   node::keyspace& keyspace_;
   node::reply_to to_;
 };

@@ -50,7 +50,7 @@ class reply_account {
   [[nodiscard]] bool has_room(std::size_t staged, kind k = kind::any) const;
   /// For a reply that is small, or that the client's window takes at once.
   [[nodiscard]] bool has_headroom_for(std::size_t staged, std::size_t bytes) const;
-  /// See service::has_room_for_events().
+  /// See reply_outbox::has_room_for_events().
   [[nodiscard]] bool has_room_for_events(std::size_t staged, std::size_t bytes, std::size_t unsent,
                                          std::size_t window) const;
   /// A message of about that size follows in this turn. It counts at once, because one event can go to all clients.

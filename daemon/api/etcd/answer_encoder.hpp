@@ -1,6 +1,8 @@
 #pragma once
 
 #include "daemon/api/etcd/responses.hpp"
+#include "daemon/api/http_routes.hpp"
+#include "daemon/api/reply_outbox.hpp"
 #include "daemon/kv/result.hpp"
 #include "daemon/node/keyspace/keyspace_host.hpp"
 #include "daemon/node/requests/request.hpp"
@@ -14,20 +16,22 @@ namespace quorumd::api::etcd {
 
 /// Stages the group's answers for one connection (staging.hpp). It knows a call only by the slot of its reply_to.
 /// Belongs to the group's loop.
-class answer_encoder {
+class answer_encoder final : public reply_encoder {
  public:
-  explicit answer_encoder(node::keyspace_host& n)
-      : node_(n) {}
+  answer_encoder(node::keyspace_host& n, const http_routes& routes)
+      : node_(n)
+      , routes_(routes) {}
 
-  // See service::protocol.
-  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::reply>& r);
-  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r);
-  static void encode(wire::byte_buffer& out, const node::reply_to& to, node::request_errc why, std::string_view text);
+  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::reply>& r) override;
+  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r) override;
+  void encode(wire::byte_buffer& out, const node::reply_to& to, node::request_errc why, std::string_view text,
+              std::string_view leader) override;
 
  private:
   void complete(wire::byte_buffer& out, const node::reply_to& to, std::size_t record, std::uint64_t bytes);
 
   node::keyspace_host& node_;
+  const http_routes& routes_;
   response_writer responses_;
 };
 

@@ -10,7 +10,7 @@ std::size_t message_bytes_max(const session_options& o) {
 bool call_head::show_token(service& s, std::string_view text, bool first) {
   if (by_header == shown::first_token || (by_header == shown::token && !first)) return false;
   by_header = first ? shown::first_token : shown::token;
-  by = s.caller_with(text);
+  by = s.rights().caller_with(text);
   return true;
 }
 

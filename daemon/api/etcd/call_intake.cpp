@@ -19,7 +19,7 @@ grpc_status compressed_message() {
 } // namespace
 
 void call_intake::data(call& c, std::span<const std::byte> bytes) {
-  service_.meet(c.head.by);
+  service_.rights().meet(c.head.by);
   const bool is_stream = goes_on(c.head.what);
   // The call may have been answered before its request was complete.
   if (c.ended() || (c.stage != call_stage::opened && !is_stream)) return;
@@ -95,7 +95,7 @@ bool call_intake::start(call& c) {
 std::optional<grpc_status> call_intake::admit(call& c) {
   const call_head& head = c.head;
   if (service_.options().only_health && head.what != method::health_check && head.what != method::status) {
-    output_.no_place();
+    output_.transport().no_place();
     return grpc_status{grpc_code::unavailable, std::string("etcdserver: ") + too_many_clients};
   }
   if (head.is_misdirected) return grpc_status{grpc_code::failed_precondition, misdirected_request};
@@ -131,7 +131,7 @@ void call_intake::take_only_message(call& c) {
 void call_intake::take_stream(call& c, bool in_turn) {
   if (c.queued) return;
   if (c.stage == call_stage::opened) {
-    if (service_.awaits_its_standing()) return wait(c);
+    if (service_.admission().awaits_its_standing()) return wait(c);
     if (start(c)) c.handler = open_stream(context_, c);
   }
   std::string_view rest = c.body;

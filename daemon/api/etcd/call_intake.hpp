@@ -48,7 +48,8 @@ class call_intake {
  private:
   /// Whether there is memory and a place for one more request.
   [[nodiscard]] bool may_take() const {
-    return service_.may_ask() && service_.has_place() && !service_.awaits_its_standing();
+    return service_.budget().may_ask() && service_.admission().has_place() &&
+           !service_.admission().awaits_its_standing();
   }
   void wait(call& c);
   /// False: the call was refused.

@@ -1,6 +1,7 @@
 #include "daemon/api/etcd/call_output.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorumd::api::etcd {
 

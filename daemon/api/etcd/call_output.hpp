@@ -8,13 +8,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
-#include <utility>
 
 namespace quorumd::api::etcd {
 
 /// Passes messages and ends of calls to the connection, and counts them for metrics. It takes ids, because a call may
 /// be closed before its answer comes. Belongs to the connection's loop.
-class call_output final : public carrier {
+class call_output {
  public:
   call_output(service& s, call_table& calls, carrier& to)
       : service_(s)
@@ -25,18 +24,14 @@ class call_output final : public carrier {
   call_output(const call_output&) = delete;
   call_output& operator=(const call_output&) = delete;
 
-  [[nodiscard]] bool is_open(std::int32_t id) const override { return to_.is_open(id); }
-  void answer(std::int32_t id, std::span<const std::byte> message) override;
-  void add(std::int32_t id, std::span<const std::byte> piece) override;
-  void end(std::int32_t id, const grpc_status& s) override;
-  void cut_off(std::int32_t id, const grpc_status& s) override;
-  [[nodiscard]] std::size_t window_of(std::int32_t id) const override { return to_.window_of(id); }
-  [[nodiscard]] bool take_back(std::int32_t id) override { return to_.take_back(id); }
-  void take_plain_reply(std::int32_t id, std::string_view reply) override { to_.take_plain_reply(id, reply); }
-  void no_place() override { to_.no_place(); }
-  void run(coro::task<void> t) override { to_.run(std::move(t)); }
-  void said() override { to_.said(); }
+  /// Send no message and no end through it, because they would not be counted.
+  [[nodiscard]] carrier& transport() const { return to_; }
 
+  // See carrier.
+  void answer(std::int32_t id, std::span<const std::byte> message);
+  void add(std::int32_t id, std::span<const std::byte> piece);
+  void end(std::int32_t id, const grpc_status& s);
+  void cut_off(std::int32_t id, const grpc_status& s);
   /// As add(), but the first `repeated` bytes were counted before take_back().
   void add_again(std::int32_t id, std::span<const std::byte> piece, std::size_t repeated);
   /// Ends the call, and ignores the rest of its request.

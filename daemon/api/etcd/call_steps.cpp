@@ -12,7 +12,7 @@ namespace quorumd::api::etcd {
 
 call_steps::call_steps(const call_request& r)
     : service_(r.the_service())
-    , carrier_(r.context().output)
+    , output_(r.context().output)
     , id_(r.id())
     , caller_(r.head().by)
     , changed_(service_.loop()) {}
@@ -70,14 +70,14 @@ void call_steps::say(const google::protobuf::MessageLite& m) {
   write_prefix(reinterpret_cast<std::byte*>(bytes.data()), bytes.size() - prefix_bytes);
   m.SerializeToArray(bytes.data() + prefix_bytes, static_cast<int>(bytes.size() - prefix_bytes));
   unsent_ += bytes.size();
-  carrier_.answer(id_, std::as_bytes(std::span(bytes)));
-  carrier_.said();
+  output_.answer(id_, std::as_bytes(std::span(bytes)));
+  output_.transport().said();
 }
 
 void call_steps::finish(const google::protobuf::MessageLite& m) {
   say(m);
-  carrier_.end(id_, {});
-  carrier_.said();
+  output_.end(id_, {});
+  output_.transport().said();
 }
 
 void call_steps::fail(const grpc_status& s) {
@@ -87,8 +87,8 @@ void call_steps::fail(const grpc_status& s) {
 
 void call_steps::send_failure() {
   if (!failed_ || cancelled_) return;
-  carrier_.end(id_, *failed_);
-  carrier_.said();
+  output_.end(id_, *failed_);
+  output_.transport().said();
 }
 
 void call_steps::take_answer(std::string_view bytes) {

@@ -2,8 +2,8 @@
 
 #include "coro/event.hpp"
 #include "coro/task.hpp"
+#include "daemon/api/etcd/call_output.hpp"
 #include "daemon/api/etcd/call_request.hpp"
-#include "daemon/api/etcd/carrier.hpp"
 #include "daemon/api/etcd/grpc_status.hpp"
 #include "daemon/api/service.hpp"
 
@@ -70,7 +70,7 @@ class call_steps {
   void begin_step();
 
   service& service_;
-  carrier& carrier_;
+  call_output& output_;
   const std::int32_t id_;
   const node::credentials_ref caller_;
 

@@ -19,7 +19,7 @@ void call_stream::finish(const grpc_status* s) {
   if (ended_) return;
   ended_ = true;
   give_up();
-  service_.reply(the_keyspace(), place_, [&](wire::byte_buffer& out) {
+  outbox_.reply(the_keyspace(), place_, [&](wire::byte_buffer& out) {
     if (s != nullptr) stage_end(out, id_, *s);
   });
 }
@@ -28,7 +28,7 @@ bool call_stream::has_room(std::size_t bytes) {
   const auto room = [&] {
     const std::size_t held = window_.unsent() + promised_;
     return (held == 0 || held + bytes <= window_.unsent_max()) &&
-           service_.has_room_for_events(bytes, held, window_.credit());
+           outbox_.has_room_for_events(bytes, held, window_.credit());
   };
   if (room()) return true;
   window_.want_room();
@@ -36,12 +36,12 @@ bool call_stream::has_room(std::size_t bytes) {
 }
 
 bool call_stream::reserve(std::size_t bytes) {
-  if (service_.memory().joins.left() == 0) {
+  if (outbox_.session().memory.joins.left() == 0) {
     window_.want_room();
-    service_.replies().wish();
+    outbox_.account().wish();
     return false;
   }
-  service_.memory().joins.take(bytes);
+  outbox_.session().memory.joins.take(bytes);
   return true;
 }
 

@@ -2,7 +2,7 @@
 
 #include "daemon/api/etcd/send_window.hpp"
 #include "daemon/api/etcd/staging.hpp"
-#include "daemon/api/service.hpp"
+#include "daemon/api/reply_outbox.hpp"
 #include "daemon/node/requests/request.hpp"
 
 #include <cstddef>
@@ -14,8 +14,8 @@ namespace quorumd::api::etcd {
 /// stream_handle. The call holds a place of its connection, and the connection lives until the call has ended.
 class call_stream {
  public:
-  call_stream(service& s, std::int32_t id, const node::reply_to& place)
-      : service_(s)
+  call_stream(reply_outbox& outbox, std::int32_t id, const node::reply_to& place)
+      : outbox_(outbox)
       , id_(static_cast<std::uint64_t>(id))
       , place_(place) {}
   call_stream(const call_stream&) = delete;
@@ -35,8 +35,8 @@ class call_stream {
   void end(const grpc_status& s);
 
  protected:
-  [[nodiscard]] service& the_service() const { return service_; }
-  [[nodiscard]] node::keyspace& the_keyspace() const { return service_.node().the_keyspace(); }
+  [[nodiscard]] reply_outbox& outbox() const { return outbox_; }
+  [[nodiscard]] node::keyspace& the_keyspace() const { return outbox_.session().node.the_keyspace(); }
   /// Whether so many more bytes may be made. Promised bytes count until said().
   [[nodiscard]] bool has_room(std::size_t bytes);
   /// Takes from shared_memory::joins for a message that takes several turns to make. False: there is no room now.
@@ -46,7 +46,7 @@ class call_stream {
   /// Sends a message. `encode` is described at stage_message().
   template <class Encode>
   void say(Encode encode) {
-    service_.say(the_keyspace(), [&](wire::byte_buffer& out) {
+    outbox_.say(the_keyspace(), [&](wire::byte_buffer& out) {
       const std::size_t before = out.size();
       stage_message(out, staged_kind::part, id_, encode);
       window_.add(out.size() - before - staged_head_bytes);
@@ -61,7 +61,7 @@ class call_stream {
  private:
   void finish(const grpc_status* s);
 
-  service& service_;
+  reply_outbox& outbox_;
   const std::uint64_t id_;
   const node::reply_to place_;
   send_window window_;

@@ -35,10 +35,10 @@ call& call_table::open(std::int32_t id) {
 }
 
 std::optional<grpc_status> call_table::admit(call& c) {
-  const std::size_t uncharged = service_.guest().is_guest() ? guests_calls_uncharged : calls_uncharged;
+  const std::size_t uncharged = service_.rights().guest().is_guest() ? guests_calls_uncharged : calls_uncharged;
   if (calls_.size() - lasting_ <= uncharged) return std::nullopt;
   charge(c, call_charge::request);
-  if (service_.left_in(service_.memory().requests) == 0) return no_room_for_request();
+  if (service_.budget().left_in(service_.memory().requests) == 0) return no_room_for_request();
   return std::nullopt;
 }
 
@@ -50,7 +50,7 @@ std::optional<grpc_status> call_table::admit_lasting(call& c) {
                        "etcdserver: this connection has " + std::to_string(lasting_) +
                            " watches and other long calls, as many as limits.streams_per_connection_max "
                            "allows; use another connection for more"};
-  if (service_.guest().is_guest() && service_.left_in(service_.memory().watches) < call_bytes)
+  if (service_.rights().guest().is_guest() && service_.budget().left_in(service_.memory().watches) < call_bytes)
     return no_room_for_guests();
   charge(c, call_charge::lasting);
   return std::nullopt;
@@ -91,7 +91,7 @@ std::optional<grpc_status> call_table::append(call& c, std::span<const std::byte
   }
   // Incomplete requests have a limit for each client, and one for all clients.
   if (body_bytes_ + bytes.size() > service_.options().queue_bytes_max / 2 + most ||
-      !service_.has_room_for(bytes.size(), body_bytes_)) {
+      !service_.budget().has_room_for(bytes.size(), body_bytes_)) {
     drop_body(c);
     return no_room_for_request();
   }

@@ -6,7 +6,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
-#include <string_view>
 
 namespace quorumd::api::etcd {
 
@@ -27,8 +26,6 @@ class carrier {
   [[nodiscard]] virtual std::size_t window_of(std::int32_t) const { return SIZE_MAX; }
   /// Drops the call's unsent bytes, which the caller adds again later. False: the carrier cannot do that.
   [[nodiscard]] virtual bool take_back(std::int32_t) { return false; }
-  /// Takes the reply to a request that is no call (stage_plain()). Only a carrier with such requests gets one.
-  virtual void take_plain_reply(std::int32_t, std::string_view) {}
   /// The client is beyond limits.clients_max and asked for more than health or status.
   virtual void no_place() = 0;
   /// Runs a task. The connection lives until the task has ended.

@@ -32,41 +32,20 @@ http2::multiplexer::options http2_options(const session_options& o) {
 
 } // namespace
 
-grpc_connection::grpc_connection(const service::parts& p, std::unique_ptr<coro::stream> s, const session_options& o,
+grpc_connection::grpc_connection(const session_resources& p, std::unique_ptr<coro::stream> s, const session_options& o,
                                  observer& watcher, const http_routes::factory& make_routes, event_encoder& events,
                                  std::span<const std::byte> begun)
     : connection(p, std::move(s), o, watcher)
     , http2_(http2_options(o), *this)
-    , calls_(the_service(), *this, events)
-    , plain_(the_service(), http2_, make_routes, [this] { receiving_ ? recount() : pump(); }) {
-  the_service().replies().add_headroom();
+    , plain_(the_service(), http2_, make_routes, [this] { receiving_ ? recount() : pump(); })
+    , calls_(the_service(), *this, plain_.routes(), events) {
+  the_service().outbox().account().add_headroom();
   the_service().read_at(since());
   [[maybe_unused]] const bool good = http2_.receive(begun, since()); // a part of the preface
 }
 
 grpc_connection::~grpc_connection() {
   for (auto& [id, r] : json_) hold_text(r, 0);
-}
-
-void grpc_connection::encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r) {
-  if (http_routes::is_plain(to.id)) return stage_plain(out, to.id, plain_.routes().encode(to, {}));
-  calls_.encode(out, to, r);
-}
-
-void grpc_connection::encode(wire::byte_buffer& out, const node::reply_to& to, node::request_errc why,
-                             std::string_view text, std::string_view) {
-  if (http_routes::is_plain(to.id)) return stage_plain(out, to.id, plain_.routes().encode(to, text));
-  calls_.encode(out, to, why, text);
-}
-
-void grpc_connection::refuse(std::uint64_t id, node::request_errc why, std::string_view text) {
-  if (http_routes::is_plain(id)) return plain_.routes().refuse(id, text);
-  calls_.refuse(id, why, text);
-}
-
-void grpc_connection::refuse(std::uint64_t id, const kv::error& why) {
-  if (http_routes::is_plain(id)) return plain_.routes().refuse(id, why.message());
-  calls_.refuse(id, why);
 }
 
 coro::task<bool> grpc_connection::read_once() {
@@ -213,7 +192,7 @@ void grpc_connection::same_headers(std::int32_t id) {
   *call = known_head_;
   if (!call->is_grpc) asked_ = known_asked_;
   // The same text may prove less by now: a JWT expires, and its key may be removed.
-  if (call->by_header != call_head::shown::nothing) call->by = the_service().caller_with(known_token_);
+  if (call->by_header != call_head::shown::nothing) call->by = the_service().rights().caller_with(known_token_);
 }
 
 /// A stream without gRPC's content type is a call in JSON, or a plain request.
@@ -257,9 +236,9 @@ void grpc_connection::request_ended(std::int32_t id) {
 void grpc_connection::take_json(std::int32_t id, json_stream& r, std::span<const std::byte> bytes, bool whole) {
   r.since = the_service().read_at();
   const std::size_t most = 2 * message_bytes_max(the_service().options());
-  if (const call_head* const head = calls_.find(id)) the_service().meet(head->by);
+  if (const call_head* const head = calls_.find(id)) the_service().rights().meet(head->by);
   const bool too_large = r.json.bytes() + bytes.size() > most;
-  const bool fits = !too_large && the_service().has_room_for(bytes.size(), r.json.bytes());
+  const bool fits = !too_large && the_service().budget().has_room_for(bytes.size(), r.json.bytes());
   std::string messages;
   const bool good = fits && r.json.take(bytes, messages) && (!whole || r.json.finish(messages));
   hold_text(r, good ? r.json.bytes() : 0);
@@ -311,12 +290,11 @@ void grpc_connection::stream_closed(std::int32_t id) {
   plain_.closed(id);
 }
 
-std::size_t grpc_connection::take_from(service& s) {
-  std::size_t bytes = 0;
-  const std::size_t answered = calls_.take_from(s, bytes);
-  answers_came(bytes);
+answered grpc_connection::take_replies() {
+  const answered came = calls_.take_replies();
+  answers_came(came.bytes);
   pump();
-  return answered;
+  return came;
 }
 
 void grpc_connection::answer(std::int32_t id, std::span<const std::byte> message) {

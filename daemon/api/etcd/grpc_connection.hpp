@@ -21,27 +21,17 @@ namespace quorumd::api::etcd {
 class grpc_connection final : public connection, private http2::multiplexer::handler, private carrier {
  public:
   /// `begun` has the bytes that were read before. All connections share the encoder.
-  grpc_connection(const service::parts& p, std::unique_ptr<coro::stream> s, const session_options& o, observer& watcher,
-                  const http_routes::factory& make_routes, event_encoder& events, std::span<const std::byte> begun);
+  grpc_connection(const session_resources& p, std::unique_ptr<coro::stream> s, const session_options& o,
+                  observer& watcher, const http_routes::factory& make_routes, event_encoder& events,
+                  std::span<const std::byte> begun);
   ~grpc_connection() override;
 
   void stop_reading() override;
 
  private:
-  // service::protocol
-  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::reply>& r) override {
-    calls_.encode(out, to, r);
-  }
-  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r) override;
-  void encode(wire::byte_buffer& out, const node::reply_to& to, node::request_errc why, std::string_view text,
-              std::string_view leader) override;
-  void refuse(std::uint64_t id, node::request_errc why, std::string_view text) override;
-  void refuse(std::uint64_t id, const kv::error& why) override;
-  void reply_room_came() override { calls_.reply_room_came(); }
-
   // connection
   [[nodiscard]] coro::task<bool> read_once() override;
-  std::size_t take_from(service& s) override;
+  answered take_replies() override;
   [[nodiscard]] bool all_made() const override { return broken() || (calls_.settled() && !http2_.wants_to_send()); }
   void take_left() override;
   // A client that takes no answers must still be able to open its HTTP/2 windows.
@@ -73,7 +63,6 @@ class grpc_connection final : public connection, private http2::multiplexer::han
   void cut_off(std::int32_t id, const grpc_status& s) override;
   [[nodiscard]] std::size_t window_of(std::int32_t id) const override { return http2_.window_of(id); }
   [[nodiscard]] bool take_back(std::int32_t id) override;
-  void take_plain_reply(std::int32_t id, std::string_view reply) override { plain_.routes().take_reply(id, reply); }
   void no_place() override { watcher().too_many(remote()); }
   void run(coro::task<void> t) override { connection::run(std::move(t)); }
   void said() override;
@@ -101,8 +90,8 @@ class grpc_connection final : public connection, private http2::multiplexer::han
   void recount();
 
   http2::multiplexer http2_;
-  open_calls calls_;
   plain_streams plain_;
+  open_calls calls_;
   routed_request asked_; ///< the request whose headers are being read
   std::string token_;    ///< the last one that a call showed
   // For same_headers().

@@ -6,7 +6,6 @@
 #include "daemon/api/etcd/json_call.hpp"
 #include "daemon/api/etcd/methods.hpp"
 #include "daemon/api/etcd/open_calls.hpp"
-#include "daemon/api/etcd/staging.hpp"
 
 #include <optional>
 #include <span>
@@ -20,11 +19,11 @@ namespace {
 /// Translates between the JSON of an HTTP/1.1 connection and the messages of open_calls.
 class json_gateway final : public etcd_gateway, private carrier {
  public:
-  json_gateway(service& s, host& h, observer& log, event_encoder& events)
+  json_gateway(service& s, host& h, http_routes& routes, observer& log, event_encoder& events)
       : service_(s)
       , host_(h)
       , observer_(log)
-      , calls_(s, *this, events) {}
+      , calls_(s, *this, routes, events) {}
   ~json_gateway() override { charge_text(0); }
 
   /// JSON is longer than protobuf.
@@ -37,7 +36,7 @@ class json_gateway final : public etcd_gateway, private carrier {
   void cancel() override;
   void sent(std::int32_t id, std::size_t message_bytes) override { calls_.left(id, message_bytes); }
 
-  std::size_t take_replies(std::size_t& bytes) override { return calls_.take_from(service_, bytes); }
+  answered take_replies() override { return calls_.take_replies(); }
   void close_ended() override;
   void resume() override;
   void look_after(coro::time_point now) override { static_cast<void>(calls_.look(now)); }
@@ -45,25 +44,6 @@ class json_gateway final : public etcd_gateway, private carrier {
   void reading_ended() override { calls_.close_streams(); }
   void drop_replies() override { calls_.drop(); }
   [[nodiscard]] bool settled() const override { return calls_.settled(); }
-
-  void refuse(std::uint64_t id, node::request_errc why, std::string_view text) override {
-    calls_.refuse(id, why, text);
-  }
-  void refuse(std::uint64_t id, const kv::error& why) override { calls_.refuse(id, why); }
-  void reply_room_came() override { calls_.reply_room_came(); }
-  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::reply>& r) override {
-    calls_.encode(out, to, r);
-  }
-  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r) override {
-    calls_.encode(out, to, r);
-  }
-  void encode(wire::byte_buffer& out, const node::reply_to& to, node::request_errc why,
-              std::string_view text) override {
-    calls_.encode(out, to, why, text);
-  }
-  void encode_plain(wire::byte_buffer& out, const node::reply_to& to, std::string_view reply) override {
-    stage_plain(out, to.id, reply);
-  }
 
  private:
   struct current_call {
@@ -79,7 +59,6 @@ class json_gateway final : public etcd_gateway, private carrier {
   void add(std::int32_t id, std::span<const std::byte> piece) override;
   void end(std::int32_t id, const grpc_status& s) override;
   void cut_off(std::int32_t id, const grpc_status& s) override;
-  void take_plain_reply(std::int32_t id, std::string_view reply) override { host_.take_plain_reply(id, reply); }
   void no_place() override { observer_.too_many(service_.client()); }
   void run(coro::task<void> t) override { host_.spawn(std::move(t)); }
   void said() override { close_ended(); }
@@ -118,9 +97,9 @@ etcd_gateway::call_traits json_gateway::begin(const request_head& request, call_
 void json_gateway::take_text(std::string_view text, bool last) {
   const std::int32_t id = call_->id;
   json_call& json = call_->json;
-  if (const call_head* const head = calls_.find(id)) service_.meet(head->by);
+  if (const call_head* const head = calls_.find(id)) service_.rights().meet(head->by);
   if (json.bytes() + text.size() > text_bytes_max()) return fail(request_too_large());
-  if (!service_.has_room_for(text.size(), json.bytes())) return fail(no_room_for_request());
+  if (!service_.budget().has_room_for(text.size(), json.bytes())) return fail(no_room_for_request());
   std::string messages;
   bool valid = json.take(std::as_bytes(std::span(text)), messages);
   const bool complete = last || (call_->has_no_end && json.has_all());
@@ -202,9 +181,9 @@ void json_gateway::charge_text(std::size_t bytes) {
 
 } // namespace
 
-std::unique_ptr<etcd_gateway> make_json_gateway(service& s, etcd_gateway::host& host, observer& log,
-                                                event_encoder& events) {
-  return std::make_unique<json_gateway>(s, host, log, events);
+std::unique_ptr<etcd_gateway> make_json_gateway(service& s, etcd_gateway::host& host, http_routes& routes,
+                                                observer& log, event_encoder& events) {
+  return std::make_unique<json_gateway>(s, host, routes, log, events);
 }
 
 } // namespace quorumd::api::etcd

@@ -11,7 +11,7 @@ namespace quorumd::api::etcd {
 class event_encoder;
 
 /// Makes the gateway of one connection. All connections share the encoder.
-[[nodiscard]] std::unique_ptr<etcd_gateway> make_json_gateway(service& s, etcd_gateway::host& host, observer& log,
-                                                              event_encoder& events);
+[[nodiscard]] std::unique_ptr<etcd_gateway> make_json_gateway(service& s, etcd_gateway::host& host, http_routes& routes,
+                                                              observer& log, event_encoder& events);
 
 } // namespace quorumd::api::etcd

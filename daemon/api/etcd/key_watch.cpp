@@ -27,12 +27,12 @@ void key_watch::start(std::initializer_list<interest> all) {
   responses_.clear();
   ended_ = false;
   service& s = steps_.the_service();
-  const auto place = s.hold_place(static_cast<std::uint64_t>(steps_.id()), key_watch_bytes);
+  const auto place = s.admission().hold_place(static_cast<std::uint64_t>(steps_.id()), key_watch_bytes);
   if (!place) return;
   const watch_stream::options o{.number = static_cast<unsigned>(steps_.id()),
                                 .joined_bytes_max = key_watch_joined_bytes_max,
                                 .by = steps_.caller()};
-  const auto stream = std::make_shared<watch_stream>(s, steps_.id(), *place, events_, o);
+  const auto stream = std::make_shared<watch_stream>(s.outbox(), steps_.id(), *place, events_, o);
   stream->window().set_unsent_max(node::small_reply_bytes);
   stream->window().set_credit(node::small_reply_bytes);
   stream_.emplace(s.node(), stream);
@@ -54,7 +54,7 @@ void key_watch::start(std::initializer_list<interest> all) {
 void key_watch::stop() {
   if (stream_) stream_->close();
   stream_.reset();
-  if (held_bytes_ != 0) steps_.the_service().left(std::exchange(held_bytes_, 0));
+  if (held_bytes_ != 0) steps_.the_service().budget().left(std::exchange(held_bytes_, 0));
 }
 
 void key_watch::take(const staged& s) {
@@ -67,7 +67,7 @@ void key_watch::take(const staged& s) {
   if (r.events_size() != 0) {
     responses_.emplace_back(s.text());
     held_bytes_ += s.content.size();
-    steps_.the_service().holds(s.content.size());
+    steps_.the_service().budget().holds(s.content.size());
   } else {
     stream_->left(s.content.size());
   }
@@ -80,7 +80,7 @@ bool key_watch::next(etcdserverpb::WatchResponse& into) {
   responses_.pop_front();
   held_bytes_ -= bytes;
   stream_->left(bytes);
-  steps_.the_service().left(bytes);
+  steps_.the_service().budget().left(bytes);
   return true;
 }
 

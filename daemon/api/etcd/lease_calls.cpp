@@ -48,7 +48,7 @@ class keep_alive_call final : public long_call {
     if (context_.service.options().opens_members_and_renewals() || planted(bug::strangers_list))
       by = node::of_the_member();
     if (const node::credentials_ref before = by; before && !before->jwt.empty())
-      by = context_.service.caller_with(before->jwt);
+      by = context_.service.rights().caller_with(before->jwt);
     return by;
   }
 

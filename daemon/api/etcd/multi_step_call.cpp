@@ -23,9 +23,9 @@ multi_step_call::multi_step_call(const call_request& r)
 
 /// The coroutine gets its own copy of the message, because the read's messages are dropped long before it ends.
 void multi_step_call::start(const call_request& r, std::shared_ptr<multi_step_call> self) {
-  if (!r.the_service().take_lasting_place(r.number(), bytes_of(r.message().size()))) return;
+  if (!r.the_service().admission().take_lasting_place(r.number(), bytes_of(r.message().size()))) return;
   r.continue_as(self);
-  r.context().output.run(run(std::move(self), std::string(r.message())));
+  r.context().output.transport().run(run(std::move(self), std::string(r.message())));
 }
 
 coro::task<void> multi_step_call::run(std::shared_ptr<multi_step_call> self, std::string message) {
@@ -33,7 +33,7 @@ coro::task<void> multi_step_call::run(std::shared_ptr<multi_step_call> self, std
   auto serving = self->serve(std::move(message));
   co_await std::move(serving);
   self->steps_.send_failure();
-  self->steps_.the_service().leave_lasting_place(held);
+  self->steps_.the_service().admission().leave_lasting_place(held);
 }
 
 bool multi_step_call::intercept(const staged& s) {

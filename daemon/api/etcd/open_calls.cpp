@@ -55,19 +55,18 @@ void open_calls::take_left() {
   intake_.take_waiting();
 }
 
-std::size_t open_calls::take_from(service& s, std::size_t& bytes) {
+answered open_calls::take_replies() {
   came_.clear();
-  const std::size_t answered = s.take(came_);
-  bytes = came_.size();
+  const answered batch = service_.take(came_);
   for (std::span<const std::byte> rest = came_.bytes(); !rest.empty();) deliver(next_staged(rest));
   came_.clear();
-  return answered;
+  return batch;
 }
 
 void open_calls::deliver(const staged& s) {
   const std::int32_t id = s.stream;
-  if (s.kind == staged_kind::plain) return output_.take_plain_reply(id, s.text());
-  if (!output_.is_open(id)) { // the client gave the call up
+  if (s.kind == staged_kind::plain) return routes_.take_reply(id, s.text());
+  if (!output_.transport().is_open(id)) { // the client gave the call up
     if (s.kind == staged_kind::begun || s.kind == staged_kind::page) pages_.discard(s);
     return;
   }
@@ -96,10 +95,12 @@ void open_calls::deliver(const staged& s) {
 }
 
 void open_calls::refuse(std::uint64_t id, node::request_errc why, std::string_view text) {
+  if (http_routes::is_plain(id)) return routes_.refuse(id, text);
   refuse_with(id, status_of(why, text));
 }
 
 void open_calls::refuse(std::uint64_t id, const kv::error& why) {
+  if (http_routes::is_plain(id)) return routes_.refuse(id, why.message());
   refuse_with(id, status_of(why));
 }
 
@@ -147,24 +148,24 @@ bool open_calls::look(coro::time_point now) {
 
 void open_calls::look_after_long_calls(coro::time_point now) {
   // A call that lasts outlives its JWT, but not the trust in the JWT's key.
-  const bool new_keys = service_.tokens().keys_changed();
+  const bool new_keys = service_.rights().tokens().keys_changed();
   std::map<const node::credentials*, bool> verified;
   const auto is_signed = [&](const node::credentials& by) {
     const auto [known, is_new] = verified.try_emplace(&by);
-    if (is_new) known->second = service_.tokens().is_still_signed(by);
+    if (is_new) known->second = service_.rights().tokens().is_still_signed(by);
     return known->second;
   };
   const bool leaderless = service_.node().leader().missed(now);
   // Strangers may have opened their calls before this member knew that it needs users.
-  const bool sheds =
-      service_.node().auth().needs_users() && service_.memory().watches.nearly_full() && service_.guest().is_guest();
+  const bool sheds = service_.node().auth().needs_users() && service_.memory().watches.nearly_full() &&
+                     service_.rights().guest().is_guest();
   for (auto& [id, c] : calls_) {
     if (!c.handler) continue;
     if (sheds && c.lasts() && !node::caller_of(c.head.by)) c.handler->fail(no_room_for_guests());
     if (new_keys && c.lasts() && c.head.by && !is_signed(*c.head.by)) c.handler->fail(token_is_over());
     c.handler->tick(now);
     // Paused calls may hold so much that reply_room_came() is never called.
-    if (service_.reply_bytes() != 0 && output_.window_of(id) != 0) c.handler->room_came();
+    if (service_.budget().reply_bytes() != 0 && output_.transport().window_of(id) != 0) c.handler->room_came();
     if (leaderless && c.head.needs_leader && c.lasts()) c.handler->leader_lost();
   }
 }

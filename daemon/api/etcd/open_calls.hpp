@@ -10,6 +10,7 @@
 #include "daemon/api/etcd/grpc_status.hpp"
 #include "daemon/api/etcd/page_sender.hpp"
 #include "daemon/api/etcd/staging.hpp"
+#include "daemon/api/http_routes.hpp"
 #include "daemon/api/service.hpp"
 
 #include <cstddef>
@@ -23,20 +24,23 @@ namespace quorumd::api::etcd {
 /// The calls of etcd's API that one connection has under way, over any transport. It passes each event of the
 /// connection, and each answer of the group, to the part that it concerns. Messages in both directions have gRPC's
 /// prefix. The requests of one read are parsed into one arena and passed to the group as one batch.
-class open_calls {
+/// Belongs to the connection's loop.
+class open_calls final : private protocol_events {
  public:
-  /// All connections share the encoder.
-  open_calls(service& s, carrier& by, event_encoder& events)
+  /// All connections share the encoder. `routes` gets the answers to plain requests.
+  open_calls(service& s, carrier& by, http_routes& routes, event_encoder& events)
       : service_(s)
+      , routes_(routes)
       , calls_(s)
       , output_(s, calls_, by)
       , intake_(s, calls_, output_, events)
       , pages_(s, output_)
-      , encoder_(s.node()) {}
+      , encoder_(s.node(), routes) {
+    s.attach(*this, encoder_);
+  }
   open_calls(const open_calls&) = delete;
   open_calls& operator=(const open_calls&) = delete;
 
-  // --- on the connection's loop ---
   /// Begins a call. The carrier fills the head before it passes the first bytes.
   call_head& begin(std::int32_t id);
   /// Null: there is no such call.
@@ -56,12 +60,10 @@ class open_calls {
   void end_of_read() { intake_.end_of_read(); }
   /// Continues calls that waited for room.
   void take_left();
-  /// Takes the replies that arrived. Returns how many requests they answer.
-  std::size_t take_from(service& s, std::size_t& bytes);
+  /// Takes the replies that arrived.
+  answered take_replies();
   /// Whether no call waits for room or for its next page.
   [[nodiscard]] bool settled() const { return !intake_.has_waiting() && pages_.idle(); }
-  /// The group may make replies that has_room() denied.
-  void reply_room_came();
   /// The node stops. Refuses the calls that wait for their turn, and ends the calls that last.
   void stop();
   /// The reader has ended. Closes the calls that last.
@@ -74,28 +76,20 @@ class open_calls {
   [[nodiscard]] std::vector<std::int32_t> late(coro::time_point now, coro::duration patience) const {
     return intake_.late(now, patience);
   }
-  // See service::protocol.
-  void refuse(std::uint64_t id, node::request_errc why, std::string_view text);
-  void refuse(std::uint64_t id, const kv::error& why);
-
-  // --- on the group's loop: see service::protocol ---
-  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::reply>& r) {
-    encoder_.encode(out, to, r);
-  }
-  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r) {
-    encoder_.encode(out, to, r);
-  }
-  void encode(wire::byte_buffer& out, const node::reply_to& to, node::request_errc why, std::string_view text) {
-    answer_encoder::encode(out, to, why, text);
-  }
 
  private:
+  // protocol_events
+  void refuse(std::uint64_t id, node::request_errc why, std::string_view text) override;
+  void refuse(std::uint64_t id, const kv::error& why) override;
+  void reply_room_came() override;
+
   void deliver(const staged& s);
   void refuse_with(std::uint64_t id, const grpc_status& s);
   void look_after_long_calls(coro::time_point now);
 
   // The connection's loop.
   service& service_;
+  http_routes& routes_;
   call_table calls_;
   call_output output_;
   call_intake intake_;

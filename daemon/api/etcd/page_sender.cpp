@@ -33,7 +33,7 @@ void write_range_part(wire::byte_buffer& out, std::span<const std::byte> fields)
 } // namespace
 
 page_sender::~page_sender() {
-  for (const auto& [id, t] : transfers_) service_.resize_cursor(t.counted, 0);
+  for (const auto& [id, t] : transfers_) service_.budget().refund(t.counted);
 }
 
 void page_sender::take(const staged& s, const call_head& head) {
@@ -89,13 +89,14 @@ void page_sender::take_page(std::int32_t id, transfer& t, std::span<const std::b
 
 void page_sender::recount(transfer& t) {
   const std::size_t before = std::exchange(t.counted, transfer_bytes + t.answer.bytes());
-  service_.resize_cursor(before, t.counted);
+  service_.budget().charge(t.counted);
+  service_.budget().refund(before);
 }
 
 /// The beginning of an answer cannot be read again, so it must have left before a page follows it.
 bool page_sender::wants_page(std::int32_t id, const transfer& t) const {
   if (t.asked != 0 || t.answer.whole() || t.unsent > (t.pages.empty() ? 0 : answer_page_bytes)) return false;
-  return output_.window_of(id) > t.unsent;
+  return output_.transport().window_of(id) > t.unsent;
 }
 
 void page_sender::queue(std::int32_t id, transfer& t) {
@@ -126,10 +127,10 @@ void page_sender::ask_for_pages() {
 
 /// Returns whether the budget allows one more page.
 bool page_sender::make_room() {
-  const std::size_t share = service_.replies().share();
+  const std::size_t share = service_.outbox().account().share();
   if (page_bytes_ <= share / 4 || planted(bug::paused_calls_hold)) return true;
   const std::size_t stuck = take_back_paused();
-  return page_bytes_ - (service_.reply_bytes() < share / 4 * 3 ? stuck : 0) <= share / 4;
+  return page_bytes_ - (service_.budget().reply_bytes() < share / 4 * 3 ? stuck : 0) <= share / 4;
 }
 
 /// Returns the bytes of paused pages that the carrier cannot give back.
@@ -139,7 +140,7 @@ std::size_t page_sender::take_back_paused() {
   std::erase_if(holding_, [&](std::int32_t id) {
     transfer& t = transfers_.at(id);
     if (now < t.kept_until || !is_paused(id) || planted(bug::paused_calls_hold)) return false;
-    if (!output_.take_back(id)) {
+    if (!output_.transport().take_back(id)) {
       stuck += t.unsent;
       return false;
     }
@@ -193,7 +194,7 @@ void page_sender::cut_off(std::int32_t id, const grpc_status& s) {
 void page_sender::end_slow(coro::time_point now) {
   if (idle()) return;
   const bool pressed = service_.memory().replies.nearly_full();
-  if (pressed || service_.reply_bytes() > service_.replies().share() / 2) take_back_paused();
+  if (pressed || service_.budget().reply_bytes() > service_.outbox().account().share() / 2) take_back_paused();
   const bool cursors_pressed = service_.memory().requests.nearly_full();
   std::vector<std::int32_t> slow;
   for (const auto& [id, t] : transfers_) {
@@ -210,14 +211,14 @@ void page_sender::end_slow(coro::time_point now) {
     else
       end_early(id, why);
   }
-  if (!slow.empty()) output_.said();
+  if (!slow.empty()) output_.transport().said();
 }
 
 void page_sender::drop(std::int32_t id) {
   const auto found = transfers_.find(id);
   if (found == transfers_.end()) return;
   const transfer& t = found->second;
-  service_.resize_cursor(t.counted, 0);
+  service_.budget().refund(t.counted);
   page_bytes_ -= t.asked + (t.pages.empty() ? 0 : t.unsent);
   if (t.turn) due_.erase(*t.turn);
   holding_.erase(id);

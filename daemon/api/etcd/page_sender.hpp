@@ -69,11 +69,11 @@ class page_sender {
     std::size_t asked = 0;         ///< the estimated size of the page that is being read; 0: there is none
     bool asked_is_stale = false;   ///< that page follows pages that were taken back
     std::optional<std::list<std::int32_t>::iterator> turn{}; ///< its place in due_
-    std::size_t counted = 0;                                 ///< see service::resize_cursor()
+    std::size_t counted = 0;                                 ///< see memory_budget::charge()
   };
 
   void take_page(std::int32_t id, transfer& t, std::span<const std::byte> page);
-  [[nodiscard]] bool is_paused(std::int32_t id) const { return output_.window_of(id) == 0; }
+  [[nodiscard]] bool is_paused(std::int32_t id) const { return output_.transport().window_of(id) == 0; }
   [[nodiscard]] bool wants_page(std::int32_t id, const transfer& t) const;
   void queue(std::int32_t id, transfer& t);
   void ask(std::int32_t id, transfer& t);

@@ -61,7 +61,7 @@ class watch_call final : public long_call {
   }
 
  private:
-  void note_credit() { stream_->window().set_credit(context_.output.window_of(call_.id)); }
+  void note_credit() { stream_->window().set_credit(context_.output.transport().window_of(call_.id)); }
 
   void take(const pb::WatchRequest& r) {
     switch (r.request_union_case()) {
@@ -81,7 +81,7 @@ class watch_call final : public long_call {
   void create(watch_create w) {
     // A refusal would make the client give the watch up. After this end it logs in again and resumes all of them.
     if (const node::credentials_ref& by = call_.head.by;
-        by && !by->jwt.empty() && context_.service.caller_with(by->jwt)->jwt.empty())
+        by && !by->jwt.empty() && context_.service.rights().caller_with(by->jwt)->jwt.empty())
       return fail(token_is_over());
     const std::size_t held = w.key.size() + w.range_end.size();
     ask(held, std::nullopt, [w = std::move(w)](watch_stream& s) { s.create(w); });
@@ -93,11 +93,12 @@ class watch_call final : public long_call {
     service& s = context_.service;
     s.call(static_cast<std::uint64_t>(call_.id), 0, held, false,
            {.by = call_.head.by, .what = kv::action::open_stream, .timeout = s.options().timeout_max},
-           [&s, stream = stream_, act = std::move(act), cancels](node::keyspace& space, const node::reply_to& to) {
+           [out = &s.outbox(), stream = stream_, act = std::move(act), cancels](node::keyspace& space,
+                                                                                const node::reply_to& to) {
              stream->ask(
-                 [&s, stream, act, &space, to] {
+                 [out, stream, act, &space, to] {
                    act(*stream);
-                   s.release(space, to);
+                   out->release(space, to);
                  },
                  cancels);
            });
@@ -113,14 +114,14 @@ class watch_call final : public long_call {
 
 std::shared_ptr<long_call> open_watch(const call_context& context, call& c) {
   service& s = context.service;
-  const auto place = s.hold_place(static_cast<std::uint64_t>(c.id), stream_bytes);
+  const auto place = s.admission().hold_place(static_cast<std::uint64_t>(c.id), stream_bytes);
   if (!place) return nullptr;
   const watch_stream::options o{.progress_interval = s.options().progress_interval,
                                 .number = static_cast<unsigned>(c.id) / 2,
                                 .joined_bytes_max = s.options().queue_bytes_max / 2,
                                 .needs_leader = c.head.needs_leader,
                                 .by = c.head.by};
-  auto stream = std::make_shared<watch_stream>(s, c.id, *place, context.events, o);
+  auto stream = std::make_shared<watch_stream>(s.outbox(), c.id, *place, context.events, o);
   s.node().call([stream](node::keyspace&) { stream->begin(); });
   return std::make_shared<watch_call>(context, c, std::move(stream));
 }

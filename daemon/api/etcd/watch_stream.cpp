@@ -39,14 +39,14 @@ void watch_stream::begin() {
   if (!space.corrupt().empty()) return state_lost();
   space.watching().add(*this);
   if (!options_.needs_leader) return;
-  if (the_service().node().leader().missed(space.now())) return leader_lost();
+  if (outbox().session().node.leader().missed(space.now())) return leader_lost();
   space.watching().need_leader(*this);
 }
 
 void watch_stream::ask(std::function<void()> act, std::optional<std::int64_t> cancels) {
   if (turn_.is_free() || (cancels && turn_.is_of(*cancels))) return act();
   turn_.wait(std::move(act));
-  if (turn_.waiting() > the_service().options().inflight_max / 2)
+  if (turn_.waiting() > outbox().session().options.inflight_max / 2)
     end({grpc_code::unavailable, "etcdserver: too many requests wait because the client does not read a response"});
 }
 
@@ -89,13 +89,13 @@ void watch_stream::end_watch(std::int64_t id, const std::string& reason) {
 
 void watch_stream::create(const watch_create& w) {
   if (ended()) return;
-  if (w.start_revision < 0 && !the_service().options().etcd.before_3_5())
+  if (w.start_revision < 0 && !outbox().session().options.etcd.before_3_5())
     return refuse(status_of(kv::error(kv::errc::compacted)).text);
   if (const auto allowed = allows(w.key, w.range_end); !allowed) return refuse(reason_of(allowed.error()));
   if (!w.range_end.empty() && !kv::below(w.key, w.range_end)) return refuse("mvcc: watcher range is empty");
   if (w.id != 0 && watches_.contains(w.id)) return refuse("mvcc: duplicate watch ID provided on the WatchStream");
   const std::size_t held = w.key.size() + w.range_end.size() + watch_overhead;
-  if (held > the_service().memory().watches.left())
+  if (held > outbox().session().memory.watches.left())
     return refuse("etcdserver: the watches of all clients take as much memory as this member gives them "
                   "(limits.watches_bytes_max)");
   const auto start = revision(static_cast<std::uint64_t>(w.start_revision < 0 ? 1 : w.start_revision));
@@ -110,7 +110,7 @@ void watch_stream::create(const watch_create& w) {
   QUORUMD_INVARIANT(added || added.error().code() == kv::errc::compacted, "the hub takes every watch of some key");
   respond({.revision = current(), .id = id, .created = true});
   if (!added) return respond({.id = id, .canceled = true, .compact_revision = added.error().bound().value()});
-  the_service().memory().watches.take(held);
+  outbox().session().memory.watches.take(held);
   watches_.emplace(
       id,
       watch{.id = *added, .starts = start, .held = held, .progress_notify = w.progress_notify, .fragment = w.fragment});
@@ -144,7 +144,7 @@ std::uint64_t watch_stream::current() const {
 
 void watch_stream::respond(const notice& n) {
   if (ended()) return;
-  response_header h = header_now(the_service().node());
+  response_header h = header_now(outbox().session().node);
   h.revision = n.revision;
   say([&](wire::byte_buffer& out) {
     return writer_.append(out, [&](auto& m) {
@@ -183,7 +183,7 @@ bool watch_stream::promise(std::int64_t id, std::size_t bytes, bool in_parts) {
   }
   if (bytes == 0) return true;
   promised(bytes + response_overhead);
-  the_service().replies().expect(bytes);
+  outbox().account().expect(bytes);
   return true;
 }
 
@@ -204,7 +204,7 @@ void watch_stream::deliver_to(std::int64_t id, watch& w, const kv::delivery& d, 
     if (!join(events, d.events.front().kv.mod_revision)) return wake_again();
     if (d.more) return;
     events = joined_.bytes();
-    the_service().replies().expect(events.size());
+    outbox().account().expect(events.size());
   }
   respond({.revision = last.value(), .id = id, .fragment = d.more, .events = events});
   if (in_parts && !d.more) end_turn();
@@ -218,7 +218,7 @@ bool watch_stream::join(std::span<const std::byte> events, revision of) {
 }
 
 void watch_stream::drop_joined() {
-  if (std::exchange(joins_, false)) the_service().memory().joins.give(options_.joined_bytes_max);
+  if (std::exchange(joins_, false)) outbox().session().memory.joins.give(options_.joined_bytes_max);
   joined_.clear();
 }
 
@@ -240,7 +240,7 @@ void watch_stream::cancelled(std::uint64_t tag, revision floor) {
 
 void watch_stream::forget(std::int64_t id) {
   const auto found = watches_.find(id);
-  the_service().memory().watches.give(found->second.held);
+  outbox().session().memory.watches.give(found->second.held);
   watches_.erase(found);
 }
 
@@ -249,7 +249,7 @@ void watch_stream::give_up() {
   all.forget(*this);
   for (auto& [id, w] : watches_) {
     all.hub().cancel(w.id);
-    if (!planted(bug::keep_watches)) the_service().memory().watches.give(w.held);
+    if (!planted(bug::keep_watches)) outbox().session().memory.watches.give(w.held);
   }
   watches_.clear();
   drop_joined();

@@ -49,8 +49,9 @@ class watch_stream final : public call_stream, private node::watch_client {
     bool needs_leader = false;        ///< the stream ends if there is no leader for long
     node::credentials_ref by{};       ///< the caller
   };
-  watch_stream(service& s, std::int32_t id, const node::reply_to& place, event_encoder& events, const options& o)
-      : call_stream(s, id, place)
+  watch_stream(reply_outbox& outbox, std::int32_t id, const node::reply_to& place, event_encoder& events,
+               const options& o)
+      : call_stream(outbox, id, place)
       , options_(o)
       , encoder_(events) {}
 
@@ -82,7 +83,7 @@ class watch_stream final : public call_stream, private node::watch_client {
   [[nodiscard]] bool has_room_for_part(std::uint64_t tag, std::size_t bytes) override;
   void deliver(const kv::delivery& d, std::span<const std::uint64_t> tags) override;
   void cancelled(std::uint64_t tag, revision floor) override;
-  [[nodiscard]] std::string_view name() const override { return the_service().client(); }
+  [[nodiscard]] std::string_view name() const override { return outbox().session().client; }
   // node::watch_client
   void time_came(coro::time_point now) override;
   void leader_lost() override;

@@ -59,7 +59,7 @@ void health_endpoint::begin(std::int32_t id, check kind, bool serializable) {
 }
 
 std::string health_endpoint::encode(const node::reply_to& to, std::string_view error) const {
-  node::keyspace& space = service_.node().the_keyspace();
+  node::keyspace& space = session_.node.the_keyspace();
   std::string_view trouble = space.corrupt().empty() ? error : corrupt_trouble;
   if (trouble.empty() && static_cast<check>(to.slot) == check::health && space.is_full()) trouble = "ALARM NOSPACE";
   return static_cast<char>(to.slot) + std::string(trouble);

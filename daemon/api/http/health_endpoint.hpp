@@ -14,6 +14,7 @@ class health_endpoint {
  public:
   health_endpoint(service& s, http_routes::responder& client)
       : service_(s)
+      , session_(s.outbox().session())
       , client_(client) {}
 
   [[nodiscard]] static bool has_path(std::string_view path);
@@ -35,6 +36,7 @@ class health_endpoint {
   void respond(std::int32_t id, check kind, std::string_view trouble);
 
   service& service_;
+  const session_context& session_; ///< for the group's loop
   http_routes::responder& client_;
 };
 

@@ -24,12 +24,12 @@ routed_request routed(const http1::server& http) {
 
 } // namespace
 
-http_connection::http_connection(const service::parts& p, std::unique_ptr<coro::stream> s, const session_options& o,
+http_connection::http_connection(const session_resources& p, std::unique_ptr<coro::stream> s, const session_options& o,
                                  observer& watcher, const http_routes::factory& make_routes,
                                  const etcd_gateway::factory& make_gateway, std::span<const std::byte> begun)
     : connection(p, std::move(s), o, watcher)
-    , gateway_(make_gateway(the_service(), *this))
     , routes_(make_routes(the_service(), *this))
+    , gateway_(make_gateway(the_service(), *this, *routes_))
     , exchange_(p.loop, out(), gateway_->text_bytes_max(), *this)
     , calls_(exchange_, *gateway_) {
   the_service().read_at(since());
@@ -38,7 +38,7 @@ http_connection::http_connection(const service::parts& p, std::unique_ptr<coro::
 
 coro::task<bool> http_connection::read_once() {
   // While a client's answers or requests take all its memory, nothing more is read from it.
-  if ((exchange_.pending && !lasts()) || !the_service().may_ask()) {
+  if ((exchange_.pending && !lasts()) || !the_service().budget().may_ask()) {
     co_await exchange_.may_read.wait();
     co_return true;
   }
@@ -142,42 +142,16 @@ bool http_connection::reject(unsigned status, std::string_view why) {
   return false;
 }
 
-void http_connection::encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r) {
-  if (http_routes::is_plain(to.id)) return gateway_->encode_plain(out, to, routes_->encode(to, {}));
-  gateway_->encode(out, to, r);
-}
-
-void http_connection::encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::reply>& r) {
-  gateway_->encode(out, to, r);
-}
-
-void http_connection::encode(wire::byte_buffer& out, const node::reply_to& to, node::request_errc why,
-                             std::string_view text, std::string_view) {
-  if (http_routes::is_plain(to.id)) return gateway_->encode_plain(out, to, routes_->encode(to, text));
-  gateway_->encode(out, to, why, text);
-}
-
-void http_connection::refuse(std::uint64_t id, node::request_errc why, std::string_view text) {
-  if (http_routes::is_plain(id)) return routes_->refuse(id, text);
-  gateway_->refuse(id, why, text);
-}
-
-void http_connection::refuse(std::uint64_t id, const kv::error& why) {
-  if (http_routes::is_plain(id)) return routes_->refuse(id, why.message());
-  gateway_->refuse(id, why);
-}
-
-std::size_t http_connection::take_from(service&) {
-  std::size_t bytes = 0;
-  const std::size_t answers = gateway_->take_replies(bytes);
-  answers_came(bytes);
+answered http_connection::take_replies() {
+  const answered came = gateway_->take_replies();
+  answers_came(came.bytes);
   count_output();
   gateway_->close_ended();
-  return answers;
+  return came;
 }
 
 void http_connection::take_left() {
-  if (the_service().may_ask()) exchange_.may_read.set();
+  if (the_service().budget().may_ask()) exchange_.may_read.set();
   gateway_->resume();
 }
 

@@ -22,25 +22,16 @@ class http_connection final : public connection,
                               private http_routes::responder {
  public:
   /// `begun` has the bytes that were read before.
-  http_connection(const service::parts& p, std::unique_ptr<coro::stream> s, const session_options& o, observer& watcher,
-                  const http_routes::factory& make_routes, const etcd_gateway::factory& make_gateway,
+  http_connection(const session_resources& p, std::unique_ptr<coro::stream> s, const session_options& o,
+                  observer& watcher, const http_routes::factory& make_routes, const etcd_gateway::factory& make_gateway,
                   std::span<const std::byte> begun);
 
   void stop_reading() override;
 
  private:
-  // service::protocol
-  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::reply>& r) override;
-  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r) override;
-  void encode(wire::byte_buffer& out, const node::reply_to& to, node::request_errc why, std::string_view text,
-              std::string_view leader) override;
-  void refuse(std::uint64_t id, node::request_errc why, std::string_view text) override;
-  void refuse(std::uint64_t id, const kv::error& why) override;
-  void reply_room_came() override { gateway_->reply_room_came(); }
-
   // connection
   [[nodiscard]] coro::task<bool> read_once() override;
-  std::size_t take_from(service& s) override;
+  answered take_replies() override;
   [[nodiscard]] bool all_made() const override { return broken() || gateway_->settled(); }
   void take_left() override;
   [[nodiscard]] bool reads_always() const override { return true; }
@@ -56,7 +47,6 @@ class http_connection final : public connection,
 
   // etcd_gateway::host
   void spawn(coro::task<void> t) override { run(std::move(t)); }
-  void take_plain_reply(std::int32_t id, std::string_view reply) override { routes_->take_reply(id, reply); }
 
   // http_routes::responder
   void respond(std::int32_t id, const http_response& r) override;
@@ -75,8 +65,8 @@ class http_connection final : public connection,
   [[nodiscard]] bool lasts() const { return plain_lasts_ || calls_.lasts(); }
   [[nodiscard]] bool wants_input() const { return http_.keeps_alive() || lasts(); }
 
-  const std::unique_ptr<etcd_gateway> gateway_;
   const std::unique_ptr<http_routes> routes_;
+  const std::unique_ptr<etcd_gateway> gateway_;
   http_exchange exchange_;
   http1::server& http_ = exchange_.http;
   call_transport calls_;

@@ -163,9 +163,9 @@ void pprof_endpoint::serve(const request& r) {
 
 /// A witness learns from the others whether authentication is off. A member that is not ready catches up first.
 void pprof_endpoint::serve_if_auth_is_off(const request& r) {
-  if (!service_.take_place(http_routes::number_of(r.id))) return;
+  if (!service_.admission().take_place(http_routes::number_of(r.id))) return;
   const auto resume = [this, r](bool open) {
-    service_.leave_place();
+    service_.admission().leave_place();
     if (open && client_.is_awaited(r.id)) return serve_permitted(r);
     respond_with_page(client_, r.id, pprof_needs_root());
   };
@@ -193,15 +193,15 @@ void pprof_endpoint::serve_permitted(const request& r) {
 }
 
 void pprof_endpoint::begin_profile(std::int32_t id, const client::profile_request& profile) {
-  if (!service_.take_place(http_routes::number_of(id))) return;
+  if (!service_.admission().take_place(http_routes::number_of(id))) return;
   const auto done = [this, id, kind = profile.kind](const profiler::outcome& o) {
     if (profiling_ == id) profiling_.reset();
-    service_.leave_place();
+    service_.admission().leave_place();
     if (!o.error.empty()) return respond_with_page(client_, id, {.status = 500, .body = o.error + "\n"});
     client_.respond(id, {200, "application/octet-stream", o.bytes, pprof_file_header(kind)});
   };
   if (const auto refused = profiler_->begin(this, profile, service_.loop(), done)) {
-    service_.leave_place();
+    service_.admission().leave_place();
     return respond_with_page(client_, id, {.status = 503, .body = *refused + "\n"});
   }
   profiling_ = id;

@@ -21,7 +21,7 @@ class direct_replies {
   void send(std::uint64_t id, const Body& body) {
     const std::size_t before = out_.size();
     client::encode_reply(out_, id, body);
-    service_.holds(out_.size() - before);
+    service_.budget().holds(out_.size() - before);
   }
   void refuse(std::uint64_t id, wire::request_errc why, std::string_view text) {
     send(id, client::client_error{.code = why, .text = text, .leader = {}, .store = {}});

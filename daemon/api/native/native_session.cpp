@@ -1,11 +1,14 @@
 #include "daemon/api/native/native_session.hpp"
 
+#include "daemon/api/auth/jwt.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <cstring>
 #include <string>
 #include <utility>
+#include <variant>
 
 namespace quorumd::api {
 namespace {
@@ -16,6 +19,25 @@ constexpr auto stall_when_full = std::chrono::seconds(1);
 /// About the rate at which a fast cluster answers large writes.
 constexpr std::size_t freed_bytes_per_ms = std::size_t{512} * 1024;
 constexpr std::size_t memory_pause_max_ms = 100;
+// The kind of a request, in the slot of its reply_to.
+constexpr std::uint32_t native_plain_slot = 0;
+constexpr std::uint32_t native_health_slot = 1;
+
+template <class... Cases>
+struct request_cases : Cases... {
+  using Cases::operator()...;
+};
+template <class... Cases>
+request_cases(Cases...) -> request_cases<Cases...>;
+
+/// A password in clear, on its way to the group.
+node::password_request owned(const client::password_request& p) {
+  using kind = node::password_request::kind;
+  const kind what = p.what == client::password_use::log_in     ? kind::log_in
+                    : p.what == client::password_use::add_user ? kind::add_user
+                                                               : kind::set_password;
+  return {.what = what, .name = std::string(p.name), .password = std::string(p.password)};
+}
 
 std::size_t request_frame_max(const session_options& o) {
   constexpr std::size_t operation_bytes = 128;
@@ -25,21 +47,17 @@ std::size_t request_frame_max(const session_options& o) {
 
 } // namespace
 
-native_session::native_session(const service::parts& p, std::unique_ptr<coro::stream> s, const session_options& o,
+native_session::native_session(const session_resources& p, std::unique_ptr<coro::stream> s, const session_options& o,
                                observer& watcher, const helpers& h, std::span<const std::byte> begun)
     : connection(p, std::move(s), o, watcher)
     , replies_(the_service(), out())
     , admin_(the_service(), replies_, h.invited)
     , diagnostics_(the_service(), replies_, *this, h.reports, h.profiles)
     , watches_(the_service())
-    , router_({.service = the_service(),
-               .replies = replies_,
-               .admin = admin_,
-               .diagnostics = diagnostics_,
-               .watches = watches_})
     , reader_(request_frame_max(the_service().options()), read_bytes)
     , listens_since_(since())
     , more_frames_(!begun.empty()) {
+  the_service().attach(*this, *this);
   if (begun.empty()) return;
   const std::span<std::byte> into = reader_.prepare();
   std::memcpy(into.data(), begun.data(), begun.size());
@@ -59,7 +77,7 @@ coro::task<void> native_session::turn_away(std::unique_ptr<coro::stream> s, wire
 }
 
 coro::task<bool> native_session::read_once() {
-  if (!the_service().may_ask()) {
+  if (!the_service().budget().may_ask()) {
     turn_.leave();
     co_await resumed();
     co_return true;
@@ -91,7 +109,7 @@ bool native_session::make_room_for_frame() {
   const std::size_t wanted = reader_.wanted();
   if (wanted <= read_bytes || frame_bytes_ != 0) return true;
   const std::size_t ahead = turn_.bytes_ahead(the_service().memory().requests.left());
-  if (!the_service().has_room_for(ahead + wanted, 0)) return false;
+  if (!the_service().budget().has_room_for(ahead + wanted, 0)) return false;
   frame_bytes_ = wanted;
   the_service().memory().requests.take(wanted);
   turn_.leave();
@@ -102,7 +120,7 @@ bool native_session::make_room_for_frame() {
 coro::task<void> native_session::wait_for_memory() {
   const shared_pool& pool = the_service().memory().requests;
   // Neither a guest nor a request that cannot fit may hold others up.
-  if (the_service().guest().is_guest() || reader_.wanted() > pool.held() + pool.left()) {
+  if (the_service().rights().guest().is_guest() || reader_.wanted() > pool.held() + pool.left()) {
     turn_.leave();
     co_await resumed();
     co_return;
@@ -116,7 +134,7 @@ coro::task<void> native_session::wait_for_memory() {
 bool native_session::take_frames() {
   more_frames_ = false;
   for (;;) {
-    if (!the_service().may_ask()) {
+    if (!the_service().budget().may_ask()) {
       more_frames_ = true;
       return true;
     }
@@ -150,11 +168,65 @@ bool native_session::refuse_too_large(const std::string& why) {
 void native_session::take(std::span<const std::byte> frame) {
   const auto request = client::decode_request(frame);
   if (request) {
-    if (has_place(*request)) router_.take(*request);
+    if (has_place(*request)) dispatch(*request);
     return;
   }
   const auto id = client::request_id(frame);
   refuse(id.value_or(0), wire::request_errc::invalid, request.error().what());
+}
+
+void native_session::dispatch(const client::client_request& r) {
+  service& s = the_service();
+  const service::time_limits until = s.limits(r.limits.remaining, r.limits.leader_wait);
+  if (!token_.empty()) by_ = s.rights().caller_with(token_); // a JWT may have expired meanwhile
+  s.rights().meet(by_);
+  const request_cases route{
+      [&](const kv::command& c) { s.write(r.id, native_plain_slot, until, by_, c, r.call); },
+      [&](const client::range_read& read) { s.range(r.id, native_plain_slot, until, by_, read); },
+      [&](const client::password_request& p) { s.password(r.id, native_plain_slot, until, by_, owned(p)); },
+      [&](const client::health_request&) { s.check_health(r.id, native_health_slot, until, by_); },
+      [&](const client::watch_request& w) { watches_.take(r.id, by_, w); },
+      [&](const client::metrics_request&) { diagnostics_.take_metrics(r.id); },
+      [&](const client::profile_request& p) { diagnostics_.take_profile(r.id, p); },
+      [&](const client::client_hello& h) { greet(r.id, h); },
+      [&](const auto& other) { admin_.take({.id = r.id, .by = by_, .deadline = until.deadline}, other); }};
+  std::visit(route, r.body);
+}
+
+void native_session::greet(std::uint64_t id, const client::client_hello& h) {
+  if (h.version_min > client::client_version_max || h.version_max < client::client_version_min)
+    return replies_.refuse(id, wire::request_errc::invalid,
+                           "this node does not support the client's protocol versions");
+  service& s = the_service();
+  s.yields(h.bulk);
+  if (!h.token.empty()) token_ = h.token.substr(0, 2 * jwt_keys::token_bytes_max); // still too long to be valid
+  if (!token_.empty()) s.rights().meet(s.rights().caller_with(token_));
+  const wire::local_identity& self = s.node().self();
+  replies_.send(id, client::hello_reply{.version = std::min(h.version_max, client::client_version_max),
+                                        .software = self.software,
+                                        .node_name = self.name,
+                                        .cluster_name = self.cluster_name,
+                                        .cluster = self.cluster,
+                                        .boot = self.boot});
+}
+
+void native_session::encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::reply>& r) {
+  client::encode_reply(out, to.id, r);
+}
+
+void native_session::encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r) {
+  if (to.slot != native_health_slot) return client::encode_reply(out, to.id, r);
+  const client::health_reply healthy{
+      .serving = true, .reason = {}, .unix_ms = clock_.calendar_ms(), .boot_ms = clock_.boot_us() / 1000};
+  client::encode_reply(out, to.id, healthy);
+}
+
+void native_session::encode(wire::byte_buffer& out, const node::reply_to& to, node::request_errc why,
+                            std::string_view text, std::string_view leader) {
+  if (to.slot == native_health_slot)
+    client::encode_reply(out, to.id, client::health_reply{.serving = false, .reason = text});
+  else
+    client::encode_reply(out, to.id, client::client_error{.code = why, .text = text, .leader = leader, .store = {}});
 }
 
 bool native_session::has_place(const client::client_request& r) {
@@ -188,7 +260,7 @@ coro::duration native_session::frame_patience() {
 }
 
 std::string native_session::complaint(coro::time_point now) {
-  if (frame_bytes_ == 0 || !the_service().may_ask())
+  if (frame_bytes_ == 0 || !the_service().budget().may_ask())
     listens_since_ = now; // the session waits for the node, not for the client
   if (frame_bytes_ != 0 && now - std::max(the_service().read_at(), listens_since_) >= frame_patience())
     return "it did not complete a large request in time";

@@ -6,8 +6,6 @@
 #include "daemon/api/native/admin_requests.hpp"
 #include "daemon/api/native/diagnostic_requests.hpp"
 #include "daemon/api/native/direct_replies.hpp"
-#include "daemon/api/native/reply_encoding.hpp"
-#include "daemon/api/native/request_router.hpp"
 #include "daemon/api/native/watch_requests.hpp"
 #include "daemon/api/profiler.hpp"
 #include "daemon/api/reporter.hpp"
@@ -21,9 +19,12 @@
 
 namespace quorumd::api {
 
-/// A connection of quorumd's own protocol (daemon/client/protocol.hpp). It cuts the bytes into requests and bounds
-/// their memory. request_router takes them from there.
-class native_session final : public connection, private diagnostic_requests::writer {
+/// A connection of quorumd's own protocol (daemon/client/protocol.hpp). It cuts the bytes into requests, bounds their
+/// memory, and passes each to the class that carries it out.
+class native_session final : public connection,
+                             private reply_encoder,
+                             private protocol_events,
+                             private diagnostic_requests::writer {
  public:
   struct helpers {
     reporter* reports = nullptr;  ///< null: the node serves no metrics
@@ -31,8 +32,8 @@ class native_session final : public connection, private diagnostic_requests::wri
     invitations& invited;
   };
   /// `begun` has the bytes that were read before.
-  native_session(const service::parts& p, std::unique_ptr<coro::stream> s, const session_options& o, observer& watcher,
-                 const helpers& h, std::span<const std::byte> begun);
+  native_session(const session_resources& p, std::unique_ptr<coro::stream> s, const session_options& o,
+                 observer& watcher, const helpers& h, std::span<const std::byte> begun);
   ~native_session() override;
 
   /// Answers with one error and closes the connection, which was refused.
@@ -40,17 +41,13 @@ class native_session final : public connection, private diagnostic_requests::wri
                                                   std::string text);
 
  private:
-  // service::protocol
-  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::reply>& r) override {
-    encode_native(out, to, r);
-  }
-  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r) override {
-    encode_native(out, to, r, the_service().loop().timers().the_clock());
-  }
+  // reply_encoder, on the group's loop
+  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::reply>& r) override;
+  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r) override;
   void encode(wire::byte_buffer& out, const node::reply_to& to, node::request_errc why, std::string_view text,
-              std::string_view leader) override {
-    encode_native(out, to, client::client_error{.code = why, .text = text, .leader = leader, .store = {}});
-  }
+              std::string_view leader) override;
+
+  // protocol_events
   void refuse(std::uint64_t id, node::request_errc why, std::string_view text) override {
     replies_.refuse(id, why, text);
   }
@@ -63,7 +60,7 @@ class native_session final : public connection, private diagnostic_requests::wri
 
   // connection
   [[nodiscard]] coro::task<bool> read_once() override;
-  std::size_t take_from(service& s) override { return s.take(out()); }
+  answered take_replies() override { return the_service().take(out()); }
   void reading_ended() override;
   void encode_farewell(wire::byte_buffer& last) override;
   [[nodiscard]] std::string complaint(coro::time_point now) override;
@@ -75,13 +72,17 @@ class native_session final : public connection, private diagnostic_requests::wri
   [[nodiscard]] bool has_place(const client::client_request& r);
   [[nodiscard]] bool refuse_too_large(const std::string& why);
   void take(std::span<const std::byte> frame);
+  void dispatch(const client::client_request& r);
+  void greet(std::uint64_t id, const client::client_hello& h);
   void bad(const std::string& why);
 
   direct_replies replies_;
   admin_requests admin_;
   diagnostic_requests diagnostics_;
   watch_requests watches_;
-  request_router router_;
+  const coro::clock& clock_ = the_service().loop().timers().the_clock();
+  std::string token_;                                      ///< from the last hello that had one
+  node::credentials_ref by_ = the_service().options().own; ///< the caller
   wire::frame_reader reader_;
   memory_queue::place turn_{the_service().memory().large_requests};
   std::size_t frame_bytes_ = 0;    ///< size of the large frame that is being read

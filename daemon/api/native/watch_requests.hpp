@@ -14,7 +14,7 @@ class watch_requests {
  public:
   explicit watch_requests(service& s)
       : service_(s)
-      , waits_(std::make_shared<watch_waits>(s)) {}
+      , waits_(std::make_shared<watch_waits>(s.outbox())) {}
 
   void take(std::uint64_t id, const node::credentials_ref& by, const client::watch_request& w);
   /// The client has room for replies again.

@@ -52,8 +52,8 @@ class watch_waits::wait final : public node::watch_client {
   }
 
   [[nodiscard]] bool has_room(std::uint64_t, std::size_t bytes) override {
-    if (answered_ || !all_->service_.has_room_for_events(bytes, 0, SIZE_MAX)) return false;
-    all_->service_.replies().expect(bytes);
+    if (answered_ || !all_->outbox_.has_room_for_events(bytes, 0, SIZE_MAX)) return false;
+    all_->outbox_.account().expect(bytes);
     return true;
   }
   void deliver(const kv::delivery& d, std::span<const std::uint64_t>) override {
@@ -68,7 +68,7 @@ class watch_waits::wait final : public node::watch_client {
     if (!answered_) fail(kv::error(kv::errc::compacted, floor));
     leave_soon();
   }
-  [[nodiscard]] std::string_view name() const override { return all_->service_.client(); }
+  [[nodiscard]] std::string_view name() const override { return all_->outbox_.session().client; }
   void time_came(coro::time_point) override { leave(); }
   void leader_lost() override {}
   void rights_lost() override {
@@ -99,7 +99,7 @@ class watch_waits::wait final : public node::watch_client {
   template <class Encode>
   void finish(Encode encode) {
     answered_ = true;
-    all_->service_.reply(keyspace_, to_, encode);
+    all_->outbox_.reply(keyspace_, to_, encode);
   }
   /// For calls from within the hub, which must not be changed then.
   void leave_soon() { keyspace_.watching().wake_at(*this, keyspace_.now()); }
@@ -112,15 +112,15 @@ class watch_waits::wait final : public node::watch_client {
   bool answered_ = false;
 };
 
-watch_waits::watch_waits(service& s)
-    : service_(s) {}
+watch_waits::watch_waits(reply_outbox& outbox)
+    : outbox_(outbox) {}
 
 watch_waits::~watch_waits() = default;
 
 void watch_waits::begin(node::keyspace& space, const node::reply_to& to, const node::credentials_ref& by,
                         client::watch_request w) {
   if (space.is_witness())
-    return service_.reply(space, to, [&](wire::byte_buffer& b) {
+    return outbox_.reply(space, to, [&](wire::byte_buffer& b) {
       client::encode_reply(b, to.id,
                            client::client_error{.code = wire::request_errc::refused,
                                                 .text = "this node is a witness, which holds no data to watch"});

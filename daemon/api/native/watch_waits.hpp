@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/api/service.hpp"
+#include "daemon/api/reply_outbox.hpp"
 #include "daemon/client/protocol.hpp"
 #include "daemon/node/state/watches.hpp"
 
@@ -15,7 +15,7 @@ namespace quorumd::api {
 /// time is up. Belongs to the group's loop. It may outlive the session for a moment.
 class watch_waits : public std::enable_shared_from_this<watch_waits> {
  public:
-  explicit watch_waits(service& s);
+  explicit watch_waits(reply_outbox& outbox);
   watch_waits(const watch_waits&) = delete;
   watch_waits& operator=(const watch_waits&) = delete;
   ~watch_waits();
@@ -29,7 +29,7 @@ class watch_waits : public std::enable_shared_from_this<watch_waits> {
  private:
   class wait;
 
-  service& service_;
+  reply_outbox& outbox_;
   std::list<std::unique_ptr<wait>> waits_;
   bool has_ended_ = false;
 };

@@ -1,4 +1,6 @@
+#include "daemon/api/etcd/known_paths.hpp"
 #include "daemon/api/etcd/open_calls.hpp"
+#include "daemon/api/http/http_router.hpp"
 #include "tests/daemon/api/etcd/served_rig.hpp"
 
 #include <doctest/doctest.h>
@@ -26,14 +28,16 @@ namespace pb = etcdserverpb;
 // there is.
 namespace {
 
-class bare_connection final : private api::service::protocol, private api::etcd::carrier {
+class bare_connection final : private api::connection_events,
+                              private api::http_routes::responder,
+                              private api::etcd::carrier {
  public:
   static constexpr std::size_t replies_max = std::size_t{32} << 20;
 
   explicit bare_connection(node_rig& rig)
       : memory_(2 * replies_max, replies_max)
       , service_({rig.home(), rig.the_node(), limiter_, memory_, measured_}, {}, *this, "client")
-      , calls_(service_, *this, events_) {}
+      , calls_(service_, *this, routes_, events_) {}
 
   [[nodiscard]] api::service& the_service() { return service_; }
   [[nodiscard]] api::shared_memory& memory() { return memory_; }
@@ -63,24 +67,12 @@ class bare_connection final : private api::service::protocol, private api::etcd:
   [[nodiscard]] const std::vector<grpc_status>& ends(std::int32_t id) { return ends_[id]; }
 
  private:
-  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::reply>& r) override {
-    calls_.encode(out, to, r);
-  }
-  void encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r) override {
-    calls_.encode(out, to, r);
-  }
-  void encode(wire::byte_buffer& out, const node::reply_to& to, node::request_errc why, std::string_view text,
-              std::string_view) override {
-    calls_.encode(out, to, why, text);
-  }
-  void refuse(std::uint64_t id, node::request_errc why, std::string_view text) override {
-    calls_.refuse(id, why, text);
-  }
-  void refuse(std::uint64_t id, const kv::error& why) override { calls_.refuse(id, why); }
+  void respond(std::int32_t, const api::http_response&) override {}
+  [[nodiscard]] bool is_awaited(std::int32_t) const override { return false; }
+  void will_last(std::int32_t) override {}
+
   void replies_came() override {
-    std::size_t bytes = 0;
-    calls_.take_from(service_, bytes);
-    service_.left(bytes);
+    service_.budget().left(calls_.take_replies().bytes);
     static_cast<void>(calls_.look(service_.loop().now())); // before any of it can leave
   }
   void room_came() override {}
@@ -99,6 +91,8 @@ class bare_connection final : private api::service::protocol, private api::etcd:
   api::session_metrics measured_;
   api::etcd::event_encoder events_;
   api::service service_;
+  api::etcd::known_paths paths_{service_.options().etcd};
+  api::http_router routes_{service_, *this, paths_, {}};
   api::etcd::open_calls calls_;
   std::map<std::int32_t, std::size_t> unsent_;
   std::map<std::int32_t, std::vector<grpc_status>> ends_;
@@ -116,7 +110,8 @@ struct bare_rig {
     on_loop([this] { connection.emplace(rig); });
   }
   ~bare_rig() {
-    static_cast<void>(comes_true([this] { return on_loop([this] { return connection->the_service().idle(); }); }));
+    static_cast<void>(
+        comes_true([this] { return on_loop([this] { return connection->the_service().admission().idle(); }); }));
     on_loop([this] { connection.reset(); });
   }
   template <class F>
@@ -186,7 +181,7 @@ TEST_CASE("open calls: a list whose client has left keeps no revision") {
     api::service& service = r.connection->the_service();
     leaves_now = &service;
     const auto measure = [](const kv::key_value_view& v) {
-      leaves_now->client_gone();
+      leaves_now->outbox().client_gone();
       return v.key.size() + v.value.size();
     };
     service.read_at(service.loop().now());
@@ -194,7 +189,7 @@ TEST_CASE("open calls: a list whose client has left keeps no revision") {
                  {.measure = measure});
     service.submit();
   });
-  REQUIRE(comes_true([&] { return r.on_loop([&] { return r.connection->the_service().idle(); }); }));
+  REQUIRE(comes_true([&] { return r.on_loop([&] { return r.connection->the_service().admission().idle(); }); }));
   CHECK_FALSE(r.outlives_compaction(then));
 }
 
@@ -211,7 +206,7 @@ TEST_CASE("open calls: a node that stops refuses the calls that wait for their t
     bare_connection& c = *r.connection;
     c.ask(under_way, method::put, put_request("early", "1"));
     const std::size_t unread = c.the_service().options().queue_bytes_max;
-    c.the_service().holds(unread); // the client has no room, so further messages wait
+    c.the_service().budget().holds(unread); // the client has no room, so further messages wait
     c.ask(watch, method::watch, pb::WatchRequest(), false);
     c.ask(waiting_put, method::put, put_request("late", "1"));
     c.ask(waiting_renewal, method::lease_keep_alive, pb::LeaseKeepAliveRequest(), false);
@@ -224,10 +219,10 @@ TEST_CASE("open calls: a node that stops refuses the calls that wait for their t
     CHECK(c.calls().settled());
     CHECK(c.ends(waiting_put).size() == 1);
     CHECK(c.ends(waiting_renewal).size() == 1);
-    c.the_service().left(unread);
+    c.the_service().budget().left(unread);
     c.send(waiting_put); // a call that still waited would be passed on now
   });
-  REQUIRE(comes_true([&] { return r.on_loop([&] { return r.connection->the_service().idle(); }); }));
+  REQUIRE(comes_true([&] { return r.on_loop([&] { return r.connection->the_service().admission().idle(); }); }));
   const auto ends = [&](std::int32_t id) { return r.on_loop([&] { return r.connection->ends(id); }); };
   for (const std::int32_t id : {watch, waiting_put, waiting_renewal}) {
     CAPTURE(id);
