@@ -2,5 +2,5 @@
 #pragma once
 
 #include "cmake/precompiled.hpp"
-#include "daemon/client/protocol.hpp"
 #include "daemon/node/keyspace/keyspace_host.hpp"
+#include "daemon/protocol/protocol.hpp"

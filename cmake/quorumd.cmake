@@ -115,8 +115,7 @@ endforeach()
 # Tests spend little time in these libraries, and optimizing sanitized code takes long.
 set(unoptimized_libraries cluster_harness every_call node_rig samples)
 if(QUORUMD_SANITIZE AND NOT QUORUMD_FUZZ)
-  list(APPEND unoptimized_libraries admin cli config etcd_files mirror server telemetry node_accounts node_administration node_recovery
-       node_status node_upkeep)
+  list(APPEND unoptimized_libraries admin cli config etcd_files mirror server telemetry node_control)
 endif()
 
 # quorumd_library(NAME SOURCES a.cpp ... USES lib ...): declares the library quorumd_NAME. A module may include only the

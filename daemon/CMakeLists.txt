@@ -1,6 +1,7 @@
 # The targets of this folder.
 add_subdirectory(kv)
 add_subdirectory(kv/codec)
+add_subdirectory(protocol)
 add_subdirectory(client)
 add_subdirectory(library)
 if(NOT PROJECT_IS_TOP_LEVEL)

@@ -161,7 +161,7 @@ cmd_sim() {
 }
 cmd_explore() { run_program quorumd_explore "$@"; }
 cmd_timing() {
-  [ "$*" != train ] || set -- train daemon/node/timing/learned_margins.hpp
+  [ "$*" != train ] || set -- train daemon/node/raft/timing/learned_margins.hpp
   run_program quorumd_timing "$@"
 }
 

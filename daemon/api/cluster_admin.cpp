@@ -1,6 +1,6 @@
 #include "daemon/api/cluster_admin.hpp"
 
-#include "daemon/node/accounts/operators.hpp"
+#include "daemon/node/keyspace/accounts/operators.hpp"
 #include "daemon/node/state/audit_events.hpp"
 
 #include <algorithm>

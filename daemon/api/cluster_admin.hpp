@@ -3,8 +3,8 @@
 #include "daemon/api/auth/invitations.hpp"
 #include "daemon/api/group_reply.hpp"
 #include "daemon/api/service.hpp"
-#include "daemon/client/protocol.hpp"
 #include "daemon/node/keyspace/keyspace.hpp"
+#include "daemon/protocol/protocol.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -2,7 +2,7 @@
 
 #include "daemon/api/keyspace_route.hpp"
 #include "daemon/api/reply_outbox.hpp"
-#include "daemon/node/requests/request.hpp"
+#include "daemon/node/common/requests/request.hpp"
 
 #include <cstdint>
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "daemon/node/accounts/auth_view.hpp"
-#include "daemon/node/requests/credentials.hpp"
+#include "daemon/node/common/requests/credentials.hpp"
+#include "daemon/node/keyspace/accounts/auth_view.hpp"
 
 #include <atomic>
 #include <cstdint>

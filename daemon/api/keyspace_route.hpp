@@ -1,7 +1,7 @@
 #pragma once
 
-#include "daemon/client/members.hpp"
-#include "daemon/node/members/route_table.hpp"
+#include "daemon/node/common/members/route_table.hpp"
+#include "daemon/protocol/members.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -1,7 +1,7 @@
 #include "daemon/api/opening.hpp"
 
 #include "coro/whole_io.hpp"
-#include "daemon/client/protocol.hpp"
+#include "daemon/protocol/protocol.hpp"
 #include "wire/http2/multiplexer.hpp"
 #include "wire/tls/invitation.hpp"
 

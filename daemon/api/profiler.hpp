@@ -1,7 +1,7 @@
 #pragma once
 
 #include "coro/loop.hpp"
-#include "daemon/client/protocol.hpp"
+#include "daemon/protocol/protocol.hpp"
 
 #include <functional>
 #include <optional>

@@ -2,7 +2,7 @@
 
 #include "daemon/api/reply_account.hpp"
 #include "daemon/api/session_context.hpp"
-#include "daemon/node/requests/request.hpp"
+#include "daemon/node/common/requests/request.hpp"
 #include "wire/byte_buffer.hpp"
 
 #include <atomic>

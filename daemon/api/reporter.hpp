@@ -1,7 +1,7 @@
 #pragma once
 
 #include "coro/loop.hpp"
-#include "daemon/client/metrics.hpp"
+#include "daemon/protocol/metrics.hpp"
 
 #include <functional>
 

@@ -8,9 +8,9 @@
 #include "daemon/api/memory_budget.hpp"
 #include "daemon/api/reply_outbox.hpp"
 #include "daemon/api/session_context.hpp"
-#include "daemon/client/protocol.hpp"
 #include "daemon/kv/command.hpp"
-#include "daemon/node/requests/request.hpp"
+#include "daemon/node/common/requests/request.hpp"
+#include "daemon/protocol/protocol.hpp"
 #include "wire/byte_buffer.hpp"
 
 #include <chrono>

@@ -8,8 +8,8 @@
 #include "daemon/api/session_metrics.hpp"
 #include "daemon/api/shared_memory.hpp"
 #include "daemon/kv/command.hpp"
+#include "daemon/node/common/requests/request.hpp"
 #include "daemon/node/keyspace/keyspace_host.hpp"
-#include "daemon/node/requests/request.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -2,7 +2,7 @@
 
 #include "daemon/api/request_limiter.hpp"
 #include "daemon/api/shared_memory.hpp"
-#include "daemon/client/keyspaces.hpp"
+#include "daemon/protocol/keyspaces.hpp"
 
 #include <cstddef>
 #include <map>

@@ -27,6 +27,8 @@ quorumd_library(cli
           keyspaces/keyspace.cpp keyspaces/keyspace_load.cpp keyspaces/keyspace_options.cpp keyspaces/keyspace_text.cpp measuring/top_keyspaces.cpp
           keys/mirror_command.cpp local/etcd.cpp local/etcd_data_dir.cpp local/etcd_heritage.cpp local/etcd_member_folder.cpp local/etcd_pairing.cpp
           framework/streams.cpp cluster/backup_folder.cpp
-  USES quorumd_types quorumd_metrics quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire quorumd_http1 quorumd_tls quorumd_config quorumd_etcd_files quorumd_node_recovery quorumd_node_snapshots quorumd_node_hotstuff quorumd_mirror quorumd_link_marks quorumd_telemetry quorumd_server quorumd_version
-       Boost::json Boost::program_options absl::strings absl::time)
+  USES quorumd_types quorumd_metrics quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client
+       quorumd_wire quorumd_http1 quorumd_tls quorumd_config quorumd_etcd_files quorumd_node_hotstuff quorumd_mirror
+       quorumd_link_marks quorumd_telemetry quorumd_server quorumd_version Boost::json Boost::program_options
+       absl::strings absl::time quorumd_node_state quorumd_protocol)
 target_link_libraries(quorumd_cli PRIVATE resolv)

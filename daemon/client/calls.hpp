@@ -2,8 +2,8 @@
 
 #include "consensus/types/chunk.hpp"
 #include "coro/clock.hpp"
-#include "daemon/client/protocol.hpp"
 #include "daemon/client/waiter.hpp"
+#include "daemon/protocol/protocol.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -5,7 +5,7 @@
 #include "coro/net.hpp"
 #include "coro/task_group.hpp"
 #include "daemon/client/calls.hpp"
-#include "daemon/client/protocol.hpp"
+#include "daemon/protocol/protocol.hpp"
 #include "wire/byte_buffer.hpp"
 #include "wire/frame.hpp"
 

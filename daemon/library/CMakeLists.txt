@@ -24,7 +24,6 @@ write_basic_package_version_file(quorumd-config-version.cmake COMPATIBILITY AnyN
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/quorumd-config-version.cmake DESTINATION ${config_folder} COMPONENT library)
 install(DIRECTORY include/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT library)
 # The schemas of the protocol, for clients in other languages. One imports the other by this path.
-foreach(schema client/schema/client kv/codec/schema/command)
-  get_filename_component(folder ${schema} DIRECTORY)
-  install(FILES ../${schema}.capnp DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/quorumd/schema/daemon/${folder} COMPONENT library)
-endforeach()
+set(schemas ${CMAKE_INSTALL_INCLUDEDIR}/quorumd/schema/daemon)
+install(FILES ../protocol/schema/client.capnp DESTINATION ${schemas}/client/schema COMPONENT library)
+install(FILES ../kv/codec/schema/command.capnp DESTINATION ${schemas}/kv/codec/schema COMPONENT library)

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "coro/clock.hpp"
-#include "daemon/client/links.hpp"
+#include "daemon/protocol/links.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -1,6 +1,7 @@
 # gperftools includes tcmalloc, which the daemon uses as its allocator. Sanitizers have their own.
 if(QUORUMD_SANITIZE)
-  quorumd_library(profile SOURCES free_memory.cpp gperf_profiler.cpp stack_trace.cpp USES quorumd_coro quorumd_client quorumd_wire quorumd_api)
+  quorumd_library(profile SOURCES free_memory.cpp gperf_profiler.cpp stack_trace.cpp
+  USES quorumd_coro quorumd_wire quorumd_api)
 else()
   find_package(PkgConfig REQUIRED)
   pkg_check_modules(TCMALLOC REQUIRED IMPORTED_TARGET libtcmalloc)

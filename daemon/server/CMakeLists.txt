@@ -3,6 +3,8 @@ find_package(fmt REQUIRED)
 quorumd_library(server SOURCES audit_budget.cpp audit_log.cpp chartered_member.cpp daemon.cpp invited_files.cpp join.cpp join_token.cpp log_observer.cpp process_lifecycle.cpp open_files.cpp options.cpp
           recovery_aid.cpp reload.cpp reloader.cpp routes.cpp routes_file.cpp security.cpp site.cpp
           joining_ports.cpp member_warnings.cpp memory_limit.cpp
-  USES quorumd_types quorumd_raft quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire quorumd_tls quorumd_config quorumd_node quorumd_node_hotstuff quorumd_node_members quorumd_node_recovery
-       quorumd_api quorumd_link quorumd_link_marks quorumd_profile quorumd_admin quorumd_telemetry quorumd_version)
+  USES quorumd_types quorumd_raft quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire
+       quorumd_tls quorumd_config quorumd_node quorumd_node_hotstuff quorumd_api quorumd_link quorumd_link_marks
+       quorumd_profile quorumd_admin quorumd_telemetry quorumd_version quorumd_node_common quorumd_node_state
+       quorumd_protocol)
 target_link_libraries(quorumd_server PRIVATE fmt::fmt-header-only) # with spdlog's headers, which need no target

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/node/members/audit_record.hpp"
+#include "daemon/node/common/members/audit_record.hpp"
 
 #include <chrono>
 #include <cstddef>

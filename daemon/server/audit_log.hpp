@@ -1,7 +1,7 @@
 #pragma once
 
 #include "config/config.hpp"
-#include "daemon/node/members/audit_record.hpp"
+#include "daemon/node/common/members/audit_record.hpp"
 #include "daemon/server/audit_budget.hpp"
 
 #include <chrono>

@@ -1,8 +1,8 @@
 #include "daemon/server/log_observer.hpp"
 
 #include "config/values.hpp"
-#include "daemon/client/cluster_status.hpp"
 #include "daemon/kv/quota.hpp"
+#include "daemon/protocol/cluster_status.hpp"
 #include "daemon/telemetry/plain_line.hpp"
 
 #include <fmt/ranges.h>

@@ -2,7 +2,7 @@
 
 #include "config/config.hpp"
 #include "daemon/api/port_observer.hpp"
-#include "daemon/node/members/node_observer.hpp"
+#include "daemon/node/common/members/node_observer.hpp"
 #include "daemon/server/audit_log.hpp"
 #include "daemon/telemetry/repeat_filter.hpp"
 #include "wire/handshake.hpp"

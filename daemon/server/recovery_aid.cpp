@@ -1,6 +1,6 @@
 #include "daemon/server/recovery_aid.hpp"
 
-#include "daemon/node/recovery/directory_upgrade.hpp"
+#include "daemon/node/state/recovery/directory_upgrade.hpp"
 
 #include <spdlog/spdlog.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "config/config.hpp"
-#include "daemon/node/members/route_table.hpp"
+#include "daemon/node/common/members/route_table.hpp"
 
 #include <memory>
 

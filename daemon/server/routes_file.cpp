@@ -2,7 +2,7 @@
 
 #include "consensus/types/crc32c.hpp"
 #include "consensus/types/little_endian.hpp"
-#include "daemon/client/cluster_status.hpp"
+#include "daemon/protocol/cluster_status.hpp"
 
 #include <spdlog/spdlog.h>
 

@@ -4,7 +4,7 @@
 #include "coro/loop.hpp"
 #include "coro/task.hpp"
 #include "coro/worker.hpp"
-#include "daemon/node/members/route_table.hpp"
+#include "daemon/node/common/members/route_table.hpp"
 
 #include <cstddef>
 #include <string>

@@ -2,10 +2,10 @@
 
 #include "consensus/storage/wal.hpp"
 #include "daemon/api/session_metrics.hpp"
-#include "daemon/client/cluster_status.hpp"
-#include "daemon/client/metrics.hpp"
 #include "daemon/kv/store.hpp"
-#include "daemon/node/measuring/group_metrics.hpp"
+#include "daemon/node/common/measuring/group_metrics.hpp"
+#include "daemon/protocol/cluster_status.hpp"
+#include "daemon/protocol/metrics.hpp"
 #include "wire/handshake.hpp"
 #include "wire/transport.hpp"
 

@@ -1,8 +1,8 @@
 #include "consensus/storage/posix_files.hpp"
 #include "consensus/storage/snapshot_file.hpp"
 #include "daemon/kv/snapshot.hpp"
-#include "daemon/node/snapshots/state_builder.hpp"
-#include "daemon/node/snapshots/state_writer.hpp"
+#include "daemon/node/state/snapshots/state_builder.hpp"
+#include "daemon/node/state/snapshots/state_writer.hpp"
 #include "tests/cluster/cluster.hpp"
 
 #include <doctest/doctest.h>

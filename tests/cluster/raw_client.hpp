@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/client/protocol.hpp"
+#include "daemon/protocol/protocol.hpp"
 #include "wire/frame.hpp"
 
 #include <chrono>

@@ -6,7 +6,7 @@
 #include "consensus/types/invariant.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/node/hotstuff/side_messages.hpp"
-#include "daemon/node/snapshots/state_writer.hpp"
+#include "daemon/node/state/snapshots/state_writer.hpp"
 #include "tests/fuzz/hotstuff_steps.hpp"
 #include "tests/sim/prng.hpp"
 #include "tests/support/memory_files.hpp"

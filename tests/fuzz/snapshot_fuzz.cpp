@@ -1,7 +1,7 @@
 // The blocks of a snapshot file with correct checksums and any content give a state or an error.
 #include "consensus/storage/snapshot_file.hpp"
 #include "consensus/types/invariant.hpp"
-#include "daemon/node/snapshots/state_builder.hpp"
+#include "daemon/node/state/snapshots/state_builder.hpp"
 #include "tests/fuzz/input.hpp"
 #include "tests/support/memory_files.hpp"
 

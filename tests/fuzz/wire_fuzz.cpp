@@ -1,7 +1,7 @@
 // Any bytes for all readers of frames from outside. The first byte decides how they are split.
-#include "daemon/client/protocol.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/codec/snapshot_codec.hpp"
+#include "daemon/protocol/protocol.hpp"
 #include "wire/chunk_packing.hpp"
 #include "wire/frame.hpp"
 #include "wire/peer_codec.hpp"

@@ -1,7 +1,7 @@
 #include "tests/sim/backups.hpp"
 
 #include "daemon/cli/cluster/backup_download.hpp"
-#include "daemon/node/recovery/offline.hpp"
+#include "daemon/node/state/recovery/offline.hpp"
 #include "tests/support/memory_files.hpp"
 
 #include <span>

@@ -3,7 +3,7 @@
 #include "consensus/storage/segment_reader.hpp"
 #include "consensus/storage/snapshot_file.hpp"
 #include "consensus/storage/wal_format.hpp"
-#include "daemon/node/recovery/node_recovery.hpp"
+#include "daemon/node/state/recovery/node_recovery.hpp"
 
 #include <algorithm>
 #include <cstddef>

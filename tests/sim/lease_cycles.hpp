@@ -2,7 +2,7 @@
 
 #include "consensus/types/chunk.hpp"
 #include "daemon/kv/command.hpp"
-#include "daemon/node/requests/request.hpp"
+#include "daemon/node/common/requests/request.hpp"
 #include "tests/sim/cluster.hpp"
 
 #include <cstdint>

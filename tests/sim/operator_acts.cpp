@@ -1,7 +1,7 @@
 #include "tests/sim/operator_acts.hpp"
 
 #include "daemon/cli/framework/troubles.hpp"
-#include "daemon/node/recovery/offline.hpp"
+#include "daemon/node/state/recovery/offline.hpp"
 #include "tests/sim/keyspaces/keyspace_user.hpp"
 #include "tests/sim/usage/channel.hpp"
 

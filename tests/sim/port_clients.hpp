@@ -3,7 +3,7 @@
 #include "coro/task_group.hpp"
 #include "daemon/client/client.hpp"
 #include "daemon/client/client_session.hpp"
-#include "daemon/node/requests/request.hpp"
+#include "daemon/node/common/requests/request.hpp"
 #include "tests/sim/cluster.hpp"
 
 #include <cstdint>

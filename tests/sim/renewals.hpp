@@ -1,7 +1,7 @@
 #pragma once
 
 #include "consensus/types/chunk.hpp"
-#include "daemon/node/requests/request.hpp"
+#include "daemon/node/common/requests/request.hpp"
 #include "tests/sim/cluster.hpp"
 
 #include <cstdint>

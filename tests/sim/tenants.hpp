@@ -2,7 +2,7 @@
 
 #include "coro/task_group.hpp"
 #include "daemon/client/client.hpp"
-#include "daemon/node/requests/request.hpp"
+#include "daemon/node/common/requests/request.hpp"
 #include "tests/sim/checkers/rights_checker.hpp"
 #include "tests/sim/cluster.hpp"
 #include "tests/sim/strangers.hpp"

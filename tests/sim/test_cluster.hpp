@@ -2,8 +2,8 @@
 
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/command.hpp"
+#include "daemon/node/common/requests/request.hpp"
 #include "daemon/node/group/group.hpp"
-#include "daemon/node/requests/request.hpp"
 #include "tests/sim/cluster.hpp"
 
 #include <doctest/doctest.h>

@@ -1,10 +1,10 @@
 #pragma once
 
 #include "consensus/types/entry.hpp"
-#include "daemon/client/protocol.hpp"
 #include "daemon/kv/command.hpp"
 #include "daemon/kv/leases.hpp"
 #include "daemon/kv/result.hpp"
+#include "daemon/protocol/protocol.hpp"
 #include "wire/byte_buffer.hpp"
 #include "wire/frame.hpp"
 #include "wire/peer_codec.hpp"

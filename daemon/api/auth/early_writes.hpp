@@ -1,8 +1,8 @@
 #pragma once
 
 #include "daemon/api/auth/keyspace_pass.hpp"
+#include "daemon/node/common/requests/request.hpp"
 #include "daemon/node/keyspace/keyspace_host.hpp"
-#include "daemon/node/requests/request.hpp"
 
 #include <atomic>
 #include <cstddef>

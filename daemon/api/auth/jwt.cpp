@@ -1,7 +1,7 @@
 #include "daemon/api/auth/jwt.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "daemon/client/keyspaces.hpp"
+#include "daemon/protocol/keyspaces.hpp"
 #include "wire/tls/signature.hpp"
 
 #include <absl/strings/escaping.h>

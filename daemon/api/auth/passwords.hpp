@@ -1,7 +1,7 @@
 #pragma once
 
 #include "coro/worker.hpp"
-#include "daemon/node/accounts/password_hasher.hpp"
+#include "daemon/node/keyspace/accounts/password_hasher.hpp"
 
 #include <array>
 #include <cstddef>

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "daemon/node/common/members/route_table.hpp"
 #include "daemon/node/keyspace/keyspace_directory.hpp"
-#include "daemon/node/members/route_table.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "coro/clock.hpp"
-#include "daemon/node/accounts/password_hasher.hpp"
-#include "daemon/node/requests/credentials.hpp"
+#include "daemon/node/common/requests/credentials.hpp"
+#include "daemon/node/keyspace/accounts/password_hasher.hpp"
 
 #include <cstdint>
 #include <string>

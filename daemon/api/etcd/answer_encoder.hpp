@@ -4,8 +4,8 @@
 #include "daemon/api/http_routes.hpp"
 #include "daemon/api/reply_outbox.hpp"
 #include "daemon/kv/result.hpp"
+#include "daemon/node/common/requests/request.hpp"
 #include "daemon/node/keyspace/keyspace_host.hpp"
-#include "daemon/node/requests/request.hpp"
 #include "wire/byte_buffer.hpp"
 
 #include <cstddef>

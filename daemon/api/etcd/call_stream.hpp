@@ -3,7 +3,7 @@
 #include "daemon/api/etcd/send_window.hpp"
 #include "daemon/api/etcd/staging.hpp"
 #include "daemon/api/reply_outbox.hpp"
-#include "daemon/node/requests/request.hpp"
+#include "daemon/node/common/requests/request.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -5,7 +5,7 @@
 #include "daemon/api/etcd/admin_call.hpp"
 #include "wire/member_endpoints.hpp"
 
-#include "daemon/node/accounts/operators.hpp"
+#include "daemon/node/keyspace/accounts/operators.hpp"
 #include "rpc.pb.h"
 
 #include <absl/strings/str_join.h>

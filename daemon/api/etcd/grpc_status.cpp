@@ -2,7 +2,7 @@
 
 #include "consensus/types/hex.hpp"
 #include "daemon/api/etcd/call_counts.hpp"
-#include "daemon/node/requests/request.hpp"
+#include "daemon/node/common/requests/request.hpp"
 
 #include <array>
 

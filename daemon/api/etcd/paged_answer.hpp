@@ -2,9 +2,9 @@
 
 #include "daemon/api/etcd/grpc_text.hpp"
 #include "daemon/api/etcd/message_writer.hpp"
-#include "daemon/client/protocol.hpp"
 #include "daemon/kv/paging.hpp"
 #include "daemon/kv/result.hpp"
+#include "daemon/protocol/protocol.hpp"
 #include "wire/byte_buffer.hpp"
 
 #include <chrono>

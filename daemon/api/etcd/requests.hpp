@@ -1,8 +1,8 @@
 #pragma once
 
-#include "daemon/client/protocol.hpp"
 #include "daemon/kv/command.hpp"
 #include "daemon/kv/result.hpp"
+#include "daemon/protocol/protocol.hpp"
 
 #include <optional>
 #include <string_view>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/api/emulated.hpp"
-#include "daemon/client/metrics.hpp"
+#include "daemon/protocol/metrics.hpp"
 
 #include <functional>
 #include <string>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/client/metrics.hpp"
+#include "daemon/protocol/metrics.hpp"
 
 #include <cstdint>
 #include <string>

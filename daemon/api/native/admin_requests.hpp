@@ -3,8 +3,8 @@
 #include "daemon/api/auth/invitations.hpp"
 #include "daemon/api/native/direct_replies.hpp"
 #include "daemon/api/service.hpp"
-#include "daemon/client/protocol.hpp"
-#include "daemon/node/members/cluster_view.hpp"
+#include "daemon/node/common/members/cluster_view.hpp"
+#include "daemon/protocol/protocol.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -4,7 +4,7 @@
 #include "daemon/api/profiler.hpp"
 #include "daemon/api/reporter.hpp"
 #include "daemon/api/service.hpp"
-#include "daemon/client/protocol.hpp"
+#include "daemon/protocol/protocol.hpp"
 
 #include <cstdint>
 

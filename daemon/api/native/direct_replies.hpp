@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/api/service.hpp"
-#include "daemon/client/protocol.hpp"
+#include "daemon/protocol/protocol.hpp"
 #include "wire/byte_buffer.hpp"
 
 #include <cstddef>

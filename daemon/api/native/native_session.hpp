@@ -9,7 +9,7 @@
 #include "daemon/api/native/watch_requests.hpp"
 #include "daemon/api/profiler.hpp"
 #include "daemon/api/reporter.hpp"
-#include "daemon/client/protocol.hpp"
+#include "daemon/protocol/protocol.hpp"
 #include "wire/frame.hpp"
 
 #include <cstdint>
@@ -19,7 +19,7 @@
 
 namespace quorumd::api {
 
-/// A connection of quorumd's own protocol (daemon/client/protocol.hpp). It cuts the bytes into requests, bounds their
+/// A connection of quorumd's own protocol (daemon/protocol/protocol.hpp). It cuts the bytes into requests, bounds their
 /// memory, and passes each to the class that carries it out.
 class native_session final : public connection,
                              private reply_encoder,

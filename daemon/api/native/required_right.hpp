@@ -1,7 +1,7 @@
 #pragma once
 
-#include "daemon/client/protocol.hpp"
 #include "daemon/kv/decision.hpp"
+#include "daemon/protocol/protocol.hpp"
 
 #include <type_traits>
 

@@ -2,7 +2,7 @@
 
 #include "daemon/api/native/watch_waits.hpp"
 #include "daemon/api/service.hpp"
-#include "daemon/client/protocol.hpp"
+#include "daemon/protocol/protocol.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "daemon/api/reply_outbox.hpp"
-#include "daemon/client/protocol.hpp"
 #include "daemon/node/state/watches.hpp"
+#include "daemon/protocol/protocol.hpp"
 
 #include <list>
 #include <memory>

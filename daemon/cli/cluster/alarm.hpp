@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/client/cluster_status.hpp"
+#include "daemon/protocol/cluster_status.hpp"
 
 #include <span>
 #include <string>

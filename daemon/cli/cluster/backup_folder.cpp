@@ -1,6 +1,6 @@
 #include "daemon/cli/cluster/backup_folder.hpp"
 
-#include "daemon/node/snapshots/backup_origin.hpp"
+#include "daemon/node/state/snapshots/backup_origin.hpp"
 
 #include <fcntl.h>
 #include <sys/file.h>

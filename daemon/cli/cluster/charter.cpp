@@ -12,7 +12,7 @@
 #include "daemon/cli/framework/streams.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/node/hotstuff/member_key.hpp"
-#include "daemon/node/recovery/offline.hpp"
+#include "daemon/node/state/recovery/offline.hpp"
 
 #include <sys/stat.h>
 

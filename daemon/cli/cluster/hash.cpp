@@ -10,7 +10,7 @@
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/client/verification.hpp"
+#include "daemon/protocol/verification.hpp"
 
 #include <algorithm>
 #include <chrono>

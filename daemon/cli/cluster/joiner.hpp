@@ -1,7 +1,7 @@
 #pragma once
 
-#include "daemon/client/member_routes.hpp"
-#include "daemon/client/members.hpp"
+#include "daemon/protocol/member_routes.hpp"
+#include "daemon/protocol/members.hpp"
 
 #include <string>
 #include <string_view>

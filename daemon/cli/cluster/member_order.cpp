@@ -4,7 +4,7 @@
 #include "config/values.hpp"
 #include "daemon/cli/framework/actions.hpp"
 #include "daemon/cli/framework/escapes.hpp"
-#include "daemon/client/timetable.hpp"
+#include "daemon/protocol/timetable.hpp"
 
 #include <algorithm>
 #include <array>

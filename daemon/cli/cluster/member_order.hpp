@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/cli/framework/args.hpp"
-#include "daemon/client/members.hpp"
+#include "daemon/protocol/members.hpp"
 
 #include <optional>
 #include <string>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/client/members.hpp"
+#include "daemon/protocol/members.hpp"
 
 #include <cstdint>
 #include <string>

@@ -10,7 +10,7 @@
 #include "daemon/cli/framework/snapshot_text.hpp"
 #include "daemon/cli/framework/streams.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/node/recovery/offline.hpp"
+#include "daemon/node/state/recovery/offline.hpp"
 #include "daemon/server/invited_files.hpp"
 #include "daemon/server/options.hpp"
 #include "daemon/server/routes.hpp"

@@ -2,8 +2,8 @@
 
 #include "daemon/cli/cluster/verify.hpp"
 #include "daemon/cli/framework/command_error.hpp"
-#include "daemon/client/cluster_status.hpp"
-#include "daemon/client/metrics.hpp"
+#include "daemon/protocol/cluster_status.hpp"
+#include "daemon/protocol/metrics.hpp"
 
 #include <cstddef>
 #include <cstdint>

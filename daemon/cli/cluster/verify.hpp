@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/client/verification.hpp"
+#include "daemon/protocol/verification.hpp"
 
 #include <string>
 

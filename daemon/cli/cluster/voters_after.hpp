@@ -1,7 +1,7 @@
 #pragma once
 
-#include "daemon/client/cluster_status.hpp"
-#include "daemon/client/members.hpp"
+#include "daemon/protocol/cluster_status.hpp"
+#include "daemon/protocol/members.hpp"
 
 #include <cstddef>
 #include <span>

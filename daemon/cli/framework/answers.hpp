@@ -2,7 +2,7 @@
 
 #include "coro/task.hpp"
 #include "daemon/cli/framework/command_context.hpp"
-#include "daemon/client/cluster_status.hpp"
+#include "daemon/protocol/cluster_status.hpp"
 
 #include <variant>
 #include <vector>

@@ -2,7 +2,7 @@
 
 #include "consensus/types/hex.hpp"
 #include "daemon/cli/framework/escapes.hpp"
-#include "daemon/client/verification.hpp"
+#include "daemon/protocol/verification.hpp"
 
 #include <algorithm>
 #include <cstddef>

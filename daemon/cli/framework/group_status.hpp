@@ -2,7 +2,7 @@
 
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/troubles.hpp"
-#include "daemon/client/cluster_status.hpp"
+#include "daemon/protocol/cluster_status.hpp"
 
 #include <span>
 #include <string>

@@ -2,7 +2,7 @@
 
 #include "coro/task.hpp"
 #include "daemon/cli/framework/command_context.hpp"
-#include "daemon/client/keyspaces.hpp"
+#include "daemon/protocol/keyspaces.hpp"
 
 #include <cstdint>
 #include <string>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/cli/framework/node_metrics.hpp"
-#include "daemon/client/links.hpp"
+#include "daemon/protocol/links.hpp"
 
 #include <span>
 #include <string>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/cli/framework/json_output.hpp"
-#include "daemon/node/recovery/offline.hpp"
+#include "daemon/node/state/recovery/offline.hpp"
 
 #include <string>
 #include <vector>

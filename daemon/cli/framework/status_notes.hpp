@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/cli/framework/json_output.hpp"
-#include "daemon/client/cluster_status.hpp"
+#include "daemon/protocol/cluster_status.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -5,8 +5,8 @@
 #include "daemon/cli/framework/progress_bar.hpp"
 #include "daemon/cli/framework/streams.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/node/recovery/saved_keyspace.hpp"
-#include "daemon/node/snapshots/state_writer.hpp"
+#include "daemon/node/state/recovery/saved_keyspace.hpp"
+#include "daemon/node/state/snapshots/state_writer.hpp"
 #include "daemon/server/options.hpp"
 
 #include <algorithm>

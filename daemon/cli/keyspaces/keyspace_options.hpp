@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/cli/framework/args.hpp"
-#include "daemon/client/keyspaces.hpp"
+#include "daemon/protocol/keyspaces.hpp"
 
 #include <cstdint>
 

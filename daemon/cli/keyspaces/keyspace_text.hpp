@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/client/keyspaces.hpp"
+#include "daemon/protocol/keyspaces.hpp"
 
 #include <span>
 #include <string>

@@ -8,7 +8,7 @@
 #include "daemon/cli/local/etcd_data_dir.hpp"
 #include "daemon/cli/local/self_signed.hpp"
 #include "daemon/cli/local/srv_discovery.hpp"
-#include "daemon/node/recovery/offline.hpp"
+#include "daemon/node/state/recovery/offline.hpp"
 #include "daemon/server/daemon.hpp"
 #include "daemon/version/version.hpp"
 

@@ -6,7 +6,7 @@
 #include "daemon/cli/local/etcd_heritage.hpp"
 #include "daemon/etcd_files/etcd_log.hpp"
 #include "daemon/etcd_files/snapshot_input.hpp"
-#include "daemon/node/recovery/offline.hpp"
+#include "daemon/node/state/recovery/offline.hpp"
 #include "daemon/server/options.hpp"
 #include "daemon/telemetry/service_manager.hpp"
 

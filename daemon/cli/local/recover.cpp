@@ -7,7 +7,7 @@
 #include "daemon/cli/framework/node_settings.hpp"
 #include "daemon/cli/framework/snapshot_text.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/node/recovery/offline.hpp"
+#include "daemon/node/state/recovery/offline.hpp"
 #include "daemon/server/invited_files.hpp"
 #include "daemon/server/routes_file.hpp"
 

@@ -5,7 +5,7 @@
 #include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/measuring/timing_table.hpp"
-#include "daemon/client/verification.hpp"
+#include "daemon/protocol/verification.hpp"
 
 namespace quorumd::cli {
 namespace {

@@ -1,9 +1,9 @@
 #pragma once
 
 #include "coro/clock.hpp"
-#include "daemon/client/links.hpp"
 #include "daemon/kv/store.hpp"
 #include "daemon/link/marks/mark.hpp"
+#include "daemon/protocol/links.hpp"
 
 #include <string>
 

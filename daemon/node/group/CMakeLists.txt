@@ -1,5 +1,5 @@
-# The inboxes, the turn and the end of a group. It does not know what orders the commands.
+# Drives keyspaces and an ordering in turns, and judges the replica's health.
 quorumd_library(node_group
-  SOURCES group.cpp
-  USES quorumd_types quorumd_coro quorumd_wire quorumd_node_members quorumd_node_requests quorumd_node_measuring
-       quorumd_node_ordering quorumd_node_keyspace quorumd_node_snapshots quorumd_node_tenants)
+  SOURCES group.cpp member_memory.cpp status_collector.cpp
+  USES quorumd_coro quorumd_node_common quorumd_node_keyspace quorumd_node_state quorumd_protocol quorumd_raft
+       quorumd_storage quorumd_types quorumd_wire)

@@ -1,7 +1,7 @@
 #include "daemon/node/group/group.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "daemon/node/snapshots/disposal.hpp"
+#include "daemon/node/state/snapshots/disposal.hpp"
 
 #include <boost/asio/error.hpp>
 #include <boost/asio/this_coro.hpp>

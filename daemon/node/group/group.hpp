@@ -3,10 +3,10 @@
 #include "coro/event.hpp"
 #include "coro/task.hpp"
 #include "coro/worker.hpp"
+#include "daemon/node/group/fatal_latch.hpp"
 #include "daemon/node/group/inbox.hpp"
-#include "daemon/node/ordering/fatal_latch.hpp"
-#include "daemon/node/ordering/ordering.hpp"
-#include "daemon/node/tenants/keyspace_set.hpp"
+#include "daemon/node/group/ordering.hpp"
+#include "daemon/node/keyspace/keyspace_set.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -2,9 +2,9 @@
 
 #include "consensus/storage/snapshot_file.hpp"
 #include "daemon/node/hotstuff/block_runner.hpp"
-#include "daemon/node/snapshots/snapshot_place.hpp"
-#include "daemon/node/snapshots/state_builder.hpp"
-#include "daemon/node/snapshots/state_writer.hpp"
+#include "daemon/node/state/snapshots/snapshot_place.hpp"
+#include "daemon/node/state/snapshots/state_builder.hpp"
+#include "daemon/node/state/snapshots/state_writer.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,7 @@
 #include "daemon/node/hotstuff/hotstuff_cluster.hpp"
 
 #include "consensus/types/hex.hpp"
-#include "daemon/node/status/member_memory.hpp"
+#include "daemon/node/group/member_memory.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,8 +1,8 @@
 #pragma once
 
+#include "daemon/node/common/members/cluster_view.hpp"
+#include "daemon/node/group/status_collector.hpp"
 #include "daemon/node/hotstuff/hotstuff_snapshots.hpp"
-#include "daemon/node/members/cluster_view.hpp"
-#include "daemon/node/status/status_collector.hpp"
 
 #include <cstddef>
 #include <cstdint>

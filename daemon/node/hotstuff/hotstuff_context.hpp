@@ -2,12 +2,12 @@
 
 #include "consensus/storage/wal.hpp"
 #include "coro/worker.hpp"
-#include "daemon/client/links.hpp"
 #include "daemon/ledger/charter.hpp"
-#include "daemon/node/ordering/state_machine.hpp"
-#include "daemon/node/ordering/turn_context.hpp"
-#include "daemon/node/snapshots/disposal.hpp"
-#include "daemon/node/snapshots/snapshot_place.hpp"
+#include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/keyspace/state_machine.hpp"
+#include "daemon/node/state/snapshots/disposal.hpp"
+#include "daemon/node/state/snapshots/snapshot_place.hpp"
+#include "daemon/protocol/links.hpp"
 #include "wire/handshake.hpp"
 #include "wire/peer_sender.hpp"
 

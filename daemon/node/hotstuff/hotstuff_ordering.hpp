@@ -1,8 +1,8 @@
 #pragma once
 
+#include "daemon/node/group/ordering.hpp"
 #include "daemon/node/hotstuff/hotstuff_cluster.hpp"
 #include "daemon/node/hotstuff/hotstuff_recovery.hpp"
-#include "daemon/node/ordering/ordering.hpp"
 
 #include <cstddef>
 #include <cstdint>

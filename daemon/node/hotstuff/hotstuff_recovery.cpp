@@ -3,7 +3,7 @@
 #include "consensus/hotstuff/codec.hpp"
 #include "daemon/etcd_files/snapshot_input.hpp"
 #include "daemon/node/hotstuff/member_key.hpp"
-#include "daemon/node/recovery/offline.hpp"
+#include "daemon/node/state/recovery/offline.hpp"
 
 #include <algorithm>
 #include <cstdint>

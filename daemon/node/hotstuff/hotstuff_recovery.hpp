@@ -4,7 +4,7 @@
 #include "daemon/node/hotstuff/chain_log.hpp"
 #include "daemon/node/hotstuff/common_snapshot.hpp"
 #include "daemon/node/hotstuff/hotstuff_context.hpp"
-#include "daemon/node/recovery/node_recovery.hpp"
+#include "daemon/node/state/recovery/node_recovery.hpp"
 
 #include <functional>
 #include <memory>

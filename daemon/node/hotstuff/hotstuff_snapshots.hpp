@@ -3,7 +3,7 @@
 #include "daemon/node/hotstuff/core_driver.hpp"
 #include "daemon/node/hotstuff/snapshot_pull.hpp"
 #include "daemon/node/hotstuff/state_saver.hpp"
-#include "daemon/node/snapshots/snapshot_copies.hpp"
+#include "daemon/node/state/snapshots/snapshot_copies.hpp"
 
 #include <optional>
 #include <string>

@@ -2,8 +2,8 @@
 
 #include "daemon/kv/quota.hpp"
 #include "daemon/ledger/batch_body.hpp"
-#include "daemon/node/leases/lease_answers.hpp"
-#include "daemon/node/requests/request.hpp"
+#include "daemon/node/common/requests/request.hpp"
+#include "daemon/node/keyspace/leases/lease_answers.hpp"
 
 #include <algorithm>
 #include <array>

@@ -3,7 +3,7 @@
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/validate_command.hpp"
 #include "daemon/ledger/batch_body.hpp"
-#include "daemon/node/writes/reply_estimate.hpp"
+#include "daemon/node/common/requests/reply_estimate.hpp"
 
 #include <algorithm>
 #include <span>

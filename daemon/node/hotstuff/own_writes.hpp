@@ -1,7 +1,7 @@
 #pragma once
 
+#include "daemon/node/common/requests/fair_queue.hpp"
 #include "daemon/node/hotstuff/hotstuff_context.hpp"
-#include "daemon/node/requests/fair_queue.hpp"
 
 #include <cstddef>
 #include <cstdint>

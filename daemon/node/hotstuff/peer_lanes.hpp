@@ -1,7 +1,7 @@
 #pragma once
 
+#include "daemon/node/group/peer_event.hpp"
 #include "daemon/node/hotstuff/hotstuff_context.hpp"
-#include "daemon/node/ordering/peer_event.hpp"
 
 #include <cstddef>
 #include <cstdint>

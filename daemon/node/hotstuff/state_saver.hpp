@@ -2,7 +2,7 @@
 
 #include "daemon/node/hotstuff/common_snapshot.hpp"
 #include "daemon/node/hotstuff/hotstuff_context.hpp"
-#include "daemon/node/snapshots/snapshot_pace.hpp"
+#include "daemon/node/state/snapshots/snapshot_pace.hpp"
 
 #include <functional>
 #include <optional>

@@ -1,5 +1,11 @@
-# A store with everything that belongs to it. It knows neither the group nor Raft.
+# Serves the clients of a store. It knows no consensus protocol.
 quorumd_library(node_keyspace
-  SOURCES keyspace.cpp
-  USES quorumd_types quorumd_coro quorumd_kv quorumd_wire quorumd_client quorumd_node_members quorumd_node_requests quorumd_node_state
-       quorumd_node_accounts quorumd_node_leases quorumd_node_reads quorumd_node_upkeep quorumd_node_ordering)
+  SOURCES accounts/access_guard.cpp accounts/account_service.cpp accounts/password_desk.cpp accounts/read_barrier.cpp
+          accounts/rights_gate.cpp keyspace.cpp keyspace_set.cpp leases/lease_answers.cpp leases/lease_keeper.cpp
+          leases/lease_service.cpp reads/later_pages.cpp reads/read_path.cpp reads/read_queue.cpp reads/read_server.cpp
+          tenants/catalog_desk.cpp tenants/catalog_office.cpp tenants/catalog_writer.cpp tenants/certificate_claims.cpp
+          tenants/further_copies.cpp tenants/tenant.cpp tenants/tenant_allowance.cpp tenants/tenant_cluster.cpp
+          tenants/tenant_log.cpp tenants/tenant_stores.cpp tenants/tenant_table.cpp tenants/tenant_turns.cpp
+          upkeep/cluster_settings.cpp upkeep/history_limits.cpp upkeep/session_time.cpp
+  USES quorumd_coro quorumd_kv quorumd_kv_codec quorumd_node_common quorumd_node_state quorumd_protocol quorumd_types
+       quorumd_wire absl::btree)

@@ -1,18 +1,18 @@
 #pragma once
 
-#include "daemon/node/accounts/account_service.hpp"
+#include "daemon/node/common/members/cluster_view.hpp"
+#include "daemon/node/common/requests/command_log.hpp"
+#include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/keyspace/accounts/account_service.hpp"
 #include "daemon/node/keyspace/keyspace_options.hpp"
-#include "daemon/node/leases/lease_service.hpp"
-#include "daemon/node/members/cluster_view.hpp"
-#include "daemon/node/ordering/turn_context.hpp"
-#include "daemon/node/reads/read_path.hpp"
-#include "daemon/node/requests/command_log.hpp"
+#include "daemon/node/keyspace/leases/lease_service.hpp"
+#include "daemon/node/keyspace/reads/read_path.hpp"
+#include "daemon/node/keyspace/upkeep/cluster_settings.hpp"
+#include "daemon/node/keyspace/upkeep/history_limits.hpp"
+#include "daemon/node/keyspace/upkeep/session_time.hpp"
 #include "daemon/node/state/apply_queues.hpp"
 #include "daemon/node/state/store_quota.hpp"
 #include "daemon/node/state/watches.hpp"
-#include "daemon/node/upkeep/cluster_settings.hpp"
-#include "daemon/node/upkeep/history_limits.hpp"
-#include "daemon/node/upkeep/session_time.hpp"
 
 #include <algorithm>
 #include <atomic>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "daemon/client/keyspaces.hpp"
 #include "daemon/node/keyspace/keyspace_host.hpp"
+#include "daemon/protocol/keyspaces.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -1,11 +1,11 @@
 #pragma once
 
 #include "daemon/kv/keyspace_id.hpp"
-#include "daemon/node/accounts/auth_view.hpp"
+#include "daemon/node/common/members/audit_record.hpp"
+#include "daemon/node/common/members/leader_presence.hpp"
+#include "daemon/node/common/requests/request.hpp"
+#include "daemon/node/keyspace/accounts/auth_view.hpp"
 #include "daemon/node/keyspace/keyspace.hpp"
-#include "daemon/node/members/audit_record.hpp"
-#include "daemon/node/members/leader_presence.hpp"
-#include "daemon/node/requests/request.hpp"
 #include "wire/handshake.hpp"
 
 #include <functional>

@@ -3,11 +3,11 @@
 #include "coro/clock.hpp"
 #include "daemon/kv/store.hpp"
 #include "daemon/kv/watch_hub.hpp"
-#include "daemon/node/accounts/password_desk.hpp"
-#include "daemon/node/leases/lease_keeper.hpp"
+#include "daemon/node/keyspace/accounts/password_desk.hpp"
+#include "daemon/node/keyspace/leases/lease_keeper.hpp"
+#include "daemon/node/keyspace/upkeep/cluster_settings.hpp"
 #include "daemon/node/state/memory_budget.hpp"
 #include "daemon/node/state/revision_pins.hpp"
-#include "daemon/node/upkeep/cluster_settings.hpp"
 
 #include <chrono>
 #include <cstddef>

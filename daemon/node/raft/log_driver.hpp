@@ -7,8 +7,8 @@
 #include "coro/loop.hpp"
 #include "coro/task.hpp"
 #include "coro/task_group.hpp"
-#include "daemon/node/measuring/stage_recorder.hpp"
-#include "daemon/node/snapshots/snapshot_pace.hpp"
+#include "daemon/node/common/measuring/stage_recorder.hpp"
+#include "daemon/node/state/snapshots/snapshot_pace.hpp"
 #include "wire/peer_sender.hpp"
 
 #include <deque>

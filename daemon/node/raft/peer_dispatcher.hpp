@@ -1,12 +1,12 @@
 #pragma once
 
-#include "daemon/node/ordering/peer_event.hpp"
+#include "daemon/node/group/peer_event.hpp"
 #include "daemon/node/raft/raft_cluster.hpp"
 #include "daemon/node/raft/raft_context.hpp"
 #include "daemon/node/raft/raft_writes.hpp"
-#include "daemon/node/recovery/entry_lender.hpp"
-#include "daemon/node/snapshots/snapshot_service.hpp"
-#include "daemon/node/timing/timing_service.hpp"
+#include "daemon/node/raft/snapshots/snapshot_service.hpp"
+#include "daemon/node/raft/timing/timing_service.hpp"
+#include "daemon/node/state/recovery/entry_lender.hpp"
 
 #include <utility>
 

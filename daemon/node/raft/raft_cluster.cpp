@@ -4,7 +4,7 @@
 #include "consensus/types/overloaded.hpp"
 #include "consensus/types/planted.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
-#include "daemon/node/accounts/operators.hpp"
+#include "daemon/node/keyspace/accounts/operators.hpp"
 #include "daemon/node/state/audit_events.hpp"
 
 #include <algorithm>

@@ -1,20 +1,20 @@
 #pragma once
 
-#include "daemon/node/administration/incarnation_recorder.hpp"
-#include "daemon/node/administration/leader_gathering.hpp"
-#include "daemon/node/administration/member_admin.hpp"
-#include "daemon/node/administration/member_relay.hpp"
-#include "daemon/node/administration/member_tracker.hpp"
-#include "daemon/node/administration/succession.hpp"
-#include "daemon/node/administration/witness_rule.hpp"
-#include "daemon/node/members/cluster_view.hpp"
+#include "daemon/node/common/members/cluster_view.hpp"
+#include "daemon/node/group/member_memory.hpp"
+#include "daemon/node/group/status_collector.hpp"
+#include "daemon/node/raft/consistency.hpp"
 #include "daemon/node/raft/log_driver.hpp"
+#include "daemon/node/raft/members/incarnation_recorder.hpp"
+#include "daemon/node/raft/members/leader_gathering.hpp"
+#include "daemon/node/raft/members/member_admin.hpp"
+#include "daemon/node/raft/members/member_relay.hpp"
+#include "daemon/node/raft/members/member_tracker.hpp"
+#include "daemon/node/raft/members/succession.hpp"
+#include "daemon/node/raft/members/witness_rule.hpp"
 #include "daemon/node/raft/raft_context.hpp"
-#include "daemon/node/snapshots/snapshot_copies.hpp"
-#include "daemon/node/status/consistency.hpp"
-#include "daemon/node/status/member_memory.hpp"
-#include "daemon/node/status/status_collector.hpp"
-#include "daemon/node/timing/timing_service.hpp"
+#include "daemon/node/raft/timing/timing_service.hpp"
+#include "daemon/node/state/snapshots/snapshot_copies.hpp"
 
 #include <functional>
 #include <string>

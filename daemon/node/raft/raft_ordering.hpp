@@ -1,9 +1,9 @@
 #pragma once
 
-#include "daemon/node/administration/feature_levels.hpp"
-#include "daemon/node/administration/hand_over.hpp"
-#include "daemon/node/ordering/ordering.hpp"
+#include "daemon/node/group/ordering.hpp"
 #include "daemon/node/raft/log_driver.hpp"
+#include "daemon/node/raft/members/feature_levels.hpp"
+#include "daemon/node/raft/members/hand_over.hpp"
 #include "daemon/node/raft/peer_dispatcher.hpp"
 #include "daemon/node/raft/raft_cluster.hpp"
 #include "daemon/node/raft/raft_context.hpp"

@@ -2,7 +2,7 @@
 
 #include "consensus/raft/core.hpp"
 #include "consensus/types/chunk.hpp"
-#include "daemon/node/requests/proposer.hpp"
+#include "daemon/node/common/requests/proposer.hpp"
 #include "daemon/node/state/applier.hpp"
 
 #include <vector>

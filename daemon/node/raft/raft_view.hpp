@@ -1,7 +1,7 @@
 #pragma once
 
 #include "consensus/raft/core.hpp"
-#include "daemon/node/snapshots/consensus_view.hpp"
+#include "daemon/node/raft/snapshots/consensus_view.hpp"
 
 #include <vector>
 

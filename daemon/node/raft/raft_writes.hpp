@@ -1,10 +1,10 @@
 #pragma once
 
-#include "daemon/node/administration/feature_levels.hpp"
+#include "daemon/node/raft/members/feature_levels.hpp"
 #include "daemon/node/raft/raft_context.hpp"
-#include "daemon/node/writes/forward_replies.hpp"
-#include "daemon/node/writes/forwarder.hpp"
-#include "daemon/node/writes/write_path.hpp"
+#include "daemon/node/raft/writes/forward_replies.hpp"
+#include "daemon/node/raft/writes/forwarder.hpp"
+#include "daemon/node/raft/writes/write_path.hpp"
 
 #include <utility>
 

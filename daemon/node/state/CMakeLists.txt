@@ -1,7 +1,11 @@
-# The state machine. It applies committed entries, and knows no consensus core.
-find_package(absl REQUIRED)
+# The replicated state: it applies entries, and is saved in snapshots and recovered from them.
 quorumd_library(node_state
-  SOURCES applier.cpp apply_queues.cpp audit_events.cpp catalog.cpp command_reader.cpp revision_ages.cpp
-          revision_pins.cpp store_quota.cpp memory_budget.cpp watches.cpp
-  USES quorumd_types quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire quorumd_node_members
-       quorumd_node_requests absl::flat_hash_map absl::node_hash_map)
+  SOURCES applier.cpp apply_queues.cpp audit_events.cpp catalog.cpp command_reader.cpp memory_budget.cpp
+          recovery/directory_upgrade.cpp recovery/entry_fetcher.cpp recovery/entry_lender.cpp
+          recovery/node_recovery.cpp recovery/offline.cpp recovery/older_state.cpp recovery/repair_sources.cpp
+          recovery/saved_keyspace.cpp recovery/snapshot_fetcher.cpp revision_ages.cpp revision_pins.cpp
+          snapshots/backup_origin.cpp snapshots/disposal.cpp snapshots/snapshot_checks.cpp
+          snapshots/snapshot_chunks.cpp snapshots/snapshot_copies.cpp snapshots/snapshot_pace.cpp
+          snapshots/state_builder.cpp snapshots/state_writer.cpp snapshots/witness.cpp store_quota.cpp watches.cpp
+  USES quorumd_coro quorumd_etcd_files quorumd_kv quorumd_kv_codec quorumd_node_common quorumd_protocol quorumd_raft
+       quorumd_storage quorumd_types quorumd_wire absl::node_hash_map)

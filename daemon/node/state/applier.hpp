@@ -1,17 +1,17 @@
 #pragma once
 
 #include "consensus/types/entry.hpp"
-#include "daemon/client/cluster_status.hpp"
 #include "daemon/kv/command.hpp"
 #include "daemon/kv/keyspace_id.hpp"
 #include "daemon/kv/store.hpp"
 #include "daemon/kv/watch_hub.hpp"
-#include "daemon/node/members/membership.hpp"
-#include "daemon/node/members/node_observer.hpp"
-#include "daemon/node/requests/pending_table.hpp"
-#include "daemon/node/requests/sink_set.hpp"
+#include "daemon/node/common/members/membership.hpp"
+#include "daemon/node/common/members/node_observer.hpp"
+#include "daemon/node/common/requests/pending_table.hpp"
+#include "daemon/node/common/requests/sink_set.hpp"
 #include "daemon/node/state/command_reader.hpp"
 #include "daemon/node/state/command_rules.hpp"
+#include "daemon/protocol/cluster_status.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,9 +1,9 @@
 #pragma once
 
-#include "daemon/client/members.hpp"
 #include "daemon/kv/decision.hpp"
 #include "daemon/kv/store.hpp"
-#include "daemon/node/members/audit_record.hpp"
+#include "daemon/node/common/members/audit_record.hpp"
+#include "daemon/protocol/members.hpp"
 
 #include <string>
 

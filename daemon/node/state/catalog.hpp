@@ -1,8 +1,8 @@
 #pragma once
 
 #include "consensus/types/entry.hpp"
-#include "daemon/client/keyspaces.hpp"
 #include "daemon/kv/store.hpp"
+#include "daemon/protocol/keyspaces.hpp"
 
 #include <cstddef>
 #include <cstdint>

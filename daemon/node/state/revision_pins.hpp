@@ -2,7 +2,7 @@
 
 #include "coro/clock.hpp"
 #include "daemon/kv/store.hpp"
-#include "daemon/node/requests/request.hpp"
+#include "daemon/node/common/requests/request.hpp"
 
 #include <cstddef>
 #include <cstdint>

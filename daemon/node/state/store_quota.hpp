@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/kv/store.hpp"
-#include "daemon/node/members/node_observer.hpp"
+#include "daemon/node/common/members/node_observer.hpp"
 #include "daemon/node/state/applier.hpp"
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 #include "coro/entropy.hpp"
-#include "daemon/node/snapshots/state_writer.hpp"
+#include "daemon/node/state/snapshots/state_writer.hpp"
 #include "tests/daemon/api/port_client.hpp"
 #include "tests/support/named_network.hpp"
 #include "tests/support/planted_bug.hpp"

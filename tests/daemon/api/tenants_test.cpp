@@ -1,6 +1,6 @@
 #include "daemon/api/keyspace_route.hpp"
 #include "daemon/api/tenant_shares.hpp"
-#include "daemon/client/cluster_status.hpp"
+#include "daemon/protocol/cluster_status.hpp"
 
 #include <doctest/doctest.h>
 

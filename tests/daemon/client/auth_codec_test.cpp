@@ -1,6 +1,6 @@
-#include "daemon/client/protocol.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/codec/snapshot_codec.hpp"
+#include "daemon/protocol/protocol.hpp"
 #include "tests/support/sample.hpp"
 
 #include <doctest/doctest.h>

@@ -1,4 +1,4 @@
-#include "daemon/client/protocol.hpp"
+#include "daemon/protocol/protocol.hpp"
 #include "wire/frame.hpp"
 
 #include <doctest/doctest.h>

@@ -1,4 +1,4 @@
-#include "daemon/client/timetable.hpp"
+#include "daemon/protocol/timetable.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "daemon/node/administration/incarnation_recorder.hpp"
-#include "daemon/node/administration/member_admin.hpp"
-#include "daemon/node/members/peer_map.hpp"
+#include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/raft/members/incarnation_recorder.hpp"
+#include "daemon/node/raft/members/member_admin.hpp"
 #include "tests/daemon/node/node_world.hpp"
 
 #include <string>

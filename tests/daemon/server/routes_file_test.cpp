@@ -1,5 +1,5 @@
 #include "consensus/types/little_endian.hpp"
-#include "daemon/client/cluster_status.hpp"
+#include "daemon/protocol/cluster_status.hpp"
 #include "daemon/server/routes_file.hpp"
 #include "tests/support/memory_files.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "consensus/raft/ready.hpp"
 #include "coro/clock.hpp"
-#include "daemon/client/timing_report.hpp"
+#include "daemon/protocol/timing_report.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,6 +1,6 @@
 #include "tests/sim/keyspaces/keyspace_operator.hpp"
 
-#include "daemon/node/snapshots/state_writer.hpp"
+#include "daemon/node/state/snapshots/state_writer.hpp"
 #include "tests/sim/keyspaces/keyspace_user.hpp"
 
 #include <algorithm>

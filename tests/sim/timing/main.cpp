@@ -1,4 +1,4 @@
-#include "daemon/node/timing/learned_margins.hpp"
+#include "daemon/node/raft/timing/learned_margins.hpp"
 #include "tests/sim/timing/training.hpp"
 #include "tests/sim/timing/weather_trial.hpp"
 #include "tests/sim/words.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/node/requests/request.hpp"
+#include "daemon/node/common/requests/request.hpp"
 #include "tests/sim/cluster.hpp"
 
 #include <cstddef>

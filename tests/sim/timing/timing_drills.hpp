@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/client/timing_report.hpp"
+#include "daemon/protocol/timing_report.hpp"
 #include "tests/sim/cluster.hpp"
 #include "tests/sim/timing/steady_writer.hpp"
 

@@ -1,6 +1,6 @@
 #include "tests/sim/timing/trace_replay.hpp"
 
-#include "daemon/node/timing/timing_estimator.hpp"
+#include "daemon/node/raft/timing/timing_estimator.hpp"
 
 #include <algorithm>
 #include <utility>

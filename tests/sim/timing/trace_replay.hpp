@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/node/timing/margin_policy.hpp"
+#include "daemon/node/raft/timing/margin_policy.hpp"
 #include "tests/sim/timing/weather.hpp"
 
 #include <array>

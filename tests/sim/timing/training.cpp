@@ -100,7 +100,7 @@ trained_margins train_margins() {
 std::string header_of(const trained_margins& m) {
   std::string values;
   for (const std::uint8_t tenths : m.table) values += (values.empty() ? "" : ", ") + std::to_string(tenths);
-  return "// Written by ./dev timing train.\n#pragma once\n\n#include \"daemon/node/timing/margin_policy.hpp\"\n\n"
+  return "// Written by ./dev timing train.\n#pragma once\n\n#include \"daemon/node/raft/timing/margin_policy.hpp\"\n\n"
          "namespace quorumd::node {\n\ninline constexpr margin_table::values learned_margins{" +
          values + "};\n\n} // namespace quorumd::node\n";
 }

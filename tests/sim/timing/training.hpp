@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/node/timing/margin_policy.hpp"
+#include "daemon/node/raft/timing/margin_policy.hpp"
 
 #include <cstdint>
 #include <string>
@@ -15,7 +15,7 @@ struct trained_margins {
 /// Replays the traces of the training families with each candidate for k. Each cell gets the k that cost least while
 /// that cell decided. A cell with little experience keeps the constant k. The result is always the same.
 [[nodiscard]] trained_margins train_margins();
-/// The content of daemon/node/timing/learned_margins.hpp.
+/// The content of daemon/node/raft/timing/learned_margins.hpp.
 [[nodiscard]] std::string header_of(const trained_margins& m);
 
 /// Prints a table that compares fixed timeouts, the constant k and the shipped table, on traces that training has not

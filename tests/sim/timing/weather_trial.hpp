@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/node/timing/timing_options.hpp"
+#include "daemon/node/raft/timing/timing_options.hpp"
 #include "tests/sim/timing/weather.hpp"
 
 #include <cstdint>

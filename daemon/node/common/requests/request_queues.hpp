@@ -1,0 +1,60 @@
+#pragma once
+
+#include "daemon/node/common/requests/request_queue.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+namespace quorumd::node {
+
+/// The places where requests wait, in the order in which their requests are given up.
+enum class waits_for : std::uint8_t {
+  password, ///< the hash of a password
+  commit,   ///< proposed, and not applied yet
+  leader,   ///< forwarded
+  read,     ///< its index, or its turn to be served
+  lease,    ///< a change of its lease in the log
+  tenant,   ///< a password, a read or a lease in a keyspace other than `default`
+  proposal, ///< a leader, or its turn to be proposed
+};
+
+/// Lists every place where requests of a group wait, so that deadlines, refusals and the shutdown reach each request.
+/// Belongs to the group's loop.
+class request_queues {
+ public:
+  /// Every place gets its queue before the first turn.
+  void set(waits_for place, request_queue& q) { all_[static_cast<std::size_t>(place)] = &q; }
+  [[nodiscard]] request_queue& operator[](waits_for place) const { return *all_[static_cast<std::size_t>(place)]; }
+
+  /// A request with that deadline may begin to wait.
+  void expect(coro::time_point deadline) { ticks_from_ = std::min(ticks_from_, deadline); }
+  /// From when on the queues need periodic work: from the first deadline, or the first `at_latest`, since they were
+  /// empty. Never, while they are empty.
+  [[nodiscard]] coro::time_point needs_ticks_from(coro::time_point at_latest) {
+    const bool any_waits = std::ranges::any_of(all_, [](const request_queue* q) { return q->size() != 0; });
+    ticks_from_ = any_waits ? std::min(ticks_from_, at_latest) : coro::time_point::max();
+    return ticks_from_;
+  }
+  /// Whether a node that stops has no request left to finish.
+  [[nodiscard]] bool finished() const {
+    return std::all_of(all_.begin(), all_.end(), [](const request_queue* q) { return q->finishing() == 0; });
+  }
+  void expire(coro::time_point now) {
+    for (request_queue* q : all_) q->expire(now);
+  }
+  void refuse(wire::request_errc why, std::string_view detail) {
+    for (request_queue* q : all_) q->refuse(why, detail);
+  }
+  void end() {
+    for (request_queue* q : all_) q->end();
+  }
+
+ private:
+  std::array<request_queue*, static_cast<std::size_t>(waits_for::proposal) + 1> all_{};
+  coro::time_point ticks_from_ = coro::time_point::max();
+};
+
+} // namespace quorumd::node

@@ -1,0 +1,140 @@
+#include "daemon/node/group/status_collector.hpp"
+
+#include "consensus/raft/quorum.hpp"
+#include "consensus/types/planted.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace quorumd::node {
+namespace {
+constexpr auto patience = std::chrono::milliseconds(500);
+
+/// The figures of a further group are a moment old, so only those of a replica that does not keep up count.
+void add_lag_of_groups(std::vector<client::status_row>& rows) {
+  std::array<log_index, wire::groups_max> commit{};
+  for (const client::status_row& r : rows)
+    for (std::size_t i = 0; i != r.further.size(); ++i) commit[i] = std::max(commit[i], r.further[i].commit);
+  for (client::status_row& r : rows)
+    for (std::size_t i = 0; i != r.further.size(); ++i)
+      if (!r.further[i].ready) r.lag += commit[i] - std::min(commit[i], r.further[i].applied);
+}
+
+void explain_absence(client::status_row& row, const wire::absence& a) {
+  row.refused = a.why != wire::absence::cause::silent && !planted(bug::refused_as_silent);
+  row.error = row.refused ? "refused, because " + a.reason
+                          : "unreachable at " + row.address + (a.reason.empty() ? "" : ": " + a.reason);
+  if (a.why == wire::absence::cause::split) row.split = a.reason;
+}
+
+} // namespace
+
+client::status_row row_of_state(const wire::local_identity& self, const applier& state, const readiness& ready,
+                                const storage::wal& wal) {
+  const kv::store& store = state.store();
+  const storage::wal_stats log = wal.stats();
+  return {.id = self.id,
+          .name = self.name,
+          .address = self.client_address,
+          .version = self.software,
+          .applied = store.applied(),
+          .revision = store.current(),
+          .keys = store.keys(),
+          .disk_bytes = log.disk_bytes,
+          .accepting = wal.accepting_puts(),
+          .store_bytes = store.stored_bytes(),
+          .history_bytes = store.history_bytes(),
+          .settings = store.settings(),
+          .marks = state.marks(),
+          .speaks = client::protocol_level,
+          .witness = state.is_witness(),
+          .keys_hash = state.is_witness() ? 0 : store.keys_hash(),
+          .compacted = store.compacted(),
+          .open = ready.holds() && !state.is_witness() && !store.accounts().enabled(),
+          .log_backlog_s = static_cast<std::uint32_t>(log.backlog / std::chrono::seconds(1))};
+}
+
+void status_collector::asked_by(node_id from, const wire::status_query& m) const {
+  seams_.transport.send(from, wire::status_answer{.id = m.id, .row = client::encode_status(seams_.own_row())});
+}
+
+void status_collector::collect(coro::time_point now, receiver r) {
+  waiting_.push_back(std::move(r));
+  if (!is_open_) begin(now);
+}
+
+/// Begins a round for everybody who waits.
+void status_collector::begin(coro::time_point now) {
+  asking_.swap(waiting_);
+  is_open_ = true;
+  open_ = {};
+  collection& c = open_;
+  c.id = next_id_++;
+  c.deadline = now + patience;
+  const roster& members = seams_.members();
+  wire::absence_map absent = seams_.transport.absent();
+  for (const auto& [id, m] : members.records) {
+    const bool learner = !raft::is_voter(members.members, id);
+    if (id == seams_.self) {
+      c.rows.push_back(seams_.own_row());
+      c.rows.back().learner = learner;
+      continue;
+    }
+    client::status_row row{
+        .id = id, .name = m.name, .address = m.address, .witness = m.witness, .learner = learner, .error = {}};
+    if (seams_.transport.connected(id)) {
+      row.error = "no answer within 0.5 s";
+      seams_.transport.send(id, wire::status_query{.id = c.id, .group = seams_.group});
+      ++c.missing;
+    } else {
+      explain_absence(row, absent[id]);
+    }
+    c.rows.push_back(std::move(row));
+  }
+  std::sort(c.rows.begin(), c.rows.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
+  if (c.missing == 0) finish(now);
+}
+
+void status_collector::answered(coro::time_point now, node_id from, std::uint64_t question,
+                                wire::decoded<client::status_row> answer) {
+  if (!is_open_ || open_.id != question) return;
+  const auto row = std::find_if(open_.rows.begin(), open_.rows.end(), [&](const auto& r) { return r.id == from; });
+  if (row == open_.rows.end() || row->error.empty()) return;
+  if (answer.has_value()) {
+    answer->learner = row->learner;
+    *row = std::move(*answer);
+    row->error.clear();
+  } else {
+    row->error = "its answer cannot be read: " + answer.error().what();
+  }
+  row->id = from;
+  if (--open_.missing == 0) finish(now);
+}
+
+void status_collector::expire(coro::time_point now) {
+  while (is_open_ && open_.deadline <= now) finish(now);
+}
+
+void status_collector::end() {
+  if (!is_open_) return;
+  for (receiver& r : waiting_) asking_.push_back(std::move(r));
+  waiting_.clear();
+  finish(open_.deadline);
+}
+
+void status_collector::finish(coro::time_point now) {
+  std::vector<client::status_row> rows = std::move(open_.rows);
+  is_open_ = false;
+  log_index commit;
+  for (const client::status_row& r : rows) commit = std::max(commit, r.commit);
+  for (client::status_row& r : rows)
+    if (r.error.empty()) r.lag = commit - std::min(commit, r.applied);
+  add_lag_of_groups(rows);
+  std::vector<receiver> asked;
+  asked.swap(asking_);
+  for (const receiver& r : asked) r(rows);
+  if (!waiting_.empty() && !is_open_) begin(now);
+}
+
+} // namespace quorumd::node

@@ -1,0 +1,68 @@
+#pragma once
+
+#include "consensus/storage/wal.hpp"
+#include "coro/clock.hpp"
+#include "daemon/node/common/members/roster.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/readiness.hpp"
+#include "daemon/protocol/cluster_status.hpp"
+#include "wire/handshake.hpp"
+#include "wire/peer_sender.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <utility>
+#include <vector>
+
+namespace quorumd::node {
+
+/// The parts of a member's row that do not depend on the consensus protocol.
+[[nodiscard]] client::status_row row_of_state(const wire::local_identity& self, const applier& state,
+                                              const readiness& ready, const storage::wal& wal);
+
+/// Asks all members for their rows of the status table, and answers their questions. One round is open at a time, and
+/// everybody who asks meanwhile shares the next one. Belongs to the group's loop.
+class status_collector {
+ public:
+  using receiver = std::function<void(const std::vector<client::status_row>&)>;
+  struct seams {
+    node_id self;
+    group_id group;
+    wire::peer_sender& transport;
+    std::function<const roster&()> members;
+    std::function<client::status_row()> own_row;
+  };
+
+  explicit status_collector(seams s)
+      : seams_(std::move(s)) {}
+
+  /// The receiver gets the rows, sorted by name, when all members have answered or half a second has passed.
+  void collect(coro::time_point now, receiver r);
+  void asked_by(node_id from, const wire::status_query& m) const;
+  void answered(coro::time_point now, node_id from, std::uint64_t question, wire::decoded<client::status_row> answer);
+  void expire(coro::time_point now);
+  /// Answers everybody with the rows so far.
+  void end();
+  [[nodiscard]] bool asked() const { return is_open_; }
+
+ private:
+  struct collection {
+    std::uint64_t id = 0;
+    coro::time_point deadline;
+    std::vector<client::status_row> rows;
+    std::size_t missing = 0;
+  };
+
+  void begin(coro::time_point now);
+  void finish(coro::time_point now);
+
+  const seams seams_;
+  collection open_;
+  bool is_open_ = false;
+  std::vector<receiver> asking_;  ///< for the open round
+  std::vector<receiver> waiting_; ///< for the next one
+  std::uint64_t next_id_ = wire::first_id_of(seams_.group) + 1;
+};
+
+} // namespace quorumd::node

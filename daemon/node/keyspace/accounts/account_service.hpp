@@ -1,0 +1,88 @@
+#pragma once
+
+#include "coro/event.hpp"
+#include "coro/loop.hpp"
+#include "daemon/kv/decision.hpp"
+#include "daemon/node/common/measuring/stage_recorder.hpp"
+#include "daemon/node/common/requests/admission.hpp"
+#include "daemon/node/common/requests/credentials.hpp"
+#include "daemon/node/common/requests/request.hpp"
+#include "daemon/node/common/requests/request_queue.hpp"
+#include "daemon/node/common/requests/sink_set.hpp"
+#include "daemon/node/keyspace/accounts/auth_view.hpp"
+#include "daemon/node/keyspace/accounts/password_desk.hpp"
+#include "daemon/node/keyspace/accounts/rights_gate.hpp"
+#include "daemon/node/state/applier.hpp"
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace quorumd::node {
+
+/// Users and their rights, for requests that are not in the log: reads, log-ins, questions about users, and calls about
+/// the cluster. The state machine decides about the log, with the same function. Belongs to the group's loop.
+class account_service final : public request_queue {
+ public:
+  struct seams {
+    coro::loop& loop;
+    const applier& state;
+    const readiness& ready;
+    const command_log& log;
+    const admission& admitted;
+    node::observer& observer;
+    sink_set& sinks;
+    stage_recorder& stages;
+    coro::event& wake; ///< another turn is due
+    // Both let a request in, as one of a client.
+    std::function<void(read_request)> read;
+    std::function<void(write_request)> write;
+    /// Runs the function in the next turn.
+    std::function<void(std::function<void()>)> later;
+  };
+  /// Without a hasher, requests with passwords are refused.
+  account_service(const password_desk::options& o, password_hasher* h, seams s);
+
+  // --- from any thread ---
+  [[nodiscard]] const auth_view& view() const { return view_; }
+
+  // --- on the group's loop ---
+  [[nodiscard]] access_guard& guard() { return guard_; }
+  [[nodiscard]] rights_gate& gate() { return gate_; }
+  /// The state goes further, or is another one.
+  void applied();
+  /// Whether a read from this member's own state must ask the leader nevertheless: the member is not ready, or has yet
+  /// to apply the caller's log-in.
+  [[nodiscard]] bool lags_for(const read_request& r) const {
+    return (r.needs_data && !seams_.ready.holds()) || gate_.is_late(r.by);
+  }
+  /// Takes a request with a password.
+  void take_password(const reply_to& to, coro::time_point deadline, const credentials_ref& by, password_request r);
+  /// Why the caller may not read this; nothing if the read is allowed. `transaction` is null for a range.
+  [[nodiscard]] std::optional<kv::error> objection_to(const read_request& r, const kv::command* transaction);
+  /// The same for a question about leases.
+  [[nodiscard]] std::optional<kv::error> objection_to_question(const read_request& r);
+  /// Answers a question about users and roles.
+  void answer(const read_request& r);
+  /// Tells the log which tokens were used; called a few times a second.
+  void maintain();
+
+  [[nodiscard]] std::size_t size() const override { return passwords_.size(); }
+  /// Clients that guess passwords must not delay a stop.
+  [[nodiscard]] std::size_t finishing() const override { return 0; }
+  void expire(coro::time_point now) override { passwords_.expire(now); }
+  void refuse(request_errc why, std::string_view detail) override;
+  void end() override;
+
+ private:
+  const seams seams_;
+  chunk_arena arena_{1024}; ///< small, because every keyspace has one
+  access_guard guard_;
+  rights_gate gate_;
+  password_desk passwords_;
+  auth_view view_;
+};
+
+} // namespace quorumd::node

@@ -1,0 +1,109 @@
+#include "daemon/node/keyspace/leases/lease_service.hpp"
+
+#include "daemon/kv/codec/command_codec.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+namespace quorumd::node {
+namespace {
+constexpr std::size_t adopted_a_turn = 512;
+} // namespace
+
+read_request lease_service::as_read(write_request question) {
+  read_request read;
+  read.to = question.to;
+  read.deadline = question.deadline;
+  read.leader_by = question.leader_by;
+  read.hold = std::as_const(question.command).chunk();
+  read.transaction = std::as_const(question.command).payload();
+  read.arrival = question.arrival;
+  read.bulk = question.bulk;
+  read.question = true;
+  read.answers = question.answers;
+  return read;
+}
+
+std::optional<write_request> lease_service::as_write(const read_request& question) {
+  const auto command = kv::decode_command(question.transaction);
+  if (!command) return std::nullopt;
+  return write_request{.to = question.to,
+                       .deadline = question.deadline,
+                       .leader_by = question.leader_by,
+                       .command = kv::encode_command(arena_, command->what, {}, command->by),
+                       .arrival = question.arrival,
+                       .grows = false,
+                       .answers = question.answers,
+                       .bulk = question.bulk,
+                       .question = true,
+                       .level = kv::lease_level};
+}
+
+void lease_service::answer(read_request& question) {
+  const auto command = kv::decode_command(question.transaction);
+  const auto* q = command ? std::get_if<kv::lease_question>(&command->what) : nullptr;
+  if (q == nullptr) {
+    seams_.sinks.failed(question.to, request_errc::invalid);
+    return;
+  }
+  seams_.loop.worked(1);
+  const auto answer = keeper_.leads() ? keeper_.answer(*q, command->by) : std::nullopt;
+  if (answer) {
+    seams_.sinks.wrote(question.to, *answer);
+    seams_.stages.read_served(question);
+  } else {
+    waiting_.push_back(std::move(question));
+    seams_.wake.set();
+  }
+}
+
+std::vector<read_request> lease_service::follow(bool leads) {
+  if (leads && !keeper_.leads()) keeper_.lead();
+  if (!leads && keeper_.leads()) keeper_.stop_leading();
+  if (!keeper_.changed() && leads) return {};
+  return std::exchange(waiting_, {});
+}
+
+void lease_service::keep_time() {
+  if (!keeper_.adopt(adopted_a_turn)) seams_.wake.set();
+  if (seams_.loop.now() >= held_until_) end_leases();
+  tell(keeper_.take_urgent());
+  tell(keeper_.take_inherited());
+}
+
+void lease_service::maintain(coro::duration every) {
+  tell(keeper_.take_checkpoints(every));
+}
+
+void lease_service::end_leases() {
+  const std::vector<kv::expire_lease> over = keeper_.take_expired();
+  if (over.empty()) return;
+  const std::vector<kv::command> commands(over.begin(), over.end());
+  if (seams_.log.propose(commands)) return;
+  for (const kv::expire_lease& e : over) keeper_.not_proposed(e);
+  held_until_ = seams_.loop.now() + retry_after_;
+}
+
+void lease_service::tell(const kv::checkpoint_leases& c) {
+  if (!c.list.empty() && !seams_.log.propose(kv::command(c))) keeper_.not_proposed(c);
+}
+
+coro::time_point lease_service::due() const {
+  if (!keeper_.leads()) return coro::time_point::max();
+  return std::min(std::max(keeper_.due(), held_until_), keeper_.inherited_due());
+}
+
+void lease_service::expire(coro::time_point now) {
+  std::erase_if(waiting_, [&](const read_request& r) {
+    if (r.deadline > now) return false;
+    seams_.sinks.failed(r.to, request_errc::timeout);
+    return true;
+  });
+}
+
+void lease_service::refuse(request_errc why, std::string_view detail) {
+  for (const read_request& r : std::exchange(waiting_, {})) seams_.sinks.failed(r.to, why, detail);
+}
+
+} // namespace quorumd::node

@@ -1,0 +1,87 @@
+#pragma once
+
+#include "consensus/types/ids.hpp"
+#include "coro/boot_time.hpp"
+#include "coro/clock.hpp"
+#include "daemon/node/common/requests/request.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <vector>
+
+namespace quorumd::node {
+
+/// Linearizable reads until they may be served (thesis §6.4). The reads of a turn are gathered, and one index is asked
+/// for all of them. They wait until the state machine has reached the index. If nobody could tell the index, they ask
+/// again until their deadline.
+///
+/// An applied index also tells how old this node's state can be, so a read that accepts some age need not ask. The age
+/// counts from the moment of the question, on this node's own clock, which continues while the machine sleeps.
+class read_queue {
+ public:
+  using fail = std::function<void(const read_request&, request_errc)>;
+  using serve = std::function<void(read_request)>;
+
+  read_queue(fail f, serve s)
+      : fail_(std::move(f))
+      , serve_(std::move(s)) {}
+
+  /// A read of this turn, or one to be asked for again.
+  void add(read_request r) { gathered_.push_back(std::move(r)); }
+  /// A read that may be served once the state machine has reached the index, without asking.
+  void wait_for(log_index index, read_request r);
+  [[nodiscard]] bool has_gathered() const { return !gathered_.empty(); }
+  /// The index for all gathered reads is asked for now, under the returned number.
+  [[nodiscard]] std::uint64_t ask(coro::boot_point now);
+  /// The reads of that number may be served once the index is applied. Without an index nobody could tell: retry()
+  /// gathers them again.
+  void answered(std::uint64_t number, std::optional<log_index> index, log_index applied, coro::boot_point now);
+  [[nodiscard]] bool has_asked(std::uint64_t number) const {
+    return std::ranges::binary_search(asked_, number, {}, &batch::number);
+  }
+  /// Whether the state machine has everything that was acknowledged to any client by then.
+  [[nodiscard]] bool has_all_since(coro::boot_point then) const { return known_ && *known_ >= then; }
+  /// The state machine has reached the index: serves the reads that waited for it.
+  void applied(log_index index);
+  /// Gathers the reads again whose index nobody could tell.
+  void retry();
+  /// Fails reads past their deadline, and those whose client has left.
+  void expire(coro::time_point now);
+  void clear(request_errc why);
+  [[nodiscard]] std::size_t size() const { return size_of_asked() + gathered_.size() + refused_.size() + waiting(); }
+
+ private:
+  struct batch {
+    std::uint64_t number = 0;
+    coro::boot_point asked;
+    std::vector<read_request> reads;
+  };
+  struct waiting_batch {
+    log_index index;
+    std::optional<coro::boot_point> asked; ///< nothing: no index was asked for
+    std::vector<read_request> reads;
+  };
+  [[nodiscard]] std::size_t size_of_asked() const;
+  [[nodiscard]] std::size_t waiting() const;
+  void know(std::optional<coro::boot_point> asked) { known_ = std::max(known_, asked); }
+  void serve_all(std::vector<read_request>& reads);
+  std::vector<read_request> spare();
+  void give_back(std::vector<read_request> reads);
+  template <class Due>
+  void expire_in(std::vector<read_request>& reads, Due due, request_errc why);
+
+  fail fail_;
+  serve serve_;
+  std::uint64_t next_number_ = 1;
+  std::vector<read_request> gathered_;
+  std::vector<read_request> refused_;
+  std::deque<batch> asked_;         ///< ascending numbers
+  std::deque<waiting_batch> waits_; ///< in no order of index
+  std::vector<std::vector<read_request>> spares_;
+  std::optional<coro::boot_point> known_; ///< everything acknowledged by then is applied
+};
+
+} // namespace quorumd::node

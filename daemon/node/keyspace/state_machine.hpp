@@ -1,0 +1,64 @@
+#pragma once
+
+#include "daemon/kv/watch.hpp"
+#include "daemon/node/common/members/cluster_view.hpp"
+#include "daemon/node/common/members/member_answer.hpp"
+#include "daemon/node/common/requests/pending_table.hpp"
+#include "daemon/node/common/requests/request.hpp"
+#include "daemon/node/keyspace/accounts/account_service.hpp"
+#include "daemon/node/state/apply_queues.hpp"
+#include "daemon/node/state/readiness.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+namespace quorumd::node {
+
+/// The keyspaces of a group as the ordering of commands sees them. A function that names none is about `default`.
+/// Belongs to the group's loop.
+class state_machine {
+ public:
+  virtual ~state_machine() = default;
+
+  /// Takes the committed entries of all keyspaces.
+  [[nodiscard]] virtual apply_queues& queues() = 0;
+  /// An ordering with only one keyspace gives its entries to this.
+  [[nodiscard]] virtual applier& state_to_change() = 0;
+  /// Takes the writes that are in the log, so that they are answered when they are applied.
+  [[nodiscard]] virtual pending_table& pending() = 0;
+  [[nodiscard]] virtual const readiness& ready() const = 0;
+  /// Decides who may change the cluster.
+  [[nodiscard]] virtual account_service& accounts() = 0;
+  /// See kv::watch_hub::watching().
+  [[nodiscard]] virtual std::vector<kv::watched_range> watchers_of(std::string_view key, std::size_t named_max) = 0;
+
+  /// See cluster_view.
+  virtual void ask_keyspaces(const client::keyspace_request& r, const credentials_ref& by, coro::time_point deadline,
+                             keyspaces_receiver done) = 0;
+
+  /// The number of groups that the catalog names; 0: none yet.
+  [[nodiscard]] virtual std::size_t groups_wanted() const = 0;
+  /// Passes the request on to the group that it names.
+  virtual void copy_further_group(const client::snapshot_request& r, snapshot_receiver done) = 0;
+
+  /// Takes a write that another member forwarded.
+  virtual void admit(write_request r) = 0;
+  /// As leader: takes a question about leases, which is answered without an entry.
+  virtual void answer_question(write_request r) = 0;
+  /// The answer to command_log::confirm_reads(); no index if the leader could not confirm it.
+  virtual void reads_confirmed(std::uint64_t number, std::optional<log_index> index) = 0;
+  /// There may be a leader for the reads that wait for one.
+  virtual void retry_reads() = 0;
+
+  /// A snapshot takes the place of the whole state. `swap` calls apply_queues::replace(), while nothing refers to a
+  /// store.
+  virtual void replace_state(const std::function<void()>& swap) = 0;
+  virtual void stopped_leading() = 0;
+  /// The state is corrupt, so its watches end.
+  virtual void state_lost() = 0;
+};
+
+} // namespace quorumd::node

@@ -1,0 +1,90 @@
+#pragma once
+
+#include "daemon/node/keyspace/tenants/tenant_cluster.hpp"
+#include "daemon/node/keyspace/tenants/tenant_log.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+namespace quorumd::node {
+
+/// A keyspace other than `default`, with everything that keeps it apart from the rest of its group. Belongs to the
+/// group's loop, except for the functions of keyspace_host. It must end there.
+class tenant final : public keyspace_host, public std::enable_shared_from_this<tenant>, private observer {
+ public:
+  /// Its place in tenant_turns.
+  struct schedule {
+    bool active = false;
+    bool applying = false;
+    bool woken = false; ///< since it last asked the ordering
+    bool used = false;  ///< since its last periodic work
+    coro::time_point maintained{};
+    coro::time_point alarm = coro::time_point::max();
+  };
+
+  tenant(tenant_context& c, client::keyspace_record record, applier::tenant_store from);
+  ~tenant() override;
+
+  [[nodiscard]] const client::keyspace_record& record() const { return record_; }
+  /// The name stays.
+  void change(const client::keyspace_record& to);
+  [[nodiscard]] schedule& turns() { return schedule_; }
+  /// The store goes to tenant_context::discard with this object.
+  void discard_later() { discards_ = true; }
+  /// Its figures now.
+  [[nodiscard]] client::keyspace_row row();
+  /// Requests and writes lately. Each counts half after every ten seconds.
+  [[nodiscard]] std::uint64_t recent_work();
+
+  // keyspace_host
+  void submit(std::vector<write_request>& batch) override { pass_on(batch); }
+  void submit(std::vector<read_request>& batch) override { pass_on(batch); }
+  void room_returned() override { context_.host->room_returned(); }
+  void call(std::function<void(keyspace&)> f) override;
+  [[nodiscard]] keyspace& the_keyspace() override { return *keyspace_; }
+  [[nodiscard]] group_id group_number() const override { return context_.group; }
+  [[nodiscard]] kv::keyspace_id keyspace_id() const override { return id_; }
+  [[nodiscard]] std::string_view keyspace_name() const override { return record_.name; }
+  [[nodiscard]] const leader_presence& leader() const override { return context_.turn.leader; }
+  [[nodiscard]] const auth_view& auth() const override { return keyspace_->accounts().view(); }
+  void audit(const audit_record& r) const override;
+  [[nodiscard]] const wire::local_identity& self() const override { return self_; }
+  [[nodiscard]] std::vector<wire::member> members() const override { return context_.host->members(); }
+
+ private:
+  template <class Request>
+  void pass_on(std::vector<Request>& batch) {
+    for (Request& r : batch) r.keyspace = id_;
+    context_.host->submit(batch);
+  }
+  [[nodiscard]] std::unique_ptr<keyspace> make_keyspace(std::unique_ptr<kv::store> store);
+
+  // observer
+  void entry_applied(const entry& e, const kv::store&) override {
+    ++writes_;
+    log_.entry_applied(e);
+  }
+  void audited(const audit_record& r) override { audit(r); }
+  void quota_nearly_used(bool is, std::uint64_t, std::uint64_t) override {
+    context_.turn.observer.keyspace_nearly_full(record_.name, is);
+  }
+
+  tenant_context& context_;
+  const kv::keyspace_id id_;
+  client::keyspace_record record_;
+  const wire::local_identity self_;
+  tenant_log log_;
+  std::unique_ptr<keyspace> keyspace_;
+  tenant_cluster cluster_;
+  schedule schedule_;
+  std::uint64_t writes_ = 0;
+  std::uint64_t work_counted_ = 0; ///< the part of the requests and writes that recent_work_ has
+  std::uint64_t recent_work_ = 0;
+  std::int64_t period_ = 0; ///< when it was counted
+  bool discards_ = false;
+};
+
+} // namespace quorumd::node

@@ -1,0 +1,103 @@
+#include "daemon/node/keyspace/tenants/tenant_cluster.hpp"
+
+#include "consensus/types/planted.hpp"
+
+#include <utility>
+#include <vector>
+
+namespace quorumd::node {
+namespace {
+
+constexpr const char* only_for_default =
+    "this request is about the whole cluster, so only the keyspace 'default' takes it";
+
+/// Copies only what is known to tell nothing about `default`.
+client::status_row without_store(const client::status_row& whole) {
+  client::status_row row;
+  row.id = whole.id;
+  row.name = whole.name;
+  row.address = whole.address;
+  row.version = whole.version;
+  row.group = whole.group;
+  row.role = whole.role;
+  row.leader = whole.leader;
+  row.term = whole.term;
+  row.commit = whole.commit;
+  row.applied = whole.applied;
+  row.lag = whole.lag;
+  row.error = whole.error;
+  row.refused = whole.refused;
+  row.split = whole.split;
+  row.accepting = whole.accepting;
+  row.memory_alarm = whole.memory_alarm;
+  row.unreached = whole.unreached;
+  row.sole_copy = whole.sole_copy;
+  row.log_backlog_s = whole.log_backlog_s;
+  row.speaks = whole.speaks;
+  row.witness = whole.witness;
+  row.learner = whole.learner;
+  row.corrupt = whole.corrupt;
+  row.of_keyspace = true;
+  return row;
+}
+
+void add_store(client::status_row& row, const keyspace& own) {
+  const kv::store& s = own.store();
+  row.revision = s.current();
+  row.keys = s.keys();
+  row.store_bytes = s.stored_bytes();
+  row.history_bytes = s.history_bytes();
+  row.settings = s.settings();
+  row.keys_hash = s.keys_hash();
+  row.compacted = s.compacted();
+}
+
+} // namespace
+
+client::status_row tenant_cluster::own_status() const {
+  client::status_row row = without_store(whole().own_status());
+  add_store(row, own_);
+  return row;
+}
+
+void tenant_cluster::collect_status(status_receiver done) {
+  whole().collect_status([this, done = std::move(done)](std::vector<client::status_row> rows) {
+    for (client::status_row& row : rows) {
+      row = without_store(row);
+      if (row.id == self_.id) add_store(row, own_);
+    }
+    done(rows);
+  });
+}
+
+/// Clients take their endpoints from this list, so it has no address of a member that may refuse them.
+client::members_reply tenant_cluster::as_own(client::members_reply all) const {
+  all.cluster = self_.cluster;
+  std::erase_if(all.rows, [](const client::member_row& r) { return r.witness && !planted(bug::list_witness); });
+  for (client::member_row& r : all.rows) {
+    if (r.role != client::member_role::learner && !corrupt_members().contains(r.id)) continue;
+    r.client_address.clear();
+    r.client_urls.clear();
+  }
+  return all;
+}
+
+void tenant_cluster::copy_snapshot(const client::snapshot_request& r, snapshot_format f, snapshot_receiver done) {
+  if (f == snapshot_format::etcd) return whole().copy_keyspace(id_, r, std::move(done));
+  done({.error = request_errc::refused, .text = "a snapshot of one keyspace has etcd's format", .reply = {}});
+}
+
+member_answer tenant_cluster::refusal() {
+  return {.error = request_errc::refused, .text = only_for_default, .reply = {}};
+}
+
+void tenant_cluster::ask_member(const client::member_question&, coro::time_point, relayed_receiver done) {
+  done(client::client_error{.code = request_errc::refused, .text = only_for_default});
+}
+
+void tenant_cluster::ask_keyspaces(const client::keyspace_request&, const credentials_ref&, coro::time_point,
+                                   keyspaces_receiver done) {
+  done({.error = request_errc::refused, .text = only_for_default});
+}
+
+} // namespace quorumd::node

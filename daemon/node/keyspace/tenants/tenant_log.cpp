@@ -1,0 +1,68 @@
+#include "daemon/node/keyspace/tenants/tenant_log.hpp"
+
+#include "daemon/kv/codec/command_codec.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+namespace quorumd::node {
+
+bool tenant_log::propose(std::span<const kv::command> commands) {
+  return std::ranges::all_of(commands, [this](const kv::command& c) {
+    const proposal plain =
+        kv::encode_command(context_.arena, c, {}, kv::is_members_own(c) ? kv::caller() : kv::the_member_itself);
+    const proposal own = kv::for_keyspace(context_.arena, plain.payload(), id_);
+    return context_.log->propose(entry_kind::command, own.payload());
+  });
+}
+
+/// The operator decides about the quota, and about strangers.
+const char* tenant_log::objection_to(const kv::command& c) const {
+  if (const auto* s = std::get_if<kv::configure>(&c); s != nullptr && s->quota_bytes)
+    return "only 'quorumd keyspace update NAME --quota …' changes the quota of a keyspace";
+  const auto* a = std::get_if<kv::auth_command>(&c);
+  if (a != nullptr && std::holds_alternative<kv::disable_auth>(a->what) && !settings_.open)
+    return "this keyspace is not open, so its authentication stays on. Run 'quorumd keyspace update NAME --open' first";
+  return nullptr;
+}
+
+bool tenant_log::admits(const write_request& r) {
+  const auto c = kv::decode_command(r.command.payload());
+  if (!c) return true;
+  if (const char* const why = objection_to(c->what)) {
+    context_.turn.sinks.failed(r.to, request_errc::refused, why);
+    return false;
+  }
+  const applier* const own = context_.queues.find(id_);
+  if (own == nullptr) return true;
+  const std::string full =
+      allowance_.admit(own->store(), c->what, r.command.payload().size(), context_.turn.loop.now(), r.deadline);
+  if (!full.empty()) context_.turn.sinks.failed(r.to, request_errc::no_space, full);
+  return full.empty();
+}
+
+void tenant_log::entry_applied(const entry& e) {
+  if (!allowance_.has_in_flight() || e.kind() != entry_kind::command) return;
+  allowance_.expire(context_.turn.loop.now());
+  if (const auto c = kv::decode_command(e.payload())) allowance_.applied(c->what, e.payload().size());
+}
+
+void tenant_log::submit(write_request r) {
+  const std::span<const std::byte> payload = std::as_const(r.command).payload();
+  if (!kv::keyspace_of(payload)) { // a member that forwards it has added the id
+    if (payload.size() + kv::keyspace_mark_bytes > entry_payload_max)
+      return context_.turn.sinks.failed(r.to, request_errc::too_large);
+    r.command = kv::for_keyspace(context_.arena, payload, id_);
+  }
+  if (!r.grows && !admits(r)) return;
+  r.keyspace = id_;
+  context_.log->submit(std::move(r));
+}
+
+bool tenant_log::leads_and_is_current() const {
+  const applier* const own = context_.queues.find(id_);
+  return own != nullptr && context_.log->leads_and_is_current() && own->applied() >= context_.queues.term_start();
+}
+
+} // namespace quorumd::node

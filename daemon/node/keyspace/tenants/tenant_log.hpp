@@ -1,0 +1,48 @@
+#pragma once
+
+#include "daemon/node/keyspace/tenants/tenant_allowance.hpp"
+#include "daemon/node/keyspace/tenants/tenant_context.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+
+namespace quorumd::node {
+
+/// The group's log as a keyspace other than `default` sees it. Every command that passes gets the keyspace's id, and
+/// nothing else reaches the log. Belongs to the group's loop.
+class tenant_log final : public command_log {
+ public:
+  /// `settings` are the newest in the catalog.
+  tenant_log(tenant_context& c, kv::keyspace_id id, const client::keyspace_settings& settings)
+      : context_(c)
+      , id_(id)
+      , settings_(settings) {}
+
+  /// Unlike the group's log, it may append only the first few and return false. The keyspace repeats them without harm.
+  bool propose(std::span<const kv::command> commands) override;
+  bool propose(entry_kind, std::span<const std::byte>) override { return false; }
+  void submit(write_request r) override;
+  void confirm_reads(std::uint64_t number) override { context_.asking.emplace_back(id_, number); }
+  std::string raise_level(std::uint16_t) override { return "a keyspace has all features from its beginning"; }
+  void save_commit() override { context_.log->save_commit(); }
+  void applied() override {} // the group hears of all keyspaces together
+  [[nodiscard]] bool has_leader() const override { return context_.log->has_leader(); }
+  [[nodiscard]] term serving_term() const override { return context_.log->serving_term(); }
+  [[nodiscard]] bool leads_and_is_current() const override;
+  /// The keyspace has applied the entry.
+  void entry_applied(const entry& e);
+
+ private:
+  [[nodiscard]] const char* objection_to(const kv::command& c) const;
+  /// False: the request has failed.
+  [[nodiscard]] bool admits(const write_request& r);
+
+  tenant_context& context_;
+  const kv::keyspace_id id_;
+  const client::keyspace_settings& settings_;
+  tenant_allowance allowance_;
+};
+
+} // namespace quorumd::node

@@ -1,0 +1,41 @@
+#pragma once
+
+#include "daemon/node/state/snapshots/state_builder.hpp"
+#include "daemon/protocol/keyspaces.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+/// Makes and changes the stores of keyspaces as their catalog says. All members must do it alike.
+namespace quorumd::node {
+
+[[nodiscard]] std::unique_ptr<kv::store> new_catalog_store(const kv::options& o);
+/// A keyspace that is loaded gets a store without limits, for the parts.
+[[nodiscard]] std::unique_ptr<kv::store> new_tenant_store(const kv::options& o, const client::keyspace_record& r);
+/// Applies the quota as the entry of that index, and lowers the limit of the history if it must.
+void set_quota(kv::store& s, log_index index, std::uint64_t quota_bytes);
+
+/// The key of a part in the store of a keyspace that is loaded.
+[[nodiscard]] std::string part_key(std::uint32_t part);
+
+/// Turns those parts into the keyspace's store, one at a time.
+class part_reader {
+ public:
+  part_reader(const kv::options& o, std::uint64_t quota_bytes)
+      : builder_({.as_of = {}, .without_sessions = true}, o)
+      , quota_bytes_(quota_bytes) {}
+
+  /// Reads the next part. False: there are no more.
+  [[nodiscard]] bool read_on(const kv::store& parts);
+  /// Call it once, after the last part. Null if the parts are no whole snapshot. The store's applied() is not 0.
+  [[nodiscard]] std::unique_ptr<kv::store> finish();
+
+ private:
+  state_builder builder_;
+  const std::uint64_t quota_bytes_;
+  std::uint32_t next_ = 0;
+  bool damaged_ = false;
+};
+
+} // namespace quorumd::node

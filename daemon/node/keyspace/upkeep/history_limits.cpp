@@ -1,0 +1,46 @@
+#include "daemon/node/keyspace/upkeep/history_limits.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+namespace quorumd::node {
+namespace {
+constexpr std::size_t freed_max = 512; // changes in one turn
+constexpr std::size_t slice = 16;      // changes between two looks at the clock: a value may be large
+} // namespace
+
+void history_limits::note_age() {
+  const kv::store& store = state_.store();
+  if (!store.settings()) return;
+  ages_.note(loop_.now(), store.current(), std::chrono::milliseconds(store.settings()->keep_for_ms));
+}
+
+void history_limits::compact() {
+  const kv::store& store = state_.store();
+  const bool counts_always = count_every_ == coro::duration::zero();
+  auto due = store.due_compaction(counts_always, memory_->history_bytes_max());
+  if (!counts_always && store.settings() && loop_.now() >= count_at_) {
+    count_at_ = loop_.now() + count_every_;
+    const std::uint64_t keep = store.settings()->keep_revisions;
+    if (keep != 0 && store.current() - due.value_or(store.compacted()) > keep) due = store.current() - keep;
+  }
+  if (store.settings() && store.settings()->keep_for_ms != 0) {
+    const auto then = loop_.now() - std::chrono::milliseconds(store.settings()->keep_for_ms);
+    const auto aged = ages_.at(then);
+    if (aged && *aged > std::max(store.compacted(), due.value_or(revision()))) due = aged;
+  }
+  if (!due || (proposed_ && *proposed_ >= *due)) return;
+  if (log_.propose(kv::command(kv::compact{.revision = *due, .automatic = true}))) proposed_ = *due;
+}
+
+bool history_limits::free_some(coro::duration at_most) {
+  const coro::time_point until = loop_.now() + at_most;
+  for (std::size_t freed = 0; freed < freed_max; freed += slice) {
+    if (!state_.store().compact_step(slice)) return false;
+    loop_.worked(slice);
+    if (loop_.now() >= until) break;
+  }
+  return true;
+}
+
+} // namespace quorumd::node

@@ -1,0 +1,51 @@
+#pragma once
+
+#include "coro/clock.hpp"
+#include "coro/loop.hpp"
+#include "daemon/node/common/requests/proposer.hpp"
+#include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/memory_budget.hpp"
+#include "daemon/node/state/revision_ages.hpp"
+
+#include <memory>
+#include <optional>
+#include <utility>
+
+namespace quorumd::node {
+
+/// Keeps the history of the store within the cluster's settings and memory. The leader proposes compactions; every
+/// member then frees what was compacted, a little in each turn. Belongs to the group's loop.
+class history_limits {
+ public:
+  /// The limit of revisions applies at the interval `count_every`, or with 0 all the time.
+  history_limits(const coro::loop& loop, applier& state, proposer& log, coro::duration count_every = {},
+                 std::shared_ptr<const memory_budget> memory = std::make_shared<memory_budget>())
+      : loop_(loop)
+      , state_(state)
+      , log_(log)
+      , memory_(std::move(memory))
+      , count_every_(count_every)
+      , count_at_(loop.now() + count_every) {}
+
+  /// Notes how old the revisions are, on every member: the next leader continues from there. Called a few times a
+  /// second.
+  void note_age();
+  /// As leader: proposes a compaction if one is due.
+  void compact();
+  /// Frees some of what was compacted, for that long at most. Whether more remains.
+  [[nodiscard]] bool free_some(coro::duration at_most);
+  /// This node no longer leads.
+  void stop_leading() { proposed_.reset(); }
+
+ private:
+  const coro::loop& loop_;
+  applier& state_;
+  proposer& log_;
+  const std::shared_ptr<const memory_budget> memory_;
+  const coro::duration count_every_;
+  coro::time_point count_at_;
+  revision_ages ages_;
+  std::optional<revision> proposed_; ///< while this node leads
+};
+
+} // namespace quorumd::node

@@ -1,0 +1,66 @@
+#pragma once
+
+#include "consensus/types/ids.hpp"
+#include "coro/clock.hpp"
+#include "daemon/node/group/status_collector.hpp"
+#include "daemon/protocol/cluster_status.hpp"
+#include "daemon/protocol/verification.hpp"
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace quorumd::node {
+
+/// Compares the states of the members regularly while they run. Each member keeps the hashes of its state at certain
+/// indexes. So a comparison is one question to each other member, and reads no data.
+///
+/// A member whose state differs from the majority's is corrupt. If no majority agrees, all members that differ are
+/// corrupt. Every member judges by itself. Belongs to the group's loop.
+class consistency {
+ public:
+  struct options {
+    coro::duration every = std::chrono::seconds(10); ///< 0: never
+  };
+  struct seams {
+    const std::string& name; ///< this member's
+    status_collector& status;
+    /// Called after each comparison that includes this member: why its state is corrupt; empty if it equals the
+    /// majority's.
+    std::function<void(const std::string&)> judged;
+  };
+  consistency(options o, seams s)
+      : options_(o)
+      , seams_(std::move(s)) {}
+
+  /// Called a few times a second.
+  void maintain(coro::time_point now);
+  /// The corrupt members and the reasons, by the last comparison that each took part in.
+  [[nodiscard]] const std::map<node_id, std::string>& corrupt() const { return corrupt_; }
+  /// The same, and the members that last said that they are corrupt in a further group.
+  [[nodiscard]] const std::map<node_id, std::string>& corrupt_in_any_group() const { return in_any_group_; }
+  [[nodiscard]] std::vector<node_id> corrupt_ids() const {
+    std::vector<node_id> ids;
+    for (const auto& [id, why] : corrupt_) ids.push_back(id);
+    return ids;
+  }
+
+ private:
+  void note_further_groups(const std::vector<client::status_row>& rows);
+  void compare(const std::vector<client::status_row>& answers);
+  [[nodiscard]] std::string describe(const client::verification& v, const std::string& who) const;
+
+  const options options_;
+  const seams seams_;
+  coro::time_point next_;
+  client::state_mark equal_; ///< the last mark at which all members were equal
+  std::map<node_id, std::string> corrupt_;
+  std::map<node_id, std::string> in_any_group_;
+};
+
+/// Excludes members of other versions, which may hash the state differently. Otherwise a rolling upgrade would look
+/// like corruption.
+[[nodiscard]] std::vector<client::status_row> comparable(std::vector<client::status_row> rows);
+
+} // namespace quorumd::node

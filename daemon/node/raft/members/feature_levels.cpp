@@ -1,0 +1,61 @@
+#include "daemon/node/raft/members/feature_levels.hpp"
+
+#include "consensus/raft/quorum.hpp"
+
+namespace quorumd::node {
+namespace {
+constexpr std::uint64_t meeting_ticks = 200; // that a new leader waits for the streams to the other members
+
+/// The feature that members need for the level, and its name.
+std::pair<std::uint64_t, const char*> feature_of(std::uint16_t level) {
+  if (level >= kv::keyspace_level) return {wire::feature_keyspaces, "keyspaces"};
+  if (level >= kv::link_level) return {wire::feature_links, "links"};
+  if (level >= kv::large_level) return {wire::feature_large_requests, "requests above 1.5 MiB or 128 operations"};
+  if (level >= kv::auth_level) return {wire::feature_auth, "users and permissions"};
+  if (level >= kv::age_level) return {wire::feature_history_age, "history.keep_for"};
+  if (level >= kv::lease_level) return {wire::feature_leases, "leases"};
+  return {wire::feature_sessions, "sessions"};
+}
+
+std::string must_upgrade(const std::string& member, const char* feature) {
+  return member + " runs a version that knows no " + feature + ": upgrade it first";
+}
+} // namespace
+
+feature_levels::objection feature_levels::objection_to(std::uint16_t level) const {
+  const auto [feature, what] = feature_of(level);
+  for (const auto& [id, record] : seams_.members.in_force().records) {
+    if (id == seams_.self || !raft::is_member(seams_.core.members(), id)) continue;
+    const auto p = seams_.peers.find(id);
+    if (p == seams_.peers.end() || !p->second.incarnation)
+      return {record.name + " was not met yet, and may run a version that knows no " + what +
+                  ": start it, or remove it",
+              true};
+    if ((p->second.features & feature) == 0) return {must_upgrade(record.name, what), false};
+  }
+  return {};
+}
+
+bool feature_levels::leader_supports(std::uint16_t level) const {
+  const auto p = seams_.peers.find(seams_.soft.leader);
+  return p == seams_.peers.end() || !p->second.up || (p->second.features & feature_of(level).first) != 0;
+}
+
+std::string feature_levels::why_not_at_leader(std::uint16_t level) const {
+  return must_upgrade(seams_.peers.at(seams_.soft.leader).name, feature_of(level).second);
+}
+
+std::string feature_levels::raise(std::uint16_t level, std::uint64_t tick) {
+  const bool proposed = proposed_in_ == seams_.soft.term && proposed_ >= level;
+  if (proposed || !is_known()) return {};
+  const objection why = seams_.is_further ? objection() : objection_to(level);
+  if (why.unmet && tick - led_since_ < meeting_ticks) return {}; // it may be about to connect
+  if (!why.text.empty()) return why.text;
+  if (seams_.log.propose(kv::command(kv::raise_level{level}))) {
+    proposed_in_ = seams_.soft.term;
+    proposed_ = level;
+  }
+  return {};
+}
+
+} // namespace quorumd::node

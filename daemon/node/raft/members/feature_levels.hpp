@@ -1,0 +1,57 @@
+#pragma once
+
+#include "consensus/raft/core.hpp"
+#include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/common/requests/proposer.hpp"
+#include "daemon/node/raft/members/member_admin.hpp"
+#include "daemon/node/state/applier.hpp"
+
+#include <cstdint>
+#include <string>
+
+namespace quorumd::node {
+
+/// As leader: enables a feature of the replicated state (kv::needed_level) once every member supports it, for the first
+/// client that wants it. Until then the cluster can go back to an earlier version. Belongs to the group's loop.
+class feature_levels {
+ public:
+  struct seams {
+    node_id self;
+    const raft::core& core;
+    const raft::soft_state& soft; ///< as it was announced last
+    const applier& state;
+    const member_admin& members;
+    const peer_map& peers;
+    proposer& log;
+    bool is_further = false; ///< the first group has raised its level already
+  };
+  explicit feature_levels(const seams& s)
+      : seams_(s) {}
+
+  /// This node leads from this tick on.
+  void began_to_lead(std::uint64_t tick) { led_since_ = tick; }
+  /// Whether this node has applied everything that earlier leaders did.
+  [[nodiscard]] bool is_known() const { return seams_.core.term_at(seams_.state.applied()) == seams_.soft.term; }
+  /// Proposes the level, at most once a term. Why it cannot be raised; empty: it is under way, so ask again later.
+  [[nodiscard]] std::string raise(std::uint16_t level, std::uint64_t tick);
+
+  /// As follower: whether the leader can read commands of that level. A leader that cannot would call them invalid, or
+  /// close the stream. True while this node has no stream to a leader.
+  [[nodiscard]] bool leader_supports(std::uint16_t level) const;
+  /// Names the leader and the feature that it lacks.
+  [[nodiscard]] std::string why_not_at_leader(std::uint16_t level) const;
+
+ private:
+  struct objection {
+    std::string text;   ///< which member does not support the level; empty: all do
+    bool unmet = false; ///< that member has not connected yet
+  };
+  [[nodiscard]] objection objection_to(std::uint16_t level) const;
+
+  const seams seams_;
+  std::uint64_t led_since_ = 0; ///< tick
+  term proposed_in_;
+  std::uint16_t proposed_ = 0; ///< level, in that term
+};
+
+} // namespace quorumd::node

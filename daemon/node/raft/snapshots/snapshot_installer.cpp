@@ -1,0 +1,315 @@
+#include "daemon/node/raft/snapshots/snapshot_installer.hpp"
+
+#include "consensus/types/invariant.hpp"
+#include "consensus/types/little_endian.hpp"
+#include "daemon/node/state/snapshots/snapshot_chunks.hpp"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+namespace quorumd::node {
+namespace {
+
+constexpr auto life_interval = std::chrono::seconds(1); // much less than a sender waits
+
+storage::error outdated(const std::string& path) {
+  return {storage::error_code::stopped, path, "the term of the leader that sends it is over"};
+}
+
+} // namespace
+
+void snapshot_installer::take(node_id from, wire::snapshot_chunk c) {
+  // Only the newest transfer of the newest leader is useful. Earlier chunks must not take its room.
+  std::erase_if(arrived_, [&](const arrived& a) {
+    return a.chunk.term < c.term || (a.from == from && a.chunk.transfer < c.transfer);
+  });
+  if (arrived_.size() >= snapshot_window_chunks_max) return; // the sender ignores its credits
+  arrived_.push_back({from, std::move(c)});
+  came_.set();
+}
+
+void snapshot_installer::peer_lost(node_id peer) {
+  std::erase_if(arrived_, [peer](const arrived& a) { return a.from == peer; });
+  if (peer != stock_for_) return;
+  stock_for_ = node_id(); // the next sender hears about this node's blocks again
+  came_.set();
+}
+
+void snapshot_installer::maintain() {
+  if (has_useless()) came_.set();
+  if (!life_ || context_.loop.now() - life_->said < life_interval) return;
+  life_->said = context_.loop.now();
+  credit(life_->to, life_->number, life_->offset, wire::snapshot_status::more, {});
+  for (const arrived& a : arrived_) // the next transfer waits for the current job
+    if (a.chunk.offset == 0) credit(a.from, a.chunk.transfer, 0, wire::snapshot_status::more, {});
+}
+
+coro::task<void> snapshot_installer::run() {
+  co_await remove_useless(); // files from before the start
+  for (;;) {
+    co_await came_.wait();
+    if (has_useless()) co_await remove_useless();
+    while (!arrived_.empty()) {
+      arrived next = std::move(arrived_.front());
+      arrived_.pop_front();
+      life_ = {.to = next.from, .number = next.chunk.transfer, .offset = 0, .said = context_.loop.now()};
+      co_await receive(std::move(next));
+      life_.reset();
+    }
+    if (stock_ && (!transfer_ || !stock_for_)) co_await free_stock();
+  }
+}
+
+coro::task<void> snapshot_installer::receive(arrived a) {
+  wire::snapshot_chunk& c = a.chunk;
+  if (passed(c.mark)) { // the log has caught up without it
+    credit(a.from, c.transfer, c.total_bytes, wire::snapshot_status::done, {});
+    co_return;
+  }
+  if (!transfer_ || transfer_->from != a.from || transfer_->number != c.transfer || transfer_->mark != c.mark) {
+    auto begun = co_await begin(a.from, c);
+    if (!begun) {
+      refuse(a.from, c.transfer, begun.error());
+      co_return;
+    }
+  }
+  storage::snapshot_receiver& receiver = *transfer_->receiver; // only this coroutine ends the transfer
+  life_->offset = receiver.received();
+  storage::result<void> went_well;
+  if (c.known_bytes != 0 && c.offset <= receiver.received()) {
+    went_well = co_await copy_known(c);
+  } else if (c.offset <= receiver.received()) {
+    auto write = [&receiver, &unpacker = transfer_->unpacker, &c] { return write_chunk(receiver, unpacker, c); };
+    const coro::time_point begun = context_.loop.now();
+    went_well = co_await coro::run_on(context_.worker, context_.loop, std::move(write));
+    co_await context_.pace.after_piece(c.file_bytes(), context_.loop.now() - begun);
+  }
+  if (went_well && !receiver.complete()) {
+    credit(a.from, c.transfer, receiver.received(), wire::snapshot_status::more, {});
+    co_return;
+  }
+  if (went_well) {
+    if (stock_) co_await free_stock();
+    life_->offset = c.total_bytes;
+    went_well = co_await finish(c.term, c.leader ? c.leader : a.from);
+  }
+  if (went_well) {
+    distrusts_ = false;
+    credit(a.from, c.transfer, c.total_bytes, wire::snapshot_status::done, {});
+    co_return;
+  }
+  // Otherwise the file stays: the next sender need not send again what arrived.
+  if (went_well.error().code != storage::error_code::stopped) {
+    distrusts_ = true;
+    co_await abandon();
+  }
+  transfer_.reset();
+  refuse(a.from, c.transfer, went_well.error());
+}
+
+coro::task<storage::result<void>> snapshot_installer::begin(node_id from, wire::snapshot_chunk c) {
+  // Neither of these replaces the current transfer.
+  if (c.term < context_.consensus.current_term()) co_return outdated(context_.place.directory);
+  if (c.offset != 0)
+    co_return storage::error(storage::error_code::stopped, context_.place.directory, "the transfer was given up");
+  transfer_.reset();
+  unfinished_ = c.mark.index;
+  // An open file keeps its room after its removal, so do without old blocks on a full volume.
+  const bool offers =
+      !distrusts_ && context_.wal.accepting_puts() && knows(context_.peers, from, wire::feature_known_blocks);
+  stock_for_ = offers ? from : node_id();
+  auto create = [this, &c, offers] {
+    const snapshot_place& place = context_.place;
+    stock_.reset();
+    if (offers) // before the rest of another transfer is removed
+      if (auto stock = storage::block_stock::open(place.files, place.directory, place.group, c.mark.index))
+        stock_ = std::move(*stock);
+    return storage::snapshot_receiver::create(place.files, place.directory, place.cluster, place.group, c.mark.index,
+                                              c.mark.term, c.total_bytes);
+  };
+  auto receiver = co_await coro::run_on(context_.worker, context_.loop, std::move(create));
+  if (!receiver) co_return receiver.error();
+  transfer_ = transfer{.from = from,
+                       .number = c.transfer,
+                       .mark = c.mark,
+                       .receiver = context_.leftovers().shared(std::move(*receiver)),
+                       .unpacker = {}};
+  if (stock_) co_await offer_stock();
+  co_return storage::result<void>();
+}
+
+/// Tells the sender which blocks this node has.
+coro::task<void> snapshot_installer::offer_stock() {
+  for (bool more = true; more;) {
+    auto find = [this] { return stock_->find_on(storage::block_looks); };
+    auto found = co_await coro::run_on(context_.worker, context_.loop, std::move(find));
+    if (!found) { // the whole snapshot is sent
+      co_await free_stock();
+      co_return;
+    }
+    more = *found;
+  }
+  const std::vector<storage::block_head> heads = stock_->heads();
+  for (std::size_t i = 0; i < heads.size(); i += wire::snapshot_known_max) {
+    const auto begin = heads.begin() + static_cast<std::ptrdiff_t>(i);
+    const std::size_t n = std::min(wire::snapshot_known_max, heads.size() - i);
+    context_.transport.send(transfer_->from,
+                            wire::snapshot_known{.group = context_.place.group,
+                                                 .transfer = transfer_->number,
+                                                 .blocks = {begin, begin + static_cast<std::ptrdiff_t>(n)}});
+  }
+}
+
+/// Closes the old files on the worker, because closing a removed file takes time.
+coro::task<void> snapshot_installer::free_stock() {
+  auto close = [this] {
+    stock_.reset();
+    block_ = {};
+    return true;
+  };
+  co_await coro::run_on(context_.worker, context_.loop, std::move(close));
+}
+
+/// Copies blocks that the sender left out from this node's other snapshots, one in each job.
+coro::task<storage::result<void>> snapshot_installer::copy_known(const wire::snapshot_chunk& c) {
+  storage::snapshot_receiver& receiver = *transfer_->receiver; // only the caller ends the transfer
+  std::uint64_t at = c.offset;
+  for (std::span<const std::byte> heads = c.bytes.bytes; !heads.empty();
+       heads = heads.subspan(sizeof(storage::block_head))) {
+    const auto head = load_le<storage::block_head>(heads.data());
+    auto copy = [this, &receiver, head, at]() -> storage::result<void> {
+      if (!stock_) return storage::error(storage::error_code::corrupt, {}, "blocks are left out that were not named");
+      auto read = stock_->read(head, block_);
+      return read ? receiver.write(at, block_) : read;
+    };
+    const coro::time_point begun = context_.loop.now();
+    auto copied = co_await coro::run_on(context_.worker, context_.loop, std::move(copy));
+    if (!copied) co_return copied;
+    const std::uint64_t bytes = storage::bytes_of_block(head);
+    at += bytes;
+    life_->offset = receiver.received();
+    co_await context_.pace.after_piece(bytes, context_.loop.now() - begun);
+  }
+  if (at == c.offset + c.known_bytes) co_return storage::result<void>();
+  co_return storage::error(storage::error_code::corrupt, {}, "blocks of another length are left out than was said");
+}
+
+coro::task<storage::result<void>> snapshot_installer::finish(quorumd::term term, node_id leader) {
+  transfer& t = *transfer_; // only the caller ends it
+  auto seal = [&t] { return t.receiver->seal(); };
+  auto sealed = co_await coro::run_on(context_.worker, context_.loop, std::move(seal));
+  if (!sealed) co_return sealed.error();
+  const std::shared_ptr<storage::snapshot_reader> reader = context_.leftovers().shared(std::move(*sealed));
+  if (reader->info().mark != t.mark)
+    co_return storage::error(storage::error_code::foreign, reader->path(), "it is not the snapshot that was announced");
+  auto builder = std::make_unique<state_builder>(kv::restoration(), context_.store);
+  auto built = co_await build(term, *reader, *builder);
+  if (!built || passed(t.mark)) {
+    auto free = [&builder] {
+      builder.reset();
+      return true;
+    };
+    co_await coro::run_on(context_.worker, context_.loop, std::move(free));
+    co_return built;
+  }
+
+  auto publish = [&t, &reader, &builder]() -> storage::result<applier::state> {
+    auto state = builder->finish();
+    builder.reset();
+    if (!state) return state;
+    auto published = t.receiver->publish(*reader);
+    if (!published) return published.error();
+    return state;
+  };
+  auto state = co_await coro::run_on(context_.worker, context_.loop, std::move(publish));
+  if (!state) co_return passed(t.mark) ? storage::result<void>() : state.error();
+  if (passed(t.mark)) { // the log has caught up meanwhile
+    context_.leftovers().discard(std::make_shared<applier::state>(std::move(*state)));
+    co_return storage::result<void>();
+  }
+  unfinished_ = log_index();
+  prepared_ = prepared_state{.mark = t.mark, .state = std::move(*state)};
+  context_.consensus.snapshot_received(leader, term, t.mark);
+  context_.wake.set();
+  transfer_.reset();
+  co_return storage::result<void>();
+}
+
+/// Reads the whole file, unless the log catches up meanwhile.
+coro::task<storage::result<void>> snapshot_installer::build(quorumd::term term, storage::snapshot_reader& reader,
+                                                            state_builder& builder) {
+  for (;;) {
+    auto slice = [&reader, &builder, bytes = context_.transfers.slice_bytes] { return builder.read_on(reader, bytes); };
+    auto more = co_await coro::run_on(context_.worker, context_.loop, std::move(slice));
+    if (!more) co_return more.error();
+    if (!*more || passed(reader.info().mark)) co_return storage::result<void>();
+    if (term < context_.consensus.current_term()) co_return outdated(reader.path()); // the core would not take it
+  }
+}
+
+coro::task<void> snapshot_installer::abandon() {
+  const std::shared_ptr<storage::snapshot_receiver> receiver = std::move(transfer_->receiver);
+  auto remove = [&receiver] {
+    receiver->abandon();
+    return true;
+  };
+  transfer_.reset();
+  unfinished_ = log_index();
+  co_await coro::run_on(context_.worker, context_.loop, std::move(remove));
+}
+
+/// Removes snapshots and unfinished transfers that the log has passed. A file that cannot be removed now goes with the
+/// next snapshot, or at the next start.
+coro::task<void> snapshot_installer::remove_useless() {
+  if (transfer_ && passed(transfer_->mark)) transfer_.reset();
+  const log_index below = std::exchange(installed_, log_index());
+  auto remove = [place = context_.place, below, commit = context_.consensus.commit()]() -> storage::result<log_index> {
+    if (below) {
+      auto removed = storage::remove_snapshots_below(place.files, place.directory, place.group, below);
+      if (!removed) return removed.error();
+    }
+    return storage::remove_received(place.files, place.directory, place.group, commit);
+  };
+  auto left = co_await coro::run_on(context_.worker, context_.loop, std::move(remove));
+  unfinished_ = left ? *left : log_index();
+  if (!left) context_.observer.snapshot_failed("an old snapshot stays: " + left.error().message());
+}
+
+void snapshot_installer::installed(log_index index) {
+  installed_ = index;
+  came_.set();
+}
+
+applier::state snapshot_installer::take_prepared(const snapshot_mark& mark) {
+  QUORUMD_INVARIANT(prepared_ && prepared_->mark == mark, "the core installs only the snapshot that was received");
+  applier::state s = std::move(prepared_->state);
+  prepared_.reset();
+  return s;
+}
+
+void snapshot_installer::drop_unwanted() {
+  if (!prepared_) return;
+  context_.leftovers().discard(std::make_shared<applier::state>(std::move(prepared_->state)));
+  prepared_.reset();
+}
+
+void snapshot_installer::refuse(node_id from, std::uint64_t number, const storage::error& e) {
+  if (e.code == storage::error_code::no_space) context_.wal.report_no_space(e);
+  const std::string why = "receiving from " + context_.state.members().roster().name_of(from) + ": " + e.message();
+  // This version can never catch up.
+  if (e.code == storage::error_code::version) context_.fatal.fatal(coro::fatal_cause::version, why);
+  if (e.code != storage::error_code::stopped) context_.observer.snapshot_failed(why);
+  credit(from, number, 0, wire::snapshot_status::refused, e.message());
+}
+
+void snapshot_installer::credit(node_id to, std::uint64_t number, std::uint64_t offset, wire::snapshot_status status,
+                                std::string text) {
+  context_.transport.send(to, wire::snapshot_credit{.group = context_.place.group,
+                                                    .transfer = number,
+                                                    .offset = offset,
+                                                    .status = status,
+                                                    .text = std::move(text)});
+}
+
+} // namespace quorumd::node

@@ -1,0 +1,125 @@
+#pragma once
+
+#include "coro/event.hpp"
+#include "coro/task.hpp"
+#include "daemon/node/raft/snapshots/snapshot_context.hpp"
+#include "daemon/node/state/snapshots/state_writer.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace quorumd::node {
+
+/// When a snapshot is due: after so many bytes of log or so many entries, whichever comes first, and when the volume is
+/// full. A large state also waits until the log has a third of its size. Otherwise the cost of snapshots for each write
+/// would grow with the state.
+struct snapshot_policy {
+  std::uint64_t every_bytes = std::uint64_t{256} * 1024 * 1024; ///< several times that is kept during transfers
+  std::uint64_t every_entries = 1'000'000;
+  std::uint64_t large_state_bytes = std::uint64_t{256} * 1024 * 1024;
+  std::uint64_t trailing_entries = 10'000; ///< kept in the log for followers that were briefly absent
+  std::uint64_t trailing_bytes = std::uint64_t{64} * 1024 * 1024; ///< likewise, on the disk
+  std::size_t slice_bytes = std::size_t{256} * 1024;              ///< taken from the store at a time
+  std::uint64_t rate = 0; ///< bytes a second for writing or receiving one; 0: as the disk allows
+  /// A different number for each member, so that they take snapshots at different times: up to a quarter of the
+  /// interval earlier. 0: never earlier.
+  std::uint64_t stagger = 0;
+  /// Until the next try after a failure.
+  coro::duration retry_after = std::chrono::seconds(5);
+};
+
+/// The transfers of snapshots, for whose sake the log is kept longer.
+class snapshot_holders {
+ public:
+  virtual ~snapshot_holders() = default;
+  /// The lowest index, not below `floor`, after which the log must be kept; nothing if it need not be.
+  [[nodiscard]] virtual std::optional<log_index> pinned(log_index floor) const = 0;
+  /// How many snapshot intervals the log that is kept for them may take.
+  [[nodiscard]] virtual std::uint64_t intervals() const = 0;
+  /// Another snapshot is the newest now.
+  virtual void renewed() = 0;
+};
+
+/// Takes snapshots of the state machine while it continues to change: a cursor yields bounded slices of a pinned
+/// revision, and a worker writes them. A snapshot is published only when everything up to its index is durable in the
+/// local log. Then the log may begin later. Belongs to the group's loop.
+class snapshot_taker {
+ public:
+  snapshot_taker(snapshot_policy policy, snapshot_context& context, snapshot_holders& holders)
+      : policy_(policy)
+      , context_(context)
+      , holders_(holders)
+      , due_(context.loop)
+      , persisted_(context.loop)
+      , ready_(context.loop)
+      , last_taken_(context.state.applied()) {}
+
+  /// Endless: takes a snapshot whenever one is due. Cancelled to end.
+  [[nodiscard]] coro::task<void> run();
+
+  /// Whether a snapshot is taking so long that the log has grown by three intervals.
+  [[nodiscard]] bool overdue() const;
+  /// The state machine has applied more.
+  void applied();
+  /// Looks at the size of the log and at the free space; called a few times a second.
+  void maintain();
+  /// The log's durable end has moved.
+  void log_persisted() {
+    if (waits_for_log_) persisted_.set();
+  }
+  /// A snapshot of that index replaces the state: gives up the one that is being taken.
+  void forget(log_index installed);
+  /// The state is corrupt: gives up the snapshot that is being taken. The log keeps its entries.
+  void give_up(std::string why);
+  /// Takes another snapshot, even if nothing was applied since the last one. Call this again until there is one.
+  void take_now();
+  /// The log shall not keep the applied entries up to the index, except for a transfer. Call this again until they are
+  /// gone.
+  void drop_through(log_index index);
+  /// The index of the last snapshot taken since the start; 0: none, or one was installed since.
+  [[nodiscard]] log_index newest() const { return newest_.index; }
+  /// Why the last try failed; empty if it did not.
+  [[nodiscard]] const std::string& last_failure() const { return last_failure_; }
+
+ private:
+  [[nodiscard]] coro::task<storage::result<storage::snapshot_file>> take();
+  [[nodiscard]] coro::task<storage::result<void>> write_blocks(storage::snapshot_writer& writer);
+  void shorten_log();
+  /// How much earlier than after `whole` this member takes its next snapshot.
+  [[nodiscard]] std::uint64_t earlier(std::uint64_t whole) const;
+  /// The log that a large state needs before its next snapshot; 0 for a small state.
+  [[nodiscard]] std::uint64_t bytes_for_state() const;
+  [[nodiscard]] std::uint64_t interval_bytes() const;
+  [[nodiscard]] bool has_logged(std::uint64_t bytes) const;
+  [[nodiscard]] log_index keep_from() const;
+  void failed(const storage::error& e);
+  [[nodiscard]] bool too_early() const;
+
+  const snapshot_policy policy_;
+  snapshot_context& context_;
+  snapshot_holders& holders_;
+  coro::event due_;
+  coro::event persisted_;
+  coro::event ready_;                  ///< a further keyspace has reached the snapshot's index
+  std::optional<group_blocks> blocks_; ///< the current snapshot's, until they are written
+  wire::byte_buffer block_;
+  snapshot_mark mark_;              ///< the current snapshot's
+  snapshot_mark newest_;            ///< the last one since the start, unless one was installed since
+  log_index shortened_to_;          ///< the last new beginning of the log
+  bool kept_for_transfers_ = false; ///< the log may be shortened when the transfers end
+  log_index unwanted_;              ///< the entries up to here do not trail a snapshot
+  log_index last_taken_;
+  coro::time_point not_before_;
+  std::uint64_t found_no_room_ = 0; ///< size of the state when the disk was too full for it; 0: it was not
+  std::string last_failure_;
+  bool taking_ = false;
+  bool forgotten_ = false;
+  std::optional<coro::time_point> stuck_since_; ///< the log, for which this waits, has no room
+  bool hopeless_ = false;                       ///< the log waits for the room that this file takes
+  bool waits_for_log_ = false;
+  std::string given_up_; ///< why the current one must not be published; empty: it may
+};
+
+} // namespace quorumd::node

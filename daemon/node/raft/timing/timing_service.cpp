@@ -1,0 +1,101 @@
+#include "daemon/node/raft/timing/timing_service.hpp"
+
+#include "wire/handshake.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+namespace quorumd::node {
+namespace {
+
+micros in_micros(coro::duration time) {
+  return std::chrono::duration_cast<micros>(time);
+}
+
+configured_timers timers_of(const raft::options& o) {
+  const micros tick(o.tick_us);
+  return {.tick = tick,
+          .heartbeat = tick * o.heartbeat_ticks,
+          .election_timeout = tick * o.election_ticks,
+          .lease = tick * o.lease_ticks};
+}
+
+} // namespace
+
+timing_service::timing_service(const timing_options& o, const raft::options& configured, seams s)
+    : seams_(s)
+    , measures_(o.mode != client::timing_mode::fixed)
+    , tick_(configured.tick_us)
+    , estimator_(configured.self, o, timers_of(configured))
+    , now_(in_micros(s.loop.now().time_since_epoch()))
+    , patience_(estimator_.patience()) {
+  seams_.transport.set_patience(leader_, patience_);
+}
+
+bool timing_service::measures_with(node_id id) const {
+  return measures_ && knows(seams_.peers, id, wire::feature_timing);
+}
+
+void timing_service::turn_begins(coro::duration late) {
+  now_ = in_micros(seams_.loop.now().time_since_epoch());
+  estimator_.was_late(in_micros(late));
+}
+
+void timing_service::stream_began(node_id from, boot_id boot) {
+  if (std::exchange(boots_[from], boot) != boot)
+    estimator_.restarted(from);
+  else
+    heard(from);
+}
+
+void timing_service::heard(node_id from) {
+  if (measures_with(from)) estimator_.heard(now_, from);
+}
+
+void timing_service::took(node_id from, const raft::heartbeat& m) {
+  if (!measures_with(from) || m.term != seams_.core.hard().term) return;
+  follow_core();
+  estimator_.promised(from, micros(m.within_us));
+}
+
+void timing_service::took(node_id from, const raft::heartbeat_response& m) {
+  if (measures_with(from)) estimator_.told_patience(from, micros(m.patience_us));
+}
+
+void timing_service::members_changed() {
+  if (!measures_) return;
+  const configuration& members = seams_.core.members();
+  std::vector<node_id> voters = members.voters;
+  voters.insert(voters.end(), members.outgoing.begin(), members.outgoing.end());
+  estimator_.set_voters(now_, voters);
+}
+
+void timing_service::follow_core() {
+  const raft::soft_state soft = seams_.core.soft();
+  if (measures_) estimator_.follow(now_, soft.leader, soft.term);
+}
+
+void timing_service::apply() {
+  follow_core();
+  const micros before = patience_;
+  if (measures_ && estimator_.update(now_)) {
+    patience_ = estimator_.patience();
+    seams_.core.set_timing(ticks_of(patience_), ticks_of(estimator_.heartbeat()));
+  }
+  const node_id leader = seams_.core.soft().leader;
+  if (std::exchange(leader_, leader) != leader || patience_ != before) seams_.transport.set_patience(leader, patience_);
+  if (patience_ != before) seams_.observer.patience_changed(before, report());
+}
+
+void timing_service::stamp(std::vector<raft::outgoing>& messages) const {
+  for (raft::outgoing& m : messages)
+    if (auto* answer = std::get_if<raft::heartbeat_response>(&m.message); answer != nullptr && measures_with(m.to))
+      answer->patience_us = static_cast<std::uint32_t>(estimator_.wanted().count());
+}
+
+std::uint32_t timing_service::sleep_ticks_max() const {
+  return ticks_of(std::clamp(estimator_.sleep_max(), tick_, patience_));
+}
+
+} // namespace quorumd::node

@@ -1,0 +1,274 @@
+#include "daemon/node/state/recovery/node_recovery.hpp"
+
+#include "consensus/storage/wal_recovery.hpp"
+#include "consensus/types/invariant.hpp"
+#include "daemon/node/common/members/beginning.hpp"
+#include "daemon/node/state/recovery/repair_sources.hpp"
+#include "daemon/node/state/snapshots/state_builder.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorumd::node {
+namespace {
+
+/// Adds the damaged snapshots to the log's error, because they may be the reason.
+storage::error with_damaged(storage::error e, const std::vector<storage::error>& damaged) {
+  if (e.code != storage::error_code::corrupt) return e;
+  for (const storage::error& d : damaged) e.detail += ". Passed over: " + d.message();
+  return e;
+}
+
+raft::initial_state initial_of(const storage::wal& log, group_id group,
+                               std::span<const storage::group_snapshot> snapshots) {
+  raft::initial_state initial;
+  for (const storage::recovered_group& g : log.recovered()) {
+    if (g.group != group) continue;
+    initial.hard = g.hard;
+    if (g.start.index) initial.start = g.start;
+    initial.runs = g.runs;
+    initial.configurations = g.configurations;
+    initial.last = g.last;
+    initial.commit = g.commit;
+  }
+  const auto snapshot = std::ranges::find(snapshots, group, &storage::group_snapshot::group);
+  const log_index covered = snapshot != snapshots.end() ? snapshot->mark.index : log_index();
+  QUORUMD_INVARIANT(initial.start.index <= covered, "the log's recovery refuses a log without its snapshot");
+  initial.applied = covered;
+  initial.commit = std::max(initial.commit, covered);
+  return initial;
+}
+
+} // namespace
+
+storage::result<recovered_node> node_recovery::run(const recovery_progress& progress, const recovery_repair& repair) {
+  out_.self = configured();
+  if (auto opened = open_directory(); !opened) return opened.error();
+  auto initial = recover_data(progress, repair);
+  if (!initial && initial.error().code == storage::error_code::corrupt && !damaged_.empty())
+    initial = recover_with_snapshot(initial.error(), progress, repair);
+  if (!initial) return initial.error();
+  out_.state.members.begin_with(out_.first);
+  if (auto settled = settle_members(*initial); !settled) return settled.error();
+  out_.state.members.begin_with(out_.first);
+  if (const auto wrong = raft::validate(*initial))
+    return storage::error(storage::error_code::corrupt, out_.directory->wal_directory(), *wrong);
+  if (auto settled = settle_further(); !settled) return settled.error();
+  out_.core = std::move(*initial);
+  return std::move(out_);
+}
+
+storage::result<void> node_recovery::settle_further() {
+  for (auto& [group, replica] : out_.further) {
+    if (!replica.core.start.index) replica.core.start.members = out_.first.members; // only for the check
+    if (const auto wrong = raft::validate(replica.core))
+      return storage::error(storage::error_code::corrupt, out_.directory->wal_directory(),
+                            "group " + std::to_string(group.value()) + ": " + *wrong);
+    auto marker = storage::read_corruption_marker(seams_.files, options_.data_dir, group);
+    if (!marker) return marker.error();
+    replica.corrupt = std::move(*marker);
+  }
+  return {};
+}
+
+/// The directory says which cluster it belongs to, once it exists: the configuration file only begins one.
+storage::result<void> node_recovery::open_directory() {
+  storage::identity expected = expected_identity();
+  const auto found = storage::read_identity(seams_.files, options_.data_dir);
+  if (found) expected.cluster = {};
+  // The number of a member that was added does not follow from its name.
+  if (found && found->beginning_term && found->node_name == expected.node_name)
+    out_.self.id = expected.node = found->node;
+  auto directory = storage::data_directory::open(seams_.files, options_.data_dir, expected, seams_.entropy);
+  if (!directory) return directory.error();
+  out_.directory = std::move(*directory);
+  const storage::identity& mine = out_.directory->identity();
+  out_.self.cluster = mine.cluster;
+  out_.self.incarnation = mine.incarnation;
+  out_.self.boot = boot_id(seams_.entropy.next() | 1);
+  out_.promised_us = mine.promised_us;
+  if (auto noted = out_.directory->promise(seams_.files, options_.promise_us); !noted) return noted;
+  auto first = first_members(mine, options_.data_dir, configured().members);
+  if (!first) return first.error();
+  out_.first = std::move(*first);
+  return {};
+}
+
+storage::identity node_recovery::expected_identity() const {
+  const wire::local_identity& self = configured();
+  return {.cluster = self.cluster,
+          .cluster_name = self.cluster_name,
+          .node = self.id,
+          .node_name = self.name,
+          .incarnation = {},
+          .created = false,
+          .beginning = encode_roster(options_.joined ? options_.joined->members : roster_of(self.members)),
+          .beginning_term = options_.joined ? options_.joined->term : term(),
+          .promised_us = 0};
+}
+
+/// Finds the newest members: by the log, or those that the cluster began with.
+storage::result<void> node_recovery::settle_members(raft::initial_state& recovered) {
+  const membership& applied = out_.state.members;
+  roster newest = applied.roster();
+  for (const entry& e : recovered.configurations)
+    if (auto next = follow(newest, e)) newest = std::move(*next);
+  if (!newest.index) {
+    if (auto same = check_beginning(); !same) return same;
+    // Earlier versions did not store them, and addresses may have changed.
+    if (auto noted = out_.directory->note_beginning(seams_.files, encode_roster(out_.first)); !noted) return noted;
+  } else {
+    const bool unnoted = out_.directory->identity().beginning.empty() && !applied.changed_at();
+    if (unnoted && !recovered.configurations.empty())
+      if (auto before = members_before(recovered.configurations.front())) out_.first = std::move(*before);
+    if (!configured().members.empty()) out_.members_differ = difference(configured().members, newest);
+  }
+  if (!recovered.start.index) recovered.start.members = out_.first.members;
+  out_.self.members = newest.listed();
+  out_.self.members_index = newest.index;
+  return {};
+}
+
+/// As long as the members never changed, a configuration file that lists members must list those that the cluster began
+/// with. Another list means that the operator expects other members.
+storage::result<void> node_recovery::check_beginning() const {
+  const storage::identity expected = expected_identity();
+  if (auto same = out_.directory->check_cluster(expected); !same) {
+    if (expected.cluster_name != out_.directory->identity().cluster_name) return same;
+    return storage::error(storage::error_code::foreign, options_.data_dir,
+                          "cluster " + expected.cluster_name +
+                              " began with other members, or other witnesses, than cluster.members says: write there "
+                              "what it began with, and change the members with 'quorumd member'");
+  }
+  if (!out_.first.members.voters.empty()) return {};
+  return storage::error(storage::error_code::foreign, options_.data_dir,
+                        "an earlier version created this data directory and did not note the members of cluster " +
+                            expected.cluster_name +
+                            ": start once with the cluster.members that it began with, in the place of cluster.join");
+}
+
+/// Tries again with a snapshot of the other members. Without others, the error is `why`.
+node_recovery::start node_recovery::recover_with_snapshot(storage::error why, const recovery_progress& progress,
+                                                          const recovery_repair& repair) {
+  const auto others = repair.snapshot ? reaching_others(progress.log) : std::nullopt;
+  if (!others) return why;
+  for (const auto& [group, index] : damaged_) {
+    const wanted_snapshot wanted{.directory = out_.directory->snapshot_directory(),
+                                 .cluster = out_.self.cluster,
+                                 .group = group,
+                                 .at_least = index,
+                                 .transport = *others};
+    const storage::result<void> repaired = repair.snapshot(wanted, why.message());
+    if (repaired) continue;
+    why.detail += ". The other members could not repair it: " + repaired.error().message();
+    return why;
+  }
+  return recover_data(progress, repair);
+}
+
+/// How to reach the other members before the log is whole. Nothing if there are none.
+std::optional<wire::transport_options>
+node_recovery::reaching_others(const storage::recovery_progress& progress) const {
+  repair_sources sources(out_.first);
+  sources.take(out_.state.members.roster());
+  for (const roster& r : damaged_rosters_) sources.take(r);
+  if (const auto log =
+          storage::read_damaged_log(seams_.files, out_.directory->wal_directory(), options_.group, progress))
+    sources.take_log(*log);
+  if (!sources.any()) return std::nullopt;
+  wire::transport_options o = options_.transport;
+  o.self = out_.self;
+  o.self.members = sources.newest().listed();
+  o.self.members_index = sources.newest().index;
+  o.self.directories = out_.state.members.directories();
+  seams_.observer.members_known(o.self.members);
+  return o;
+}
+
+storage::entry_repair node_recovery::repair_with(const recovery_repair& repair,
+                                                 const storage::recovery_progress& progress) {
+  if (!repair.entries) return {};
+  return [this, &repair, &progress](std::span<const storage::lost_entry> lost,
+                                    const storage::error& why) -> storage::result<void> {
+    const auto others = reaching_others(progress);
+    if (!others)
+      return storage::error(storage::error_code::not_found, {}, "there is no other member, so this is the only copy");
+    const wanted_entries wanted{.lost = {lost.begin(), lost.end()}, .transport = *others};
+    storage::result<void> restored = repair.entries(wanted, why.message());
+    if (!restored && restored.error().code == storage::error_code::not_found)
+      for (const storage::lost_entry& l : lost)
+        damaged_[l.header.group] = std::max(damaged_[l.header.group], l.header.index);
+    return restored;
+  };
+}
+
+node_recovery::start node_recovery::recover_data(const recovery_progress& progress, const recovery_repair& repair) {
+  const std::string place = out_.directory->snapshot_directory();
+  if (auto cleaned = storage::remove_unfinished_snapshots(seams_.files, place); !cleaned) return cleaned.error();
+  auto groups = storage::snapshot_groups(seams_.files, place);
+  if (!groups) return groups.error();
+  damaged_snapshots_.clear();
+  damaged_.clear();
+  out_.state.store = std::make_unique<kv::store>(options_.store);
+  std::vector<storage::group_snapshot> snapshots;
+  for (const group_id group : *groups) {
+    auto snapshot =
+        recover_snapshot(group, group == options_.group ? out_.state : out_.further[group].state, progress.snapshot);
+    if (!snapshot) return snapshot.error();
+    if (*snapshot) snapshots.push_back(std::move(**snapshot));
+  }
+  // Until a restored member has started, only its snapshots tell that the further groups are not empty.
+  for (std::uint64_t n = 2; n <= out_.state.members.roster().groups.count && !out_.state.members.has_records(); ++n)
+    if (std::ranges::count(snapshots, group_id(n), &storage::group_snapshot::group) == 0)
+      return with_damaged(storage::error(storage::error_code::corrupt, place,
+                                         "the snapshot of group " + std::to_string(n) + " is damaged or missing"),
+                          damaged_snapshots_);
+  return recover_log(snapshots, progress.log, repair_with(repair, progress.log));
+}
+
+storage::result<std::optional<storage::group_snapshot>>
+node_recovery::recover_snapshot(group_id group, applier::state& into, const storage::recovery_progress& progress) {
+  auto found = storage::newest_snapshot(seams_.files, out_.directory->snapshot_directory(), group, progress);
+  if (!found) return found.error();
+  damaged_snapshots_.insert(damaged_snapshots_.end(), found->damaged.begin(), found->damaged.end());
+  if (group == options_.group)
+    for (const storage::error& d : found->damaged)
+      if (const auto members = members_in(seams_.files, d.path)) damaged_rosters_.push_back(members->roster());
+  if (found->damaged_index) damaged_[group] = found->damaged_index;
+  if (!found->newest) return std::nullopt;
+  auto reader = storage::snapshot_reader::open(seams_.files, found->newest->path);
+  if (!reader) return reader.error();
+  state_builder builder({}, options_.store);
+  for (bool more = true; more;) {
+    auto read = builder.read_on(**reader, options_.slice_bytes);
+    if (!read) return read.error();
+    more = *read;
+    if (progress) progress((*reader)->position(), (*reader)->bytes());
+  }
+  auto built = builder.finish();
+  if (!built) return built.error();
+  into = std::move(*built);
+  return storage::group_snapshot{.group = group, .mark = found->newest->info.mark};
+}
+
+node_recovery::start node_recovery::recover_log(const std::vector<storage::group_snapshot>& snapshots,
+                                                const storage::recovery_progress& progress,
+                                                const storage::entry_repair& repair) {
+
+  auto opened = storage::wal::open(seams_.files, out_.directory->wal_directory(), options_.wal, seams_.entropy,
+                                   snapshots, progress, repair);
+  if (!opened) return with_damaged(opened.error(), damaged_snapshots_);
+  out_.wal = std::move(*opened);
+  for (const storage::error& d : damaged_snapshots_)
+    seams_.observer.snapshot_failed(d.message() + ". It was passed over and nothing is missing, since the log reaches "
+                                                  "back behind it. The next snapshot takes its place");
+  for (const storage::error& d : out_.wal->damage()) seams_.observer.log_damaged(d.message());
+
+  for (const storage::recovered_group& g : out_.wal->recovered())
+    if (g.group != options_.group) out_.further[g.group].core = initial_of(*out_.wal, g.group, snapshots);
+  raft::initial_state initial = initial_of(*out_.wal, options_.group, snapshots);
+  if (!initial.start.index) initial.start.members = out_.first.members;
+  return initial;
+}
+
+} // namespace quorumd::node

@@ -1,0 +1,74 @@
+#include "daemon/protocol/cluster_status.hpp"
+#include "daemon/protocol/members.hpp"
+#include "daemon/protocol/timetable.hpp"
+
+namespace quorumd::client {
+
+const char* name_of(raft::role role) {
+  switch (role) {
+  case raft::role::follower:
+    return "follower";
+  case raft::role::pre_candidate:
+  case raft::role::candidate:
+    return "candidate";
+  case raft::role::leader:
+    return "leader";
+  }
+  return "unknown";
+}
+
+const char* role_of(const status_row& r) {
+  return r.witness ? "witness" : name_of(r.role);
+}
+
+const char* name_of(member_action action) {
+  switch (action) {
+  case member_action::add:
+    return "add";
+  case member_action::remove:
+    return "remove";
+  case member_action::promote:
+    return "promote";
+  case member_action::demote:
+    return "demote";
+  case member_action::update:
+    return "update";
+  case member_action::replace:
+    return "replace";
+  }
+  return "unknown";
+}
+
+const char* name_of(member_role role) {
+  switch (role) {
+  case member_role::voter:
+    return "voter";
+  case member_role::learner:
+    return "learner";
+  case member_role::incoming:
+    return "joining";
+  case member_role::outgoing:
+    return "leaving";
+  }
+  return "unknown";
+}
+
+std::string beyond_bounds(const member_change& c) {
+  constexpr std::size_t shown = 80;
+  const auto longer = [](const std::string& text, const char* what, std::size_t most) {
+    return "'" + text.substr(0, shown) + "…' is too long for " + what + ": the limit is " + std::to_string(most) +
+           " bytes";
+  };
+  if (c.members.size() > member_rows_max)
+    return "at most " + std::to_string(member_rows_max) + " members can be changed at once";
+  for (const member_spec& m : c.members) {
+    for (const std::string* name : {&m.name, &m.new_name})
+      if (name->size() > member_name_max) return longer(*name, "a member's name", member_name_max);
+    if (m.address.size() > member_address_max) return longer(m.address, "a member's address", member_address_max);
+    if (m.urls.size() > member_urls_max) return longer(m.urls, "a member's URLs", member_urls_max);
+    if (m.timetable.size() > timetable_bytes_max) return longer(m.timetable, "a timetable", timetable_bytes_max);
+  }
+  return {};
+}
+
+} // namespace quorumd::client

@@ -1,0 +1,115 @@
+#pragma once
+
+#include "consensus/raft/ready.hpp"
+#include "consensus/types/ids.hpp"
+#include "daemon/kv/command.hpp"
+#include "daemon/protocol/charter.hpp"
+#include "daemon/protocol/member_routes.hpp"
+#include "daemon/protocol/timing_report.hpp"
+#include "wire/codec_error.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace quorumd::client {
+
+/// The hash of a member's state (kv::store::content_hash) after it applied an entry. If two members have different
+/// hashes at the same index, their states differ.
+struct state_mark {
+  log_index index;
+  std::uint64_t hash = 0;
+  quorumd::revision revision; ///< the store's revision then; 0: unknown
+
+  friend bool operator==(const state_mark&, const state_mark&) = default;
+};
+/// Maximum marks in a status_row.
+inline constexpr std::size_t state_marks_max = 64;
+
+/// The level of the members' protocol. A feature may be used when all members support its level: 1 the first version, 2
+/// changes of members, 3 clients' sessions (kv::session_level), 4 leases (kv::lease_level), 5 maximum age of history
+/// (kv::age_level), 6 users and permissions (kv::auth_level), 7 large requests (kv::large_level), 8 links
+/// (kv::link_level). Single features of a peer stream are negotiated in its handshake (handshake.hpp).
+inline constexpr std::uint16_t protocol_level = kv::level_max;
+
+/// A further Raft group, as one member's replica knows it.
+struct group_report {
+  node_id leader; ///< 0: unknown
+  quorumd::term term;
+  log_index commit;
+  log_index applied;
+  bool ready = false;              ///< the replica runs, has a leader, and keeps up with it
+  std::vector<state_mark> marks{}; ///< the last few of status_row::marks
+  std::string corrupt{};           ///< why the replica's state is corrupt; empty if it is not
+
+  friend bool operator==(const group_report&, const group_report&) = default;
+};
+
+/// The status of a node and one of its groups: a row of the status table.
+struct status_row {
+  node_id id;
+  std::string name;
+  std::string address; ///< the address for clients
+  std::string version;
+  group_id group;
+  raft::role role = raft::role::follower;
+  node_id leader; ///< 0: unknown
+  quorumd::term term;
+  log_index commit;
+  log_index applied;
+  quorumd::revision revision;
+  std::uint64_t keys = 0;
+  std::uint64_t disk_bytes = 0;
+  std::uint64_t lag = 0;           ///< entries that the leader has committed and this node has not applied
+  bool accepting = false;          ///< whether it accepts puts: its disk has enough room
+  std::uint64_t store_bytes = 0;   ///< approximate memory of the state
+  std::uint64_t history_bytes = 0; ///< the part of store_bytes that old revisions take
+  std::optional<kv::settings> settings;
+  std::vector<state_mark> marks; ///< hashes at some earlier indexes, ascending, and at `applied`
+  std::uint16_t speaks = 1;      ///< the protocol_level of its version
+  bool witness = false;          ///< whether it is a witness, which holds no data
+  std::uint64_t keys_hash = 0;   ///< kv::store::keys_hash() at `revision` and `compacted`; 0: unknown
+  quorumd::revision compacted;   ///< the lowest readable revision
+  bool learner = false;          ///< whether it has no vote, according to the node that collects the rows
+  bool open = false;             ///< whether it knows that authentication is off
+  bool of_keyspace = false;      ///< the client's keyspace is not `default`: there are no disk_bytes, marks or timing
+  std::int32_t certificate_days = -1;    ///< whole days until its certificate expires; -1: it has none, or does not say
+  bool has_keyspaces = false;            ///< whether it knows that the cluster has had a keyspace besides `default`
+  std::optional<member_routes> routes{}; ///< empty: it does not say. With `error`: the last ones that it told
+  std::uint64_t memory_bytes = 0;        ///< its memory limit; 0: it has none, or does not say
+  std::uint64_t stores_bytes = 0;        ///< store_bytes of all keyspaces together
+  std::string memory_alarm{};            ///< why puts are refused for the memory of a member; empty if they are not
+  std::optional<timing_report> timing{}; ///< empty: its version does not say
+  std::optional<hotstuff_report> hotstuff{}; ///< only in the row of the member that answers
+  std::vector<group_report> further{};       ///< the groups from number 2 on
+  std::string corrupt;                       ///< why the node is corrupt; empty if it is not known to be
+  std::string error;                         ///< why the node did not answer; then only id, name and address are known
+  bool refused = false;                      ///< with `error`: the node runs, but the handshake with it fails
+  std::string split{}; ///< the split that the node has met; with `error`: its split from the collecting node
+  std::vector<node_id> unreached{}; ///< the voters that it dials without success
+  bool sole_copy = false;           ///< it leads a group, and has committed entries that no other voter with data holds
+  std::string default_closure{};    ///< why it closes `default` to unlisted clients; empty if it does not
+  std::uint32_t log_backlog_s = 0;  ///< about how long its writes wait for the disk
+
+  /// Whether the row has the figures of the store. In a keyspace, only the row of the answering node has them.
+  [[nodiscard]] bool has_store() const { return error.empty() && (!of_keyspace || revision); }
+  /// Whether the answering node left the hashes out, because the caller may not see them.
+  [[nodiscard]] bool hides_hashes() const {
+    return error.empty() && !witness && marks.empty() && speaks >= kv::auth_level;
+  }
+  friend bool operator==(const status_row&, const status_row&) = default;
+};
+
+/// The encoding that members send to each other (wire::status_answer): at most wire::status_bytes_max.
+[[nodiscard]] std::vector<std::byte> encode_status(const status_row& r);
+[[nodiscard]] wire::decoded<status_row> decode_status(std::span<const std::byte> bytes);
+
+/// The role in the status table. A pre-candidate is shown as a candidate.
+[[nodiscard]] const char* name_of(raft::role role);
+/// The role of a node that answered. A witness is shown as one; its Raft role is always follower.
+[[nodiscard]] const char* role_of(const status_row& r);
+
+} // namespace quorumd::client

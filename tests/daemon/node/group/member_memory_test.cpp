@@ -1,0 +1,54 @@
+#include "daemon/node/group/member_memory.hpp"
+#include "tests/daemon/node/members_world.hpp"
+
+#include <chrono>
+
+namespace quorumd::node::test {
+
+TEST_CASE("member memory: the smallest voter with data sets the capacity") {
+  memory_budget budget;
+  fake_transport transport;
+  member_memory memory(
+      {.self = n1, .budget = budget, .transport = transport, .own_row = [] { return client::status_row(); }});
+  roster members = members_world::two_members();
+  coro::time_point now;
+  transport.up = {n2};
+  memory.stream_began(n2);
+  CHECK(transport.sent.empty());
+
+  client::status_row small;
+  small.memory_bytes = 3000;
+  memory.heard(now, n2, small);
+  budget.set_own_limit(9000);
+  budget.resized(0, 1000);
+  memory.maintain(now, members);
+  CHECK(transport.take<wire::status_answer>().size() == 1);
+  CHECK(budget.free_bytes() == 2000); // n2 is a learner
+  CHECK(budget.may_fill_up(2000));
+  members.members.voters = {n1, n2};
+  memory.maintain(now, members);
+  CHECK(budget.objection().find("that n2 can hold") != std::string::npos);
+
+  SUBCASE("until keys are deleted") {
+    budget.resized(1000, 999);
+  }
+  SUBCASE("unless it is a witness") {
+    members.records[n2].witness = true;
+  }
+  SUBCASE("until it returns without a limit") {
+    memory.stream_began(n2);
+    CHECK(transport.take<wire::status_query>().size() == 1);
+    memory.heard(now, n2, {});
+  }
+  SUBCASE("until it has been down for long") {
+    transport.up.clear();
+    now += member_memory::absence_max;
+    memory.maintain(now, members);
+    CHECK(budget.is_full());
+    now += std::chrono::seconds(1);
+  }
+  memory.maintain(now, members);
+  CHECK_FALSE(budget.is_full());
+}
+
+} // namespace quorumd::node::test

@@ -1,0 +1,80 @@
+#include "daemon/node/raft/timing/timing_service.hpp"
+#include "tests/daemon/node/node_world.hpp"
+
+#include <doctest/doctest.h>
+
+#include <utility>
+#include <vector>
+
+namespace quorumd::node::test {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// n1 follows n2. Its own heartbeats would be slower than the least patience.
+struct timed_follower : coro::test::manual, observer {
+  static raft::options slow_timers() {
+    raft::options o;
+    o.self = n1;
+    o.election_ticks = 100;
+    o.heartbeat_ticks = 20;
+    return o;
+  }
+  static raft::initial_state three_voters() {
+    raft::initial_state s;
+    s.start.members.voters = {n1, n2, n3};
+    return s;
+  }
+
+  timed_follower(client::timing_mode mode, std::uint64_t features)
+      : service({.mode = mode, .minute = 600ms}, slow_timers(),
+                {.loop = loop, .core = core, .transport = transport, .peers = peers, .observer = *this}) {
+    peers[n2].up = true;
+    peers[n2].features = features;
+    const raft::heartbeat beat{.term = term(1), .commit = {}, .within_us = 10'000};
+    for (int i = 0; i < 2000; ++i) {
+      time.advance(10ms);
+      service.turn_begins(0s);
+      service.heard(n2);
+      core.step(n2, beat);
+      service.took(n2, beat);
+      service.apply();
+    }
+  }
+  void patience_changed(micros, const client::timing_report& now) override { logged = now.patience; }
+  [[nodiscard]] micros told_patience() const {
+    std::vector<raft::outgoing> answers{{n2, raft::heartbeat_response{}}};
+    service.stamp(answers);
+    return micros(std::get<raft::heartbeat_response>(answers[0].message).patience_us);
+  }
+
+  raft::core core{slow_timers(), three_voters()};
+  fake_transport transport;
+  peer_map peers;
+  micros logged{};
+  timing_service service;
+};
+
+} // namespace
+
+TEST_CASE("timing: the core, the transport, the log and the leader all get the same patience") {
+  timed_follower f(client::timing_mode::measured, wire::feature_timing);
+  CHECK(f.service.patience_ticks() == 10);
+  CHECK(f.core.quiet_ticks() <= 10);
+  CHECK(f.transport.patience == std::pair<node_id, coro::duration>(n2, 100ms));
+  CHECK(f.logged == 100ms);
+  CHECK(f.told_patience() == 100ms);
+  CHECK(f.service.sleep_ticks_max() == 3);
+}
+
+TEST_CASE("timing: with fixed timing, or an earlier version as leader, the stream waits for the configured timeout") {
+  for (const auto& [mode, features] : {std::pair(client::timing_mode::fixed, wire::feature_timing),
+                                       std::pair(client::timing_mode::measured, std::uint64_t{0})}) {
+    const timed_follower f(mode, features);
+    CHECK(f.transport.patience == std::pair<node_id, coro::duration>(n2, 1s));
+    CHECK(f.logged == 0s);
+    CHECK(f.told_patience() == 0s);
+  }
+}
+
+} // namespace quorumd::node::test

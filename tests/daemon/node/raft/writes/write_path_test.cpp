@@ -1,0 +1,285 @@
+#include "daemon/node/raft/writes/write_path.hpp"
+
+#include "tests/consensus/storage/wal_rig.hpp"
+#include "tests/daemon/node/node_world.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+
+namespace quorumd::node::test {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// The writes of one node. It leads alone after lead(); before, n2 leads if `soft` says so.
+struct write_rig : core_world {
+  testing::memory_files disk;
+  std::unique_ptr<storage::test::running_wal> log = storage::test::start_wal(disk, 1);
+  fake_transport transport;
+  client_sink client;
+  store_quota quota{state, *this};
+  std::uint64_t failures_counted = 0;
+  write_failures failures{sinks, failures_counted};
+  forwarder forwards{
+      {.group = g1, .loop = loop, .transport = transport, .sinks = sinks, .failures = failures, .stages = stages},
+      1,
+      1s};
+  write_path writes;
+
+  explicit write_rig(const write_limits& limits = {})
+      : writes({.loop = loop,
+                .core = core,
+                .soft = soft,
+                .wal = **log,
+                .transport = transport,
+                .state = queues,
+                .pending = pending,
+                .forwards = forwards,
+                .sinks = sinks,
+                .failures = failures,
+                .stages = stages},
+               limits, std::size_t{64} * 1024 * 1024) {}
+
+  void put(std::uint64_t id, const std::string& value = "value", std::uint32_t slot = 0,
+           const std::string& key = "key") {
+    writes.add({.to = {.sink = &client, .slot = slot, .id = id},
+                .deadline = time.now() + 1s,
+                .command = kv::encode_command(arena, kv::put{.key = key, .value = value})});
+  }
+  /// Takes what next() gives, and proposes it.
+  std::size_t turn() {
+    std::size_t n = 0;
+    writes.begin_turn();
+    for (; writes.next() != nullptr; ++n) writes.take();
+    writes.propose();
+    return n;
+  }
+};
+
+} // namespace
+
+TEST_CASE("write path: a leader proposes the writes of a turn as one batch, and answers when they are applied") {
+  write_rig r;
+  r.lead();
+  const log_index before = r.core.last_index();
+  r.put(1);
+  r.put(2);
+  CHECK(r.turn() == 2);
+  CHECK(r.core.last_index() == before + 2);
+  CHECK(r.pending.size() == 2);
+  CHECK(r.client.heard().empty());
+  r.settle();
+  CHECK(r.client.heard() == answers{"wrote 1", "wrote 2"});
+  CHECK(r.writes.size() == 0);
+}
+
+TEST_CASE("write path: a follower forwards its writes, while the leader's stream has room") {
+  write_rig r;
+  r.soft = {.role = raft::role::follower, .leader = n2, .term = term(1)};
+  r.put(1);
+  CHECK(r.turn() == 0); // no stream stands
+  r.transport.up = {n2};
+  CHECK(r.turn() == 1);
+  CHECK(r.transport.take<wire::forward_request>().size() == 1);
+  r.transport.full = {n2};
+  r.put(2);
+  CHECK(r.turn() == 0);
+  CHECK(r.writes.size() == 1);
+}
+
+// The bound keeps requests in their lanes, where clients take turns, and out of the log's queue, where they do not.
+TEST_CASE("write path: no more bytes are on their way than allowed") {
+  write_rig r({.ahead_bytes_max = 1000});
+  r.lead();
+  for (std::uint64_t id = 1; id <= 5; ++id) r.put(id, std::string(600, 'v'));
+  CHECK(r.turn() == 2);
+  CHECK(r.turn() == 0);
+  CHECK(r.writes.due() == coro::time_point::max()); // nothing to do until they are applied
+  r.settle();
+  CHECK(r.writes.due() == coro::time_point());
+  CHECK(r.turn() == 2);
+}
+
+TEST_CASE("write path: writes wait for the clients of the last batch, and leave without them when the time is over") {
+  write_rig r;
+  r.lead();
+  std::uint64_t id = 0;
+  const auto put = [&](int writes) {
+    while (writes-- > 0) r.put(++id);
+  };
+  put(8);
+  REQUIRE(r.turn() == 8);
+  r.time.advance(1s);
+  r.settle();
+  put(2);
+  CHECK(r.turn() == 0);
+  put(6);
+  CHECK(r.turn() == 8);
+  r.settle();
+  put(2);
+  CHECK(r.turn() == 0);
+  REQUIRE(r.writes.due() <= r.time.now() + batch_merger::wait_max);
+  r.time.advance(r.writes.due() - r.time.now());
+  CHECK(r.turn() == 2);
+}
+
+TEST_CASE("write path: a turn is due for a blocked lane if the wait for other clients ends within a turn") {
+  write_rig r({.bulk_ahead_bytes_max = 3000});
+  r.lead();
+  const std::string value(600, 'v');
+  for (std::uint64_t id = 1; id <= 7; ++id) {
+    r.writes.add({.to = {.sink = &r.client, .id = id},
+                  .deadline = r.time.now() + 1s,
+                  .command = kv::encode_command(r.arena, kv::put{.key = "key", .value = value}),
+                  .bulk = true});
+  }
+  REQUIRE(r.turn() == 5);
+  r.time.advance(10ms);
+  r.settle();
+  REQUIRE(r.turn() == 0);
+  r.time.advance(batch_merger::wait_max);
+  CHECK(r.writes.due() == coro::time_point());
+  CHECK(r.turn() == 2);
+}
+
+// Without that turn, followers would learn of the last commit only with the next heartbeat.
+TEST_CASE("write path: a turn is due when an expected batch has not come") {
+  write_rig r;
+  r.lead();
+  for (std::uint64_t id = 1; id <= 2; ++id) {
+    r.time.advance(id == 1 ? 1s : 500us);
+    r.put(id);
+    r.turn();
+    r.settle();
+  }
+  r.turn();
+  CHECK(r.writes.due() == r.time.now() + 1ms);
+  r.time.advance(1ms);
+  r.turn();
+  CHECK(r.writes.due() == coro::time_point::max());
+}
+
+TEST_CASE("write path: the caller holds a write, or takes it out") {
+  write_rig r;
+  r.lead();
+  r.put(1, "value", 1);
+  r.put(2, "value", 2);
+  r.writes.begin_turn();
+  REQUIRE(r.writes.next()->to.id == 1);
+  r.writes.hold(); // its lane alone
+  REQUIRE(r.writes.next()->to.id == 2);
+  CHECK(r.writes.remove().to.id == 2);
+  CHECK(r.writes.next() == nullptr);
+  CHECK(r.writes.size() == 1);
+  CHECK(r.turn() == 1); // it may go on in the next turn
+}
+
+// An applied command must be answered, whether its client reads or not.
+TEST_CASE("write path: a write with a large reply waits for room, and reserves it") {
+  write_rig r;
+  r.lead();
+  r.put(9, std::string(5000, 'v'));
+  r.turn();
+  r.settle();
+  CHECK(r.client.heard() == answers{"wrote 9"});
+  r.client.room = false;
+  r.writes.add({.to = {.sink = &r.client, .id = 1},
+                .deadline = r.time.now() + 1s,
+                .command = kv::encode_command(r.arena, kv::put{.key = "key", .value = "new", .prev_kv = true}),
+                .answers = true});
+  r.turn();
+  CHECK(r.writes.size() == 1);
+  r.client.room = true;
+  r.turn();
+  CHECK(r.writes.size() == 0);
+  CHECK(r.client.reserved >= 5000);
+}
+
+TEST_CASE("write path: writes beyond the store's quota are refused, and then the alarm stands") {
+  write_rig r;
+  r.lead();
+  constexpr std::uint64_t quota = 2 * kv::history_bytes_least;
+  r.writes.add({.to = {.sink = &r.client, .id = 1},
+                .deadline = r.time.now() + 1s,
+                .command = kv::encode_command(
+                    r.arena, kv::configure{.history_bytes_max = kv::history_bytes_least, .quota_bytes = quota}),
+                .grows = false});
+  r.turn();
+  r.settle();
+  CHECK(r.client.heard() == answers{"wrote 1"});
+  std::size_t value_bytes = 0;
+  SUBCASE("small values") {
+    value_bytes = 4096;
+  }
+  SUBCASE("large values") {
+    value_bytes = quota / 6;
+  }
+  const std::uint64_t count = quota / value_bytes + 2;
+  for (std::uint64_t id = 1; id <= count; ++id) r.put(id, std::string(value_bytes, 'v'), 0, "key" + std::to_string(id));
+  while (r.turn() != 0) r.settle();
+  const answers all = r.client.heard();
+  REQUIRE(all.size() == count);
+  CHECK(std::ranges::count_if(
+            all, [](const std::string& a) { return a.find("the store holds") != std::string::npos; }) >= 2);
+  CHECK(r.quota.is_full()); // the alarm
+  CHECK(r.state.store().stored_bytes() < quota + quota / 20);
+  CHECK(r.failures_counted == 0);
+}
+
+TEST_CASE("write path: writes that only might fill the store wait for those ahead, and are not refused") {
+  write_rig r;
+  r.lead();
+  constexpr std::uint64_t quota = 2 * kv::history_bytes_least;
+  r.writes.add({.to = {},
+                .deadline = r.time.now() + 1s,
+                .command = kv::encode_command(
+                    r.arena, kv::configure{.history_bytes_max = kv::history_bytes_least, .quota_bytes = quota}),
+                .grows = false});
+  r.turn();
+  r.settle();
+  const std::string value(quota / 3, 'v');
+  const kv::txn never{.compares = {}, .success = {}, .failure = {{kv::put{.key = "key", .value = value}}}};
+  for (std::uint64_t id = 1; id <= 4; ++id)
+    r.writes.add({.to = {.sink = &r.client, .id = id},
+                  .deadline = r.time.now() + 1s,
+                  .command = kv::encode_command(r.arena, never)});
+  while (r.turn() != 0) r.settle();
+  CHECK(r.client.heard() == answers{"wrote 1", "wrote 2", "wrote 3", "wrote 4"});
+}
+
+TEST_CASE("write path: a write ends at its deadline, and earlier if no leader is found") {
+  write_rig r;
+  const auto add = [&](std::uint64_t id, coro::duration leader_by) {
+    r.writes.add({.to = {.sink = &r.client, .id = id},
+                  .deadline = r.time.now() + 100ms,
+                  .leader_by = r.time.now() + leader_by,
+                  .command = kv::encode_command(r.arena, kv::put{.key = "k", .value = "v"})});
+  };
+  add(1, 20ms);
+  add(2, 200ms);
+  r.writes.expire(r.time.now() + 20ms);
+  CHECK(r.client.heard() == answers{failure(1, request_errc::no_quorum)});
+  r.soft = {.role = raft::role::follower, .leader = n2, .term = term(1)};
+  r.transport.up = {n2};
+  r.writes.expire(r.time.now() + 100ms);
+  CHECK(r.client.heard() == answers{failure(2, request_errc::timeout)});
+  CHECK(r.failures_counted == 2);
+}
+
+TEST_CASE("write path: writes that the core refuses wait, and keep their order") {
+  write_rig r;
+  r.soft = {.role = raft::role::leader, .leader = n1, .term = term(1), .serving = true}; // it led a moment ago
+  r.put(1);
+  r.put(2);
+  CHECK(r.turn() == 2);
+  CHECK(r.writes.size() == 2);
+  CHECK(r.turn() == 0); // until retry()
+  r.lead();
+  r.writes.retry();
+  CHECK(r.turn() == 2);
+  r.settle();
+  CHECK(r.client.heard() == answers{"wrote 1", "wrote 2"});
+}
+
+} // namespace quorumd::node::test

@@ -1,0 +1,180 @@
+#include "daemon/node/state/recovery/entry_fetcher.hpp"
+
+#include "coro/asio_network.hpp"
+#include "coro/clock.hpp"
+#include "coro/entropy.hpp"
+#include "coro/loop.hpp"
+#include "tests/support/memory_files.hpp"
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/use_future.hpp>
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <chrono>
+#include <future>
+#include <string>
+#include <vector>
+
+using namespace quorumd;
+using namespace std::chrono_literals;
+
+namespace {
+
+const group_id in_group(1);
+constexpr const char* segment = "/wal/1.log";
+constexpr auto nobody = 1s;
+constexpr node::entry_patience brief{.nobody = nobody, .connect = 100ms, .answer = 1s};
+
+entry entry_of(std::uint64_t in_term, const std::string& payload) {
+  return entry::make(in_group, term(in_term), log_index(5), entry_kind::command, std::as_bytes(std::span(payload)));
+}
+
+wire::transport_options options_of(std::uint64_t id, std::uint64_t features, const std::string& other) {
+  wire::transport_options o;
+  o.listen = {"127.0.0.1", 0};
+  o.election_timeout = 60s; // under a sanitizer, a large entry keeps a loop silent for long
+  o.self = {.cluster = cluster_id(1),
+            .cluster_name = "c",
+            .id = node_id(id),
+            .name = "n" + std::to_string(id),
+            .incarnation = incarnation(id),
+            .boot = boot_id(id),
+            .client_address = {},
+            .software = {},
+            .features = features,
+            .members = {{node_id(1), "n1", "127.0.0.1:1"}, {node_id(2), "n2", other}},
+            .members_index = log_index(1)};
+  return o;
+}
+
+/// Another member with a real stream and a log of one entry.
+class lender final : public wire::peer_handler {
+ public:
+  lender(entry has, std::uint64_t features)
+      : has_(std::move(has))
+      , transport_(loop_, network_, entropy_, options_of(2, features, "127.0.0.1:1"), *this, observer_) {
+    loop_.start();
+    std::promise<void> listening;
+    loop_.post([&] {
+      REQUIRE(transport_.start().has_value());
+      listening.set_value();
+    });
+    listening.get_future().get();
+  }
+  ~lender() override {
+    boost::asio::co_spawn(loop_.get_executor(), transport_.stop(), boost::asio::use_future).get();
+    loop_.stop();
+  }
+  [[nodiscard]] std::string address() const { return coro::to_string(transport_.listening()); }
+  int asked = 0; ///< read after it has answered
+
+ private:
+  void on_peer_up(node_id, const wire::peer_info&) override {}
+  void on_peer_down(node_id, const std::string&) override {}
+  void on_peer_messages(node_id from, std::vector<wire::peer_message>& batch, wire::inbound_hold) override {
+    for (const wire::peer_message& m : batch)
+      if (const auto* q = std::get_if<wire::entry_query>(&m)) {
+        ++asked;
+        wire::entry_answer a{.group = q->group, .term = q->term, .index = q->index, .found = {}, .text = "it left"};
+        if (has_.term() == q->term) a.found = has_;
+        transport_.send(from, std::move(a));
+      }
+  }
+  void on_peer_writable(node_id, bool) override {}
+  std::optional<std::string> check_incarnation(node_id, incarnation, log_index) override { return std::nullopt; }
+
+  entry has_;
+  coro::steady_clock clock_;
+  coro::loop loop_{"lender", clock_};
+  coro::asio_network network_;
+  coro::system_entropy entropy_;
+  wire::peer_observer observer_;
+  wire::transport transport_;
+};
+
+/// A disk with a damaged payload, and the node that requests a copy.
+struct borrower {
+  explicit borrower(const std::string& payload = "the original")
+      : whole(entry_of(3, payload)) {
+    std::vector<std::byte> bytes(whole.encoded().begin(), whole.encoded().end());
+    bytes[entry_header_bytes + 3] ^= std::byte{1};
+    REQUIRE(files.make_directory("/wal").has_value());
+    files.set_contents(segment, std::move(bytes));
+  }
+  storage::result<void> fetch(const std::string& other, node::entry_patience patience = brief,
+                              bool third_is_away = false) {
+    coro::steady_clock clock;
+    coro::asio_network network;
+    coro::system_entropy entropy;
+    wire::peer_observer observer;
+    node::wanted_entries wanted{.lost = {{segment, 0, *read_entry_header(whole.encoded())}},
+                                .transport = options_of(1, wire::feature_lent_entries, other)};
+    if (third_is_away) wanted.transport.self.members.push_back({node_id(3), "n3", "127.0.0.1:1"});
+    return node::fetch_entries(
+        wanted, files, clock, network, entropy, observer,
+        [this](const storage::lost_entry&, const std::string& name) { from = name; }, patience);
+  }
+  [[nodiscard]] bool repaired() const { return std::ranges::equal(files.contents(segment), whole.encoded()); }
+
+  const entry whole;
+  testing::memory_files files;
+  std::string from;
+};
+
+} // namespace
+
+// The copy from another member is written to the old place. This includes the largest possible entry.
+TEST_CASE("a lost entry is restored from a member that has it") {
+  for (const std::string& payload : {std::string("the original"), std::string(entry_payload_max, 'x')}) {
+    lender other(entry_of(3, payload), wire::feature_lent_entries);
+    borrower b(payload);
+    const auto fetched = b.fetch(other.address(), node::entry_patience{});
+    REQUIRE_MESSAGE(fetched.has_value(), fetched.error().message());
+    CHECK(b.repaired());
+    CHECK(b.from == "n2");
+  }
+}
+
+// That member has compacted the entry, or has another one there, like a witness. Or it has an earlier version and is
+// not even asked.
+TEST_CASE("a member without the entry is asked once, and the search ends soon if no member has it") {
+  const auto check = [](entry has, std::uint64_t features, int asked, const std::string& why) {
+    lender other(std::move(has), features);
+    borrower b;
+    const auto fetched = b.fetch(other.address());
+    REQUIRE(fetched.has_error());
+    CHECK(fetched.error().code == storage::error_code::not_found);
+    CHECK(fetched.error().message().find(why) != std::string::npos);
+    CHECK(other.asked == asked);
+    CHECK_FALSE(b.repaired());
+  };
+  check(entry_of(4, "the original"), wire::feature_lent_entries, 1, "n2: it left");
+  check(entry_of(3, "The original"), wire::feature_lent_entries, 1, "n2: its entry differs");
+  check(entry::make(in_group, term(3), log_index(5), entry_kind::withheld, {}), wire::feature_lent_entries, 1,
+        "n2: its entry differs");
+  check(entry_of(3, "the original"), 0, 0, "no member that is reached gives entry 5");
+}
+
+// One of three members does not have the entry. The third may have it. Without the third there is no leader either,
+// which could send a snapshot.
+TEST_CASE("the search waits for the other members while there are too few for a leader") {
+  lender other(entry_of(4, "the original"), wire::feature_lent_entries);
+  borrower b;
+  const auto began = std::chrono::steady_clock::now();
+  const auto fetched = b.fetch(other.address(), brief, true);
+  CHECK(std::chrono::steady_clock::now() - began >= nobody);
+  REQUIRE(fetched.has_error());
+  CHECK(fetched.error().message().find("n2: it left") != std::string::npos);
+  CHECK(other.asked == 1);
+}
+
+// No member answers, so it is unknown whether any has the entry.
+TEST_CASE("the search for lost entries ends if no member can be asked") {
+  borrower b;
+  const auto fetched = b.fetch("127.0.0.1:1");
+  REQUIRE(fetched.has_error());
+  CHECK(fetched.error().code == storage::error_code::io);
+  CHECK(fetched.error().message().find("start the others first") != std::string::npos);
+  CHECK_FALSE(b.repaired());
+}
