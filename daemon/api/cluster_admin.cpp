@@ -7,6 +7,19 @@
 #include <set>
 
 namespace quorumd::api {
+namespace {
+
+/// Why the keyspace lacks a service that `default` has in a Raft cluster.
+const char* why_missing(const node::admin_services& s, const char* with_hotstuff) {
+  return s.charter != nullptr ? with_hotstuff
+                              : "this request is about the whole cluster, so only the keyspace 'default' takes it";
+}
+
+node::member_answer no_member_service(const node::admin_services& s, const char* with_hotstuff) {
+  return {.error = wire::request_errc::refused, .text = why_missing(s, with_hotstuff), .reply = {}};
+}
+
+} // namespace
 
 client::members_reply cluster_admin::members() const {
   return keyspace_.cluster().members();
@@ -24,14 +37,13 @@ std::optional<client::member_row> cluster_admin::member(node_id id) const {
 
 void cluster_admin::change_members(const client::member_change& c, at_follower how, coro::time_point deadline,
                                    node::member_receiver done) const {
-  if (how == at_follower::forward)
-    keyspace_.cluster().change_members(c, by_, deadline, std::move(done));
-  else
-    keyspace_.cluster().change_here(c, by_, deadline, std::move(done));
+  if (services_.members == nullptr) return done(no_member_service(services_, node::members_by_charter));
+  services_.members->change(c, how, by_, deadline, std::move(done));
 }
 
 void cluster_admin::join(const client::join_request& r, coro::time_point deadline, node::member_receiver done) const {
-  keyspace_.cluster().join_at_leader(r, deadline, std::move(done));
+  if (services_.members == nullptr) return done(no_member_service(services_, node::members_by_charter));
+  services_.members->join_at_leader(r, deadline, std::move(done));
 }
 
 cluster_admin::invited cluster_admin::invite(invitations& all, const client::invitation_request& r) const {
@@ -51,12 +63,31 @@ std::string_view cluster_admin::leader_address() const {
 
 void cluster_admin::transfer_leadership(const client::leader_transfer& t, at_follower how, coro::time_point deadline,
                                         node::member_receiver done) const {
-  keyspace_.cluster().transfer_leadership(t, how, by_, deadline, std::move(done));
+  if (services_.members == nullptr)
+    return done(no_member_service(
+        services_, "a HotStuff cluster does not offer transfers of the leadership: members lead in turn"));
+  services_.members->transfer_leadership(t, how, by_, deadline, std::move(done));
 }
 
 void cluster_admin::ask_member(const client::member_question& q, coro::time_point deadline,
                                node::relayed_receiver done) const {
-  keyspace_.cluster().ask_member(q, deadline, std::move(done));
+  if (services_.members != nullptr) return services_.members->ask_member(q, deadline, std::move(done));
+  done(client::client_error{.code = wire::request_errc::refused,
+                            .text = why_missing(services_, "a HotStuff member answers only its own operators")});
+}
+
+void cluster_admin::ask_charter(const client::charter_request& r, coro::time_point deadline,
+                                node::charter_receiver done) const {
+  if (services_.charter != nullptr) return services_.charter->ask_charter(r, by_, deadline, std::move(done));
+  done({.error = wire::request_errc::refused,
+        .text = "this cluster uses Raft, and has no charter. See 'quorumd member'"});
+}
+
+void cluster_admin::ask_keyspaces(const client::keyspace_request& r, coro::time_point deadline,
+                                  node::keyspaces_receiver done) const {
+  if (services_.keyspaces != nullptr) return services_.keyspaces->ask(r, by_, deadline, std::move(done));
+  done({.error = wire::request_errc::refused,
+        .text = why_missing(services_, "a HotStuff cluster has only one keyspace, 'default'")});
 }
 
 client::status_row cluster_admin::own_status() const {
@@ -131,7 +162,9 @@ void cluster_admin::read_snapshot(const client::snapshot_request& r, node::snaps
     if (opens && a.reply.handle != 0) keyspace_.accounts().guard().audit(by_, node::audit_of(kv::action::copy_state));
     done(a);
   };
-  keyspace_.cluster().copy_snapshot(r, f, audited);
+  if (f == node::snapshot_format::own && services_.keyspaces != nullptr)
+    return services_.keyspaces->copy_group(r, audited);
+  keyspace_.copy_snapshot(r, f, audited);
 }
 
 } // namespace quorumd::api

@@ -36,6 +36,7 @@ class cluster_admin {
 
   cluster_admin(node::keyspace& space, node::credentials_ref by)
       : keyspace_(space)
+      , services_(space.cluster().administration())
       , by_(std::move(by)) {}
 
   /// The newest configuration, which may be uncommitted.
@@ -53,13 +54,8 @@ class cluster_admin {
   [[nodiscard]] std::string_view leader_address() const;
   void transfer_leadership(const client::leader_transfer& t, at_follower how, coro::time_point deadline,
                            node::member_receiver done) const;
-  void ask_charter(const client::charter_request& r, coro::time_point deadline, node::charter_receiver done) const {
-    keyspace_.cluster().ask_charter(r, by_, deadline, std::move(done));
-  }
-  void ask_keyspaces(const client::keyspace_request& r, coro::time_point deadline,
-                     node::keyspaces_receiver done) const {
-    keyspace_.cluster().ask_keyspaces(r, by_, deadline, std::move(done));
-  }
+  void ask_charter(const client::charter_request& r, coro::time_point deadline, node::charter_receiver done) const;
+  void ask_keyspaces(const client::keyspace_request& r, coro::time_point deadline, node::keyspaces_receiver done) const;
   void ask_member(const client::member_question& q, coro::time_point deadline, node::relayed_receiver done) const;
 
   /// A status has hashes only if the caller may see them.
@@ -80,6 +76,7 @@ class cluster_admin {
   void hide_tenants(client::status_row& row) const;
 
   node::keyspace& keyspace_;
+  node::admin_services services_;
   node::credentials_ref by_;
 };
 

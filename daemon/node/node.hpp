@@ -23,7 +23,6 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -63,17 +62,18 @@ struct node_seams {
   node::observer& observer;
   wire::peer_observer& peer_observer;
   std::vector<coro::loop*> further_loops{}; ///< further groups take these in turn with group_loop
+  const process_reports* reports = &process_reports::none();
 };
 
 /// One member of a cluster: its data directory, log, groups, and the streams to the other members.
 ///
 /// Call open(), start(), and stop(). A node that was started must be stopped before it is destroyed.
-class node final : public keyspace_host, private wire::peer_handler {
+class node {
  public:
   /// Recovers the data directory; see node_recovery. Blocking, before the loops run anything of this node.
   [[nodiscard]] static storage::result<std::unique_ptr<node>>
   open(node_options o, node_seams s, const recovery_progress& progress = {}, const recovery_repair& repair = {});
-  ~node() override;
+  ~node();
 
   /// Listens for the other members, dials them and runs the group. On the network loop. An error says why it cannot
   /// listen.
@@ -85,63 +85,41 @@ class node final : public keyspace_host, private wire::peer_handler {
   void set_memory_limit(std::uint64_t bytes) { options_.group.memory->set_own_limit(bytes); }
 
   // --- from any loop ---
-  void submit(std::vector<write_request>& batch) override { group_->submit(batch); }
-  void submit(std::vector<read_request>& batch) override { group_->submit(batch); }
-  void room_returned() override { group_->room_returned(); }
-  void call(std::function<void(keyspace&)> f) override;
-  [[nodiscard]] const leader_presence& leader() const override { return group_->leader(); }
-  [[nodiscard]] const auth_view& auth() const override { return group_->the_keyspace().accounts().view(); }
-  void audit(const audit_record& r) const override { seams_.observer.audited(r); }
-  [[nodiscard]] const wire::local_identity& self() const override { return options_.self; }
-  [[nodiscard]] std::vector<wire::member> members() const override;
-  [[nodiscard]] const keyspace_directory& keyspaces() const { return *further_; }
-  [[nodiscard]] const group_set& further_groups() const { return *further_; }
-  [[nodiscard]] const group_board& board() const { return board_; }
+  /// The first group, which is the way to `default`.
+  [[nodiscard]] group& the_group() const { return groups_->first(); }
+  /// See keyspace_host.
+  void call(std::function<void(keyspace&)> f) const { the_group().call(std::move(f)); }
+  [[nodiscard]] const wire::local_identity& self() const { return options_.self; }
+  [[nodiscard]] const keyspace_directory& keyspaces() const { return *groups_; }
+  [[nodiscard]] const group_set& groups() const { return *groups_; }
+  [[nodiscard]] const group_board& board() const { return groups_->board(); }
   /// See keyspace.
   [[nodiscard]] bool is_joining() const;
   /// How the members in the log differ from those of the configuration file, in words; empty if they do not.
   [[nodiscard]] const std::string& members_differ() const { return members_differ_; }
-  [[nodiscard]] coro::endpoint peer_endpoint() const { return transport_->listening(); }
+  [[nodiscard]] coro::endpoint peer_endpoint() const { return transport().listening(); }
   [[nodiscard]] coro::loop& group_loop() const { return seams_.group_loop; }
   [[nodiscard]] coro::loop& network_loop() const { return seams_.network_loop; }
   /// On the group's loop.
-  [[nodiscard]] coro::task<bool> catch_up(coro::duration at_most); ///< see group::catch_up(), for all groups
+  [[nodiscard]] coro::task<bool> catch_up(coro::duration at_most) const { return groups_->catch_up(at_most); }
   /// Grows whenever any group applies entries.
   [[nodiscard]] std::uint64_t applied_in_all_groups();
-  [[nodiscard]] group& the_group() { return *group_; }
-  [[nodiscard]] keyspace& the_keyspace() override { return group_->the_keyspace(); }
-  [[nodiscard]] raft_ordering& the_raft() { return *raft_; }
-  [[nodiscard]] const hotstuff_ordering& the_hotstuff() const { return *hotstuff_; }
+  [[nodiscard]] keyspace& the_keyspace() const { return the_group().the_keyspace(); }
+  [[nodiscard]] raft_ordering& the_raft() const;
+  [[nodiscard]] const hotstuff_ordering& the_hotstuff() const;
   [[nodiscard]] storage::wal& log() { return *wal_; }
   /// On the network loop.
-  [[nodiscard]] wire::transport& transport() { return *transport_; }
+  [[nodiscard]] wire::transport& transport() const { return streams_->transport(); }
 
  private:
   node(node_options o, node_seams s);
   [[nodiscard]] recovery_options recovery() const;
   [[nodiscard]] storage::result<void> recover(const recovery_progress& progress, const recovery_repair& repair);
-  [[nodiscard]] raft_seams seams_of_raft();
   [[nodiscard]] storage::result<void> recover_hotstuff(const recovery_progress& progress);
-  [[nodiscard]] hotstuff_seams seams_of_hotstuff();
   [[nodiscard]] storage::result<void> connect(wire::local_identity self);
-  void make_groups(keyspace::origin from, const group::ordering_maker& make,
-                   std::map<group_id, recovered_replica> further = {});
-  void refuse(node_id id, const std::string& reason);
   coro::task<void> run_group();
   coro::task<void> release_transport();
-  coro::task<void> drain_groups(coro::duration grace);
-  coro::task<void> end_group();
-  coro::task<void> mark_corrupt(std::string why);
-
-  void on_peer_up(node_id id, const wire::peer_info& info) override;
-  void on_peer_down(node_id id, const std::string& reason) override;
-  void on_peer_messages(node_id from, std::vector<wire::peer_message>& batch, wire::inbound_hold hold) override;
-  void on_peer_writable(node_id id, bool writable) override;
-  void on_removed(node_id by, log_index at) override;
-  void on_started_before(const std::string& address) override { options_.started_before(address); }
-  void on_newcomer(std::string name, std::vector<std::string> addresses,
-                   std::function<void(wire::admission)> done) override;
-  std::optional<std::string> check_incarnation(node_id id, incarnation seen, log_index members_index) override;
+  coro::task<void> end_groups();
 
   // Never change after open().
   node_options options_;
@@ -151,20 +129,8 @@ class node final : public keyspace_host, private wire::peer_handler {
   bool replays_records_ = false; ///< the log may record data directories that the snapshot lacks
 
   std::unique_ptr<storage::wal> wal_;
-  std::unique_ptr<wire::transport> transport_;
-  std::atomic<std::size_t> groups_{1};
-  std::unique_ptr<group_line> line_; ///< the first group's
-  group_board board_;
-  peer_switch peers_; ///< the network loop
-  std::unique_ptr<group> group_;
-  std::unique_ptr<group_set> further_;
-  raft_ordering* raft_ = nullptr; ///< the group owns one of these two
-  hotstuff_ordering* hotstuff_ = nullptr;
-  coro::task_group group_tasks_; ///< the group's loop
-
-  mutable std::mutex members_mutex_; ///< held to copy a few numbers, at a handshake or when they change
-  membership members_;
-  std::vector<wire::member> reachable_;
+  std::unique_ptr<peer_streams> streams_;
+  std::unique_ptr<group_set> groups_;
 };
 
 } // namespace quorumd::node

@@ -17,6 +17,9 @@
 
 namespace quorumd::client {
 
+/// Nobody counts on a member whose status_row::log_backlog_s has reached this.
+inline constexpr std::uint32_t serious_backlog_s = 5;
+
 /// The hash of a member's state (kv::store::content_hash) after it applied an entry. If two members have different
 /// hashes at the same index, their states differ.
 struct state_mark {

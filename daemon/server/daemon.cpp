@@ -62,7 +62,7 @@ constexpr std::chrono::seconds stop_margin{15}; ///< time after shutdown.grace u
 constexpr std::chrono::seconds listen_patience{30};
 
 /// A running daemon. Its parts are created from bottom to top and destroyed from top to bottom.
-class server {
+class server final : private node::process_reports {
  public:
   server(const config::settings& s, const reread& again, const file_shares& f, process_lifecycle& l)
       : settings_(s)
@@ -158,7 +158,8 @@ class server {
                            .snapshot_worker = snapshot_worker_,
                            .passwords = &passwords_,
                            .observer = observer_,
-                           .peer_observer = observer_};
+                           .peer_observer = observer_,
+                           .reports = this};
     for (std::size_t i = 1; i < loops_.size(); ++i) seams.further_loops.push_back(loops_[i].get());
     storage::make_start_room(files_, s.node.data_dir.string(), node_options_of(s).wal.start_room_bytes);
     recovery_aid aid(seams, manager_);
@@ -170,18 +171,23 @@ class server {
     options.group.id_of = [cluster = options.self.cluster_name](std::string_view name, log_index changed_at) {
       return member_id(cluster, name, changed_at);
     };
-    options.group.certificate_days = [this] { return static_cast<std::int32_t>(security_.days_left()); };
     options.group.routes = routes_;
-    options.group.measure = [this](coro::loop& l, const auto& done) { return collector_->report(l, done); };
-    options.group.links = [this] {
-      return site_.links().report(node_->the_keyspace().store(), link::moment_of(clock_, node_->self().boot),
-                                  node_->leader().missed(clock_.now()));
-    };
     auto opened = node::node::open(std::move(options), seams, aid.progress(), aid.repair_by_others());
     if (!opened) return opened.error();
     node_ = std::move(*opened);
     routes_file_.load();
     return {};
+  }
+
+  [[nodiscard]] std::int32_t certificate_days() const override {
+    return static_cast<std::int32_t>(security_.days_left());
+  }
+  [[nodiscard]] bool measure(coro::loop& l, const node::relayed_receiver& done) const override {
+    return collector_->report(l, done);
+  }
+  [[nodiscard]] client::links_reply links() const override {
+    return site_.links().report(node_->the_keyspace().store(), link::moment_of(clock_, node_->self().boot),
+                                node_->the_group().leader().missed(clock_.now()));
   }
 
   storage::result<void> meet_cluster(const config::settings& s, node::node_options& options) {
@@ -204,11 +210,11 @@ class server {
     api::client_port::options port = client_options_of(settings_);
     if (began_plain(settings_, files_)) port.session.https_peers = false;
     if (settings_.auth.open_members_and_renewals == config::auto_switch::automatic)
-      port.session.open_if_lenient = &node_->auth();
+      port.session.open_if_lenient = &node_->the_group().auth();
     port.routes = routes_;
     port.session.jwt = &jwt_.keys();
     port.clients_max = open_files_.clients;
-    clients_ = std::make_unique<api::client_port>(home(), loops, *node_, std::move(port), observer_);
+    clients_ = std::make_unique<api::client_port>(home(), loops, node_->the_group(), std::move(port), observer_);
     collector_ = std::make_unique<telemetry::collector>(*node_, *clients_, loops, clock_);
     collector_->set_certificate_days(security_.days_left());
     clients_->invited().set_terms(join_token::terms_of(settings_.tls));
@@ -317,14 +323,15 @@ class server {
   int wait_until_ready() {
     if (node_->is_joining()) spdlog::info("catching up with the cluster. Until then, this member serves no data");
     coro::time_point extend_at = clock_.now();
-    while (node_->is_joining() || (lifecycle_.waits_for_leader() && !node_->leader().known())) {
-      if (node_->is_joining() && node_->leader().known() && clock_.now() >= extend_at) {
+    while (node_->is_joining() || (lifecycle_.waits_for_leader() && !node_->the_group().leader().known())) {
+      if (node_->is_joining() && node_->the_group().leader().known() && clock_.now() >= extend_at) {
         manager_.extend_start(start_extension);
         extend_at = clock_.now() + start_extension / 3;
       }
       if (const int signal = wait_for_signal(std::chrono::milliseconds(10)); signal != 0) return signal;
     }
-    if (settings_.auth.open_members_and_renewals == config::auto_switch::automatic && node_->auth().is_lenient())
+    if (settings_.auth.open_members_and_renewals == config::auto_switch::automatic &&
+        node_->the_group().auth().is_lenient())
       spdlog::warn("this data began in etcd or an earlier quorumd, so clients without a user may list the members and "
                    "renew leases, also with authentication on. Set auth.open_members_and_renewals=false unless Patroni "
                    "before 4.1.1 needs that");
@@ -361,7 +368,7 @@ class server {
     const config::tls_settings& t = settings_.tls;
     const bool needs_certificates =
         t.clients == config::tls_use::required && t.client_certs == config::tls_use::required;
-    if (!needs_certificates && node_->auth().known() && !node_->auth().needs_users() &&
+    if (!needs_certificates && node_->the_group().auth().known() && !node_->the_group().auth().needs_users() &&
         !settings_.keyspaces.default_closed && !settings_.listen.client.loopback())
       spdlog::warn("every client that reaches {} can read and change everything. Run 'quorumd auth enable', or set "
                    "tls.client_certs=required",

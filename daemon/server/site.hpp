@@ -31,6 +31,7 @@ class site final : private link::observer {
   [[nodiscard]] bool has_files() const { return !settings_.ca.empty(); }
   /// After open().
   [[nodiscard]] link::links& links() { return *links_; }
+  [[nodiscard]] const link::links& links() const { return *links_; }
 
  private:
   void mode_changed(const std::string& prefix, client::link_mode now, const std::string& why) override;

@@ -61,7 +61,7 @@ void collector::visit(const std::shared_ptr<gathering>& g, std::size_t next) {
     r.exposed_ports = exposed_ports_;
     if (certificate_days_ != nullptr) r.certificate_days_left = *certificate_days_;
     wire::local_identity self = node_.self();
-    self.members = node_.members();
+    self.members = node_.the_group().members();
     client::metrics_reply named_report = named(r, self);
     named_report.up = std::chrono::duration_cast<std::chrono::milliseconds>(clock_.now() - begun_);
     under_way_.fetch_sub(1);
@@ -96,17 +96,16 @@ void collector::look_at_loop(gathering& g, coro::loop& l) {
     r.full = keys.is_full();
     r.corrupt = !keys.corrupt().empty();
     r.nearly_full = keys.quota().is_nearly_used();
-    add_keyspaces(g, group);
-    group.add_to(r.mailboxes);
   }
-  for (node::group* const further : node_.further_groups().groups_on(l)) {
+  for (node::group* const one : node_.groups().groups_on(l)) {
+    one->add_to(r.mailboxes);
+    add_keyspaces(g, *one);
+    if (one == &node_.the_group()) continue; // the sums begin with its figures
     if (!g.further) g.further = std::make_unique<node::group_metrics>();
-    g.further->add(further->metrics());
-    g.further_copied_ms = std::min(g.further_copied_ms, further->metrics().snapshots_sent.copied_unix_ms);
-    r.leader_changes[further->the_keyspace().cluster().own_status().group] = further->metrics().leader_changes;
-    g.further_depths.add(further->depths());
-    further->add_to(r.mailboxes);
-    add_keyspaces(g, *further);
+    g.further->add(one->metrics());
+    g.further_copied_ms = std::min(g.further_copied_ms, one->metrics().snapshots_sent.copied_unix_ms);
+    r.leader_changes[one->group_number()] = one->metrics().leader_changes;
+    g.further_depths.add(one->depths());
   }
   if (&l == &node_.network_loop()) r.peers = node_.transport().counters();
 }

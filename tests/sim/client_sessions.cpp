@@ -53,7 +53,7 @@ void clients::send_to_nobody(const kv::command& command, const kv::session_call&
   batch[0].command = kv::encode_command(arena_, command, call, plan_.direct_caller());
   batch[0].grows = node::may_grow(command);
   batch[0].level = kv::needed_level(command, call);
-  cluster_.the_node(at).submit(batch);
+  cluster_.the_node(at).the_group().submit(batch);
 }
 
 /// Repeats a command whose answer the client has, like an earlier attempt that was delayed.

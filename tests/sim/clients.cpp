@@ -169,7 +169,7 @@ void clients::send_command(client& c, const kv::command& command) {
   batch[0].level = kv::needed_level(command, call);
   c.command = command_hash(std::as_const(batch[0].command).payload());
   if (c.asked)
-    cluster_.the_node(c.asked).submit(batch);
+    cluster_.the_node(c.asked).the_group().submit(batch);
   else if (by_api(c))
     api_.submit(c.number - plan_.load.clients, std::move(batch[0]));
   else
@@ -207,7 +207,7 @@ void clients::send_read(client& c, const operation& o) {
     history_[c.current].not_below = std::max(known_at(c), newest_at(clock_.now() - r.max_age));
   }
   if (c.asked)
-    cluster_.the_node(c.asked).submit(batch);
+    cluster_.the_node(c.asked).the_group().submit(batch);
   else if (by_api(c))
     api_.submit(c.number - plan_.load.clients, std::move(r));
   else

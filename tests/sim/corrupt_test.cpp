@@ -69,7 +69,8 @@ node::keyspace& keyspace_of(test_cluster& w, node_id id) {
 void change(test_cluster& w, client::member_change c) {
   std::optional<node::member_answer> answer;
   w.cluster().the_node(w.cluster().leader()).call([&](node::keyspace& space) {
-    space.cluster().change_members(c, {}, space.now() + 5s, [&](const node::member_answer& a) { answer = a; });
+    space.cluster().administration().members->change(c, node::at_follower::forward, {}, space.now() + 5s,
+                                                     [&](const node::member_answer& a) { answer = a; });
   });
   REQUIRE(w.until([&] { return answer.has_value(); }, 10s));
   REQUIRE_MESSAGE(answer->error == node::request_errc::none, answer->text);

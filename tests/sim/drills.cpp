@@ -127,7 +127,7 @@ void drills::read_after_sleep() {
     batch[0].arrival = {.received = now, .handed = now};
     batch[0].deadline = now + 5s;
     read_.at = {};
-    cluster_.the_node(sleeper).submit(batch);
+    cluster_.the_node(sleeper).the_group().submit(batch);
     until_([&] { return read_.at != revision(); }, 7s);
     return read_.at;
   };
@@ -172,8 +172,8 @@ node::request_errc drills::change(client::member_action action, node_id who) {
       .promote = adds};
   const auto answer = std::make_shared<std::optional<node::request_errc>>();
   cluster_.the_node(cluster_.leader()).call([=](node::keyspace& space) {
-    space.cluster().change_members(c, {}, space.now() + 500ms,
-                                   [=](const node::member_answer& a) { *answer = a.error; });
+    space.cluster().administration().members->change(c, node::at_follower::forward, {}, space.now() + 500ms,
+                                                     [=](const node::member_answer& a) { *answer = a.error; });
   });
   until_([&] { return answer->has_value(); }, 1s);
   return answer->value_or(node::request_errc::unknown);

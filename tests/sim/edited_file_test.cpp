@@ -36,7 +36,8 @@ void change_members(test_cluster& w) {
       .members = {{.name = "n1", .address = address_of(node_id(1)), .new_name = {}, .priority = 50}}};
   std::optional<node::member_answer> answer;
   w.cluster().the_node(w.cluster().leader()).call([&](node::keyspace& space) {
-    space.cluster().change_members(c, {}, space.now() + 5s, [&](const node::member_answer& a) { answer = a; });
+    space.cluster().administration().members->change(c, node::at_follower::forward, {}, space.now() + 5s,
+                                                     [&](const node::member_answer& a) { answer = a; });
   });
   REQUIRE(w.until([&] { return answer.has_value(); }, 10s));
   REQUIRE_MESSAGE(answer->error == node::request_errc::none, answer->text);

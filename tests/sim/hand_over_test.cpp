@@ -49,8 +49,8 @@ TEST_CASE("hand-overs of the leadership fail no write and no read") {
       w.submit_to(node_id(n % 3 + 1));
       if (n == 30)
         w.cluster().the_node(w.cluster().leader()).call([next](node::keyspace& space) {
-          space.cluster().transfer_leadership({name_of(next)}, node::at_follower::refuse, {}, space.now() + 1s,
-                                              [](const node::member_answer&) {});
+          space.cluster().administration().members->transfer_leadership(
+              {name_of(next)}, node::at_follower::refuse, {}, space.now() + 1s, [](const node::member_answer&) {});
         });
       w.go_on(400us);
     }
@@ -77,8 +77,8 @@ TEST_CASE("constant hand-overs keep a lease that is renewed, and end one that is
       w.submit();
     }
     w.cluster().the_node(w.cluster().leader()).call([](node::keyspace& space) {
-      space.cluster().transfer_leadership({}, node::at_follower::refuse, {}, space.now() + 1s,
-                                          [](const node::member_answer&) {});
+      space.cluster().administration().members->transfer_leadership({}, node::at_follower::refuse, {}, space.now() + 1s,
+                                                                    [](const node::member_answer&) {});
     });
   }
   REQUIRE(w.until([&] { return w.all_answered(); }, 1s));

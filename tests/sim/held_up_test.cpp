@@ -28,7 +28,7 @@ struct key_reader final : node::reply_sink {
     all[0].to = {this, 0, 0, 1};
     all[0].deadline = w.clock().now() + 10s;
     all[0].range.key = "k";
-    w.cluster().the_node(of).submit(all);
+    w.cluster().the_node(of).the_group().submit(all);
   }
 };
 

@@ -49,7 +49,7 @@ void lease_cycles::ask() {
   batch[0].command = kv::encode_command(arena_, c, {}, p.direct_caller());
   batch[0].grows = false;
   batch[0].level = kv::needed_level(c, {});
-  cluster_.the_node(asked_).submit(batch);
+  cluster_.the_node(asked_).the_group().submit(batch);
 }
 
 void lease_cycles::ended(bool done, bool unknown) {

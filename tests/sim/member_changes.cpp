@@ -348,7 +348,8 @@ void member_changes::poll_joins() {
     const node_id leader = cluster_.leader();
     const node_id asked = leader && random_.below(4) != 0 ? leader : any_of(up);
     cluster_.the_node(asked).call([this, id, asked](node::keyspace& space) {
-      const node::member_answer a = space.cluster().join({.name = name_of(id), .address = address_of(id)});
+      const node::member_answer a =
+          space.cluster().administration().members->join({.name = name_of(id), .address = address_of(id)});
       if (a.error != wire::request_errc::none || stopped_) return;
       if (cluster_.up(asked) && !cluster_.the_node(asked).the_raft().core().soft().serving)
         cluster_.complain(name_of(asked) + " lets " + name_of(id) + " join, although it does not lead");

@@ -32,7 +32,8 @@ client::member_change change(member_action action, const std::string& name, cons
 node::member_answer asked(test_cluster& w, node_id of, const client::member_change& c, coro::duration time = 5s) {
   std::optional<node::member_answer> answer;
   w.cluster().the_node(of).call([&](node::keyspace& space) {
-    space.cluster().change_members(c, {}, space.now() + time, [&](const node::member_answer& a) { answer = a; });
+    space.cluster().administration().members->change(c, node::at_follower::forward, {}, space.now() + time,
+                                                     [&](const node::member_answer& a) { answer = a; });
   });
   REQUIRE(w.until([&] { return answer.has_value(); }, 10s));
   return *answer;
@@ -42,7 +43,7 @@ node::member_answer asked(test_cluster& w, node_id of, const client::member_chan
 node::member_answer asked_to_join(test_cluster& w, node_id of, node_id who) {
   std::optional<node::member_answer> answer;
   w.cluster().the_node(of).call([&](node::keyspace& space) {
-    answer = space.cluster().join({.name = name_of(who), .address = address_of(who)});
+    answer = space.cluster().administration().members->join({.name = name_of(who), .address = address_of(who)});
   });
   REQUIRE(w.until([&] { return answer.has_value(); }, 1s));
   return *answer;
@@ -159,8 +160,8 @@ TEST_CASE("a node that joins accepts the log of a leader that was replaced since
   REQUIRE(w.until([&] { return w.cluster().leader() && votes(); }, 10s));
   w.go_on(2s); // its new directory is recorded
   w.cluster().the_node(w.cluster().leader()).call([&](node::keyspace& space) {
-    space.cluster().transfer_leadership({.to = name_of(replaced)}, node::at_follower::refuse, {}, space.now() + 5s,
-                                        [](const node::member_answer&) {});
+    space.cluster().administration().members->transfer_leadership(
+        {.to = name_of(replaced)}, node::at_follower::refuse, {}, space.now() + 5s, [](const node::member_answer&) {});
   });
   REQUIRE(w.until([&] { return w.cluster().leader() == replaced; }, 10s));
   w.go_on(1s);

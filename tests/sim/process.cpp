@@ -181,11 +181,11 @@ coro::task<void> process::live(process* p) {
 }
 
 void process::serve_clients() {
-  if (planted(bug::decide_when_proposed)) faulty_host_ = std::make_unique<early_rights>(*node_);
-  node::keyspace_host& host = faulty_host_ ? *faulty_host_ : *node_;
+  if (planted(bug::decide_when_proposed)) faulty_host_ = std::make_unique<early_rights>(node_->the_group());
+  node::keyspace_host& host = faulty_host_ ? *faulty_host_ : node_->the_group();
   api::client_port::options o = plan_.port;
   if (routes_) o.routes = routes_;
-  o.session.open_if_lenient = &node_->auth(); // as in `quorumd etcd`
+  o.session.open_if_lenient = &node_->the_group().auth(); // as in `quorumd etcd`
   for (extension* const e : extensions_) e->configure(o);
   port_ = std::make_unique<api::client_port>(
       *network_loop_, std::vector<coro::loop*>{group_loop_.get(), network_loop_.get()}, host, o, seams_.clients);
@@ -227,7 +227,7 @@ std::string process::why_node_holds() const {
   if (const std::size_t n = node_->the_keyspace().lease_times().looks(); n > leases)
     return holds(n, "times of leases in its queue, for " + std::to_string(leases) + " leases");
   const wire::transport& streams = node_->transport();
-  for (const wire::member& m : node_->members())
+  for (const wire::member& m : node_->the_group().members())
     if (const std::size_t room = streams.room(m.id); room != 0 && room + heartbeats < plan_.transport.queue_pause_bytes)
       return holds(plan_.transport.queue_pause_bytes - room, "bytes to send");
   return {};

@@ -78,7 +78,7 @@ void renewals::ask(std::size_t which, node_id of) {
   batch[0].grows = false;
   batch[0].question = true;
   batch[0].level = kv::needed_level(question, {});
-  cluster_.the_node(r.asked).submit(batch);
+  cluster_.the_node(r.asked).the_group().submit(batch);
   clock_.at(r.deadline + answer_grace, [this, which, g = r.generation] { wait_no_longer(which, g); });
 }
 

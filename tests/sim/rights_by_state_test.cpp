@@ -56,8 +56,9 @@ class guarded_cluster : public test_cluster {
   node::member_answer change(const client::member_change& c) {
     std::optional<node::member_answer> answer;
     cluster().the_node(cluster().leader()).call([&](node::keyspace& space) {
-      space.cluster().change_members(c, node::of_the_member(), space.now() + 5s,
-                                     [&](const node::member_answer& a) { answer = a; });
+      space.cluster().administration().members->change(c, node::at_follower::forward, node::of_the_member(),
+                                                       space.now() + 5s,
+                                                       [&](const node::member_answer& a) { answer = a; });
     });
     REQUIRE(until([&] { return answer.has_value(); }, 10s));
     return *answer;

@@ -25,7 +25,7 @@ void read(test_cluster& w, node_id at, reader& to, std::chrono::milliseconds max
   one[0].deadline = one[0].leader_by = w.clock().at_owner(at.value(), w.clock().now() + 20s);
   one[0].max_age = max_age;
   one[0].range.key = "k";
-  w.cluster().the_node(at).submit(one);
+  w.cluster().the_node(at).the_group().submit(one);
 }
 
 void put(test_cluster& w, std::string_view value) {

@@ -60,8 +60,8 @@ std::string verdict_at_leader(test_cluster& w) {
 node::member_answer change_at_leader(test_cluster& w, const client::member_change& c) {
   std::optional<node::member_answer> answer;
   w.cluster().the_node(w.cluster().leader()).call([&](node::keyspace& k) {
-    k.cluster().change_members(c, node::of_the_member(), k.now() + 5s,
-                               [&](const node::member_answer& a) { answer = a; });
+    k.cluster().administration().members->change(c, node::at_follower::forward, node::of_the_member(), k.now() + 5s,
+                                                 [&](const node::member_answer& a) { answer = a; });
   });
   REQUIRE(w.until([&] { return answer.has_value(); }, 10s));
   return answer.value();

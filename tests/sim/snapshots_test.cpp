@@ -413,7 +413,7 @@ TEST_CASE("a read that waits for entries in a snapshot is answered after its ins
   reads[0].deadline = w.clock().now() + 1h;
   reads[0].leader_by = reads[0].deadline;
   reads[0].range.key = "key0";
-  w.cluster().the_node(n.behind).submit(reads);
+  w.cluster().the_node(n.behind).the_group().submit(reads);
   w.go_on(50ms);
   REQUIRE(w.until([&] { return w.counts()[counter::snapshots_installed] == 1; }, 600s));
   w.go_on(20ms);

@@ -170,7 +170,7 @@ void strangers::look_at_members() {
     node::node& n = cluster_.the_node(id);
     const node::applier& state = n.the_keyspace().state();
     if (state.store().accounts().enabled() || state.is_witness()) guarded_.insert(id);
-    const bool new_founder = !n.auth().known() && !n.is_joining() && !cluster_.recovered(id);
+    const bool new_founder = !n.the_group().auth().known() && !n.is_joining() && !cluster_.recovered(id);
     if (state.is_witness() || new_founder) without_users_.insert(id);
   }
 }

@@ -127,7 +127,7 @@ coro::task<void> tenants::order(kv::command c) {
       batch[0].command = kv::encode_command(arena_, c, order_, kv::the_member_itself);
       batch[0].grows = node::may_grow(c);
       batch[0].level = kv::auth_level;
-      cluster_.the_node(to).submit(batch);
+      cluster_.the_node(to).the_group().submit(batch);
     }
     for (int i = 0; i < 50 && !answered_; ++i) co_await pause(4ms);
   }

@@ -74,8 +74,8 @@ class test_cluster : private node::reply_sink {
   void submit() { submit_to(cluster_.leader()); }
   void submit_to(node_id id) {
     node::node& asked = cluster_.the_node(id);
-    asked.submit(writes_);
-    asked.submit(reads_);
+    asked.the_group().submit(writes_);
+    asked.the_group().submit(reads_);
   }
   [[nodiscard]] std::uint64_t answered() const { return answered_; }
   [[nodiscard]] std::uint64_t failures() const { return failures_; }

@@ -103,7 +103,7 @@ class watchers::seat final : public node::watch_client {
   void leader_lost() override {
     if (left_) return;
     ++all_.counters_[counter::leaderless_watchers];
-    if (!all_.cluster_.the_node(of_.at).leader().missed(keyspace_->now()))
+    if (!all_.cluster_.the_node(of_.at).the_group().leader().missed(keyspace_->now()))
       complain("its node says that it has no leader, and knows one");
     all_.clock_.after(1ms, [&all = all_, &of = of_] { all.leave(of); });
   }

@@ -21,9 +21,10 @@ struct catalog_check : std::enable_shared_from_this<catalog_check> {
   void end(bool is_current) { result = is_current ? outcome::current : outcome::failed; }
 
   void ask_catalog(node::keyspace& by_default) {
-    by_default.cluster().ask_keyspaces(
-        {.action = client::keyspace_action::show, .name = name}, node::of_the_member(), deadline,
-        [self = shared_from_this()](const node::keyspaces_answer& a) { self->catalog_answered(a); });
+    node::keyspace_service* const catalog = by_default.cluster().administration().keyspaces;
+    if (catalog == nullptr) return end(true); // a HotStuff cluster has no other keyspace
+    catalog->ask({.action = client::keyspace_action::show, .name = name}, node::of_the_member(), deadline,
+                 [self = shared_from_this()](const node::keyspaces_answer& a) { self->catalog_answered(a); });
   }
 
   void catalog_answered(const node::keyspaces_answer& a) {

@@ -89,8 +89,8 @@ class snapshot_call final : public multi_step_call {
     co_await copy(handle);
     // The member has few places for copies. An interrupted one shall not keep its place.
     steps().the_service().node().call([handle](node::keyspace& k) {
-      k.cluster().copy_snapshot({.handle = handle, .at_least = {}, .abandons = true}, node::snapshot_format::etcd,
-                                [](const node::snapshot_answer&) {});
+      k.copy_snapshot({.handle = handle, .at_least = {}, .abandons = true}, node::snapshot_format::etcd,
+                      [](const node::snapshot_answer&) {});
     });
   }
 

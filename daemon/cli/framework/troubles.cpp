@@ -46,7 +46,7 @@ const client::status_row* partitioned_from(const client::status_row& r, std::spa
 
 /// A commit that needed this member would take longer than clients wait by default.
 bool has_backlog(const client::status_row& r) {
-  return r.log_backlog_s >= 5;
+  return r.log_backlog_s >= client::serious_backlog_s;
 }
 
 quorum quorum_of(std::span<const client::status_row> rows) {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/node/keyspace/keyspace_host.hpp"
-#include "daemon/node/keyspace/tenants/catalog_desk.hpp"
+#include "daemon/node/keyspace/tenants/catalog_service.hpp"
 
 #include <chrono>
 

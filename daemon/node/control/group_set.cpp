@@ -1,46 +1,156 @@
 #include "daemon/node/control/group_set.hpp"
 
 #include "consensus/types/invariant.hpp"
-
-#include <boost/asio/co_spawn.hpp>
+#include "daemon/node/control/control_plane.hpp"
+#include "daemon/node/control/group_agent.hpp"
+#include "daemon/node/hotstuff/hotstuff_ordering.hpp"
+#include "daemon/node/raft/members/group_members.hpp"
 
 #include <algorithm>
+#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
+#include <type_traits>
+#include <utility>
 
 namespace quorumd::node {
 namespace {
 
-coro::task<void> note_lag(further_group* g, coro::duration at_most, std::atomic<bool>* lags) {
-  if (!co_await g->the_group().catch_up(at_most)) *lags = true;
+/// The further groups together get the budgets of one group, for the log on disk, in memory, and on a stream.
+group_options share_of(group_options o, group_id id, std::size_t groups) {
+  const auto divide = [parts = groups - 1](auto& bytes) {
+    using number = std::remove_reference_t<decltype(bytes)>;
+    bytes = std::max<number>(bytes / parts, std::min<number>(bytes, 2 * 1024 * 1024));
+  };
+  divide(o.snapshots.every_bytes);
+  divide(o.snapshots.trailing_bytes);
+  divide(o.raft.cache_bytes_max);
+  divide(o.raft.inflight_bytes_max);
+  if (o.snapshots.stagger != 0) o.snapshots.stagger += id.value();
+  o.raft.group = id;
+  o.raft.seed = kv::hash_of(std::array{o.raft.seed, id.value()});
+  // No earlier data directory had this member's number, so it has forgotten nothing.
+  o.raft.joined_at = {};
+  o.raft.joined_term = {};
+  o.introduced = {};
+  return o;
+}
+
+coro::task<void> note_lag(group* g, coro::duration at_most, std::atomic<bool>* lags) {
+  const bool is_current = co_await g->catch_up(at_most);
+  if (!is_current) *lags = true;
 }
 
 } // namespace
 
-void group_set::start() {
-  if (closed_ || seams_.groups != 1) return;
-  const std::shared_ptr<const roster> first = commons_.board.members();
-  QUORUMD_INVARIANT(first->groups.count <= wire::groups_max, "a roster names no more groups than a node has slots");
-  seams_.groups = first->groups.count;
-  for (std::size_t n = 2; n <= first->groups.count; ++n) {
+// --- building ---
+
+replica_resources group_set::resources_of(group_id id, wire::peer_sender& transport) const {
+  return {.self = deps_.options.self,
+          .data_dir = deps_.directory.path(),
+          .wal = deps_.wal,
+          .snapshots = {deps_.files, deps_.directory.snapshot_directory(), deps_.options.self.cluster, id},
+          .transport = transport,
+          .snapshot_worker = deps_.snapshot_worker,
+          .reports = deps_.reports};
+}
+
+void group_set::build(group_id id, const group_options& o, group::origin state, const group::ordering_maker& make) {
+  slot& s = slots_[id.value()];
+  QUORUMD_INVARIANT(!s.replica, "a member runs one replica of a group, so it votes once");
+  const group::options pace{.tick = o.tick, .election_timeout = deps_.election_timeout, .turn_budget = o.turn_budget};
+  const group::dependencies around{.id = id,
+                                   .loop = loop_of(id.value()),
+                                   .self = deps_.options.self,
+                                   .peers = deps_.streams,
+                                   .observer = s.reporter ? *s.reporter : deps_.observer,
+                                   .fatal = deps_.fatal,
+                                   .passwords = deps_.passwords,
+                                   .worker = &deps_.snapshot_worker,
+                                   .store = o.store};
+  s.replica = std::make_unique<group>(pace, around, o, std::move(state), make);
+}
+
+void group_set::build_raft(const group_options& o, group::origin state, const raft::initial_state& core) {
+  const group_id id = o.raft.group;
+  slot& s = slots_[id.value()];
+  const raft_resources resources{resources_of(id, s.sender.emplace(deps_.streams.transport(), id, count_)), board_};
+  build(id, o, std::move(state), [&](const turn_context& turn, state_machine& machine) {
+    return std::make_unique<raft_ordering>(o, resources, turn, machine, core);
+  });
+  auto& its_raft = dynamic_cast<raft_ordering&>(s.replica->the_ordering());
+  if (id == wire::first_group)
+    s.supervisor = std::make_unique<control_plane>(*s.replica, its_raft, *this, deps_.streams);
+  else
+    s.supervisor = std::make_unique<group_agent>(*s.replica, its_raft);
+  its_raft.members().set_supervisor(*s.supervisor);
+}
+
+void group_set::open(group::origin state, const raft::initial_state& core,
+                     std::map<group_id, recovered_replica> further) {
+  recovered_ = std::move(further);
+  build_raft(deps_.options, std::move(state), core);
+  connect_first();
+}
+
+void group_set::open(group::origin state, const charter_options& charter, hotstuff_start start) {
+  const group_options& g = deps_.options;
+  const hotstuff_options o{charter,          g.self,   g.store, g.waiting_max, g.snapshots.slice_bytes,
+                           g.snapshots.rate, g.corrupt};
+  const hotstuff_resources resources{
+      resources_of(chain_group, deps_.streams.transport()),
+      {deps_.files, backup_directory(deps_.directory.path()), g.self.cluster, chain_group},
+      deps_.streams};
+  build(chain_group, g, std::move(state), [&](const turn_context& turn, state_machine& machine) {
+    return std::make_unique<hotstuff_ordering>(o, resources, turn, machine, std::move(start));
+  });
+  connect_first();
+}
+
+void group_set::connect_first() {
+  slots_[1].running = &first();
+  deps_.streams.attach(first());
+}
+
+// --- starting and ending ---
+
+void group_set::start_further() {
+  if (closed_ || count_ != 1) return;
+  const std::shared_ptr<const roster> members = board_.members();
+  QUORUMD_INVARIANT(members->groups.count <= wire::groups_max, "a roster names no more groups than a node has slots");
+  count_ = members->groups.count;
+  for (std::size_t n = 2; n <= count_; ++n) {
     const auto from = std::make_shared<recovered_replica>(std::move(recovered_[group_id(n)]));
-    loop_of(n).post([this, n, first, from] {
-      slot& s = slots_[n];
-      QUORUMD_INVARIANT(!s.owner, "a member runs one replica of a group, so it votes once");
-      s.owner = std::make_unique<further_group>(commons_, group_id(n), loop_of(n), *first, std::move(*from));
-      s.owner->start();
-      s.running = s.owner.get();
-      seams_.network_loop.post([this, n, &g = s.owner->the_group()] {
-        seams_.peers.attach(group_id(n), [&g](peer_event e) { g.deliver(std::move(e)); });
-      });
-    });
+    loop_of(n).post([this, n, members, from] { start(group_id(n), *members, std::move(*from)); });
   }
   recovered_.clear();
 }
 
+void group_set::start(group_id id, const roster& of_first, recovered_replica from) {
+  QUORUMD_INVARIANT(id > wire::first_group && id.value() <= of_first.groups.count,
+                    "a further group has a log of its own, and the first group's roster names it");
+  group_options o = share_of(deps_.options, id, of_first.groups.count);
+  o.corrupt = std::move(from.corrupt);
+  const roster begun = beginning_of_further(of_first);
+  if (!from.state.store) from.state.store = std::make_unique<kv::store>(o.store);
+  from.state.members.begin_with(begun);
+  if (!from.core.start.index) from.core.start.members = begun.members;
+
+  slot& s = slots_[id.value()];
+  s.reporter.emplace(deps_.observer, id, board_);
+  build_raft(o,
+             {.state = std::move(from.state),
+              .member = {.self = o.raft.self, .data = {}, .recovered = from.core.commit},
+              .witness = o.raft.witness},
+             from.core);
+  s.replica->start();
+  s.running = s.replica.get();
+  deps_.network_loop.post([this, &g = *s.replica] { deps_.streams.attach(g); });
+}
+
 coro::task<void> group_set::run_step(std::size_t number, const step* s) {
   co_await boost::asio::post(loop_of(number).get_executor(), coro::use_task); // the group's start may still be queued
-  QUORUMD_INVARIANT(slots_[number].owner != nullptr, "a group has started before it catches up, drains or ends");
-  co_await (*s)(*slots_[number].owner);
+  QUORUMD_INVARIANT(slots_[number].replica != nullptr, "a group has started before it catches up, drains or ends");
+  co_await (*s)(*slots_[number].replica);
 }
 
 coro::task<void> group_set::visit(std::size_t number, const step* s) {
@@ -48,80 +158,72 @@ coro::task<void> group_set::visit(std::size_t number, const step* s) {
   co_await boost::asio::co_spawn(loop_of(number).get_executor(), std::move(there), coro::use_task);
 }
 
-coro::task<void> group_set::with_all(step s) {
-  if (seams_.groups == 1) co_return;
+coro::task<void> group_set::with_further(step s) {
+  if (count_ == 1) co_return;
   coro::task_group all(loop_of(1));
-  for (std::size_t n = 2; n <= seams_.groups; ++n) all.spawn(visit(n, &s));
+  for (std::size_t n = 2; n <= count_; ++n) all.spawn(visit(n, &s));
   co_await all.join();
 }
 
 coro::task<bool> group_set::catch_up(coro::duration at_most) {
   std::atomic<bool> lags = false;
-  auto all = with_all([&](further_group& g) { return note_lag(&g, at_most, &lags); });
-  co_await std::move(all);
+  co_await note_lag(&first(), at_most, &lags);
+  if (lags) co_return false;
+  auto further = with_further([&](group& g) { return note_lag(&g, at_most, &lags); });
+  co_await std::move(further);
   co_return !lags;
 }
 
 coro::task<void> group_set::drain(coro::duration at_most) {
   closed_ = true;
-  return with_all([at_most](further_group& g) { return g.the_group().drain(at_most); });
+  if (count_ == 1) co_return co_await first().drain(at_most);
+  coro::task_group all(loop_of(1));
+  all.spawn(first().drain(at_most));
+  all.spawn(with_further([at_most](group& g) { return g.drain(at_most); }));
+  co_await all.join();
 }
 
 coro::task<void> group_set::end() {
-  return with_all([](further_group& g) { return g.end(); });
+  auto further = with_further([](group& g) { return g.end(); }); // they answer requests of the first group
+  co_await std::move(further);
+  co_await first().end();
 }
 
-further_group* group_set::running(group_id id) const {
+// --- finding ---
+
+group* group_set::running(group_id id) const {
   return id.value() < slots_.size() ? slots_[id.value()].running.load() : nullptr;
-}
-
-std::string group_set::trouble() const {
-  if (seams_.groups == 1) return {};
-  group_board::standings all = commons_.board.groups();
-  for (std::size_t n = 2; n <= seams_.groups; ++n) {
-    const group_standing& s = all[group_id(n)];
-    const std::string group = "group " + std::to_string(n);
-    if (!s.corrupt.empty()) return "this member is corrupt in " + group;
-    if (!s.ready) return s.leader ? "this member is catching up with " + group : group + " has no leader";
-  }
-  return {};
 }
 
 std::vector<group*> group_set::groups_on(const coro::loop& l) const {
   std::vector<group*> all;
-  for (std::size_t n = 2; n <= seams_.groups; ++n)
-    if (const further_group* const g = running(group_id(n)); g != nullptr && &loop_of(n) == &l)
-      all.push_back(&g->the_group());
+  for (std::size_t n = 1; n <= count_; ++n)
+    if (group* const g = running(group_id(n)); g != nullptr && &loop_of(n) == &l) all.push_back(g);
   return all;
 }
 
-// --- the directory ---
-
 std::optional<keyspace_directory::listing> group_set::find(std::string_view name) const {
-  const group_id id = group_of_name(name, seams_.groups);
-  if (id == wire::first_group) return seams_.of_first.find(name);
-  const further_group* const g = running(id);
-  return g != nullptr ? g->the_group().keyspaces().find(name) : std::nullopt;
+  const group* const g = running(group_of_name(name, count_));
+  return g != nullptr ? g->tenants().find(name) : std::nullopt;
 }
 
 std::optional<std::string> group_set::keyspace_of_certificate(std::string_view name) const {
-  auto claim = seams_.of_first.keyspace_of_certificate(name);
+  auto claim = claim_on(name);
   if (!claim) return std::nullopt;
   const auto found = find(*claim);
   return found && std::ranges::count(found->settings.certificates, name) != 0 ? claim : std::string();
 }
 
 bool group_set::is_complete() const {
-  for (std::size_t n = 2; n <= seams_.groups; ++n)
-    if (const further_group* const g = running(group_id(n)); g == nullptr || !g->the_group().keyspaces().is_complete())
-      return false;
+  for (std::size_t n = 2; n <= count_; ++n)
+    if (const group* const g = running(group_id(n)); g == nullptr || !g->tenants().is_complete()) return false;
   return true;
 }
 
 std::uint64_t group_set::changes() const {
-  std::uint64_t sum = seams_.of_first.changes();
-  for (std::size_t n = 2; n <= seams_.groups; ++n)
-    if (const further_group* const g = running(group_id(n))) sum += g->the_group().keyspaces().changes();
+  std::uint64_t sum = 0;
+  for (std::size_t n = 1; n <= count_; ++n)
+    if (const group* const g = running(group_id(n))) sum += g->tenants().changes();
   return sum;
 }
 

@@ -1,87 +1,105 @@
 #pragma once
 
-#include "daemon/node/control/further_group.hpp"
-#include "daemon/node/control/peer_switch.hpp"
+#include "daemon/node/control/group_lookup.hpp"
+#include "daemon/node/control/group_observer.hpp"
+#include "daemon/node/control/group_options.hpp"
+#include "daemon/node/control/group_sender.hpp"
+#include "daemon/node/control/peer_streams.hpp"
+#include "daemon/node/hotstuff/hotstuff_recovery.hpp"
+#include "daemon/node/raft/raft_supervisor.hpp"
+#include "daemon/node/state/recovery/node_recovery.hpp"
 
 #include <array>
-#include <cstddef>
-#include <cstdint>
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
-#include <string>
-#include <string_view>
-#include <utility>
 #include <vector>
 
 namespace quorumd::node {
 
-/// Starts and ends the further groups of a node, and finds a keyspace in any group.
-///
-/// They start when the first group's roster names them and this data directory is on record there. So a directory
-/// that was wiped never votes in one.
-class group_set final : public keyspace_directory {
+/// Builds, starts and ends the groups of a node, and finds a keyspace in any of them. The first group holds the control
+/// plane's log, so it starts before the others and ends after them.
+class group_set final : public keyspace_directory, public group_lookup {
  public:
-  struct seams {
-    std::vector<coro::loop*> loops; ///< the groups take them in turn; the first is the first group's
+  /// The parts of a node that all its groups use.
+  struct dependencies {
+    const group_options& options;
+    coro::duration election_timeout;
+    std::vector<coro::loop*> loops; ///< the groups take them in turn
     coro::loop& network_loop;
-    peer_switch& peers;
-    const keyspace_directory& of_first;
-    std::atomic<std::size_t>& groups; ///< this class counts them
+    peer_streams& streams;
+    storage::wal& wal;
+    const storage::data_directory& directory;
+    storage::file_system& files;
+    coro::worker& snapshot_worker;
+    password_hasher* passwords;
+    coro::fatal_hook& fatal;
+    node::observer& observer;
+    const process_reports& reports;
   };
+  explicit group_set(dependencies d)
+      : deps_(std::move(d)) {}
 
-  group_set(const group_commons& c, seams s, std::map<group_id, recovered_replica> recovered)
-      : commons_(c)
-      , seams_(std::move(s))
-      , recovered_(std::move(recovered)) {}
+  // --- one of these, before the loops run anything of the node ---
+  void open(group::origin state, const raft::initial_state& core, std::map<group_id, recovered_replica> further);
+  void open(group::origin state, const charter_options& charter, hotstuff_start start);
 
   // --- on the first group's loop ---
-
-  /// The board has the first group's roster. Once further groups have started, it has no effect.
-  void start();
-  /// Waits until the groups have applied what they recovered as committed, or the time is up: whether they have.
+  /// Starts the groups that the board's roster names. Once they have started, it has no effect.
+  void start_further();
+  /// These do for all groups what `group` does for one. No group starts after drain().
   [[nodiscard]] coro::task<bool> catch_up(coro::duration at_most);
-  /// See group::drain(). No group starts afterwards.
   [[nodiscard]] coro::task<void> drain(coro::duration at_most);
   [[nodiscard]] coro::task<void> end();
 
   // --- from any loop ---
-
-  /// Null if it does not run here, and for the first group.
-  [[nodiscard]] further_group* running(group_id id) const;
-  /// Why this member cannot serve the keyspaces of some further group; empty if it serves all.
-  [[nodiscard]] std::string trouble() const;
+  [[nodiscard]] group& first() const { return *slots_[1].replica; }
+  /// The groups that have started, or are about to.
+  [[nodiscard]] std::size_t count() const { return count_; }
+  [[nodiscard]] group* running(group_id id) const override;
   /// The running groups of that loop.
   [[nodiscard]] std::vector<group*> groups_on(const coro::loop& l) const;
+  [[nodiscard]] const group_board& board() const { return board_; }
 
   [[nodiscard]] std::optional<listing> find(std::string_view name) const override;
   [[nodiscard]] std::optional<std::string> keyspace_of_certificate(std::string_view name) const override;
   [[nodiscard]] std::optional<std::string> claim_on(std::string_view name) const override {
-    return seams_.of_first.claim_on(name);
+    return first().tenants().claim_on(name);
   }
-  [[nodiscard]] bool has_claims() const override { return seams_.of_first.has_claims(); }
+  [[nodiscard]] bool has_claims() const override { return first().tenants().has_claims(); }
   [[nodiscard]] bool is_complete() const override;
   [[nodiscard]] std::uint64_t changes() const override;
 
  private:
+  /// Belongs to the group's loop, except for `running`.
   struct slot {
-    std::unique_ptr<further_group> owner; ///< belongs to the group's loop
-    std::atomic<further_group*> running{nullptr};
+    std::optional<group_sender> sender;
+    std::optional<group_observer> reporter; ///< nothing: the node's observer hears all events
+    std::unique_ptr<group> replica;
+    std::unique_ptr<raft_supervisor> supervisor;
+    std::atomic<group*> running{nullptr};
   };
-  using step = std::function<coro::task<void>(further_group&)>;
+  using step = std::function<coro::task<void>(group&)>;
 
   [[nodiscard]] coro::loop& loop_of(std::size_t number) const {
-    return *seams_.loops[(number - 1) % seams_.loops.size()];
+    return *deps_.loops[(number - 1) % deps_.loops.size()];
   }
+  [[nodiscard]] replica_resources resources_of(group_id id, wire::peer_sender& transport) const;
+  void build(group_id id, const group_options& o, group::origin state, const group::ordering_maker& make);
+  void build_raft(const group_options& o, group::origin state, const raft::initial_state& core);
+  void connect_first();
+  void start(group_id id, const roster& of_first, recovered_replica from);
   /// Runs the step for all further groups at once, each on its loop.
-  coro::task<void> with_all(step s);
+  coro::task<void> with_further(step s);
   coro::task<void> visit(std::size_t number, const step* s);
   coro::task<void> run_step(std::size_t number, const step* s);
 
-  const group_commons commons_;
-  const seams seams_;
-  std::map<group_id, recovered_replica> recovered_; ///< until start()
+  const dependencies deps_;
+  std::atomic<std::size_t> count_{1};
+  group_board board_;
+  std::map<group_id, recovered_replica> recovered_; ///< until start_further()
   std::array<slot, wire::groups_max + 1> slots_;    ///< by number
   bool closed_ = false;
 };

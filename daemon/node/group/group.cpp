@@ -1,7 +1,6 @@
 #include "daemon/node/group/group.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "daemon/node/state/snapshots/disposal.hpp"
 
 #include <boost/asio/error.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -17,11 +16,14 @@ constexpr std::uint32_t sleep_ticks_max = 15; // well below an election timeout,
 constexpr std::uint64_t expiry_ticks = 2;     // wire::remaining_behind() leaves time for it
 } // namespace
 
-group::group(const options& o, const seams& s, const keyspace_options& keys, keyspace::origin from,
+group::group(const options& o, const dependencies& d, const keyspace_options& keys, origin from,
              const ordering_maker& make)
     : options_(o)
     , recovered_(from.member.recovered)
-    , loop_(s.loop)
+    , id_(d.id)
+    , self_(d.self)
+    , peers_(d.peers)
+    , loop_(d.loop)
     , wake_(loop_)
     , writes_inbox_(loop_, wake_)
     , reads_inbox_(loop_, wake_)
@@ -29,30 +31,20 @@ group::group(const options& o, const seams& s, const keyspace_options& keys, key
     , calls_inbox_(loop_, wake_)
     , room_inbox_(loop_, wake_)
     , tasks_(loop_)
-    , fatal_(s.fatal)
+    , fatal_(d.fatal)
     , clock_(loop_, wake_, tasks_, o.tick)
     , stages_(loop_)
     , failures_(sinks_, stages_.metrics().writes_failed)
     , admitted_(from.witness)
     , leader_(o.election_timeout)
-    , context_{loop_,   wake_,  tasks_,    fatal_,  s.observer, clock_,
+    , context_{loop_,   wake_,  tasks_,    fatal_,  d.observer, clock_,
                stages_, sinks_, failures_, queues_, admitted_,  leader_}
-    , keyspaces_(keys, context_,
-                 {.passwords = s.passwords,
-                  .host = s.host,
-                  .store = s.store,
-                  .later = [this](std::function<void()> f) { call(std::move(f)); },
-                  .discard =
-                      [this, worker = s.worker](std::shared_ptr<void> what) {
-                        if (worker != nullptr) disposal{loop_, *worker, tasks_}.discard(std::move(what));
-                      },
-                  .group = s.id,
-                  .further = s.further,
-                  .trouble_elsewhere = s.trouble_elsewhere},
-                 std::move(from))
-    , ordering_(make(context_, keyspaces_)) {
-  keyspaces_.connect(*ordering_, ordering_->cluster());
-}
+    , keyspaces_(keys, context_, {*this, d.passwords, d.worker, d.store}, std::move(from),
+                 [&](state_machine& machine) {
+                   ordering_ = make(context_, machine);
+                   return keyspace_set::consensus{*ordering_, ordering_->cluster()};
+                 })
+    , running_(loop_) {}
 
 coro::task<void> group::run() {
   tasks_.spawn(run_turns());
@@ -115,12 +107,16 @@ std::uint32_t group::take_inboxes() {
   const std::uint32_t ticks = ordering_->begin_turn();
   // Peers first: they decide whether this node may propose.
   peers_inbox_.handle([this](peer_event& e) { ordering_->take(e); });
-  calls_inbox_.take([](const std::function<void()>& f) { f(); });
+  take_calls();
   const bool writes = writes_inbox_.take([this](write_request& r) { keyspaces_.admit(std::move(r)); });
   const bool reads = reads_inbox_.take([this](read_request& r) { keyspaces_.admit(std::move(r)); });
   ordering_->end_input(writes || reads);
   if (room_inbox_.take([](std::monostate) {})) keyspaces_.room_returned();
   return ticks;
+}
+
+bool group::take_calls() {
+  return calls_inbox_.take([this](const auto& f) { f(the_keyspace()); });
 }
 
 void group::keep_time(std::uint32_t ticks) {
@@ -173,7 +169,7 @@ coro::task<void> group::drain(coro::duration at_most) {
     const bool finished = queues_.finished();
     const ordering::departure d = ordering_->depart();
     if (!d.passes_on) stop_passing_on();
-    if (d.done && finished && !keyspaces_.of_default().has_pages_left()) break;
+    if (d.done && finished && !keyspaces_.has_pages_left()) break;
     co_await loop_.timers().sleep_for(options_.tick);
   }
 }
@@ -185,15 +181,22 @@ void group::stop_passing_on() {
   wake_.set();
 }
 
+coro::task<void> group::end() {
+  running_.cancel();
+  fail_all(); // now, because a snapshot's job on a slow disk may take long
+  co_await running_.join();
+  fail_all();             // requests that came meanwhile
+  co_await tasks_.join(); // the last answers may have started a task
+}
+
 void group::fail_all() {
   admitted_.close();
   stop_passing_on();
   (void)take_inboxes();
   queues_.end();
   ordering_->end();
-  keyspaces_.end();
   // The steps above leave answers for later. Each may start a client's next step, whose refusal comes later too.
-  while (calls_inbox_.take([](const std::function<void()>& f) { f(); })) {
+  while (take_calls()) {
   }
   sinks_.flush();
 }
@@ -204,7 +207,7 @@ queue_depths group::depths() const {
   return {.proposed = queues_[waits_for::commit].size(),
           .forwarded = queues_[waits_for::leader].size(),
           .waiting = queues_[waits_for::proposal].size(),
-          .reads = queues_[waits_for::read].size() + queues_[waits_for::tenant].size(),
+          .reads = queues_[waits_for::keyspace].finishing(),
           .sessions = keyspaces_.of_default().store().sessions().size(),
           .reserved_bytes = ordering_->reserved_bytes()};
 }

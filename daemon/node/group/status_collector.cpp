@@ -30,33 +30,8 @@ void explain_absence(client::status_row& row, const wire::absence& a) {
 
 } // namespace
 
-client::status_row row_of_state(const wire::local_identity& self, const applier& state, const readiness& ready,
-                                const storage::wal& wal) {
-  const kv::store& store = state.store();
-  const storage::wal_stats log = wal.stats();
-  return {.id = self.id,
-          .name = self.name,
-          .address = self.client_address,
-          .version = self.software,
-          .applied = store.applied(),
-          .revision = store.current(),
-          .keys = store.keys(),
-          .disk_bytes = log.disk_bytes,
-          .accepting = wal.accepting_puts(),
-          .store_bytes = store.stored_bytes(),
-          .history_bytes = store.history_bytes(),
-          .settings = store.settings(),
-          .marks = state.marks(),
-          .speaks = client::protocol_level,
-          .witness = state.is_witness(),
-          .keys_hash = state.is_witness() ? 0 : store.keys_hash(),
-          .compacted = store.compacted(),
-          .open = ready.holds() && !state.is_witness() && !store.accounts().enabled(),
-          .log_backlog_s = static_cast<std::uint32_t>(log.backlog / std::chrono::seconds(1))};
-}
-
 void status_collector::asked_by(node_id from, const wire::status_query& m) const {
-  seams_.transport.send(from, wire::status_answer{.id = m.id, .row = client::encode_status(seams_.own_row())});
+  seams_.transport.send(from, wire::status_answer{.id = m.id, .row = client::encode_status(seams_.source.own_row())});
 }
 
 void status_collector::collect(coro::time_point now, receiver r) {
@@ -72,12 +47,12 @@ void status_collector::begin(coro::time_point now) {
   collection& c = open_;
   c.id = next_id_++;
   c.deadline = now + patience;
-  const roster& members = seams_.members();
+  const roster& members = seams_.source.listed();
   wire::absence_map absent = seams_.transport.absent();
   for (const auto& [id, m] : members.records) {
     const bool learner = !raft::is_voter(members.members, id);
     if (id == seams_.self) {
-      c.rows.push_back(seams_.own_row());
+      c.rows.push_back(seams_.source.own_row());
       c.rows.back().learner = learner;
       continue;
     }

@@ -1,10 +1,7 @@
 #pragma once
 
-#include "consensus/storage/wal.hpp"
 #include "coro/clock.hpp"
 #include "daemon/node/common/members/roster.hpp"
-#include "daemon/node/state/applier.hpp"
-#include "daemon/node/state/readiness.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 #include "wire/handshake.hpp"
 #include "wire/peer_sender.hpp"
@@ -17,9 +14,16 @@
 
 namespace quorumd::node {
 
-/// The parts of a member's row that do not depend on the consensus protocol.
-[[nodiscard]] client::status_row row_of_state(const wire::local_identity& self, const applier& state,
-                                              const readiness& ready, const storage::wal& wal);
+/// This member's part in the status table.
+class status_source {
+ public:
+  virtual ~status_source() = default;
+
+  /// The members that have a row.
+  [[nodiscard]] virtual const roster& listed() const = 0;
+  /// The row that the other members get.
+  [[nodiscard]] virtual client::status_row own_row() const = 0;
+};
 
 /// Asks all members for their rows of the status table, and answers their questions. One round is open at a time, and
 /// everybody who asks meanwhile shares the next one. Belongs to the group's loop.
@@ -30,12 +34,11 @@ class status_collector {
     node_id self;
     group_id group;
     wire::peer_sender& transport;
-    std::function<const roster&()> members;
-    std::function<client::status_row()> own_row;
+    const status_source& source;
   };
 
   explicit status_collector(seams s)
-      : seams_(std::move(s)) {}
+      : seams_(s) {}
 
   /// The receiver gets the rows, sorted by name, when all members have answered or half a second has passed.
   void collect(coro::time_point now, receiver r);

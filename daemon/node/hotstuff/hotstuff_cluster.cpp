@@ -1,7 +1,6 @@
 #include "daemon/node/hotstuff/hotstuff_cluster.hpp"
 
 #include "consensus/types/hex.hpp"
-#include "daemon/node/group/member_memory.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -20,11 +19,7 @@ std::string as_text(std::span<const std::byte> bytes) {
 hotstuff_cluster::hotstuff_cluster(const hotstuff_context& c, const seams& s)
     : context_(c)
     , seams_(s)
-    , status_({.self = c.self(),
-               .group = chain_group,
-               .transport = c.outside.transport,
-               .members = [this]() -> const roster& { return roster_; },
-               .own_row = [this] { return plain_row(); }}) {}
+    , status_({.self = c.self(), .group = chain_group, .transport = c.outside.transport, .source = *this}) {}
 
 const ledger::charter& hotstuff_cluster::in_force() const {
   return seams_.driver.core() != nullptr ? *seams_.driver.book().in_force() : context_.options.charter;
@@ -42,7 +37,7 @@ void hotstuff_cluster::admit(const std::vector<wire::member>& also) {
   for (const std::vector<wire::member>& more : {members_of(in_force()), also})
     for (const wire::member& m : more)
       if (std::ranges::count(admitted_, m.id, &wire::member::id) == 0) admitted_.push_back(m);
-  context_.outside.admit(log_index(seams_.driver.trusted().serial), admitted_);
+  context_.outside.peers.admit(log_index(seams_.driver.trusted().serial), admitted_);
 }
 
 void hotstuff_cluster::follow_charter() {
@@ -96,22 +91,17 @@ void hotstuff_cluster::maintain() {
 
 // --- status ---
 
-client::status_row hotstuff_cluster::plain_row() const {
-  client::status_row row =
-      row_of_state(context_.options.self, context_.state, context_.machine.ready(), context_.outside.wal);
-  row.group = chain_group;
+client::status_row hotstuff_cluster::own_row() const {
+  client::status_row row = context_.health.row();
   row.role = leads() ? raft::role::leader : raft::role::follower;
   row.leader = leader();
   row.term = current_term();
   row.commit = row.applied;
-  add_memory(row, context_.machine.queues().memory());
-  row.certificate_days = context_.options.certificate_days();
-  row.corrupt = context_.admitted.corrupt();
   return row;
 }
 
 client::status_row hotstuff_cluster::own_status() const {
-  client::status_row row = plain_row();
+  client::status_row row = own_row();
   row.hotstuff = report();
   return row;
 }
@@ -121,7 +111,7 @@ void hotstuff_cluster::collect_status(status_receiver done) {
   status_.collect(context_.now(), [this, done = std::move(done)](std::vector<client::status_row> rows) {
     // A charter may have removed a member while the rows were collected.
     std::erase_if(rows, [this](const client::status_row& row) { return !roster_.records.contains(row.id); });
-    if (std::ranges::count(rows, context_.self(), &client::status_row::id) == 0) rows.push_back(plain_row());
+    if (std::ranges::count(rows, context_.self(), &client::status_row::id) == 0) rows.push_back(own_row());
     for (client::status_row& row : rows) {
       row.lag = row.error.empty() ? context_.state.applied() - std::min(row.applied, context_.state.applied()) : 0;
       row.hotstuff = row.id == context_.self() ? std::optional(report()) : std::nullopt;
@@ -207,22 +197,6 @@ client::members_reply hotstuff_cluster::members() const {
 }
 
 // --- requests ---
-
-member_answer hotstuff_cluster::join(const client::join_request&) const {
-  return {.error = request_errc::refused,
-          .text = "a HotStuff cluster does not offer changes of members: a quorum approves a new charter, see 'quorumd "
-                  "help charter'"};
-}
-
-void hotstuff_cluster::transfer_leadership(const client::leader_transfer&, at_follower, const credentials_ref&,
-                                           coro::time_point, member_receiver done) {
-  done({.error = request_errc::refused,
-        .text = "a HotStuff cluster does not offer transfers of the leadership: members lead in turn"});
-}
-
-void hotstuff_cluster::ask_member(const client::member_question&, coro::time_point, relayed_receiver done) {
-  done(client::client_error{.code = request_errc::refused, .text = "a HotStuff member answers only its own operators"});
-}
 
 client::charter_reply hotstuff_cluster::charter_now() const {
   client::charter_reply r{.charter = as_text(ledger::encode(in_force())), .evidence = {}};

@@ -18,7 +18,7 @@ namespace quorumd::node {
 
 /// A HotStuff cluster as this member's clients and operators see it. Clients are never sent to another member, because
 /// another organisation runs it. Belongs to the group's loop.
-class hotstuff_cluster final : public cluster_view {
+class hotstuff_cluster final : public cluster_view, private charter_service, private status_source {
  public:
   struct seams {
     const core_driver& driver;
@@ -46,35 +46,23 @@ class hotstuff_cluster final : public cluster_view {
   [[nodiscard]] client::status_row own_status() const override;
   void collect_status(status_receiver done) override;
   [[nodiscard]] const std::map<node_id, std::string>& corrupt_members() const override { return accused_; }
-  [[nodiscard]] client::links_reply links() const override { return context_.options.links(); }
-  [[nodiscard]] bool has_space() const override {
-    return context_.outside.wal.accepting_puts() && !context_.machine.queues().memory().is_full();
-  }
+  [[nodiscard]] client::links_reply links() const override { return context_.outside.reports.links(); }
+  [[nodiscard]] bool has_space() const override { return context_.health.has_space(); }
   [[nodiscard]] client::members_reply members() const override;
   [[nodiscard]] client::members_reply applied_members() const override { return members(); }
-  [[nodiscard]] member_answer join(const client::join_request&) const override;
-  void join_at_leader(const client::join_request& r, coro::time_point, member_receiver done) override { done(join(r)); }
-  void change_here(const client::member_change&, const credentials_ref&, coro::time_point,
-                   member_receiver done) override {
-    done(join({}));
-  }
-  void change_members(const client::member_change&, const credentials_ref&, coro::time_point,
-                      member_receiver done) override {
-    done(join({}));
-  }
-  void transfer_leadership(const client::leader_transfer&, at_follower, const credentials_ref&, coro::time_point,
-                           member_receiver done) override;
-  void ask_member(const client::member_question&, coro::time_point, relayed_receiver done) override;
+  admin_services administration() override { return {.charter = this}; }
   void ask_charter(const client::charter_request& r, const credentials_ref& by, coro::time_point deadline,
                    charter_receiver done) override;
-  void copy_snapshot(const client::snapshot_request& r, snapshot_format f, snapshot_receiver done) override {
-    seams_.snapshots.copies().ask(r, std::move(done), f);
+  void copy_snapshot(const client::snapshot_request& r, snapshot_format f, kv::keyspace_id of,
+                     snapshot_receiver done) override {
+    seams_.snapshots.copies().ask(r, std::move(done), f, of);
   }
 
   /// 0 while this member reaches no quorum.
   [[nodiscard]] node_id leader() const;
   [[nodiscard]] const ledger::charter& in_force() const;
-  [[nodiscard]] client::status_row plain_row() const;
+  [[nodiscard]] client::status_row own_row() const override;
+  [[nodiscard]] const roster& listed() const override { return roster_; }
   [[nodiscard]] client::hotstuff_report report() const;
   [[nodiscard]] std::string waits() const;
   [[nodiscard]] client::charter_reply charter_now() const;

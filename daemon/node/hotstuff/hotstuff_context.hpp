@@ -3,7 +3,9 @@
 #include "consensus/storage/wal.hpp"
 #include "coro/worker.hpp"
 #include "daemon/ledger/charter.hpp"
+#include "daemon/node/common/members/peer_registry.hpp"
 #include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/group/replica_health.hpp"
 #include "daemon/node/keyspace/state_machine.hpp"
 #include "daemon/node/state/snapshots/disposal.hpp"
 #include "daemon/node/state/snapshots/snapshot_place.hpp"
@@ -13,7 +15,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -36,31 +37,20 @@ struct hotstuff_options : charter_options {
   std::size_t slice_bytes = 0; ///< taken from the store for a snapshot at a time
   std::uint64_t snapshot_rate = 0;
   std::string corrupt; ///< why this node's state was corrupt when it last ran; empty if it was not
-  std::function<std::int32_t()> certificate_days;
-  std::function<client::links_reply()> links;
 };
 
-/// The disk and the network of a HotStuff ordering, and how it tells its node about the members.
-struct hotstuff_seams {
-  storage::wal& wal;
-  snapshot_place snapshots;
+struct hotstuff_resources : replica_resources {
   snapshot_place backups;
-  wire::peer_sender& transport;
-  coro::worker& snapshot_worker;
-  /// Ends the stream of a member that has sent an invalid message.
-  std::function<void(node_id, const std::string& reason)> refuse;
-  /// Only these members may connect from now on.
-  std::function<void(log_index serial, const std::vector<wire::member>&)> admit;
-  /// Reports that the state is corrupt (why), or sound again (empty). Must survive a restart.
-  std::function<void(const std::string& why)> corrupt;
+  peer_registry& peers;
 };
 
 /// A hotstuff_ordering lends this to its parts.
 struct hotstuff_context : turn_context {
   const hotstuff_options& options;
-  const hotstuff_seams& outside;
+  const hotstuff_resources& outside;
   state_machine& machine;
   applier& state;
+  replica_health& health;
 
   [[nodiscard]] node_id self() const { return options.self.id; }
   [[nodiscard]] coro::time_point now() const { return loop.now(); }

@@ -14,11 +14,12 @@ constexpr auto clock_spacing = std::chrono::milliseconds(50);
 
 } // namespace
 
-hotstuff_ordering::hotstuff_ordering(hotstuff_options o, hotstuff_seams s, const turn_context& turn,
+hotstuff_ordering::hotstuff_ordering(hotstuff_options o, hotstuff_resources s, const turn_context& turn,
                                      state_machine& machine, hotstuff_start from)
     : options_(std::move(o))
     , outside_(std::move(s))
-    , context_{turn, options_, outside_, machine, machine.state_to_change()}
+    , health_(turn, outside_, machine, options_.corrupt)
+    , context_{turn, options_, outside_, machine, machine.state_to_change(), health_}
     , log_(outside_.wal, *options_.keys, std::move(from.log))
     , lanes_(context_)
     , writes_(context_)
@@ -29,7 +30,6 @@ hotstuff_ordering::hotstuff_ordering(hotstuff_options o, hotstuff_seams s, const
     , cluster_(context_, {driver_, lanes_, writes_, snapshots_}) {
   context_.queues.set(waits_for::proposal, writes_);
   context_.queues.set(waits_for::leader, batches_);
-  context_.admitted.set_corrupt(options_.corrupt);
 }
 
 void hotstuff_ordering::start() {
@@ -99,9 +99,7 @@ void hotstuff_ordering::maintain() {
   // Another member could stop all puts with a false limit, so only this member's counts.
   memory_budget& memory = context_.machine.queues().memory();
   memory.fit_to(context_.options.self.name, memory.own_limit());
-  const bool accepting = outside_.wal.accepting_puts();
-  if (std::exchange(accepting_puts_, accepting) != accepting)
-    context_.observer.space_changed(accepting, outside_.wal.space().message);
+  health_.maintain();
 }
 
 void hotstuff_ordering::wal_persisted(group_id group, raft::write_number up_to) {

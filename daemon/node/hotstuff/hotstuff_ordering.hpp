@@ -17,7 +17,7 @@ namespace quorumd::node {
 /// own state. No member's word counts alone, so the keyspace never leads. Belongs to the group's loop.
 class hotstuff_ordering final : public ordering, private storage::completion, private peer_lanes::handler {
  public:
-  hotstuff_ordering(hotstuff_options o, hotstuff_seams s, const turn_context& turn, state_machine& machine,
+  hotstuff_ordering(hotstuff_options o, hotstuff_resources s, const turn_context& turn, state_machine& machine,
                     hotstuff_start from);
 
   // For the simulator's checks.
@@ -68,7 +68,8 @@ class hotstuff_ordering final : public ordering, private storage::completion, pr
   bool send_batch();
 
   const hotstuff_options options_;
-  const hotstuff_seams outside_;
+  const hotstuff_resources outside_;
+  replica_health health_;
   const hotstuff_context context_;
   chain_log log_;
   peer_lanes lanes_;
@@ -79,8 +80,7 @@ class hotstuff_ordering final : public ordering, private storage::completion, pr
   hotstuff_snapshots snapshots_;
   hotstuff_cluster cluster_;
 
-  bool has_input_ = false; ///< the core has yet to act in this turn
-  bool accepting_puts_ = true;
+  bool has_input_ = false;   ///< the core has yet to act in this turn
   coro::time_point sent_at_; ///< this member's last batch
   std::optional<coro::time_point> leaves_by_;
 };

@@ -153,14 +153,8 @@ void hotstuff_snapshots::judge() {
   if (found == report_board::verdict::unknown || is_corrupt != context_.admitted.corrupt().empty()) return;
   const std::string why =
       is_corrupt ? "members with more than a third of the weight report another state after the same block" : "";
-  context_.admitted.set_corrupt(why);
-  context_.observer.corrupt(why);
-  context_.outside.corrupt(why);
-  if (!is_corrupt) return;
-  seams_.batches.end(); // the answers would come from that state
-  context_.queues[waits_for::commit].end();
-  context_.queues.refuse(request_errc::corrupt, why);
-  context_.machine.state_lost();
+  if (is_corrupt) seams_.batches.end(); // the answers would come from that state
+  if (!context_.health.judge(why)) return;
   common_.abandon();
   backups_.abandon();
 }

@@ -77,7 +77,7 @@ void peer_lanes::refuse(node_id id, const std::string& why) {
   if (!l.up) return;
   l.reset(false);
   ++l.refused;
-  context_.outside.refuse(id, "it has sent what no correct member sends: " + why);
+  context_.outside.peers.refuse(id, "it has sent what no correct member sends: " + why);
 }
 
 std::vector<node_id> peer_lanes::connected() const {

@@ -1,6 +1,7 @@
 #include "daemon/node/keyspace/keyspace.hpp"
 
 #include "consensus/types/planted.hpp"
+#include "daemon/node/keyspace/keyspace_host.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -15,51 +16,31 @@ constexpr int reads_share = 2;
 constexpr int reads_share_beside_writes = 8; // a put takes several turns, so they are shorter meanwhile
 } // namespace
 
-/// Lets the parts refer to an ordering that is made after them.
-class keyspace::log_link final : public command_log {
- public:
-  void connect(command_log& log) { log_ = &log; }
-
-  bool propose(std::span<const kv::command> commands) override { return log_->propose(commands); }
-  bool propose(entry_kind kind, std::span<const std::byte> payload) override { return log_->propose(kind, payload); }
-  void submit(write_request r) override { log_->submit(std::move(r)); }
-  void confirm_reads(std::uint64_t number) override { log_->confirm_reads(number); }
-  std::string raise_level(std::uint16_t level) override { return log_->raise_level(level); }
-  void save_commit() override { log_->save_commit(); }
-  void applied() override { log_->applied(); }
-  [[nodiscard]] bool has_leader() const override { return log_->has_leader(); }
-  [[nodiscard]] term serving_term() const override { return log_->serving_term(); }
-  [[nodiscard]] bool leads_and_is_current() const override { return log_->leads_and_is_current(); }
-
- private:
-  command_log* log_ = nullptr;
-};
-
-keyspace::keyspace(const keyspace_options& o, const turn_context& c, seams s, origin from)
+keyspace::keyspace(const keyspace_options& o, const turn_context& c, const dependencies& d)
     : context_(c)
-    , id_(from.id)
+    , id_(d.id)
     , slice_cost_(o.slice_cost)
-    , recovered_(from.member.recovered)
-    , log_(std::make_unique<log_link>())
-    , pending_(s.pending)
-    , state_(std::move(from.state), from.witness, s.pending, c.sinks, c.observer, o.watches)
-    , ready_(from.member, state_)
+    , recovered_(d.ready.recovered())
+    , log_(d.log)
+    , cluster_(d.cluster)
+    , host_(d.host)
+    , pending_(d.pending)
+    , state_(d.state)
+    , ready_(d.ready)
     , watches_(state_.watches())
     , quota_(state_, c.observer)
-    , accounts_(id_ ? o.passwords.for_tenant() : o.passwords, s.passwords,
+    , accounts_(o.passwords, d.passwords,
                 {.loop = c.loop,
                  .state = state_,
                  .ready = ready_,
-                 .log = *log_,
+                 .log = log_,
                  .admitted = c.admitted,
                  .observer = c.observer,
                  .sinks = c.sinks,
                  .stages = c.stages,
                  .wake = c.wake,
-                 .read = [this](read_request r) { admit(std::move(r)); },
-                 .write = [this](write_request r) { admit(std::move(r)); },
-                 .later = std::move(s.later)})
-    , leases_({.loop = c.loop, .log = *log_, .sinks = c.sinks, .stages = c.stages, .wake = c.wake}, o.leases,
+                 .entry = *this})
+    , leases_({.loop = c.loop, .log = log_, .sinks = c.sinks, .stages = c.stages, .wake = c.wake}, o.leases,
               c.clock.tick())
     , reads_({.loop = c.loop,
               .state = state_,
@@ -69,43 +50,26 @@ keyspace::keyspace(const keyspace_options& o, const turn_context& c, seams s, or
               .stages = c.stages,
               .wake = c.wake},
              recovered_, o.slice_cost, o.pins)
-    , settings_(o.initial, state_, *log_, c.observer, o.enforces_settings, o.derived)
-    , sessions_(state_, *log_, o.time_interval)
-    , history_(c.loop, state_, *log_, o.compact_every, o.memory)
-    , joining_(ready_.joined()) {
+    , settings_(o.initial, state_, log_, c.observer, o.enforces_settings, o.derived)
+    , sessions_(state_, log_, o.time_interval)
+    , history_(c.loop, state_, log_, o.compact_every, o.memory)
+    , joining_(ready_.joined())
+    , followed_(state_.applied()) {
   leases_.attach(state_.store());
   state_.audit_after(recovered_);
   state_.commit_saved(recovered_);
   state_.on_lost_rights([this] { watches_.rights_lost(); });
+  state_changed();
 }
 
-keyspace::~keyspace() {
-  if (!released_) reads_.detach();
-}
-
-void keyspace::list_queues() {
-  context_.queues.set(waits_for::password, accounts_);
-  context_.queues.set(waits_for::read, reads_);
-  context_.queues.set(waits_for::lease, leases_);
+void keyspace::later(std::function<void()> f) {
+  host_.call([f = std::move(f)](keyspace&) { f(); });
 }
 
 void keyspace::close() {
   closed_ = true;
   reads_.refuse(request_errc::refused, keyspace_deleted);
   watches_.state_lost();
-}
-
-std::unique_ptr<kv::store> keyspace::release() {
-  reads_.detach();
-  released_ = true;
-  return state_.release().store;
-}
-
-void keyspace::connect(command_log& log, cluster_view& cluster) {
-  log_->connect(log);
-  cluster_ = &cluster;
-  followed_ = state_.applied();
-  state_changed();
 }
 
 // --- requests ---
@@ -115,7 +79,7 @@ void keyspace::admit(write_request r) {
   if (closed_) return context_.sinks.failed(r.to, request_errc::refused, keyspace_deleted);
   ++requests_;
   context_.queues.expect(std::min(r.deadline, r.leader_by));
-  if (accounts_.gate().passes(r)) log_->submit(std::move(r));
+  if (accounts_.gate().passes(r)) log_.submit(std::move(r));
 }
 
 void keyspace::admit(read_request r) {
@@ -135,11 +99,11 @@ void keyspace::answer_question(write_request r) {
 
 void keyspace::ask_ordering() {
   keep_leases();
-  if (reads_.queue().has_gathered()) log_->confirm_reads(reads_.queue().ask(real_time()));
+  if (reads_.queue().has_gathered()) log_.confirm_reads(reads_.queue().ask(real_time()));
 }
 
 void keyspace::keep_leases() {
-  const bool leads = log_->serving_term() && log_->leads_and_is_current();
+  const bool leads = log_.serving_term() && log_.leads_and_is_current();
   if (leads && !leases_.keeper().leads()) sessions_.lead(now());
   if (sessions_.due() != coro::time_point::max()) sessions_.maintain(now());
   for (read_request& r : leases_.follow(leads)) {
@@ -197,9 +161,9 @@ bool keyspace::apply_some() {
   context_.loop.worked(state_.proceed(slice_cost_));
   if (!id_) context_.stages.slice_ends(before, state_.applied());
   if (!state_.why_stopped().empty()) context_.fatal.fatal(coro::fatal_cause::version, state_.why_stopped());
-  if (state_.awaits_saved_commit()) log_->save_commit();
+  if (state_.awaits_saved_commit()) log_.save_commit();
   if (state_.applied() == before) return true;
-  log_->applied();
+  log_.applied();
   state_moved();
   return true;
 }
@@ -227,7 +191,7 @@ void keyspace::replace_state(const std::function<void()>& swap) {
 /// The state was recovered, went further, or was replaced.
 void keyspace::state_changed() {
   if (ready_.look()) {
-    if (!id_ && state_.applied() > recovered_) log_->save_commit(); // the next start is ready without a leader
+    if (!id_ && state_.applied() > recovered_) log_.save_commit(); // the next start is ready without a leader
     accounts_.gate().open();
     joining_ = false;
   }
@@ -247,11 +211,11 @@ void keyspace::maintain() {
 bool keyspace::needs_upkeep() const {
   const kv::store& s = store();
   if (reads_.has_pins() || (s.settings() && s.settings()->keep_for_ms != 0 && s.current() > s.compacted())) return true;
-  return log_->serving_term() && s.leases().size() + s.sessions().size() + s.accounts().tokens() != 0;
+  return log_.serving_term() && s.leases().size() + s.sessions().size() + s.accounts().tokens() != 0;
 }
 
 void keyspace::maintain_as_leader(coro::duration every) {
-  const term leads_in = log_->serving_term();
+  const term leads_in = log_.serving_term();
   if (!leads_in) return;
   if (!id_) settings_.begin(leads_in); // the others get theirs with their store
   sessions_.maintain(now());

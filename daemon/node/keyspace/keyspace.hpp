@@ -22,30 +22,26 @@
 
 namespace quorumd::node {
 
+class keyspace_host;
+
 /// A store with its watches, leases, users, quota, history limits, sessions and settings. It gets committed commands
 /// and answers requests. Belongs to the group's loop.
-class keyspace final : public request_queue {
+class keyspace final : public request_queue, private request_entry {
  public:
-  /// The state at the start of this member.
-  struct origin {
-    applier::state state;
-    readiness::options member;
-    bool witness = false;
-    kv::keyspace_id id{};
-  };
-  struct seams {
-    password_hasher* passwords = nullptr; ///< null: requests with passwords are refused
-    pending_table& pending;               ///< the group's
-    /// Runs the function in the next turn.
-    std::function<void(std::function<void()>)> later;
+  /// They all outlive the keyspace.
+  struct dependencies {
+    kv::keyspace_id id;
+    applier& state;
+    readiness& ready;
+    command_log& log;
+    cluster_view& cluster;
+    keyspace_host& host;
+    const pending_table& pending; ///< the group's
+    password_hasher* passwords;   ///< null: requests with passwords are refused
   };
 
-  keyspace(const keyspace_options& o, const turn_context& c, seams s, origin from);
-  ~keyspace() override;
-  /// Call it once, before the first turn. The ordering is made after the keyspace, because it refers to the state.
-  void connect(command_log& log, cluster_view& cluster);
-  /// For `default`: gives each of its queues a place in the group's list. The others count as one request_queue.
-  void list_queues();
+  keyspace(const keyspace_options& o, const turn_context& c, const dependencies& d);
+  ~keyspace() override { reads_.detach(); }
 
   // --- for clients ---
   [[nodiscard]] coro::time_point now() const { return context_.loop.now(); }
@@ -55,7 +51,12 @@ class keyspace final : public request_queue {
     return watches_.hub().watching(key, named_max);
   }
   [[nodiscard]] account_service& accounts() { return accounts_; }
-  [[nodiscard]] cluster_view& cluster() const { return *cluster_; }
+  [[nodiscard]] const account_service& accounts() const { return accounts_; }
+  [[nodiscard]] cluster_view& cluster() const { return cluster_; }
+  /// See cluster_view.
+  void copy_snapshot(const client::snapshot_request& r, snapshot_format f, snapshot_receiver done) const {
+    cluster_.copy_snapshot(r, f, id_, std::move(done));
+  }
   /// Flushes the sink when this turn ends: for answers that it makes itself.
   void flush_later(reply_sink& s) { context_.sinks.add(s); }
   /// The client needs no further page of that answer (kv::paging).
@@ -64,14 +65,14 @@ class keyspace final : public request_queue {
   /// Whether this member was added to a running cluster and is not ready yet (see readiness). From any thread.
   [[nodiscard]] bool is_joining() const { return joining_.load(); }
   /// Whether puts are refused for want of space, on the disk or in the store.
-  [[nodiscard]] bool is_full() const { return !cluster_->has_space() || quota_.is_full(); }
+  [[nodiscard]] bool is_full() const { return !cluster_.has_space() || quota_.is_full(); }
   /// Why this member's state is corrupt; empty if it is not. A corrupt member serves no request and takes and sends no
   /// snapshot. It votes and keeps the log as before, but hands leadership over.
   [[nodiscard]] const std::string& corrupt() const { return context_.admitted.corrupt(); }
 
   // --- for the group, in the order of a turn ---
-  void admit(write_request r);
-  void admit(read_request r);
+  void admit(write_request r) override;
+  void admit(read_request r) override;
   /// A sink that had no room may have some now.
   void room_returned() { reads_.room_returned(); }
   /// Periodic work, before and after that of the ordering.
@@ -110,11 +111,8 @@ class keyspace final : public request_queue {
   void stopped_leading();
   void state_lost() { watches_.state_lost(); }
 
-  // --- the end of a keyspace other than `default` ---
-  /// Refuses all further requests, and ends the watches.
+  /// The keyspace was deleted: refuses all further requests, and ends the watches.
   void close();
-  /// Gives the store away. Nothing but the destructor may follow, and the store must outlive it.
-  [[nodiscard]] std::unique_ptr<kv::store> release();
 
   // --- its requests that wait for a password, a read or a lease ---
   [[nodiscard]] std::size_t size() const override { return accounts_.size() + reads_.size() + leases_.size(); }
@@ -131,8 +129,7 @@ class keyspace final : public request_queue {
   [[nodiscard]] const lease_keeper& lease_times() const { return leases_.keeper(); }
 
  private:
-  class log_link;
-
+  void later(std::function<void()> f) override;
   void state_moved();
   void keep_leases();
   void state_changed();
@@ -142,12 +139,13 @@ class keyspace final : public request_queue {
   const kv::keyspace_id id_;
   const std::size_t slice_cost_;
   const log_index recovered_; ///< known committed at the start
-  const std::unique_ptr<log_link> log_;
-  cluster_view* cluster_ = nullptr;
+  command_log& log_;
+  cluster_view& cluster_;
+  keyspace_host& host_;
 
   const pending_table& pending_;
-  applier state_;
-  readiness ready_;
+  applier& state_;
+  readiness& ready_;
   watches watches_;
   store_quota quota_;
   account_service accounts_;
@@ -161,7 +159,6 @@ class keyspace final : public request_queue {
   std::uint64_t requests_ = 0;
   bool unfinished_ = false; ///< serve() left history or watchers for the next turn
   bool closed_ = false;
-  bool released_ = false;
 };
 
 } // namespace quorumd::node

@@ -28,13 +28,11 @@ class keyspace_directory {
   /// none lists it any more, so its client must be refused. It would otherwise continue in `default`.
   [[nodiscard]] virtual std::optional<std::string> keyspace_of_certificate(std::string_view name) const = 0;
   /// The last keyspace that has claimed the certificate, whether it lists it or not.
-  [[nodiscard]] virtual std::optional<std::string> claim_on(std::string_view name) const {
-    return keyspace_of_certificate(name);
-  }
+  [[nodiscard]] virtual std::optional<std::string> claim_on(std::string_view name) const = 0;
   /// Whether a keyspace has ever listed a certificate.
   [[nodiscard]] virtual bool has_claims() const = 0;
   /// False while a keyspace may be missing because this member has not caught up.
-  [[nodiscard]] virtual bool is_complete() const { return true; }
+  [[nodiscard]] virtual bool is_complete() const = 0;
   /// Grows with each change of the answers above. 0: the cluster never had a keyspace.
   [[nodiscard]] virtual std::uint64_t changes() const = 0;
 };

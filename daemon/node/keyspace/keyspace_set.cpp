@@ -1,54 +1,46 @@
 #include "daemon/node/keyspace/keyspace_set.hpp"
 #include "consensus/types/planted.hpp"
-#include "daemon/node/keyspace/tenants/further_copies.hpp"
 
 namespace quorumd::node {
 
-keyspace_set::keyspace_set(const keyspace_options& o, const turn_context& c, seams s, keyspace::origin from)
+keyspace_set::keyspace_set(const keyspace_options& o, const turn_context& c, const dependencies& d, origin from,
+                           const connector& connect)
     : recovered_(std::exchange(from.state.tenants, {}))
     , pending_([&failures = c.failures](const pending_table::record& r, request_errc why) { failures.fail(r.to, why); })
-    , default_(with_one_counter(o), c, {.passwords = s.passwords, .pending = pending_, .later = s.later},
-               std::move(from))
-    , queues_(default_.state_to_change(), pending_, c.sinks)
+    , state_(std::move(from.state), from.witness, pending_, c.sinks, c.observer, with_one_counter(o).watches)
+    , ready_(from.member, state_)
+    , queues_(state_, pending_, c.sinks, o.memory)
+    , consensus_(connect(*this))
+    , default_(o, c, {{}, state_, ready_, consensus_.log, consensus_.cluster, d.host, pending_, d.passwords})
     , context_{.turn = c,
                .options = with_one_counter(o),
-               .store = s.store,
-               .passwords = s.passwords,
+               .store = d.store,
+               .passwords = d.passwords,
                .pending = pending_,
                .queues = queues_,
                .of_default = default_,
-               .host = s.host,
-               .later = std::move(s.later),
-               .discard = std::move(s.discard),
-               .wake = [this](tenant& t) { turns_.wake(t); },
-               .group = s.group}
+               .host = d.host,
+               .log = consensus_.log,
+               .scheduler = turns_,
+               .worker = d.worker}
     , turns_(context_)
     , table_(context_, turns_)
-    , desk_(context_, table_)
-    , further_(std::move(s.further))
-    , trouble_elsewhere_(std::move(s.trouble_elsewhere))
-    , office_(context_, table_, desk_, further_) {
+    , catalog_(context_, table_) {
   context_.options.compact_every = {};
+  context_.options.passwords = o.passwords.for_tenant();
   queues_.set_owner(table_);
-  queues_.set_memory(o.memory);
-  default_.list_queues();
   c.queues.set(waits_for::commit, pending_);
-  c.queues.set(waits_for::tenant, turns_);
+  c.queues.set(waits_for::keyspace, turns_);
+  if (!recovered_.empty()) table_.replace_stores(recovered_);
+  recovered_.clear();
+  queues_.look();
+  open_when_ready();
 }
 
 /// The client port keeps the last delivery's bytes by its number.
 keyspace_options keyspace_set::with_one_counter(keyspace_options o) {
   if (!planted(bug::own_delivery_numbers)) o.watches.deliveries = &deliveries_;
   return o;
-}
-
-void keyspace_set::connect(command_log& log, cluster_view& cluster) {
-  context_.log = &log;
-  default_.connect(log, cluster);
-  if (!recovered_.empty()) table_.replace_stores(recovered_);
-  recovered_.clear();
-  queues_.look();
-  open_when_ready();
 }
 
 keyspace_totals keyspace_set::totals() const {
@@ -90,13 +82,13 @@ void keyspace_set::admit(write_request r) {
   if (const auto no = context_.turn.admitted.objection_to(r))
     return context_.turn.failures.fail(r.to, no.why, no.detail);
   context_.turn.queues.expect(r.deadline);
-  context_.log->submit(std::move(r));
+  context_.log.submit(std::move(r));
 }
 
 void keyspace_set::admit(read_request r) {
   // The health of `default` stands for the whole member.
-  if (!r.needs_data && !r.stale && !r.keyspace && trouble_elsewhere_)
-    if (const std::string why = trouble_elsewhere_(); !why.empty())
+  if (!r.needs_data && !r.stale && !r.keyspace)
+    if (const std::string why = consensus_.cluster.trouble_elsewhere(); !why.empty())
       return context_.turn.sinks.failed(r.to, request_errc::no_quorum, why);
   if (keyspace* const k = keyspace_for(r.keyspace, r.to)) k->admit(std::move(r));
 }
@@ -105,17 +97,11 @@ void keyspace_set::answer_question(write_request r) {
   if (keyspace* const k = keyspace_for(r.keyspace, r.to)) k->answer_question(std::move(r));
 }
 
-void keyspace_set::copy_further_group(const client::snapshot_request& r, snapshot_receiver done) {
-  copy_from_group(context_, further_, r, std::move(done));
-}
-
 void keyspace_set::room_returned() {
-  default_.room_returned();
   turns_.each_active([](keyspace& k) { k.room_returned(); });
 }
 
 void keyspace_set::retry_reads() {
-  default_.retry_reads();
   turns_.each_active([](keyspace& k) { k.retry_reads(); });
 }
 
@@ -134,12 +120,8 @@ void keyspace_set::reads_confirmed(std::uint64_t number, std::optional<log_index
 
 void keyspace_set::maintain_memory() {
   queues_.count_memory();
-  const memory_budget& memory = queues_.memory();
-  const std::string why = memory.objection();
-  if (context_.group == wire::first_group && std::exchange(memory_full_, !why.empty()) == why.empty())
-    context_.turn.observer.memory_full(why);
-  const std::uint64_t most = memory.history_bytes_max();
-  if (most >= queues_.stored_bytes() || !context_.log->serving_term()) return;
+  const std::uint64_t most = queues_.memory().history_bytes_max();
+  if (most >= queues_.stored_bytes() || !context_.log.serving_term()) return;
   table_.each([&](tenant& t) { // an idle keyspace does not compact by itself
     if (t.the_keyspace().store().history_bytes() > most) turns_.wake(t);
   });
@@ -149,7 +131,6 @@ void keyspace_set::maintain() {
   maintain_memory();
   default_.maintain();
   table_.maintain();
-  office_.maintain();
   std::erase_if(rounds_, [this](const auto& round) { // the question or its answer was lost
     return std::ranges::none_of(round.second, [this](const auto& asked) {
       tenant* const t = table_.get(asked.first);
@@ -163,7 +144,7 @@ void keyspace_set::open_when_ready() {
 }
 
 void keyspace_set::follow_standing() {
-  const command_log& log = *context_.log;
+  const command_log& log = context_.log;
   const standing now{.leads_in = log.leads_and_is_current() ? log.serving_term() : term(),
                      .leaderless = context_.turn.leader.missed(default_.now()),
                      .ready = default_.ready().holds()};
@@ -181,7 +162,7 @@ void keyspace_set::ask_ordering() {
   turns_.ask_ordering();
   if (context_.asking.empty()) return;
   rounds_.emplace(++last_round_, std::exchange(context_.asking, {}));
-  context_.log->confirm_reads(last_round_);
+  context_.log.confirm_reads(last_round_);
 }
 
 bool keyspace_set::apply_some() {
@@ -193,7 +174,7 @@ bool keyspace_set::apply_some() {
   queues_.look();
   if (!default_worked && !others_worked && measured_ == queues_.reached()) return false;
   stages.slice_ends(std::exchange(measured_, queues_.reached()), queues_.reached());
-  context_.log->applied();
+  context_.log.applied();
   default_.follow_log();
   if (default_.ready().holds() != standing_.ready) follow_standing();
   return true;
@@ -209,14 +190,18 @@ void keyspace_set::serve(coro::duration budget) {
   turns_.serve(budget / 2);
 }
 
+bool keyspace_set::has_pages_left() const {
+  bool any = false;
+  each([&any](const keyspace& k) { any = any || k.has_pages_left(); });
+  return any;
+}
+
 void keyspace_set::stopped_leading() {
-  default_.stopped_leading();
-  table_.each([](tenant& t) { t.the_keyspace().stopped_leading(); });
+  each([](keyspace& k) { k.stopped_leading(); });
 }
 
 void keyspace_set::state_lost() {
-  default_.state_lost();
-  table_.each([](tenant& t) { t.the_keyspace().state_lost(); });
+  each([](keyspace& k) { k.state_lost(); });
 }
 
 } // namespace quorumd::node

@@ -1,8 +1,7 @@
 #pragma once
 
 #include "daemon/node/keyspace/state_machine.hpp"
-#include "daemon/node/keyspace/tenants/catalog_desk.hpp"
-#include "daemon/node/keyspace/tenants/catalog_office.hpp"
+#include "daemon/node/keyspace/tenants/catalog_service.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -25,7 +24,7 @@ struct keyspace_totals {
   std::uint64_t leases = 0;
   std::uint64_t watches = 0;
   std::uint64_t full = 0;   ///< keyspaces at their quota
-  std::uint64_t visits = 0; ///< see tenant_turns
+  std::uint64_t visits = 0; ///< see keyspace_scheduler
 
   keyspace_totals& operator+=(const keyspace_totals& other) {
     count += other.count;
@@ -43,24 +42,34 @@ struct keyspace_totals {
 /// `default` takes part in every turn, and the others only while they have work. Belongs to the group's loop.
 class keyspace_set final : public state_machine {
  public:
-  struct seams {
-    password_hasher* passwords = nullptr;
-    keyspace_host* host = nullptr;
-    kv::options store{};
-    std::function<void(std::function<void()>)> later{};
-    std::function<void(std::shared_ptr<void>)> discard{};
-    group_id group = wire::first_group;
-    group_caller further{};
-    std::function<std::string()> trouble_elsewhere{};
+  /// The state at the start of this member.
+  struct origin {
+    applier::state state;
+    readiness::options member;
+    bool witness = false;
   };
+  struct dependencies {
+    keyspace_host& host;
+    password_hasher* passwords;
+    coro::worker* worker;
+    kv::options store; ///< for new keyspaces
+  };
+  struct consensus {
+    command_log& log;
+    cluster_view& cluster;
+  };
+  /// Makes the ordering, which needs the state, before the keyspaces, which need the ordering. It may call only the
+  /// functions of the state_machine that return the state.
+  using connector = std::function<consensus(state_machine&)>;
 
-  keyspace_set(const keyspace_options& o, const turn_context& c, seams s, keyspace::origin from);
-  /// See keyspace.
-  void connect(command_log& log, cluster_view& cluster);
+  keyspace_set(const keyspace_options& o, const turn_context& c, const dependencies& d, origin from,
+               const connector& connect);
 
   [[nodiscard]] keyspace& of_default() { return default_; }
   [[nodiscard]] const keyspace& of_default() const { return default_; }
-  [[nodiscard]] const keyspace_directory& directory() const { return table_; }
+  [[nodiscard]] const tenant_table& tenants() const { return table_; }
+  [[nodiscard]] catalog_service& the_catalog() { return catalog_; }
+  [[nodiscard]] tenant_context& context() { return context_; }
   [[nodiscard]] keyspace_totals totals() const;
 
   // --- for the group: see keyspace ---
@@ -68,12 +77,11 @@ class keyspace_set final : public state_machine {
   void admit(read_request r);
   void room_returned();
   void maintain();
-  /// Answers the requests that wait for another group. The admission is closed.
-  void end() { office_.maintain(); }
   void maintain_as_leader() { default_.maintain_as_leader(context_.turn.clock.tick() * turn_clock::maintenance_ticks); }
   void ask_ordering();
   [[nodiscard]] bool apply_some();
   void serve(coro::duration budget);
+  [[nodiscard]] bool has_pages_left() const;
   [[nodiscard]] coro::time_point due() const { return std::min(default_.due(), turns_.due()); }
   [[nodiscard]] apply_queues& queues() override { return queues_; }
 
@@ -86,22 +94,11 @@ class keyspace_set final : public state_machine {
     friend bool operator==(const standing&, const standing&) = default;
   };
 
-  applier& state_to_change() override { return default_.state_to_change(); }
+  applier& state_to_change() override { return state_; }
   pending_table& pending() override { return pending_; }
-  [[nodiscard]] const readiness& ready() const override { return default_.ready(); }
+  [[nodiscard]] const readiness& ready() const override { return ready_; }
   account_service& accounts() override { return default_.accounts(); }
-  std::vector<kv::watched_range> watchers_of(std::string_view key, std::size_t named_max) override {
-    return default_.watchers_of(key, named_max);
-  }
-  void ask_keyspaces(const client::keyspace_request& r, const credentials_ref& by, coro::time_point deadline,
-                     keyspaces_receiver done) override {
-    if (context_.group == wire::first_group)
-      office_.ask(r, by, deadline, std::move(done));
-    else
-      desk_.ask(r, deadline, std::move(done));
-  }
   [[nodiscard]] std::size_t groups_wanted() const override { return table_.listed().groups(); }
-  void copy_further_group(const client::snapshot_request& r, snapshot_receiver done) override;
   void answer_question(write_request r) override;
   void reads_confirmed(std::uint64_t number, std::optional<log_index> index) override;
   void retry_reads() override;
@@ -109,6 +106,12 @@ class keyspace_set final : public state_machine {
   void stopped_leading() override;
   void state_lost() override;
 
+  /// Calls f with every keyspace, also with those that sleep.
+  template <class F>
+  void each(F f) const {
+    f(context_.of_default);
+    table_.each([&f](tenant& t) { f(t.the_keyspace()); });
+  }
   /// Wakes the request's keyspace. Null: there is none, and the request has failed.
   [[nodiscard]] keyspace* keyspace_for(kv::keyspace_id id, const reply_to& to);
   void open_when_ready();
@@ -116,19 +119,18 @@ class keyspace_set final : public state_machine {
   void follow_standing();
   [[nodiscard]] keyspace_options with_one_counter(keyspace_options o);
 
-  std::vector<applier::tenant_store> recovered_; ///< until connect()
+  std::vector<applier::tenant_store> recovered_; ///< until the constructor ends
   std::uint64_t deliveries_ = 0;                 ///< see kv::watch_hub_options
   pending_table pending_;
-  keyspace default_;
+  applier state_; ///< the store of `default`, and the members
+  readiness ready_;
   apply_queues queues_;
+  const consensus consensus_;
+  keyspace default_;
   tenant_context context_;
-  tenant_turns turns_;
+  keyspace_scheduler turns_;
   tenant_table table_;
-  catalog_desk desk_;
-  const group_caller further_;
-  const std::function<std::string()> trouble_elsewhere_;
-  catalog_office office_;    ///< only the first group uses it
-  bool memory_full_ = false; ///< as the observer was told last
+  catalog_service catalog_;
   standing standing_;
   log_index measured_; ///< the stage_recorder and the ordering know that the queues have come so far
   std::map<std::uint64_t, read_round> rounds_;

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "daemon/kv/watch.hpp"
-#include "daemon/node/common/members/cluster_view.hpp"
 #include "daemon/node/common/members/member_answer.hpp"
 #include "daemon/node/common/requests/pending_table.hpp"
 #include "daemon/node/common/requests/request.hpp"
@@ -32,17 +31,9 @@ class state_machine {
   [[nodiscard]] virtual const readiness& ready() const = 0;
   /// Decides who may change the cluster.
   [[nodiscard]] virtual account_service& accounts() = 0;
-  /// See kv::watch_hub::watching().
-  [[nodiscard]] virtual std::vector<kv::watched_range> watchers_of(std::string_view key, std::size_t named_max) = 0;
-
-  /// See cluster_view.
-  virtual void ask_keyspaces(const client::keyspace_request& r, const credentials_ref& by, coro::time_point deadline,
-                             keyspaces_receiver done) = 0;
 
   /// The number of groups that the catalog names; 0: none yet.
   [[nodiscard]] virtual std::size_t groups_wanted() const = 0;
-  /// Passes the request on to the group that it names.
-  virtual void copy_further_group(const client::snapshot_request& r, snapshot_receiver done) = 0;
 
   /// Takes a write that another member forwarded.
   virtual void admit(write_request r) = 0;

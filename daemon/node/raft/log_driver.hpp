@@ -38,6 +38,7 @@ class log_driver {
     coro::event& wake;   ///< the core has something to say
     coro::task_group& tasks;
     coro::fatal_hook& fatal;
+    coro::duration slow_write = coro::duration::max();
   };
   explicit log_driver(const seams& s)
       : seams_(s) {}
@@ -52,9 +53,9 @@ class log_driver {
   void save_commit();
   /// The commit index of the last save_commit() that is complete. A restart applies the log at least so far.
   [[nodiscard]] log_index saved_commit() const { return saved_commit_; }
-  /// The duration of a recent write.
-  [[nodiscard]] coro::duration last_write() const { return last_write_; }
-  /// Calls `done` when last_write() is current. An idle log gets a write for that. Replaces an earlier `done`.
+  /// Whether a recent write took longer than `slow_write`.
+  [[nodiscard]] bool is_slow() const { return last_write_ > seams_.slow_write; }
+  /// Calls `done` when is_slow() is current. An idle log gets a write for that. Replaces an earlier `done`.
   void time_write(std::function<void()> done);
   /// Reads old entries for the core.
   void load(const raft::load_request& r) { seams_.tasks.spawn(read(r)); }

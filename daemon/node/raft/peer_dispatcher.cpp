@@ -15,6 +15,7 @@ void peer_dispatcher::take(peer_event& e) {
   case peer_event::kind::down:
     p.up = false;
     end_stream(e.from);
+    seams_.cluster.supervisor().stream_changed(e);
     break;
   case peer_event::kind::full:
     context_.core.set_writable(e.from, false);
@@ -28,7 +29,7 @@ void peer_dispatcher::take(peer_event& e) {
     for (wire::peer_message& m : e.messages) std::visit([&](auto& body) { receive(e.from, std::move(body)); }, m);
     break;
   case peer_event::kind::removed:
-    seams_.cluster.told_removed(e.members_index);
+    seams_.cluster.supervisor().stream_changed(e);
     break;
   }
 }
@@ -47,7 +48,7 @@ void peer_dispatcher::begin_stream(peer_event& e, peer_state& p) {
   seams_.snapshots.peer_began(e.from);
   context_.core.stream_began(e.from);
   seams_.timing.stream_began(e.from, e.boot);
-  seams_.cluster.stream_began(e.from);
+  seams_.cluster.supervisor().stream_changed(e);
   // A member may lose its first disk before that is on record, and come again with another one.
   if (another_disk && !p.refused) context_.core.replaced(e.from);
   if (context_.soft.leader == e.from) seams_.writes.retry();
@@ -56,7 +57,6 @@ void peer_dispatcher::begin_stream(peer_event& e, peer_state& p) {
 void peer_dispatcher::end_stream(node_id peer) {
   seams_.writes.stream_lost(peer);
   seams_.snapshots.peer_lost(peer);
-  seams_.cluster.stream_lost(peer);
   context_.core.unreachable(peer);
   context_.core.stream_reset(peer);
 }
@@ -66,7 +66,7 @@ void peer_dispatcher::receive(node_id from, wire::raft_message m) {
   if (const auto* r = std::get_if<raft::append_response>(&m.body); r != nullptr && r->accepted) {
     const std::chrono::microseconds held(r->held_us);
     context_.stages.acknowledged(from, r->match, held);
-    if (r->held_us != 0) context_.peers[from].slow_disk = context_.is_slow(held);
+    if (r->held_us != 0) context_.peers[from].slow_disk = held > context_.slow_write();
   }
   // A node that stops, or whose state is corrupt, takes no leadership.
   const admission& a = context_.admitted;

@@ -53,8 +53,8 @@ class peer_dispatcher {
   void receive(node_id, const wire::hotstuff_message&) {} // no member of a Raft cluster sends one
   void receive(node_id from, const wire::status_query& m) { seams_.cluster.take(from, m); }
   void receive(node_id from, const wire::status_answer& m) { seams_.cluster.take(from, m); }
-  void receive(node_id from, const wire::relay_request& m) { seams_.cluster.take(from, m); }
-  void receive(node_id from, const wire::relay_reply& m) { seams_.cluster.take(from, m); }
+  void receive(node_id from, const wire::relay_request& m) { seams_.cluster.supervisor().take(from, m); }
+  void receive(node_id from, const wire::relay_reply& m) { seams_.cluster.supervisor().take(from, m); }
 
   const raft_context context_;
   const seams seams_;

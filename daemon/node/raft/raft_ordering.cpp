@@ -12,7 +12,7 @@ namespace {
 constexpr int successor_timeouts = 3; // election timeouts for a member to take over from a leader that stops
 } // namespace
 
-raft_ordering::raft_ordering(const raft_ordering_options& o, raft_seams s, const turn_context& turn,
+raft_ordering::raft_ordering(const raft_ordering_options& o, raft_resources s, const turn_context& turn,
                              state_machine& machine, const raft::initial_state& recovered)
     : options_(o)
     , outside_(std::move(s))
@@ -22,19 +22,15 @@ raft_ordering::raft_ordering(const raft_ordering_options& o, raft_seams s, const
     , soft_(core_.soft())
     , proposer_(core_, state_)
     , view_(core_, options_.raft.joined_at)
-    , context_{turn, options_, outside_, machine, state_, core_, soft_, peers_, proposer_}
+    , health_(turn, outside_, machine, options_.corrupt)
+    , context_{turn, options_, outside_, machine, state_, core_, soft_, peers_, proposer_, health_}
     , timing_(options_.timing, options_.raft,
               {.loop = turn.loop,
                .core = core_,
                .transport = outside_.transport,
                .peers = peers_,
                .observer = turn.observer})
-    , cluster_(context_,
-               {.timing = timing_,
-                .copies = [this]() -> snapshot_copies& { return snapshots_.copies(); },
-                .log = [this]() -> log_driver& { return log_; },
-                .corrupted = [this] { snapshots_.state_lost(context_.admitted.corrupt()); }},
-               recovered.configurations)
+    , cluster_(context_, {.timing = timing_, .snapshots = snapshots_, .log = log_}, recovered.configurations)
     , levels_({.self = options_.raft.self,
                .core = core_,
                .soft = soft_,
@@ -74,11 +70,10 @@ raft_ordering::raft_ordering(const raft_ordering_options& o, raft_seams s, const
             .pace = snapshots_.pace(),
             .wake = turn.wake,
             .tasks = turn.tasks,
-            .fatal = turn.fatal})
+            .fatal = turn.fatal,
+            .slow_write = context_.slow_write()})
     , dispatcher_(context_, {.timing = timing_, .writes = writes_, .cluster = cluster_, .snapshots = snapshots_})
-    , successors_(election_timeout() * successor_timeouts) {
-  cluster_.follow_members();
-}
+    , successors_(election_timeout() * successor_timeouts) {}
 
 void raft_ordering::start() {
   outside_.wal.attach(options_.raft.group, context_.loop, *this);
@@ -102,19 +97,14 @@ void raft_ordering::end_input(bool asked) {
   if (asked) timing_.asked();
   timing_.apply();
   for (; ticks_owed_ != 0; --ticks_owed_) core_.tick();
-  if (!context_.has_siblings()) return;
-  core_.align_heartbeats(context_.clock.align());
-  cluster_.keep_groups_together();
+  cluster_.supervisor().end_input();
 }
 
 void raft_ordering::maintain() {
   snapshots_.maintain();
-  cluster_.maintain_requests();
   if (soft_.leader) writes_.retry();
-  const bool accepting = outside_.wal.accepting_puts();
-  if (std::exchange(accepting_puts_, accepting) != accepting)
-    context_.observer.space_changed(accepting, outside_.wal.space().message);
-  cluster_.maintain_members();
+  health_.maintain();
+  cluster_.maintain();
 }
 
 void raft_ordering::confirm_reads(std::uint64_t number) {
@@ -124,8 +114,8 @@ void raft_ordering::confirm_reads(std::uint64_t number) {
 }
 
 std::uint32_t raft_ordering::idle_ticks() const {
-  if (cluster_.awaits_first_leader()) return 1;
-  const std::uint32_t ticks = std::min(core_.quiet_ticks() + 1, timing_.sleep_ticks_max());
+  const std::uint32_t ticks =
+      std::min({core_.quiet_ticks() + 1, timing_.sleep_ticks_max(), cluster_.supervisor().idle_ticks()});
   return cluster_.asked() ? std::min(ticks, context_.clock.until_next(turn_clock::maintenance_ticks)) : ticks;
 }
 
@@ -159,7 +149,7 @@ void raft_ordering::carry_out(raft::ready& r) {
   for (const node_id to : r.snapshots) snapshots_.send(to, core_.soft().term);
   if (r.soft) follow(*r.soft);
   if (r.members) {
-    cluster_.core_changed_members();
+    cluster_.admin().members_changed();
     cluster_.follow_members();
   }
 }
@@ -211,7 +201,7 @@ void raft_ordering::applied() {
 void raft_ordering::replace_state(applier::state received) {
   context_.machine.replace_state([&] { snapshots_.replace(std::move(received)); });
   follow_state();
-  cluster_.core_changed_members();
+  cluster_.admin().members_changed();
   cluster_.follow_members();
   snapshots_.replaced();
 }

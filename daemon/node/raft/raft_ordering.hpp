@@ -11,6 +11,7 @@
 #include "daemon/node/raft/raft_view.hpp"
 #include "daemon/node/raft/raft_writes.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -21,10 +22,15 @@ namespace quorumd::node {
 /// loop.
 class raft_ordering final : public ordering, private storage::completion {
  public:
-  raft_ordering(const raft_ordering_options& o, raft_seams s, const turn_context& turn, state_machine& machine,
+  raft_ordering(const raft_ordering_options& o, raft_resources s, const turn_context& turn, state_machine& machine,
                 const raft::initial_state& recovered);
 
-  // For the simulator's checks.
+  // For the supervisor, and for the simulator's checks.
+  [[nodiscard]] const raft_context& context() const { return context_; }
+  [[nodiscard]] log_driver& log() { return log_; }
+  [[nodiscard]] std::uint32_t election_ticks() const {
+    return std::max(timing_.patience_ticks(), options_.raft.election_ticks);
+  }
   [[nodiscard]] const raft::core& core() const { return core_; }
   [[nodiscard]] const raft::soft_state& soft() const { return soft_; }
   [[nodiscard]] raft_cluster& members() { return cluster_; }
@@ -42,7 +48,7 @@ class raft_ordering final : public ordering, private storage::completion {
   bool proceed() override;
   void end_output() override {
     snapshots_.drop_unwanted();
-    cluster_.post_members();
+    cluster_.supervisor().end_output();
   }
   coro::time_point writes_due() override { return writes_.due(); }
   [[nodiscard]] std::uint32_t idle_ticks() const override;
@@ -76,7 +82,7 @@ class raft_ordering final : public ordering, private storage::completion {
   [[nodiscard]] coro::duration election_timeout() const { return context_.clock.tick() * options_.raft.election_ticks; }
 
   const raft_ordering_options options_;
-  const raft_seams outside_;
+  const raft_resources outside_;
   const log_index recovered_commit_;
   applier& state_;
   raft::core core_;
@@ -84,6 +90,7 @@ class raft_ordering final : public ordering, private storage::completion {
   peer_map peers_;
   raft_proposer proposer_;
   raft_view view_;
+  replica_health health_;
   const raft_context context_;
 
   timing_service timing_;
@@ -96,7 +103,6 @@ class raft_ordering final : public ordering, private storage::completion {
 
   raft::ready ready_;              ///< the output that is carried out now
   std::uint32_t ticks_owed_ = 0;   ///< the core counts these after this turn's messages
-  bool accepting_puts_ = true;     ///< as the observer was told last
   hand_over successors_;           ///< while this member departs
   coro::time_point election_ends_; ///< likewise
 };

@@ -37,16 +37,17 @@ class apply_queues {
     ~owner() = default;
   };
 
-  apply_queues(applier& of_default, pending_table& pending, sink_set& sinks)
+  /// The stores count in `memory`, the node's budget.
+  apply_queues(applier& of_default, pending_table& pending, sink_set& sinks,
+               std::shared_ptr<memory_budget> memory = std::make_shared<memory_budget>())
       : default_{.state = &of_default}
       , pending_(pending)
       , sinks_(sinks)
+      , memory_(std::move(memory))
       , reached_(of_default.applied()) {}
 
   // --- for the owner ---
   void set_owner(owner& o) { owner_ = &o; }
-  /// The stores count in the node's budget. Call it before the first count_memory().
-  void set_memory(std::shared_ptr<memory_budget> m) { memory_ = std::move(m); }
   /// Tells the budget the size of the stores.
   void count_memory() {
     if (const std::uint64_t now = stored_bytes(); now != counted_bytes_)
@@ -122,7 +123,7 @@ class apply_queues {
   pending_table& pending_;
   sink_set& sinks_;
   owner* owner_ = nullptr;
-  std::shared_ptr<memory_budget> memory_ = std::make_shared<memory_budget>();
+  const std::shared_ptr<memory_budget> memory_;
   std::uint64_t counted_bytes_ = 0; ///< this group's part of the budget
   bool shared_ = false;
   log_index reached_;

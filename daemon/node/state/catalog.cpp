@@ -14,7 +14,7 @@
 namespace quorumd::node {
 namespace {
 
-constexpr std::string_view names = "name/";
+constexpr std::string_view name_keys = "name/";
 constexpr std::string_view certificate_names = "certificate/";
 constexpr std::string_view groups_key = "groups";
 
@@ -24,7 +24,7 @@ std::string key_of(std::string_view prefix, std::string_view name) {
 
 std::optional<catalog::item> item_of(const kv::key_value_view& stored) {
   auto record = client::decode_keyspace(stored.value);
-  if (!record || record->name != stored.key.substr(names.size())) return std::nullopt;
+  if (!record || record->name != stored.key.substr(name_keys.size())) return std::nullopt;
   if (!record->group || record->group.value() > wire::groups_max) return std::nullopt;
   const kv::keyspace_id id(stored.create_revision.value() * wire::groups_max + record->group.value() - 1);
   return catalog::item{id, std::move(*record), stored.mod_revision};
@@ -57,13 +57,13 @@ kv::key_values catalog::below(std::string_view prefix) const {
 }
 
 std::optional<catalog::item> catalog::find(std::string_view name) const {
-  const auto stored = get(key_of(names, name));
+  const auto stored = get(key_of(name_keys, name));
   return stored ? item_of(*stored) : std::nullopt;
 }
 
 std::optional<std::vector<catalog::item>> catalog::all() const {
   std::vector<item> items;
-  for (const kv::key_value_view& stored : below(names)) {
+  for (const kv::key_value_view& stored : below(name_keys)) {
     auto one = item_of(stored);
     if (!one) return std::nullopt;
     items.push_back(std::move(*one));
@@ -97,7 +97,7 @@ std::uint64_t catalog::vanished_changes() const {
   std::set<revision> claims; // one change may claim several certificates
   for (const kv::key_value_view& stored : below(certificate_names)) claims.insert(stored.mod_revision);
   std::uint64_t present = claims.size() + get(groups_key).value_or(kv::key_value_view()).version;
-  for (const kv::key_value_view& stored : below(names)) present += stored.version;
+  for (const kv::key_value_view& stored : below(name_keys)) present += stored.version;
   return store_->current().value() - 1 - present;
 }
 
@@ -119,7 +119,7 @@ proposal catalog::write(chunk_arena& arena, std::span<const std::string> keys,
 
 proposal catalog::change(chunk_arena& arena, std::string_view name,
                          const std::optional<client::keyspace_record>& to) const {
-  const std::array keys{key_of(names, name)};
+  const std::array keys{key_of(name_keys, name)};
   return to ? write(arena, keys, client::encode_keyspace(*to)) : write(arena, keys, std::nullopt);
 }
 
@@ -140,7 +140,7 @@ catalog::subjects catalog::subjects_of(std::span<const std::byte> payload) {
   const auto* const t = command ? std::get_if<kv::txn>(&command->what) : nullptr;
   if (t == nullptr) return all;
   for (const kv::compare& c : t->compares) {
-    if (c.key.starts_with(names)) all.keyspace = c.key.substr(names.size());
+    if (c.key.starts_with(name_keys)) all.keyspace = c.key.substr(name_keys.size());
     if (c.key.starts_with(certificate_names)) all.certificates.emplace_back(c.key.substr(certificate_names.size()));
   }
   return all;

@@ -5,6 +5,7 @@
 #include "daemon/node/common/measuring/stage_recorder.hpp"
 #include "daemon/node/common/members/membership.hpp"
 #include "daemon/node/common/members/node_observer.hpp"
+#include "daemon/node/common/members/peer_registry.hpp"
 #include "daemon/node/common/requests/command_log.hpp"
 #include "daemon/node/common/requests/pending_table.hpp"
 #include "daemon/node/common/requests/sink_set.hpp"
@@ -115,6 +116,22 @@ struct idle_log : command_log {
   [[nodiscard]] bool leads_and_is_current() const override { return false; }
 };
 
+/// Fails the test if a part of a keyspace asks for anything.
+struct closed_entry : request_entry {
+  void admit(write_request) override { FAIL_CHECK("an unexpected write"); }
+  void admit(read_request) override { FAIL_CHECK("an unexpected read"); }
+  void later(std::function<void()>) override { FAIL_CHECK("unexpected work for the next turn"); }
+};
+
+struct fake_registry final : peer_registry {
+  std::vector<std::string> refused;
+
+  void admit(const membership&, const std::vector<wire::member>&) override {}
+  void admit(log_index, const std::vector<wire::member>&) override {}
+  void refuse(node_id, const std::string& why) override { refused.push_back(why); }
+  [[nodiscard]] std::vector<wire::member> reachable() const override { return {}; }
+};
+
 /// A loop on virtual time, and a state machine that applies commands as if a majority had committed them.
 struct state_world : coro::test::manual, observer {
   explicit state_world(const roster& members = {})
@@ -137,6 +154,7 @@ struct state_world : coro::test::manual, observer {
     r.look();
     return r;
   }();
+  closed_entry no_entry;
   account_service accounts{{},
                            nullptr,
                            {.loop = loop,
@@ -147,7 +165,8 @@ struct state_world : coro::test::manual, observer {
                             .observer = *this,
                             .sinks = sinks,
                             .stages = stages,
-                            .wake = wake}};
+                            .wake = wake,
+                            .entry = no_entry}};
 
   void apply(entry_kind kind, std::span<const std::byte> payload, term in = term(1)) {
     std::vector<entry> committed{entry::make(g1, in, state.applied().next(), kind, payload)};

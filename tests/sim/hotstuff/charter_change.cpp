@@ -36,7 +36,7 @@ void charter_change::approve() {
     const node::core_driver* const driver = driver_of(cluster_.machine_of(m.machine_id()));
     if (driver == nullptr || has_changed(m) || driver->book().approval_of(m.id())) continue;
     cluster_.the_node(m.machine_id()).call([r](node::keyspace& k) {
-      k.cluster().ask_charter(r, {}, k.now() + 1s, [](const node::charter_answer&) {});
+      k.cluster().administration().charter->ask_charter(r, {}, k.now() + 1s, [](const node::charter_answer&) {});
     });
   }
 }

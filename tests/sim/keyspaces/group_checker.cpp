@@ -8,11 +8,10 @@
 namespace quorumd::sim {
 
 std::vector<replica> replicas_of(node::node& n) {
-  std::vector<replica> all{{wire::first_group, n.the_group(), n.the_raft().core()}};
-  for (std::uint64_t number = 2; number <= n.board().members()->groups.count; ++number)
-    if (const node::further_group* const g = n.further_groups().running(group_id(number)))
-      all.push_back({group_id(number), g->the_group(),
-                     static_cast<const node::raft_ordering&>(g->the_group().the_ordering()).core()});
+  std::vector<replica> all;
+  for (std::uint64_t number = 1; number <= n.groups().count(); ++number)
+    if (node::group* const g = n.groups().running(group_id(number)))
+      all.push_back({group_id(number), *g, static_cast<const node::raft_ordering&>(g->the_ordering()).core()});
   return all;
 }
 

@@ -30,7 +30,7 @@ void steady_writer::write() {
   node::node& asked = cluster_.the_node(running[asked_ % running.size()]);
   one[0].deadline = clock_.now() + 5s;
   one[0].command = kv::encode_command(arena_, kv::put{.key = key, .value = value_, .lease = {}});
-  asked.submit(one);
+  asked.the_group().submit(one);
 }
 
 void steady_writer::wrote(const node::reply_to&, const kv::result<kv::reply>&) {

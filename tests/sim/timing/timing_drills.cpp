@@ -96,8 +96,8 @@ void timing_drills::hear_leader_late() {
   if (!good()) return;
   const std::vector<node_id> others = followers();
   cluster_.the_node(before.leader).call([to = name_of(others[0])](node::keyspace& space) {
-    space.cluster().transfer_leadership({to}, node::at_follower::refuse, {}, space.now() + 1s,
-                                        [](const node::member_answer&) {});
+    space.cluster().administration().members->transfer_leadership({to}, node::at_follower::refuse, {}, space.now() + 1s,
+                                                                  [](const node::member_answer&) {});
   });
   rest(100ms);
   expect(cluster_.leader() == others[0] && timing(others[1]).patience <= configured_,
@@ -112,7 +112,8 @@ void timing_drills::remove_patient_member() {
   const client::member_change c{.action = client::member_action::remove,
                                 .members = {{.name = name_of(patient), .address = {}, .new_name = {}}}};
   cluster_.the_node(leader).call([c](node::keyspace& space) {
-    space.cluster().change_members(c, {}, space.now() + 1s, [](const node::member_answer&) {});
+    space.cluster().administration().members->change(c, node::at_follower::forward, {}, space.now() + 1s,
+                                                     [](const node::member_answer&) {});
   });
   expect(until_([&] { return timing(leader).patience == configured_; }, 300 * options_.minute),
          "the patience of a removed member still counts");

@@ -32,6 +32,14 @@ struct keyspaces_answer {
 };
 using keyspaces_receiver = std::function<void(const keyspaces_answer&)>;
 
+/// The answer to a client that copies a snapshot. The views are valid until the receiver returns.
+struct snapshot_answer {
+  wire::request_errc error = wire::request_errc::none;
+  std::string text; ///< why, and what to do
+  client::snapshot_reply reply;
+};
+using snapshot_receiver = std::function<void(const snapshot_answer&)>;
+
 /// Another member's answer to a request that was passed on. Its views are valid until the receiver returns.
 using relayed_reply = std::variant<client::client_error, client::members_reply, client::metrics_reply,
                                    client::watchers_reply, client::links_reply>;

@@ -12,12 +12,9 @@ namespace quorumd::node {
 
 /// The places where requests wait, in the order in which their requests are given up.
 enum class waits_for : std::uint8_t {
-  password, ///< the hash of a password
   commit,   ///< proposed, and not applied yet
   leader,   ///< forwarded
-  read,     ///< its index, or its turn to be served
-  lease,    ///< a change of its lease in the log
-  tenant,   ///< a password, a read or a lease in a keyspace other than `default`
+  keyspace, ///< the hash of a password, the index or the turn of a read, or a change of a lease
   proposal, ///< a leader, or its turn to be proposed
 };
 

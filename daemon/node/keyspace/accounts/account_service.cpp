@@ -21,20 +21,18 @@ std::size_t encoded_bytes(const kv::auth_answer& a) {
 } // namespace
 
 account_service::account_service(const password_desk::options& o, password_hasher* h, seams s)
-    : seams_(std::move(s))
+    : seams_(s)
     , guard_(seams_.state, seams_.observer)
     , gate_({.loop = seams_.loop,
              .state = seams_.state,
              .ready = seams_.ready,
              .log = seams_.log,
              .sinks = seams_.sinks,
-             .read = seams_.read,
-             .write = seams_.write,
-             .later = seams_.later},
+             .entry = seams_.entry},
             guard_)
     , passwords_(
           o, h,
-          {.loop = seams_.loop, .guard = guard_, .sinks = seams_.sinks, .wake = seams_.wake, .propose = seams_.write}) {
+          {.loop = seams_.loop, .guard = guard_, .sinks = seams_.sinks, .wake = seams_.wake, .entry = seams_.entry}) {
   applied();
 }
 
@@ -98,11 +96,11 @@ void account_service::maintain() {
   if (used.empty() || seams_.admitted.is_closed()) return;
   kv::note_tokens n{.tokens = {used.begin(), used.end()}};
   const kv::command c = kv::auth_command{std::move(n)};
-  seams_.write({.to = {},
-                .deadline = seams_.loop.now() + note_patience,
-                .command = kv::encode_command(arena_, c),
-                .grows = false,
-                .level = kv::auth_level});
+  seams_.entry.admit(write_request{.to = {},
+                                   .deadline = seams_.loop.now() + note_patience,
+                                   .command = kv::encode_command(arena_, c),
+                                   .grows = false,
+                                   .level = kv::auth_level});
 }
 
 void account_service::refuse(request_errc why, std::string_view /*detail*/) {

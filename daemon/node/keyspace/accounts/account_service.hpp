@@ -15,7 +15,6 @@
 #include "daemon/node/state/applier.hpp"
 
 #include <cstddef>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -36,11 +35,7 @@ class account_service final : public request_queue {
     sink_set& sinks;
     stage_recorder& stages;
     coro::event& wake; ///< another turn is due
-    // Both let a request in, as one of a client.
-    std::function<void(read_request)> read;
-    std::function<void(write_request)> write;
-    /// Runs the function in the next turn.
-    std::function<void(std::function<void()>)> later;
+    request_entry& entry;
   };
   /// Without a hasher, requests with passwords are refused.
   account_service(const password_desk::options& o, password_hasher* h, seams s);

@@ -28,7 +28,7 @@ kv::command command_of(const password_request& r, std::string_view hashed) {
 password_desk::password_desk(const options& o, password_hasher* h, seams s)
     : options_(o)
     , hasher_(h)
-    , seams_(std::move(s)) {}
+    , seams_(s) {}
 
 /// Finds the errors that need no look at the password.
 kv::result<void> password_desk::check(job& j) const {
@@ -207,12 +207,12 @@ void password_desk::log_in(const job& j) {
 }
 
 void password_desk::propose(const reply_to& to, const job& j, const kv::command& c) {
-  seams_.propose({.to = to,
-                  .deadline = j.deadline,
-                  .leader_by = j.deadline,
-                  .command = kv::encode_command(arena_, c, {}, caller_of(j.by)),
-                  .grows = false,
-                  .level = kv::auth_level});
+  seams_.entry.admit(write_request{.to = to,
+                                   .deadline = j.deadline,
+                                   .leader_by = j.deadline,
+                                   .command = kv::encode_command(arena_, c, {}, caller_of(j.by)),
+                                   .grows = false,
+                                   .level = kv::auth_level});
 }
 
 /// Returns where the answer goes: nowhere, if clear() has given one.

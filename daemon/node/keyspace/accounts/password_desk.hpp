@@ -5,6 +5,7 @@
 #include "coro/loop.hpp"
 #include "daemon/node/common/requests/credentials.hpp"
 #include "daemon/node/common/requests/request.hpp"
+#include "daemon/node/common/requests/request_entry.hpp"
 #include "daemon/node/common/requests/sink_set.hpp"
 #include "daemon/node/keyspace/accounts/access_guard.hpp"
 #include "daemon/node/keyspace/accounts/password_hasher.hpp"
@@ -65,8 +66,7 @@ class password_desk final : public reply_sink {
     access_guard& guard;
     sink_set& sinks;
     coro::event& wake; ///< another turn is due
-    /// Takes the command as a client's.
-    std::function<void(write_request)> propose;
+    request_entry& entry;
   };
   /// Without a hasher, every request is refused.
   password_desk(const options& o, password_hasher* h, seams s);

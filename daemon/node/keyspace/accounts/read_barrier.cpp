@@ -12,7 +12,7 @@ void read_barrier::add(work w, coro::time_point deadline, const reply_to& to) {
   any.range.count_only = true;
   any.range.skip_count = true;
   any.needs_data = false;
-  read_(std::move(any));
+  entry_.admit(std::move(any));
 }
 
 bool read_barrier::gone(const reply_to& to) const {
@@ -23,7 +23,7 @@ bool read_barrier::gone(const reply_to& to) const {
 }
 
 void read_barrier::answered(const reply_to& to, request_errc why) {
-  later_([this, id = to.id, why] {
+  entry_.later([this, id = to.id, why] {
     if (why == request_errc::none || failure_ == failure::ends_earlier) return run_up_to(id, why);
     if (const auto one = waiting_.extract(id)) one.mapped().what(why);
   });

@@ -2,6 +2,7 @@
 
 #include "coro/clock.hpp"
 #include "daemon/node/common/requests/request.hpp"
+#include "daemon/node/common/requests/request_entry.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -21,11 +22,9 @@ class read_barrier final : public reply_sink {
     ends_one,     ///< its own: each has a deadline of its own
     ends_earlier, ///< also all earlier work, so that the order holds
   };
-  /// `read` starts a linearizable read. `later` runs a function outside of the calls of this class.
-  read_barrier(failure f, std::function<void(read_request)> read, std::function<void(std::function<void()>)> later)
+  read_barrier(failure f, request_entry& way_in)
       : failure_(f)
-      , read_(std::move(read))
-      , later_(std::move(later)) {}
+      , entry_(way_in) {}
 
   /// The wait also ends when the client of `to` has left.
   void add(work w, coro::time_point deadline, const reply_to& to = {});
@@ -48,8 +47,7 @@ class read_barrier final : public reply_sink {
   void run_up_to(std::uint64_t id, request_errc why);
 
   const failure failure_;
-  std::function<void(read_request)> read_;
-  std::function<void(std::function<void()>)> later_;
+  request_entry& entry_;
   std::map<std::uint64_t, waiting> waiting_;
   std::uint64_t last_id_ = 0;
 };

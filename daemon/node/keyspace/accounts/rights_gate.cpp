@@ -18,11 +18,11 @@ constexpr auto command_time = std::chrono::seconds(5);
 } // namespace
 
 rights_gate::rights_gate(seams s, access_guard& guard)
-    : seams_(std::move(s))
+    : seams_(s)
     , guard_(guard)
-    , unready_(read_barrier::failure::ends_one, seams_.read, seams_.later)
-    , strict_(read_barrier::failure::ends_one, seams_.read, seams_.later)
-    , briefly_(read_barrier::failure::ends_earlier, seams_.read, seams_.later) {}
+    , unready_(read_barrier::failure::ends_one, seams_.entry)
+    , strict_(read_barrier::failure::ends_one, seams_.entry)
+    , briefly_(read_barrier::failure::ends_earlier, seams_.entry) {}
 
 bool rights_gate::is_late(const credentials_ref& by) const {
   if (!by || by->how != kv::caller::kind::token || by->token_at <= seams_.state.applied() + seams_.state.index_offset())
@@ -81,7 +81,7 @@ void rights_gate::when_current(read_barrier::work w, coro::time_point deadline, 
 }
 
 void rights_gate::open() {
-  if (!unready_.empty()) seams_.later([this] { unready_.clear(request_errc::none); });
+  if (!unready_.empty()) seams_.entry.later([this] { unready_.clear(request_errc::none); });
 }
 
 void rights_gate::end() {
@@ -117,7 +117,7 @@ void rights_gate::decide_when_current(write_request r, std::string token) {
     const auto allowed = guard_.check(c->by, held->by ? std::string_view(held->by->from) : "", &c->what);
     if (!allowed) return seams_.sinks.wrote(held->to, allowed.error());
     lets_in_ = true;
-    seams_.write(std::move(*held));
+    seams_.entry.admit(std::move(*held));
     lets_in_ = false;
   };
   strict_.add(decide_again, std::min(held->deadline, held->leader_by), held->to);

@@ -47,11 +47,7 @@ class rights_gate {
     const readiness& ready;
     const command_log& log;
     sink_set& sinks;
-    // Both let a request in, as one of a client.
-    std::function<void(read_request)> read;
-    std::function<void(write_request)> write;
-    /// Runs the function in the next turn.
-    std::function<void(std::function<void()>)> later;
+    request_entry& entry;
   };
   rights_gate(seams s, access_guard& guard);
 

@@ -19,7 +19,7 @@ void catalog_writer::store(proposal command, bool grows, coro::time_point deadli
   w.grows = grows;
   if (const auto no = context_.turn.admitted.objection_to(w)) return failed(w.to, no.why, no.detail);
   context_.turn.queues.expect(w.deadline);
-  context_.log->submit(std::move(w));
+  context_.log.submit(std::move(w));
 }
 
 void catalog_writer::wrote(const reply_to& to, const kv::result<kv::reply>& r) {

@@ -1,6 +1,7 @@
 #include "daemon/node/keyspace/tenants/tenant.hpp"
 
 #include "daemon/kv/version.hpp"
+#include "daemon/node/keyspace/keyspace_scheduler.hpp"
 
 #include <algorithm>
 #include <array>
@@ -11,12 +12,15 @@ namespace quorumd::node {
 namespace {
 
 /// To its clients, each keyspace is a cluster of its own.
-wire::local_identity identity_in(const keyspace_host* host, kv::keyspace_id id) {
-  if (host == nullptr) return {};
-  wire::local_identity self = host->self();
+wire::local_identity identity_in(const keyspace_host& host, kv::keyspace_id id) {
+  wire::local_identity self = host.self();
   self.members = {};
   self.cluster = cluster_id(kv::hash_of(std::array{self.cluster.value(), id.value()}) | 1);
   return self;
+}
+
+readiness::options as_ready_as(const readiness& first) {
+  return {.self = {}, .data = {}, .recovered = first.recovered(), .joined = first.joined(), .of_default = &first};
 }
 
 } // namespace
@@ -27,31 +31,23 @@ tenant::tenant(tenant_context& c, client::keyspace_record record, applier::tenan
     , record_(std::move(record))
     , self_(identity_in(c.host, id_))
     , log_(c, id_, record_.settings)
-    , keyspace_(make_keyspace(std::move(from.store)))
-    , cluster_(c.of_default, *keyspace_, id_, self_) {
-  keyspace_->connect(log_, cluster_);
-}
-
-tenant::~tenant() {
-  std::unique_ptr<kv::store> store = keyspace_->release();
-  keyspace_.reset();
-  if (discards_) context_.discard(std::move(store));
-}
-
-std::unique_ptr<keyspace> tenant::make_keyspace(std::unique_ptr<kv::store> store) {
-  const turn_context& t = context_.turn;
+    , state_(std::make_unique<applier>(applier::state{.store = std::move(from.store), .members = {}}, false, c.pending,
+                                       c.turn.sinks, static_cast<observer&>(*this), c.options.watches))
+    , ready_(as_ready_as(c.of_default.ready()), *state_)
+    , cluster_(c.of_default.cluster(), *state_, self_) {
+  const turn_context& t = c.turn;
   const turn_context own{t.loop,   t.wake,  t.tasks,    t.fatal,  *this,      t.clock,
                          t.stages, t.sinks, t.failures, t.queues, t.admitted, t.leader};
-  const readiness& first = context_.of_default.ready();
-  const auto later = [this](std::function<void()> f) { call([f = std::move(f)](keyspace&) { f(); }); };
-  return std::make_unique<keyspace>(
-      context_.options, own,
-      keyspace::seams{.passwords = context_.passwords, .pending = context_.pending, .later = later},
-      keyspace::origin{
-          .state = {.store = std::move(store), .members = {}},
-          .member =
-              {.self = {}, .data = {}, .recovered = first.recovered(), .joined = first.joined(), .of_default = &first},
-          .id = id_});
+  keyspace_ = std::make_unique<keyspace>(
+      c.options, own, keyspace::dependencies{id_, *state_, ready_, log_, cluster_, *this, c.pending, c.passwords});
+}
+
+/// The store goes last, because the keyspace and the applier refer to it.
+tenant::~tenant() {
+  keyspace_.reset();
+  std::unique_ptr<kv::store> store = state_->release().store;
+  state_.reset();
+  if (discards_) context_.discard(std::move(store));
 }
 
 void tenant::change(const client::keyspace_record& to) {
@@ -61,7 +57,7 @@ void tenant::change(const client::keyspace_record& to) {
 
 void tenant::call(std::function<void(keyspace&)> f) {
   context_.later([self = shared_from_this(), f = std::move(f)] {
-    self->context_.wake(*self);
+    self->context_.scheduler.wake(*self);
     f(*self->keyspace_);
   });
 }

@@ -15,7 +15,7 @@ namespace quorumd::node {
 /// group's loop, except for the functions of keyspace_host. It must end there.
 class tenant final : public keyspace_host, public std::enable_shared_from_this<tenant>, private observer {
  public:
-  /// Its place in tenant_turns.
+  /// Its place in keyspace_scheduler.
   struct schedule {
     bool active = false;
     bool applying = false;
@@ -42,25 +42,24 @@ class tenant final : public keyspace_host, public std::enable_shared_from_this<t
   // keyspace_host
   void submit(std::vector<write_request>& batch) override { pass_on(batch); }
   void submit(std::vector<read_request>& batch) override { pass_on(batch); }
-  void room_returned() override { context_.host->room_returned(); }
+  void room_returned() override { context_.host.room_returned(); }
   void call(std::function<void(keyspace&)> f) override;
   [[nodiscard]] keyspace& the_keyspace() override { return *keyspace_; }
-  [[nodiscard]] group_id group_number() const override { return context_.group; }
+  [[nodiscard]] group_id group_number() const override { return context_.host.group_number(); }
   [[nodiscard]] kv::keyspace_id keyspace_id() const override { return id_; }
   [[nodiscard]] std::string_view keyspace_name() const override { return record_.name; }
   [[nodiscard]] const leader_presence& leader() const override { return context_.turn.leader; }
   [[nodiscard]] const auth_view& auth() const override { return keyspace_->accounts().view(); }
   void audit(const audit_record& r) const override;
   [[nodiscard]] const wire::local_identity& self() const override { return self_; }
-  [[nodiscard]] std::vector<wire::member> members() const override { return context_.host->members(); }
+  [[nodiscard]] std::vector<wire::member> members() const override { return context_.host.members(); }
 
  private:
   template <class Request>
   void pass_on(std::vector<Request>& batch) {
     for (Request& r : batch) r.keyspace = id_;
-    context_.host->submit(batch);
+    context_.host.submit(batch);
   }
-  [[nodiscard]] std::unique_ptr<keyspace> make_keyspace(std::unique_ptr<kv::store> store);
 
   // observer
   void entry_applied(const entry& e, const kv::store&) override {
@@ -77,8 +76,10 @@ class tenant final : public keyspace_host, public std::enable_shared_from_this<t
   client::keyspace_record record_;
   const wire::local_identity self_;
   tenant_log log_;
-  std::unique_ptr<keyspace> keyspace_;
+  std::unique_ptr<applier> state_;
+  readiness ready_;
   tenant_cluster cluster_;
+  std::unique_ptr<keyspace> keyspace_;
   schedule schedule_;
   std::uint64_t writes_ = 0;
   std::uint64_t work_counted_ = 0; ///< the part of the requests and writes that recent_work_ has

@@ -8,9 +8,6 @@
 namespace quorumd::node {
 namespace {
 
-constexpr const char* only_for_default =
-    "this request is about the whole cluster, so only the keyspace 'default' takes it";
-
 /// Copies only what is known to tell nothing about `default`.
 client::status_row without_store(const client::status_row& whole) {
   client::status_row row;
@@ -41,7 +38,7 @@ client::status_row without_store(const client::status_row& whole) {
   return row;
 }
 
-void add_store(client::status_row& row, const keyspace& own) {
+void add_store(client::status_row& row, const applier& own) {
   const kv::store& s = own.store();
   row.revision = s.current();
   row.keys = s.keys();
@@ -55,13 +52,13 @@ void add_store(client::status_row& row, const keyspace& own) {
 } // namespace
 
 client::status_row tenant_cluster::own_status() const {
-  client::status_row row = without_store(whole().own_status());
+  client::status_row row = without_store(whole_.own_status());
   add_store(row, own_);
   return row;
 }
 
 void tenant_cluster::collect_status(status_receiver done) {
-  whole().collect_status([this, done = std::move(done)](std::vector<client::status_row> rows) {
+  whole_.collect_status([this, done = std::move(done)](std::vector<client::status_row> rows) {
     for (client::status_row& row : rows) {
       row = without_store(row);
       if (row.id == self_.id) add_store(row, own_);
@@ -82,22 +79,10 @@ client::members_reply tenant_cluster::as_own(client::members_reply all) const {
   return all;
 }
 
-void tenant_cluster::copy_snapshot(const client::snapshot_request& r, snapshot_format f, snapshot_receiver done) {
-  if (f == snapshot_format::etcd) return whole().copy_keyspace(id_, r, std::move(done));
+void tenant_cluster::copy_snapshot(const client::snapshot_request& r, snapshot_format f, kv::keyspace_id of,
+                                   snapshot_receiver done) {
+  if (f == snapshot_format::etcd) return whole_.copy_snapshot(r, f, of, std::move(done));
   done({.error = request_errc::refused, .text = "a snapshot of one keyspace has etcd's format", .reply = {}});
-}
-
-member_answer tenant_cluster::refusal() {
-  return {.error = request_errc::refused, .text = only_for_default, .reply = {}};
-}
-
-void tenant_cluster::ask_member(const client::member_question&, coro::time_point, relayed_receiver done) {
-  done(client::client_error{.code = request_errc::refused, .text = only_for_default});
-}
-
-void tenant_cluster::ask_keyspaces(const client::keyspace_request&, const credentials_ref&, coro::time_point,
-                                   keyspaces_receiver done) {
-  done({.error = request_errc::refused, .text = only_for_default});
 }
 
 } // namespace quorumd::node

@@ -13,7 +13,7 @@ bool tenant_log::propose(std::span<const kv::command> commands) {
     const proposal plain =
         kv::encode_command(context_.arena, c, {}, kv::is_members_own(c) ? kv::caller() : kv::the_member_itself);
     const proposal own = kv::for_keyspace(context_.arena, plain.payload(), id_);
-    return context_.log->propose(entry_kind::command, own.payload());
+    return context_.log.propose(entry_kind::command, own.payload());
   });
 }
 
@@ -57,12 +57,12 @@ void tenant_log::submit(write_request r) {
   }
   if (!r.grows && !admits(r)) return;
   r.keyspace = id_;
-  context_.log->submit(std::move(r));
+  context_.log.submit(std::move(r));
 }
 
 bool tenant_log::leads_and_is_current() const {
   const applier* const own = context_.queues.find(id_);
-  return own != nullptr && context_.log->leads_and_is_current() && own->applied() >= context_.queues.term_start();
+  return own != nullptr && context_.log.leads_and_is_current() && own->applied() >= context_.queues.term_start();
 }
 
 } // namespace quorumd::node

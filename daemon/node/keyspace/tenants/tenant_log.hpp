@@ -26,10 +26,10 @@ class tenant_log final : public command_log {
   void submit(write_request r) override;
   void confirm_reads(std::uint64_t number) override { context_.asking.emplace_back(id_, number); }
   std::string raise_level(std::uint16_t) override { return "a keyspace has all features from its beginning"; }
-  void save_commit() override { context_.log->save_commit(); }
+  void save_commit() override { context_.log.save_commit(); }
   void applied() override {} // the group hears of all keyspaces together
-  [[nodiscard]] bool has_leader() const override { return context_.log->has_leader(); }
-  [[nodiscard]] term serving_term() const override { return context_.log->serving_term(); }
+  [[nodiscard]] bool has_leader() const override { return context_.log.has_leader(); }
+  [[nodiscard]] term serving_term() const override { return context_.log.serving_term(); }
   [[nodiscard]] bool leads_and_is_current() const override;
   /// The keyspace has applied the entry.
   void entry_applied(const entry& e);

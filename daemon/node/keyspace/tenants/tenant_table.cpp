@@ -79,7 +79,7 @@ void tenant_table::change_catalog(entry e) {
   if (k.store().current() == before) return;
   list_certificates(changed.certificates);
   follow(changed.keyspace, index);
-  context_.log->save_commit(); // a restart shall not open a keyspace again that was closed
+  context_.log.save_commit(); // a restart shall not open a keyspace again that was closed
 }
 
 void tenant_table::follow(const std::string& name, log_index index) {
@@ -197,7 +197,7 @@ std::optional<keyspace_directory::listing> tenant_table::find(std::string_view n
   return is_open_ && found != published_.end() ? std::optional(found->second) : std::nullopt;
 }
 
-std::optional<std::string> tenant_table::keyspace_of_certificate(std::string_view name) const {
+std::optional<std::string> tenant_table::claim_on(std::string_view name) const {
   const std::lock_guard lock(mutex_);
   const auto found = certificates_.find(name);
   return found != certificates_.end() ? std::optional(found->second) : std::nullopt;

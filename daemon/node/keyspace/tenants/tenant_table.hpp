@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/node/keyspace/keyspace_directory.hpp"
-#include "daemon/node/keyspace/tenants/tenant_turns.hpp"
+#include "daemon/node/keyspace/keyspace_scheduler.hpp"
 #include "daemon/node/state/catalog.hpp"
 
 #include <atomic>
@@ -17,12 +17,13 @@
 namespace quorumd::node {
 
 /// Owns the keyspaces besides `default`, and creates, changes and deletes them as the catalog says. Belongs to the
-/// group's loop, except for the functions of keyspace_directory.
-class tenant_table final : public keyspace_directory, public apply_queues::owner {
+/// group's loop, except for the directory.
+class tenant_table final : public apply_queues::owner {
  public:
+  using listing = keyspace_directory::listing;
   using by_name = std::map<std::string, tenant*, std::less<>>;
 
-  tenant_table(tenant_context& c, tenant_turns& turns)
+  tenant_table(tenant_context& c, keyspace_scheduler& turns)
       : context_(c)
       , turns_(turns) {}
 
@@ -47,13 +48,12 @@ class tenant_table final : public keyspace_directory, public apply_queues::owner
   void work_came(kv::keyspace_id id) override { turns_.wake_applier(*tenants_.at(id)); }
   void replace_stores(std::vector<applier::tenant_store>& stores) override;
 
-  // keyspace_directory
-  [[nodiscard]] std::optional<listing> find(std::string_view name) const override;
-  /// Only the claim: see catalog.
-  [[nodiscard]] std::optional<std::string> keyspace_of_certificate(std::string_view name) const override;
-  [[nodiscard]] bool has_claims() const override;
-  [[nodiscard]] bool is_complete() const override { return is_open_.load(); }
-  [[nodiscard]] std::uint64_t changes() const override { return changes_.load(); }
+  // --- the directory, from any loop: see keyspace_directory ---
+  [[nodiscard]] std::optional<listing> find(std::string_view name) const;
+  [[nodiscard]] std::optional<std::string> claim_on(std::string_view name) const;
+  [[nodiscard]] bool has_claims() const;
+  [[nodiscard]] bool is_complete() const { return is_open_.load(); }
+  [[nodiscard]] std::uint64_t changes() const { return changes_.load(); }
 
  private:
   tenant& add(client::keyspace_record record, applier::tenant_store from);
@@ -66,7 +66,7 @@ class tenant_table final : public keyspace_directory, public apply_queues::owner
   void list_certificates(const std::vector<std::string>& names);
 
   tenant_context& context_;
-  tenant_turns& turns_;
+  keyspace_scheduler& turns_;
   std::map<kv::keyspace_id, std::shared_ptr<tenant>> tenants_;
   by_name names_;
   std::vector<std::shared_ptr<tenant>> deleted_;

@@ -19,7 +19,7 @@ constexpr std::uint64_t keeps_up_entries = 10'000; // it may lag so much, becaus
 
 /// witness_rule and leader_gathering have the reasons.
 bool follows_first_group(const succession::seams& s) {
-  return s.group != wire::first_group && (!s.admin.in_force().witnesses().empty() || s.board->is_gathering());
+  return s.group != wire::first_group && (!s.admin.in_force().witnesses().empty() || s.board.is_gathering());
 }
 
 } // namespace
@@ -32,7 +32,7 @@ void succession::maintain(std::uint64_t ticks) {
   backoff_.keep_only(seams_.admin.in_force().records);
   std::erase_if(full_, [this](node_id id) { return !seams_.admin.in_force().records.contains(id); });
   backoff_.look(seams_.core.soft().leader, now_);
-  if (follows_first_group(seams_) && seams_.board->first_leader() == seams_.self && why_not().empty()) {
+  if (follows_first_group(seams_) && seams_.board.first_leader() == seams_.self && why_not().empty()) {
     // A group that comes back with group 1 is no failed transfer, and must follow the next leader without a pause.
     backoff_ = {};
     asked_at_ = handed_over_at_ = 0;
@@ -55,7 +55,7 @@ std::string succession::why_not() const {
 
 std::vector<node_id> succession::worse_leaders() const {
   if (!why_not().empty()) return {seams_.self};
-  if (!seams_.has_slow_disk()) return {};
+  if (!seams_.log.is_slow()) return {};
   return {full_.begin(), full_.end()};
 }
 
@@ -80,11 +80,11 @@ void succession::seek_preferred() {
 
 succession::choice succession::choose() const {
   if (follows_first_group(seams_)) {
-    const node_id first = seams_.board->first_leader();
+    const node_id first = seams_.board.first_leader();
     return may_lead(first) ? choice{first, "it leads group 1", 0} : choice();
   }
   // Only busy groups leave a slow disk by themselves, and they cannot come back. So group 1 follows them.
-  if (const node_id other = leader_of_strays(); other && seams_.has_slow_disk())
+  if (const node_id other = leader_of_strays(); other && seams_.log.is_slow())
     return {other, "it leads another group, and this member's disk is slow", 0};
   if (const node_id best = preferred()) return {best, "its priority is higher", well_ticks};
   return {equal_with_fewer_groups(), "it leads fewer groups", well_ticks};
@@ -92,7 +92,7 @@ succession::choice succession::choose() const {
 
 node_id succession::leader_of_strays() const {
   if (seams_.group != wire::first_group || !leads() || seams_.admin.in_force().witnesses().empty()) return {};
-  for (const auto& [group, its] : seams_.board->groups())
+  for (const auto& [group, its] : seams_.board.groups())
     if (group != wire::first_group && may_lead(its.leader)) return its.leader;
   return {};
 }
@@ -107,7 +107,7 @@ bool succession::may_lead(node_id id) const {
 
 /// A member with a slow disk would give the leadership back, unless this node's disk is slow too.
 bool succession::is_fit(const client::status_row& its) const {
-  return its.corrupt.empty() && its.accepting && (its.error.empty() || (seams_.has_slow_disk() && !has_stray_groups()));
+  return its.corrupt.empty() && its.accepting && (its.error.empty() || (seams_.log.is_slow() && !has_stray_groups()));
 }
 
 /// The voter with the highest priority, above this node's, that keeps up. Between equals, the current candidate
@@ -138,7 +138,7 @@ node_id succession::equal_with_fewer_groups() const {
   std::vector<node_id> willing;
   for (const auto& [id, record] : members.records)
     if (may_lead(id) && priorities_.of(id, time) == priorities_.of(seams_.self, time)) willing.push_back(id);
-  return less_burdened(seams_.board->groups(), seams_.group, seams_.self, willing);
+  return less_burdened(seams_.board.groups(), seams_.group, seams_.self, willing);
 }
 
 bool succession::keeps_up(node_id id) const {

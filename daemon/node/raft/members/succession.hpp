@@ -5,6 +5,7 @@
 #include "coro/clock.hpp"
 #include "daemon/node/common/members/node_observer.hpp"
 #include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/raft/log_driver.hpp"
 #include "daemon/node/raft/members/member_admin.hpp"
 #include "daemon/node/raft/members/member_priorities.hpp"
 #include "daemon/node/raft/members/transfer_backoff.hpp"
@@ -12,7 +13,6 @@
 #include "wire/peer_sender.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <set>
 #include <string>
 #include <vector>
@@ -38,8 +38,8 @@ class succession {
     node::observer& observer;
     coro::event& wake;          ///< the core has something to say
     const std::string& corrupt; ///< why this node's state is corrupt; empty if it is not
-    const group_board* board = nullptr;
-    std::function<bool()> has_slow_disk; ///< this node's
+    const group_board& board;
+    const log_driver& log;
   };
   explicit succession(seams s)
       : seams_(s)

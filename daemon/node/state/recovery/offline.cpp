@@ -27,7 +27,7 @@ using storage::error;
 using storage::error_code;
 using storage::result;
 
-constexpr std::size_t slice_bytes = std::size_t{4} * 1024 * 1024;
+constexpr std::size_t offline_slice_bytes = std::size_t{4} * 1024 * 1024;
 
 group_id the_group() {
   return raft::options{}.group;
@@ -196,7 +196,7 @@ result<applier::state> build_part(storage::snapshot_reader& reader, const kv::re
                                   const storage::snapshot_progress& progress) {
   state_builder builder(how);
   for (bool more = true; more;) {
-    auto read = builder.read_on(reader, slice_bytes);
+    auto read = builder.read_on(reader, offline_slice_bytes);
     if (!read) return read.error();
     more = *read;
     if (progress) progress(reader.position(), reader.bytes());

@@ -36,7 +36,7 @@ class bare_connection final : private api::connection_events,
 
   explicit bare_connection(node_rig& rig)
       : memory_(2 * replies_max, replies_max)
-      , service_({rig.home(), rig.the_node(), limiter_, memory_, measured_}, {}, *this, "client")
+      , service_({rig.home(), rig.the_node().the_group(), limiter_, memory_, measured_}, {}, *this, "client")
       , calls_(service_, *this, routes_, events_) {}
 
   [[nodiscard]] api::service& the_service() { return service_; }

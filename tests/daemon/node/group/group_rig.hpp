@@ -29,15 +29,7 @@ struct lone_cluster final : cluster_view {
   [[nodiscard]] bool has_space() const override { return true; }
   [[nodiscard]] client::members_reply members() const override { return {}; }
   [[nodiscard]] client::members_reply applied_members() const override { return {}; }
-  [[nodiscard]] member_answer join(const client::join_request&) const override { return {}; }
-  void change_here(const client::member_change&, const credentials_ref&, coro::time_point, member_receiver) override {}
-  void change_members(const client::member_change&, const credentials_ref&, coro::time_point,
-                      member_receiver) override {}
-  void join_at_leader(const client::join_request&, coro::time_point, member_receiver) override {}
-  void ask_member(const client::member_question&, coro::time_point, relayed_receiver) override {}
-  void transfer_leadership(const client::leader_transfer&, at_follower, const credentials_ref&, coro::time_point,
-                           member_receiver) override {}
-  void copy_snapshot(const client::snapshot_request&, snapshot_format, snapshot_receiver) override {}
+  void copy_snapshot(const client::snapshot_request&, snapshot_format, kv::keyspace_id, snapshot_receiver) override {}
 };
 
 struct empty_queue final : request_queue {
@@ -111,8 +103,10 @@ struct group_rig : coro::test::manual, observer, coro::fatal_hook {
   client_sink client;
   chunk_arena arena;
   arrival_order* order = nullptr;
+  wire::local_identity self;
+  fake_registry streams;
   group the_group{{.tick = 10ms, .election_timeout = 300ms, .turn_budget = 2ms},
-                  {.loop = loop, .observer = *this, .fatal = *this},
+                  {.id = g1, .loop = loop, .self = self, .peers = streams, .observer = *this, .fatal = *this},
                   {},
                   {.state = {.store = std::move(first_store), .members = membership(roster())}},
                   [this](const turn_context& c, state_machine& m) {
@@ -124,10 +118,11 @@ struct group_rig : coro::test::manual, observer, coro::fatal_hook {
 
   explicit group_rig(std::unique_ptr<kv::store> first = std::make_unique<kv::store>(kv::options{}))
       : first_store(std::move(first)) {
-    on_loop([this] { tasks.spawn(the_group.run()); });
+    on_loop([this] { the_group.start(); });
   }
-  ~group_rig() override {
-    on_loop([this] { tasks.cancel(); });
+  ~group_rig() override { stop(); }
+  void stop() {
+    on_loop([this] { tasks.spawn(the_group.end()); });
   }
   void fatal(coro::fatal_cause, const std::string& why) override { FAIL_CHECK(why); }
 

@@ -22,7 +22,7 @@ TEST_CASE("group: at its end every request that waits is answered, and new ones 
   r.stalled = true;
   r.put(1);
   r.get(2);
-  r.on_loop([&] { r.the_group.fail_all(); });
+  r.stop();
   CHECK(r.client.heard() == answers{failure(1, request_errc::unknown), failure(2, request_errc::shutting_down)});
   r.put(3);
   r.get(4);

@@ -1,3 +1,4 @@
+#include "daemon/node/control/group_router.hpp"
 #include "daemon/node/state/snapshots/state_builder.hpp"
 #include "daemon/node/state/snapshots/state_writer.hpp"
 #include "tests/daemon/node/group/group_rig.hpp"
@@ -18,7 +19,11 @@ std::unique_ptr<kv::store> store_after_first_entry() {
   return s;
 }
 
-struct keyspaces_rig : group_rig {
+struct keyspaces_rig : group_rig, group_lookup {
+  group_router router{the_group.keyspaces(), *this};
+
+  [[nodiscard]] group* running(group_id) const override { return nullptr; }
+
   /// The log begins as Raft's does, with an entry of the leader and the level.
   keyspaces_rig()
       : group_rig(store_after_first_entry()) {
@@ -30,7 +35,7 @@ struct keyspaces_rig : group_rig {
     keyspaces_answer got{.error = request_errc::timeout};
     on_loop([&] {
       the_group.call(
-          [&] { order->machine().ask_keyspaces(r, by, time.now() + 1s, [&](const keyspaces_answer& a) { got = a; }); });
+          [&](keyspace&) { router.ask(r, by, time.now() + 1s, [&](const keyspaces_answer& a) { got = a; }); });
     });
     return got;
   }
@@ -112,17 +117,16 @@ TEST_CASE("keyspaces: a name that comes again has another id, and takes no write
 
 TEST_CASE("keyspaces: a certificate belongs to one keyspace, and never falls back to default") {
   keyspaces_rig r;
-  const keyspace_directory& directory = r.the_group.keyspaces();
+  const tenant_table& directory = r.the_group.tenants();
   r.create("blue", {.certificates = {"api"}});
-  CHECK(directory.keyspace_of_certificate("api") == "blue");
-  CHECK_FALSE(directory.keyspace_of_certificate("other"));
+  CHECK(directory.claim_on("api") == "blue");
+  CHECK_FALSE(directory.claim_on("other"));
   CHECK(r.ask({.action = keyspace_action::create, .name = "green", .settings = {.certificates = {"api"}}}).error ==
         request_errc::refused);
   r.ask({.action = keyspace_action::remove, .name = "blue"});
-  CHECK(directory.keyspace_of_certificate("api") ==
-        "blue"); // the claim stays, and group_set compares it with the record
+  CHECK(directory.claim_on("api") == "blue"); // the claim stays, and group_set compares it with the record
   r.create("green", {.certificates = {"api"}});
-  CHECK(directory.keyspace_of_certificate("api") == "green");
+  CHECK(directory.claim_on("api") == "green");
 }
 
 TEST_CASE("keyspaces: a client of default without a user neither sees nor changes them") {

@@ -9,7 +9,7 @@ namespace {
 using namespace std::chrono_literals;
 
 /// The hash of a password is the password. The test says when the hasher is done.
-struct desk_rig : state_world, password_hasher {
+struct desk_rig : state_world, password_hasher, closed_entry {
   client_sink client;
   std::deque<std::function<void()>> hashing;
   std::vector<audit_record> records;
@@ -17,13 +17,14 @@ struct desk_rig : state_world, password_hasher {
   password_desk desk;
 
   explicit desk_rig(const password_desk::options& o = {.waiting_max = 40})
-      : desk(o, this, {loop, accounts.guard(), sinks, wake, [this](const write_request& r) {
-                         sinks.wrote(r.to, kv::reply{{}, kv::log_in_reply{}});
-                       }}) {
+      : desk(o, this, {loop, accounts.guard(), sinks, wake, *this}) {
     apply(kv::auth_command{kv::add_user{"root", "right"}});
     apply(kv::auth_command{kv::grant_role{"root", "root"}});
     apply(kv::auth_command{kv::enable_auth{}});
   }
+
+  using closed_entry::admit;
+  void admit(write_request r) override { sinks.wrote(r.to, kv::reply{{}, kv::log_in_reply{}}); }
   void log_in(std::uint64_t id, const std::string& host, const std::string& password,
               const std::string& user = "root") {
     const auto by = std::make_shared<const credentials>(credentials{.from = host + ":" + std::to_string(id)});

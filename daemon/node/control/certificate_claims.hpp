@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/node/keyspace/tenants/catalog_desk.hpp"
+#include "daemon/node/keyspace/tenants/catalog_service.hpp"
 
 #include <functional>
 #include <memory>

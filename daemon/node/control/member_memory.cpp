@@ -1,4 +1,4 @@
-#include "daemon/node/group/member_memory.hpp"
+#include "daemon/node/control/member_memory.hpp"
 
 #include "consensus/raft/quorum.hpp"
 
@@ -10,14 +10,9 @@ namespace {
 constexpr std::uint64_t memory_question = INT64_MAX;
 } // namespace
 
-void add_memory(client::status_row& row, const memory_budget& budget) {
-  row.memory_bytes = budget.own_limit();
-  row.stores_bytes = budget.stored_bytes();
-  row.memory_alarm = budget.objection();
-}
-
 void member_memory::announce(node_id to) {
-  seams_.transport.send(to, wire::status_answer{.id = memory_question, .row = client::encode_status(seams_.own_row())});
+  seams_.transport.send(
+      to, wire::status_answer{.id = memory_question, .row = client::encode_status(seams_.source.own_row())});
 }
 
 void member_memory::stream_began(node_id peer) {

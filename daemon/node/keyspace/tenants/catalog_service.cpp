@@ -1,4 +1,4 @@
-#include "daemon/node/keyspace/tenants/catalog_desk.hpp"
+#include "daemon/node/keyspace/tenants/catalog_service.hpp"
 
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/validate_command.hpp"
@@ -44,7 +44,7 @@ void when_current(keyspace& of_default, coro::time_point deadline, std::function
                                      [then = std::move(then)](const verdict& v) { then(v.undecided); });
 }
 
-void catalog_desk::ask(const client::keyspace_request& r, coro::time_point deadline, keyspaces_receiver done) {
+void catalog_service::ask(const client::keyspace_request& r, coro::time_point deadline, keyspaces_receiver done) {
   if (r.action == keyspace_action::largest || r.action == keyspace_action::busiest) return done({.reply = rows_for(r)});
   when_current(context_.of_default, deadline, [this, j = job{r, deadline, std::move(done)}](request_errc failure) {
     if (failure != request_errc::none) return j.done({.error = failure, .text = describe(failure)});
@@ -52,7 +52,7 @@ void catalog_desk::ask(const client::keyspace_request& r, coro::time_point deadl
   });
 }
 
-client::keyspaces_reply catalog_desk::rows_for(const client::keyspace_request& r) const {
+client::keyspaces_reply catalog_service::rows_for(const client::keyspace_request& r) const {
   const tenant_table::by_name& all = table_.all();
   client::keyspaces_reply reply{.total = all.size()};
   if (r.action == keyspace_action::largest) {
@@ -70,7 +70,7 @@ client::keyspaces_reply catalog_desk::rows_for(const client::keyspace_request& r
   return reply;
 }
 
-void catalog_desk::carry_out(job j) {
+void catalog_service::carry_out(job j) {
   const client::keyspace_request& r = j.what;
   if (r.action == keyspace_action::list) return j.done({.reply = rows_for(r)});
 
@@ -83,24 +83,25 @@ void catalog_desk::carry_out(job j) {
   change(std::move(j), *found);
 }
 
-void catalog_desk::create(job j) {
+void catalog_service::create(job j) {
   const client::keyspace_request& r = j.what;
   if (table_.all().contains(r.name)) return j.done(refusal(keyspace_exists(r.name)));
   if (table_.all().size() + writer_.under_way() >= client::keyspaces_max)
     return j.done(refusal("a group has at most " + std::to_string(client::keyspaces_max) + " keyspaces"));
   const keyspace_state state = r.action == keyspace_action::create ? keyspace_state::ready : keyspace_state::loading;
-  const client::keyspace_record record{.name = r.name, .settings = r.settings, .state = state, .group = context_.group};
+  const client::keyspace_record record{
+      .name = r.name, .settings = r.settings, .state = state, .group = context_.host.group_number()};
   store(std::move(j), record);
 }
 
-void catalog_desk::change(job j, const item& found) {
+void catalog_service::change(job j, const item& found) {
   if (j.what.action == keyspace_action::remove) return store(std::move(j), std::nullopt);
   if (j.what.action == keyspace_action::update) return update(std::move(j), found);
   if (j.what.action == keyspace_action::load) return load(std::move(j), found);
   finish(std::move(j), found);
 }
 
-void catalog_desk::update(job j, const item& found) {
+void catalog_service::update(job j, const item& found) {
   if (found.record.state != keyspace_state::ready)
     return j.done(
         refusal("the keyspace " + j.what.name + " is not loaded yet. If nobody loads it any more, delete it"));
@@ -111,7 +112,7 @@ void catalog_desk::update(job j, const item& found) {
   store(std::move(j), record);
 }
 
-void catalog_desk::load(job j, const item& found) {
+void catalog_service::load(job j, const item& found) {
   if (found.record.state != keyspace_state::loading) return j.done(refusal("the keyspace takes no further parts"));
   const std::string key = part_key(j.what.part);
   const std::string bytes = std::move(j.what.bytes);
@@ -122,11 +123,11 @@ void catalog_desk::load(job j, const item& found) {
   write_request w = writer_.write_for(kv::encode_command(context_.arena, part), deadline, answer_of(std::move(j)));
   w.bulk = true;
   tenant& t = *table_.get(found.id);
-  context_.wake(t);
+  context_.scheduler.wake(t);
   t.the_keyspace().admit(std::move(w));
 }
 
-void catalog_desk::finish(job j, const item& found) {
+void catalog_service::finish(job j, const item& found) {
   const applier& state = *context_.queues.find(found.id);
   client::keyspace_record record = found.record;
   if (record.state == keyspace_state::ready || !state.drained()) return j.done({.reply = rows_for(j.what)});
@@ -139,13 +140,13 @@ void catalog_desk::finish(job j, const item& found) {
   store(std::move(j), record);
 }
 
-void catalog_desk::store(job j, const std::optional<client::keyspace_record>& to) {
+void catalog_service::store(job j, const std::optional<client::keyspace_record>& to) {
   proposal command = table_.listed().change(context_.arena, j.what.name, to);
   const coro::time_point deadline = j.deadline;
   writer_.store(std::move(command), to.has_value(), deadline, answer_of(std::move(j)));
 }
 
-catalog_writer::receiver catalog_desk::answer_of(job j) const {
+catalog_writer::receiver catalog_service::answer_of(job j) const {
   return [this, j = std::move(j)](request_errc why, std::string text) {
     j.done({.error = why, .text = std::move(text), .reply = rows_for(j.what)});
   };

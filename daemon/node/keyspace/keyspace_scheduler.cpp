@@ -1,4 +1,4 @@
-#include "daemon/node/keyspace/tenants/tenant_turns.hpp"
+#include "daemon/node/keyspace/keyspace_scheduler.hpp"
 
 #include <algorithm>
 
@@ -20,28 +20,28 @@ coro::time_point rounded_up(coro::time_point t) {
 
 } // namespace
 
-void tenant_turns::activate(tenant& t) {
+void keyspace_scheduler::activate(tenant& t) {
   t.turns().woken = true;
   if (!std::exchange(t.turns().active, true)) active_.push_back(&t);
 }
 
-void tenant_turns::wake(tenant& t) {
+void keyspace_scheduler::wake(tenant& t) {
   t.turns().used = true;
   activate(t);
 }
 
-void tenant_turns::wake_applier(tenant& t) {
+void keyspace_scheduler::wake_applier(tenant& t) {
   wake(t);
   if (!std::exchange(t.turns().applying, true)) applying_.push_back(&t);
 }
 
-void tenant_turns::set_alarm(tenant& t, coro::time_point at) {
+void keyspace_scheduler::set_alarm(tenant& t, coro::time_point at) {
   const coro::time_point before = std::exchange(t.turns().alarm, at);
   if (before != coro::time_point::max()) alarms_.erase({before, t.keyspace_id()});
   if (at != coro::time_point::max()) alarms_.emplace(std::pair(at, t.keyspace_id()), &t);
 }
 
-void tenant_turns::ask_ordering() {
+void keyspace_scheduler::ask_ordering() {
   const coro::time_point now = context_.turn.loop.now();
   while (due() <= now) {
     tenant& t = *alarms_.begin()->second;
@@ -59,7 +59,7 @@ void tenant_turns::ask_ordering() {
   }
 }
 
-void tenant_turns::maintain(tenant& t, coro::time_point now) {
+void keyspace_scheduler::maintain(tenant& t, coro::time_point now) {
   const coro::duration every = std::min(now - std::exchange(t.turns().maintained, now), upkeep_at_rest);
   t.turns().used = t.the_keyspace().size() != 0; // those requests are not served yet
   t.the_keyspace().maintain();
@@ -67,7 +67,7 @@ void tenant_turns::maintain(tenant& t, coro::time_point now) {
   (void)t.recent_work();
 }
 
-bool tenant_turns::apply_some() {
+bool keyspace_scheduler::apply_some() {
   const coro::time_point until = context_.turn.loop.now() + applying_max;
   const log_index saved = context_.of_default.state().saved_commit();
   bool worked = false;
@@ -86,7 +86,7 @@ bool tenant_turns::apply_some() {
   return worked;
 }
 
-void tenant_turns::serve(coro::duration budget) {
+void keyspace_scheduler::serve(coro::duration budget) {
   const coro::time_point begun = context_.turn.loop.now();
   const coro::duration share = budget / static_cast<std::int64_t>(active_.size() + 1);
   for (std::size_t left = active_.size(); left != 0; --left) {
@@ -106,20 +106,20 @@ void tenant_turns::serve(coro::duration budget) {
   }
 }
 
-void tenant_turns::let_sleep(tenant& t, coro::time_point now) {
+void keyspace_scheduler::let_sleep(tenant& t, coro::time_point now) {
   t.turns().active = false;
   if (!t.turns().used && !t.the_keyspace().needs_upkeep()) return;
   const coro::time_point at = rounded_up(now + (t.turns().used ? upkeep_when_active : upkeep_at_rest));
   if (at < t.turns().alarm) set_alarm(t, at);
 }
 
-std::size_t tenant_turns::size() const {
+std::size_t keyspace_scheduler::size() const {
   std::size_t all = 0;
   each_active([&](const keyspace& k) { all += k.size(); });
   return all;
 }
 
-std::size_t tenant_turns::finishing() const {
+std::size_t keyspace_scheduler::finishing() const {
   std::size_t all = 0;
   each_active([&](const keyspace& k) { all += k.finishing(); });
   return all;

@@ -10,10 +10,10 @@
 namespace quorumd::node {
 
 /// One group's share of the streams to the other members. From any loop.
-class group_line final : public wire::peer_sender {
+class group_sender final : public wire::peer_sender {
  public:
   /// `groups` counts those that share the streams.
-  group_line(wire::peer_sender& streams, group_id group, const std::atomic<std::size_t>& groups)
+  group_sender(wire::peer_sender& streams, group_id group, const std::atomic<std::size_t>& groups)
       : streams_(streams)
       , group_(group)
       , groups_(groups) {}

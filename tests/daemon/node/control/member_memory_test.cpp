@@ -1,4 +1,4 @@
-#include "daemon/node/group/member_memory.hpp"
+#include "daemon/node/control/member_memory.hpp"
 #include "tests/daemon/node/members_world.hpp"
 
 #include <chrono>
@@ -8,8 +8,12 @@ namespace quorumd::node::test {
 TEST_CASE("member memory: the smallest voter with data sets the capacity") {
   memory_budget budget;
   fake_transport transport;
-  member_memory memory(
-      {.self = n1, .budget = budget, .transport = transport, .own_row = [] { return client::status_row(); }});
+  struct : status_source {
+    roster nobody;
+    [[nodiscard]] const roster& listed() const override { return nobody; }
+    [[nodiscard]] client::status_row own_row() const override { return {}; }
+  } source;
+  member_memory memory({.self = n1, .budget = budget, .transport = transport, .source = source});
   roster members = members_world::two_members();
   coro::time_point now;
   transport.up = {n2};

@@ -1,4 +1,4 @@
-#include "daemon/node/keyspace/tenants/certificate_claims.hpp"
+#include "daemon/node/control/certificate_claims.hpp"
 
 #include <algorithm>
 #include <chrono>

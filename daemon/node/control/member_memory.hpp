@@ -2,20 +2,17 @@
 
 #include "coro/clock.hpp"
 #include "daemon/node/common/members/roster.hpp"
+#include "daemon/node/group/status_collector.hpp"
 #include "daemon/node/state/memory_budget.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 #include "wire/peer_sender.hpp"
 
 #include <chrono>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <utility>
 
 namespace quorumd::node {
-
-/// Puts the figures of the budget into this member's row.
-void add_memory(client::status_row& row, const memory_budget& budget);
 
 /// Exchanges memory limits with the other members, and fits the budget to the least one among the voters with data.
 /// Members without a limit send nothing. Belongs to the first group's loop.
@@ -29,10 +26,10 @@ class member_memory {
     node_id self;
     memory_budget& budget;
     wire::peer_sender& transport;
-    std::function<client::status_row()> own_row;
+    const status_source& source;
   };
   explicit member_memory(seams s)
-      : seams_(std::move(s)) {}
+      : seams_(s) {}
 
   void stream_began(node_id peer);
   /// Takes the limit from any row that a member has sent.

@@ -24,14 +24,14 @@ void when_current(keyspace& of_default, coro::time_point deadline, std::function
 
 /// Carries out the operator's requests about the keyspaces of one group. It checks each against the current catalog,
 /// and makes one transaction of it. So a crash leaves a keyspace whole or absent. Belongs to the group's loop.
-class catalog_desk {
+class catalog_service {
  public:
-  catalog_desk(tenant_context& c, tenant_table& table)
+  catalog_service(tenant_context& c, tenant_table& table)
       : context_(c)
       , table_(table)
       , writer_(c) {}
 
-  /// The catalog_office has checked the caller, the name and the settings.
+  /// The group_router has checked the caller, the name and the settings.
   void ask(const client::keyspace_request& r, coro::time_point deadline, keyspaces_receiver done);
 
  private:

@@ -13,9 +13,9 @@ namespace quorumd::node {
 
 /// Gives turns to the keyspaces that have work or a due deadline, in rotation and for a bounded time. It visits no
 /// other keyspace, so an idle one costs nothing. Belongs to the group's loop.
-class tenant_turns final : public request_queue {
+class keyspace_scheduler final : public request_queue {
  public:
-  explicit tenant_turns(tenant_context& c)
+  explicit keyspace_scheduler(tenant_context& c)
       : context_(c) {}
 
   /// The tenant takes part in the turns until it has nothing left to do.
@@ -24,9 +24,10 @@ class tenant_turns final : public request_queue {
   void wake_applier(tenant& t);
   /// The tenant is not active, and ends.
   void forget(tenant& t) { set_alarm(t, coro::time_point::max()); }
-  /// Calls f with each keyspace that takes part.
+  /// Calls f with each keyspace that takes part. `default` always does.
   template <class F>
   void each_active(F f) const {
+    f(context_.of_default);
     // NOLINTNEXTLINE(modernize-loop-convert): f may wake further ones
     for (std::size_t i = 0; i < active_.size(); ++i) f(active_[i]->the_keyspace());
   }

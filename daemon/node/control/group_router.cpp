@@ -1,8 +1,9 @@
-#include "daemon/node/keyspace/tenants/catalog_office.hpp"
+#include "daemon/node/control/group_router.hpp"
 
 #include "daemon/node/keyspace/accounts/operators.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -55,10 +56,25 @@ void merge(keyspaces_answer& all, const keyspaces_answer& part, const client::ke
   rows.resize(std::min(rows.size(), most));
 }
 
+constexpr auto majority_timeout = std::chrono::seconds(4);
+
+snapshot_answer no_copy(request_errc why, std::string text) {
+  return {.error = why, .text = std::move(text), .reply = {}};
+}
+
+/// On the further group's loop.
+void copy_there(keyspace& k, const client::snapshot_request& r, const snapshot_receiver& done) {
+  if (r.handle != 0 || r.at_least || r.stale) return k.copy_snapshot(r, snapshot_format::own, done);
+  when_current(k, k.now() + majority_timeout, [&k, r, done](request_errc failure) {
+    if (failure != request_errc::none) return done(no_copy(failure, describe(failure)));
+    k.copy_snapshot(r, snapshot_format::own, done);
+  });
+}
+
 } // namespace
 
-void catalog_office::ask(const client::keyspace_request& r, const credentials_ref& by, coro::time_point deadline,
-                         keyspaces_receiver done) {
+void group_router::ask(const client::keyspace_request& r, const credentials_ref& by, coro::time_point deadline,
+                       keyspaces_receiver done) {
   keyspace& first = context_.of_default;
   if (first.is_witness()) return done(refused("this member is a witness, and knows no keyspaces: ask another member"));
   if (is_unproven(first.store(), by)) return done(refused(only_for_operators));
@@ -76,7 +92,7 @@ void catalog_office::ask(const client::keyspace_request& r, const credentials_re
   });
 }
 
-void catalog_office::carry_out(job j) {
+void group_router::carry_out(job j) {
   const client::keyspace_request& r = j.what;
   if (r.action == keyspace_action::list) return gather(std::move(j));
   if (std::string why = client::objection_to_keyspace_name(r.name); !why.empty())
@@ -93,8 +109,8 @@ void catalog_office::carry_out(job j) {
   });
 }
 
-void catalog_office::decide_groups(job j) {
-  proposal decision = table_.listed().decide_groups(context_.arena, further_ ? context_.options.groups : 1);
+void group_router::decide_groups(job j) {
+  proposal decision = table_.listed().decide_groups(context_.arena, context_.options.groups);
   const coro::time_point deadline = j.deadline;
   writer_.store(std::move(decision), true, deadline, [this, j = std::move(j)](request_errc why, std::string text) {
     if (table_.listed().groups() != 0) return carry_out(j); // by this request, or by another
@@ -105,7 +121,7 @@ void catalog_office::decide_groups(job j) {
 
 // --- the way to the groups ---
 
-void catalog_office::gather(job j) {
+void group_router::gather(job j) {
   struct gathering {
     job its;
     std::size_t missing;
@@ -120,27 +136,51 @@ void catalog_office::gather(job j) {
   for (std::size_t n = 1; n <= groups; ++n) pass_to(group_id(n), {g->its.what, g->its.deadline, add});
 }
 
-void catalog_office::pass_on(job j) {
-  const group_id group = group_of_name(j.what.name, table_.listed().groups());
-  pass_to(group, std::move(j));
+void group_router::pass_on(job j) {
+  const group_id to = group_of_name(j.what.name, table_.listed().groups());
+  pass_to(to, std::move(j));
 }
 
-void catalog_office::pass_to(group_id group, job j) {
-  if (group == wire::first_group) return own_.ask(j.what, j.deadline, std::move(j.done));
+void group_router::pass_to(group_id to, job j) {
+  if (to == wire::first_group) return own_.ask(j.what, j.deadline, std::move(j.done));
   if (context_.turn.admitted.is_closed()) return j.done(failed(request_errc::shutting_down));
   if (j.deadline <= context_.turn.loop.now()) return j.done(failed(request_errc::no_quorum));
-  const auto its = std::make_shared<job>(std::move(j));
-  const auto ask = [this, its](keyspace& k) {
-    k.cluster().ask_keyspaces(its->what, of_the_member(), its->deadline, [this, its](const keyspaces_answer& a) {
+  group* const there = groups_.running(to);
+  if (there == nullptr) return parked_.push_back({to, std::move(j)});
+  there->call([this, there, its = std::make_shared<job>(std::move(j))](keyspace&) {
+    there->keyspaces().the_catalog().ask(its->what, its->deadline, [this, its](const keyspaces_answer& a) {
       context_.later([done = std::exchange(its->done, nullptr), a] { done(a); });
     });
-  };
-  if (!further_ || !further_(group, ask)) parked_.push_back({group, std::move(*its)});
+  });
 }
 
-void catalog_office::maintain() {
+void group_router::copy_group(const client::snapshot_request& r, snapshot_receiver done) {
+  const std::uint16_t groups = context_.of_default.state().members().roster().groups.count;
+  if (groups <= 1 || r.group == wire::first_group)
+    return context_.of_default.copy_snapshot(r, snapshot_format::own, std::move(done));
+  if (!r.group || r.group.value() > groups)
+    return done(no_copy(request_errc::refused,
+                        "this cluster has several groups, and this client would save only one: use a later version"));
+  if (context_.turn.admitted.is_closed()) return done(no_copy(request_errc::shutting_down, "the node is stopping"));
+  group* const there = groups_.running(r.group);
+  if (there == nullptr)
+    return done(no_copy(request_errc::overloaded, "this member is still catching up; ask another member"));
+  const auto its = std::make_shared<snapshot_receiver>(std::move(done));
+  const auto come_back = [this, its, groups](const snapshot_answer& a) {
+    context_.later([done = std::exchange(*its, nullptr), groups, whole = a, bytes = std::string(a.reply.bytes),
+                    note = std::string(a.reply.note)]() mutable {
+      whole.reply.bytes = bytes;
+      whole.reply.note = note;
+      whole.reply.groups = groups;
+      done(whole);
+    });
+  };
+  there->call([r, come_back](keyspace& k) { copy_there(k, r, come_back); });
+}
+
+void group_router::maintain() {
   claims_.maintain();
-  for (parked& p : std::exchange(parked_, {})) pass_to(p.group, std::move(p.its));
+  for (parked& p : std::exchange(parked_, {})) pass_to(p.to, std::move(p.its));
 }
 
 } // namespace quorumd::node

@@ -1,0 +1,28 @@
+#pragma once
+
+#include "coro/loop.hpp"
+#include "daemon/node/common/members/member_answer.hpp"
+
+#include <cstdint>
+
+namespace quorumd::node {
+
+/// The process around a node reports these facts, which the node passes on to other members and to clients.
+class process_reports {
+ public:
+  virtual ~process_reports() = default;
+  /// Reports nothing.
+  [[nodiscard]] static const process_reports& none() {
+    static const process_reports nothing;
+    return nothing;
+  }
+
+  /// See client::status_row. From any loop.
+  [[nodiscard]] virtual std::int32_t certificate_days() const { return -1; }
+  /// Collects the measurements, and calls the receiver on that loop. False: it cannot do that now.
+  [[nodiscard]] virtual bool measure(coro::loop&, const relayed_receiver&) const { return false; }
+  /// Describes the copies and the links of this member. On the loop of `default`.
+  [[nodiscard]] virtual client::links_reply links() const { return {}; }
+};
+
+} // namespace quorumd::node

@@ -1,0 +1,63 @@
+#pragma once
+
+#include "daemon/node/control/group_router.hpp"
+#include "daemon/node/control/member_memory.hpp"
+#include "daemon/node/control/member_requests.hpp"
+#include "daemon/node/control/membership_guard.hpp"
+#include "daemon/node/raft/raft_ordering.hpp"
+
+#include <string>
+
+namespace quorumd::node {
+
+class group_set;
+
+/// Does for the whole member what no single group can: it admits the other members, serves the operators, exchanges
+/// routes and limits, starts the further groups, and sums up their health. Its decisions are entries of the first
+/// group's log, so it supervises that group, and belongs to its loop.
+class control_plane final : public raft_supervisor {
+ public:
+  control_plane(group& first, raft_ordering& its_raft, group_set& groups, peer_registry& streams);
+
+ private:
+  void end_input() override;
+  void maintain() override;
+  void end_output() override;
+  [[nodiscard]] std::uint32_t idle_ticks() const override;
+  void end() override;
+  void members_changed() override;
+  void stream_changed(const peer_event& e) override;
+  bool take(node_id from, const wire::status_query& m) override;
+  void take(node_id from, const client::status_row& its) override;
+  void take(node_id from, const wire::relay_request& m) override { requests_.take(from, m); }
+  void take(node_id from, const wire::relay_reply& m) override { relay_.answered(from, m); }
+  void describe(client::status_row& row) const override;
+  [[nodiscard]] std::string trouble_elsewhere() const override;
+  admin_services administration() override { return {.members = &requests_, .keyspaces = &router_}; }
+
+  void maintain_routes();
+  void report_backlog();
+  void look_at_learners();
+  /// By the applied roster; 0: it names no number.
+  [[nodiscard]] std::size_t group_count() const { return context_.state.members().roster().groups.count; }
+
+  const raft_context& context_;
+  raft_cluster& cluster_;
+  member_admin& admin_;
+  log_driver& log_;
+  group_set& groups_;
+  peer_registry& streams_;
+  route_table* const routes_; ///< may be null
+
+  membership_guard guard_;
+  member_relay relay_;
+  leader_gathering gathering_;
+  member_requests requests_;
+  group_router router_;
+  member_memory memory_;
+  bool has_backlog_ = false;
+  log_index posted_members_;
+  coro::time_point next_look_; ///< at the learners
+};
+
+} // namespace quorumd::node

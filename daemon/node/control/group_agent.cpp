@@ -1,0 +1,31 @@
+#include "daemon/node/control/group_agent.hpp"
+
+#include "consensus/types/planted.hpp"
+
+#include <algorithm>
+#include <vector>
+
+namespace quorumd::node {
+
+void group_agent::end_input() {
+  context_.core.align_heartbeats(context_.clock.align());
+  const node_id leader = context_.core.soft().leader;
+  const std::vector<node_id>& witnesses = raft_.members().witnesses();
+  bool ignores = false;
+  if (!witnesses.empty() && !context_.options.raft.witness && !planted(bug::witness_for_any_group)) {
+    const auto is_up = [this](node_id id) {
+      const auto p = context_.peers.find(id);
+      return p != context_.peers.end() && p->second.up;
+    };
+    const witness_rule::view v{.self = context_.options.raft.self,
+                               .leader = leader,
+                               .first_leader = context_.outside.board.first_leader(),
+                               .reaches_witness = std::ranges::any_of(witnesses, is_up),
+                               .has_sole_copy = raft_.members().standing().sole_copy};
+    ignores = witness_rule_.ignores_witnesses(v, context_.clock.ticks(), raft_.election_ticks());
+  }
+  context_.core.ignore_witnesses(ignores);
+  awaits_first_leader_ = ignores && !leader;
+}
+
+} // namespace quorumd::node

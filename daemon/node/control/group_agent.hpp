@@ -1,0 +1,35 @@
+#pragma once
+
+#include "daemon/node/control/currency_probe.hpp"
+#include "daemon/node/control/witness_rule.hpp"
+#include "daemon/node/raft/raft_ordering.hpp"
+
+#include <cstdint>
+
+namespace quorumd::node {
+
+/// Acts for the control plane in a further group. It reports whether this replica keeps up, and keeps the group on the
+/// first group's side of a partition. Belongs to that group's loop.
+class group_agent final : public raft_supervisor {
+ public:
+  group_agent(keyspace_host& its_group, raft_ordering& its_raft)
+      : raft_(its_raft)
+      , context_(its_raft.context())
+      , probe_(its_group) {}
+
+ private:
+  void end_input() override;
+  void maintain() override {
+    raft_.members().post_standing(context_.machine.ready().holds() && probe_.look(context_.loop.now()));
+  }
+  /// Nothing wakes this group when the first one gets another leader.
+  [[nodiscard]] std::uint32_t idle_ticks() const override { return awaits_first_leader_ ? 1 : UINT32_MAX; }
+
+  raft_ordering& raft_;
+  const raft_context& context_;
+  currency_probe probe_;
+  witness_rule witness_rule_;
+  bool awaits_first_leader_ = false;
+};
+
+} // namespace quorumd::node

@@ -1,0 +1,80 @@
+#include "daemon/node/group/replica_health.hpp"
+
+#include "consensus/storage/data_directory.hpp"
+
+#include <chrono>
+#include <utility>
+
+namespace quorumd::node {
+
+replica_health::replica_health(const turn_context& turn, const replica_resources& r, state_machine& machine,
+                               const std::string& corrupt)
+    : turn_(turn)
+    , resources_(r)
+    , machine_(machine) {
+  turn_.admitted.set_corrupt(corrupt);
+  if (!corrupt.empty()) turn_.observer.corrupt(corrupt);
+}
+
+bool replica_health::judge(const std::string& why) {
+  if (turn_.admitted.corrupt().empty() == why.empty()) return false;
+  turn_.admitted.set_corrupt(why);
+  turn_.observer.corrupt(why);
+  turn_.tasks.spawn(write_marker(why));
+  if (why.empty()) return false;
+  turn_.queues[waits_for::commit].end(); // the answers would come from that state
+  turn_.queues.refuse(request_errc::corrupt, why);
+  machine_.state_lost();
+  return true;
+}
+
+coro::task<void> replica_health::write_marker(std::string why) {
+  auto write = [&r = resources_, &why] {
+    return storage::write_corruption_marker(r.snapshots.files, r.data_dir, why, r.snapshots.group);
+  };
+  const storage::result<void> noted = co_await coro::run_on(resources_.snapshot_worker, turn_.loop, write);
+  if (!noted) turn_.observer.corruption_marker_failed(noted.error().message());
+}
+
+void replica_health::maintain() {
+  const std::string objection = memory().objection();
+  if (std::exchange(memory_has_space_, objection.empty()) != objection.empty()) turn_.observer.memory_full(objection);
+  const bool accepting = resources_.wal.accepting_puts();
+  if (std::exchange(disk_has_space_, accepting) != accepting)
+    turn_.observer.space_changed(accepting, resources_.wal.space().message);
+}
+
+client::status_row replica_health::row() const {
+  const wire::local_identity& self = resources_.self;
+  const applier& state = machine_.state_to_change();
+  const kv::store& store = state.store();
+  const storage::wal_stats log = resources_.wal.stats();
+  client::status_row r{.id = self.id,
+                       .name = self.name,
+                       .address = self.client_address,
+                       .version = self.software,
+                       .applied = store.applied(),
+                       .revision = store.current(),
+                       .keys = store.keys(),
+                       .disk_bytes = log.disk_bytes,
+                       .accepting = resources_.wal.accepting_puts(),
+                       .store_bytes = store.stored_bytes(),
+                       .history_bytes = store.history_bytes(),
+                       .settings = store.settings(),
+                       .marks = state.marks(),
+                       .speaks = client::protocol_level,
+                       .witness = state.is_witness(),
+                       .keys_hash = state.is_witness() ? 0 : store.keys_hash(),
+                       .compacted = store.compacted(),
+                       .open = machine_.ready().holds() && !state.is_witness() && !store.accounts().enabled(),
+                       .log_backlog_s = static_cast<std::uint32_t>(log.backlog / std::chrono::seconds(1))};
+  r.group = resources_.snapshots.group;
+  r.memory_bytes = memory().own_limit();
+  r.stores_bytes = memory().stored_bytes();
+  r.memory_alarm = memory().objection();
+  r.certificate_days = resources_.reports.certificate_days();
+  r.corrupt = turn_.admitted.corrupt();
+  return r;
+}
+
+} // namespace quorumd::node
