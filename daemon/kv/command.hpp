@@ -1,5 +1,6 @@
 #pragma once
 
+#include "consensus/types/copy_prefix.hpp"
 #include "consensus/types/ids.hpp"
 #include "daemon/kv/auth_command.hpp"
 
@@ -261,10 +262,8 @@ inline constexpr std::uint16_t link_level = 8;
 inline constexpr std::uint16_t keyspace_level = 9;
 /// The highest level that this version knows.
 inline constexpr std::uint16_t level_max = keyspace_level;
-/// Links keep their own keys under this prefix. The key of a copy's mark is mark_keys and the copy's prefix.
-inline constexpr std::string_view link_keys = "quorumd-link/";
+/// The key of a copy's mark is mark_keys and the copy's prefix.
 inline constexpr std::string_view mark_keys = "quorumd-link/mark/";
-inline constexpr std::size_t copy_prefix_bytes_max = 128;
 inline constexpr std::size_t mark_bytes_max = 4096;
 /// Maximum commands of a session that are under way, or whose answers the client has not acknowledged.
 inline constexpr std::uint64_t session_window = 1024;

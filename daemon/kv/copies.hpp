@@ -44,13 +44,4 @@ class copies {
   marks marks_;
 };
 
-/// Whether a key can begin with both.
-[[nodiscard]] constexpr bool overlap(std::string_view one, std::string_view other) {
-  return one.starts_with(other) || other.starts_with(one);
-}
-/// Whether the keys with this prefix can be a copy.
-[[nodiscard]] constexpr bool can_be_copied(std::string_view prefix) {
-  return !overlap(prefix, link_keys) && prefix.size() <= copy_prefix_bytes_max;
-}
-
 } // namespace quorumd::kv

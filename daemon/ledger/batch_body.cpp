@@ -27,12 +27,12 @@ bool is_within(std::string_view prefix, std::string_view key, std::string_view r
 
 bool may_change(const charter_member& m, std::string_view key, std::string_view range_end = {}) {
   return std::ranges::any_of(m.prefixes, [&](const std::string& p) {
-    if (!key.starts_with(kv::link_keys)) {
+    if (!key.starts_with(link_keys)) {
       // Marks protect the keys of all members. So a prefix such as `q` gives no right to them.
-      const bool reaches_links = !range_end.empty() && key < kv::link_keys && kv::below(kv::link_keys, range_end);
+      const bool reaches_links = !range_end.empty() && key < link_keys && kv::below(link_keys, range_end);
       return is_within(p, key, range_end) && (p.empty() || !reaches_links);
     }
-    const std::size_t folder = key.find('/', kv::link_keys.size());
+    const std::size_t folder = key.find('/', link_keys.size());
     return p.empty() ||
            (folder != std::string_view::npos && is_within(std::string(key.substr(0, folder + 1)) + p, key, range_end));
   });

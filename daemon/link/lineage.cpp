@@ -12,7 +12,7 @@ lineage::lineage(source& home, replica& copy, const key_span& keys, cluster_end*
     , copy_(copy)
     , keys_(keys)
     , own_(own)
-    , note_key_(std::string(kv::link_keys) + "start/" + keys.prefix) {}
+    , note_key_(std::string(link_keys) + "start/" + keys.prefix) {}
 
 /// With several members, the link of an earlier leader could still copy revisions after the note.
 coro::task<void> lineage::note_start() {

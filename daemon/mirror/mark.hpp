@@ -13,7 +13,7 @@ namespace quorumd::mirror {
 /// A mark's key is this and the copy's prefix.
 inline constexpr std::string_view marks_prefix = "quorumd-mirror/";
 /// Mirrors neither copy nor delete the keys under these prefixes, which describe one cluster. They are sorted.
-inline constexpr std::array left_out{kv::link_keys, marks_prefix};
+inline constexpr std::array left_out{link_keys, marks_prefix};
 
 /// A key beside the copy that says which state of the source the copy shows. Every write to the copy also sets it.
 struct mark {

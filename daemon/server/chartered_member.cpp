@@ -1,7 +1,7 @@
 #include "daemon/server/chartered_member.hpp"
 
-#include "config/charter_file.hpp"
 #include "daemon/node/hotstuff/member_key.hpp"
+#include "daemon/server/charter_file.hpp"
 
 #include <utility>
 
@@ -9,7 +9,7 @@ namespace quorumd::daemon {
 
 std::string chartered_member::open(const config::settings& s, storage::file_system& files, coro::network& plain) {
   if (!s.cluster.by_charter()) return {};
-  const auto charter = config::load_charter(s.cluster.charter);
+  const auto charter = load_charter(s.cluster.charter);
   if (!charter) return charter.error().list().front().text();
   const auto key = node::read_member_key(files, s.node.data_dir.string());
   if (!key) return key.error().message();

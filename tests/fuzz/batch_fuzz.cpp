@@ -164,7 +164,7 @@ void check_rights(node_id origin, const test::chartered_store::key_map& before,
   std::ranges::set_symmetric_difference(before, after, std::back_inserter(changed));
   for (const auto& each : changed) {
     std::string_view key = each.first;
-    if (key.starts_with(kv::link_keys)) key.remove_prefix(key.find('/', kv::link_keys.size()) + 1);
+    if (key.starts_with(link_keys)) key.remove_prefix(key.find('/', link_keys.size()) + 1);
     QUORUMD_INVARIANT(
         std::ranges::any_of(rights.find(origin)->prefixes, [&](const std::string& p) { return key.starts_with(p); }),
         "a batch changes only its origin's keys");

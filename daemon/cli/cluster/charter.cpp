@@ -1,4 +1,3 @@
-#include "config/charter_file.hpp"
 #include "config/exit_codes.hpp"
 #include "consensus/storage/posix_files.hpp"
 #include "consensus/types/hex.hpp"
@@ -13,6 +12,7 @@
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/node/hotstuff/member_key.hpp"
 #include "daemon/node/state/recovery/offline.hpp"
+#include "daemon/server/charter_file.hpp"
 
 #include <sys/stat.h>
 
@@ -39,7 +39,7 @@ int draw_key(const invocation& in) {
   for (const char* option : {"data-dir", "name", "peer"})
     if (!in.has(option)) return complain(usage(std::string("'charter key' needs --") + option));
   ledger::charter_member m{.name = in.text("name"), .address = in.text("peer"), .prefixes = in.all("writes")};
-  if (const auto checked = config::parse_charter_members(config::charter_members_text({&m, 1}), "the options");
+  if (const auto checked = daemon::parse_charter_members(daemon::charter_members_text({&m, 1}), "the options");
       !checked)
     return complain(usage(checked.error().list().front().what));
   storage::posix_files files{storage::posix_files::owner::directory};
@@ -49,14 +49,14 @@ int draw_key(const invocation& in) {
   if (!key) return complain(key.error());
   m.key = key->public_key();
   if (m.prefixes.empty()) remark("without --writes, this member can only read");
-  return print(config::charter_members_text({&m, 1}));
+  return print(daemon::charter_members_text({&m, 1}));
 }
 
 int make_charter(const invocation& in) {
   ledger::charter c{.name = in.argument(1)};
   for (const std::string& file : in.all("member")) {
     const auto text = config::read_text(file);
-    const auto members = text ? config::parse_charter_members(*text, file) : text.error();
+    const auto members = text ? daemon::parse_charter_members(*text, file) : text.error();
     if (!members) return complain(members.error());
     c.members.insert(c.members.end(), members->begin(), members->end());
   }
@@ -72,8 +72,8 @@ int make_charter(const invocation& in) {
     c.backup = *sum;
   }
   if (const std::string why = ledger::objection_to(c); !why.empty()) return complain(usage(why));
-  const std::string text = config::charter_text(c);
-  if (const auto checked = config::parse_charter(text, "the charter"); !checked)
+  const std::string text = daemon::charter_text(c);
+  if (const auto checked = daemon::parse_charter(text, "the charter"); !checked)
     return complain(usage(checked.error().list().front().what));
   return print(text);
 }
@@ -121,7 +121,7 @@ coro::task<int> ask_charter(command_context* s, std::string action, std::string 
   if (action == "evidence") co_return print(evidence_json(*c, reply->evidence));
   if (action == "next" && c->serial == 1) c->first = hash_of_charter(*c);
   if (action == "next") ++c->serial;
-  if (action != "approve") co_return print(config::charter_text(*c));
+  if (action != "approve") co_return print(daemon::charter_text(*c));
   if (reply->charter == approves) co_return print("charter " + std::to_string(c->serial) + " is in force\n");
   const auto rows = co_await ask_members(s);
   const client::hotstuff_report* const h = rows ? hotstuff_in(*rows) : nullptr;
@@ -150,7 +150,7 @@ int run_charter(const invocation& in) {
   if (action == "new") return make_charter(in);
   std::string approves;
   if (needs_word) {
-    const auto c = config::load_charter(in.argument(1));
+    const auto c = daemon::load_charter(in.argument(1));
     if (!c) return complain(c.error());
     if (action == "check") return check_charter(*c);
     const hotstuff::bytes encoded = ledger::encode(*c);

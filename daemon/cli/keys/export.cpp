@@ -64,7 +64,7 @@ coro::task<int> export_pairs(command_context* s, range_pages::what w, pair_forma
     out.clear();
     for (const auto& v : page->kvs) {
       if (v.lease && skips_leased) continue;
-      if (v.lease && !v.key.starts_with(kv::link_keys)) ++leased; // import leaves the keys of links out
+      if (v.lease && !v.key.starts_with(link_keys)) ++leased; // import leaves the keys of links out
       append_pair(out, format, v.key, v.value);
     }
     if (!print_part(out, code)) co_return code;

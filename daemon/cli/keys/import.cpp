@@ -128,7 +128,7 @@ class importer {
         co_return;
       }
       if (!*pair) co_return;
-      if ((*pair)->key.starts_with(kv::link_keys)) { // a mark would lock its keys before they are imported
+      if ((*pair)->key.starts_with(link_keys)) { // a mark would lock its keys before they are imported
         if (!std::exchange(told_of_links_, true))
           remark("the keys under quorumd-link/ describe one cluster, and are left out");
         continue;

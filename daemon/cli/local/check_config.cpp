@@ -1,4 +1,3 @@
-#include "config/charter_file.hpp"
 #include "config/config.hpp"
 #include "config/exit_codes.hpp"
 #include "config/host_limits.hpp"
@@ -7,6 +6,7 @@
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
+#include "daemon/server/charter_file.hpp"
 #include "daemon/server/open_files.hpp"
 #include "daemon/server/options.hpp"
 
@@ -90,7 +90,7 @@ int run_check_config(const invocation& in) {
   const auto settings =
       config::load(file, in.all("set"), config::quorumd_variables(environ), config::this_host().memory_bytes);
   if (settings && settings->cluster.by_charter()) {
-    const auto charter = config::load_charter(settings->cluster.charter);
+    const auto charter = daemon::load_charter(settings->cluster.charter);
     if (!charter) return report(in, charter.error().list());
     if (std::ranges::count(charter->members, settings->node.name, &ledger::charter_member::name) == 0)
       remark("the charter has no member " + settings->node.name);

@@ -191,7 +191,7 @@ int run_link(const invocation& in) {
   if (action == "allow") return run_allow(in);
   const std::string& word = in.argument(1);
   if (action == "deny") return run_client(in, [&](command_context& s) { return deny_site(&s, word); });
-  if (!kv::can_be_copied(word)) return complain(usage("link " + action + ": " + kv::describe(kv::errc::mark_invalid)));
+  if (!can_be_copied(word)) return complain(usage("link " + action + ": " + kv::describe(kv::errc::mark_invalid)));
   return run_client(in,
                     [&](command_context& s) { return change_mark(&s, word, action == "release", in.has("force")); });
 }

@@ -83,7 +83,7 @@ std::optional<std::string> clash(const site_terms& t, std::string_view other, co
     std::vector<std::string> mine = t.writes;
     if (writes) mine.insert(mine.end(), t.reads.begin(), t.reads.end());
     for (const std::string& prefix : mine)
-      if (!r.end.empty() && kv::overlap(prefix, r.key))
+      if (!r.end.empty() && overlap(prefix, r.key))
         return shown(prefix) + " overlaps " + shown(r.key) + ", which the site " + shown(other) +
                (writes ? " writes" : " reads from the centre") + ". Each key has one source";
   }
@@ -104,7 +104,7 @@ coro::task<int> check_copies(command_context* s, const site_terms* t) {
     if (marks == nullptr) co_return complain(answer.has_error() ? answer.error() : unexpected_answer(*s));
     for (const kv::key_value_view& mark : marks->kvs) {
       const std::string_view copy = mark.key.substr(std::min(kv::mark_keys.size(), mark.key.size()));
-      const auto overlaps = [copy](std::string_view prefix) { return kv::overlap(prefix, copy); };
+      const auto overlaps = [copy](std::string_view prefix) { return overlap(prefix, copy); };
       if (std::ranges::any_of(t->reads, overlaps) ||
           (std::ranges::any_of(t->writes, overlaps) && std::ranges::count(t->writes, copy) == 0))
         co_return refuse_site("a prefix overlaps " + shown(copy) +
