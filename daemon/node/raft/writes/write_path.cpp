@@ -99,15 +99,14 @@ bool write_path::log_has_room(const write_request& r) const {
 }
 
 write_request* write_path::next() {
-  bool is_full = false; // smaller writes must not pass then, or the log might never have room for a large one
   while (!gathering_ && may_take()) {
     write_request* const r = waiting_.next();
     if (r == nullptr) return nullptr;
-    is_full = is_full || exceeds_uncommitted(*r);
-    if (is_full || !log_has_room(*r)) {
+    if (!log_has_room(*r)) {
       waiting_.block();
       continue;
     }
+    if (exceeds_uncommitted(*r)) return nullptr; // it keeps its turn, or smaller writes could pass it for ever
     if (r->to.sink == nullptr || !r->to.sink->gone(r->to)) return r;
     const write_request gone = remove();
     seams_.failures.fail(gone.to, request_errc::timeout); // nobody hears it
@@ -226,7 +225,9 @@ coro::time_point write_path::due() {
   const coro::time_point until = gathers_until();
   if (!waiting_.empty() && seams_.loop.now() < until) return std::min(until, notices_due_);
   const bool may_unblock = (less_ahead || gathering_) && waiting_.has_blocked(); // a turn that gathers unblocks none
-  const bool more = may_take() && (waiting_.next() != nullptr || may_unblock);
+  if (!may_take()) return notices_due_;
+  const write_request* const first = waiting_.next();
+  const bool more = first != nullptr ? !exceeds_uncommitted(*first) : may_unblock;
   return more ? coro::time_point() : notices_due_;
 }
 

@@ -27,7 +27,7 @@ struct write_rig : core_world {
       1s};
   write_path writes;
 
-  explicit write_rig(const write_limits& limits = {})
+  explicit write_rig(const write_limits& limits = {}, std::size_t uncommitted_bytes_max = std::size_t{64} * 1024 * 1024)
       : writes({.loop = loop,
                 .core = core,
                 .soft = soft,
@@ -39,7 +39,7 @@ struct write_rig : core_world {
                 .sinks = sinks,
                 .failures = failures,
                 .stages = stages},
-               limits, std::size_t{64} * 1024 * 1024) {}
+               limits, uncommitted_bytes_max) {}
 
   void put(std::uint64_t id, const std::string& value = "value", std::uint32_t slot = 0,
            const std::string& key = "key") {
@@ -176,6 +176,25 @@ TEST_CASE("write path: the caller holds a write, or takes it out") {
 }
 
 // An applied command must be answered, whether its client reads or not.
+TEST_CASE("write path: a write that waits for uncommitted entries keeps its turn among the keyspaces") {
+  write_rig r({}, 2048);
+  r.lead();
+  r.put(1);
+  REQUIRE(r.turn() == 1);
+  const std::string large(3000, 'v');
+  r.writes.add({.to = {},
+                .deadline = r.time.now() + 1s,
+                .command = kv::encode_command(r.arena, kv::put{.key = "k", .value = large}),
+                .keyspace = kv::keyspace_id(2)});
+  CHECK(r.turn() == 0);
+  r.put(2);
+  CHECK(r.turn() == 0);
+  CHECK(r.writes.due() != coro::time_point());
+  r.settle();
+  CHECK(r.turn() == 1);
+  CHECK(r.core.uncommitted_bytes() > large.size());
+}
+
 TEST_CASE("write path: a write with a large reply waits for room, and reserves it") {
   write_rig r;
   r.lead();
