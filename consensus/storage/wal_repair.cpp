@@ -8,7 +8,7 @@ namespace quorumd::storage {
 namespace {
 
 constexpr const char* lost_entries_advice =
-    "the next start repairs it if another member holds the entry; if none does, treat this member as lost "
+    "with Raft, the next start repairs it if another member holds the entry; otherwise treat this member as lost "
     "(docs/operating/troubleshooting.md says how to go on)";
 
 } // namespace
