@@ -294,13 +294,14 @@ void member_changes::ask(client::member_change c) {
     *begun = true;
     node::member_admin& admin = n.the_raft().members().admin();
     const std::vector<node_id> before = admin.in_force().members.voters;
+    const bool probed_before = admin.probed_voters() != nullptr;
     admin.change(c, until, [this](const node::member_answer& a) {
       if (clock_.trace().heeded())
         clock_.trace().tell(clock_.now(), told::moment(told::topic::member,
                                                        "change of members: " + (a.text.empty() ? "done" : a.text)));
       if (a.error == wire::request_errc::none) ++counters_[counter::member_changes];
     });
-    look_at_voters(leader, before, admin.in_force().members.voters);
+    if (admin.probed_voters() != nullptr && !probed_before) look_at_voters(leader, before, *admin.probed_voters());
   });
 }
 
@@ -318,7 +319,9 @@ void member_changes::look_at_voters(node_id leader, const std::vector<node_id>& 
 bool member_changes::asked_and_waits() {
   std::erase_if(
       asked_, [this](const question& q) { return *q.begun || !cluster_.up(q.of) || cluster_.starts(q.of) != q.start; });
-  return !asked_.empty();
+  return !asked_.empty() || std::ranges::any_of(cluster_.ids(), [this](node_id id) {
+    return cluster_.up(id) && cluster_.the_node(id).the_raft().members().admin().probed_voters() != nullptr;
+  });
 }
 
 void member_changes::transfer() {

@@ -249,7 +249,7 @@ class run final : private cluster::listener {
     const auto quiet = [&] {
       const node_id leader = cluster_.leader();
       return leader && !changes_.has_lost() && !cluster_.the_node(leader).the_raft().core().changing_members() &&
-             !may_yield(leader);
+             cluster_.the_node(leader).the_raft().members().admin().probed_voters() == nullptr && !may_yield(leader);
     };
     if (!until(quiet, 20s)) return;           // the final checks find the error
     go_on(2 * plan_.election_timeout() + 1s); // the longest possible disk stall at this point

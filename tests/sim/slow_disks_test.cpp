@@ -138,6 +138,23 @@ TEST_CASE("`status` does not count on a follower whose disk falls behind") {
   CHECK(verdict_at_leader(w).starts_with("healthy"));
 }
 
+TEST_CASE("an idle cluster refuses a removal that counts on a hung disk") {
+  plan p = with_syncs_of(1ms);
+  p.group.raft.disk_stall_ticks = 100'000; // the leader stays
+  test_cluster w(p);
+  w.go_on(1s);
+  node_id hung = w.follower();
+  SUBCASE("a follower's") {}
+  SUBCASE("the leader's") {
+    hung = w.cluster().leader();
+  }
+  w.cluster().slow_disk_for_good(hung, 20s);
+  CHECK(keeps_sound_follower(w));
+  CHECK(acknowledged(w, 1, 1s) == 1);
+  w.cluster().heal();
+  w.go_on(30s);
+}
+
 TEST_CASE("`status` remembers a very slow disk between two writes, until it has recovered") {
   test_cluster w(with_syncs_of(1ms));
   w.go_on(1s);

@@ -53,7 +53,8 @@ void control_plane::maintain() {
     cluster_.post_standing(context_.machine.ready().holds());
     look_at_learners();
   }
-  if (!context_.admitted.is_closed()) report_backlog();
+  const bool has_backlog = context_.outside.wal.stats().backlog >= std::chrono::seconds(client::serious_backlog_s);
+  if (has_backlog && !context_.admitted.is_closed()) log_.time_write({}); // an idle log would not notice its recovery
   memory_.maintain(context_.loop.now(), admin_.in_force());
 }
 
@@ -61,17 +62,6 @@ void control_plane::maintain_routes() {
   if (routes_ == nullptr) return;
   routes_->follow(context_.options.self.id, admin_.newest(), context_.state.members(),
                   [this](node_id id) { return context_.outside.transport.connected(id); });
-}
-
-/// Any member may lead next, and must then not count on this disk for a change of members.
-void control_plane::report_backlog() {
-  const bool had_one = std::exchange(has_backlog_, context_.outside.wal.stats().backlog >=
-                                                       std::chrono::seconds(client::serious_backlog_s));
-  if (has_backlog_) log_.time_write({}); // otherwise an idle log would not notice its recovery
-  if (!had_one && !has_backlog_) return;
-  const wire::status_answer news{.id = routes_query, .row = client::encode_status(cluster_.own_row())};
-  for (const auto& [id, p] : context_.peers)
-    if (p.up && !p.refused) context_.outside.transport.send(id, news);
 }
 
 /// Only a learner knows how far it is in the further groups.
@@ -130,10 +120,8 @@ bool control_plane::take(node_id /*from*/, const wire::status_query& m) {
 }
 
 void control_plane::take(node_id from, const client::status_row& its) {
-  peer_state& peer = context_.peers[from];
-  if (routes_ != nullptr) routes_->learn(from, {.routes = its.routes, .data = peer.incarnation});
+  if (routes_ != nullptr) routes_->learn(from, {.routes = its.routes, .data = context_.peers[from].incarnation});
   maintain_routes();
-  peer.has_backlog = its.log_backlog_s >= client::serious_backlog_s;
   memory_.heard(context_.loop.now(), from, its);
 }
 

@@ -36,7 +36,6 @@ class control_plane final : public raft_supervisor {
   admin_services administration() override { return {.members = &requests_, .keyspaces = &router_}; }
 
   void maintain_routes();
-  void report_backlog();
   void look_at_learners();
   /// By the applied roster; 0: it names no number.
   [[nodiscard]] std::size_t group_count() const { return context_.state.members().roster().groups.count; }
@@ -55,7 +54,6 @@ class control_plane final : public raft_supervisor {
   member_requests requests_;
   group_router router_;
   member_memory memory_;
-  bool has_backlog_ = false;
   log_index posted_members_;
   coro::time_point next_look_; ///< at the learners
 };

@@ -18,8 +18,7 @@ struct peer_state {
   std::string name;           ///< as it last said
   std::string client_address; ///< likewise
   std::string client_urls{};
-  bool slow_disk = false;   ///< by the last write that it acknowledged to this node
-  bool has_backlog = false; ///< its last status said that its writes wait for seconds
+  bool slow_disk = false; ///< by the last write that it acknowledged to this node
 };
 
 using peer_map = std::map<node_id, peer_state>;

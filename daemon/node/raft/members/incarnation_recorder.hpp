@@ -31,6 +31,10 @@ class incarnation_recorder {
   void maintain(std::uint64_t tick);
   /// Records the members that are connected now.
   void record();
+  /// Tries to append an entry that changes nothing, and that every version knows.
+  void repeat_own() const {
+    (void)seams_.log.propose(entry_kind::incarnations, membership::encode(seams_.self.id, seams_.self.incarnation));
+  }
 
  private:
   [[nodiscard]] std::map<node_id, incarnation> unrecorded() const;

@@ -6,6 +6,7 @@
 #include "daemon/node/raft/members/hand_over.hpp"
 #include "daemon/node/raft/members/member_refusals.hpp"
 #include "daemon/node/raft/members/member_traits.hpp"
+#include "daemon/protocol/cluster_status.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -276,13 +277,14 @@ std::string member_admin::plan_one(const client::member_change& c, const client:
   return {};
 }
 
-/// Why the cluster could lose its majority with these members; empty if it does not.
-std::string member_admin::unsafe(const roster& next) const {
+/// Why the cluster could lose its majority with these members; empty if it does not. Only voters with the entry
+/// `logged` count.
+std::string member_admin::unsafe(const roster& next, log_index logged) const {
   if (next.members.voters == in_force_.members.voters) return {};
   voter_census all;
   for (const node_id id : next.members.voters) {
     const auto p = progress_of(id);
-    const bool lags = p && alive(id) && (p->match < overdue_.value() || seams_.peers.at(id).has_backlog);
+    const bool lags = id == seams_.self.id ? seams_.core.persisted_index() < logged : p && p->match < logged;
     (!alive(id) ? all.silent : lags ? all.lagging : all.sound).push_back(next.name_of(id));
   }
   return lacks_majority(all);
@@ -341,14 +343,48 @@ void member_admin::change(const client::member_change& c, coro::time_point deadl
     return done(refusal(request_errc::not_leader, "only the leader changes the members"));
   if (seams_.loop.now() >= deadline) // the client has left, and may have asked for something else since
     return done(refusal(request_errc::timeout, "the time was up before the leader came to it"));
-  if (under_way())
+  if (under_way() || probe_)
     return done(refusal(request_errc::refused,
                         "another membership change is in progress: 'quorumd member list' shows when it is over"));
   plan p = plan_of(c);
   if (!p.refusal.empty()) return done(refusal(p.error, p.refusal));
+  if (c.force || p.next.members.voters == in_force_.members.voters)
+    return propose(std::move(p.next), deadline, std::move(done));
+  seams_.incarnations.repeat_own(); // a log without room for it has uncommitted entries, which show the same
+  const coro::time_point begun = seams_.loop.now();
+  const coro::duration wait =
+      std::min<coro::duration>((deadline - begun) / 4 * 3, std::chrono::seconds(client::serious_backlog_s));
+  probe_ = probe{c,
+                 p.next.members.voters,
+                 std::move(done),
+                 deadline,
+                 begun + wait,
+                 seams_.core.soft().term,
+                 seams_.core.last_index()};
+  seams_.wake.set();
+}
+
+void member_admin::follow_probe(coro::time_point now_is) {
+  const auto refuse = [this](request_errc error, const std::string& text) {
+    std::exchange(probe_, std::nullopt)->done(refusal(error, text));
+  };
+  if (const raft::soft_state soft = seams_.core.soft(); soft.role != raft::role::leader || soft.term != probe_->term)
+    return refuse(request_errc::not_leader, "only the leader changes the members");
+  if (now_is >= probe_->deadline) return refuse(request_errc::timeout, "the time was up before the leader came to it");
+  plan p = plan_of(probe_->change);
+  if (!p.refusal.empty()) return refuse(p.error, p.refusal);
+  if (const std::string why = unsafe(p.next, probe_->index); why.empty()) {
+    probe passed = *std::exchange(probe_, std::nullopt);
+    propose(std::move(p.next), passed.deadline, std::move(passed.done));
+  } else if (now_is >= probe_->refused_at) {
+    refuse(request_errc::refused, why);
+  }
+}
+
+void member_admin::propose(roster next, coro::time_point deadline, receiver done) {
   seams_.incarnations.record(); // the recorded directory of a removed member becomes void
-  if (has_groups()) begin_in_steps(p.next);
-  const auto placed = seams_.core.change_members(p.next.members, encode_details(p.next.records, p.next.groups));
+  if (has_groups()) begin_in_steps(next);
+  const auto placed = seams_.core.change_members(next.members, encode_details(next.records, next.groups));
   if (!placed) {
     const bool invalid = placed.error() == raft::change_error::invalid;
     return done(refusal(invalid ? request_errc::refused : request_errc::not_applied, describe(placed.error())));
@@ -417,7 +453,7 @@ bool member_admin::groups_are_done() const {
 }
 
 void member_admin::maintain(coro::time_point now_is) {
-  overdue_.look(seams_.core.soft().serving, seams_.core.commit(), now_is);
+  if (probe_) follow_probe(now_is);
   for (std::size_t i = 0; i < waiting_.size();) {
     note_progress(waiting_[i], now_is);
     auto over = outcome(waiting_[i], now_is);
@@ -461,7 +497,7 @@ std::vector<node_id> member_admin::caught_up(coro::time_point now) {
 
 void member_admin::change_by_itself(coro::time_point now) {
   const std::vector<node_id> ready = caught_up(now);
-  if (!seams_.core.soft().serving || step_under_way()) return;
+  if (!seams_.core.soft().serving || step_under_way() || probe_) return;
   const auto next = seams_.is_further ? following(*seams_.board->members(), in_force_) : next_step(ready);
   if (next && seams_.core.change_members(next->members, encode_details(next->records, next->groups))) seams_.wake.set();
 }
@@ -490,6 +526,8 @@ std::optional<roster> member_admin::next_step(const std::vector<node_id>& ready)
 }
 
 void member_admin::end() {
+  if (const auto p = std::exchange(probe_, std::nullopt))
+    p->done(refusal(request_errc::shutting_down, "this node is stopping"));
   for (const waiter& w : std::exchange(waiting_, {}))
     w.done(refusal(w.index ? request_errc::unknown : request_errc::shutting_down, "this node is stopping"));
 }

@@ -10,7 +10,7 @@
 #include "daemon/node/common/members/roster.hpp"
 #include "daemon/node/raft/members/catch_up_rounds.hpp"
 #include "daemon/node/raft/members/incarnation_recorder.hpp"
-#include "daemon/node/raft/members/overdue_index.hpp"
+
 #include "daemon/node/state/applier.hpp"
 #include "daemon/protocol/members.hpp"
 #include "wire/handshake.hpp"
@@ -78,7 +78,9 @@ class member_admin {
   /// Called a few times a second: answers requests that are complete or late, and promotes learners.
   void maintain(coro::time_point now);
   /// Whether a request waits for its answer.
-  [[nodiscard]] bool asked() const { return !waiting_.empty(); }
+  [[nodiscard]] bool asked() const { return !waiting_.empty() || probe_.has_value(); }
+  /// The voters after the change that waits for its probe; null if none waits.
+  [[nodiscard]] const std::vector<node_id>* probed_voters() const { return probe_ ? &probe_->voters : nullptr; }
   /// Answers every request: the node stops.
   void end();
 
@@ -91,6 +93,17 @@ class member_admin {
     node_id to;                                ///< the next leader, of a transfer
     bool made = false;                         ///< that entry is committed; the log may drop it before the last step
     std::optional<coro::time_point> left_at{}; ///< since then, this node's log says that it is no member
+  };
+  /// A voter may answer although its disk hangs. So a change of the voters waits until a majority of the future ones
+  /// has logged a new entry.
+  struct probe {
+    client::member_change change;
+    std::vector<node_id> voters;
+    receiver done;
+    coro::time_point deadline;
+    coro::time_point refused_at; ///< early enough that the client hears the reason
+    quorumd::term term;
+    log_index index;
   };
   /// The members after a requested change, or why it is refused.
   struct plan {
@@ -107,7 +120,9 @@ class member_admin {
   [[nodiscard]] std::string replace(const client::member_change& c, const client::member_spec& m, node_id& id,
                                     roster& next) const;
   [[nodiscard]] incarnation data_seen_of(node_id id) const;
-  [[nodiscard]] std::string unsafe(const roster& next) const;
+  [[nodiscard]] std::string unsafe(const roster& next, log_index logged = {}) const;
+  void follow_probe(coro::time_point now);
+  void propose(roster next, coro::time_point deadline, receiver done);
   [[nodiscard]] std::string too_old(const client::member_change& c, const roster& next) const;
   [[nodiscard]] bool step_under_way() const;
   [[nodiscard]] bool under_way() const;
@@ -128,7 +143,7 @@ class member_admin {
   roster introduced_;
   std::vector<waiter> waiting_;
   catch_up_rounds rounds_;
-  overdue_index overdue_;
+  std::optional<probe> probe_;
   std::vector<node_id> ready_in_groups_;
   log_index last_before_; ///< the log's end at the last look at learners
 };
