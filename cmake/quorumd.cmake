@@ -26,7 +26,7 @@ target_compile_definitions(quorumd_flags INTERFACE
 target_include_directories(quorumd_flags INTERFACE ${PROJECT_SOURCE_DIR})
 target_link_libraries(quorumd_flags INTERFACE Threads::Threads)
 if(QUORUMD_QUICK AND NOT QUORUMD_SANITIZE)
-  target_compile_options(quorumd_flags INTERFACE -O1 -UNDEBUG "SHELL:-mllvm -inline-threshold=25")
+  target_compile_options(quorumd_flags INTERFACE -O1 -UNDEBUG "$<$<CXX_COMPILER_ID:Clang>:SHELL:-mllvm -inline-threshold=25>")
 elseif(CMAKE_BUILD_TYPE STREQUAL "Release")
   target_compile_options(quorumd_flags INTERFACE -O2 -g1 -UNDEBUG)
 endif()

@@ -3,5 +3,5 @@ quorumd_library(node_control
   SOURCES certificate_claims.cpp control_plane.cpp group_agent.cpp group_observer.cpp group_router.cpp group_set.cpp
           leader_gathering.cpp member_memory.cpp member_relay.cpp member_requests.cpp membership_guard.cpp
           peer_streams.cpp peer_switch.cpp
-  USES quorumd_coro quorumd_node_common quorumd_node_group quorumd_node_hotstuff quorumd_node_keyspace
+  USES quorumd_coro quorumd_kv_codec quorumd_node_common quorumd_node_group quorumd_node_hotstuff quorumd_node_keyspace
        quorumd_node_raft quorumd_node_state quorumd_protocol quorumd_raft quorumd_types quorumd_wire)
