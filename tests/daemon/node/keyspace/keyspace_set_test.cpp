@@ -101,6 +101,22 @@ TEST_CASE("keyspaces: each has its own keys and revisions") {
   CHECK(r.ask({.action = keyspace_action::create, .name = "blue"}).text == "the keyspace blue exists already");
 }
 
+TEST_CASE("keyspaces: a member that stops waits for a tenant's answer of several pages") {
+  keyspaces_rig r;
+  const kv::keyspace_id blue = r.create("blue");
+  for (const char* key : {"a", "b"}) r.write(blue, 1, kv::put{.key = key, .value = "value"});
+  std::vector<read_request> batch(1);
+  batch[0] = {
+      .to = {.sink = &r.client, .id = 2}, .deadline = r.time.now() + 1s, .range = {.key = "a", .range_end = "z"}};
+  batch[0].keyspace = blue;
+  batch[0].paging = {.measure = [](const kv::key_value_view& v) { return v.value.size(); }, .room = 1};
+  r.on_loop([&] { r.the_group.submit(batch); });
+  coro::task_group draining(r.loop);
+  r.on_loop([&] { draining.spawn(r.the_group.drain(1s)); });
+  CHECK(draining.alive() == 1);
+  r.on_loop([&] { draining.cancel(); });
+}
+
 TEST_CASE("keyspaces: a name that comes again has another id, and takes no write for the old one") {
   keyspaces_rig r;
   const kv::keyspace_id old = r.create("blue");
