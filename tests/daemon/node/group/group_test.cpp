@@ -26,6 +26,7 @@ TEST_CASE("group: at its end every request that waits is answered, and new ones 
   CHECK(r.client.heard() == answers{failure(1, request_errc::unknown), failure(2, request_errc::shutting_down)});
   r.put(3);
   r.get(4);
+  r.stop(); // no turn runs any more
   CHECK(r.client.heard() == answers{failure(3, request_errc::shutting_down), failure(4, request_errc::shutting_down)});
 }
 
