@@ -63,6 +63,7 @@ kv::result<void> watch_stream::allows(std::string_view key, std::string_view ran
 }
 
 void watch_stream::rights_lost() {
+  if (watches_.empty()) return; // its first watch still waits until the member knows the token
   // The token may be valid, so the client must not take this for a refusal.
   if (the_keyspace().store().accounts().enabled() && the_keyspace().accounts().gate().is_late(options_.by))
     return end({grpc_code::unavailable, "etcdserver: this member does not know the token yet: watch again"});
