@@ -155,6 +155,29 @@ TEST_CASE("an idle cluster refuses a removal that counts on a hung disk") {
   w.go_on(30s);
 }
 
+TEST_CASE("a change of the voters shows during its probe, and a transfer cannot skip the probe") {
+  test_cluster w(with_syncs_of(1ms));
+  w.go_on(1s);
+  bool transfers = false;
+  SUBCASE("alone") {}
+  SUBCASE("during a transfer") {
+    transfers = true;
+  }
+  std::optional<wire::request_errc> outcome;
+  w.cluster().the_node(w.cluster().leader()).call([&](node::keyspace& k) {
+    node::member_service& members = *k.cluster().administration().members;
+    if (transfers)
+      members.transfer_leadership({}, node::at_follower::refuse, {}, k.now() + 1s, [](const node::member_answer&) {});
+    const client::member_change c{.action = client::member_action::demote,
+                                  .members = {{.name = name_of(w.follower())}}};
+    members.change(c, node::at_follower::refuse, {}, k.now() + 1s,
+                   [&](const node::member_answer& a) { outcome = a.error; });
+    CHECK(k.cluster().members().changing != transfers);
+  });
+  w.go_on(2s);
+  CHECK(outcome == (transfers ? wire::request_errc::not_applied : wire::request_errc::none));
+}
+
 TEST_CASE("`status` remembers a very slow disk between two writes, until it has recovered") {
   test_cluster w(with_syncs_of(1ms));
   w.go_on(1s);

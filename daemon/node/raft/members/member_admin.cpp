@@ -136,6 +136,7 @@ client::members_reply member_admin::listed(const roster& members) const {
 
 client::members_reply member_admin::shown() const {
   client::members_reply all = now();
+  all.changing = all.changing || probe_.has_value();
   if (!has_groups()) return all;
   show_steps(all, seams_.board->groups(), in_force_);
   for (client::member_row& row : all.rows)
@@ -351,6 +352,8 @@ void member_admin::change(const client::member_change& c, coro::time_point deadl
   if (c.force || p.next.members.voters == in_force_.members.voters)
     return propose(std::move(p.next), deadline, std::move(done));
   seams_.incarnations.repeat_own(); // a log without room for it has uncommitted entries, which show the same
+  if (seams_.core.commit() == seams_.core.last_index())
+    return done(refusal(request_errc::not_applied, "the leader is handing its leadership over"));
   const coro::time_point begun = seams_.loop.now();
   const coro::duration wait =
       std::min<coro::duration>((deadline - begun) / 4 * 3, std::chrono::seconds(client::serious_backlog_s));
