@@ -1,6 +1,7 @@
 """curl, nghttp and h2load: HTTP/1.1 and HTTP/2 as people and scripts use them."""
 
 import base64
+import http.client
 import json
 import os
 import shutil
@@ -10,6 +11,7 @@ import struct
 import subprocess
 import time
 import unittest
+import urllib.parse
 
 from cluster import QUORUMD, Cluster, ClusterTest, eventually, free_port, need, run
 
@@ -42,6 +44,24 @@ class Http(ClusterTest):
                       check=False)
         self.assertEqual(watched.returncode, 28)  # the watch would continue
         self.assertEqual(len(watched.stdout.splitlines()), 2)
+
+    def test_the_idle_time_before_a_request_does_not_count_for_its_timeout(self):
+        console = self.enterContext(subprocess.Popen([QUORUMD, "console", "--endpoint", self.cluster.client(0)],
+                                                     stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True))
+        self.addCleanup(console.terminate)
+        urls = [urllib.parse.urlsplit(u) for u in (self.url("/version"), console.stdout.readline().strip())]
+        sockets = [self.enterContext(socket.create_connection((u.hostname, u.port), 20)) for u in urls]
+        for idle in (0, 11):  # a request may take 10 s
+            time.sleep(idle)
+            for u, s in zip(urls, sockets):
+                s.sendall(f"GET {u.path} HTTP/1.1\r\n".encode())
+            time.sleep(1.5)  # the servers look for late requests once a second
+            for u, s in zip(urls, sockets):
+                s.sendall(f"Host: {u.netloc}\r\n\r\n".encode())
+                with http.client.HTTPResponse(s) as response:
+                    response.begin()
+                    response.read()
+                    self.assertEqual(response.status, 200)
 
     def test_a_frozen_node_drops_a_put_whose_connection_was_reset(self):
         body = json.dumps({"key": b64("given up"), "value": b64("1")})

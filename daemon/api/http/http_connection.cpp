@@ -63,6 +63,7 @@ coro::task<bool> http_connection::read_once() {
 bool http_connection::take_input() {
   if (calls_.is_websocket()) return calls_.take_frames();
   while ((!exchange_.pending || calls_.takes_more()) && wants_input() && !http_.input().empty()) {
+    if (!http_.has_begun()) exchange_.restart_timeout(); // the idle time before a request does not count
     const http1::server::progress step = http_.parse();
     if (step.error) return reject(step.error->status, step.error->why);
     if (step.head_arrived) {

@@ -127,6 +127,7 @@ coro::task<void> http_server::serve(place c) {
 
 coro::task<void> http_server::talk(connection* c) {
   for (bool open = true; open && c->http.keeps_alive();) {
+    if (!c->http.has_begun() && !c->http.input().empty()) c->since = loop_.now(); // a request begins
     const http1::server::progress step = c->http.parse();
     if (step.error) {
       respond_safely(c->http, {.status = step.error->status, .type = "text/plain", .body = "not understood\n"});
