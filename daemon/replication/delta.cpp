@@ -47,9 +47,8 @@ bool delta_limits::fits(std::size_t changes, std::size_t bytes, std::size_t budg
 bool delta_limits::lower(excess of, std::size_t changes, std::size_t bytes) {
   if (changes <= 1) return false;
   do {
-    const std::size_t half = width_for(changes_max) / 2;
     if (of == excess::operations)
-      changes_max = half * half;
+      changes_max = changes / 2;
     else
       bytes_max = std::min(kv::request_bytes_max, bytes_max / 2);
   } while (fits(changes, bytes));

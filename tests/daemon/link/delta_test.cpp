@@ -21,7 +21,7 @@ TEST_CASE("the largest delta fits the usual target, and lower limits are learned
   };
   CHECK(is_taken(kv::operations_max));
   while (!is_taken(20)) REQUIRE(limits.lower(delta_limits::excess::operations, limits.changes_max, 0));
-  CHECK(limits.changes_max == 49);
+  CHECK(limits.changes_max == 62);
 }
 
 TEST_CASE("a refused delta no longer fits, unless it is a single change") {
