@@ -75,7 +75,8 @@ class guarded_cluster : public test_cluster {
                                          .the_node(cluster().leader())
                                          .the_keyspace()
                                          .cluster()
-                                         .join({.name = name_of(fourth), .address = address_of(fourth)});
+                                         .administration()
+                                         .members->join({.name = name_of(fourth), .address = address_of(fourth)});
     REQUIRE(told.error == node::request_errc::none);
     cluster().join(fourth, node::introduction_from(told.reply));
   }
