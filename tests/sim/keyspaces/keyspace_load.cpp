@@ -68,11 +68,24 @@ void keyspace_load::expect_rest() {
   if (!host_.until([this] { return cluster_.why_not_settled().empty() && have_leases_ended(); }, 60s + syncs))
     return cluster_.complain("a lease or a session in a keyspace does not end. " + cluster_.why_not_settled());
   expect_equal_stores();
-  host_.wait(6s); // the last alarms
+  const auto sum_of_terms = [this] {
+    std::uint64_t sum = 0;
+    for (const node_id id : cluster_.with_data())
+      for (const replica& r : replicas_of(cluster_.the_node(id))) sum += r.core.soft().term.value();
+    return sum;
+  };
   if (!cluster_.wrong().empty()) return;
-  const std::uint64_t before = visits();
-  host_.wait(6s);
-  if (cluster_.wrong().empty() && visits() != before) cluster_.complain("members visit idle keyspaces");
+  // A new leader visits all keyspaces. With slow disks, a leader that was just placed may yield to a faster one.
+  for (int attempt = 0; attempt != 3; ++attempt) {
+    const std::uint64_t terms = sum_of_terms();
+    host_.wait(6s); // the last alarms
+    if (!cluster_.wrong().empty()) return;
+    const std::uint64_t before = visits();
+    host_.wait(6s);
+    if (!cluster_.wrong().empty() || visits() == before) return;
+    if (sum_of_terms() == terms) return cluster_.complain("members visit idle keyspaces");
+  }
+  cluster_.complain("the leaders of idle groups keep changing");
 }
 
 const kv::store* keyspace_load::store_at(node_id member, std::uint64_t number) {
