@@ -116,8 +116,8 @@ coro::task<void> keyspace_user::write(bool compares) {
   if (!wrote) co_return;
   complain(history().shown(key, r.revision, value));
   if (compares) history().read(key, expected, r.revision - 1);
-  // A member that lags holds the answer only until the deadline.
-  if (now() - began_ < request_time - 100ms) own_write_ = r.revision;
+  // A member that lags holds the answer only until its deadline, which the client rounds down to a millisecond.
+  if (now() - began_ < request_time - 101ms) own_write_ = r.revision;
 }
 
 void keyspace_user::check(const kv::key_value_view& v) {
