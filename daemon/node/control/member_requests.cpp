@@ -1,9 +1,9 @@
 #include "daemon/node/control/member_requests.hpp"
 
 #include "consensus/types/overloaded.hpp"
+#include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/node/keyspace/accounts/operators.hpp"
 #include "daemon/node/state/audit_events.hpp"
-#include "daemon/kv/codec/command_codec.hpp"
 
 #include <functional>
 #include <utility>

@@ -23,7 +23,7 @@ void stage_recorder::follow(const std::vector<node_id>& peers) {
       cursors.emplace_back();
     } else {
       cursors.push_back(acknowledged_[static_cast<std::size_t>(known - metrics_.peers.begin())]);
-      stages.push_back(std::move(*known));
+      stages.push_back(*known);
     }
   }
   metrics_.peers = std::move(stages);

@@ -158,7 +158,9 @@ void password_desk::finish(lane_table::iterator at) {
 void password_desk::count_out(const std::string& host, std::size_t jobs) {
   if (jobs == 0) return;
   waiting_ -= jobs;
-  if ((waiting_by_host_[host] -= jobs) == 0) waiting_by_host_.erase(host);
+  std::size_t& of_host = waiting_by_host_[host];
+  of_host -= jobs;
+  if (of_host == 0) waiting_by_host_.erase(host);
 }
 
 bool password_desk::has_its_share(const std::string& user) const {

@@ -46,7 +46,7 @@ TEST_CASE("a client with many requests delays only itself") {
   q.add(from(2, 1));
   int before = 0;
   while (q.next()->to.slot != 2) {
-    q.spent(16 * 1024, true);
+    q.spent(std::size_t{16} * 1024, true);
     ++before;
   }
   CHECK(before == 4); // the cost of one quantum
@@ -73,8 +73,8 @@ TEST_CASE("turns depend on cost, not on the number of requests") {
     bytes[client] += cost;
     q.spent(cost, true);
   }
-  CHECK(bytes[1] <= bytes[2] + 128 * 1024);
-  CHECK(bytes[2] <= bytes[1] + 128 * 1024);
+  CHECK(bytes[1] <= bytes[2] + std::size_t{128} * 1024);
+  CHECK(bytes[2] <= bytes[1] + std::size_t{128} * 1024);
 }
 
 // If a request costs more than its client's turn, the next turns pay for the rest.

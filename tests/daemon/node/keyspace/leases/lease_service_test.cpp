@@ -18,7 +18,7 @@ struct lease_rig : state_world {
     apply(kv::raise_level{kv::lease_level});
     leases.attach(state.store());
   }
-  ~lease_rig() { leases.detach(); }
+  ~lease_rig() override { leases.detach(); }
 
   lease_id grant(std::int64_t ttl_s) {
     apply(kv::grant_lease{.id = lease_id(7), .ttl_s = ttl_s});

@@ -28,7 +28,7 @@ struct path_rig : state_world {
               log_index(recovered), slice_cost, {}) {
     leases.attach(state.store());
   }
-  ~path_rig() {
+  ~path_rig() override {
     reads.detach();
     leases.detach();
   }

@@ -28,7 +28,7 @@ const std::string data = "/data";
 
 storage::wal_options small_log() {
   storage::wal_options o;
-  o.segment_bytes = 64 * 1024;
+  o.segment_bytes = std::size_t{64} * 1024;
   o.reserve_bytes = 0;
   return o;
 }
