@@ -63,6 +63,8 @@ void member_admin::begin(const std::vector<entry>& logged, roster introduced) {
 }
 
 void member_admin::members_changed() {
+  // By the next maintain(), the term may be over, and a snapshot may have replaced the first step of a change.
+  for (waiter& w : waiting_) note_progress(w, seams_.loop.now());
   // An entry without details directly follows what is applied. Otherwise it would have some.
   const entry* e = seams_.core.members_entry();
   auto next = e == nullptr ? std::nullopt : follow(seams_.state.members().roster(), *e);

@@ -44,4 +44,24 @@ TEST_CASE("member tracker: a removed member stays reachable until it had time to
   CHECK(r.reachable() == std::vector<std::string>{"n1"});
 }
 
+TEST_CASE("member admin: a committed change succeeds although a snapshot and an election follow at once") {
+  members_world r;
+  r.lead();
+  request_errc outcome = request_errc::timeout;
+  r.on_loop([&] {
+    r.admin.change({.action = client::member_action::remove, .members = {{.name = "n2"}}}, coro::time_point::max(),
+                   [&](const member_answer& a) { outcome = a.error; });
+  });
+  r.settle();
+  r.admin.members_changed();
+  const log_index last = r.core.last_index();
+  const term led = r.core.soft().term;
+  r.core.compacted({.index = last, .term = led, .members = r.core.members()}, last.next());
+  r.core.step(n2, raft::heartbeat{.term = led.next()});
+  REQUIRE(r.core.first_index() > last);
+  REQUIRE(r.core.soft().term > led);
+  r.admin.maintain(r.time.now());
+  CHECK(outcome == request_errc::none);
+}
+
 } // namespace quorumd::node::test
