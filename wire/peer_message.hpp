@@ -28,6 +28,10 @@ inline constexpr std::size_t groups_max = 16;
 [[nodiscard]] constexpr std::uint64_t first_id_of(group_id group) {
   return group == first_group ? 0 : (std::uint64_t{128} + group.value()) << 56;
 }
+/// An id in the group's range that differs for each start of a member.
+[[nodiscard]] constexpr std::uint64_t first_id_of(group_id group, boot_id start) {
+  return first_id_of(group) | start.value() >> (group == first_group ? 1 : 9) | 1;
+}
 
 /// A message between the Raft cores of one group. Received entries refer to the chunk that they were read into.
 struct raft_message {

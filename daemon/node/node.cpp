@@ -1,6 +1,7 @@
 #include "daemon/node/node.hpp"
 
 #include "consensus/types/invariant.hpp"
+#include "daemon/node/control/control_plane.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 
@@ -158,6 +159,10 @@ coro::task<void> node::release_transport() {
 raft_ordering& node::the_raft() const {
   QUORUMD_INVARIANT(!options_.hotstuff, "the caller knows the protocol");
   return static_cast<raft_ordering&>(the_group().the_ordering());
+}
+
+control_plane& node::the_control_plane() const {
+  return dynamic_cast<control_plane&>(the_raft().members().supervisor());
 }
 
 const hotstuff_ordering& node::the_hotstuff() const {

@@ -29,6 +29,8 @@
 
 namespace quorumd::node {
 
+class control_plane;
+
 /// The settings of a node.
 struct node_options {
   std::string data_dir;
@@ -106,6 +108,7 @@ class node {
   [[nodiscard]] std::uint64_t applied_in_all_groups();
   [[nodiscard]] keyspace& the_keyspace() const { return the_group().the_keyspace(); }
   [[nodiscard]] raft_ordering& the_raft() const;
+  [[nodiscard]] control_plane& the_control_plane() const;
   [[nodiscard]] const hotstuff_ordering& the_hotstuff() const;
   [[nodiscard]] storage::wal& log() { return *wal_; }
   /// On the network loop.

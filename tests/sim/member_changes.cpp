@@ -1,5 +1,6 @@
 #include "tests/sim/member_changes.hpp"
 
+#include "daemon/node/control/control_plane.hpp"
 #include "daemon/node/group/group.hpp"
 
 #include <algorithm>
@@ -106,7 +107,7 @@ void member_changes::act() {
   const node_id leader = cluster_.leader();
   if (!leader) return;
   node::node& n = cluster_.the_node(leader);
-  const node::roster now = n.the_raft().members().admin().in_force();
+  const node::roster now = n.the_raft().members().tracker().in_force();
   if (random_.fork(1).per_mille(plan_.lost_newcomers_per_mille) && lose_a_newcomer(n)) return;
   const auto& voters = now.members.voters;
   const auto& learners = now.members.learners;
@@ -167,7 +168,7 @@ void member_changes::add(const node::roster& now) {
   // A deposed leader may not know that another leader has added the node.
   for (const node_id seen_by : cluster_.ids()) {
     if (!cluster_.up(seen_by)) continue;
-    const node::roster known = cluster_.the_node(seen_by).the_raft().members().admin().in_force();
+    const node::roster known = cluster_.the_node(seen_by).the_raft().members().tracker().in_force();
     std::erase_if(others, [&](node_id id) { return known.records.contains(id); });
   }
   if (others.empty()) return;
@@ -184,10 +185,10 @@ void member_changes::add(const node::roster& now) {
 /// directory. Otherwise it might form a majority with the member, in its old configuration (docs/internals/raft.md, at
 /// the end). No node may have a pending change that would later leave only the lost member.
 void member_changes::lose_a_disk(node::node& leading) {
-  const auto& voters = leading.the_raft().members().admin().in_force().members.voters;
+  const auto& voters = leading.the_raft().members().tracker().in_force().members.voters;
   if (voters.size() < 3 || clock_.now() - asked_at_ < settled || asked_and_waits()) return;
   // Entries that only the lost member and a witness acknowledged would exist nowhere.
-  if (!leading.the_raft().members().admin().in_force().witnesses().empty()) return;
+  if (!leading.the_raft().members().tracker().in_force().witnesses().empty()) return;
   const node_id who = any_of(voters);
   for (const node_id id : cluster_.ids()) {
     if (cluster_.outside(id)) continue;
@@ -216,7 +217,7 @@ bool member_changes::lose_a_newcomer(node::node& leading) {
   if (leading.the_raft().core().changing_members() || asked_and_waits()) return false;
   // A single voter may promote it before it notices the loss. Two voters survive the loss of neither.
   if (leading.the_raft().core().members().voters.size() < 2) return false;
-  for (const node_id who : leading.the_raft().members().admin().in_force().members.learners) {
+  for (const node_id who : leading.the_raft().members().tracker().in_force().members.learners) {
     if (!cluster_.up(who) || leading.the_keyspace().state().members().recorded(who)) continue;
     ++counters_[counter::lost_newcomers];
     cluster_.expel(who, "its new disk is lost");
@@ -230,7 +231,7 @@ void member_changes::find_lost_newcomer() {
   const node_id leader = plan_.lost_newcomers_per_mille == 0 ? node_id() : cluster_.leader();
   if (!leader) return;
   node::node& n = cluster_.the_node(leader);
-  for (const auto& [id, record] : n.the_raft().members().admin().in_force().records) {
+  for (const auto& [id, record] : n.the_raft().members().tracker().in_force().records) {
     if (id == without_machine) continue;
     const auto recorded = n.the_keyspace().state().members().recorded(id);
     const bool there = cluster_.up(id) && !cluster_.outside(id);
@@ -255,7 +256,7 @@ void member_changes::bring_back() {
   node::node& n = cluster_.the_node(leader);
   if (!n.the_raft().core().soft().serving || n.the_keyspace().state().applied() < n.the_raft().core().commit())
     return; // the leader does not know yet which directory is recorded
-  if (!n.the_raft().members().admin().in_force().records.contains(lost_) ||
+  if (!n.the_raft().members().tracker().in_force().records.contains(lost_) ||
       !n.the_keyspace().state().members().recorded(lost_)) {
     ++counters_[counter::replaced_disks]; // it may join again, or was removed
     lost_ = node_id();
@@ -263,7 +264,7 @@ void member_changes::bring_back() {
   }
   client::member_change c = change_of(member_action::replace, lost_);
   if (const std::vector<node_id> spares = unused(); plan_.has_groups()) {
-    if (n.the_raft().members().admin().in_force().records.at(lost_).leaving) return;
+    if (n.the_raft().members().tracker().in_force().records.at(lost_).leaving) return;
     if (spares.empty()) return ask(change_of(member_action::remove, lost_));
     c.members[0].new_name = name_of(spares.front());
     c.members[0].address = address_of(spares.front());
@@ -283,7 +284,7 @@ void member_changes::ask(client::member_change c) {
   if (clock_.trace().heeded())
     clock_.trace().tell(clock_.now(),
                         told::moment(told::topic::member, name_of(leader) + " is asked to " + text_of(c)));
-  std::vector<node_id> staying = cluster_.the_node(leader).the_raft().members().admin().in_force().members.voters;
+  std::vector<node_id> staying = cluster_.the_node(leader).the_raft().members().tracker().in_force().members.voters;
   for (const client::member_spec& m : c.members)
     std::erase_if(staying, [&](node_id id) { return name_of(id) == m.name; });
   nemesis_.members_change(staying);
@@ -292,8 +293,8 @@ void member_changes::ask(client::member_change c) {
                                   until = clock_.at_owner(leader.value(), clock_.now() + change_time_max),
                                   begun = asked_.back().begun, &n = cluster_.the_node(leader)](node::keyspace&) {
     *begun = true;
-    node::member_admin& admin = n.the_raft().members().admin();
-    const std::vector<node_id> before = admin.in_force().members.voters;
+    node::member_admin& admin = n.the_control_plane().admin();
+    const std::vector<node_id> before = n.the_raft().members().tracker().in_force().members.voters;
     const bool probed_before = admin.probed_voters() != nullptr;
     admin.change(c, until, [this](const node::member_answer& a) {
       if (clock_.trace().heeded())
@@ -320,7 +321,7 @@ bool member_changes::asked_and_waits() {
   std::erase_if(
       asked_, [this](const question& q) { return *q.begun || !cluster_.up(q.of) || cluster_.starts(q.of) != q.start; });
   return !asked_.empty() || std::ranges::any_of(cluster_.ids(), [this](node_id id) {
-    return cluster_.up(id) && cluster_.the_node(id).the_raft().members().admin().probed_voters() != nullptr;
+    return cluster_.up(id) && cluster_.the_node(id).the_control_plane().admin().probed_voters() != nullptr;
   });
 }
 
@@ -334,7 +335,7 @@ void member_changes::transfer() {
   node::node& n = cluster_.the_node(cluster_.leader());
   n.call(
       [this, &n, until = clock_.at_owner(cluster_.leader().value(), clock_.now() + change_time_max)](node::keyspace&) {
-        n.the_raft().members().admin().transfer({}, until, [this](const node::member_answer& a) {
+        n.the_control_plane().admin().transfer({}, until, [this](const node::member_answer& a) {
           if (a.error == wire::request_errc::none) ++counters_[counter::transfers];
         });
       });

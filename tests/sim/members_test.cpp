@@ -131,7 +131,7 @@ TEST_CASE("a member without a name gets the new priority together with its new a
   moved.members[0].priority = 70;
   const auto a = asked(w, leader, moved);
   REQUIRE_MESSAGE(a.error == request_errc::none, a.text);
-  const node::roster& now = n.the_raft().members().admin().in_force();
+  const node::roster& now = n.the_raft().members().tracker().in_force();
   CHECK(now.records.size() == 4);
   REQUIRE(now.records.contains(fourth));
   CHECK(now.records.at(fourth).name == "elsewhere:4");

@@ -3,6 +3,7 @@
 #include "tests/sim/usage/lock_contenders.hpp"
 #include "tests/sim/usage/routed_tenants.hpp"
 
+#include "daemon/node/control/control_plane.hpp"
 #include "tests/sim/backups.hpp"
 #include "tests/sim/checkers/linearizability.hpp"
 #include "tests/sim/children.hpp"
@@ -249,7 +250,7 @@ class run final : private cluster::listener {
     const auto quiet = [&] {
       const node_id leader = cluster_.leader();
       return leader && !changes_.has_lost() && !cluster_.the_node(leader).the_raft().core().changing_members() &&
-             cluster_.the_node(leader).the_raft().members().admin().probed_voters() == nullptr && !may_yield(leader);
+             cluster_.the_node(leader).the_control_plane().admin().probed_voters() == nullptr && !may_yield(leader);
     };
     if (!until(quiet, 20s)) return;           // the final checks find the error
     go_on(2 * plan_.election_timeout() + 1s); // the longest possible disk stall at this point

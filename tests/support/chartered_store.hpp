@@ -63,8 +63,8 @@ class chartered_store final : private node::block_runner::listener, private node
   void flush() override {}
   void entry_applied(const entry&, const kv::store&) override;
 
-  node::pending_table pending_{[](const node::pending_table::record&, wire::request_errc) {}};
   node::sink_set sinks_;
+  node::pending_table pending_{sinks_};
   node::applier state_;
   node::block_runner runner_;
   batch_check check_;

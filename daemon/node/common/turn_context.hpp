@@ -10,7 +10,6 @@
 #include "daemon/node/common/requests/admission.hpp"
 #include "daemon/node/common/requests/request_queues.hpp"
 #include "daemon/node/common/requests/sink_set.hpp"
-#include "daemon/node/common/requests/write_failures.hpp"
 #include "daemon/node/common/turn_clock.hpp"
 
 namespace quorumd::node {
@@ -25,7 +24,6 @@ struct turn_context {
   turn_clock& clock;
   stage_recorder& stages;
   sink_set& sinks;
-  write_failures& failures;
   request_queues& queues;
   admission& admitted;
   leader_presence& leader;

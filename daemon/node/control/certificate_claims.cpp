@@ -44,7 +44,7 @@ void certificate_claims::change(const client::keyspace_request& r, coro::time_po
 }
 
 void certificate_claims::check_members(keyspaces_receiver then) {
-  context_.of_default.cluster().collect_status(
+  context_.root.cluster().collect_status(
       [then = std::move(then)](const std::vector<client::status_row>& rows) { then(objection_to(rows)); });
 }
 
@@ -55,10 +55,10 @@ void certificate_claims::maintain() {
 void certificate_claims::await_members(const job& j) {
   if (context_.turn.admitted.is_closed() || j->deadline <= context_.turn.loop.now())
     return j->done({.error = request_errc::not_applied, .text = "a member has not caught up"});
-  const roster& members = context_.of_default.state().members().roster();
+  const roster& members = context_.root.state().members().roster();
   const bool witnesses_can_know = members.groups.count != 0 || members.witnesses().empty();
   if (!j->known_from && witnesses_can_know) j->known_from = context_.queues.reached();
-  context_.of_default.cluster().collect_status([this, j](const std::vector<client::status_row>& rows) {
+  context_.root.cluster().collect_status([this, j](const std::vector<client::status_row>& rows) {
     if (const keyspaces_answer a = objection_to(rows); a.error != request_errc::none) return j->done(a);
     const auto knows = [&j](const client::status_row& r) { return r.applied >= j->known_from; };
     if (j->known_from && std::ranges::all_of(rows, knows)) return begin(j);

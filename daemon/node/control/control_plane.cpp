@@ -18,15 +18,14 @@ constexpr std::uint64_t routes_query = std::uint64_t{1} << 62; // no other quest
 control_plane::control_plane(group& first, raft_ordering& its_raft, group_set& groups, peer_registry& streams)
     : context_(its_raft.context())
     , cluster_(its_raft.members())
-    , admin_(cluster_.admin())
+    , tenants_(first.tenants())
     , log_(its_raft.log())
     , groups_(groups)
     , streams_(streams)
     , routes_(context_.options.routes.get())
-    , guard_(
-          {context_.options.raft.joined_at, context_.machine.ready().recovered(), cluster_.tracker().goodbye_ticks()},
-          {context_.options.self, context_.core, context_.soft, context_.state, context_.peers, streams,
-           context_.fatal})
+    , admin_(context_, cluster_.tracker(), cluster_.incarnations())
+    , placement_(its_raft)
+    , guard_(context_, streams, cluster_.tracker().goodbye_ticks())
     , relay_(first.group_number(), context_.outside.transport, context_.first_id())
     , gathering_(context_.loop, context_.outside.board, context_.peers, context_.outside.transport)
     , requests_(context_, admin_, relay_, gathering_, first.the_keyspace())
@@ -42,6 +41,7 @@ void control_plane::end_input() {
 }
 
 void control_plane::maintain() {
+  admin_.maintain(context_.loop.now(), tenants_.listed().groups());
   router_.maintain();
   gathering_.maintain();
   relay_.expire(context_.loop.now());
@@ -55,18 +55,20 @@ void control_plane::maintain() {
   }
   const bool has_backlog = context_.outside.wal.stats().backlog >= std::chrono::seconds(client::serious_backlog_s);
   if (has_backlog && !context_.admitted.is_closed()) log_.time_write({}); // an idle log would not notice its recovery
-  memory_.maintain(context_.loop.now(), admin_.in_force());
+  memory_.maintain(context_.loop.now(), cluster_.tracker().in_force());
+  placement_.maintain();
 }
 
 void control_plane::maintain_routes() {
   if (routes_ == nullptr) return;
-  routes_->follow(context_.options.self.id, admin_.newest(), context_.state.members(),
+  routes_->follow(context_.options.self.id, cluster_.tracker().newest(), context_.state.members(),
                   [this](node_id id) { return context_.outside.transport.connected(id); });
 }
 
 /// Only a learner knows how far it is in the further groups.
 void control_plane::look_at_learners() {
-  if (!context_.soft.serving || admin_.in_force().members.learners.empty()) return admin_.set_ready_in_groups({});
+  if (!context_.soft.serving || cluster_.tracker().in_force().members.learners.empty())
+    return admin_.set_ready_in_groups({});
   if (cluster_.status().asked() || context_.admitted.is_closed() || context_.loop.now() < next_look_) return;
   next_look_ = context_.loop.now() + learner_look_interval;
   cluster_.status().collect(context_.loop.now(), [this](const std::vector<client::status_row>& rows) {
@@ -91,6 +93,7 @@ std::uint32_t control_plane::idle_ticks() const {
 }
 
 void control_plane::end() {
+  admin_.end();
   gathering_.end();
   relay_.end();
   router_.maintain(); // the admission is closed, so this answers its requests
@@ -99,6 +102,7 @@ void control_plane::end() {
 // --- other members ---
 
 void control_plane::members_changed() {
+  admin_.members_changed();
   streams_.admit(context_.state.members(), cluster_.tracker().reachable());
   guard_.check();
 }
@@ -113,16 +117,17 @@ void control_plane::stream_changed(const peer_event& e) {
     context_.outside.transport.send(e.from, wire::status_query{.id = routes_query, .group = wire::first_group});
 }
 
-bool control_plane::take(node_id /*from*/, const wire::status_query& m) {
-  if (m.id != leader_gathering::announcement) return false;
+bool control_plane::take(node_id from, const wire::status_query& m) {
+  if (m.id != leader_gathering::announcement) return placement_.asked_by(from, m);
   gathering_.begin();
   return true;
 }
 
-void control_plane::take(node_id from, const client::status_row& its) {
+bool control_plane::take(node_id from, std::uint64_t query, const client::status_row& its) {
   if (routes_ != nullptr) routes_->learn(from, {.routes = its.routes, .data = context_.peers[from].incarnation});
   maintain_routes();
   memory_.heard(context_.loop.now(), from, its);
+  return placement_.answered(query, from, its);
 }
 
 // --- health ---
@@ -138,10 +143,10 @@ void control_plane::describe(client::status_row& row) const {
     row.further.push_back(all[group_id(n)]);
     row.sole_copy = row.sole_copy || all[group_id(n)].sole_copy;
   }
-  row.has_keyspaces = context_.machine.groups_wanted() != 0;
+  row.has_keyspaces = tenants_.listed().groups() != 0;
   if (routes_ == nullptr) return;
   row.routes = routes_->report();
-  row.default_closure = known->closure(admin_.newest());
+  row.default_closure = known->closure(cluster_.tracker().newest());
 }
 
 std::string control_plane::trouble_elsewhere() const {

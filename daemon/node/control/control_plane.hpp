@@ -1,9 +1,11 @@
 #pragma once
 
 #include "daemon/node/control/group_router.hpp"
-#include "daemon/node/control/member_memory.hpp"
-#include "daemon/node/control/member_requests.hpp"
-#include "daemon/node/control/membership_guard.hpp"
+#include "daemon/node/control/leaders/leader_placement.hpp"
+#include "daemon/node/control/members/member_admin.hpp"
+#include "daemon/node/control/members/member_memory.hpp"
+#include "daemon/node/control/members/member_requests.hpp"
+#include "daemon/node/control/members/membership_guard.hpp"
 #include "daemon/node/raft/raft_ordering.hpp"
 
 #include <string>
@@ -12,26 +14,31 @@ namespace quorumd::node {
 
 class group_set;
 
-/// Does for the whole member what no single group can: it admits the other members, serves the operators, exchanges
-/// routes and limits, starts the further groups, and sums up their health. Its decisions are entries of the first
-/// group's log, so it supervises that group, and belongs to its loop.
+/// Does for the whole member what no single group can: it admits the other members, serves the operators, places
+/// leaders, exchanges routes and limits, starts the further groups, and sums up their health. Its decisions are entries
+/// of the first group's log, so it supervises that group, and belongs to its loop.
 class control_plane final : public raft_supervisor {
  public:
   control_plane(group& first, raft_ordering& its_raft, group_set& groups, peer_registry& streams);
+
+  /// For the simulator.
+  [[nodiscard]] member_admin& admin() { return admin_; }
 
  private:
   void end_input() override;
   void maintain() override;
   void end_output() override;
   [[nodiscard]] std::uint32_t idle_ticks() const override;
+  [[nodiscard]] bool is_changing() const override { return admin_.asked(); }
   void end() override;
   void members_changed() override;
   void stream_changed(const peer_event& e) override;
   bool take(node_id from, const wire::status_query& m) override;
-  void take(node_id from, const client::status_row& its) override;
+  bool take(node_id from, std::uint64_t query, const client::status_row& its) override;
   void take(node_id from, const wire::relay_request& m) override { requests_.take(from, m); }
   void take(node_id from, const wire::relay_reply& m) override { relay_.answered(from, m); }
   void describe(client::status_row& row) const override;
+  void describe(client::members_reply& all) const override { admin_.describe(all); }
   [[nodiscard]] std::string trouble_elsewhere() const override;
   admin_services administration() override { return {.members = &requests_, .keyspaces = &router_}; }
 
@@ -42,12 +49,14 @@ class control_plane final : public raft_supervisor {
 
   const raft_context& context_;
   raft_cluster& cluster_;
-  member_admin& admin_;
+  const tenant_table& tenants_;
   log_driver& log_;
   group_set& groups_;
   peer_registry& streams_;
   route_table* const routes_; ///< may be null
 
+  member_admin admin_;
+  leader_placement placement_;
   membership_guard guard_;
   member_relay relay_;
   leader_gathering gathering_;

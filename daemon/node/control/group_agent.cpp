@@ -1,6 +1,7 @@
 #include "daemon/node/control/group_agent.hpp"
 
 #include "consensus/types/planted.hpp"
+#include "daemon/node/control/members/group_members.hpp"
 
 #include <algorithm>
 #include <vector>
@@ -26,6 +27,13 @@ void group_agent::end_input() {
   }
   context_.core.ignore_witnesses(ignores);
   awaits_first_leader_ = ignores && !leader;
+}
+
+void group_agent::maintain() {
+  if (member_tracker& members = raft_.members().tracker(); context_.core.soft().serving && !members.is_changing())
+    if (const auto next = following(*context_.outside.board.members(), members.in_force())) members.propose(*next);
+  raft_.members().post_standing(context_.machine.ready().holds() && probe_.look(context_.loop.now()));
+  placement_.maintain();
 }
 
 } // namespace quorumd::node

@@ -75,7 +75,7 @@ void copy_there(keyspace& k, const client::snapshot_request& r, const snapshot_r
 
 void group_router::ask(const client::keyspace_request& r, const credentials_ref& by, coro::time_point deadline,
                        keyspaces_receiver done) {
-  keyspace& first = context_.of_default;
+  keyspace& first = context_.root;
   if (first.is_witness()) return done(refused("this member is a witness, and knows no keyspaces: ask another member"));
   if (is_unproven(first.store(), by)) return done(refused(only_for_operators));
   if (const char* const action = audited_as(r.action))
@@ -155,9 +155,9 @@ void group_router::pass_to(group_id to, job j) {
 }
 
 void group_router::copy_group(const client::snapshot_request& r, snapshot_receiver done) {
-  const std::uint16_t groups = context_.of_default.state().members().roster().groups.count;
+  const std::uint16_t groups = context_.root.state().members().roster().groups.count;
   if (groups <= 1 || r.group == wire::first_group)
-    return context_.of_default.copy_snapshot(r, snapshot_format::own, std::move(done));
+    return context_.root.copy_snapshot(r, snapshot_format::own, std::move(done));
   if (!r.group || r.group.value() > groups)
     return done(no_copy(request_errc::refused,
                         "this cluster has several groups, and this client would save only one: use a later version"));

@@ -3,8 +3,8 @@
 #include "consensus/types/invariant.hpp"
 #include "daemon/node/control/control_plane.hpp"
 #include "daemon/node/control/group_agent.hpp"
+#include "daemon/node/control/members/group_members.hpp"
 #include "daemon/node/hotstuff/hotstuff_ordering.hpp"
-#include "daemon/node/raft/members/group_members.hpp"
 
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
@@ -32,6 +32,7 @@ group_options share_of(group_options o, group_id id, std::size_t groups) {
   o.raft.joined_at = {};
   o.raft.joined_term = {};
   o.introduced = {};
+  o.checks_features = false; // the first group has raised its level already
   return o;
 }
 

@@ -34,11 +34,10 @@ group::group(const options& o, const dependencies& d, const keyspace_options& ke
     , fatal_(d.fatal)
     , clock_(loop_, wake_, tasks_, o.tick)
     , stages_(loop_)
-    , failures_(sinks_, stages_.metrics().writes_failed)
+    , sinks_(&stages_.metrics().writes_failed)
     , admitted_(from.witness)
     , leader_(o.election_timeout)
-    , context_{loop_,   wake_,  tasks_,    fatal_,  d.observer, clock_,
-               stages_, sinks_, failures_, queues_, admitted_,  leader_}
+    , context_{loop_, wake_, tasks_, fatal_, d.observer, clock_, stages_, sinks_, queues_, admitted_, leader_}
     , keyspaces_(keys, context_, {*this, d.passwords, d.worker, d.store}, std::move(from),
                  [&](state_machine& machine) {
                    ordering_ = make(context_, machine);
@@ -125,9 +124,8 @@ void group::keep_time(std::uint32_t ticks) {
   clock_.add(ticks);
   if (expiry_due) queues_.expire(now());
   if (!maintenance_due) return;
-  keyspaces_.maintain();
   ordering_->maintain();
-  keyspaces_.maintain_as_leader();
+  keyspaces_.maintain();
 }
 
 void group::work_until(coro::time_point until) {
@@ -208,7 +206,7 @@ queue_depths group::depths() const {
           .forwarded = queues_[waits_for::leader].size(),
           .waiting = queues_[waits_for::proposal].size(),
           .reads = queues_[waits_for::keyspace].finishing(),
-          .sessions = keyspaces_.of_default().store().sessions().size(),
+          .sessions = keyspaces_.root().store().sessions().size(),
           .reserved_bytes = ordering_->reserved_bytes()};
 }
 

@@ -61,10 +61,10 @@ class group final : public keyspace_host {
   void submit(std::vector<read_request>& batch) override { reads_inbox_.push_all(batch); }
   void room_returned() override { room_inbox_.push({}); }
   void call(std::function<void(keyspace&)> f) override { calls_inbox_.push(std::move(f)); }
-  [[nodiscard]] keyspace& the_keyspace() override { return keyspaces_.of_default(); }
+  [[nodiscard]] keyspace& the_keyspace() override { return keyspaces_.root(); }
   [[nodiscard]] group_id group_number() const override { return id_; }
   [[nodiscard]] const leader_presence& leader() const override { return leader_; }
-  [[nodiscard]] const auth_view& auth() const override { return keyspaces_.of_default().accounts().view(); }
+  [[nodiscard]] const auth_view& auth() const override { return keyspaces_.root().accounts().view(); }
   void audit(const audit_record& r) const override { context_.observer.audited(r); }
   [[nodiscard]] const wire::local_identity& self() const override { return self_; }
   [[nodiscard]] std::vector<wire::member> members() const override { return peers_.reachable(); }
@@ -126,7 +126,6 @@ class group final : public keyspace_host {
   turn_clock clock_;
   stage_recorder stages_;
   sink_set sinks_;
-  write_failures failures_;
   request_queues queues_;
   admission admitted_;
   leader_presence leader_;

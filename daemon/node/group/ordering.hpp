@@ -12,7 +12,7 @@ namespace quorumd::node {
 
 /// Agrees with the other members on the order of commands, and hands the committed ones to a state_machine. It fills
 /// the places `leader` and `proposal` of the group's request_queues. Belongs to the group's loop.
-class ordering : public command_log {
+class ordering : public group_log {
  public:
   /// Starts its tasks in the group's task group.
   virtual void start() = 0;

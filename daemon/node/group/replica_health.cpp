@@ -61,7 +61,7 @@ client::status_row replica_health::row() const {
                        .store_bytes = store.stored_bytes(),
                        .history_bytes = store.history_bytes(),
                        .settings = store.settings(),
-                       .marks = state.marks(),
+                       .marks = machine_.queues().marks(),
                        .speaks = client::protocol_level,
                        .witness = state.is_witness(),
                        .keys_hash = state.is_witness() ? 0 : store.keys_hash(),

@@ -34,7 +34,7 @@ void status_collector::asked_by(node_id from, const wire::status_query& m) const
   seams_.transport.send(from, wire::status_answer{.id = m.id, .row = client::encode_status(seams_.source.own_row())});
 }
 
-void status_collector::collect(coro::time_point now, receiver r) {
+void status_collector::collect(coro::time_point now, status_receiver r) {
   waiting_.push_back(std::move(r));
   if (!is_open_) begin(now);
 }
@@ -93,7 +93,7 @@ void status_collector::expire(coro::time_point now) {
 
 void status_collector::end() {
   if (!is_open_) return;
-  for (receiver& r : waiting_) asking_.push_back(std::move(r));
+  for (status_receiver& r : waiting_) asking_.push_back(std::move(r));
   waiting_.clear();
   finish(open_.deadline);
 }
@@ -106,9 +106,9 @@ void status_collector::finish(coro::time_point now) {
   for (client::status_row& r : rows)
     if (r.error.empty()) r.lag = commit - std::min(commit, r.applied);
   add_lag_of_groups(rows);
-  std::vector<receiver> asked;
+  std::vector<status_receiver> asked;
   asked.swap(asking_);
-  for (const receiver& r : asked) r(rows);
+  for (const status_receiver& r : asked) r(rows);
   if (!waiting_.empty() && !is_open_) begin(now);
 }
 

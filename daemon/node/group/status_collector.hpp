@@ -1,6 +1,7 @@
 #pragma once
 
 #include "coro/clock.hpp"
+#include "daemon/node/common/members/cluster_view.hpp"
 #include "daemon/node/common/members/roster.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 #include "wire/handshake.hpp"
@@ -8,7 +9,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <utility>
 #include <vector>
 
@@ -29,7 +29,6 @@ class status_source {
 /// everybody who asks meanwhile shares the next one. Belongs to the group's loop.
 class status_collector {
  public:
-  using receiver = std::function<void(const std::vector<client::status_row>&)>;
   struct seams {
     node_id self;
     group_id group;
@@ -41,7 +40,7 @@ class status_collector {
       : seams_(s) {}
 
   /// The receiver gets the rows, sorted by name, when all members have answered or half a second has passed.
-  void collect(coro::time_point now, receiver r);
+  void collect(coro::time_point now, status_receiver r);
   void asked_by(node_id from, const wire::status_query& m) const;
   void answered(coro::time_point now, node_id from, std::uint64_t question, wire::decoded<client::status_row> answer);
   void expire(coro::time_point now);
@@ -63,8 +62,8 @@ class status_collector {
   const seams seams_;
   collection open_;
   bool is_open_ = false;
-  std::vector<receiver> asking_;  ///< for the open round
-  std::vector<receiver> waiting_; ///< for the next one
+  std::vector<status_receiver> asking_;  ///< for the open round
+  std::vector<status_receiver> waiting_; ///< for the next one
   std::uint64_t next_id_ = wire::first_id_of(seams_.group) + 1;
 };
 

@@ -43,9 +43,8 @@ class hotstuff_ordering final : public ordering, private storage::completion, pr
   cluster_view& cluster() override { return cluster_; }
   [[nodiscard]] std::size_t reserved_bytes() const override { return 0; }
 
-  // command_log
-  bool propose(std::span<const kv::command>) override { return false; }
-  bool propose(entry_kind, std::span<const std::byte>) override { return false; }
+  // group_log
+  bool propose_for(kv::keyspace_id, std::span<const kv::command>) override { return false; }
   void submit(write_request r) override { writes_.add(std::move(r)); }
   void confirm_reads(std::uint64_t number) override;
   std::string raise_level(std::uint16_t) override { return "only a charter raises the level"; }

@@ -39,8 +39,8 @@ class replayer {
   }
 
  private:
-  pending_table pending_{[](const pending_table::record&, request_errc) {}};
   sink_set sinks_;
+  pending_table pending_{sinks_};
   applier state_;
   block_runner runner_;
 };

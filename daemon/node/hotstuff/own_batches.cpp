@@ -128,7 +128,7 @@ void own_batches::expire(coro::time_point now) {
     for (batch_riders::write& w : f.riders.writes) {
       if (w.to.sink == nullptr || w.deadline > now) continue;
       --waiting_;
-      context_.failures.fail(std::exchange(w.to, {}), request_errc::unknown);
+      context_.sinks.write_failed(std::exchange(w.to, {}), request_errc::unknown);
     }
     if (!f.riders.approver || f.riders.approver_deadline > now) continue;
     --waiting_;

@@ -23,17 +23,18 @@ std::span<const std::byte> command_in(const write_request& r) {
 
 void own_writes::add(write_request r) {
   const auto c = kv::decode_command(command_in(r));
-  if (!c) return context_.failures.fail(r.to, request_errc::invalid);
+  if (!c) return context_.sinks.write_failed(r.to, request_errc::invalid);
   if (const std::string_view why = ledger::why_not_offered(c->what); !why.empty())
-    return context_.failures.fail(r.to, request_errc::refused, why);
+    return context_.sinks.write_failed(r.to, request_errc::refused, why);
   if (r.level >= kv::large_level && !kv::validate(c->what))
-    return context_.failures.fail(r.to, request_errc::too_large,
-                                  "a HotStuff cluster takes at most 1.5 MiB and 128 operations in a request");
+    return context_.sinks.write_failed(r.to, request_errc::too_large,
+                                       "a HotStuff cluster takes at most 1.5 MiB and 128 operations in a request");
   if (r.grows && !context_.outside.wal.accepting_puts())
-    return context_.failures.fail(r.to, request_errc::no_space, context_.outside.wal.space().message);
+    return context_.sinks.write_failed(r.to, request_errc::no_space, context_.outside.wal.space().message);
   if (const memory_budget& memory = context_.machine.queues().memory(); r.grows && memory.is_full())
-    return context_.failures.fail(r.to, request_errc::no_space, memory.objection());
-  if (waiting_.size() >= context_.options.waiting_max) return context_.failures.fail(r.to, request_errc::overloaded);
+    return context_.sinks.write_failed(r.to, request_errc::no_space, memory.objection());
+  if (waiting_.size() >= context_.options.waiting_max)
+    return context_.sinks.write_failed(r.to, request_errc::overloaded);
   if (c->by) r.command = kv::encode_command(arena_, c->what, c->call);
   if (r.arrival.handed != coro::time_point())
     context_.stages.metrics().put.inbox.record(context_.stages.turn() - r.arrival.handed);
@@ -57,7 +58,7 @@ void own_writes::add_approval(hotstuff::bytes charter, coro::time_point deadline
 
 void own_writes::fail(const write_request& r, request_errc why, std::string_view detail) {
   waiting_bytes_ -= command_in(r).size();
-  context_.failures.fail(r.to, why, detail);
+  context_.sinks.write_failed(r.to, why, detail);
 }
 
 /// An applied command must be answered, so its reply needs room from the beginning.

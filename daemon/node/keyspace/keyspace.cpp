@@ -16,49 +16,34 @@ constexpr int reads_share = 2;
 constexpr int reads_share_beside_writes = 8; // a put takes several turns, so they are shorter meanwhile
 } // namespace
 
+std::uint64_t keyspace_activity::recent(coro::time_point now) {
+  const std::int64_t period = now.time_since_epoch() / std::chrono::seconds(10);
+  recent_ >>= std::min<std::int64_t>(period - std::exchange(period_, period), 63);
+  const std::uint64_t all = requests_ + writes_;
+  return recent_ += all - std::exchange(counted_, all);
+}
+
 keyspace::keyspace(const keyspace_options& o, const turn_context& c, const dependencies& d)
-    : context_(c)
+    : context_{c, d.state, d.ready, d.log, *this}
     , id_(d.id)
     , slice_cost_(o.slice_cost)
-    , recovered_(d.ready.recovered())
-    , log_(d.log)
     , cluster_(d.cluster)
     , host_(d.host)
     , pending_(d.pending)
     , state_(d.state)
-    , ready_(d.ready)
     , watches_(state_.watches())
     , quota_(state_, c.observer)
-    , accounts_(o.passwords, d.passwords,
-                {.loop = c.loop,
-                 .state = state_,
-                 .ready = ready_,
-                 .log = log_,
-                 .admitted = c.admitted,
-                 .observer = c.observer,
-                 .sinks = c.sinks,
-                 .stages = c.stages,
-                 .wake = c.wake,
-                 .entry = *this})
-    , leases_({.loop = c.loop, .log = log_, .sinks = c.sinks, .stages = c.stages, .wake = c.wake}, o.leases,
-              c.clock.tick())
-    , reads_({.loop = c.loop,
-              .state = state_,
-              .accounts = accounts_,
-              .leases = leases_,
-              .sinks = c.sinks,
-              .stages = c.stages,
-              .wake = c.wake},
-             recovered_, o.slice_cost, o.pins)
-    , settings_(o.initial, state_, log_, c.observer, o.enforces_settings, o.derived)
-    , sessions_(state_, log_, o.time_interval)
-    , history_(c.loop, state_, log_, o.compact_every, o.memory)
-    , joining_(ready_.joined())
+    , accounts_(o.passwords, d.passwords, context_)
+    , leases_(context_, o.leases)
+    , reads_(context_, accounts_, leases_, d.ready.recovered(), o.slice_cost, o.pins)
+    , sessions_(state_, d.log, o.time_interval)
+    , history_(c.loop, state_, d.log, o.compact_every, o.memory)
+    , joining_(d.ready.joined())
     , followed_(state_.applied()) {
   leases_.attach(state_.store());
-  state_.audit_after(recovered_);
-  state_.commit_saved(recovered_);
-  state_.on_lost_rights([this] { watches_.rights_lost(); });
+  state_.audit_after(d.ready.recovered());
+  state_.commit_saved(d.ready.recovered());
+  state_.report_lost_rights(watches_);
   state_changed();
 }
 
@@ -75,18 +60,18 @@ void keyspace::close() {
 // --- requests ---
 
 void keyspace::admit(write_request r) {
-  if (const auto no = context_.admitted.objection_to(r)) return context_.failures.fail(r.to, no.why, no.detail);
+  if (const auto no = context_.admitted.objection_to(r)) return context_.sinks.write_failed(r.to, no.why, no.detail);
   if (closed_) return context_.sinks.failed(r.to, request_errc::refused, keyspace_deleted);
-  ++requests_;
+  activity_.count_request();
   context_.queues.expect(std::min(r.deadline, r.leader_by));
-  if (accounts_.gate().passes(r)) log_.submit(std::move(r));
+  if (accounts_.gate().passes(r)) context_.log.submit(std::move(r));
 }
 
 void keyspace::admit(read_request r) {
   context_.stages.read_taken(r);
   if (const auto no = context_.admitted.objection_to(r)) return context_.sinks.failed(r.to, no.why, no.detail);
   if (closed_) return context_.sinks.failed(r.to, request_errc::refused, keyspace_deleted);
-  ++requests_;
+  activity_.count_request();
   context_.queues.expect(std::min(r.deadline, r.leader_by));
   reads_.add(std::move(r), real_time());
 }
@@ -97,13 +82,15 @@ void keyspace::answer_question(write_request r) {
   admit(std::move(question));
 }
 
-void keyspace::ask_ordering() {
+bool keyspace::ask_ordering(std::uint64_t round) {
   keep_leases();
-  if (reads_.queue().has_gathered()) log_.confirm_reads(reads_.queue().ask(real_time()));
+  if (!reads_.queue().has_gathered()) return false;
+  reads_.queue().ask(round, real_time());
+  return true;
 }
 
 void keyspace::keep_leases() {
-  const bool leads = log_.serving_term() && log_.leads_and_is_current();
+  const bool leads = context_.log.serving_term() && context_.log.leads_and_is_current();
   if (leads && !leases_.keeper().leads()) sessions_.lead(now());
   if (sessions_.due() != coro::time_point::max()) sessions_.maintain(now());
   for (read_request& r : leases_.follow(leads)) {
@@ -118,7 +105,8 @@ void keyspace::keep_leases() {
 }
 
 void keyspace::reads_confirmed(std::uint64_t number, std::optional<log_index> index) {
-  reads_.queue().answered(number, index, state_.applied(), real_time());
+  if (id_ && planted(bug::read_ignores_queue)) index = std::min(index, std::optional(state_.applied()));
+  reads_.confirmed(number, index, real_time());
 }
 
 void keyspace::retry_reads() {
@@ -157,19 +145,15 @@ void keyspace::end() {
 bool keyspace::apply_some() {
   if (state_.idle()) return false;
   const log_index before = state_.applied();
-  if (!id_) context_.stages.slice_begins(); // the other keyspaces are measured together
   context_.loop.worked(state_.proceed(slice_cost_));
-  if (!id_) context_.stages.slice_ends(before, state_.applied());
   if (!state_.why_stopped().empty()) context_.fatal.fatal(coro::fatal_cause::version, state_.why_stopped());
-  if (state_.awaits_saved_commit()) log_.save_commit();
-  if (state_.applied() == before) return true;
-  log_.applied();
-  state_moved();
+  if (state_.awaits_saved_commit()) context_.log.save_commit();
+  if (state_.applied() != before) state_moved();
   return true;
 }
 
 void keyspace::follow_log() {
-  if (state_.applied() != followed_ || !ready_.holds()) state_moved();
+  if (state_.applied() != followed_ || !context_.ready.holds()) state_moved();
 }
 
 void keyspace::state_moved() {
@@ -190,8 +174,7 @@ void keyspace::replace_state(const std::function<void()>& swap) {
 
 /// The state was recovered, went further, or was replaced.
 void keyspace::state_changed() {
-  if (ready_.look()) {
-    if (!id_ && state_.applied() > recovered_) log_.save_commit(); // the next start is ready without a leader
+  if (context_.ready.look()) {
     accounts_.gate().open();
     joining_ = false;
   }
@@ -200,27 +183,22 @@ void keyspace::state_changed() {
 
 // --- periodic work ---
 
-void keyspace::maintain() {
+void keyspace::maintain(coro::duration every) {
   reads_.maintain();
   accounts_.maintain();
-  if (!id_) settings_.maintain();
   quota_.maintain();
   history_.note_age();
+  activity_.recent(now());
+  if (!context_.log.serving_term()) return;
+  sessions_.maintain(now());
+  leases_.maintain(every);
+  history_.compact();
 }
 
 bool keyspace::needs_upkeep() const {
   const kv::store& s = store();
   if (reads_.has_pins() || (s.settings() && s.settings()->keep_for_ms != 0 && s.current() > s.compacted())) return true;
-  return log_.serving_term() && s.leases().size() + s.sessions().size() + s.accounts().tokens() != 0;
-}
-
-void keyspace::maintain_as_leader(coro::duration every) {
-  const term leads_in = log_.serving_term();
-  if (!leads_in) return;
-  if (!id_) settings_.begin(leads_in); // the others get theirs with their store
-  sessions_.maintain(now());
-  leases_.maintain(every);
-  history_.compact();
+  return context_.log.serving_term() && s.leases().size() + s.sessions().size() + s.accounts().tokens() != 0;
 }
 
 void keyspace::stopped_leading() {

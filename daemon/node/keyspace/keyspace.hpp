@@ -7,7 +7,6 @@
 #include "daemon/node/keyspace/keyspace_options.hpp"
 #include "daemon/node/keyspace/leases/lease_service.hpp"
 #include "daemon/node/keyspace/reads/read_path.hpp"
-#include "daemon/node/keyspace/upkeep/cluster_settings.hpp"
 #include "daemon/node/keyspace/upkeep/history_limits.hpp"
 #include "daemon/node/keyspace/upkeep/session_time.hpp"
 #include "daemon/node/state/apply_queues.hpp"
@@ -24,7 +23,25 @@ namespace quorumd::node {
 
 class keyspace_host;
 
-/// A store with its watches, leases, users, quota, history limits, sessions and settings. It gets committed commands
+/// Counts the use of a keyspace since this member's start.
+class keyspace_activity {
+ public:
+  void count_request() { ++requests_; }
+  void count_write() { ++writes_; }
+  [[nodiscard]] std::uint64_t requests() const { return requests_; }
+  [[nodiscard]] std::uint64_t writes() const { return writes_; }
+  /// Requests and writes lately. Each counts half after every ten seconds, from the first call that sees it.
+  std::uint64_t recent(coro::time_point now);
+
+ private:
+  std::uint64_t requests_ = 0;
+  std::uint64_t writes_ = 0;
+  std::uint64_t counted_ = 0; ///< the part of both that recent_ has
+  std::uint64_t recent_ = 0;
+  std::int64_t period_ = 0; ///< when it was counted
+};
+
+/// A store with its watches, leases, users, quota, history limits and sessions. It gets committed commands
 /// and answers requests. Belongs to the group's loop.
 class keyspace final : public request_queue, private request_entry {
  public:
@@ -40,8 +57,21 @@ class keyspace final : public request_queue, private request_entry {
     password_hasher* passwords;   ///< null: requests with passwords are refused
   };
 
+  /// Its place in keyspace_scheduler.
+  struct schedule {
+    bool active = false;
+    bool applying = false;
+    bool woken = false; ///< since it last asked the ordering
+    bool used = false;  ///< since its last periodic work
+    coro::time_point maintained{};
+    coro::time_point alarm = coro::time_point::max();
+  };
+
   keyspace(const keyspace_options& o, const turn_context& c, const dependencies& d);
   ~keyspace() override { reads_.detach(); }
+
+  [[nodiscard]] kv::keyspace_id id() const { return id_; }
+  [[nodiscard]] schedule& turns() { return schedule_; }
 
   // --- for clients ---
   [[nodiscard]] coro::time_point now() const { return context_.loop.now(); }
@@ -75,12 +105,10 @@ class keyspace final : public request_queue, private request_entry {
   void admit(read_request r) override;
   /// A sink that had no room may have some now.
   void room_returned() { reads_.room_returned(); }
-  /// Periodic work, before and after that of the ordering.
-  void maintain();
-  /// `every`: the time until the next call.
-  void maintain_as_leader(coro::duration every);
-  /// Proposes the ends of leases, and asks for the index of this turn's reads.
-  void ask_ordering();
+  /// Periodic work. `every`: the time between two calls.
+  void maintain(coro::duration every);
+  /// Proposes the ends of leases. True: this turn's reads wait for the index that the caller asks for under `round`.
+  [[nodiscard]] bool ask_ordering(std::uint64_t round);
   /// Applies one slice of the committed entries. False if there were none.
   [[nodiscard]] bool apply_some();
   /// Serves the reads that waited for entries of other keyspaces, and looks whether the keyspace has become ready.
@@ -101,11 +129,9 @@ class keyspace final : public request_queue, private request_entry {
 
   // --- for the ordering: see state_machine ---
   [[nodiscard]] applier& state_to_change() { return state_; }
-  [[nodiscard]] const readiness& ready() const { return ready_; }
+  [[nodiscard]] const readiness& ready() const { return context_.ready; }
   void answer_question(write_request r);
   void reads_confirmed(std::uint64_t number, std::optional<log_index> index);
-  /// Whether reads still wait for that answer.
-  [[nodiscard]] bool awaits_confirmation(std::uint64_t number) { return reads_.queue().has_asked(number); }
   void retry_reads();
   void replace_state(const std::function<void()>& swap);
   void stopped_leading();
@@ -124,8 +150,7 @@ class keyspace final : public request_queue, private request_entry {
   // --- for measurements and checks ---
   [[nodiscard]] const applier& state() const { return state_; }
   [[nodiscard]] const store_quota& quota() const { return quota_; }
-  /// Requests that were let in since the start.
-  [[nodiscard]] std::uint64_t requests() const { return requests_; }
+  [[nodiscard]] keyspace_activity& activity() { return activity_; }
   [[nodiscard]] const lease_keeper& lease_times() const { return leases_.keeper(); }
 
  private:
@@ -135,28 +160,25 @@ class keyspace final : public request_queue, private request_entry {
   void state_changed();
   [[nodiscard]] coro::boot_point real_time() const { return coro::boot_now(context_.loop.timers().the_clock()); }
 
-  const turn_context context_;
+  const keyspace_context context_;
   const kv::keyspace_id id_;
   const std::size_t slice_cost_;
-  const log_index recovered_; ///< known committed at the start
-  command_log& log_;
   cluster_view& cluster_;
   keyspace_host& host_;
 
   const pending_table& pending_;
   applier& state_;
-  readiness& ready_;
   watches watches_;
   store_quota quota_;
   account_service accounts_;
   lease_service leases_;
   read_path reads_;
-  cluster_settings settings_;
   session_time sessions_;
   history_limits history_;
   std::atomic<bool> joining_;
   log_index followed_; ///< the reads know that the state has come so far
-  std::uint64_t requests_ = 0;
+  schedule schedule_;
+  keyspace_activity activity_;
   bool unfinished_ = false; ///< serve() left history or watchers for the next turn
   bool closed_ = false;
 };

@@ -1,13 +1,13 @@
 #pragma once
 
-#include "daemon/node/keyspace/tenants/tenant.hpp"
+#include "daemon/node/common/requests/request_queues.hpp"
+#include "daemon/node/common/turn_context.hpp"
+#include "daemon/node/keyspace/keyspace.hpp"
 
-#include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
-#include <string_view>
 #include <utility>
+#include <vector>
 
 namespace quorumd::node {
 
@@ -15,34 +15,38 @@ namespace quorumd::node {
 /// other keyspace, so an idle one costs nothing. Belongs to the group's loop.
 class keyspace_scheduler final : public request_queue {
  public:
-  explicit keyspace_scheduler(tenant_context& c)
-      : context_(c) {}
+  /// `resident` never sleeps, and comes first in each round. So any number of busy keyspaces cannot starve it.
+  keyspace_scheduler(const turn_context& c, keyspace& resident)
+      : context_(c) {
+    wake_applier(resident);
+  }
 
-  /// The tenant takes part in the turns until it has nothing left to do.
-  void wake(tenant& t);
+  /// The keyspace takes part in the turns until it has nothing left to do.
+  void wake(keyspace& k);
   /// The same, and its applier has work.
-  void wake_applier(tenant& t);
-  /// The tenant is not active, and ends.
-  void forget(tenant& t) { set_alarm(t, coro::time_point::max()); }
-  /// Calls f with each keyspace that takes part. `default` always does.
+  void wake_applier(keyspace& k);
+  /// The keyspace is not active, and ends.
+  void forget(keyspace& k) { set_alarm(k, coro::time_point::max()); }
+
+  /// Calls f with each keyspace that takes part. No request waits in any other.
   template <class F>
   void each_active(F f) const {
-    f(context_.of_default);
     // NOLINTNEXTLINE(modernize-loop-convert): f may wake further ones
-    for (std::size_t i = 0; i < active_.size(); ++i) f(active_[i]->the_keyspace());
+    for (std::size_t i = 0; i < active_.size(); ++i) f(*active_[i]);
   }
 
   // --- a turn, in this order ---
-  /// Does periodic work that is due, and calls keyspace::ask_ordering().
-  void ask_ordering();
-  /// Applies a slice of each queue in turn, for a moment. False if there was nothing to do.
-  [[nodiscard]] bool apply_some();
-  void serve(coro::duration budget);
-  [[nodiscard]] coro::time_point due() const {
-    return alarms_.empty() ? coro::time_point::max() : alarms_.begin()->first.first;
-  }
 
-  /// Counts each turn of each keyspace.
+  /// Calls keyspace::ask_ordering(), and does periodic work that is due. True: reads wait for that round.
+  [[nodiscard]] bool ask_ordering(std::uint64_t round);
+  /// Whether apply_some() has something to do. `saved`: see applier::commit_saved().
+  [[nodiscard]] bool can_apply(log_index saved);
+  /// Applies a slice of each queue in turn, for a moment.
+  void apply_some(log_index saved);
+  void serve(coro::duration budget);
+  [[nodiscard]] coro::time_point due() const;
+
+  /// Counts each turn of each keyspace but the resident one.
   [[nodiscard]] std::uint64_t visits() const { return visits_; }
 
   [[nodiscard]] std::size_t size() const override;
@@ -58,15 +62,14 @@ class keyspace_scheduler final : public request_queue {
   }
 
  private:
-  void activate(tenant& t);
-  void maintain(tenant& t, coro::time_point now);
-  void let_sleep(tenant& t, coro::time_point now);
-  void set_alarm(tenant& t, coro::time_point at);
+  void activate(keyspace& k);
+  [[nodiscard]] bool try_sleep(keyspace& k);
+  void set_alarm(keyspace& k, coro::time_point at);
 
-  tenant_context& context_;
-  std::deque<tenant*> active_;
-  std::deque<tenant*> applying_; ///< some of active_
-  std::map<std::pair<coro::time_point, kv::keyspace_id>, tenant*> alarms_;
+  const turn_context& context_;
+  std::vector<keyspace*> active_;
+  std::vector<keyspace*> applying_; ///< some of active_
+  std::map<std::pair<coro::time_point, kv::keyspace_id>, keyspace*> alarms_;
   std::uint64_t visits_ = 0;
 };
 

@@ -6,26 +6,28 @@ namespace quorumd::node {
 keyspace_set::keyspace_set(const keyspace_options& o, const turn_context& c, const dependencies& d, origin from,
                            const connector& connect)
     : recovered_(std::exchange(from.state.tenants, {}))
-    , pending_([&failures = c.failures](const pending_table::record& r, request_errc why) { failures.fail(r.to, why); })
+    , pending_(c.sinks)
     , state_(std::move(from.state), from.witness, pending_, c.sinks, c.observer, with_one_counter(o).watches)
     , ready_(from.member, state_)
     , queues_(state_, pending_, c.sinks, o.memory)
     , consensus_(connect(*this))
-    , default_(o, c, {{}, state_, ready_, consensus_.log, consensus_.cluster, d.host, pending_, d.passwords})
+    , root_(o, c, {{}, state_, ready_, consensus_.log, consensus_.cluster, d.host, pending_, d.passwords})
     , context_{.turn = c,
                .options = with_one_counter(o),
                .store = d.store,
                .passwords = d.passwords,
                .pending = pending_,
                .queues = queues_,
-               .of_default = default_,
+               .root = root_,
                .host = d.host,
                .log = consensus_.log,
                .scheduler = turns_,
                .worker = d.worker}
-    , turns_(context_)
+    , turns_(c, root_)
     , table_(context_, turns_)
-    , catalog_(context_, table_) {
+    , catalog_(context_, table_)
+    , settings_(o.initial, state_, consensus_.log, c.observer, o.enforces_settings, o.derived)
+    , measured_(queues_.reached()) {
   context_.options.compact_every = {};
   context_.options.passwords = o.passwords.for_tenant();
   queues_.set_owner(table_);
@@ -34,7 +36,7 @@ keyspace_set::keyspace_set(const keyspace_options& o, const turn_context& c, con
   if (!recovered_.empty()) table_.replace_stores(recovered_);
   recovered_.clear();
   queues_.look();
-  open_when_ready();
+  if (ready_.holds()) table_.open();
 }
 
 /// The client port keeps the last delivery's bytes by its number.
@@ -45,7 +47,7 @@ keyspace_options keyspace_set::with_one_counter(keyspace_options o) {
 
 keyspace_totals keyspace_set::totals() const {
   keyspace_totals sum{.count = table_.all().size(), .visits = turns_.visits()};
-  const coro::time_point now = default_.now();
+  const coro::time_point now = root_.now();
   for (const auto& [name, t] : table_.all()) {
     keyspace& k = t->the_keyspace();
     sum.keys += k.store().keys();
@@ -60,9 +62,9 @@ keyspace_totals keyspace_set::totals() const {
 // --- requests ---
 
 keyspace* keyspace_set::keyspace_for(kv::keyspace_id id, const reply_to& to) {
-  if (!id) return &default_;
+  if (!id) return &root_;
   if (tenant* const t = table_.get(id)) {
-    turns_.wake(*t);
+    turns_.wake(t->the_keyspace());
     return &t->the_keyspace();
   }
   // A new leader may have yet to apply the creation, which the member that asks knows of.
@@ -80,13 +82,13 @@ void keyspace_set::admit(write_request r) {
   }
   // Another member forwards a change of the catalog, which may be the first.
   if (const auto no = context_.turn.admitted.objection_to(r))
-    return context_.turn.failures.fail(r.to, no.why, no.detail);
+    return context_.turn.sinks.write_failed(r.to, no.why, no.detail);
   context_.turn.queues.expect(r.deadline);
   context_.log.submit(std::move(r));
 }
 
 void keyspace_set::admit(read_request r) {
-  // The health of `default` stands for the whole member.
+  // The health of the root keyspace stands for the whole member.
   if (!r.needs_data && !r.stale && !r.keyspace)
     if (const std::string why = consensus_.cluster.trouble_elsewhere(); !why.empty())
       return context_.turn.sinks.failed(r.to, request_errc::no_quorum, why);
@@ -106,14 +108,7 @@ void keyspace_set::retry_reads() {
 }
 
 void keyspace_set::reads_confirmed(std::uint64_t number, std::optional<log_index> index) {
-  const auto round = rounds_.extract(number);
-  if (!round) return default_.reads_confirmed(number, index);
-  for (const auto& [id, its_number] : round.mapped())
-    if (tenant* const t = table_.get(id))
-      t->the_keyspace().reads_confirmed(its_number,
-                                        planted(bug::read_ignores_queue)
-                                            ? std::min(index, std::optional(t->the_keyspace().state().applied()))
-                                            : index);
+  turns_.each_active([&](keyspace& k) { k.reads_confirmed(number, index); });
 }
 
 // --- a turn ---
@@ -122,72 +117,59 @@ void keyspace_set::maintain_memory() {
   queues_.count_memory();
   const std::uint64_t most = queues_.memory().history_bytes_max();
   if (most >= queues_.stored_bytes() || !context_.log.serving_term()) return;
-  table_.each([&](tenant& t) { // an idle keyspace does not compact by itself
-    if (t.the_keyspace().store().history_bytes() > most) turns_.wake(t);
+  each([&](keyspace& k) { // an idle keyspace does not compact by itself
+    if (k.store().history_bytes() > most) turns_.wake(k);
   });
 }
 
 void keyspace_set::maintain() {
   maintain_memory();
-  default_.maintain();
   table_.maintain();
-  std::erase_if(rounds_, [this](const auto& round) { // the question or its answer was lost
-    return std::ranges::none_of(round.second, [this](const auto& asked) {
-      tenant* const t = table_.get(asked.first);
-      return t != nullptr && t->the_keyspace().awaits_confirmation(asked.second);
-    });
-  });
-}
-
-void keyspace_set::open_when_ready() {
-  if (!table_.is_complete() && default_.ready().holds()) table_.open();
+  settings_.maintain();
+  if (const term leads_in = context_.log.serving_term()) settings_.begin(leads_in);
 }
 
 void keyspace_set::follow_standing() {
-  const command_log& log = context_.log;
+  command_log& log = context_.log;
   const standing now{.leads_in = log.leads_and_is_current() ? log.serving_term() : term(),
-                     .leaderless = context_.turn.leader.missed(default_.now()),
-                     .ready = default_.ready().holds()};
+                     .leaderless = context_.turn.leader.missed(context_.turn.stages.turn()),
+                     .ready = ready_.holds()};
   if (now == standing_) return;
-  open_when_ready();
+  if (now.ready && !table_.is_complete()) {
+    if (state_.applied() > ready_.recovered()) log.save_commit(); // the next start is ready without a leader
+    table_.open();
+  }
   const bool was_ready = std::exchange(standing_, now).ready;
   if (was_ready && planted(bug::forget_idle_leases)) return;
-  table_.each([this](tenant& t) { turns_.wake(t); });
+  each([this](keyspace& k) { turns_.wake(k); });
 }
 
 void keyspace_set::ask_ordering() {
-  default_.ask_ordering();
-  if (!queues_.is_shared()) return;
   follow_standing();
-  turns_.ask_ordering();
-  if (context_.asking.empty()) return;
-  rounds_.emplace(++last_round_, std::exchange(context_.asking, {}));
-  context_.log.confirm_reads(last_round_);
+  if (turns_.ask_ordering(last_round_ + 1)) context_.log.confirm_reads(++last_round_);
 }
 
 bool keyspace_set::apply_some() {
-  if (!queues_.is_shared()) return default_.apply_some();
-  stage_recorder& stages = context_.turn.stages;
-  const bool default_worked = default_.apply_some();
-  stages.slice_begins();
-  const bool others_worked = turns_.apply_some();
+  const log_index saved = state_.saved_commit();
+  if (!turns_.can_apply(saved) && measured_ == queues_.reached()) return false;
+  context_.turn.stages.slice_begins();
+  turns_.apply_some(saved);
   queues_.look();
-  if (!default_worked && !others_worked && measured_ == queues_.reached()) return false;
-  stages.slice_ends(std::exchange(measured_, queues_.reached()), queues_.reached());
+  context_.turn.stages.slice_ends(std::exchange(measured_, queues_.reached()), queues_.reached());
   context_.log.applied();
-  default_.follow_log();
-  if (default_.ready().holds() != standing_.ready) follow_standing();
+  root_.follow_log();
+  if (ready_.holds() != standing_.ready) follow_standing();
   return true;
 }
 
 void keyspace_set::serve(coro::duration budget) {
   queues_.count_memory();
-  if (!queues_.is_shared()) {
-    open_when_ready();
-    return default_.serve(budget);
-  }
-  default_.serve(budget / 2);
-  turns_.serve(budget / 2);
+  turns_.serve(budget);
+}
+
+void keyspace_set::replace_state(const std::function<void()>& swap) {
+  root_.replace_state(swap);
+  measured_ = queues_.reached();
 }
 
 bool keyspace_set::has_pages_left() const {

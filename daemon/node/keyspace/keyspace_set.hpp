@@ -2,12 +2,12 @@
 
 #include "daemon/node/keyspace/state_machine.hpp"
 #include "daemon/node/keyspace/tenants/catalog_service.hpp"
+#include "daemon/node/keyspace/upkeep/cluster_settings.hpp"
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -16,7 +16,7 @@
 
 namespace quorumd::node {
 
-/// Sums over the keyspaces besides `default`.
+/// Sums over the tenants.
 struct keyspace_totals {
   std::uint64_t count = 0;
   std::uint64_t keys = 0;
@@ -39,7 +39,9 @@ struct keyspace_totals {
 };
 
 /// All keyspaces of a group. It passes each request and each word of the ordering to the keyspace that it is for.
-/// `default` takes part in every turn, and the others only while they have work. Belongs to the group's loop.
+///
+/// Every group has a root keyspace, with the id 0. Its state has the group's members, feature level and settings. The
+/// catalog lists the others, which are tenants. Belongs to the group's loop.
 class keyspace_set final : public state_machine {
  public:
   /// The state at the start of this member.
@@ -55,7 +57,7 @@ class keyspace_set final : public state_machine {
     kv::options store; ///< for new keyspaces
   };
   struct consensus {
-    command_log& log;
+    group_log& log;
     cluster_view& cluster;
   };
   /// Makes the ordering, which needs the state, before the keyspaces, which need the ordering. It may call only the
@@ -65,8 +67,8 @@ class keyspace_set final : public state_machine {
   keyspace_set(const keyspace_options& o, const turn_context& c, const dependencies& d, origin from,
                const connector& connect);
 
-  [[nodiscard]] keyspace& of_default() { return default_; }
-  [[nodiscard]] const keyspace& of_default() const { return default_; }
+  [[nodiscard]] keyspace& root() { return root_; }
+  [[nodiscard]] const keyspace& root() const { return root_; }
   [[nodiscard]] const tenant_table& tenants() const { return table_; }
   [[nodiscard]] catalog_service& the_catalog() { return catalog_; }
   [[nodiscard]] tenant_context& context() { return context_; }
@@ -77,12 +79,11 @@ class keyspace_set final : public state_machine {
   void admit(read_request r);
   void room_returned();
   void maintain();
-  void maintain_as_leader() { default_.maintain_as_leader(context_.turn.clock.tick() * turn_clock::maintenance_ticks); }
   void ask_ordering();
   [[nodiscard]] bool apply_some();
   void serve(coro::duration budget);
   [[nodiscard]] bool has_pages_left() const;
-  [[nodiscard]] coro::time_point due() const { return std::min(default_.due(), turns_.due()); }
+  [[nodiscard]] coro::time_point due() const { return turns_.due(); }
   [[nodiscard]] apply_queues& queues() override { return queues_; }
 
  private:
@@ -97,24 +98,22 @@ class keyspace_set final : public state_machine {
   applier& state_to_change() override { return state_; }
   pending_table& pending() override { return pending_; }
   [[nodiscard]] const readiness& ready() const override { return ready_; }
-  account_service& accounts() override { return default_.accounts(); }
-  [[nodiscard]] std::size_t groups_wanted() const override { return table_.listed().groups(); }
+  account_service& accounts() override { return root_.accounts(); }
   void answer_question(write_request r) override;
   void reads_confirmed(std::uint64_t number, std::optional<log_index> index) override;
   void retry_reads() override;
-  void replace_state(const std::function<void()>& swap) override { default_.replace_state(swap); }
+  void replace_state(const std::function<void()>& swap) override;
   void stopped_leading() override;
   void state_lost() override;
 
   /// Calls f with every keyspace, also with those that sleep.
   template <class F>
   void each(F f) const {
-    f(context_.of_default);
+    f(context_.root);
     table_.each([&f](tenant& t) { f(t.the_keyspace()); });
   }
   /// Wakes the request's keyspace. Null: there is none, and the request has failed.
   [[nodiscard]] keyspace* keyspace_for(kv::keyspace_id id, const reply_to& to);
-  void open_when_ready();
   void maintain_memory();
   void follow_standing();
   [[nodiscard]] keyspace_options with_one_counter(keyspace_options o);
@@ -122,20 +121,19 @@ class keyspace_set final : public state_machine {
   std::vector<applier::tenant_store> recovered_; ///< until the constructor ends
   std::uint64_t deliveries_ = 0;                 ///< see kv::watch_hub_options
   pending_table pending_;
-  applier state_; ///< the store of `default`, and the members
+  applier state_; ///< the root keyspace's
   readiness ready_;
   apply_queues queues_;
   const consensus consensus_;
-  keyspace default_;
+  keyspace root_;
   tenant_context context_;
   keyspace_scheduler turns_;
   tenant_table table_;
   catalog_service catalog_;
+  cluster_settings settings_;
   standing standing_;
-  log_index measured_; ///< the stage_recorder and the ordering know that the queues have come so far
-  std::map<std::uint64_t, read_round> rounds_;
-  /// The numbers of `default` stay below these.
-  std::uint64_t last_round_ = std::uint64_t{1} << 62;
+  log_index measured_;           ///< the stage_recorder and the ordering know that the queues have come so far
+  std::uint64_t last_round_ = 0; ///< the reads of all keyspaces in one turn share an index
 };
 
 } // namespace quorumd::node

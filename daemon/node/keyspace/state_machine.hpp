@@ -16,8 +16,8 @@
 
 namespace quorumd::node {
 
-/// The keyspaces of a group as the ordering of commands sees them. A function that names none is about `default`.
-/// Belongs to the group's loop.
+/// The keyspaces of a group as the ordering of commands sees them. A function that names none is about the root
+/// keyspace. Belongs to the group's loop.
 class state_machine {
  public:
   virtual ~state_machine() = default;
@@ -32,14 +32,11 @@ class state_machine {
   /// Decides who may change the cluster.
   [[nodiscard]] virtual account_service& accounts() = 0;
 
-  /// The number of groups that the catalog names; 0: none yet.
-  [[nodiscard]] virtual std::size_t groups_wanted() const = 0;
-
   /// Takes a write that another member forwarded.
   virtual void admit(write_request r) = 0;
   /// As leader: takes a question about leases, which is answered without an entry.
   virtual void answer_question(write_request r) = 0;
-  /// The answer to command_log::confirm_reads(); no index if the leader could not confirm it.
+  /// The answer to group_log::confirm_reads(); no index if the leader could not confirm it.
   virtual void reads_confirmed(std::uint64_t number, std::optional<log_index> index) = 0;
   /// There may be a leader for the reads that wait for one.
   virtual void retry_reads() = 0;

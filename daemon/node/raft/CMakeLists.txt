@@ -1,14 +1,12 @@
 # The ordering that uses a Raft core.
 quorumd_library(node_raft
-  SOURCES consistency.cpp log_driver.cpp members/feature_levels.cpp members/group_members.cpp
-          members/incarnation_recorder.cpp members/member_admin.cpp members/member_priorities.cpp
-          members/member_refusals.cpp members/member_tracker.cpp members/member_traits.cpp members/succession.cpp
-          peer_dispatcher.cpp raft_cluster.cpp raft_ordering.cpp raft_proposer.cpp raft_view.cpp raft_writes.cpp
+  SOURCES consistency.cpp log_driver.cpp members/feature_levels.cpp members/incarnation_recorder.cpp
+          members/member_tracker.cpp peer_dispatcher.cpp raft_cluster.cpp raft_ordering.cpp raft_view.cpp
           snapshots/installed_followers.cpp snapshots/keyspace_eraser.cpp snapshots/snapshot_delegation.cpp
           snapshots/snapshot_installer.cpp snapshots/snapshot_sender.cpp snapshots/snapshot_service.cpp
           snapshots/snapshot_taker.cpp timing/lateness_history.cpp timing/margin_policy.cpp
           timing/patience_controller.cpp timing/timing_estimator.cpp timing/timing_service.cpp writes/batch_merger.cpp
-          writes/forward_replies.cpp writes/forward_table.cpp writes/forwarder.cpp writes/write_path.cpp
+          writes/forward_replies.cpp writes/forwarder.cpp writes/write_path.cpp
   USES quorumd_coro quorumd_kv quorumd_kv_codec quorumd_metrics quorumd_node_common quorumd_node_group
        quorumd_node_keyspace quorumd_node_state quorumd_protocol quorumd_raft quorumd_storage quorumd_types
        quorumd_wire)

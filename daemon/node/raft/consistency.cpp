@@ -18,11 +18,12 @@ bool contains(const std::vector<std::string>& names, const std::string& name) {
 } // namespace
 
 void consistency::maintain(coro::time_point now) {
-  if (options_.every <= options_.every.zero()) return;
-  if (next_ == coro::time_point()) next_ = now + std::min<coro::duration>(options_.every, after_start);
+  if (context_.options.consistency.every <= context_.options.consistency.every.zero()) return;
+  if (next_ == coro::time_point())
+    next_ = now + std::min<coro::duration>(context_.options.consistency.every, after_start);
   if (now < next_) return;
-  next_ = now + options_.every;
-  seams_.status.collect(now, [this](const std::vector<client::status_row>& rows) { compare(rows); });
+  next_ = now + context_.options.consistency.every;
+  status_.collect(now, [this](const std::vector<client::status_row>& rows) { compare(rows); });
 }
 
 /// Says from whom the state differs, and since which revision.
@@ -69,10 +70,11 @@ void consistency::compare(const std::vector<client::status_row>& answers) {
   for (const client::status_row& r : rows)
     if (r.error.empty() && contains(v.differ, r.name)) corrupt_[r.id] = describe(v, r.name);
   note_further_groups(answers);
-  if (contains(v.differ, seams_.name))
-    seams_.judged(describe(v, seams_.name));
-  else if (contains(v.same, seams_.name) && v.majority)
-    seams_.judged({});
+  if (const std::string& self = context_.options.self.name; contains(v.differ, self)) {
+    if (const std::string why = describe(v, self); context_.health.judge(why)) snapshots_.state_lost(why);
+  } else if (contains(v.same, self) && v.majority) {
+    context_.health.judge({});
+  }
 }
 
 } // namespace quorumd::node

@@ -3,10 +3,11 @@
 #include "consensus/types/ids.hpp"
 #include "coro/clock.hpp"
 #include "daemon/node/group/status_collector.hpp"
+#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/raft/snapshots/snapshot_service.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 #include "daemon/protocol/verification.hpp"
 
-#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -20,19 +21,10 @@ namespace quorumd::node {
 /// corrupt. Every member judges by itself. Belongs to the group's loop.
 class consistency {
  public:
-  struct options {
-    coro::duration every = std::chrono::seconds(10); ///< 0: never
-  };
-  struct seams {
-    const std::string& name; ///< this member's
-    status_collector& status;
-    /// Called after each comparison that includes this member: why its state is corrupt; empty if it equals the
-    /// majority's.
-    std::function<void(const std::string&)> judged;
-  };
-  consistency(options o, seams s)
-      : options_(o)
-      , seams_(std::move(s)) {}
+  consistency(const raft_context& c, status_collector& status, snapshot_service& snapshots)
+      : context_(c)
+      , status_(status)
+      , snapshots_(snapshots) {}
 
   /// Called a few times a second.
   void maintain(coro::time_point now);
@@ -40,19 +32,15 @@ class consistency {
   [[nodiscard]] const std::map<node_id, std::string>& corrupt() const { return corrupt_; }
   /// The same, and the members that last said that they are corrupt in a further group.
   [[nodiscard]] const std::map<node_id, std::string>& corrupt_in_any_group() const { return in_any_group_; }
-  [[nodiscard]] std::vector<node_id> corrupt_ids() const {
-    std::vector<node_id> ids;
-    for (const auto& [id, why] : corrupt_) ids.push_back(id);
-    return ids;
-  }
 
  private:
   void note_further_groups(const std::vector<client::status_row>& rows);
   void compare(const std::vector<client::status_row>& answers);
   [[nodiscard]] std::string describe(const client::verification& v, const std::string& who) const;
 
-  const options options_;
-  const seams seams_;
+  const raft_context& context_;
+  status_collector& status_;
+  snapshot_service& snapshots_;
   coro::time_point next_;
   client::state_mark equal_; ///< the last mark at which all members were equal
   std::map<node_id, std::string> corrupt_;

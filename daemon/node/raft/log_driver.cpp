@@ -25,52 +25,52 @@ void withhold(group_id group, std::vector<raft::outgoing>& messages, const std::
 
 void log_driver::send(std::vector<raft::outgoing>& messages) {
   if (messages.empty()) return;
-  withhold(seams_.group, messages, seams_.witnesses);
-  seams_.transport.send(seams_.group, messages);
+  withhold(context_.group(), messages, witnesses_);
+  context_.outside.transport.send(context_.group(), messages);
 }
 
 void log_driver::persist(raft::ready& r) {
-  if (!r.after_persist.empty()) held_back_.push_back({r.number, std::move(r.after_persist), seams_.stages.turn()});
-  storage::write w{.group = seams_.group,
+  if (!r.after_persist.empty()) held_back_.push_back({r.number, std::move(r.after_persist), context_.stages.turn()});
+  storage::write w{.group = context_.group(),
                    .number = r.number,
                    .hard = r.hard,
                    .install = std::move(r.install),
                    .entries = std::move(r.entries),
                    .commit = r.commit};
-  if (!timed_write_) timed_write_ = {r.number, seams_.loop.now()};
+  if (!timed_write_) timed_write_ = {r.number, context_.loop.now()};
   if (saving_ && !saving_->number) saving_ = {r.number, r.commit};
-  seams_.wal.submit(std::move(w));
+  context_.outside.wal.submit(std::move(w));
   r.entries = std::move(w.entries); // NOLINT(bugprone-use-after-move): the log leaves an empty vector for reuse
 }
 
 void log_driver::save_commit() {
   if (saving_) {
-    saves_again_ = saving_->number && saving_->commit < seams_.core.commit();
+    saves_again_ = saving_->number && saving_->commit < context_.core.commit();
     return;
   }
   saving_ = commit_write{};
-  seams_.core.save_commit();
+  context_.core.save_commit();
 }
 
 void log_driver::time_write(std::function<void()> done) {
   on_timed_ = std::move(done);
-  if (!timed_write_) seams_.core.save_commit();
+  if (!timed_write_) context_.core.save_commit();
 }
 
 void log_driver::persisted(raft::write_number up_to) {
-  seams_.core.persisted(up_to);
+  context_.core.persisted(up_to);
   if (saving_ && saving_->number && saving_->number <= up_to) {
     saved_commit_ = saving_->commit;
     saving_.reset();
     if (std::exchange(saves_again_, false)) save_commit();
   }
   if (timed_write_ && timed_write_->number <= up_to) {
-    last_write_ = seams_.loop.now() - timed_write_->submitted;
-    seams_.pace.log_took(last_write_);
+    last_write_ = context_.loop.now() - timed_write_->submitted;
+    pace_.log_took(last_write_);
     timed_write_.reset();
     if (on_timed_) std::exchange(on_timed_, nullptr)();
   }
-  seams_.stages.persisted(seams_.core.persisted_index());
+  context_.stages.persisted(context_.core.persisted_index());
   while (!held_back_.empty() && held_back_.front().number <= up_to) {
     note_hold(held_back_.front());
     send(held_back_.front().messages);
@@ -82,28 +82,29 @@ void log_driver::persisted(raft::write_number up_to) {
 void log_driver::note_hold(held_back& h) {
   for (raft::outgoing& m : h.messages)
     if (auto* r = std::get_if<raft::append_response>(&m.message))
-      r->held_us = static_cast<std::uint32_t>(std::min<std::int64_t>(seams_.stages.held(h.taken).count(), UINT32_MAX));
+      r->held_us =
+          static_cast<std::uint32_t>(std::min<std::int64_t>(context_.stages.held(h.taken).count(), UINT32_MAX));
 }
 
 coro::task<void> log_driver::read(raft::load_request r) {
-  auto entries = co_await seams_.wal.read(seams_.group, r.first, r.last, r.bytes_max);
+  auto entries = co_await context_.outside.wal.read(context_.group(), r.first, r.last, r.bytes_max);
   if (entries) {
-    seams_.core.loaded(r.ticket, std::move(*entries));
-    seams_.wake.set();
+    context_.core.loaded(r.ticket, std::move(*entries));
+    context_.wake.set();
   } else if (entries.error().code == storage::error_code::compacted) {
-    seams_.core.loaded(r.ticket, {}); // a snapshot has replaced them
-    seams_.wake.set();
+    context_.core.loaded(r.ticket, {}); // a snapshot has replaced them
+    context_.wake.set();
   } else if (entries.error().code != storage::error_code::stopped) {
     const bool corrupt = entries.error().code == storage::error_code::corrupt;
-    seams_.fatal.fatal(corrupt ? coro::fatal_cause::corruption : coro::fatal_cause::disk, entries.error().message());
+    context_.fatal.fatal(corrupt ? coro::fatal_cause::corruption : coro::fatal_cause::disk, entries.error().message());
   }
 }
 
 void log_driver::failed(const storage::error& e) {
   if (e.code == storage::error_code::corrupt)
-    seams_.fatal.fatal(coro::fatal_cause::corruption, e.message());
+    context_.fatal.fatal(coro::fatal_cause::corruption, e.message());
   else
-    seams_.fatal.fatal(coro::fatal_cause::disk, "the log cannot be written: " + e.message());
+    context_.fatal.fatal(coro::fatal_cause::disk, "the log cannot be written: " + e.message());
 }
 
 } // namespace quorumd::node

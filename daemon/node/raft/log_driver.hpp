@@ -1,15 +1,8 @@
 #pragma once
 
-#include "consensus/raft/core.hpp"
-#include "consensus/storage/wal.hpp"
-#include "coro/event.hpp"
-#include "coro/fatal.hpp"
-#include "coro/loop.hpp"
 #include "coro/task.hpp"
-#include "coro/task_group.hpp"
-#include "daemon/node/common/measuring/stage_recorder.hpp"
+#include "daemon/node/raft/raft_context.hpp"
 #include "daemon/node/state/snapshots/snapshot_pace.hpp"
-#include "wire/peer_sender.hpp"
 
 #include <deque>
 #include <functional>
@@ -26,22 +19,10 @@ void withhold(group_id group, std::vector<raft::outgoing>& messages, const std::
 /// core asks for. Messages that depend on a write leave once the write is durable. Belongs to the group's loop.
 class log_driver {
  public:
-  struct seams {
-    group_id group;
-    coro::loop& loop;
-    storage::wal& wal;
-    raft::core& core;
-    wire::peer_sender& transport;
-    const std::vector<node_id>& witnesses; ///< these members get no commands
-    stage_recorder& stages;
-    snapshot_pace& pace; ///< learns how long the log takes
-    coro::event& wake;   ///< the core has something to say
-    coro::task_group& tasks;
-    coro::fatal_hook& fatal;
-    coro::duration slow_write = coro::duration::max();
-  };
-  explicit log_driver(const seams& s)
-      : seams_(s) {}
+  log_driver(const raft_context& c, const std::vector<node_id>& witnesses, snapshot_pace& pace)
+      : context_(c)
+      , witnesses_(witnesses)
+      , pace_(pace) {}
 
   /// Sends the messages now.
   void send(std::vector<raft::outgoing>& messages);
@@ -53,12 +34,12 @@ class log_driver {
   void save_commit();
   /// The commit index of the last save_commit() that is complete. A restart applies the log at least so far.
   [[nodiscard]] log_index saved_commit() const { return saved_commit_; }
-  /// Whether a recent write took longer than `slow_write`.
-  [[nodiscard]] bool is_slow() const { return last_write_ > seams_.slow_write; }
+  /// Whether a recent write took longer than raft_context::slow_write().
+  [[nodiscard]] bool is_slow() const { return last_write_ > context_.slow_write(); }
   /// Calls `done` when is_slow() is current. An idle log gets a write for that. Replaces an earlier `done`.
   void time_write(std::function<void()> done);
   /// Reads old entries for the core.
-  void load(const raft::load_request& r) { seams_.tasks.spawn(read(r)); }
+  void load(const raft::load_request& r) { context_.tasks.spawn(read(r)); }
   /// The log cannot be written any more.
   void failed(const storage::error& e);
 
@@ -79,7 +60,9 @@ class log_driver {
   coro::task<void> read(raft::load_request r);
   void note_hold(held_back& h);
 
-  const seams seams_;
+  const raft_context& context_;
+  const std::vector<node_id>& witnesses_; ///< these members get no commands
+  snapshot_pace& pace_;                   ///< learns how long the log takes
   std::deque<held_back> held_back_;
   std::optional<timed_write> timed_write_; ///< one at a time, for the pace
   coro::duration last_write_{};

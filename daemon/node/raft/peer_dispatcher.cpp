@@ -15,7 +15,7 @@ void peer_dispatcher::take(peer_event& e) {
   case peer_event::kind::down:
     p.up = false;
     end_stream(e.from);
-    seams_.cluster.supervisor().stream_changed(e);
+    cluster_.supervisor().stream_changed(e);
     break;
   case peer_event::kind::full:
     context_.core.set_writable(e.from, false);
@@ -25,11 +25,11 @@ void peer_dispatcher::take(peer_event& e) {
     break;
   case peer_event::kind::messages:
     if (!p.up || p.refused) break;
-    seams_.timing.heard(e.from);
+    timing_.heard(e.from);
     for (wire::peer_message& m : e.messages) std::visit([&](auto& body) { receive(e.from, std::move(body)); }, m);
     break;
   case peer_event::kind::removed:
-    seams_.cluster.supervisor().stream_changed(e);
+    cluster_.supervisor().stream_changed(e);
     break;
   }
 }
@@ -44,19 +44,19 @@ void peer_dispatcher::begin_stream(peer_event& e, peer_state& p) {
        .name = std::move(e.name),
        .client_address = std::move(e.client_address),
        .client_urls = std::move(e.client_urls)};
-  seams_.writes.stream_began(e.from);
-  seams_.snapshots.peer_began(e.from);
+  writes_.stream_began(e.from);
+  snapshots_.peer_began(e.from);
   context_.core.stream_began(e.from);
-  seams_.timing.stream_began(e.from, e.boot);
-  seams_.cluster.supervisor().stream_changed(e);
+  timing_.stream_began(e.from, e.boot);
+  cluster_.supervisor().stream_changed(e);
   // A member may lose its first disk before that is on record, and come again with another one.
   if (another_disk && !p.refused) context_.core.replaced(e.from);
-  if (context_.soft.leader == e.from) seams_.writes.retry();
+  if (context_.soft.leader == e.from) writes_.retry();
 }
 
 void peer_dispatcher::end_stream(node_id peer) {
-  seams_.writes.stream_lost(peer);
-  seams_.snapshots.peer_lost(peer);
+  writes_.stream_lost(peer);
+  snapshots_.peer_lost(peer);
   context_.core.unreachable(peer);
   context_.core.stream_reset(peer);
 }
@@ -71,25 +71,25 @@ void peer_dispatcher::receive(node_id from, wire::raft_message m) {
   // A node that stops, or whose state is corrupt, takes no leadership.
   const admission& a = context_.admitted;
   if ((a.is_closed() || !a.corrupt().empty()) && std::holds_alternative<raft::timeout_now>(m.body)) return;
-  if (std::holds_alternative<raft::read_index_request>(m.body)) seams_.timing.asked();
+  if (std::holds_alternative<raft::read_index_request>(m.body)) timing_.asked();
   if (const auto* beat = std::get_if<raft::heartbeat>(&m.body)) {
     context_.core.step(from, *beat);
-    seams_.timing.took(from, *beat);
+    timing_.took(from, *beat);
   } else if (const auto* answer = std::get_if<raft::heartbeat_response>(&m.body)) {
     context_.core.step(from, *answer);
-    seams_.timing.took(from, *answer);
+    timing_.took(from, *answer);
   } else {
     context_.core.step(from, std::move(m.body));
   }
 }
 
 void peer_dispatcher::receive(node_id from, wire::forward_request m) {
-  seams_.timing.asked();
-  seams_.writes.take(from, std::move(m));
+  timing_.asked();
+  writes_.take(from, std::move(m));
 }
 
 void peer_dispatcher::receive(node_id from, const wire::snapshot_credit& m) {
-  seams_.snapshots.take(from, m, context_.leads() ? context_.soft.term : term());
+  snapshots_.take(from, m, context_.leads() ? context_.soft.term : term());
 }
 
 } // namespace quorumd::node

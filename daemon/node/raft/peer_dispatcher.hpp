@@ -3,9 +3,9 @@
 #include "daemon/node/group/peer_event.hpp"
 #include "daemon/node/raft/raft_cluster.hpp"
 #include "daemon/node/raft/raft_context.hpp"
-#include "daemon/node/raft/raft_writes.hpp"
 #include "daemon/node/raft/snapshots/snapshot_service.hpp"
 #include "daemon/node/raft/timing/timing_service.hpp"
+#include "daemon/node/raft/writes/write_path.hpp"
 #include "daemon/node/state/recovery/entry_lender.hpp"
 
 #include <utility>
@@ -15,15 +15,13 @@ namespace quorumd::node {
 /// Hands the messages of the other members to the part that each is for. Belongs to the group's loop.
 class peer_dispatcher {
  public:
-  struct seams {
-    timing_service& timing;
-    raft_writes& writes;
-    raft_cluster& cluster;
-    snapshot_service& snapshots;
-  };
-  peer_dispatcher(const raft_context& c, const seams& s)
+  peer_dispatcher(const raft_context& c, timing_service& timing, write_path& writes, raft_cluster& cluster,
+                  snapshot_service& snapshots)
       : context_(c)
-      , seams_(s)
+      , timing_(timing)
+      , writes_(writes)
+      , cluster_(cluster)
+      , snapshots_(snapshots)
       , group_(c.options.raft.group)
       , lender_(c.outside.wal, c.outside.transport, c.tasks) {}
 
@@ -34,30 +32,33 @@ class peer_dispatcher {
   void end_stream(node_id peer);
   void receive(node_id from, wire::raft_message m);
   void receive(node_id from, wire::forward_request m);
-  void receive(node_id from, wire::forward_reply m) { seams_.writes.take(from, std::move(m)); }
+  void receive(node_id from, wire::forward_reply m) { writes_.take(from, std::move(m)); }
   void receive(node_id from, const wire::snapshot_credit& m);
-  void receive(node_id from, wire::snapshot_chunk m) { seams_.snapshots.take(from, std::move(m)); }
+  void receive(node_id from, wire::snapshot_chunk m) { snapshots_.take(from, std::move(m)); }
   void receive(node_id from, wire::snapshot_known m) {
-    if (m.group == group_) seams_.snapshots.take(from, std::move(m));
+    if (m.group == group_) snapshots_.take(from, std::move(m));
   }
   void receive(node_id from, const wire::snapshot_order& m) {
-    if (m.group == group_) seams_.snapshots.take(from, m);
+    if (m.group == group_) snapshots_.take(from, m);
   }
   void receive(node_id from, const wire::snapshot_report& m) {
-    if (m.group == group_) seams_.snapshots.take(from, m);
+    if (m.group == group_) snapshots_.take(from, m);
   }
   void receive(node_id from, const wire::entry_query& m) {
     if (m.group == group_) lender_.take(from, m);
   }
   void receive(node_id, const wire::entry_answer&) {}     // too late: this node runs
   void receive(node_id, const wire::hotstuff_message&) {} // no member of a Raft cluster sends one
-  void receive(node_id from, const wire::status_query& m) { seams_.cluster.take(from, m); }
-  void receive(node_id from, const wire::status_answer& m) { seams_.cluster.take(from, m); }
-  void receive(node_id from, const wire::relay_request& m) { seams_.cluster.supervisor().take(from, m); }
-  void receive(node_id from, const wire::relay_reply& m) { seams_.cluster.supervisor().take(from, m); }
+  void receive(node_id from, const wire::status_query& m) { cluster_.take(from, m); }
+  void receive(node_id from, const wire::status_answer& m) { cluster_.take(from, m); }
+  void receive(node_id from, const wire::relay_request& m) { cluster_.supervisor().take(from, m); }
+  void receive(node_id from, const wire::relay_reply& m) { cluster_.supervisor().take(from, m); }
 
   const raft_context context_;
-  const seams seams_;
+  timing_service& timing_;
+  write_path& writes_;
+  raft_cluster& cluster_;
+  snapshot_service& snapshots_;
   const group_id group_;
   entry_lender lender_;
 };

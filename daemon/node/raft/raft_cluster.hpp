@@ -3,11 +3,8 @@
 #include "daemon/node/common/members/cluster_view.hpp"
 #include "daemon/node/group/status_collector.hpp"
 #include "daemon/node/raft/consistency.hpp"
-#include "daemon/node/raft/log_driver.hpp"
 #include "daemon/node/raft/members/incarnation_recorder.hpp"
-#include "daemon/node/raft/members/member_admin.hpp"
 #include "daemon/node/raft/members/member_tracker.hpp"
-#include "daemon/node/raft/members/succession.hpp"
 #include "daemon/node/raft/raft_context.hpp"
 #include "daemon/node/raft/raft_supervisor.hpp"
 #include "daemon/node/raft/snapshots/snapshot_service.hpp"
@@ -20,16 +17,12 @@
 
 namespace quorumd::node {
 
-/// The members of a Raft group: who they are, their status, and who should lead. Belongs to the group's loop.
+/// The members of a Raft group: who they are, and their status. Belongs to the group's loop.
 class raft_cluster final : public cluster_view, public status_source {
  public:
-  struct seams {
-    timing_service& timing;
-    snapshot_service& snapshots;
-    log_driver& log;
-  };
-  /// `logged`: see member_admin::begin().
-  raft_cluster(const raft_context& c, seams s, const std::vector<entry>& logged);
+  /// `logged`: see member_tracker.
+  raft_cluster(const raft_context& c, timing_service& timing, snapshot_service& snapshots,
+               const std::vector<entry>& logged);
   /// Call it once, before the first turn.
   void set_supervisor(raft_supervisor& s) {
     supervisor_ = &s;
@@ -39,27 +32,29 @@ class raft_cluster final : public cluster_view, public status_source {
 
   /// Other members may be in force, or applied.
   void follow_members();
-  /// Periodic work: answers requests, hands the leadership over, compares the states, and records data directories.
+  /// Periodic work: answers requests, compares the states, and records data directories.
   void maintain();
   /// Tells the other groups of this node how this one stands.
   void post_standing(bool is_ready);
   /// As it was posted last.
   [[nodiscard]] const group_standing& standing() const { return standing_; }
   /// Whether a request about the cluster waits for its answer.
-  [[nodiscard]] bool asked() const { return status_.asked() || admin_.asked(); }
+  [[nodiscard]] bool asked() const { return status_.asked() || supervisor_->is_changing(); }
   /// Answers every such request: the node stops.
   void end();
 
   void take(node_id from, const wire::status_query& m);
   void take(node_id from, const wire::status_answer& m);
 
-  [[nodiscard]] member_admin& admin() { return admin_; }
+  [[nodiscard]] incarnation_recorder& incarnations() { return incarnations_; }
+  [[nodiscard]] const std::map<node_id, std::string>& corrupt_replicas() const { return consistency_.corrupt(); }
+  [[nodiscard]] member_tracker& tracker() { return tracker_; }
   [[nodiscard]] status_collector& status() { return status_; }
   [[nodiscard]] const member_tracker& tracker() const { return tracker_; }
   [[nodiscard]] const std::vector<node_id>& witnesses() const { return tracker_.witnesses(); }
 
   // status_source
-  [[nodiscard]] const roster& listed() const override { return admin_.newest(); }
+  [[nodiscard]] const roster& listed() const override { return tracker_.newest(); }
   [[nodiscard]] client::status_row own_row() const override { return own_status(); }
 
  private:
@@ -74,25 +69,25 @@ class raft_cluster final : public cluster_view, public status_source {
   }
   [[nodiscard]] client::links_reply links() const override { return context_.outside.reports.links(); }
   [[nodiscard]] bool has_space() const override { return context_.health.has_space(); }
-  [[nodiscard]] client::members_reply members() const override { return admin_.shown(); }
-  [[nodiscard]] client::members_reply applied_members() const override { return admin_.applied(); }
+  [[nodiscard]] client::members_reply members() const override;
+  [[nodiscard]] client::members_reply applied_members() const override {
+    return tracker_.listed(context_.state.members().roster());
+  }
   [[nodiscard]] std::string trouble_elsewhere() const override { return supervisor_->trouble_elsewhere(); }
   void copy_snapshot(const client::snapshot_request& r, snapshot_format f, kv::keyspace_id of,
                      snapshot_receiver done) override {
-    seams_.snapshots.copies().ask(r, std::move(done), f, of);
+    snapshots_.copies().ask(r, std::move(done), f, of);
   }
   admin_services administration() override { return supervisor_->administration(); }
 
   [[nodiscard]] bool has_sole_copy() const;
-  [[nodiscard]] std::vector<client::state_mark> marks() const;
 
-  const raft_context context_;
-  const seams seams_;
+  const raft_context& context_;
+  timing_service& timing_;
+  snapshot_service& snapshots_;
   raft_supervisor* supervisor_ = nullptr;
   incarnation_recorder incarnations_;
-  member_admin admin_;
   member_tracker tracker_;
-  succession succession_;
   status_collector status_;
   consistency consistency_;
   group_standing standing_;

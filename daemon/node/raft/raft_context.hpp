@@ -7,14 +7,12 @@
 #include "daemon/node/common/members/peer_map.hpp"
 #include "daemon/node/common/members/roster.hpp"
 #include "daemon/node/common/members/route_table.hpp"
-#include "daemon/node/common/requests/proposer.hpp"
+#include "daemon/node/common/requests/command_log.hpp"
 #include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/group/replica_health.hpp"
 #include "daemon/node/keyspace/state_machine.hpp"
-#include "daemon/node/raft/consistency.hpp"
 #include "daemon/node/raft/snapshots/snapshot_taker.hpp"
 #include "daemon/node/raft/timing/timing_options.hpp"
-#include "daemon/node/raft/writes/write_path.hpp"
 #include "daemon/node/state/snapshots/snapshot_place.hpp"
 #include "wire/handshake.hpp"
 #include "wire/peer_sender.hpp"
@@ -27,6 +25,20 @@
 
 namespace quorumd::node {
 
+struct write_limits {
+  std::size_t waiting_max = 65'536; ///< requests that wait for a leader
+  /// Bytes of commands that are on their way at a time: proposed and not applied, or forwarded and not answered. Enough
+  /// to keep the disks busy; the others wait for their turn.
+  std::size_t ahead_bytes_max = std::size_t{4} * 1024 * 1024;
+  std::size_t bulk_ahead_bytes_max = std::size_t{1} * 1024 * 1024; ///< likewise, of bulk
+  /// Likewise, for each keyspace of a cluster that has several. It includes the keyspace's queue of committed entries.
+  std::size_t keyspace_ahead_bytes_max = std::size_t{1} * 1024 * 1024;
+};
+
+struct consistency_options {
+  coro::duration every = std::chrono::seconds(10); ///< between two comparisons of the states; 0: never
+};
+
 struct raft_ordering_options : write_limits {
   raft::options raft;
   timing_options timing;
@@ -35,13 +47,15 @@ struct raft_ordering_options : write_limits {
   coro::duration answers_held_max = std::chrono::seconds(1); ///< see forwarder
   snapshot_policy snapshots;
   snapshot_transfer_options transfers;
-  /// See member_admin::seams. By default no member can be added.
+  /// A new member's number, by its name (or its address while it has none) and by the last change of the members. So
+  /// a member that is added again gets a new one. 0 if the text can be neither a name nor an address.
   std::function<node_id(std::string_view, log_index)> id_of = [](std::string_view, log_index) { return node_id(); };
   /// Null: this member neither tells nor learns routes.
   std::shared_ptr<route_table> routes;
   roster introduced; ///< the members as the leader named them when this node joined; index 0: it did not join
-  node::consistency::options consistency;
-  std::string corrupt; ///< why this node's state was corrupt when it last ran; empty if it was not
+  consistency_options consistency;
+  bool checks_features = true; ///< false: every member of this group is known to support all feature levels
+  std::string corrupt;         ///< why this node's state was corrupt when it last ran; empty if it was not
 };
 
 struct raft_resources : replica_resources {
@@ -57,17 +71,16 @@ struct raft_context : turn_context {
   raft::core& core;
   const raft::soft_state& soft; ///< as it was announced last
   peer_map& peers;
-  proposer& log;
+  command_log& log;
   replica_health& health;
 
+  [[nodiscard]] group_id group() const { return options.raft.group; }
+  [[nodiscard]] node_id self() const { return options.raft.self; }
   [[nodiscard]] bool leads() const { return soft.role == raft::role::leader; }
   /// A late answer to this node's earlier life must name none of the requests of this one.
-  [[nodiscard]] std::uint64_t first_id() const {
-    return wire::first_id_of(options.raft.group) | options.self.boot.value() >> (is_further() ? 9 : 1) | 1;
-  }
+  [[nodiscard]] std::uint64_t first_id() const { return wire::first_id_of(group(), options.self.boot); }
   /// A leader with longer writes might step down. A write may wait for another one, so half the limit counts.
   [[nodiscard]] coro::duration slow_write() const { return clock.tick() * options.raft.disk_stall_ticks / 2; }
-  [[nodiscard]] bool is_further() const { return options.raft.group != wire::first_group; }
 };
 
 } // namespace quorumd::node

@@ -1,6 +1,7 @@
 #include "daemon/node/raft/raft_ordering.hpp"
 
 #include "consensus/types/planted.hpp"
+#include "daemon/kv/codec/command_codec.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -20,25 +21,12 @@ raft_ordering::raft_ordering(const raft_ordering_options& o, raft_resources s, c
     , state_(machine.state_to_change())
     , core_(options_.raft, recovered)
     , soft_(core_.soft())
-    , proposer_(core_, state_)
     , view_(core_, options_.raft.joined_at)
     , health_(turn, outside_, machine, options_.corrupt)
-    , context_{turn, options_, outside_, machine, state_, core_, soft_, peers_, proposer_, health_}
-    , timing_(options_.timing, options_.raft,
-              {.loop = turn.loop,
-               .core = core_,
-               .transport = outside_.transport,
-               .peers = peers_,
-               .observer = turn.observer})
-    , cluster_(context_, {.timing = timing_, .snapshots = snapshots_, .log = log_}, recovered.configurations)
-    , levels_({.self = options_.raft.self,
-               .core = core_,
-               .soft = soft_,
-               .state = state_,
-               .members = cluster_.admin(),
-               .peers = peers_,
-               .log = proposer_,
-               .is_further = context_.is_further()})
+    , context_{turn, options_, outside_, machine, state_, core_, soft_, peers_, *this, health_}
+    , timing_(context_)
+    , cluster_(context_, timing_, snapshots_, recovered.configurations)
+    , levels_(context_, cluster_.tracker())
     , writes_(context_, levels_)
     , snapshots_(options_.snapshots, {.place = outside_.snapshots,
                                       .loop = turn.loop,
@@ -60,19 +48,8 @@ raft_ordering::raft_ordering(const raft_ordering_options& o, raft_resources s, c
                                       .slices = turn.stages.metrics().snapshot_slice,
                                       .sent = turn.stages.metrics().snapshots_sent,
                                       .witness = options_.raft.witness})
-    , log_({.group = options_.raft.group,
-            .loop = turn.loop,
-            .wal = outside_.wal,
-            .core = core_,
-            .transport = outside_.transport,
-            .witnesses = cluster_.witnesses(),
-            .stages = turn.stages,
-            .pace = snapshots_.pace(),
-            .wake = turn.wake,
-            .tasks = turn.tasks,
-            .fatal = turn.fatal,
-            .slow_write = context_.slow_write()})
-    , dispatcher_(context_, {.timing = timing_, .writes = writes_, .cluster = cluster_, .snapshots = snapshots_})
+    , log_(context_, cluster_.witnesses(), snapshots_.pace())
+    , dispatcher_(context_, timing_, writes_, cluster_, snapshots_)
     , successors_(election_timeout() * successor_timeouts) {}
 
 void raft_ordering::start() {
@@ -105,6 +82,18 @@ void raft_ordering::maintain() {
   if (soft_.leader) writes_.retry();
   health_.maintain();
   cluster_.maintain();
+}
+
+bool raft_ordering::propose_for(kv::keyspace_id id, std::span<const kv::command> commands) {
+  std::vector<proposal> batch;
+  // Clients may propose some of these commands too. The caller says that this one is a member's, which needs no user.
+  const bool has_callers = id || state_.store().level() >= kv::auth_level;
+  for (const kv::command& c : commands) {
+    const bool says_so = has_callers && !kv::is_members_own(c);
+    batch.push_back(kv::encode_command(arena_, c, {}, says_so ? kv::the_member_itself : kv::caller()));
+    if (id) batch.back() = kv::for_keyspace(arena_, std::as_const(batch.back()).payload(), id);
+  }
+  return core_.propose(batch).has_value();
 }
 
 void raft_ordering::confirm_reads(std::uint64_t number) {
@@ -149,7 +138,7 @@ void raft_ordering::carry_out(raft::ready& r) {
   for (const node_id to : r.snapshots) snapshots_.send(to, core_.soft().term);
   if (r.soft) follow(*r.soft);
   if (r.members) {
-    cluster_.admin().members_changed();
+    cluster_.tracker().core_changed();
     cluster_.follow_members();
   }
 }
@@ -201,7 +190,7 @@ void raft_ordering::applied() {
 void raft_ordering::replace_state(applier::state received) {
   context_.machine.replace_state([&] { snapshots_.replace(std::move(received)); });
   follow_state();
-  cluster_.admin().members_changed();
+  cluster_.tracker().core_changed();
   cluster_.follow_members();
   snapshots_.replaced();
 }
@@ -232,7 +221,7 @@ ordering::departure raft_ordering::depart() {
   // unknown. They have heard of it by the time that the successor is known here.
   const bool electing = !soft_.leader && now < election_ends_;
   const bool awaits_successor = hands_over() || electing;
-  return {.done = !awaits_successor && !cluster_.admin().asked(),
+  return {.done = !awaits_successor && !cluster_.supervisor().is_changing(),
           .passes_on = awaits_successor || writes_.has_successor()};
 }
 

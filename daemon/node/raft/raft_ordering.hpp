@@ -7,9 +7,9 @@
 #include "daemon/node/raft/peer_dispatcher.hpp"
 #include "daemon/node/raft/raft_cluster.hpp"
 #include "daemon/node/raft/raft_context.hpp"
-#include "daemon/node/raft/raft_proposer.hpp"
+
 #include "daemon/node/raft/raft_view.hpp"
-#include "daemon/node/raft/raft_writes.hpp"
+#include "daemon/node/raft/writes/write_path.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -57,9 +57,8 @@ class raft_ordering final : public ordering, private storage::completion {
   cluster_view& cluster() override { return cluster_; }
   [[nodiscard]] std::size_t reserved_bytes() const override { return writes_.reserved_bytes(); }
 
-  // command_log
-  bool propose(std::span<const kv::command> commands) override { return proposer_.propose(commands); }
-  bool propose(entry_kind kind, std::span<const std::byte> bytes) override { return proposer_.propose(kind, bytes); }
+  // group_log
+  bool propose_for(kv::keyspace_id id, std::span<const kv::command> commands) override;
   void submit(write_request r) override { writes_.add(std::move(r)); }
   void confirm_reads(std::uint64_t number) override;
   std::string raise_level(std::uint16_t level) override { return levels_.raise(level, context_.clock.ticks()); }
@@ -88,7 +87,7 @@ class raft_ordering final : public ordering, private storage::completion {
   raft::core core_;
   raft::soft_state soft_; ///< as it was announced last
   peer_map peers_;
-  raft_proposer proposer_;
+  chunk_arena arena_;
   raft_view view_;
   replica_health health_;
   const raft_context context_;
@@ -96,7 +95,7 @@ class raft_ordering final : public ordering, private storage::completion {
   timing_service timing_;
   raft_cluster cluster_;
   feature_levels levels_;
-  raft_writes writes_;
+  write_path writes_;
   snapshot_service snapshots_;
   log_driver log_;
   peer_dispatcher dispatcher_;

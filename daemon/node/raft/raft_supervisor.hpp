@@ -20,6 +20,8 @@ class raft_supervisor {
   virtual void maintain() = 0;
   virtual void end_output() {}
   [[nodiscard]] virtual std::uint32_t idle_ticks() const = 0;
+  /// Whether an operator waits for a change of the members or of the leader.
+  [[nodiscard]] virtual bool is_changing() const { return false; }
   virtual void end() {}
 
   // --- other members ---
@@ -27,15 +29,16 @@ class raft_supervisor {
   virtual void members_changed() {}
   /// Takes the events `up`, `down` and `removed`.
   virtual void stream_changed(const peer_event&) {}
-  /// True: the query needs no answer.
-  [[nodiscard]] virtual bool take(node_id, const wire::status_query&) { return false; }
-  virtual void take(node_id, const client::status_row&) {}
+  /// True: the message was for the supervisor alone.
+  [[nodiscard]] virtual bool take(node_id, const wire::status_query&) = 0;
+  [[nodiscard]] virtual bool take(node_id, std::uint64_t query, const client::status_row&) = 0;
   virtual void take(node_id, const wire::relay_request&) {}
   virtual void take(node_id, const wire::relay_reply&) {}
 
   // --- clients: see cluster_view ---
   /// Adds to this member's row, or to that of a member which did not answer.
   virtual void describe(client::status_row&) const {}
+  virtual void describe(client::members_reply&) const {}
   [[nodiscard]] virtual std::string trouble_elsewhere() const { return {}; }
   [[nodiscard]] virtual admin_services administration() { return {}; }
 };

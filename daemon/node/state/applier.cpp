@@ -203,8 +203,8 @@ void applier::audit(const entry& e, const kv::result<kv::reply>& r) {
 
 void applier::look_for_lost_rights() {
   const std::uint64_t losses = store().accounts().losses();
-  if (std::exchange(losses_seen_, losses) == losses || !rights_lost_) return;
-  if (!planted(bug::keep_lost_watches)) rights_lost_();
+  if (std::exchange(losses_seen_, losses) == losses || watch_clients_ == nullptr) return;
+  if (!planted(bug::keep_lost_watches)) watch_clients_->rights_lost();
 }
 
 bool applier::somebody_waits(const entry& e) const {
@@ -245,7 +245,7 @@ applier::state applier::replace(state s) {
   changes_rights_ = false;
   pending_.covered(applied());
   losses_seen_ = store().accounts().losses();
-  if (rights_lost_) rights_lost_(); // users may have changed in what the snapshot covers
+  if (watch_clients_ != nullptr) watch_clients_->rights_lost(); // users may have changed in what the snapshot covers
   return s;
 }
 

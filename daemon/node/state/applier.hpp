@@ -11,6 +11,7 @@
 #include "daemon/node/common/requests/sink_set.hpp"
 #include "daemon/node/state/command_reader.hpp"
 #include "daemon/node/state/command_rules.hpp"
+#include "daemon/node/state/watches.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 
 #include <algorithm>
@@ -32,7 +33,7 @@ namespace quorumd::node {
 /// change before the next entry begins. Belongs to the group's loop.
 class applier {
  public:
-  /// The store of a keyspace other than `default`.
+  /// The store of a tenant.
   struct tenant_store {
     kv::keyspace_id id;
     std::uint64_t index_offset = 0; ///< see index_offset()
@@ -84,9 +85,8 @@ class applier {
   /// Within a step: continues with another store, which has no watchers. Returns the old one.
   [[nodiscard]] std::unique_ptr<kv::store> continue_with(std::unique_ptr<kv::store> other, std::uint64_t index_offset);
 
-  /// Calls `tell` after each command that took rights from users, before watches get the changes of the next command.
-  /// `tell` may change the watches.
-  void on_lost_rights(std::function<void()> tell) { rights_lost_ = std::move(tell); }
+  /// The clients hear of each command that took rights from users, before they get the changes of the next command.
+  void report_lost_rights(quorumd::node::watches& to) { watch_clients_ = &to; }
   /// Asks the rules about every further command. They must outlive the last call of proceed().
   void obey(command_rules& rules) { rules_ = &rules; }
   /// Gives the state away. Nothing but the destructor may follow.
@@ -154,7 +154,7 @@ class applier {
   command_reader reader_;
   log_index audited_;
   bool members_changed_ = false;
-  std::function<void()> rights_lost_;
+  quorumd::node::watches* watch_clients_ = nullptr;
   std::uint64_t losses_seen_ = 0; ///< see kv::accounts::losses()
   std::string why_stopped_;
   std::vector<client::state_mark> marks_;

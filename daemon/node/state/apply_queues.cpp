@@ -34,8 +34,8 @@ void skip_to(applier& state, log_index index) {
 
 void apply_queues::begin_sharing() {
   if (std::exchange(shared_, true)) return;
-  default_.state->share_log(reached_);
-  make_busy(default_);
+  root_.state->share_log(reached_);
+  make_busy(root_);
 }
 
 void apply_queues::add(kv::keyspace_id id, applier& state, std::uint64_t index_offset, std::weak_ptr<void> holder) {
@@ -54,7 +54,7 @@ void apply_queues::remove(kv::keyspace_id id) {
 }
 
 const applier* apply_queues::find(kv::keyspace_id id) const {
-  if (!id) return default_.state;
+  if (!id) return root_.state;
   const auto found = others_.find(id);
   return found == others_.end() ? nullptr : found->second.state;
 }
@@ -63,11 +63,11 @@ applier::state apply_queues::replace(applier::state s) {
   reached_ = s.store->applied();
   marks_.clear();
   std::vector<applier::tenant_store> stores = std::exchange(s.tenants, {});
-  applier::state old = default_.state->replace(std::move(s));
+  applier::state old = root_.state->replace(std::move(s));
   if (stores.empty()) return old;
   owner_->replace_stores(stores);
   old.tenants = std::move(stores);
-  make_busy(default_);
+  make_busy(root_);
   for (auto& [id, q] : others_) make_busy(q);
   look();
   return old;
@@ -77,10 +77,10 @@ applier::state apply_queues::replace(applier::state s) {
 
 void apply_queues::take(std::vector<entry>& committed) {
   if (committed.empty()) return;
-  const auto is_default = [](const entry& e) { return !keyspace_of(e); };
-  if (default_.state->is_witness() || (!shared_ && std::ranges::all_of(committed, is_default))) {
+  const auto is_for_root = [](const entry& e) { return !keyspace_of(e); };
+  if (root_.state->is_witness() || (!shared_ && std::ranges::all_of(committed, is_for_root))) {
     reached_ = committed.back().index();
-    return default_.state->take(committed);
+    return root_.state->take(committed);
   }
   const bool is_light = std::max(committed.size(), busy_.size()) <= light_load_max;
   const std::uint64_t interval = is_light ? brief_mark_interval : applier::mark_interval;
@@ -109,7 +109,7 @@ void apply_queues::route(entry e) {
     if (waiting) sinks_.failed(waiting->to, request_errc::not_applied);
     return;
   }
-  queue& q = found != others_.end() ? found->second : default_;
+  queue& q = found != others_.end() ? found->second : root_;
   if (shared_) {
     queued_bytes_ += e.payload().size();
     make_busy(q);
@@ -142,7 +142,7 @@ void apply_queues::look() {
   queued_bytes_ = 0;
   for (queue* const q : busy_) count(*q);
   std::erase_if(busy_, [](const queue* q) { return !q->busy; });
-  if (default_.state->drained()) skip_to(*default_.state, reached_);
+  if (root_.state->drained()) skip_to(*root_.state, reached_);
 }
 
 void apply_queues::count(queue& q) {
@@ -176,7 +176,7 @@ void apply_queues::mark() {
   });
   if (marks_.size() + 1 == client::state_marks_max) marks_.pop_front();
   const auto m = marks_.emplace_back(
-      std::make_shared<open_mark>(open_mark{{reached_, idle_hash_, default_.state->store().current()}, busy_.size()}));
+      std::make_shared<open_mark>(open_mark{{reached_, idle_hash_, root_.state->store().current()}, busy_.size()}));
   for (queue* const q : busy_)
     at(*q, reached_, [m, id = q->id, state = q->state] {
       m->mark.hash += hash_of(id, *state);
@@ -187,21 +187,21 @@ void apply_queues::mark() {
 }
 
 std::vector<client::state_mark> apply_queues::marks() const {
-  if (!shared_) return default_.state->marks();
+  if (!shared_) return root_.state->marks();
   std::vector<client::state_mark> all;
   for (const auto& m : marks_)
     if (m->missing == 0) all.push_back(m->mark);
   if (busy_.empty() && (all.empty() || all.back().index != reached_))
-    all.push_back({reached_, idle_hash_, default_.state->store().current()});
+    all.push_back({reached_, idle_hash_, root_.state->store().current()});
   return all;
 }
 
 std::size_t apply_queues::visit_all(const visitor& visit) {
   if (!shared_) {
-    visit(0, {}, *default_.state, nullptr);
+    visit(0, {}, *root_.state, nullptr);
     return 1;
   }
-  std::vector<queue*> all{&default_};
+  std::vector<queue*> all{&root_};
   for (auto& [id, q] : others_) all.push_back(&q);
   std::ranges::sort(all, {}, &queue::id);
   const auto shared = std::make_shared<const visitor>(visit);

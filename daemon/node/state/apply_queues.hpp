@@ -20,10 +20,10 @@ inline constexpr const char* keyspace_deleted = "the keyspace was deleted";
 /// The appliers of all keyspaces in a group. It hands each committed entry to the applier of its keyspace. Commands of
 /// different keyspaces commute, so each applier goes at its own pace, and a long command delays no other keyspace.
 ///
-/// Until the first entry for the catalog, `default` gets everything. Belongs to the group's loop.
+/// Until the first entry for the catalog, the root keyspace gets everything. Belongs to the group's loop.
 class apply_queues {
  public:
-  /// Owns the keyspaces besides `default`.
+  /// Owns the keyspaces besides the root keyspace.
   class owner {
    public:
     /// Applies the entry at once, because it may add or remove a keyspace for the next entries.
@@ -38,13 +38,13 @@ class apply_queues {
   };
 
   /// The stores count in `memory`, the node's budget.
-  apply_queues(applier& of_default, pending_table& pending, sink_set& sinks,
+  apply_queues(applier& root, pending_table& pending, sink_set& sinks,
                std::shared_ptr<memory_budget> memory = std::make_shared<memory_budget>())
-      : default_{.state = &of_default}
+      : root_{.state = &root}
       , pending_(pending)
       , sinks_(sinks)
       , memory_(std::move(memory))
-      , reached_(of_default.applied()) {}
+      , reached_(root.applied()) {}
 
   // --- for the owner ---
   void set_owner(owner& o) { owner_ = &o; }
@@ -72,7 +72,7 @@ class apply_queues {
   /// Null if the group has no such keyspace.
   [[nodiscard]] const applier* find(kv::keyspace_id id) const;
   /// Every entry up to this one is applied, or waits in the queue of its keyspace. No later one was applied.
-  [[nodiscard]] log_index reached() const { return shared_ ? reached_ : default_.state->applied(); }
+  [[nodiscard]] log_index reached() const { return shared_ ? reached_ : root_.state->applied(); }
   /// The first entry of the newest term, as far as the queues have come; 0 without a catalog.
   [[nodiscard]] log_index term_start() const { return term_start_; }
   /// All keyspaces have applied the log up to here.
@@ -81,13 +81,13 @@ class apply_queues {
   [[nodiscard]] log_index released() const { return has_room() ? reached() : applied(); }
   /// Bytes in all queues; 0 without a catalog.
   [[nodiscard]] std::size_t queued_bytes() const { return queued_bytes_; }
-  [[nodiscard]] std::uint64_t stored_bytes() const { return default_.state->store().stored_bytes() + stored_bytes_; }
+  [[nodiscard]] std::uint64_t stored_bytes() const { return root_.state->store().stored_bytes() + stored_bytes_; }
   [[nodiscard]] memory_budget& memory() const { return *memory_; }
   /// As applier::marks(), with the sum of all keyspaces' hashes.
   [[nodiscard]] std::vector<client::state_mark> marks() const;
 
   /// Calls `visit` for each keyspace when it is exactly at reached(), at once or later. `place` counts them by id, from
-  /// 0 for `default`. `holder` keeps the keyspace in memory, also after its deletion. Returns their number.
+  /// 0 for the root keyspace. `holder` keeps the keyspace in memory, also after its deletion. Returns their number.
   using visitor = std::function<void(std::size_t place, kv::keyspace_id, applier&, std::shared_ptr<void> holder)>;
   std::size_t visit_all(const visitor& visit);
 
@@ -119,7 +119,7 @@ class apply_queues {
   void mark();
   [[nodiscard]] static std::uint64_t hash_of(kv::keyspace_id id, const applier& state);
 
-  queue default_;
+  queue root_;
   pending_table& pending_;
   sink_set& sinks_;
   owner* owner_ = nullptr;
@@ -131,7 +131,7 @@ class apply_queues {
   absl::node_hash_map<kv::keyspace_id, queue> others_;
   std::vector<queue*> busy_;
   std::size_t queued_bytes_ = 0;
-  std::uint64_t stored_bytes_ = 0; ///< without `default`
+  std::uint64_t stored_bytes_ = 0; ///< without the root keyspace
   std::uint64_t idle_hash_ = 0;    ///< the sum over the queues that are not busy
   std::deque<std::shared_ptr<open_mark>> marks_;
 };

@@ -15,11 +15,11 @@ class readiness {
  public:
   struct options {
     node_id self;
-    incarnation data;          ///< this member's data directory; 0: any, because the first group has checked it
-    log_index recovered;       ///< known committed at the start
-    bool joined = false;       ///< this member was added to a running cluster
-    bool trusts_backup = true; ///< a state without any record counts as that of a new cluster
-    const readiness* of_default = nullptr; ///< another keyspace is ready when it has come as far as `default` had to
+    incarnation data;                ///< this member's data directory; 0: any, because the first group has checked it
+    log_index recovered;             ///< known committed at the start
+    bool joined = false;             ///< this member was added to a running cluster
+    bool trusts_backup = true;       ///< a state without any record counts as that of a new cluster
+    const readiness* root = nullptr; ///< another keyspace is ready when it has come as far as the root keyspace had to
   };
   readiness(const options& o, const applier& state)
       : options_(o)
@@ -29,7 +29,7 @@ class readiness {
   /// Call it after entries were applied. True: the member has just become ready.
   bool look() {
     if (ready_ || state_.applied() < options_.recovered) return false;
-    if (const readiness* const first = options_.of_default)
+    if (const readiness* const first = options_.root)
       ready_ = first->ready_ && state_.applied() >= first->since_;
     else
       ready_ = restored_ || is_on_record() || planted(bug::ready_at_once);

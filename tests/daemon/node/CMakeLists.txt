@@ -1,9 +1,9 @@
 quorumd_test(node
-  SOURCES raft/members/catch_up_rounds_test.cpp raft/members/hand_over_test.cpp
+  SOURCES control/members/catch_up_rounds_test.cpp raft/members/hand_over_test.cpp
           raft/members/incarnation_recorder_test.cpp raft/members/member_tracker_test.cpp
           keyspace/accounts/password_desk_test.cpp group/group_test.cpp common/turn_clock_test.cpp raft/log_driver_test.cpp
           control/groups_test.cpp keyspace/leases/lease_keeper_test.cpp keyspace/leases/lease_service_test.cpp
-          raft/members/transfer_backoff_test.cpp control/witness_rule_test.cpp
+          control/leaders/transfer_backoff_test.cpp control/leaders/witness_rule_test.cpp
           common/measuring/stage_recorder_test.cpp
           common/members/beginning_test.cpp common/members/leader_presence_test.cpp common/members/membership_test.cpp
           keyspace/reads/read_path_test.cpp keyspace/reads/read_queue_test.cpp keyspace/reads/read_server_test.cpp
@@ -15,11 +15,11 @@ quorumd_test(node
           state/applier_test.cpp state/revision_ages_test.cpp state/revision_pins_test.cpp state/store_quota_test.cpp state/watches_test.cpp
           raft/consistency_test.cpp common/requests/keyspace_queue_test.cpp keyspace/keyspace_set_test.cpp keyspace/tenants/tenant_allowance_test.cpp
           raft/timing/lateness_history_test.cpp raft/timing/patience_controller_test.cpp raft/timing/timing_estimator_test.cpp
-          raft/timing/timing_service_test.cpp raft/members/member_traits_test.cpp
+          raft/timing/timing_service_test.cpp control/members/member_traits_test.cpp
           raft/members/feature_levels_test.cpp keyspace/upkeep/upkeep_test.cpp
-          raft/writes/batch_merger_test.cpp raft/writes/forward_table_test.cpp raft/writes/forwarder_test.cpp
+          raft/writes/batch_merger_test.cpp raft/writes/forwarder_test.cpp
           common/requests/reply_estimate_test.cpp raft/writes/write_path_test.cpp raft/writes/forward_replies_test.cpp
-          control/member_memory_test.cpp control/membership_guard_test.cpp
+          control/members/member_memory_test.cpp control/members/membership_guard_test.cpp
   USES quorumd_node quorumd_memory_files
   TIMEOUT 300)
 set_source_files_properties(state/recovery/directory_upgrade_test.cpp PROPERTIES

@@ -1,9 +1,8 @@
 #pragma once
 
-#include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/control/members/member_admin.hpp"
 #include "daemon/node/raft/members/incarnation_recorder.hpp"
-#include "daemon/node/raft/members/member_admin.hpp"
-#include "tests/daemon/node/node_world.hpp"
+#include "tests/daemon/node/raft_world.hpp"
 
 #include <string>
 #include <utility>
@@ -11,15 +10,9 @@
 namespace quorumd::node::test {
 
 /// A cluster of n1, which is this node and the only voter, and the learner n2.
-struct members_world : core_world {
+struct members_world : raft_world {
   members_world()
-      : core_world(two_members()) {
-    self.id = n1;
-    self.name = "n1";
-    self.cluster_name = "test";
-    self.incarnation = incarnation(11);
-    admin.begin({});
-  }
+      : raft_world(two_members()) {}
 
   static roster two_members() {
     roster r;
@@ -36,19 +29,9 @@ struct members_world : core_world {
     peers[id] = {.up = true, .incarnation = data, .features = features, .name = "n" + std::to_string(id.value())};
   }
 
-  wire::local_identity self;
-  peer_map peers;
-  fake_log log{*this};
-  incarnation_recorder incarnations{
-      {.self = self, .core = core, .state = state, .peers = peers, .log = log, .observer = *this}};
-  member_admin admin{{.loop = loop,
-                      .self = self,
-                      .core = core,
-                      .state = state,
-                      .peers = peers,
-                      .id_of = [](std::string_view, log_index) { return node_id(); },
-                      .wake = wake,
-                      .incarnations = incarnations}};
+  incarnation_recorder incarnations{context};
+  member_tracker tracker{context, {}};
+  member_admin admin{context, tracker, incarnations};
 };
 
 } // namespace quorumd::node::test

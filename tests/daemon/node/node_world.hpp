@@ -103,9 +103,8 @@ inline std::string failure(std::uint64_t id, request_errc why, const std::string
 using answers = std::vector<std::string>;
 
 /// An ordering of commands without a leader.
-struct idle_log : command_log {
-  bool propose(std::span<const kv::command>) override { return false; }
-  bool propose(entry_kind, std::span<const std::byte>) override { return false; }
+struct idle_log : group_log {
+  bool propose_for(kv::keyspace_id, std::span<const kv::command>) override { return false; }
   void submit(write_request) override {}
   void confirm_reads(std::uint64_t) override {}
   std::string raise_level(std::uint16_t) override { return "there is no leader"; }
@@ -132,6 +131,16 @@ struct fake_registry final : peer_registry {
   [[nodiscard]] std::vector<wire::member> reachable() const override { return {}; }
 };
 
+struct fatal_notes final : coro::fatal_hook {
+  std::vector<coro::fatal_cause> causes;
+  std::vector<std::string> reasons;
+
+  void fatal(coro::fatal_cause cause, const std::string& reason) override {
+    causes.push_back(cause);
+    reasons.push_back(reason);
+  }
+};
+
 /// A loop on virtual time, and a state machine that applies commands as if a majority had committed them.
 struct state_world : coro::test::manual, observer {
   explicit state_world(const roster& members = {})
@@ -140,8 +149,9 @@ struct state_world : coro::test::manual, observer {
 
   coro::event wake{loop};
   stage_recorder stages{loop};
-  sink_set sinks;
-  pending_table pending{[this](const pending_table::record& r, request_errc why) { sinks.failed(r.to, why); }};
+  std::uint64_t failures_counted = 0;
+  sink_set sinks{&failures_counted};
+  pending_table pending{sinks};
   chunk_arena arena;
   applier state;
   apply_queues queues{state, pending, sinks};
@@ -155,18 +165,14 @@ struct state_world : coro::test::manual, observer {
     return r;
   }();
   closed_entry no_entry;
-  account_service accounts{{},
-                           nullptr,
-                           {.loop = loop,
-                            .state = state,
-                            .ready = ready,
-                            .log = no_leader,
-                            .admitted = admitted,
-                            .observer = *this,
-                            .sinks = sinks,
-                            .stages = stages,
-                            .wake = wake,
-                            .entry = no_entry}};
+  coro::task_group turn_tasks{loop};
+  fatal_notes ended;
+  turn_clock ticks{loop, wake, turn_tasks, std::chrono::milliseconds(10)};
+  request_queues waiting;
+  leader_presence presence{std::chrono::seconds(1)};
+  turn_context turns{loop, wake, turn_tasks, ended, *this, ticks, stages, sinks, waiting, admitted, presence};
+  keyspace_context leaderless{turns, state, ready, no_leader, no_entry};
+  account_service accounts{{}, nullptr, leaderless};
 
   void apply(entry_kind kind, std::span<const std::byte> payload, term in = term(1)) {
     std::vector<entry> committed{entry::make(g1, in, state.applied().next(), kind, payload)};
@@ -184,13 +190,8 @@ struct fake_log final : idle_log {
   explicit fake_log(state_world& w)
       : world(w) {}
 
-  using proposer::propose;
-  [[nodiscard]] bool propose(std::span<const kv::command> commands) override {
+  [[nodiscard]] bool propose_for(kv::keyspace_id, std::span<const kv::command> commands) override {
     if (takes) proposed.insert(proposed.end(), commands.begin(), commands.end());
-    return takes;
-  }
-  [[nodiscard]] bool propose(entry_kind kind, std::span<const std::byte> payload) override {
-    if (takes) entries.emplace_back(kind, std::vector<std::byte>(payload.begin(), payload.end()));
     return takes;
   }
 
@@ -204,20 +205,18 @@ struct fake_log final : idle_log {
   }
   void commit() {
     for (const kv::command& c : std::exchange(proposed, {})) world.apply(c);
-    for (const auto& [kind, payload] : std::exchange(entries, {})) world.apply(kind, payload);
   }
 
   state_world& world;
   bool takes = true;
   std::vector<kv::command> proposed;
-  std::vector<std::pair<entry_kind, std::vector<std::byte>>> entries;
 };
 
 /// A Raft core on a perfect disk, and the state that its entries make.
 struct core_world : state_world {
-  explicit core_world(const roster& members = alone())
+  explicit core_world(const roster& members = alone(), const raft::options& o = {.self = n1})
       : state_world(members)
-      , core({.self = n1}, initial(members.members)) {}
+      , core(o, initial(members.members)) {}
 
   static roster alone() {
     roster r;

@@ -2,6 +2,7 @@
 
 #include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/cli/framework/troubles.hpp"
+#include "daemon/node/control/control_plane.hpp"
 
 #include <algorithm>
 #include <array>
@@ -76,7 +77,7 @@ void degradation::hand_over() {
   ++transfers_;
   node::node& n = cluster_.the_node(cluster_.leader());
   n.call([&n](node::keyspace&) {
-    n.the_raft().members().admin().transfer({}, n.group_loop().now() + 2s, [](const node::member_answer&) {});
+    n.the_control_plane().admin().transfer({}, n.group_loop().now() + 2s, [](const node::member_answer&) {});
   });
   host_.wait(random_.between(coro::duration(0ms), coro::duration(100ms)));
 }

@@ -83,7 +83,7 @@ const node::roster& raft_checker::roster() const {
       knows = m.get();
   }
   static const node::roster unknown;
-  return knows == nullptr ? unknown : knows->the_raft().members().admin().in_force();
+  return knows == nullptr ? unknown : knows->the_raft().members().tracker().in_force();
 }
 
 std::vector<node_id> raft_checker::members() const {
@@ -207,7 +207,7 @@ void raft_checker::look_at_learners(raft_member& m) {
   if (m.seen.soft.role != raft::role::leader || !m.seen.soft.serving || clock_.now() < look_at_learners_again_) return;
   look_at_learners_again_ = clock_.now() + 10ms;
   const raft::core& core = m.the_raft().core();
-  const node::roster& members = m.the_raft().members().admin().in_force();
+  const node::roster& members = m.the_raft().members().tracker().in_force();
   const std::pair<node_id, term> led{m.id, m.seen.soft.term};
   const bool at_rest =
       !core.changing_members() && m.state().applied() >= members.index && m.host.disturbed_at < clock_.now();

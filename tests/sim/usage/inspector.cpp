@@ -164,7 +164,7 @@ coro::task<void> inspector::add_absent_member() {
   pb::MemberRemoveRequest removal;
   removal.set_id(without_machine.value());
   const auto lists_it = [this](node_id id) {
-    return cluster_.the_node(id).the_raft().members().admin().in_force().records.contains(without_machine);
+    return cluster_.the_node(id).the_raft().members().tracker().in_force().records.contains(without_machine);
   };
   while (!cluster_.leader() || lists_it(cluster_.leader())) {
     channel by(host_, {admin_endpoint_of(draw_running(cluster_, random_))});

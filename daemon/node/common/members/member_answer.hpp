@@ -10,35 +10,24 @@
 
 namespace quorumd::node {
 
-/// The answer to a request about the members.
-struct member_answer {
-  wire::request_errc error = wire::request_errc::none;
-  std::string text; ///< why, and what to do
-  client::members_reply reply;
-};
-using member_receiver = std::function<void(const member_answer&)>;
+/// The answer to an operator's request. Its views are valid until the receiver returns.
+template <class Reply>
+struct admin_answer {
+  using receiver = std::function<void(const admin_answer&)>;
 
-struct charter_answer {
   wire::request_errc error = wire::request_errc::none;
   std::string text{}; ///< why, and what to do
-  client::charter_reply reply{};
+  Reply reply{};
 };
-using charter_receiver = std::function<void(const charter_answer&)>;
 
-struct keyspaces_answer {
-  wire::request_errc error = wire::request_errc::none;
-  std::string text{}; ///< why, and what to do
-  client::keyspaces_reply reply{};
-};
-using keyspaces_receiver = std::function<void(const keyspaces_answer&)>;
-
-/// The answer to a client that copies a snapshot. The views are valid until the receiver returns.
-struct snapshot_answer {
-  wire::request_errc error = wire::request_errc::none;
-  std::string text; ///< why, and what to do
-  client::snapshot_reply reply;
-};
-using snapshot_receiver = std::function<void(const snapshot_answer&)>;
+using member_answer = admin_answer<client::members_reply>;
+using member_receiver = member_answer::receiver;
+using charter_answer = admin_answer<client::charter_reply>;
+using charter_receiver = charter_answer::receiver;
+using keyspaces_answer = admin_answer<client::keyspaces_reply>;
+using keyspaces_receiver = keyspaces_answer::receiver;
+using snapshot_answer = admin_answer<client::snapshot_reply>;
+using snapshot_receiver = snapshot_answer::receiver;
 
 /// Another member's answer to a request that was passed on. Its views are valid until the receiver returns.
 using relayed_reply = std::variant<client::client_error, client::members_reply, client::metrics_reply,

@@ -8,6 +8,17 @@
 
 namespace quorumd::node {
 
+/// The size of some commands.
+struct command_bytes {
+  std::size_t all = 0;
+  std::size_t bulk = 0; ///< the part of bulk
+
+  [[nodiscard]] static command_bytes of(std::size_t bytes, bool is_bulk) { return {bytes, is_bulk ? bytes : 0}; }
+  friend command_bytes operator+(command_bytes a, command_bytes b) { return {a.all + b.all, a.bulk + b.bulk}; }
+  void operator+=(command_bytes more) { *this = *this + more; }
+  void operator-=(command_bytes less) { *this = {all - less.all, bulk - less.bulk}; }
+};
+
 /// Counts bytes for each keyspace. A keyspace without bytes takes no memory.
 class keyspace_bytes {
  public:

@@ -8,7 +8,7 @@ namespace quorumd::node {
 
 void pending_table::push(log_index index, quorumd::term term, const reply_to& to, coro::time_point deadline) {
   while (count_ != 0 && first_ + (count_ - 1) >= index) {
-    fail_record(at(count_ - 1), request_errc::unknown);
+    fail_record(at(count_ - 1));
     --count_;
   }
   if (count_ == 0) first_ = index;
@@ -32,18 +32,18 @@ std::optional<pending_table::record> pending_table::take(log_index index) {
 
 void pending_table::covered(log_index index) {
   while (count_ != 0 && first_ <= index) {
-    fail_record(at(0), request_errc::unknown);
+    fail_record(at(0));
     drop_front();
   }
 }
 
 void pending_table::expire(coro::time_point now) {
   for (std::size_t i = 0; i < count_; ++i)
-    if (at(i).term && at(i).deadline <= now) fail_record(at(i), request_errc::unknown);
+    if (at(i).term && at(i).deadline <= now) fail_record(at(i));
 }
 
 void pending_table::end() {
-  for (std::size_t i = 0; i < count_; ++i) fail_record(at(i), request_errc::unknown);
+  for (std::size_t i = 0; i < count_; ++i) fail_record(at(i));
   count_ = 0;
 }
 
@@ -60,11 +60,10 @@ void pending_table::drop_front() {
   first_ = first_.next();
 }
 
-void pending_table::fail_record(record& r, request_errc why) {
+void pending_table::fail_record(record& r) {
   if (!r.term) return;
   --waiting_;
-  const record gone = std::exchange(r, record{});
-  fail_(gone, why);
+  sinks_.write_failed(std::exchange(r, record{}).to, request_errc::unknown);
 }
 
 } // namespace quorumd::node

@@ -3,10 +3,10 @@
 #include "consensus/types/ids.hpp"
 #include "coro/clock.hpp"
 #include "daemon/node/common/requests/request.hpp"
-#include "daemon/node/common/requests/request_queue.hpp"
+#include "daemon/node/common/requests/request_queues.hpp"
+#include "daemon/node/common/requests/sink_set.hpp"
 
 #include <cstddef>
-#include <functional>
 #include <optional>
 #include <vector>
 
@@ -22,11 +22,8 @@ class pending_table final : public request_queue {
     reply_to to;
   };
 
-  /// Called for every request that leaves before its entry is applied.
-  using fail = std::function<void(const record&, request_errc)>;
-
-  explicit pending_table(fail f)
-      : fail_(std::move(f)) {}
+  explicit pending_table(sink_set& sinks)
+      : sinks_(sinks) {}
 
   /// Registers a request at its index. Requests of an earlier term from that index on fail as unknown. This log has
   /// replaced their entries, but another member may still hold them, win a later election and commit them. Only an
@@ -59,9 +56,9 @@ class pending_table final : public request_queue {
   [[nodiscard]] record& at(std::size_t offset) { return ring_[(head_ + offset) & (ring_.size() - 1)]; }
   void grow();
   void drop_front();
-  void fail_record(record& r, request_errc why);
+  void fail_record(record& r);
 
-  fail fail_;
+  sink_set& sinks_;
   std::vector<record> ring_ = std::vector<record>(1024);
   std::size_t head_ = 0;
   std::size_t count_ = 0; ///< records in the ring, waiting or not

@@ -82,6 +82,11 @@ class reply_sink {
 /// A reply with at most so many bytes of keys and values does not wait for the memory that large replies hold.
 inline constexpr std::size_t small_reply_bytes = 4096;
 
+/// Whether the request's client has left.
+[[nodiscard]] inline bool has_left(const reply_to& to) {
+  return to.sink != nullptr && to.sink->gone(to);
+}
+
 /// Whether a reply of that size may be made now.
 [[nodiscard]] inline bool has_room_for(const reply_to& to, std::size_t bytes) {
   return to.sink == nullptr || to.sink->has_room(to) ||

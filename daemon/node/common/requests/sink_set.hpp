@@ -2,6 +2,7 @@
 
 #include "daemon/node/common/requests/request.hpp"
 
+#include <cstdint>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -11,6 +12,10 @@ namespace quorumd::node {
 /// Answers requests, and flushes the sinks that got answers when the turn ends. Belongs to the group's loop.
 class sink_set {
  public:
+  /// `writes_failed`: see write_failed(); null: nothing is counted.
+  explicit sink_set(std::uint64_t* writes_failed = nullptr)
+      : writes_failed_(writes_failed) {}
+
   void wrote(const reply_to& to, const kv::result<kv::reply>& r) {
     if (touch(to)) to.sink->wrote(to, r);
   }
@@ -21,6 +26,13 @@ class sink_set {
     if (touch(to)) to.sink->failed(to, why, detail);
   }
 
+  /// The same for a write. It counts as failed, unless its client caused the failure or belongs to another member.
+  void write_failed(const reply_to& to, request_errc why, std::string_view detail = {}) {
+    const bool refused = why == request_errc::refused || why == request_errc::invalid ||
+                         why == request_errc::no_space || why == request_errc::overloaded;
+    if (!refused && writes_failed_ != nullptr && to.sink != nullptr && !to.sink->is_for_member()) ++*writes_failed_;
+    failed(to, why, detail);
+  }
   /// Flushes the sink, too: it has an answer that it made itself.
   void add(reply_sink& s) {
     if (std::exchange(s.touched_, true)) return;
@@ -43,6 +55,7 @@ class sink_set {
     return true;
   }
 
+  std::uint64_t* writes_failed_;
   std::vector<reply_sink*> touched_;
 };
 

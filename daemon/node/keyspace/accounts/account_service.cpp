@@ -20,44 +20,36 @@ std::size_t encoded_bytes(const kv::auth_answer& a) {
 
 } // namespace
 
-account_service::account_service(const password_desk::options& o, password_hasher* h, seams s)
-    : seams_(s)
-    , guard_(seams_.state, seams_.observer)
-    , gate_({.loop = seams_.loop,
-             .state = seams_.state,
-             .ready = seams_.ready,
-             .log = seams_.log,
-             .sinks = seams_.sinks,
-             .entry = seams_.entry},
-            guard_)
-    , passwords_(
-          o, h,
-          {.loop = seams_.loop, .guard = guard_, .sinks = seams_.sinks, .wake = seams_.wake, .entry = seams_.entry}) {
+account_service::account_service(const password_desk::options& o, password_hasher* h, const keyspace_context& c)
+    : context_(c)
+    , guard_(c.state, c.observer)
+    , gate_(c, guard_)
+    , passwords_(o, h, c, guard_) {
   applied();
 }
 
 void account_service::applied() {
-  const bool known = seams_.ready.holds() && !seams_.state.is_witness();
+  const bool known = context_.ready.holds() && !context_.state.is_witness();
   // A witness, and a member that joins, cannot tell whether the cluster has users.
-  view_.show(seams_.state.store(), known, !known && (seams_.ready.joined() || seams_.state.is_witness()));
-  view_.show_blindness(seams_.state.is_witness() && seams_.state.members().roster().groups.count != 0);
+  view_.show(context_.state.store(), known, !known && (context_.ready.joined() || context_.state.is_witness()));
+  view_.show_blindness(context_.state.is_witness() && context_.state.members().roster().groups.count != 0);
 }
 
 void account_service::take_password(const reply_to& to, coro::time_point deadline, const credentials_ref& by,
                                     password_request r) {
-  if (seams_.state.is_witness())
-    return seams_.sinks.failed(to, request_errc::not_leader, "this node is a witness, which knows no users");
+  if (context_.state.is_witness())
+    return context_.sinks.failed(to, request_errc::not_leader, "this node is a witness, which knows no users");
   // The user may have been added at another member a moment ago.
   auto ask = [this, to, deadline, by, what = std::move(r)](request_errc why) {
-    if (seams_.admitted.is_closed()) why = request_errc::shutting_down;
-    if (why != request_errc::none) return seams_.sinks.failed(to, why);
+    if (context_.admitted.is_closed()) why = request_errc::shutting_down;
+    if (why != request_errc::none) return context_.sinks.failed(to, why);
     passwords_.ask(to, deadline, by, what);
   };
   gate_.when_current(std::move(ask), deadline, to);
 }
 
 std::optional<kv::error> account_service::objection_to(const read_request& r, const kv::command* transaction) {
-  const kv::store& s = seams_.state.store();
+  const kv::store& s = context_.state.store();
   if (!s.accounts().enabled() || !r.needs_data) return std::nullopt;
   const kv::any_request what = transaction != nullptr
                                    ? kv::any_request(transaction)
@@ -74,33 +66,34 @@ std::optional<kv::error> account_service::objection_to_question(const read_reque
 }
 
 void account_service::answer(const read_request& r) {
-  seams_.loop.worked(1);
-  const kv::store& s = seams_.state.store();
+  context_.loop.worked(1);
+  const kv::store& s = context_.state.store();
   const auto command = kv::decode_command(r.transaction);
   const auto* q = command ? std::get_if<kv::auth_question>(&command->what) : nullptr;
-  if (q == nullptr) return seams_.sinks.failed(r.to, request_errc::invalid);
+  if (q == nullptr) return context_.sinks.failed(r.to, request_errc::invalid);
   auto good = guard_.check(r.by, &command->what);
   if (good) good = s.accounts().check(*q);
-  if (!good) return seams_.sinks.wrote(r.to, good.error());
+  if (!good) return context_.sinks.wrote(r.to, good.error());
   kv::auth_answer found = s.accounts().answer(*q);
   constexpr std::size_t list_bytes_max = std::size_t{4} * 1024 * 1024 - 256; // clients of every version read this much
   if (encoded_bytes(found) > list_bytes_max)
-    return seams_.sinks.failed(r.to, request_errc::too_large, "the list of names or permissions is larger than 4 MiB");
-  seams_.sinks.wrote(r.to, kv::reply{.revision = s.current(), .body = std::move(found)});
-  seams_.stages.read_served(r);
+    return context_.sinks.failed(r.to, request_errc::too_large,
+                                 "the list of names or permissions is larger than 4 MiB");
+  context_.sinks.wrote(r.to, kv::reply{.revision = s.current(), .body = std::move(found)});
+  context_.stages.read_served(r);
 }
 
 /// Commands keep their token alive by themselves. The log learns of other requests now and then.
 void account_service::maintain() {
   const std::set<std::string> used = guard_.take_used_tokens();
-  if (used.empty() || seams_.admitted.is_closed()) return;
+  if (used.empty() || context_.admitted.is_closed()) return;
   kv::note_tokens n{.tokens = {used.begin(), used.end()}};
   const kv::command c = kv::auth_command{std::move(n)};
-  seams_.entry.admit(write_request{.to = {},
-                                   .deadline = seams_.loop.now() + note_patience,
-                                   .command = kv::encode_command(arena_, c),
-                                   .grows = false,
-                                   .level = kv::auth_level});
+  context_.entry.admit(write_request{.to = {},
+                                     .deadline = context_.loop.now() + note_patience,
+                                     .command = kv::encode_command(arena_, c),
+                                     .grows = false,
+                                     .level = kv::auth_level});
 }
 
 void account_service::refuse(request_errc why, std::string_view /*detail*/) {

@@ -1,18 +1,13 @@
 #pragma once
 
-#include "coro/event.hpp"
-#include "coro/loop.hpp"
 #include "daemon/kv/decision.hpp"
-#include "daemon/node/common/measuring/stage_recorder.hpp"
-#include "daemon/node/common/requests/admission.hpp"
 #include "daemon/node/common/requests/credentials.hpp"
 #include "daemon/node/common/requests/request.hpp"
-#include "daemon/node/common/requests/request_queue.hpp"
-#include "daemon/node/common/requests/sink_set.hpp"
+#include "daemon/node/common/requests/request_queues.hpp"
 #include "daemon/node/keyspace/accounts/auth_view.hpp"
 #include "daemon/node/keyspace/accounts/password_desk.hpp"
 #include "daemon/node/keyspace/accounts/rights_gate.hpp"
-#include "daemon/node/state/applier.hpp"
+#include "daemon/node/keyspace/keyspace_context.hpp"
 
 #include <cstddef>
 #include <optional>
@@ -25,20 +20,8 @@ namespace quorumd::node {
 /// the cluster. The state machine decides about the log, with the same function. Belongs to the group's loop.
 class account_service final : public request_queue {
  public:
-  struct seams {
-    coro::loop& loop;
-    const applier& state;
-    const readiness& ready;
-    const command_log& log;
-    const admission& admitted;
-    node::observer& observer;
-    sink_set& sinks;
-    stage_recorder& stages;
-    coro::event& wake; ///< another turn is due
-    request_entry& entry;
-  };
   /// Without a hasher, requests with passwords are refused.
-  account_service(const password_desk::options& o, password_hasher* h, seams s);
+  account_service(const password_desk::options& o, password_hasher* h, const keyspace_context& c);
 
   // --- from any thread ---
   [[nodiscard]] const auth_view& view() const { return view_; }
@@ -51,7 +34,7 @@ class account_service final : public request_queue {
   /// Whether a read from this member's own state must ask the leader nevertheless: the member is not ready, or has yet
   /// to apply the caller's log-in.
   [[nodiscard]] bool lags_for(const read_request& r) const {
-    return (r.needs_data && !seams_.ready.holds()) || gate_.is_late(r.by);
+    return (r.needs_data && !context_.ready.holds()) || gate_.is_late(r.by);
   }
   /// Takes a request with a password.
   void take_password(const reply_to& to, coro::time_point deadline, const credentials_ref& by, password_request r);
@@ -72,7 +55,7 @@ class account_service final : public request_queue {
   void end() override;
 
  private:
-  const seams seams_;
+  const keyspace_context& context_;
   chunk_arena arena_{1024}; ///< small, because every keyspace has one
   access_guard guard_;
   rights_gate gate_;

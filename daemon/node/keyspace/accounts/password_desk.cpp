@@ -25,14 +25,15 @@ kv::command command_of(const password_request& r, std::string_view hashed) {
 
 } // namespace
 
-password_desk::password_desk(const options& o, password_hasher* h, seams s)
+password_desk::password_desk(const options& o, password_hasher* h, const keyspace_context& c, access_guard& guard)
     : options_(o)
     , hasher_(h)
-    , seams_(s) {}
+    , context_(c)
+    , guard_(guard) {}
 
 /// Finds the errors that need no look at the password.
 kv::result<void> password_desk::check(job& j) const {
-  const kv::accounts& accounts = seams_.guard.store().accounts();
+  const kv::accounts& accounts = guard_.store().accounts();
   const password_request& r = j.what;
   if (r.name.size() > kv::auth_text_bytes_max || r.password.size() > kv::auth_text_bytes_max)
     return kv::error(kv::errc::request_too_large);
@@ -45,7 +46,7 @@ kv::result<void> password_desk::check(job& j) const {
     return {};
   }
   const kv::command c = command_of(r, {});
-  if (auto allowed = seams_.guard.check(j.by, &c); !allowed) return allowed;
+  if (auto allowed = guard_.check(j.by, &c); !allowed) return allowed;
   const bool adds = r.what == password_request::kind::add_user;
   if (adds && r.name.empty()) return kv::error(kv::errc::user_name_empty);
   if (adds && u != nullptr) return kv::error(kv::errc::user_exists);
@@ -54,15 +55,15 @@ kv::result<void> password_desk::check(job& j) const {
 }
 
 void password_desk::ask(const reply_to& to, coro::time_point deadline, const credentials_ref& by, password_request r) {
-  if (hasher_ == nullptr) return seams_.sinks.failed(to, request_errc::internal);
+  if (hasher_ == nullptr) return context_.sinks.failed(to, request_errc::internal);
   job j{.to = to, .deadline = deadline, .by = by, .what = std::move(r)};
-  if (const auto good = check(j); !good) return seams_.sinks.wrote(to, good.error());
+  if (const auto good = check(j); !good) return context_.sinks.wrote(to, good.error());
   const lane_table::key_type key(host_of(by), j.what.name);
-  const bool guesses = by_host_.count(key.first, seams_.loop.now()) != 0;
+  const bool guesses = by_host_.count(key.first, context_.loop.now()) != 0;
   const auto of_host = waiting_by_host_.find(key.first);
   const bool has_half = of_host != waiting_by_host_.end() && of_host->second >= options_.waiting_max / 2;
   if (has_half || size() >= options_.waiting_max / (guesses ? 2 : 1))
-    return seams_.sinks.failed(to, request_errc::overloaded);
+    return context_.sinks.failed(to, request_errc::overloaded);
   const auto [at, is_new] = lanes_.try_emplace(key);
   at->second.jobs.push_back(std::move(j));
   ++waiting_;
@@ -87,7 +88,7 @@ void password_desk::advance(lane_table::iterator at) {
 }
 
 password_desk::lane_table::iterator password_desk::next_lane() {
-  const auto rank = [this, now = seams_.loop.now()](const auto& each) {
+  const auto rank = [this, now = context_.loop.now()](const auto& each) {
     return std::tuple(each.second.hashing, by_host_.count(each.first.first, now), each.second.since);
   };
   return std::ranges::min_element(lanes_, {}, rank);
@@ -101,11 +102,11 @@ void password_desk::work() {
     ++hashing_;
     const std::weak_ptr<bool> alive = alive_;
     if (j.what.what == password_request::kind::log_in)
-      hasher_->compare(j.what.password, j.hashed, seams_.loop, [this, alive, at](bool same) {
+      hasher_->compare(j.what.password, j.hashed, context_.loop, [this, alive, at](bool same) {
         if (!alive.expired()) compared(at, same);
       });
     else
-      hasher_->hash(j.what.password, seams_.loop, [this, alive, at](const std::string& password) {
+      hasher_->hash(j.what.password, context_.loop, [this, alive, at](const std::string& password) {
         if (!alive.expired()) hashed(at, password);
       });
   }
@@ -132,15 +133,15 @@ void password_desk::compared(lane_table::iterator at, bool same) {
     return finish(at);
   }
   // The name of no user may be a password in the wrong field.
-  seams_.guard.audit(
-      j.by, {.action = "log in", .user = j.hashed.empty() ? "" : j.what.name, .missing = "the right password"});
-  const coro::time_point now = seams_.loop.now();
+  guard_.audit(j.by,
+               {.action = "log in", .user = j.hashed.empty() ? "" : j.what.name, .missing = "the right password"});
+  const coro::time_point now = context_.loop.now();
   const coro::duration delay = std::max(by_host_.add(at->first.first, now), by_user_.add(j.what.name, now));
   // The client must hear the reason before its deadline.
   if (delay != coro::duration::zero())
     delayed_.emplace(now + std::min(delay, (j.deadline - now) * 3 / 4), j.to);
   else
-    seams_.sinks.wrote(j.to, kv::error(kv::errc::log_in_failed));
+    context_.sinks.wrote(j.to, kv::error(kv::errc::log_in_failed));
   finish(at);
 }
 
@@ -152,7 +153,7 @@ void password_desk::finish(lane_table::iterator at) {
   --hashing_;
   advance(at);
   work();
-  seams_.wake.set();
+  context_.wake.set();
 }
 
 void password_desk::count_out(const std::string& host, std::size_t jobs) {
@@ -164,31 +165,31 @@ void password_desk::count_out(const std::string& host, std::size_t jobs) {
 }
 
 bool password_desk::has_its_share(const std::string& user) const {
-  const kv::accounts& accounts = seams_.guard.store().accounts();
+  const kv::accounts& accounts = guard_.store().accounts();
   const kv::accounts::user* u = accounts.find_user(user);
   const auto under_way = proposed_.find(user);
   const std::size_t own =
       (u != nullptr ? accounts.tokens_of(*u) : 0) + (under_way != proposed_.end() ? under_way->second : 0);
   std::uint64_t plenty = kv::tokens_max / 2;
-  if (const auto& s = seams_.guard.store().settings(); s && options_.quota_per_token != 0)
+  if (const auto& s = guard_.store().settings(); s && options_.quota_per_token != 0)
     plenty = std::min(plenty, s->quota_bytes / options_.quota_per_token);
   return own >= (accounts.tokens() < plenty ? options_.user_tokens_max : 1);
 }
 
 void password_desk::log_in_again(const job& j, const password_hasher::grant& newest) {
-  seams_.guard.note_use(newest.secret.digest);
-  seams_.guard.audit(j.by, {.action = "log in", .user = j.what.name});
+  guard_.note_use(newest.secret.digest);
+  guard_.audit(j.by, {.action = "log in", .user = j.what.name});
   logging_in_[++last_id_] = {.to = j.to, .made = newest};
-  hand_out(last_id_, seams_.guard.store().current());
+  hand_out(last_id_, guard_.store().current());
 }
 
 /// The job's password is proven. A member that has no token of the user at hand makes one, also beyond the share.
 void password_desk::log_in(const job& j) {
   if (j.to.sink == nullptr) return;
   if (has_its_share(j.what.name)) {
-    const kv::accounts& accounts = seams_.guard.store().accounts();
+    const kv::accounts& accounts = guard_.store().accounts();
     const kv::accounts::user* u = accounts.find_user(j.what.name);
-    if (u == nullptr || u->password != j.hashed) return seams_.sinks.wrote(j.to, kv::error(kv::errc::log_in_failed));
+    if (u == nullptr || u->password != j.hashed) return context_.sinks.wrote(j.to, kv::error(kv::errc::log_in_failed));
     const auto known = proven_.find(j.what.name);
     const auto* newest = known != proven_.end() && known->second.newest ? &*known->second.newest : nullptr;
     if (newest != nullptr && accounts.recognise({.how = kv::caller::kind::token, .name = newest->secret.digest}))
@@ -202,19 +203,19 @@ void password_desk::log_in(const job& j) {
   logging_in_[++last_id_] = {
       .to = j.to, .made = {.secret = made, .user = j.what.name, .lifetime = options_.token_idle_max}, .proposed = true};
   ++proposed_[j.what.name];
-  seams_.guard.audit(j.by, {.action = "log in", .user = j.what.name});
+  guard_.audit(j.by, {.action = "log in", .user = j.what.name});
   const auto idle_ms_max = static_cast<std::uint64_t>(options_.token_idle_max.count());
   propose({.sink = this, .id = last_id_}, j,
           kv::auth_command{kv::log_in{j.what.name, j.hashed, made.digest, idle_ms_max}});
 }
 
 void password_desk::propose(const reply_to& to, const job& j, const kv::command& c) {
-  seams_.entry.admit(write_request{.to = to,
-                                   .deadline = j.deadline,
-                                   .leader_by = j.deadline,
-                                   .command = kv::encode_command(arena_, c, {}, caller_of(j.by)),
-                                   .grows = false,
-                                   .level = kv::auth_level});
+  context_.entry.admit(write_request{.to = to,
+                                     .deadline = j.deadline,
+                                     .leader_by = j.deadline,
+                                     .command = kv::encode_command(arena_, c, {}, caller_of(j.by)),
+                                     .grows = false,
+                                     .level = kv::auth_level});
 }
 
 /// Returns where the answer goes: nowhere, if clear() has given one.
@@ -240,7 +241,7 @@ void password_desk::resume(const std::string& user) {
 void password_desk::wrote(const reply_to& to, const kv::result<kv::reply>& r) {
   const auto at = logging_in_.find(to.id);
   const auto* done = r ? std::get_if<kv::log_in_reply>(&r->body) : nullptr;
-  if (at == logging_in_.end() || done == nullptr) return seams_.sinks.wrote(end_log_in(to.id), r);
+  if (at == logging_in_.end() || done == nullptr) return context_.sinks.wrote(end_log_in(to.id), r);
   settle(at->second);
   password_hasher::grant& made = at->second.made;
   made.at = done->at;
@@ -252,19 +253,19 @@ void password_desk::wrote(const reply_to& to, const kv::result<kv::reply>& r) {
 
 void password_desk::hand_out(std::uint64_t id, revision current) {
   password_hasher::grant made = logging_in_.at(id).made;
-  made.auth_revision = seams_.guard.store().accounts().revision();
+  made.auth_revision = guard_.store().accounts().revision();
   const log_index entry = made.at;
   hasher_->write_token(
-      std::move(made), seams_.loop,
+      std::move(made), context_.loop,
       [this, alive = std::weak_ptr(alive_), id, current, entry](const std::string& token) {
         if (alive.expired()) return;
-        seams_.sinks.wrote(end_log_in(id), kv::reply{current, kv::log_in_reply{.at = entry, .token = token}});
-        seams_.wake.set();
+        context_.sinks.wrote(end_log_in(id), kv::reply{current, kv::log_in_reply{.at = entry, .token = token}});
+        context_.wake.set();
       });
 }
 
 void password_desk::failed(const reply_to& to, request_errc why, std::string_view detail) {
-  seams_.sinks.failed(end_log_in(to.id), why, detail);
+  context_.sinks.failed(end_log_in(to.id), why, detail);
 }
 
 /// A first job that was compared with a proven password stays, without its client, until it was hashed. Otherwise a
@@ -273,14 +274,14 @@ void password_desk::drop(request_errc why, const std::function<bool(const job&)>
   for (auto at = lanes_.begin(); at != lanes_.end();) {
     std::list<job>& jobs = at->second.jobs;
     for (job& j : jobs)
-      if (j.to.sink != nullptr && which(j)) seams_.sinks.failed(std::exchange(j.to, {}), why);
+      if (j.to.sink != nullptr && which(j)) context_.sinks.failed(std::exchange(j.to, {}), why);
     const job* stays = at->second.hashing || proven_.contains(at->first.second) ? &jobs.front() : nullptr;
     count_out(at->first.first, jobs.remove_if([stays](const job& j) { return j.to.sink == nullptr && &j != stays; }));
     at = jobs.empty() ? lanes_.erase(at) : std::next(at);
   }
   std::erase_if(parked_, [&](const auto& each) {
     if (!which(each.second)) return false;
-    seams_.sinks.failed(each.second.to, why);
+    context_.sinks.failed(each.second.to, why);
     return true;
   });
 }
@@ -293,14 +294,14 @@ void password_desk::expire(coro::time_point now) {
     at = parked_.upper_bound(user);
   }
   for (; !delayed_.empty() && delayed_.begin()->first <= now; delayed_.erase(delayed_.begin()))
-    seams_.sinks.wrote(delayed_.begin()->second, kv::error(kv::errc::log_in_failed));
+    context_.sinks.wrote(delayed_.begin()->second, kv::error(kv::errc::log_in_failed));
 }
 
 void password_desk::clear(request_errc why) {
   proven_.clear();
   drop(why, [](const job&) { return true; });
   expire(coro::time_point::max());
-  for (const auto& [id, l] : std::exchange(logging_in_, {})) seams_.sinks.failed(l.to, why);
+  for (const auto& [id, l] : std::exchange(logging_in_, {})) context_.sinks.failed(l.to, why);
   proposed_.clear();
 }
 

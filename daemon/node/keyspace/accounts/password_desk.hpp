@@ -1,15 +1,12 @@
 #pragma once
 
 #include "coro/clock.hpp"
-#include "coro/event.hpp"
-#include "coro/loop.hpp"
 #include "daemon/node/common/requests/credentials.hpp"
 #include "daemon/node/common/requests/request.hpp"
-#include "daemon/node/common/requests/request_entry.hpp"
-#include "daemon/node/common/requests/sink_set.hpp"
 #include "daemon/node/keyspace/accounts/access_guard.hpp"
 #include "daemon/node/keyspace/accounts/password_hasher.hpp"
 #include "daemon/node/keyspace/accounts/wrong_passwords.hpp"
+#include "daemon/node/keyspace/keyspace_context.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -52,7 +49,7 @@ class password_desk final : public reply_sink {
     /// If not 0, the share is also one token while the store has a token for each so many bytes of its quota.
     std::uint64_t quota_per_token = 0;
 
-    /// The share of a keyspace other than `default`. The hasher works in order, so such keyspaces take turns.
+    /// The share of a tenant. The hasher works in order, so such keyspaces take turns.
     [[nodiscard]] options for_tenant() const {
       options share = *this;
       share.waiting_max /= 4;
@@ -61,15 +58,8 @@ class password_desk final : public reply_sink {
       return share;
     }
   };
-  struct seams {
-    coro::loop& loop;
-    access_guard& guard;
-    sink_set& sinks;
-    coro::event& wake; ///< another turn is due
-    request_entry& entry;
-  };
   /// Without a hasher, every request is refused.
-  password_desk(const options& o, password_hasher* h, seams s);
+  password_desk(const options& o, password_hasher* h, const keyspace_context& c, access_guard& guard);
 
   /// The state must have everything that was acknowledged before the request (read_barrier).
   void ask(const reply_to& to, coro::time_point deadline, const credentials_ref& by, password_request r);
@@ -131,7 +121,8 @@ class password_desk final : public reply_sink {
 
   const options options_;
   password_hasher* const hasher_;
-  const seams seams_;
+  const keyspace_context& context_;
+  access_guard& guard_;
   chunk_arena arena_{1024}; ///< small, because every keyspace has one
   lane_table lanes_;
   std::size_t waiting_ = 0; ///< jobs in all lanes

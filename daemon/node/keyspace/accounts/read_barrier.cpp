@@ -17,9 +17,7 @@ void read_barrier::add(work w, coro::time_point deadline, const reply_to& to) {
 
 bool read_barrier::gone(const reply_to& to) const {
   const auto at = waiting_.find(to.id);
-  if (at == waiting_.end()) return true;
-  const reply_to& client = at->second.client;
-  return client.sink != nullptr && client.sink->gone(client);
+  return at == waiting_.end() || has_left(at->second.client);
 }
 
 void read_barrier::answered(const reply_to& to, request_errc why) {

@@ -2,7 +2,7 @@
 
 #include "coro/clock.hpp"
 #include "daemon/node/common/requests/request.hpp"
-#include "daemon/node/common/requests/request_entry.hpp"
+#include "daemon/node/keyspace/keyspace_context.hpp"
 
 #include <cstdint>
 #include <functional>

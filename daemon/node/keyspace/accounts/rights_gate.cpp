@@ -17,15 +17,16 @@ constexpr auto command_time = std::chrono::seconds(5);
 
 } // namespace
 
-rights_gate::rights_gate(seams s, access_guard& guard)
-    : seams_(s)
+rights_gate::rights_gate(const keyspace_context& c, access_guard& guard)
+    : context_(c)
     , guard_(guard)
-    , unready_(read_barrier::failure::ends_one, seams_.entry)
-    , strict_(read_barrier::failure::ends_one, seams_.entry)
-    , briefly_(read_barrier::failure::ends_earlier, seams_.entry) {}
+    , unready_(read_barrier::failure::ends_one, context_.entry)
+    , strict_(read_barrier::failure::ends_one, context_.entry)
+    , briefly_(read_barrier::failure::ends_earlier, context_.entry) {}
 
 bool rights_gate::is_late(const credentials_ref& by) const {
-  if (!by || by->how != kv::caller::kind::token || by->token_at <= seams_.state.applied() + seams_.state.index_offset())
+  if (!by || by->how != kv::caller::kind::token ||
+      by->token_at <= context_.state.applied() + context_.state.index_offset())
     return false;
   const auto known = guard_.store().accounts().recognise(by->view());
   return !known && known.error().code() == kv::errc::token_unknown;
@@ -43,7 +44,7 @@ bool rights_gate::needs_state(const action_request& r) const {
   case kv::action::join_cluster:
     return false;
   case kv::action::see_cluster:
-    return !by_member && (!seams_.ready.is_new_founder() || seams_.log.has_leader());
+    return !by_member && (!context_.ready.is_new_founder() || context_.log.has_leader());
   case kv::action::change_cluster:
     return !by_member;
   default:
@@ -52,7 +53,7 @@ bool rights_gate::needs_state(const action_request& r) const {
 }
 
 void rights_gate::judge(action_request r, receiver then) {
-  const bool is_early = (!seams_.ready.holds() || !unready_.empty()) && needs_state(r);
+  const bool is_early = (!context_.ready.holds() || !unready_.empty()) && needs_state(r);
   if (!r.linearizable && !is_early) return judge_soon(std::move(r), std::move(then));
   const auto go_on = [this, r, then = std::move(then)](request_errc why) {
     if (why != request_errc::none) return then({.undecided = why});
@@ -63,11 +64,11 @@ void rights_gate::judge(action_request r, receiver then) {
 
 void rights_gate::judge_soon(action_request r, receiver then) {
   // This member may have yet to apply the last change of the rights or of the members.
-  const bool may_lag = r.what == kv::action::change_cluster && !seams_.log.leads_and_is_current();
+  const bool may_lag = r.what == kv::action::change_cluster && !context_.log.leads_and_is_current();
   const bool follows_others = r.by && r.by->how == kv::caller::kind::token && !briefly_.empty();
-  if (!seams_.log.has_leader() || !(may_lag || follows_others || is_late(r.by))) return then(decide(r));
+  if (!context_.log.has_leader() || !(may_lag || follows_others || is_late(r.by))) return then(decide(r));
   briefly_.add([this, r = std::move(r), then = std::move(then)](request_errc) { then(decide(r)); },
-               seams_.loop.now() + brief_wait);
+               context_.loop.now() + brief_wait);
 }
 
 verdict rights_gate::decide(const action_request& r) {
@@ -76,12 +77,12 @@ verdict rights_gate::decide(const action_request& r) {
 }
 
 void rights_gate::when_current(read_barrier::work w, coro::time_point deadline, const reply_to& to) {
-  if (seams_.log.leads_and_is_current()) return w(request_errc::none);
+  if (context_.log.leads_and_is_current()) return w(request_errc::none);
   strict_.add(std::move(w), deadline, to);
 }
 
 void rights_gate::open() {
-  if (!unready_.empty()) seams_.entry.later([this] { unready_.clear(request_errc::none); });
+  if (!unready_.empty()) context_.entry.later([this] { unready_.clear(request_errc::none); });
 }
 
 void rights_gate::end() {
@@ -101,7 +102,7 @@ bool rights_gate::passes(write_request& r) {
     return false;
   }
   const auto full = beyond_guests_share(*c);
-  if (full) seams_.sinks.wrote(r.to, *full);
+  if (full) context_.sinks.wrote(r.to, *full);
   return !full;
 }
 
@@ -112,12 +113,12 @@ void rights_gate::decide_when_current(write_request r, std::string token) {
   ++counted->second;
   const auto decide_again = [this, held, counted](request_errc why) {
     if (--counted->second == 0) waiting_by_token_.erase(counted);
-    if (why != request_errc::none) return seams_.sinks.failed(held->to, why);
+    if (why != request_errc::none) return context_.sinks.failed(held->to, why);
     const auto c = kv::decode_command(std::as_const(held->command).payload());
     const auto allowed = guard_.check(c->by, held->by ? std::string_view(held->by->from) : "", &c->what);
-    if (!allowed) return seams_.sinks.wrote(held->to, allowed.error());
+    if (!allowed) return context_.sinks.wrote(held->to, allowed.error());
     lets_in_ = true;
-    seams_.entry.admit(std::move(*held));
+    context_.entry.admit(std::move(*held));
     lets_in_ = false;
   };
   strict_.add(decide_again, std::min(held->deadline, held->leader_by), held->to);
@@ -130,8 +131,8 @@ std::optional<kv::error> rights_gate::beyond_guests_share(const kv::logged_comma
   const kv::store& s = guard_.store();
   if (!opens)
     return s.leases().size() < kv::leases_max / 2 ? std::nullopt : std::optional(kv::error(kv::errc::too_many_leases));
-  if (seams_.loop.now() - counted_since_ >= command_time) {
-    counted_since_ = seams_.loop.now();
+  if (context_.loop.now() - counted_since_ >= command_time) {
+    counted_since_ = context_.loop.now();
     guest_sessions_ = 0;
   }
   if (s.sessions().size() + guest_sessions_ >= kv::sessions_max / 2) return kv::error(kv::errc::too_many_sessions);

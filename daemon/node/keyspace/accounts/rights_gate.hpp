@@ -1,15 +1,11 @@
 #pragma once
 
-#include "coro/loop.hpp"
 #include "daemon/kv/decision.hpp"
-#include "daemon/node/common/requests/command_log.hpp"
 #include "daemon/node/common/requests/credentials.hpp"
 #include "daemon/node/common/requests/request.hpp"
-#include "daemon/node/common/requests/sink_set.hpp"
 #include "daemon/node/keyspace/accounts/access_guard.hpp"
 #include "daemon/node/keyspace/accounts/read_barrier.hpp"
-#include "daemon/node/state/applier.hpp"
-#include "daemon/node/state/readiness.hpp"
+#include "daemon/node/keyspace/keyspace_context.hpp"
 
 #include <cstddef>
 #include <functional>
@@ -41,15 +37,7 @@ struct verdict {
 class rights_gate {
  public:
   using receiver = std::function<void(const verdict&)>;
-  struct seams {
-    coro::loop& loop;
-    const applier& state;
-    const readiness& ready;
-    const command_log& log;
-    sink_set& sinks;
-    request_entry& entry;
-  };
-  rights_gate(seams s, access_guard& guard);
+  rights_gate(const keyspace_context& c, access_guard& guard);
 
   /// Runs `then` at once or later. The requests of one stream of watches keep their order.
   void judge(action_request r, receiver then);
@@ -73,7 +61,7 @@ class rights_gate {
   void decide_when_current(write_request r, std::string token);
   [[nodiscard]] std::optional<kv::error> beyond_guests_share(const kv::logged_command& c);
 
-  const seams seams_;
+  const keyspace_context& context_;
   access_guard& guard_;
   read_barrier unready_; ///< requests that came before this member was ready
   read_barrier strict_;  ///< these fail without a leader

@@ -50,7 +50,7 @@ void lease_keeper::lead() {
   leads_ = true;
   changed_ = true; // questions that came a moment too early have an answer now
   adopting_ = lease_id();
-  led_since_ = now_();
+  led_since_ = clock_.now();
   round_due_ = led_since_ + checkpoint_pause({});
 }
 
@@ -82,7 +82,7 @@ bool lease_keeper::adopt(std::size_t visits_max) {
 lease_keeper::time_left& lease_keeper::time_of(const kv::lease_record& l) {
   const auto [at, is_new] = times_.try_emplace(l.id);
   if (is_new) {
-    at->second = {.until = now_() + remaining_of(l), .look = {}, .granted = l.granted};
+    at->second = {.until = clock_.now() + remaining_of(l), .look = {}, .granted = l.granted};
     ++inherited_;
     look_at(l.id, at->second);
   }
@@ -90,7 +90,7 @@ lease_keeper::time_left& lease_keeper::time_of(const kv::lease_record& l) {
 }
 
 void lease_keeper::restart(const kv::lease_record& l, time_left& t) {
-  t.until = now_() + time_for(l.ttl_s);
+  t.until = clock_.now() + time_for(l.ttl_s);
   if (std::exchange(t.inherited, false)) --inherited_;
 }
 
@@ -130,7 +130,7 @@ coro::time_point lease_keeper::due() const {
 
 std::vector<kv::expire_lease> lease_keeper::take_expired() {
   std::vector<kv::expire_lease> over;
-  const coro::time_point now = now_();
+  const coro::time_point now = clock_.now();
   while (due() <= now) {
     const lease_id id = looks_.begin()->second;
     looks_.erase(looks_.begin());
@@ -157,7 +157,7 @@ void lease_keeper::not_proposed(const kv::expire_lease& e) {
 /// Whether the lease needs a checkpoint. Leases that are renewed in time never do.
 bool lease_keeper::worth_telling(const kv::lease_record& l, const time_left& t) const {
   if (t.expiring || t.telling || t.renewing) return false;
-  const coro::duration left = t.until - now_();
+  const coro::duration left = t.until - clock_.now();
   if (left < options_.checkpoint_interval) return false;
   if (left > time_for(l.ttl_s) / 2) return false;
   return !l.remaining_ms || remaining_of(l) - left >= options_.checkpoint_interval;
@@ -175,7 +175,7 @@ coro::time_point lease_keeper::inherited_due() const {
 kv::checkpoint_leases lease_keeper::take_inherited() {
   kv::checkpoint_leases c;
   if (inherited_ == 0) return c;
-  const coro::time_point now = now_();
+  const coro::time_point now = clock_.now();
   if (now < round_due_) return c;
   round_due_ = now + checkpoint_pause({}); // bounds the load that a round of many leases puts on the log
   for (std::size_t looks = 0; looks != kv::lease_checkpoints_max; ++looks) {
@@ -207,7 +207,7 @@ kv::checkpoint_leases lease_keeper::take_checkpoints(coro::duration every) {
     if (!l) break;
     const auto t = times_.find(l->id);
     if (t == times_.end() || !worth_telling(*l, t->second)) continue;
-    c.list.push_back(checkpoint_of(l->id, t->second, t->second.until - now_()));
+    c.list.push_back(checkpoint_of(l->id, t->second, t->second.until - clock_.now()));
   }
   return c;
 }
@@ -255,7 +255,7 @@ std::optional<kv::result<kv::reply>> lease_keeper::renew(const kv::lease_record&
 }
 
 kv::reply lease_keeper::tell_time(const kv::lease_record& l, const kv::lease_question& q) {
-  const coro::duration left = std::max<coro::duration>(time_of(l).until - now_(), coro::duration(0));
+  const coro::duration left = std::max<coro::duration>(time_of(l).until - clock_.now(), coro::duration(0));
   const std::int64_t left_s = std::chrono::duration_cast<std::chrono::seconds>(left).count();
   const bool whole = time_for(l.ttl_s) != std::chrono::seconds(l.ttl_s); // more than the clock holds
   return tell_lease(*store_, l, q, whole ? l.ttl_s : left_s);

@@ -11,7 +11,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -31,9 +30,9 @@ class lease_keeper final : private kv::lease_listener {
     coro::duration checkpoint_interval = std::chrono::seconds(60);
     std::size_t expiring_max = 256; ///< leases whose end is proposed and not applied
   };
-  lease_keeper(const options& o, std::function<coro::time_point()> now)
+  lease_keeper(const options& o, const coro::clock& clock)
       : options_(o)
-      , now_(std::move(now)) {}
+      , clock_(clock) {}
   lease_keeper(const lease_keeper&) = delete;
   lease_keeper& operator=(const lease_keeper&) = delete;
   ~lease_keeper() override;
@@ -99,7 +98,7 @@ class lease_keeper final : private kv::lease_listener {
   [[nodiscard]] bool worth_telling(const kv::lease_record& l, const time_left& t) const;
 
   const options options_;
-  const std::function<coro::time_point()> now_;
+  const coro::clock& clock_;
   kv::store* store_ = nullptr;
   bool leads_ = false;
   bool changed_ = false;

@@ -44,17 +44,17 @@ void lease_service::answer(read_request& question) {
   const auto command = kv::decode_command(question.transaction);
   const auto* q = command ? std::get_if<kv::lease_question>(&command->what) : nullptr;
   if (q == nullptr) {
-    seams_.sinks.failed(question.to, request_errc::invalid);
+    context_.sinks.failed(question.to, request_errc::invalid);
     return;
   }
-  seams_.loop.worked(1);
+  context_.loop.worked(1);
   const auto answer = keeper_.leads() ? keeper_.answer(*q, command->by) : std::nullopt;
   if (answer) {
-    seams_.sinks.wrote(question.to, *answer);
-    seams_.stages.read_served(question);
+    context_.sinks.wrote(question.to, *answer);
+    context_.stages.read_served(question);
   } else {
     waiting_.push_back(std::move(question));
-    seams_.wake.set();
+    context_.wake.set();
   }
 }
 
@@ -66,8 +66,8 @@ std::vector<read_request> lease_service::follow(bool leads) {
 }
 
 void lease_service::keep_time() {
-  if (!keeper_.adopt(adopted_a_turn)) seams_.wake.set();
-  if (seams_.loop.now() >= held_until_) end_leases();
+  if (!keeper_.adopt(adopted_a_turn)) context_.wake.set();
+  if (context_.loop.now() >= held_until_) end_leases();
   tell(keeper_.take_urgent());
   tell(keeper_.take_inherited());
 }
@@ -80,13 +80,13 @@ void lease_service::end_leases() {
   const std::vector<kv::expire_lease> over = keeper_.take_expired();
   if (over.empty()) return;
   const std::vector<kv::command> commands(over.begin(), over.end());
-  if (seams_.log.propose(commands)) return;
+  if (context_.log.propose(commands)) return;
   for (const kv::expire_lease& e : over) keeper_.not_proposed(e);
-  held_until_ = seams_.loop.now() + retry_after_;
+  held_until_ = context_.loop.now() + context_.clock.tick();
 }
 
 void lease_service::tell(const kv::checkpoint_leases& c) {
-  if (!c.list.empty() && !seams_.log.propose(kv::command(c))) keeper_.not_proposed(c);
+  if (!c.list.empty() && !context_.log.propose(kv::command(c))) keeper_.not_proposed(c);
 }
 
 coro::time_point lease_service::due() const {
@@ -97,13 +97,13 @@ coro::time_point lease_service::due() const {
 void lease_service::expire(coro::time_point now) {
   std::erase_if(waiting_, [&](const read_request& r) {
     if (r.deadline > now) return false;
-    seams_.sinks.failed(r.to, request_errc::timeout);
+    context_.sinks.failed(r.to, request_errc::timeout);
     return true;
   });
 }
 
 void lease_service::refuse(request_errc why, std::string_view detail) {
-  for (const read_request& r : std::exchange(waiting_, {})) seams_.sinks.failed(r.to, why, detail);
+  for (const read_request& r : std::exchange(waiting_, {})) context_.sinks.failed(r.to, why, detail);
 }
 
 } // namespace quorumd::node

@@ -1,13 +1,9 @@
 #pragma once
 
 #include "consensus/types/chunk.hpp"
-#include "coro/event.hpp"
-#include "coro/loop.hpp"
-#include "daemon/node/common/measuring/stage_recorder.hpp"
-#include "daemon/node/common/requests/proposer.hpp"
 #include "daemon/node/common/requests/request.hpp"
-#include "daemon/node/common/requests/request_queue.hpp"
-#include "daemon/node/common/requests/sink_set.hpp"
+#include "daemon/node/common/requests/request_queues.hpp"
+#include "daemon/node/keyspace/keyspace_context.hpp"
 #include "daemon/node/keyspace/leases/lease_keeper.hpp"
 
 #include <cstddef>
@@ -23,18 +19,9 @@ namespace quorumd::node {
 /// group's loop.
 class lease_service final : public request_queue {
  public:
-  struct seams {
-    const coro::loop& loop;
-    proposer& log;
-    sink_set& sinks;
-    stage_recorder& stages;
-    coro::event& wake; ///< another turn is due
-  };
-  /// After the log took no expired leases, they are proposed again `retry_after` later.
-  lease_service(const seams& s, const lease_keeper::options& o, coro::duration retry_after)
-      : seams_(s)
-      , retry_after_(retry_after)
-      , keeper_(o, [&l = s.loop] { return l.now(); }) {}
+  lease_service(const keyspace_context& c, const lease_keeper::options& o)
+      : context_(c)
+      , keeper_(o, c.loop.timers().the_clock()) {}
 
   /// The store whose leases these are: at the start, and after a snapshot has replaced it.
   void attach(kv::store& s) { keeper_.attach(s); }
@@ -69,8 +56,7 @@ class lease_service final : public request_queue {
   void end_leases();
   void tell(const kv::checkpoint_leases& c);
 
-  const seams seams_;
-  const coro::duration retry_after_;
+  const keyspace_context& context_;
   lease_keeper keeper_;
   std::vector<read_request> waiting_; ///< for the log to know something first
   coro::time_point held_until_;       ///< the log took no expired leases

@@ -33,18 +33,19 @@ bool gets_cursor(const read_request& r, std::size_t bytes) {
 
 } // namespace
 
-read_path::read_path(const seams& s, log_index recovered, std::size_t slice_cost, const revision_pin_options& pins)
-    : seams_(s)
+read_path::read_path(const keyspace_context& c, account_service& accounts, lease_service& leases, log_index recovered,
+                     std::size_t slice_cost, const revision_pin_options& pins)
+    : context_(c)
+    , accounts_(accounts)
+    , leases_(leases)
     , recovered_(recovered)
     , slice_cost_(slice_cost)
-    , queue_([this](const read_request& r, request_errc why) { seams_.sinks.failed(r.to, why); },
-             [this](read_request r) { take(std::move(r)); })
+    , queue_(c.sinks)
     , pins_(pins)
-    , ready_([this](read_request& r) { return serve(r); },
-             [this](const read_request& r, request_errc why) { seams_.sinks.failed(r.to, why); }) {}
+    , ready_(c.sinks) {}
 
 void read_path::add(read_request r, coro::boot_point now) {
-  if (r.stale && seams_.state.applied() < recovered_ && !planted(bug::stale_after_start))
+  if (r.stale && context_.state.applied() < recovered_ && !planted(bug::stale_after_start))
     queue_.wait_for(recovered_, std::move(r));
   else if (r.stale || (r.max_age.count() > 0 && queue_.has_all_since(now - r.max_age)))
     take(std::move(r));
@@ -52,38 +53,58 @@ void read_path::add(read_request r, coro::boot_point now) {
     queue_.add(std::move(r));
 }
 
+void read_path::applied(log_index index) {
+  queue_.applied(index);
+  take_released();
+}
+
+void read_path::confirmed(std::uint64_t number, std::optional<log_index> index, coro::boot_point now) {
+  queue_.answered(number, index, context_.state.applied(), now);
+  take_released();
+}
+
+void read_path::take_released() {
+  for (read_request& r : queue_.released()) take(std::move(r));
+  queue_.released().clear();
+}
+
 /// The state has reached the read's index.
 void read_path::take(read_request r) {
   // A healthy member can also serve from its own state. So a health check waits while such a read would.
-  if (!r.needs_data && !r.stale && seams_.accounts.lags_for({}))
-    return queue_.wait_for(seams_.state.applied().next(), std::move(r));
-  if (!r.stale || !seams_.accounts.lags_for(r) || planted(bug::stale_after_start)) return ready_.add(std::move(r));
+  if (!r.needs_data && !r.stale && accounts_.lags_for({}))
+    return queue_.wait_for(context_.state.applied().next(), std::move(r));
+  if (!r.stale || !accounts_.lags_for(r) || planted(bug::stale_after_start)) return ready_.add(std::move(r));
   r.stale = false;
   queue_.add(std::move(r));
-  seams_.wake.set();
+  context_.wake.set();
 }
 
 void read_path::serve(coro::duration at_most) {
-  const coro::time_point until = seams_.loop.now() + at_most;
-  ready_.serve([&] { return seams_.loop.now() < until; });
-  if (ready_.has_work()) seams_.wake.set();
+  if (!ready_.has_work()) return;
+  const coro::time_point until = context_.loop.now() + at_most;
+  while (read_request* const r = ready_.next()) {
+    const read_server::slice s = serve(*r);
+    ready_.served(*r, s);
+    if (!s.waits && context_.loop.now() >= until) break;
+  }
+  if (ready_.has_work()) context_.wake.set();
 }
 
 read_server::slice read_path::serve(read_request& r) {
   if ((r.question || r.about_auth) && must_wait(r, kv::reply_bytes_max)) return waits_for_room;
   if (r.question) {
-    if (const auto denied = seams_.accounts.objection_to_question(r)) return refuse(r, *denied);
-    seams_.leases.answer(r);
+    if (const auto denied = accounts_.objection_to_question(r)) return refuse(r, *denied);
+    leases_.answer(r);
     return {};
   }
   if (r.about_auth) {
-    seams_.accounts.answer(r);
+    accounts_.answer(r);
     return {};
   }
-  kv::store& store = seams_.state.store();
+  kv::store& store = context_.state.store();
   if (!r.under_way && r.transaction.empty() && r.range.range_end.empty()) { // one key
-    seams_.loop.worked(1);
-    if (const auto denied = seams_.accounts.objection_to(r, nullptr)) return refuse(r, *denied);
+    context_.loop.worked(1);
+    if (const auto denied = accounts_.objection_to(r, nullptr)) return refuse(r, *denied);
     const auto found = store.range(r.range);
     const std::size_t bytes = found_bytes(found);
     if (must_wait(r, bytes)) return waits_for_room;
@@ -93,17 +114,17 @@ read_server::slice read_path::serve(read_request& r) {
   const bool on_trial = !r.under_way && must_wait(r, kv::reply_bytes_max);
   if (!r.under_way) {
     r.under_way = std::make_unique<read_under_way>(store, r);
-    if (const auto denied = seams_.accounts.objection_to(r, r.under_way->transaction())) {
+    if (const auto denied = accounts_.objection_to(r, r.under_way->transaction())) {
       r.under_way.reset();
       return refuse(r, *denied);
     }
-    pins_.keep(store, r, store.current(), seams_.loop.now());
+    pins_.keep(store, r, store.current(), context_.loop.now());
   }
   kv::reading& reading = r.under_way->reading();
   const std::size_t before = reading.visits();
   const bool done = reading.proceed(slice_cost_);
   const std::size_t visits = reading.visits() - before + 1;
-  seams_.loop.worked(visits);
+  context_.loop.worked(visits);
   if (on_trial && (!done || r.range.kind != kv::range_kind::keys || must_wait(r, reading.reply_bytes()))) {
     r.under_way.reset();
     return waits_for_room;
@@ -113,15 +134,15 @@ read_server::slice read_path::serve(read_request& r) {
   if (r.transaction.empty()) {
     auto found = reading.take_range();
     if (gets_cursor(r, found_bytes(found))) leave_to_pages(*found, r.range, r.paging);
-    pins_.keep_rest(store, r, found, seams_.loop.now());
+    pins_.keep_rest(store, r, found, context_.loop.now());
     s.bytes += answer(r, found).bytes;
   } else {
     auto found = reading.take_txn();
     if (found && gets_cursor(r, reading.reply_bytes()))
       leave_to_pages(std::get<kv::txn_reply>(found->body), std::get<kv::txn>(*r.under_way->transaction()), r.paging);
-    pins_.keep_rest(store, r, found, seams_.loop.now());
-    seams_.sinks.wrote(r.to, found);
-    seams_.stages.read_served(r);
+    pins_.keep_rest(store, r, found, context_.loop.now());
+    context_.sinks.wrote(r.to, found);
+    context_.stages.read_served(r);
     s.bytes += reading.reply_bytes();
   }
   r.under_way.reset();
@@ -130,22 +151,22 @@ read_server::slice read_path::serve(read_request& r) {
 
 read_server::slice read_path::refuse(const read_request& r, const kv::error& why) {
   if (r.transaction.empty())
-    seams_.sinks.ranged(r.to, why);
+    context_.sinks.ranged(r.to, why);
   else
-    seams_.sinks.wrote(r.to, why);
+    context_.sinks.wrote(r.to, why);
   return {};
 }
 
 read_server::slice read_path::answer(const read_request& r, const kv::result<kv::range_reply>& found) {
   if (!found && r.to.continues && found.error().code() == kv::errc::compacted && r.range.revision <= replaced_at_) {
     // The client asked for nothing that was compacted, so it may simply ask again.
-    seams_.sinks.failed(r.to, request_errc::timeout, "this member installed a snapshot during the answer: ask again");
+    context_.sinks.failed(r.to, request_errc::timeout, "this member installed a snapshot during the answer: ask again");
     return {};
   }
   // Again, for the client's next read of that revision.
-  if (found) pins_.keep(seams_.state.store(), r, found->revision, seams_.loop.now());
-  seams_.sinks.ranged(r.to, found);
-  seams_.stages.read_served(r);
+  if (found) pins_.keep(context_.state.store(), r, found->revision, context_.loop.now());
+  context_.sinks.ranged(r.to, found);
+  context_.stages.read_served(r);
   read_server::slice s;
   if (found)
     for (const kv::key_value_view& k : found->kvs) s.bytes += k.key.size() + k.value.size();
@@ -153,9 +174,9 @@ read_server::slice read_path::answer(const read_request& r, const kv::result<kv:
 }
 
 void read_path::begin_anew() {
-  replaced_at_ = seams_.state.store().current();
+  replaced_at_ = context_.state.store().current();
   ready_.begin_anew();
-  pins_.clear(seams_.state.store());
+  pins_.clear(context_.state.store());
 }
 
 void read_path::expire(coro::time_point now) {

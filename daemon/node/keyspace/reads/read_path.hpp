@@ -1,17 +1,13 @@
 #pragma once
 
 #include "coro/boot_time.hpp"
-#include "coro/event.hpp"
-#include "coro/loop.hpp"
-#include "daemon/node/common/measuring/stage_recorder.hpp"
 #include "daemon/node/common/requests/request.hpp"
-#include "daemon/node/common/requests/request_queue.hpp"
-#include "daemon/node/common/requests/sink_set.hpp"
+#include "daemon/node/common/requests/request_queues.hpp"
 #include "daemon/node/keyspace/accounts/account_service.hpp"
+#include "daemon/node/keyspace/keyspace_context.hpp"
 #include "daemon/node/keyspace/leases/lease_service.hpp"
 #include "daemon/node/keyspace/reads/read_queue.hpp"
 #include "daemon/node/keyspace/reads/read_server.hpp"
-#include "daemon/node/state/applier.hpp"
 #include "daemon/node/state/revision_pins.hpp"
 
 #include <cstddef>
@@ -22,18 +18,10 @@ namespace quorumd::node {
 /// until that index is applied. Reads are served in slices of bounded cost. Belongs to the group's loop.
 class read_path final : public request_queue {
  public:
-  struct seams {
-    const coro::loop& loop;
-    applier& state;
-    account_service& accounts; ///< checks the callers, and answers questions about users
-    lease_service& leases;     ///< answers questions about leases
-    sink_set& sinks;
-    stage_recorder& stages;
-    coro::event& wake; ///< another turn is due
-  };
   /// This node knew at its start that everything up to `recovered` is committed: no stale read sees less. `slice_cost`:
   /// of one read, between two looks at the clock.
-  read_path(const seams& s, log_index recovered, std::size_t slice_cost, const revision_pin_options& pins);
+  read_path(const keyspace_context& c, account_service& accounts, lease_service& leases, log_index recovered,
+            std::size_t slice_cost, const revision_pin_options& pins);
 
   void add(read_request r, coro::boot_point now);
   /// Serves the read in this turn: nothing has to be asked for it.
@@ -43,7 +31,9 @@ class read_path final : public request_queue {
   /// Whether some wait for an index: call queue().ask().
   [[nodiscard]] read_queue& queue() { return queue_; }
   /// The state goes up to the index.
-  void applied(log_index index) { queue_.applied(index); }
+  void applied(log_index index);
+  /// See read_queue::answered().
+  void confirmed(std::uint64_t number, std::optional<log_index> index, coro::boot_point now);
 
   /// Serves reads for so long.
   void serve(coro::duration at_most);
@@ -54,14 +44,14 @@ class read_path final : public request_queue {
   /// pages fails if the snapshot lacks its revision.
   void begin_anew();
   /// The client of that answer needs no further page of it.
-  void answer_ended(const reply_to& to) { pins_.release(seams_.state.store(), to); }
+  void answer_ended(const reply_to& to) { pins_.release(context_.state.store(), to); }
   /// Gives up revisions that nobody has read for long; called a few times a second.
-  void maintain() { pins_.expire(seams_.state.store(), seams_.loop.now()); }
+  void maintain() { pins_.expire(context_.state.store(), context_.loop.now()); }
   /// Whether a client is in the middle of an answer of several pages.
   [[nodiscard]] bool has_pages_left() const { return pins_.has_answers(); }
   [[nodiscard]] bool has_pins() const { return pins_.size() != 0; }
   /// Call this before the store goes.
-  void detach() { pins_.clear(seams_.state.store()); }
+  void detach() { pins_.clear(context_.state.store()); }
 
   [[nodiscard]] std::size_t size() const override { return queue_.size() + ready_.size(); }
   void expire(coro::time_point now) override;
@@ -69,12 +59,15 @@ class read_path final : public request_queue {
   void end() override { refuse(request_errc::shutting_down, {}); }
 
  private:
+  void take_released();
   void take(read_request r);
   [[nodiscard]] read_server::slice serve(read_request& r);
   [[nodiscard]] read_server::slice refuse(const read_request& r, const kv::error& why);
   read_server::slice answer(const read_request& r, const kv::result<kv::range_reply>& found);
 
-  const seams seams_;
+  const keyspace_context& context_;
+  account_service& accounts_; ///< checks the callers, and answers questions about users
+  lease_service& leases_;     ///< answers questions about leases
   const log_index recovered_;
   const std::size_t slice_cost_;
   read_queue queue_;

@@ -8,11 +8,10 @@
 
 namespace quorumd::node {
 
-std::uint64_t read_queue::ask(coro::boot_point now) {
+void read_queue::ask(std::uint64_t number, coro::boot_point now) {
   std::vector<read_request> next = spare();
   next.swap(gathered_);
-  asked_.push_back({next_number_, now, std::move(next)});
-  return next_number_++;
+  asked_.push_back({number, now, std::move(next)});
 }
 
 void read_queue::answered(std::uint64_t number, std::optional<log_index> index, log_index applied,
@@ -28,8 +27,7 @@ void read_queue::answered(std::uint64_t number, std::optional<log_index> index, 
     give_back(std::move(reads));
   } else if (*index <= applied || planted(bug::serve_before_applied)) {
     know(asked);
-    serve_all(reads);
-    give_back(std::move(reads));
+    release(std::move(reads));
   } else {
     waits_.push_back({*index, asked, std::move(reads)});
   }
@@ -50,8 +48,7 @@ void read_queue::applied(log_index index) {
     std::vector<read_request> reads = std::move(waits_[i].reads);
     know(waits_[i].asked);
     waits_.erase(waits_.begin() + static_cast<std::ptrdiff_t>(i));
-    serve_all(reads);
-    give_back(std::move(reads));
+    release(std::move(reads));
   }
 }
 
@@ -73,7 +70,7 @@ void read_queue::expire(coro::time_point now) {
 
 void read_queue::clear(request_errc why) {
   const auto fail_all = [&](std::vector<read_request>& reads) {
-    for (const read_request& r : reads) fail_(r, why);
+    for (const read_request& r : reads) sinks_.failed(r.to, why);
     reads.clear();
   };
   fail_all(gathered_);
@@ -96,8 +93,10 @@ std::size_t read_queue::waiting() const {
   return n;
 }
 
-void read_queue::serve_all(std::vector<read_request>& reads) {
-  for (read_request& r : reads) serve_(std::move(r));
+void read_queue::release(std::vector<read_request> reads) {
+  if (released_.empty()) released_.swap(reads);
+  std::ranges::move(reads, std::back_inserter(released_));
+  give_back(std::move(reads));
 }
 
 std::vector<read_request> read_queue::spare() {
@@ -115,9 +114,8 @@ void read_queue::give_back(std::vector<read_request> reads) {
 template <class Due>
 void read_queue::expire_in(std::vector<read_request>& reads, Due due, request_errc why) {
   std::erase_if(reads, [&](const read_request& r) {
-    const bool gone = r.to.sink != nullptr && r.to.sink->gone(r.to);
-    if (!gone && !due(r)) return false;
-    fail_(r, why);
+    if (!has_left(r.to) && !due(r)) return false;
+    sinks_.failed(r.to, why);
     return true;
   });
 }

@@ -4,11 +4,11 @@
 #include "coro/boot_time.hpp"
 #include "coro/clock.hpp"
 #include "daemon/node/common/requests/request.hpp"
+#include "daemon/node/common/requests/sink_set.hpp"
 
 #include <algorithm>
 #include <cstddef>
 #include <deque>
-#include <functional>
 #include <optional>
 #include <vector>
 
@@ -22,30 +22,25 @@ namespace quorumd::node {
 /// counts from the moment of the question, on this node's own clock, which continues while the machine sleeps.
 class read_queue {
  public:
-  using fail = std::function<void(const read_request&, request_errc)>;
-  using serve = std::function<void(read_request)>;
-
-  read_queue(fail f, serve s)
-      : fail_(std::move(f))
-      , serve_(std::move(s)) {}
+  explicit read_queue(sink_set& sinks)
+      : sinks_(sinks) {}
 
   /// A read of this turn, or one to be asked for again.
   void add(read_request r) { gathered_.push_back(std::move(r)); }
   /// A read that may be served once the state machine has reached the index, without asking.
   void wait_for(log_index index, read_request r);
   [[nodiscard]] bool has_gathered() const { return !gathered_.empty(); }
-  /// The index for all gathered reads is asked for now, under the returned number.
-  [[nodiscard]] std::uint64_t ask(coro::boot_point now);
+  /// The index for all gathered reads is asked for now, under a higher number than before.
+  void ask(std::uint64_t number, coro::boot_point now);
   /// The reads of that number may be served once the index is applied. Without an index nobody could tell: retry()
   /// gathers them again.
   void answered(std::uint64_t number, std::optional<log_index> index, log_index applied, coro::boot_point now);
-  [[nodiscard]] bool has_asked(std::uint64_t number) const {
-    return std::ranges::binary_search(asked_, number, {}, &batch::number);
-  }
   /// Whether the state machine has everything that was acknowledged to any client by then.
   [[nodiscard]] bool has_all_since(coro::boot_point then) const { return known_ && *known_ >= then; }
-  /// The state machine has reached the index: serves the reads that waited for it.
+  /// The state machine has reached the index: releases the reads that waited for it.
   void applied(log_index index);
+  /// The reads that may be served now. The caller empties it after answered() and applied().
+  [[nodiscard]] std::vector<read_request>& released() { return released_; }
   /// Gathers the reads again whose index nobody could tell.
   void retry();
   /// Fails reads past their deadline, and those whose client has left.
@@ -67,17 +62,16 @@ class read_queue {
   [[nodiscard]] std::size_t size_of_asked() const;
   [[nodiscard]] std::size_t waiting() const;
   void know(std::optional<coro::boot_point> asked) { known_ = std::max(known_, asked); }
-  void serve_all(std::vector<read_request>& reads);
+  void release(std::vector<read_request> reads);
   std::vector<read_request> spare();
   void give_back(std::vector<read_request> reads);
   template <class Due>
   void expire_in(std::vector<read_request>& reads, Due due, request_errc why);
 
-  fail fail_;
-  serve serve_;
-  std::uint64_t next_number_ = 1;
+  sink_set& sinks_;
   std::vector<read_request> gathered_;
   std::vector<read_request> refused_;
+  std::vector<read_request> released_;
   std::deque<batch> asked_;         ///< ascending numbers
   std::deque<waiting_batch> waits_; ///< in no order of index
   std::vector<std::vector<read_request>> spares_;

@@ -2,39 +2,31 @@
 
 namespace quorumd::node {
 
-/// Serves one slice. Whether there was one.
-bool read_server::step() {
-  for (;;) {
-    read_request* const r = queue_.next();
-    if (r == nullptr) return false;
-    const bool gone = r->to.sink != nullptr && r->to.sink->gone(r->to);
-    if (!r->begun && !gone) {
-      // Counts, renewals and health checks have small replies, which need no room. Other reads need at least
-      // the room for a cursor, which is about as large as the request.
-      const bool room = r->range.count_only || !r->answers || has_room_for(r->to, r->to.held_bytes);
-      const bool one_key = r->transaction.empty() && r->range.range_end.empty(); // done at once
-      if (!room || (!one_key && begun_ >= begun_max)) {
-        queue_.block();
-        continue;
-      }
-    }
-    if (gone) {
+read_request* read_server::next() {
+  while (read_request* const r = queue_.next()) {
+    if (has_left(r->to)) {
       if (r->begun) --begun_;
-      fail_(*r, request_errc::timeout); // nobody hears it
+      sinks_.failed(r->to, request_errc::timeout); // nobody hears it
       queue_.spent(0, true);
       continue;
     }
-    const slice s = work_(*r);
-    if (s.waits) {
-      queue_.block();
-      continue;
-    }
-    const bool was_begun = std::exchange(r->begun, !s.done);
-    begun_ = begun_ - was_begun + r->begun;
-    queue_.spent(read_cost + s.bytes, s.done);
-    if (was_begun && s.done) queue_.unblock(); // another may begin
-    return true;
+    if (r->begun) return r;
+    // Counts, renewals and health checks have small replies, which need no room. Other reads need at least the room
+    // for a cursor, which is about as large as the request.
+    const bool room = r->range.count_only || !r->answers || has_room_for(r->to, r->to.held_bytes);
+    const bool one_key = r->transaction.empty() && r->range.range_end.empty(); // done at once
+    if (room && (one_key || begun_ < begun_max)) return r;
+    queue_.block();
   }
+  return nullptr;
+}
+
+void read_server::served(read_request& r, const slice& s) {
+  if (s.waits) return queue_.block();
+  const bool was_begun = std::exchange(r.begun, !s.done);
+  begun_ = begun_ - was_begun + r.begun;
+  queue_.spent(read_cost + s.bytes, s.done);
+  if (was_begun && s.done) queue_.unblock(); // another may begin
 }
 
 void read_server::begin_anew() {
@@ -47,10 +39,9 @@ void read_server::begin_anew() {
 
 void read_server::expire(coro::time_point now) {
   queue_.erase_if([&](const read_request& r) {
-    const bool gone = r.to.sink != nullptr && r.to.sink->gone(r.to);
-    if (!gone && r.deadline > now) return false;
+    if (!has_left(r.to) && r.deadline > now) return false;
     if (r.begun) --begun_;
-    fail_(r, request_errc::timeout);
+    sinks_.failed(r.to, request_errc::timeout);
     return true;
   });
   queue_.unblock();
@@ -59,7 +50,7 @@ void read_server::expire(coro::time_point now) {
 void read_server::clear(request_errc why) {
   begun_ = 0;
   queue_.erase_if([&](const read_request& r) {
-    fail_(r, why);
+    sinks_.failed(r.to, why);
     return true;
   });
 }

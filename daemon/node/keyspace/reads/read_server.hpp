@@ -3,16 +3,16 @@
 #include "coro/clock.hpp"
 #include "daemon/node/common/requests/fair_queue.hpp"
 #include "daemon/node/common/requests/request.hpp"
+#include "daemon/node/common/requests/sink_set.hpp"
 
 #include <cstddef>
-#include <functional>
 #include <utility>
 
 namespace quorumd::node {
 
-/// Serves reads whose index is applied. Each client has a lane, and the lanes take turns by the bytes of their replies.
-/// A reply is made only when its client has room for it: until then a small request waits, not a large reply. The reads
-/// of a client that has left are dropped.
+/// Schedules reads whose index is applied. Each client has a lane, and the lanes take turns by the bytes of their
+/// replies. A reply is made only when its client has room for it: until then a small request waits, not a large reply.
+/// The reads of a client that has left are dropped.
 ///
 /// Belongs to the group's loop.
 class read_server {
@@ -23,27 +23,20 @@ class read_server {
     bool done = true;      ///< the read is answered
     bool waits = false;    ///< the read has not begun, because its client has no room for the reply
   };
-  /// Does the next slice of the read. The last one answers it.
-  using work = std::function<slice(read_request&)>;
-  using fail = std::function<void(const read_request&, request_errc)>;
 
   /// The cost of a read in addition to the bytes of its reply, in bytes.
   static constexpr std::size_t read_cost = 512;
   /// Reads that have begun and are not done. Each keeps what it has found so far.
   static constexpr std::size_t begun_max = 16;
 
-  read_server(work w, fail f)
-      : work_(std::move(w))
-      , fail_(std::move(f)) {}
+  explicit read_server(sink_set& sinks)
+      : sinks_(sinks) {}
 
   void add(read_request r) { queue_.add(std::move(r)); }
-  /// Serves slices until goes_on() is false after one.
-  template <class GoesOn>
-  void serve(GoesOn goes_on) {
-    while (step() && goes_on()) {
-    }
-  }
-  /// Whether serve() would do something now.
+  /// The read whose turn it is; null if none can go on. Do one slice of it, and then call served().
+  [[nodiscard]] read_request* next();
+  void served(read_request& r, const slice& s);
+  /// Whether a read waits for its turn.
   [[nodiscard]] bool has_work() { return queue_.next() != nullptr; }
   /// A client has room again.
   void room_returned() { queue_.unblock(); }
@@ -55,10 +48,7 @@ class read_server {
   [[nodiscard]] std::size_t size() const { return queue_.size(); }
 
  private:
-  bool step();
-
-  work work_;
-  fail fail_;
+  sink_set& sinks_;
   fair_queue<read_request> queue_;
   std::size_t begun_ = 0;
 };

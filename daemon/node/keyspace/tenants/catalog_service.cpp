@@ -37,16 +37,15 @@ std::vector<client::keyspace_row> highest(const tenant_table::by_name& all, std:
 
 } // namespace
 
-void when_current(keyspace& of_default, coro::time_point deadline, std::function<void(request_errc)> then) {
+void when_current(keyspace& root, coro::time_point deadline, std::function<void(request_errc)> then) {
   action_request current{.by = of_the_member(), .what = kv::action::see_cluster, .deadline = deadline, .to = {}};
   current.linearizable = true;
-  of_default.accounts().gate().judge(std::move(current),
-                                     [then = std::move(then)](const verdict& v) { then(v.undecided); });
+  root.accounts().gate().judge(std::move(current), [then = std::move(then)](const verdict& v) { then(v.undecided); });
 }
 
 void catalog_service::ask(const client::keyspace_request& r, coro::time_point deadline, keyspaces_receiver done) {
   if (r.action == keyspace_action::largest || r.action == keyspace_action::busiest) return done({.reply = rows_for(r)});
-  when_current(context_.of_default, deadline, [this, j = job{r, deadline, std::move(done)}](request_errc failure) {
+  when_current(context_.root, deadline, [this, j = job{r, deadline, std::move(done)}](request_errc failure) {
     if (failure != request_errc::none) return j.done({.error = failure, .text = describe(failure)});
     carry_out(j);
   });
@@ -58,7 +57,8 @@ client::keyspaces_reply catalog_service::rows_for(const client::keyspace_request
   if (r.action == keyspace_action::largest) {
     reply.rows = highest(all, r.part, [](tenant& t) { return t.the_keyspace().store().stored_bytes(); });
   } else if (r.action == keyspace_action::busiest) {
-    reply.rows = highest(all, r.part, [](tenant& t) { return t.recent_work(); });
+    reply.rows =
+        highest(all, r.part, [](tenant& t) { return t.the_keyspace().activity().recent(t.the_keyspace().now()); });
   } else if (r.action == keyspace_action::list) {
     auto next = all.upper_bound(r.name);
     for (; next != all.end() && reply.rows.size() != client::keyspace_rows_max; ++next)
@@ -123,7 +123,7 @@ void catalog_service::load(job j, const item& found) {
   write_request w = writer_.write_for(kv::encode_command(context_.arena, part), deadline, answer_of(std::move(j)));
   w.bulk = true;
   tenant& t = *table_.get(found.id);
-  context_.scheduler.wake(t);
+  context_.scheduler.wake(t.the_keyspace());
   t.the_keyspace().admit(std::move(w));
 }
 

@@ -20,7 +20,7 @@ namespace quorumd::node {
 
 /// Calls `then` when the group's catalog has everything that was committed before this call. A leader asks a majority
 /// too, because it may have been replaced.
-void when_current(keyspace& of_default, coro::time_point deadline, std::function<void(request_errc)> then);
+void when_current(keyspace& root, coro::time_point deadline, std::function<void(request_errc)> then);
 
 /// Carries out the operator's requests about the keyspaces of one group. It checks each against the current catalog,
 /// and makes one transaction of it. So a crash leaves a keyspace whole or absent. Belongs to the group's loop.

@@ -20,7 +20,7 @@ wire::local_identity identity_in(const keyspace_host& host, kv::keyspace_id id) 
 }
 
 readiness::options as_ready_as(const readiness& first) {
-  return {.self = {}, .data = {}, .recovered = first.recovered(), .joined = first.joined(), .of_default = &first};
+  return {.self = {}, .data = {}, .recovered = first.recovered(), .joined = first.joined(), .root = &first};
 }
 
 } // namespace
@@ -33,11 +33,11 @@ tenant::tenant(tenant_context& c, client::keyspace_record record, applier::tenan
     , log_(c, id_, record_.settings)
     , state_(std::make_unique<applier>(applier::state{.store = std::move(from.store), .members = {}}, false, c.pending,
                                        c.turn.sinks, static_cast<observer&>(*this), c.options.watches))
-    , ready_(as_ready_as(c.of_default.ready()), *state_)
-    , cluster_(c.of_default.cluster(), *state_, self_) {
+    , ready_(as_ready_as(c.root.ready()), *state_)
+    , cluster_(c.root.cluster(), *state_, self_) {
   const turn_context& t = c.turn;
-  const turn_context own{t.loop,   t.wake,  t.tasks,    t.fatal,  *this,      t.clock,
-                         t.stages, t.sinks, t.failures, t.queues, t.admitted, t.leader};
+  const turn_context own{t.loop,   t.wake,  t.tasks,  t.fatal,    *this,   t.clock,
+                         t.stages, t.sinks, t.queues, t.admitted, t.leader};
   keyspace_ = std::make_unique<keyspace>(
       c.options, own, keyspace::dependencies{id_, *state_, ready_, log_, cluster_, *this, c.pending, c.passwords});
 }
@@ -57,7 +57,7 @@ void tenant::change(const client::keyspace_record& to) {
 
 void tenant::call(std::function<void(keyspace&)> f) {
   context_.later([self = shared_from_this(), f = std::move(f)] {
-    self->context_.scheduler.wake(*self);
+    self->context_.scheduler.wake(*self->keyspace_);
     f(*self->keyspace_);
   });
 }
@@ -77,18 +77,10 @@ client::keyspace_row tenant::row() {
           .stored_bytes = s.stored_bytes(),
           .leases = s.leases().size(),
           .watches = keyspace_->watching().count(keyspace_->now()),
-          .requests = keyspace_->requests(),
-          .writes = writes_,
+          .requests = keyspace_->activity().requests(),
+          .writes = keyspace_->activity().writes(),
           .has_users = s.accounts().enabled(),
-          .recent_work = recent_work_};
-}
-
-std::uint64_t tenant::recent_work() {
-  const std::int64_t period = keyspace_->now().time_since_epoch() / std::chrono::seconds(10);
-  recent_work_ >>= std::min<std::int64_t>(period - period_, 63);
-  period_ = period;
-  const std::uint64_t all = keyspace_->requests() + writes_;
-  return recent_work_ += all - std::exchange(work_counted_, all);
+          .recent_work = keyspace_->activity().recent(keyspace_->now())};
 }
 
 } // namespace quorumd::node

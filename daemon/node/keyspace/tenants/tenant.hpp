@@ -11,33 +11,20 @@
 
 namespace quorumd::node {
 
-/// A keyspace other than `default`, with everything that keeps it apart from the rest of its group. Belongs to the
+/// A keyspace of the catalog, with everything that keeps it apart from the rest of its group. Belongs to the
 /// group's loop, except for the functions of keyspace_host. It must end there.
 class tenant final : public keyspace_host, public std::enable_shared_from_this<tenant>, private observer {
  public:
-  /// Its place in keyspace_scheduler.
-  struct schedule {
-    bool active = false;
-    bool applying = false;
-    bool woken = false; ///< since it last asked the ordering
-    bool used = false;  ///< since its last periodic work
-    coro::time_point maintained{};
-    coro::time_point alarm = coro::time_point::max();
-  };
-
   tenant(tenant_context& c, client::keyspace_record record, applier::tenant_store from);
   ~tenant() override;
 
   [[nodiscard]] const client::keyspace_record& record() const { return record_; }
   /// The name stays.
   void change(const client::keyspace_record& to);
-  [[nodiscard]] schedule& turns() { return schedule_; }
   /// The store goes to tenant_context::discard with this object.
   void discard_later() { discards_ = true; }
   /// Its figures now.
   [[nodiscard]] client::keyspace_row row();
-  /// Requests and writes lately. Each counts half after every ten seconds.
-  [[nodiscard]] std::uint64_t recent_work();
 
   // keyspace_host
   void submit(std::vector<write_request>& batch) override { pass_on(batch); }
@@ -63,7 +50,7 @@ class tenant final : public keyspace_host, public std::enable_shared_from_this<t
 
   // observer
   void entry_applied(const entry& e, const kv::store&) override {
-    ++writes_;
+    keyspace_->activity().count_write();
     log_.entry_applied(e);
   }
   void audited(const audit_record& r) override { audit(r); }
@@ -80,11 +67,6 @@ class tenant final : public keyspace_host, public std::enable_shared_from_this<t
   readiness ready_;
   tenant_cluster cluster_;
   std::unique_ptr<keyspace> keyspace_;
-  schedule schedule_;
-  std::uint64_t writes_ = 0;
-  std::uint64_t work_counted_ = 0; ///< the part of the requests and writes that recent_work_ has
-  std::uint64_t recent_work_ = 0;
-  std::int64_t period_ = 0; ///< when it was counted
   bool discards_ = false;
 };
 

@@ -10,7 +10,7 @@
 
 namespace quorumd::node {
 
-/// The cluster as the clients of a keyspace other than `default` see it. They can change nothing of it, and see the
+/// The cluster as the clients of a tenant see it. They can change nothing of it, and see the
 /// figures of no other store. Belongs to the group's loop.
 class tenant_cluster final : public cluster_view {
  public:

@@ -14,10 +14,7 @@ namespace quorumd::node {
 
 class keyspace_scheduler;
 
-/// The keyspaces that ask for one index for their reads, each with its own number for the question.
-using read_round = std::vector<std::pair<kv::keyspace_id, std::uint64_t>>;
-
-/// A group lends this to all its keyspaces besides `default`. It belongs to the group's loop.
+/// A group lends this to all its tenants. It belongs to the group's loop.
 struct tenant_context {
   const turn_context& turn;
   keyspace_options options;
@@ -25,13 +22,12 @@ struct tenant_context {
   password_hasher* passwords;
   pending_table& pending;
   apply_queues& queues;
-  keyspace& of_default;
+  keyspace& root;
   keyspace_host& host; ///< the way to the group, from any loop
-  command_log& log;
+  group_log& log;
   keyspace_scheduler& scheduler;
   coro::worker* worker; ///< null: the loop frees everything
   chunk_arena arena{};
-  read_round asking{}; ///< in this turn
 
   /// Runs the function in the next turn. From any loop.
   template <class F>

@@ -8,15 +8,6 @@
 
 namespace quorumd::node {
 
-bool tenant_log::propose(std::span<const kv::command> commands) {
-  return std::ranges::all_of(commands, [this](const kv::command& c) {
-    const proposal plain =
-        kv::encode_command(context_.arena, c, {}, kv::is_members_own(c) ? kv::caller() : kv::the_member_itself);
-    const proposal own = kv::for_keyspace(context_.arena, plain.payload(), id_);
-    return context_.log.propose(entry_kind::command, own.payload());
-  });
-}
-
 /// The operator decides about the quota, and about strangers.
 const char* tenant_log::objection_to(const kv::command& c) const {
   if (const auto* s = std::get_if<kv::configure>(&c); s != nullptr && s->quota_bytes)

@@ -10,7 +10,7 @@
 
 namespace quorumd::node {
 
-/// The group's log as a keyspace other than `default` sees it. Every command that passes gets the keyspace's id, and
+/// The group's log as a tenant sees it. Every command that passes gets the keyspace's id, and
 /// nothing else reaches the log. Belongs to the group's loop.
 class tenant_log final : public command_log {
  public:
@@ -20,14 +20,9 @@ class tenant_log final : public command_log {
       , id_(id)
       , settings_(settings) {}
 
-  /// Unlike the group's log, it may append only the first few and return false. The keyspace repeats them without harm.
-  bool propose(std::span<const kv::command> commands) override;
-  bool propose(entry_kind, std::span<const std::byte>) override { return false; }
+  bool propose(std::span<const kv::command> commands) override { return context_.log.propose_for(id_, commands); }
   void submit(write_request r) override;
-  void confirm_reads(std::uint64_t number) override { context_.asking.emplace_back(id_, number); }
-  std::string raise_level(std::uint16_t) override { return "a keyspace has all features from its beginning"; }
   void save_commit() override { context_.log.save_commit(); }
-  void applied() override {} // the group hears of all keyspaces together
   [[nodiscard]] bool has_leader() const override { return context_.log.has_leader(); }
   [[nodiscard]] term serving_term() const override { return context_.log.serving_term(); }
   [[nodiscard]] bool leads_and_is_current() const override;

@@ -31,7 +31,7 @@ tenant& tenant_table::add(client::keyspace_record record, applier::tenant_store 
   if (id != kv::catalog_keyspace) names_[t->record().name] = t.get();
   context_.queues.add(id, t->the_keyspace().state_to_change(), index_offset, t);
   t->the_keyspace().follow_log();
-  turns_.wake(*t);
+  turns_.wake(t->the_keyspace());
   return *t;
 }
 
@@ -43,7 +43,7 @@ void tenant_table::remove(tenant& t) {
     ++changes_;
   }
   t.the_keyspace().close();
-  turns_.wake(t);
+  turns_.wake(t.the_keyspace());
   names_.erase(t.record().name);
   context_.queues.remove(t.keyspace_id());
   deleted_.push_back(std::move(tenants_.extract(t.keyspace_id()).mapped()));
@@ -56,8 +56,8 @@ void tenant_table::maintain() {
     return true;
   });
   std::erase_if(deleted_, [this](std::shared_ptr<tenant>& t) {
-    if (t.use_count() != 1 || t->turns().active) return false;
-    turns_.forget(*t);
+    if (t.use_count() != 1 || t->the_keyspace().turns().active) return false;
+    turns_.forget(t->the_keyspace());
     t->discard_later();
     return true;
   });
@@ -75,7 +75,7 @@ void tenant_table::change_catalog(entry e) {
   k.state_to_change().take(std::move(e));
   while (k.state().why_stopped().empty() && k.apply_some()) {
   }
-  turns_.wake(*list);
+  turns_.wake(list->the_keyspace());
   if (k.store().current() == before) return;
   list_certificates(changed.certificates);
   follow(changed.keyspace, index);
@@ -96,7 +96,7 @@ void tenant_table::follow(const std::string& name, log_index index) {
 void tenant_table::change(tenant& t, const client::keyspace_record& to, log_index index) {
   const client::keyspace_record before = t.record();
   t.change(to);
-  turns_.wake(t);
+  turns_.wake(t.the_keyspace());
   if (before.state == keyspace_state::loading && to.state == keyspace_state::building) return build(t, index);
   if (before.state != keyspace_state::ready) { // this member may still be building its store
     return context_.queues.at(t.keyspace_id(), index, [this, &t] {
@@ -148,7 +148,7 @@ void tenant_table::replace_stores(std::vector<applier::tenant_store>& stores) {
     tenant* t = get(item.id);
     if (t != nullptr) {
       t->change(item.record);
-      if (t->turns().active || !planted(bug::install_skips_idle)) replace_store(*t, stores[i + 1]);
+      if (t->the_keyspace().turns().active || !planted(bug::install_skips_idle)) replace_store(*t, stores[i + 1]);
     } else {
       t = &add(item.record, std::move(stores[i + 1]));
     }
@@ -162,7 +162,7 @@ void tenant_table::replace_store(tenant& t, applier::tenant_store& with) {
     with.store = state.replace({.store = std::move(with.store), .members = {}}).store;
     state.set_index_offset(with.index_offset);
   });
-  turns_.wake_applier(t);
+  turns_.wake_applier(t.the_keyspace());
 }
 
 // --- the directory ---

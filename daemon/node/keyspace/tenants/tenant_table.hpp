@@ -2,6 +2,7 @@
 
 #include "daemon/node/keyspace/keyspace_directory.hpp"
 #include "daemon/node/keyspace/keyspace_scheduler.hpp"
+#include "daemon/node/keyspace/tenants/tenant.hpp"
 #include "daemon/node/state/catalog.hpp"
 
 #include <atomic>
@@ -16,7 +17,7 @@
 
 namespace quorumd::node {
 
-/// Owns the keyspaces besides `default`, and creates, changes and deletes them as the catalog says. Belongs to the
+/// Owns the group's tenants, and creates, changes and deletes them as the catalog says. Belongs to the
 /// group's loop, except for the directory.
 class tenant_table final : public apply_queues::owner {
  public:
@@ -38,14 +39,14 @@ class tenant_table final : public apply_queues::owner {
     for (const auto& [id, t] : tenants_) f(*t);
   }
 
-  /// `default` has become ready, so the directory shows the keyspaces from now on.
+  /// The group has become ready, so the directory shows the keyspaces from now on.
   void open();
   /// Frees deleted keyspaces that nobody uses any more; called a few times a second.
   void maintain();
 
   // apply_queues::owner
   void change_catalog(entry e) override;
-  void work_came(kv::keyspace_id id) override { turns_.wake_applier(*tenants_.at(id)); }
+  void work_came(kv::keyspace_id id) override { turns_.wake_applier(tenants_.at(id)->the_keyspace()); }
   void replace_stores(std::vector<applier::tenant_store>& stores) override;
 
   // --- the directory, from any loop: see keyspace_directory ---

@@ -20,7 +20,7 @@ struct derived_settings {
 /// change them. If they are `enforced`, every new leader proposes its own. Belongs to the group's loop.
 class cluster_settings {
  public:
-  cluster_settings(const kv::settings& initial, const applier& state, command_log& log, node::observer& observer,
+  cluster_settings(const kv::settings& initial, const applier& state, group_log& log, node::observer& observer,
                    bool enforced = false, derived_settings derived = {})
       : initial_(initial)
       , enforced_(enforced)
@@ -42,7 +42,7 @@ class cluster_settings {
   const bool enforced_;
   const derived_settings derived_;
   const applier& state_;
-  command_log& log_;
+  group_log& log_;
   node::observer& observer_;
   std::optional<kv::settings> told_;
   std::optional<term> proposed_in_;

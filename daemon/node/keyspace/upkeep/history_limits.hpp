@@ -2,7 +2,7 @@
 
 #include "coro/clock.hpp"
 #include "coro/loop.hpp"
-#include "daemon/node/common/requests/proposer.hpp"
+#include "daemon/node/common/requests/command_log.hpp"
 #include "daemon/node/state/applier.hpp"
 #include "daemon/node/state/memory_budget.hpp"
 #include "daemon/node/state/revision_ages.hpp"
@@ -18,7 +18,7 @@ namespace quorumd::node {
 class history_limits {
  public:
   /// The limit of revisions applies at the interval `count_every`, or with 0 all the time.
-  history_limits(const coro::loop& loop, applier& state, proposer& log, coro::duration count_every = {},
+  history_limits(const coro::loop& loop, applier& state, command_log& log, coro::duration count_every = {},
                  std::shared_ptr<const memory_budget> memory = std::make_shared<memory_budget>())
       : loop_(loop)
       , state_(state)
@@ -40,7 +40,7 @@ class history_limits {
  private:
   const coro::loop& loop_;
   applier& state_;
-  proposer& log_;
+  command_log& log_;
   const std::shared_ptr<const memory_budget> memory_;
   const coro::duration count_every_;
   coro::time_point count_at_;

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "coro/clock.hpp"
-#include "daemon/node/common/requests/proposer.hpp"
+#include "daemon/node/common/requests/command_log.hpp"
 #include "daemon/node/state/applier.hpp"
 
 #include <optional>
@@ -13,7 +13,7 @@ namespace quorumd::node {
 class session_time {
  public:
   /// `interval`: between two entries. A new leader begins with shorter ones, so that short terms count too.
-  session_time(const applier& state, proposer& log, coro::duration interval)
+  session_time(const applier& state, command_log& log, coro::duration interval)
       : state_(state)
       , log_(log)
       , interval_(interval) {}
@@ -29,7 +29,7 @@ class session_time {
 
  private:
   const applier& state_;
-  proposer& log_;
+  command_log& log_;
   const coro::duration interval_;
   coro::time_point led_since_;
   coro::time_point due_ = coro::time_point::max();

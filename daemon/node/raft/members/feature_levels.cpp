@@ -24,10 +24,10 @@ std::string must_upgrade(const std::string& member, const char* feature) {
 
 feature_levels::objection feature_levels::objection_to(std::uint16_t level) const {
   const auto [feature, what] = feature_of(level);
-  for (const auto& [id, record] : seams_.members.in_force().records) {
-    if (id == seams_.self || !raft::is_member(seams_.core.members(), id)) continue;
-    const auto p = seams_.peers.find(id);
-    if (p == seams_.peers.end() || !p->second.incarnation)
+  for (const auto& [id, record] : members_.in_force().records) {
+    if (id == context_.self() || !raft::is_member(context_.core.members(), id)) continue;
+    const auto p = context_.peers.find(id);
+    if (p == context_.peers.end() || !p->second.incarnation)
       return {record.name + " was not met yet, and may run a version that knows no " + what +
                   ": start it, or remove it",
               true};
@@ -37,22 +37,22 @@ feature_levels::objection feature_levels::objection_to(std::uint16_t level) cons
 }
 
 bool feature_levels::leader_supports(std::uint16_t level) const {
-  const auto p = seams_.peers.find(seams_.soft.leader);
-  return p == seams_.peers.end() || !p->second.up || (p->second.features & feature_of(level).first) != 0;
+  const auto p = context_.peers.find(context_.soft.leader);
+  return p == context_.peers.end() || !p->second.up || (p->second.features & feature_of(level).first) != 0;
 }
 
 std::string feature_levels::why_not_at_leader(std::uint16_t level) const {
-  return must_upgrade(seams_.peers.at(seams_.soft.leader).name, feature_of(level).second);
+  return must_upgrade(context_.peers.at(context_.soft.leader).name, feature_of(level).second);
 }
 
 std::string feature_levels::raise(std::uint16_t level, std::uint64_t tick) {
-  const bool proposed = proposed_in_ == seams_.soft.term && proposed_ >= level;
+  const bool proposed = proposed_in_ == context_.soft.term && proposed_ >= level;
   if (proposed || !is_known()) return {};
-  const objection why = seams_.is_further ? objection() : objection_to(level);
+  const objection why = context_.options.checks_features ? objection_to(level) : objection();
   if (why.unmet && tick - led_since_ < meeting_ticks) return {}; // it may be about to connect
   if (!why.text.empty()) return why.text;
-  if (seams_.log.propose(kv::command(kv::raise_level{level}))) {
-    proposed_in_ = seams_.soft.term;
+  if (context_.log.propose(kv::command(kv::raise_level{level}))) {
+    proposed_in_ = context_.soft.term;
     proposed_ = level;
   }
   return {};

@@ -1,10 +1,7 @@
 #pragma once
 
-#include "consensus/raft/core.hpp"
-#include "daemon/node/common/members/peer_map.hpp"
-#include "daemon/node/common/requests/proposer.hpp"
-#include "daemon/node/raft/members/member_admin.hpp"
-#include "daemon/node/state/applier.hpp"
+#include "daemon/node/raft/members/member_tracker.hpp"
+#include "daemon/node/raft/raft_context.hpp"
 
 #include <cstdint>
 #include <string>
@@ -15,23 +12,14 @@ namespace quorumd::node {
 /// client that wants it. Until then the cluster can go back to an earlier version. Belongs to the group's loop.
 class feature_levels {
  public:
-  struct seams {
-    node_id self;
-    const raft::core& core;
-    const raft::soft_state& soft; ///< as it was announced last
-    const applier& state;
-    const member_admin& members;
-    const peer_map& peers;
-    proposer& log;
-    bool is_further = false; ///< the first group has raised its level already
-  };
-  explicit feature_levels(const seams& s)
-      : seams_(s) {}
+  feature_levels(const raft_context& c, const member_tracker& members)
+      : context_(c)
+      , members_(members) {}
 
   /// This node leads from this tick on.
   void began_to_lead(std::uint64_t tick) { led_since_ = tick; }
   /// Whether this node has applied everything that earlier leaders did.
-  [[nodiscard]] bool is_known() const { return seams_.core.term_at(seams_.state.applied()) == seams_.soft.term; }
+  [[nodiscard]] bool is_known() const { return context_.core.term_at(context_.state.applied()) == context_.soft.term; }
   /// Proposes the level, at most once a term. Why it cannot be raised; empty: it is under way, so ask again later.
   [[nodiscard]] std::string raise(std::uint16_t level, std::uint64_t tick);
 
@@ -48,7 +36,8 @@ class feature_levels {
   };
   [[nodiscard]] objection objection_to(std::uint16_t level) const;
 
-  const seams seams_;
+  const raft_context& context_;
+  const member_tracker& members_;
   std::uint64_t led_since_ = 0; ///< tick
   term proposed_in_;
   std::uint16_t proposed_ = 0; ///< level, in that term

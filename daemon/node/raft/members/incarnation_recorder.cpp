@@ -2,6 +2,8 @@
 
 #include "consensus/raft/quorum.hpp"
 
+#include <algorithm>
+
 namespace quorumd::node {
 namespace {
 constexpr std::uint64_t patience_ticks = 50; // until what was proposed is applied
@@ -19,19 +21,26 @@ void incarnation_recorder::record() {
 }
 
 std::map<node_id, incarnation> incarnation_recorder::unrecorded() const {
-  const membership& known = seams_.state.members();
+  const membership& known = context_.state.members();
   std::map<node_id, incarnation> all;
-  if (!known.recorded(seams_.self.id)) all.emplace(seams_.self.id, seams_.self.incarnation);
-  for (const auto& [id, p] : seams_.peers)
-    if (p.up && !p.refused && raft::is_member(seams_.core.members(), id) && !known.recorded(id))
+  if (!known.recorded(context_.self())) all.emplace(context_.self(), context_.options.self.incarnation);
+  for (const auto& [id, p] : context_.peers)
+    if (p.up && !p.refused && raft::is_member(context_.core.members(), id) && !known.recorded(id))
       all.emplace(id, p.incarnation);
   return all;
 }
 
 void incarnation_recorder::record(node_id member, incarnation i) {
-  // If this node no longer leads, the next leader records it.
-  (void)seams_.log.propose(entry_kind::incarnations, membership::encode(member, i));
-  seams_.observer.incarnation_recorded(member, i);
+  propose(member, i);
+  context_.observer.incarnation_recorded(member, i);
+}
+
+void incarnation_recorder::propose(node_id member, incarnation i) {
+  const std::vector<std::byte> payload = membership::encode(member, i);
+  proposal p(arena_, payload.size(), entry_kind::incarnations);
+  std::ranges::copy(payload, p.payload().begin());
+  p.finish();
+  (void)context_.core.propose({&p, 1}); // if this node no longer leads, the next leader records it
 }
 
 } // namespace quorumd::node

@@ -1,11 +1,6 @@
 #pragma once
 
-#include "consensus/raft/core.hpp"
-#include "daemon/node/common/members/node_observer.hpp"
-#include "daemon/node/common/members/peer_map.hpp"
-#include "daemon/node/common/requests/proposer.hpp"
-#include "daemon/node/state/applier.hpp"
-#include "wire/handshake.hpp"
+#include "daemon/node/raft/raft_context.hpp"
 
 #include <cstdint>
 #include <map>
@@ -16,31 +11,23 @@ namespace quorumd::node {
 /// `membership`. Belongs to the group's loop.
 class incarnation_recorder {
  public:
-  struct seams {
-    const wire::local_identity& self;
-    const raft::core& core;
-    const applier& state;
-    const peer_map& peers;
-    proposer& log;
-    node::observer& observer;
-  };
-  explicit incarnation_recorder(const seams& s)
-      : seams_(s) {}
+  explicit incarnation_recorder(const raft_context& c)
+      : context_(c) {}
 
   /// Called a few times a second while this node leads.
   void maintain(std::uint64_t tick);
   /// Records the members that are connected now.
   void record();
   /// Tries to append an entry that changes nothing, and that every version knows.
-  void repeat_own() const {
-    (void)seams_.log.propose(entry_kind::incarnations, membership::encode(seams_.self.id, seams_.self.incarnation));
-  }
+  void repeat_own() { propose(context_.self(), context_.options.self.incarnation); }
 
  private:
   [[nodiscard]] std::map<node_id, incarnation> unrecorded() const;
   void record(node_id member, incarnation i);
+  void propose(node_id member, incarnation i);
 
-  const seams seams_;
+  const raft_context& context_;
+  chunk_arena arena_{1024};
   std::map<node_id, std::uint64_t> proposed_at_; ///< tick of the last proposal for a member
 };
 

@@ -1,35 +1,45 @@
 #pragma once
 
-#include "daemon/node/common/members/node_observer.hpp"
-#include "daemon/node/raft/members/member_admin.hpp"
+#include "daemon/node/raft/raft_context.hpp"
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 namespace quorumd::node {
 
-/// Follows changes of a group's members: which of them this node has to reach, and which are witnesses. Belongs to the
-/// group's loop.
+/// Follows changes of a group's members: who they are, which of them this node has to reach, and which are witnesses.
+/// Belongs to the group's loop.
 class member_tracker {
  public:
-  struct dependencies {
-    raft::core& core;
-    const applier& state;
-    const member_admin& admin;
-    node::observer& observer;
-  };
-  member_tracker(std::uint64_t goodbye_ticks, const dependencies& d)
-      : goodbye_ticks_(goodbye_ticks)
-      , deps_(d) {}
+  /// `logged`: the entries of kind `members` that are not applied yet.
+  member_tracker(const raft_context& c, const std::vector<entry>& logged);
 
+  /// The members by the newest entry of the log, committed or not.
+  [[nodiscard]] const roster& in_force() const { return in_force_; }
+  /// The newest members that this node has heard of. A node that joined replays older ones first.
+  [[nodiscard]] const roster& newest() const {
+    return in_force_.index < context_.options.introduced.index ? context_.options.introduced : in_force_;
+  }
+  /// These members as clients see them.
+  [[nodiscard]] client::members_reply listed(const roster& members) const;
+  /// Nothing unless this node leads.
+  [[nodiscard]] std::optional<raft::peer_progress> progress_of(node_id id) const;
+  /// A change is complete when it is applied, because only then the data directories are recorded.
+  [[nodiscard]] bool is_changing() const;
+  /// As leader: tries to begin a change.
+  void propose(const roster& next);
+
+  /// The core has other members.
+  void core_changed();
   /// Other members may be in force, or applied.
   void follow(std::uint64_t tick);
   /// Called a few times a second. True: reachable() has changed.
   [[nodiscard]] bool forget_removed(std::uint64_t tick);
 
   /// The time for a removed member to learn of its removal. It stays in the next two lists for so long.
-  [[nodiscard]] std::uint64_t goodbye_ticks() const { return goodbye_ticks_; }
+  [[nodiscard]] std::uint64_t goodbye_ticks() const { return std::uint64_t{2} * context_.options.raft.election_ticks; }
   [[nodiscard]] std::vector<wire::member> reachable() const;
   /// The members without data, by the newest entry of the log.
   [[nodiscard]] const std::vector<node_id>& witnesses() const { return witnesses_; }
@@ -40,8 +50,8 @@ class member_tracker {
     std::uint64_t until = 0; ///< tick; 0: a member
   };
 
-  const std::uint64_t goodbye_ticks_;
-  const dependencies deps_;
+  const raft_context& context_;
+  roster in_force_;
   std::map<node_id, reach> reachable_;
   std::vector<node_id> witnesses_;
   log_index told_; ///< index of the roster that the observer knows

@@ -23,22 +23,22 @@ configured_timers timers_of(const raft::options& o) {
 
 } // namespace
 
-timing_service::timing_service(const timing_options& o, const raft::options& configured, seams s)
-    : seams_(s)
-    , measures_(o.mode != client::timing_mode::fixed)
-    , tick_(configured.tick_us)
-    , estimator_(configured.self, o, timers_of(configured))
-    , now_(in_micros(s.loop.now().time_since_epoch()))
+timing_service::timing_service(const raft_context& c)
+    : context_(c)
+    , measures_(c.options.timing.mode != client::timing_mode::fixed)
+    , tick_(c.options.raft.tick_us)
+    , estimator_(c.self(), c.options.timing, timers_of(c.options.raft))
+    , now_(in_micros(c.loop.now().time_since_epoch()))
     , patience_(estimator_.patience()) {
-  seams_.transport.set_patience(leader_, patience_);
+  context_.outside.transport.set_patience(leader_, patience_);
 }
 
 bool timing_service::measures_with(node_id id) const {
-  return measures_ && knows(seams_.peers, id, wire::feature_timing);
+  return measures_ && knows(context_.peers, id, wire::feature_timing);
 }
 
 void timing_service::turn_begins(coro::duration late) {
-  now_ = in_micros(seams_.loop.now().time_since_epoch());
+  now_ = in_micros(context_.loop.now().time_since_epoch());
   estimator_.was_late(in_micros(late));
 }
 
@@ -54,7 +54,7 @@ void timing_service::heard(node_id from) {
 }
 
 void timing_service::took(node_id from, const raft::heartbeat& m) {
-  if (!measures_with(from) || m.term != seams_.core.hard().term) return;
+  if (!measures_with(from) || m.term != context_.core.hard().term) return;
   follow_core();
   estimator_.promised(from, micros(m.within_us));
 }
@@ -65,14 +65,14 @@ void timing_service::took(node_id from, const raft::heartbeat_response& m) {
 
 void timing_service::members_changed() {
   if (!measures_) return;
-  const configuration& members = seams_.core.members();
+  const configuration& members = context_.core.members();
   std::vector<node_id> voters = members.voters;
   voters.insert(voters.end(), members.outgoing.begin(), members.outgoing.end());
   estimator_.set_voters(now_, voters);
 }
 
 void timing_service::follow_core() {
-  const raft::soft_state soft = seams_.core.soft();
+  const raft::soft_state soft = context_.core.soft();
   if (measures_) estimator_.follow(now_, soft.leader, soft.term);
 }
 
@@ -81,11 +81,12 @@ void timing_service::apply() {
   const micros before = patience_;
   if (measures_ && estimator_.update(now_)) {
     patience_ = estimator_.patience();
-    seams_.core.set_timing(ticks_of(patience_), ticks_of(estimator_.heartbeat()));
+    context_.core.set_timing(ticks_of(patience_), ticks_of(estimator_.heartbeat()));
   }
-  const node_id leader = seams_.core.soft().leader;
-  if (std::exchange(leader_, leader) != leader || patience_ != before) seams_.transport.set_patience(leader, patience_);
-  if (patience_ != before) seams_.observer.patience_changed(before, report());
+  const node_id leader = context_.core.soft().leader;
+  if (std::exchange(leader_, leader) != leader || patience_ != before)
+    context_.outside.transport.set_patience(leader, patience_);
+  if (patience_ != before) context_.observer.patience_changed(before, report());
 }
 
 void timing_service::stamp(std::vector<raft::outgoing>& messages) const {

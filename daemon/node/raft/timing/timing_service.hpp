@@ -1,11 +1,7 @@
 #pragma once
 
-#include "consensus/raft/core.hpp"
-#include "coro/loop.hpp"
-#include "daemon/node/common/members/node_observer.hpp"
-#include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/raft/raft_context.hpp"
 #include "daemon/node/raft/timing/timing_estimator.hpp"
-#include "wire/peer_sender.hpp"
 
 #include <cstdint>
 #include <map>
@@ -17,14 +13,7 @@ namespace quorumd::node {
 /// core's timer and the transport's. Belongs to the group's loop.
 class timing_service {
  public:
-  struct seams {
-    const coro::loop& loop;
-    raft::core& core;
-    wire::peer_sender& transport;
-    const peer_map& peers;
-    node::observer& observer;
-  };
-  timing_service(const timing_options& o, const raft::options& configured, seams s);
+  explicit timing_service(const raft_context& c);
 
   /// The turn begins this much later than it was due.
   void turn_begins(coro::duration late);
@@ -53,7 +42,7 @@ class timing_service {
   [[nodiscard]] std::uint32_t ticks_of(micros time) const { return static_cast<std::uint32_t>(time / tick_); }
   void follow_core();
 
-  const seams seams_;
+  const raft_context& context_;
   const bool measures_;
   const micros tick_;
   timing_estimator estimator_;

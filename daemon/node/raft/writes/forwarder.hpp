@@ -1,61 +1,71 @@
 #pragma once
 
-#include "coro/clock.hpp"
-#include "coro/loop.hpp"
-#include "daemon/node/common/measuring/stage_recorder.hpp"
-#include "daemon/node/common/requests/request.hpp"
-#include "daemon/node/common/requests/request_queue.hpp"
-#include "daemon/node/common/requests/sink_set.hpp"
-#include "daemon/node/common/requests/write_failures.hpp"
-#include "daemon/node/raft/writes/forward_table.hpp"
-#include "daemon/node/raft/writes/held_answers.hpp"
-#include "wire/peer_sender.hpp"
+#include "daemon/node/common/requests/keyspace_bytes.hpp"
+#include "daemon/node/raft/raft_context.hpp"
 
-#include <cstddef>
 #include <cstdint>
+#include <deque>
+#include <map>
 
 namespace quorumd::node {
 
-/// Forwards a follower's writes to the leader, and answers them. An answer waits until this node's own state has what
-/// the answer tells of, so that the client finds its write here, too. Belongs to the group's loop.
+/// Forwards a follower's writes to the leader, and answers them. None is forwarded twice: if the stream breaks, its
+/// outcome is unknown.
+///
+/// An answer waits until this node has applied the write. So the client finds its write here, too, with a stale read or
+/// a watch. If this node lags far, the answer leaves after a while anyway. Belongs to the group's loop.
 class forwarder final : public request_queue {
  public:
-  struct seams {
-    group_id group;
-    const coro::loop& loop;
-    wire::peer_sender& transport;
-    sink_set& sinks;
-    write_failures& failures;
-    stage_recorder& stages;
-  };
-  /// `first_id` differs for each start of the node, so that a late answer to its earlier life finds no request. Answers
-  /// wait for this node's state for `held_max` at most.
-  forwarder(const seams& s, std::uint64_t first_id, coro::duration held_max);
+  explicit forwarder(const raft_context& c)
+      : context_(c)
+      , stores_(c.machine.queues())
+      , first_id_(c.first_id()) {}
 
   void forward(node_id leader, write_request r);
-  /// The leader answered.
-  void answered(node_id leader, wire::forward_reply m, const apply_queues& state);
+  /// Only the first answer of the member that was asked counts.
+  void answered(node_id leader, wire::forward_reply m);
   /// The stream to the member broke.
   void peer_lost(node_id peer);
   /// This node's state has moved.
-  void applied(const apply_queues& state) { held_.applied(state); }
+  void applied();
 
   /// Bytes of the commands that wait for the leader.
-  [[nodiscard]] std::size_t bytes() const { return sent_.bytes(); }
-  [[nodiscard]] std::size_t bytes_of(kv::keyspace_id id) const { return sent_.bytes_of(id); }
-  [[nodiscard]] std::size_t bulk_bytes() const { return sent_.bulk_bytes(); }
+  [[nodiscard]] command_bytes bytes() const { return bytes_; }
+  [[nodiscard]] std::size_t bytes_of(kv::keyspace_id id) const { return by_keyspace_.of(id); }
 
-  [[nodiscard]] std::size_t size() const override { return sent_.size() + held_.size(); }
+  [[nodiscard]] std::size_t size() const override { return size_; }
   void expire(coro::time_point now) override;
-  void end() override;
+  void end() override { expire(coro::time_point::max()); }
 
  private:
-  void answer(const forward_table::record& of, const wire::forward_reply& m);
+  struct sent_write {
+    node_id leader; ///< 0: it has ended
+    coro::time_point deadline;
+    reply_to to;
+    command_bytes bytes;
+    kv::keyspace_id keyspace;
+  };
+  struct held_answer {
+    sent_write of;
+    wire::forward_reply reply;
+  };
+  using held_answers = std::deque<held_answer>;
 
-  const seams seams_;
-  const coro::duration held_max_;
-  forward_table sent_;
-  held_answers held_;
+  [[nodiscard]] sent_write take(sent_write& w);
+  void fail(sent_write& w, request_errc why);
+  void drop_ended();
+  [[nodiscard]] bool is_applied(const held_answer& a) const;
+  void tell(const held_answer& a);
+
+  const raft_context& context_;
+  const apply_queues& stores_;
+  std::uint64_t first_id_; ///< that of the oldest write in sent_
+  std::deque<sent_write> sent_;
+  command_bytes bytes_;
+  keyspace_bytes by_keyspace_;
+  held_answers held_;                              ///< in the order of their indexes
+  std::map<kv::keyspace_id, held_answers> behind_; ///< these wait only for the queue of their keyspace
+  std::size_t size_ = 0;                           ///< sent and held
 };
 
 } // namespace quorumd::node

@@ -18,59 +18,69 @@ std::size_t payload_bytes(const write_request& r) {
 
 } // namespace
 
+write_path::write_path(const raft_context& c, feature_levels& levels)
+    : context_(c)
+    , stores_(c.machine.queues())
+    , pending_(c.machine.pending())
+    , levels_(levels)
+    , replies_(c.outside.transport, c.core, stores_)
+    , forwards_(c) {
+  c.queues.set(waits_for::leader, forwards_);
+  c.queues.set(waits_for::proposal, *this);
+}
+
 void write_path::add(write_request r) {
-  if (waiting_.size() >= limits_.waiting_max && !may_take())
-    seams_.sinks.failed(r.to, request_errc::overloaded);
+  if (waiting_.size() >= context_.options.waiting_max && !may_take())
+    context_.sinks.failed(r.to, request_errc::overloaded);
   else
     waiting_.add(std::move(r));
 }
 
-node_id reachable_leader(const raft::soft_state& s, const wire::peer_sender& transport) {
-  return s.leader && transport.connected(s.leader) ? s.leader : node_id();
+node_id write_path::reachable_leader() const {
+  const node_id leader = context_.soft.leader;
+  return leader && context_.outside.transport.connected(leader) ? leader : node_id();
 }
 
 /// Commands that are on their way to a majority and into the state, or to the leader.
-write_path::command_bytes write_path::ahead() const {
-  if (!leads()) return {.all = seams_.forwards.bytes(), .bulk = seams_.forwards.bulk_bytes()};
-  return {.all = proposed_bytes_.all + batch_bytes_.all, .bulk = proposed_bytes_.bulk + batch_bytes_.bulk};
+command_bytes write_path::ahead() const {
+  return context_.leads() ? proposed_bytes_ + batch_bytes_ : forwards_.bytes();
 }
 
 bool write_path::may_take() const {
-  if (refused_ || ahead().all >= limits_.ahead_bytes_max) return false;
-  if (leads()) return true;
-  const node_id leader = reachable_leader(seams_.soft, seams_.transport);
-  return leader && seams_.transport.writable(leader);
+  if (refused_ || ahead().all >= context_.options.ahead_bytes_max) return false;
+  if (context_.leads()) return true;
+  const node_id leader = reachable_leader();
+  return leader && context_.outside.transport.writable(leader);
 }
 
 std::uint64_t write_path::uncommitted_entries() const {
-  return seams_.core.last_index().value() - seams_.core.commit().value();
+  return context_.core.last_index().value() - context_.core.commit().value();
 }
 
 /// Until when a leader's requests wait for further ones.
 coro::time_point write_path::gathers_until() const {
-  return leads() ? merger_.until(waiting_.size()) : coro::time_point();
+  return context_.leads() ? merger_.until(waiting_.size()) : coro::time_point();
 }
 
 /// Whether there were any.
 bool write_path::forget_applied() {
   const std::size_t before = proposed_.size();
-  while (!proposed_.empty() && proposed_.front().last <= seams_.state.released()) {
+  while (!proposed_.empty() && proposed_.front().last <= stores_.released()) {
     for (const auto& [id, bytes] : proposed_.front().by_keyspace) by_keyspace_.remove(id, bytes);
-    proposed_bytes_.all -= proposed_.front().bytes.all;
-    proposed_bytes_.bulk -= proposed_.front().bytes.bulk;
-    merger_.took(seams_.loop.now() - proposed_.front().at);
+    proposed_bytes_ -= proposed_.front().bytes;
+    merger_.took(context_.loop.now() - proposed_.front().at);
     proposed_.pop_front();
   }
   return proposed_.size() != before;
 }
 
 void write_path::begin_turn() {
-  queued_before_ = seams_.state.queued_bytes();
+  queued_before_ = stores_.queued_bytes();
   forget_applied();
-  const coro::time_point now = seams_.loop.now();
-  if (leads()) merger_.look(now, waiting_.size(), uncommitted_entries());
-  const bool expects_batch = leads() && now < rhythm_.next_by();
-  seams_.core.hold_notices(expects_batch);
+  const coro::time_point now = context_.loop.now();
+  if (context_.leads()) merger_.look(now, waiting_.size(), uncommitted_entries());
+  const bool expects_batch = context_.leads() && now < rhythm_.next_by();
+  context_.core.hold_notices(expects_batch);
   notices_due_ = expects_batch ? rhythm_.next_by() : coro::time_point::max();
   gathering_ = now < gathers_until();
   if (!gathering_) waiting_.unblock();
@@ -78,24 +88,25 @@ void write_path::begin_turn() {
 
 /// The keyspace's part of ahead(), and its queue. `state` is null if it was deleted.
 std::size_t write_path::ahead_of(kv::keyspace_id id, const applier* state) const {
-  if (!seams_.state.is_shared()) return ahead().all;
-  if (!leads()) return seams_.forwards.bytes_of(id);
+  if (!stores_.is_shared()) return ahead().all;
+  if (!context_.leads()) return forwards_.bytes_of(id);
   return by_keyspace_.of(id) + (state != nullptr ? state->queued_bytes() : 0);
 }
 
 bool write_path::exceeds_uncommitted(const write_request& r) const {
-  const std::size_t uncommitted = seams_.core.uncommitted_bytes() + batch_bytes_.all;
-  return leads() && uncommitted != 0 && uncommitted + r.command.encoded_bytes() > uncommitted_bytes_max_;
+  const std::size_t uncommitted = context_.core.uncommitted_bytes() + batch_bytes_.all;
+  return context_.leads() && uncommitted != 0 &&
+         uncommitted + r.command.encoded_bytes() > context_.options.raft.uncommitted_bytes_max;
 }
 
 bool write_path::log_has_room(const write_request& r) const {
-  const applier* const state = seams_.state.find(r.keyspace);
+  const applier* const state = stores_.find(r.keyspace);
   const std::size_t own = ahead_of(r.keyspace, state);
-  if (seams_.state.is_shared() && own >= limits_.keyspace_ahead_bytes_max) return false;
+  if (stores_.is_shared() && own >= context_.options.keyspace_ahead_bytes_max) return false;
   // Only their effect shows whether the commands ahead fill the store, because they may replace or delete keys.
-  if (leads() && r.grows && state != nullptr && may_fill_up(state->store(), own)) return false;
-  if (leads() && r.grows && seams_.state.memory().may_fill_up(ahead().all)) return false;
-  return !r.bulk || ahead().bulk < limits_.bulk_ahead_bytes_max;
+  if (context_.leads() && r.grows && state != nullptr && may_fill_up(state->store(), own)) return false;
+  if (context_.leads() && r.grows && stores_.memory().may_fill_up(ahead().all)) return false;
+  return !r.bulk || ahead().bulk < context_.options.bulk_ahead_bytes_max;
 }
 
 write_request* write_path::next() {
@@ -107,23 +118,22 @@ write_request* write_path::next() {
       continue;
     }
     if (exceeds_uncommitted(*r)) return nullptr; // it keeps its turn, or smaller writes could pass it for ever
-    if (r->to.sink == nullptr || !r->to.sink->gone(r->to)) return r;
-    const write_request gone = remove();
-    seams_.failures.fail(gone.to, request_errc::timeout); // nobody hears it
+    if (!has_left(r->to)) return r;
+    context_.sinks.write_failed(remove(*r).to, request_errc::timeout); // nobody hears it
   }
   return nullptr;
 }
 
-write_request write_path::remove() {
-  write_request r = std::move(*waiting_.next());
-  waiting_.spent(payload_bytes(r) + write_cost + cost_of_room(r.to), true);
-  return r;
+write_request write_path::remove(write_request& r) {
+  write_request taken = std::move(r);
+  waiting_.spent(payload_bytes(taken) + write_cost + cost_of_room(taken.to), true);
+  return taken;
 }
 
 /// An applied command must be answered, so that its reply has room from the beginning.
 bool write_path::reserve_reply(write_request& r) const {
   if (r.to.sink == nullptr || !r.answers) return true;
-  const applier* const state = seams_.state.find(r.keyspace);
+  const applier* const state = stores_.find(r.keyspace);
   const auto room =
       room_for_reply(r.to, state != nullptr ? &state->store() : nullptr, std::as_const(r.command).payload());
   if (!room) return false;
@@ -132,18 +142,10 @@ bool write_path::reserve_reply(write_request& r) const {
   return true;
 }
 
-void write_path::take() {
-  if (!reserve_reply(*waiting_.next())) {
-    hold();
-    return;
-  }
-  write_request r = remove();
-  if (!leads()) {
-    seams_.forwards.forward(seams_.soft.leader, std::move(r));
-    return;
-  }
-  batch_bytes_.add(r.command.encoded_bytes(), r.bulk);
-  if (seams_.state.is_shared()) {
+void write_path::send_on(write_request r) {
+  if (!context_.leads()) return forwards_.forward(context_.soft.leader, std::move(r));
+  batch_bytes_ += command_bytes::of(r.command.encoded_bytes(), r.bulk);
+  if (stores_.is_shared()) {
     by_keyspace_.add(r.keyspace, r.command.encoded_bytes());
     batch_by_keyspace_.emplace_back(r.keyspace, r.command.encoded_bytes());
   }
@@ -152,18 +154,43 @@ void write_path::take() {
 
 /// Refuses the writes of the batch that the disk, the memory or the quota has no room for.
 void write_path::refuse_growth() {
-  const std::string full = seams_.wal.accepting_puts() ? seams_.state.memory().objection() : seams_.wal.space().message;
+  const std::string full =
+      context_.outside.wal.accepting_puts() ? stores_.memory().objection() : context_.outside.wal.space().message;
   std::erase_if(batch_, [&](const write_request& r) {
-    const applier* const state = seams_.state.find(r.keyspace);
+    const applier* const state = stores_.find(r.keyspace);
     if (!r.grows || state == nullptr) return false;
     const std::string why = full.empty() ? quota_objection(state->store(), payload_bytes(r), r.keyspace) : full;
     if (why.empty()) return false;
-    seams_.sinks.failed(r.to, request_errc::no_space, why);
+    context_.sinks.failed(r.to, request_errc::no_space, why);
     return true;
   });
 }
 
+/// A leader enables the features that a write needs before it takes it. False: the write waits for that, or has failed.
+bool write_path::has_its_level(write_request& r) {
+  if (r.level == 0 || (context_.leads() ? context_.state.store().level() >= r.level : levels_.leader_supports(r.level)))
+    return true;
+  const std::string why =
+      context_.leads() ? levels_.raise(r.level, context_.clock.ticks()) : levels_.why_not_at_leader(r.level);
+  if (why.empty())
+    waiting_.block();
+  else
+    context_.sinks.failed(remove(r).to, request_errc::refused, why);
+  return false;
+}
+
 void write_path::propose() {
+  begin_turn();
+  while (write_request* const r = next()) {
+    if (r->question && context_.leads())
+      context_.machine.answer_question(remove(*r));
+    else if (!has_its_level(*r))
+      continue;
+    else if (reserve_reply(*r))
+      send_on(remove(*r));
+    else
+      waiting_.block();
+  }
   if (batch_.empty()) return;
   append_batch();
   for (const auto& [id, bytes] : batch_by_keyspace_) by_keyspace_.remove(id, bytes); // if nothing was appended
@@ -173,8 +200,8 @@ void write_path::propose() {
 void write_path::append_batch() {
   batch_bytes_ = {};
   refuse_growth();
-  if (!seams_.wal.has_room()) {
-    for (const write_request& r : batch_) seams_.sinks.failed(r.to, request_errc::overloaded);
+  if (!context_.outside.wal.has_room()) {
+    for (const write_request& r : batch_) context_.sinks.failed(r.to, request_errc::overloaded);
     batch_.clear();
   }
   if (batch_.empty()) return;
@@ -182,28 +209,28 @@ void write_path::append_batch() {
   commands_.clear();
   command_bytes bytes;
   for (write_request& r : batch_) {
-    bytes.add(r.command.encoded_bytes(), r.bulk);
+    bytes += command_bytes::of(r.command.encoded_bytes(), r.bulk);
     commands_.push_back(std::move(r.command));
   }
-  const auto placed = seams_.core.propose(commands_);
+  const auto placed = context_.core.propose(commands_);
   if (placed) {
     merger_.proposed(batch_.size(), uncommitted_entries());
-    rhythm_.proposed(seams_.loop.now());
-    seams_.stages.proposed(placed->first, batch_);
+    rhythm_.proposed(context_.loop.now());
+    context_.stages.proposed(placed->first, batch_);
     log_index index = placed->first;
     for (const write_request& r : batch_) {
-      seams_.pending.push(index, placed->term, r.to, r.deadline);
+      pending_.push(index, placed->term, r.to, r.deadline);
       index = index.next();
     }
-    proposed_.push_back({seams_.core.last_index(), bytes, seams_.loop.now(), std::exchange(batch_by_keyspace_, {})});
-    proposed_bytes_.all += bytes.all;
-    proposed_bytes_.bulk += bytes.bulk;
+    proposed_.push_back(
+        {context_.core.last_index(), bytes, context_.loop.now(), std::exchange(batch_by_keyspace_, {})});
+    proposed_bytes_ += bytes;
   } else {
     for (std::size_t i = batch_.size(); i-- != 0;) { // each before the later requests of its client
       write_request& r = batch_[i];
       r.command = std::move(commands_[i]);
       if (placed.error() == raft::propose_error::too_much) {
-        seams_.sinks.failed(r.to, request_errc::overloaded);
+        context_.sinks.failed(r.to, request_errc::overloaded);
       } else { // it led when the turn began, or it is handing over
         wait_again(std::move(r));
         refused_ = true; // until retry()
@@ -221,9 +248,9 @@ void write_path::wait_again(write_request r) {
 }
 
 coro::time_point write_path::due() {
-  const bool less_ahead = forget_applied() || seams_.state.queued_bytes() < queued_before_;
+  const bool less_ahead = forget_applied() || stores_.queued_bytes() < queued_before_;
   const coro::time_point until = gathers_until();
-  if (!waiting_.empty() && seams_.loop.now() < until) return std::min(until, notices_due_);
+  if (!waiting_.empty() && context_.loop.now() < until) return std::min(until, notices_due_);
   const bool may_unblock = (less_ahead || gathering_) && waiting_.has_blocked(); // a turn that gathers unblocks none
   if (!may_take()) return notices_due_;
   const write_request* const first = waiting_.next();
@@ -231,26 +258,52 @@ coro::time_point write_path::due() {
   return more ? coro::time_point() : notices_due_;
 }
 
-void write_path::stop_leading() {
+void write_path::retry() {
+  refused_ = false;
+  context_.machine.retry_reads();
+  if (size() != 0) context_.wake.set();
+}
+
+void write_path::take(node_id from, wire::forward_request m) {
+  const reply_to to = replies_.answer_to(from, m.id);
+  const bool is_ours = m.group == context_.options.raft.group;
+  auto r = is_ours ? forwarded_write(std::move(m), to, context_.loop.now()) : std::nullopt;
+  if (!r) return context_.sinks.failed(to, request_errc::invalid);
+  // Writes that were on their way during a hand-over go on to the next leader. Later, the member may ask another one.
+  if (!context_.leads() && !passes_on()) return context_.sinks.failed(to, request_errc::not_leader);
+  context_.machine.admit(std::move(*r));
+}
+
+void write_path::take(node_id from, wire::forward_reply m) {
+  context_.core.learn_commit(m.applied, m.applied_term);
+  replies_.leader_applied(m.applied, m.applied_term);
+  if (m.error == request_errc::invalid && m.text.empty()) { // this node found it valid before it forwarded it
+    m.error = request_errc::refused;
+    m.text = context_.peers[from].name + " runs a version that does not know this request: upgrade it first";
+  }
+  forwards_.answered(from, std::move(m));
+}
+
+void write_path::stop_leading(coro::duration passes_on_for) {
+  passes_on_until_ = context_.loop.now() + passes_on_for;
   proposed_.clear(); // whether they will be applied or not
   proposed_bytes_ = {};
   by_keyspace_ = {};
 }
 
 void write_path::expire(coro::time_point now) {
-  const bool led = leads() || reachable_leader(seams_.soft, seams_.transport);
+  const bool led = context_.leads() || reachable_leader();
   const request_errc why = led ? request_errc::timeout : request_errc::no_quorum;
   waiting_.erase_if([&](const write_request& r) {
-    const bool gone = r.to.sink != nullptr && r.to.sink->gone(r.to);
-    if (!gone && (led ? r.deadline : std::min(r.leader_by, r.deadline)) > now) return false;
-    seams_.failures.fail(r.to, why);
+    if (!has_left(r.to) && (led ? r.deadline : std::min(r.leader_by, r.deadline)) > now) return false;
+    context_.sinks.write_failed(r.to, why);
     return true;
   });
 }
 
 void write_path::refuse(request_errc why, std::string_view detail) {
   waiting_.erase_if([&](const write_request& r) {
-    seams_.failures.fail(r.to, why, detail);
+    context_.sinks.write_failed(r.to, why, detail);
     return true;
   });
 }

@@ -1,5 +1,5 @@
+#include "daemon/node/control/members/group_members.hpp"
 #include "daemon/node/control/peer_switch.hpp"
-#include "daemon/node/raft/members/group_members.hpp"
 
 #include <doctest/doctest.h>
 

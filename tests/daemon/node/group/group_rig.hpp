@@ -65,8 +65,7 @@ class arrival_order final : public ordering {
   }
   std::uint32_t begin_turn() override { return context_.clock.count(); }
 
-  bool propose(std::span<const kv::command>) override { return false; }
-  bool propose(entry_kind, std::span<const std::byte>) override { return false; }
+  bool propose_for(kv::keyspace_id, std::span<const kv::command>) override { return false; }
   std::string raise_level(std::uint16_t) override { return "levels are fixed"; }
   void save_commit() override { machine_.state_to_change().commit_saved(last_); }
   void applied() override {}

@@ -1,7 +1,6 @@
 #include "daemon/node/raft/log_driver.hpp"
 
-#include "tests/consensus/storage/wal_rig.hpp"
-#include "tests/daemon/node/node_world.hpp"
+#include "tests/daemon/node/raft_world.hpp"
 
 #include <string>
 #include <variant>
@@ -10,33 +9,14 @@
 namespace quorumd::node::test {
 namespace {
 
-struct fatal_note final : coro::fatal_hook {
-  void fatal(coro::fatal_cause cause, const std::string&) override { causes.push_back(cause); }
-  std::vector<coro::fatal_cause> causes;
-};
-
 /// A follower whose log writes when the test says so.
-struct driver_rig {
-  testing::memory_files disk;
-  std::unique_ptr<storage::test::running_wal> log = storage::test::start_wal(disk, 1);
-  raft::core core{{.self = n1}, core_world::initial({.voters = {n1, n2}})};
-  fake_transport transport;
+struct driver_rig : raft_world {
+  driver_rig()
+      : raft_world({.members = {.voters = {n1, n2}}}) {}
+
   std::vector<node_id> witnesses;
-  stage_recorder stages{log->loop};
-  snapshot_pace pace{log->loop, [] { return false; }, 0};
-  coro::event wake{log->loop};
-  fatal_note fatal;
-  log_driver driver{{.group = g1,
-                     .loop = log->loop,
-                     .wal = **log,
-                     .core = core,
-                     .transport = transport,
-                     .witnesses = witnesses,
-                     .stages = stages,
-                     .pace = pace,
-                     .wake = wake,
-                     .tasks = log->tasks,
-                     .fatal = fatal}};
+  snapshot_pace pace{loop, [] { return false; }, 0};
+  log_driver driver{context, witnesses, pace};
 
   /// The leader appends an entry: the acknowledgement depends on the write.
   raft::ready append() {
@@ -83,8 +63,8 @@ TEST_CASE("log driver: a message that depends on a write leaves when the write i
   const raft::write_number number = out.number;
   r.driver.persist(out);
   CHECK(r.acknowledged() == 0);
-  r.log->pump();
-  REQUIRE(r.log->done.persisted[g1] == number);
+  r.wal->pump();
+  REQUIRE(r.wal->done.persisted[g1] == number);
   r.driver.persisted(number);
   CHECK(r.acknowledged() == 1);
   CHECK(r.core.persisted_index() == log_index(1));
@@ -94,7 +74,7 @@ TEST_CASE("log driver: a log that cannot be written ends the node, with the righ
   driver_rig r;
   r.driver.failed(storage::error(storage::error_code::io, "/data/wal/1.log", "no more"));
   r.driver.failed(storage::error(storage::error_code::corrupt, "/data/wal/1.log", "damaged"));
-  CHECK(r.fatal.causes == std::vector{coro::fatal_cause::disk, coro::fatal_cause::corruption});
+  CHECK(r.ended.causes == std::vector{coro::fatal_cause::disk, coro::fatal_cause::corruption});
 }
 
 TEST_CASE("witness: commands are taken out of its appends, and nothing else") {

@@ -17,8 +17,8 @@ namespace {
 
 struct machine final : observer {
   std::vector<log_index> seen;
-  pending_table pending{[](const pending_table::record&, request_errc) {}};
   sink_set sinks;
+  pending_table pending{sinks};
   chunk_arena arena;
   applier state;
 

@@ -1,5 +1,7 @@
 #include "daemon/node/common/requests/pending_table.hpp"
 
+#include "tests/daemon/node/failure_sink.hpp"
+
 #include <doctest/doctest.h>
 
 #include <utility>
@@ -13,11 +15,12 @@ namespace {
 
 struct pending_rig {
   std::vector<std::pair<std::uint64_t, request_errc>> failed;
-  pending_table pending{
-      [this](const pending_table::record& r, request_errc why) { failed.emplace_back(r.to.id, why); }};
+  node::test::failure_sink client{&failed};
+  node::sink_set sinks;
+  pending_table pending{sinks};
 
   void push(std::uint64_t index, std::uint64_t of_term, std::uint64_t id, int deadline_ms = 1000) {
-    pending.push(log_index(index), term(of_term), {.sink = nullptr, .id = id}, at(deadline_ms));
+    pending.push(log_index(index), term(of_term), {.sink = &client, .id = id}, at(deadline_ms));
   }
   static coro::time_point at(int ms) { return coro::time_point(std::chrono::milliseconds(ms)); }
 };

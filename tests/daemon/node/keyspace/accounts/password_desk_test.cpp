@@ -14,10 +14,11 @@ struct desk_rig : state_world, password_hasher, closed_entry {
   std::deque<std::function<void()>> hashing;
   std::vector<audit_record> records;
   std::size_t threads = 1;
+  keyspace_context context{turns, state, ready, no_leader, *this};
   password_desk desk;
 
   explicit desk_rig(const password_desk::options& o = {.waiting_max = 40})
-      : desk(o, this, {loop, accounts.guard(), sinks, wake, *this}) {
+      : desk(o, this, context, accounts.guard()) {
     apply(kv::auth_command{kv::add_user{"root", "right"}});
     apply(kv::auth_command{kv::grant_role{"root", "root"}});
     apply(kv::auth_command{kv::enable_auth{}});

@@ -30,11 +30,18 @@ struct state {
   }
 };
 
+struct shared_time final : coro::clock {
+  explicit shared_time(const coro::time_point& t)
+      : time(t) {}
+  [[nodiscard]] coro::time_point now() const override { return time; }
+  const coro::time_point& time;
+};
+
 struct leader {
   leader(state& s, coro::time_point& time, lease_keeper::options o = {})
       : of(s)
       , now(time)
-      , keeper(o, [this] { return now; }) {
+      , keeper(o, clock) {
     keeper.attach(of.store);
     keeper.lead();
     (void)keeper.changed();
@@ -63,6 +70,7 @@ struct leader {
 
   state& of;
   coro::time_point& now;
+  shared_time clock{now};
   lease_keeper keeper;
 };
 

@@ -12,7 +12,8 @@ using namespace std::chrono_literals;
 struct lease_rig : state_world {
   fake_log log{*this};
   client_sink client;
-  lease_service leases{{.loop = loop, .log = log, .sinks = sinks, .stages = stages, .wake = wake}, {}, 10ms};
+  keyspace_context context{turns, state, ready, log, no_entry};
+  lease_service leases{context, {}};
 
   lease_rig() {
     apply(kv::raise_level{kv::lease_level});

@@ -14,18 +14,12 @@ using namespace std::chrono_literals;
 struct path_rig : state_world {
   fake_log log{*this};
   client_sink client;
-  lease_service leases{{.loop = loop, .log = log, .sinks = sinks, .stages = stages, .wake = wake}, {}, 10ms};
+  keyspace_context context{turns, state, ready, log, no_entry};
+  lease_service leases{context, {}};
   read_path reads;
 
   explicit path_rig(std::uint64_t recovered = 0, std::size_t slice_cost = 256)
-      : reads({.loop = loop,
-               .state = state,
-               .accounts = accounts,
-               .leases = leases,
-               .sinks = sinks,
-               .stages = stages,
-               .wake = wake},
-              log_index(recovered), slice_cost, {}) {
+      : reads(context, accounts, leases, log_index(recovered), slice_cost, {}) {
     leases.attach(state.store());
   }
   ~path_rig() override {
@@ -54,8 +48,8 @@ TEST_CASE("read path: a linearizable read waits for its index, and until that is
   r.add(r.request(1));
   CHECK(r.serve().empty());
   REQUIRE(r.reads.queue().has_gathered());
-  const std::uint64_t number = r.reads.queue().ask({});
-  r.reads.queue().answered(number, log_index(2), r.state.applied(), {});
+  r.reads.queue().ask(1, {});
+  r.reads.confirmed(1, log_index(2), {});
   CHECK(r.serve().empty());
   r.apply(kv::put{.key = "key", .value = "1"});
   r.apply(kv::put{.key = "key", .value = "2"});

@@ -1,5 +1,5 @@
 #include "daemon/node/keyspace/reads/read_queue.hpp"
-#include "tests/support/planted_bug.hpp"
+#include "tests/daemon/node/failure_sink.hpp"
 
 #include <doctest/doctest.h>
 
@@ -12,14 +12,25 @@ using node::request_errc;
 namespace {
 
 struct read_rig {
-  std::vector<std::uint64_t> served;
   std::vector<std::pair<std::uint64_t, request_errc>> failed;
-  read_queue reads{[this](const node::read_request& r, request_errc why) { failed.emplace_back(r.to.id, why); },
-                   [this](node::read_request r) { served.push_back(r.to.id); }};
+  node::test::failure_sink client{&failed};
+  node::sink_set sinks;
+  read_queue reads{sinks};
+  std::uint64_t round = 0;
+
+  std::uint64_t ask(coro::boot_point now) {
+    reads.ask(++round, now);
+    return round;
+  }
+  std::vector<std::uint64_t> served() {
+    std::vector<std::uint64_t> ids;
+    for (const node::read_request& r : reads.released()) ids.push_back(r.to.id);
+    return ids;
+  }
 
   void add(std::uint64_t id, int deadline_ms = 1000) {
     node::read_request r;
-    r.to.id = id;
+    r.to = {.sink = &client, .id = id};
     r.deadline = coro::time_point(std::chrono::milliseconds(deadline_ms));
     reads.add(std::move(r));
   }
@@ -36,13 +47,13 @@ TEST_CASE("reads of one turn share a round and wait for the applied index") {
   read_rig q;
   q.add(1);
   q.add(2);
-  const auto c = q.reads.ask(at(0));
+  const auto c = q.ask(at(0));
   q.reads.answered(c, log_index(10), log_index(9), at(5));
-  CHECK(q.served.empty());
+  CHECK(q.served().empty());
   q.reads.applied(log_index(9));
-  CHECK(q.served.empty());
+  CHECK(q.served().empty());
   q.reads.applied(log_index(10));
-  CHECK(q.served == std::vector<std::uint64_t>{1, 2});
+  CHECK(q.served() == std::vector<std::uint64_t>{1, 2});
   CHECK(q.reads.size() == 0);
 }
 
@@ -50,17 +61,16 @@ TEST_CASE("reads of one turn share a round and wait for the applied index") {
 TEST_CASE("answers find their batch by its number, in any order") {
   read_rig q;
   q.add(1);
-  const auto first = q.reads.ask(at(0));
+  const auto first = q.ask(at(0));
   q.add(2);
-  const auto second = q.reads.ask(at(0));
-  CHECK(first != second);
+  const auto second = q.ask(at(0));
   q.reads.answered(second + 1, log_index(1), log_index(5), at(5));
-  CHECK(q.served.empty());
+  CHECK(q.served().empty());
   q.reads.answered(second, log_index(3), log_index(5), at(5));
   q.reads.answered(second, log_index(3), log_index(5), at(5));
-  CHECK(q.served == std::vector<std::uint64_t>{2});
+  CHECK(q.served() == std::vector<std::uint64_t>{2});
   q.reads.answered(first, log_index(3), log_index(5), at(5));
-  CHECK(q.served == std::vector<std::uint64_t>{2, 1});
+  CHECK(q.served() == std::vector<std::uint64_t>{2, 1});
 }
 
 // No leader could confirm the index. The reads get a new number and are repeated until their deadline.
@@ -68,25 +78,24 @@ TEST_CASE("a refused read is repeated, and fails with no quorum at its deadline"
   read_rig q;
   q.add(1, 100);
   q.add(2, 1000);
-  q.reads.answered(q.reads.ask(at(0)), std::nullopt, log_index(1), at(5));
-  CHECK(q.served.empty());
+  q.reads.answered(q.ask(at(0)), std::nullopt, log_index(1), at(5));
+  CHECK(q.served().empty());
   q.reads.expire(coro::time_point(std::chrono::milliseconds(200)));
   CHECK(q.failed == std::vector<std::pair<std::uint64_t, request_errc>>{{1, request_errc::no_quorum}});
   CHECK_FALSE(q.reads.has_gathered());
   q.reads.retry();
   REQUIRE(q.reads.has_gathered());
-  q.reads.answered(q.reads.ask(at(0)), log_index(1), log_index(1), at(5));
-  CHECK(q.served == std::vector<std::uint64_t>{2});
+  q.reads.answered(q.ask(at(0)), log_index(1), log_index(1), at(5));
+  CHECK(q.served() == std::vector<std::uint64_t>{2});
 }
 
 // When the node stops, every read is answered, whatever its stage.
 TEST_CASE("clear answers reads in every stage") {
   read_rig q;
   q.add(1);
-  q.reads.answered(q.reads.ask(at(0)), log_index(10), log_index(1), at(5));
+  q.reads.answered(q.ask(at(0)), log_index(10), log_index(1), at(5));
   q.add(2);
-  const auto asked = q.reads.ask(at(0));
-  CHECK(asked != 0);
+  q.ask(at(0));
   q.add(3);
   q.reads.clear(request_errc::shutting_down);
   CHECK(q.failed.size() == 3);
@@ -99,9 +108,9 @@ TEST_CASE("the time of a read's request shows how old the state can be") {
   read_rig q;
   CHECK_FALSE(q.reads.has_all_since(at(0)));
   q.add(1);
-  const auto early = q.reads.ask(at(10));
+  const auto early = q.ask(at(10));
   q.add(2);
-  const auto late = q.reads.ask(at(20));
+  const auto late = q.ask(at(20));
   q.reads.answered(late, log_index(9), log_index(8), at(30));
   CHECK_FALSE(q.reads.has_all_since(at(10)));
   q.reads.applied(log_index(9));
@@ -111,15 +120,6 @@ TEST_CASE("the time of a read's request shows how old the state can be") {
   CHECK(q.reads.has_all_since(at(20)));
   CHECK_FALSE(q.reads.has_all_since(at(21)));
   q.add(3);
-  q.reads.answered(q.reads.ask(at(50)), std::nullopt, log_index(9), at(60));
+  q.reads.answered(q.ask(at(50)), std::nullopt, log_index(9), at(60));
   CHECK_FALSE(q.reads.has_all_since(at(21)));
-}
-
-// The simulator finds this deliberate bug.
-TEST_CASE("a deliberate bug counts the age from the answer") {
-  const planted_bug planted(bug::age_by_answer);
-  read_queue reads([](const node::read_request&, request_errc) {}, [](node::read_request) {});
-  reads.add({});
-  reads.answered(reads.ask(at(10)), log_index(1), log_index(1), at(30));
-  CHECK(reads.has_all_since(at(30)));
 }

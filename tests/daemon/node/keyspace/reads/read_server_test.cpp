@@ -1,5 +1,7 @@
 #include "daemon/node/keyspace/reads/read_server.hpp"
 
+#include "tests/daemon/node/failure_sink.hpp"
+
 #include <doctest/doctest.h>
 
 #include <map>
@@ -16,13 +18,9 @@ using node::request_errc;
 namespace {
 
 /// A client whose free room the test controls.
-struct asker final : node::reply_sink {
+struct asker final : node::test::failure_sink {
   bool room = true;
   bool left = false;
-  void wrote(const reply_to&, const kv::result<kv::reply>&) override {}
-  void ranged(const reply_to&, const kv::result<kv::range_reply>&) override {}
-  void failed(const reply_to&, request_errc, std::string_view) override {}
-  void flush() override {}
   [[nodiscard]] bool has_room(const reply_to&) const override { return room; }
   [[nodiscard]] bool gone(const reply_to&) const override { return left; }
 };
@@ -32,17 +30,22 @@ struct rig {
   std::vector<std::pair<std::uint64_t, request_errc>> failed;
   int slices_of_each = 1; ///< for ranges; a single key needs one
   std::map<std::uint64_t, int> slices;
-  read_server reads{[this](read_request& r) {
-                      const bool last = ++slices[r.to.id] == slices_of_each || r.range.range_end.empty();
-                      if (last) done.push_back(r.to.id);
-                      return read_server::slice{.bytes = 1000, .done = last};
-                    },
-                    [this](const read_request& r, request_errc why) { failed.emplace_back(r.to.id, why); }};
+  node::sink_set sinks;
+  read_server reads{sinks};
 
+  bool serve_one() {
+    read_request* const r = reads.next();
+    if (r == nullptr) return false;
+    const bool last = ++slices[r->to.id] == slices_of_each || r->range.range_end.empty();
+    if (last) done.push_back(r->to.id);
+    reads.served(*r, {.bytes = 1000, .done = last});
+    return true;
+  }
   void add(asker& c, std::uint64_t id, bool count_only = false, int deadline_ms = 1000, bool one_key = false) {
     read_request r;
     r.range.key = "k";
     if (!one_key) r.range.range_end = "l";
+    c.failures = &failed;
     r.to.sink = &c;
     r.to.id = id;
     r.range.count_only = count_only;
@@ -50,7 +53,8 @@ struct rig {
     reads.add(std::move(r));
   }
   void serve_all() {
-    reads.serve([] { return true; });
+    while (serve_one()) {
+    }
   }
 };
 
@@ -107,7 +111,7 @@ TEST_CASE("nothing is read for a disconnected client") {
   full.room = false;
   r.add(full, 1);
   r.add(quick, 2);
-  r.reads.serve([] { return false; });
+  r.serve_one();
   r.add(quick, 3);
   full.left = quick.left = true;
   r.serve_all();
@@ -123,7 +127,7 @@ TEST_CASE("reads in slices take turns within a limit") {
   r.slices_of_each = 200;
   std::vector<asker> clients(read_server::begun_max + 4);
   for (std::size_t i = 0; i < clients.size(); ++i) r.add(clients[i], i);
-  for (int i = 0; i < 10'000 && r.done.empty(); ++i) r.reads.serve([] { return false; });
+  for (int i = 0; i < 10'000 && r.done.empty(); ++i) r.serve_one();
   CHECK(r.slices.size() == read_server::begun_max);
   r.serve_all();
   CHECK(r.done.size() == clients.size());
@@ -136,10 +140,10 @@ TEST_CASE("a read of one key does not wait for long reads") {
   r.slices_of_each = 1'000'000;
   std::vector<asker> clients(2 * read_server::begun_max);
   for (std::size_t i = 0; i < clients.size(); ++i) r.add(clients[i], i);
-  for (std::size_t i = 0; i < 100 * clients.size(); ++i) r.reads.serve([] { return false; });
+  for (std::size_t i = 0; i < 100 * clients.size(); ++i) r.serve_one();
   asker quick;
   r.add(quick, 100, false, 1000, true);
-  for (std::size_t i = 0; i < 100 * clients.size() && r.done.empty(); ++i) r.reads.serve([] { return false; });
+  for (std::size_t i = 0; i < 100 * clients.size() && r.done.empty(); ++i) r.serve_one();
   CHECK(r.done == std::vector<std::uint64_t>{100});
 }
 
@@ -149,14 +153,14 @@ TEST_CASE("a cancelled read frees its place") {
   r.slices_of_each = 1'000'000;
   std::vector<asker> clients(read_server::begun_max);
   for (std::size_t i = 0; i < clients.size(); ++i) r.add(clients[i], i);
-  for (std::size_t i = 0; i < 100 * clients.size(); ++i) r.reads.serve([] { return false; });
+  for (std::size_t i = 0; i < 100 * clients.size(); ++i) r.serve_one();
   r.slices_of_each = 1;
   asker late;
   r.add(late, 100);
-  r.reads.serve([] { return false; });
+  r.serve_one();
   clients[0].left = true;
   r.reads.expire(server_time(1));
-  for (std::size_t i = 0; i < 200 * clients.size() && r.done.empty(); ++i) r.reads.serve([] { return false; });
+  for (std::size_t i = 0; i < 200 * clients.size() && r.done.empty(); ++i) r.serve_one();
   CHECK(r.done == std::vector<std::uint64_t>{100});
   r.reads.clear(request_errc::shutting_down);
   CHECK(r.failed.size() == clients.size());

@@ -8,8 +8,7 @@ namespace quorumd::node::test {
 namespace {
 
 struct level_rig : members_world {
-  feature_levels levels{
-      {.self = n1, .core = core, .soft = soft, .state = state, .members = admin, .peers = peers, .log = log}};
+  feature_levels levels{context, tracker};
   level_rig() {
     lead();
     levels.began_to_lead(0);

@@ -13,18 +13,19 @@ TEST_CASE("incarnation recorder: records the first data directory of each connec
     void incarnation_recorded(node_id id, incarnation i) override { told[id] = i; }
   } r;
   r.lead();
+  const log_index before = r.core.last_index();
   r.meet(n2, 0, incarnation(22));
   r.meet(n3, 0, incarnation(33)); // no member
   r.incarnations.maintain(100);
   CHECK(r.told == std::map<node_id, incarnation>{{n1, incarnation(11)}, {n2, incarnation(22)}});
-  CHECK(r.log.entries.size() == 2);
+  CHECK(r.core.last_index() == before + 2);
   r.incarnations.maintain(120); // the entries may be on their way
-  CHECK(r.log.entries.size() == 2);
-  r.log.commit();
+  CHECK(r.core.last_index() == before + 2);
+  r.settle();
   CHECK(r.state.members().recorded(n2) == incarnation(22));
   r.meet(n2, 0, incarnation(23));
   r.incarnations.maintain(200);
-  CHECK(r.log.entries.empty());
+  CHECK(r.core.last_index() == before + 2);
 }
 
 } // namespace quorumd::node::test

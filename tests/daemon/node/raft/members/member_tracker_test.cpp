@@ -10,7 +10,7 @@ namespace quorumd::node::test {
 namespace {
 
 struct tracker_rig : members_world {
-  member_tracker tracker{60, {core, state, admin, *this}};
+  tracker_rig() { options.raft.election_ticks = 30; }
 
   [[nodiscard]] std::vector<std::string> reachable() const {
     std::vector<std::string> names;
@@ -21,7 +21,7 @@ struct tracker_rig : members_world {
   void change(const roster& to) {
     REQUIRE(core.change_members(to.members, encode_details(to.records)).has_value());
     settle();
-    admin.members_changed();
+    tracker.core_changed();
   }
 };
 
@@ -53,6 +53,7 @@ TEST_CASE("member admin: a committed change succeeds although a snapshot and an 
                    [&](const member_answer& a) { outcome = a.error; });
   });
   r.settle();
+  r.tracker.core_changed();
   r.admin.members_changed();
   const log_index last = r.core.last_index();
   const term led = r.core.soft().term;
@@ -60,7 +61,7 @@ TEST_CASE("member admin: a committed change succeeds although a snapshot and an 
   r.core.step(n2, raft::heartbeat{.term = led.next()});
   REQUIRE(r.core.first_index() > last);
   REQUIRE(r.core.soft().term > led);
-  r.admin.maintain(r.time.now());
+  r.admin.maintain(r.time.now(), 0);
   CHECK(outcome == request_errc::none);
 }
 

@@ -1,5 +1,6 @@
 #include "daemon/node/raft/timing/timing_service.hpp"
-#include "tests/daemon/node/node_world.hpp"
+
+#include "tests/daemon/node/raft_world.hpp"
 
 #include <doctest/doctest.h>
 
@@ -12,7 +13,7 @@ namespace {
 using namespace std::chrono_literals;
 
 /// n1 follows n2. Its own heartbeats would be slower than the least patience.
-struct timed_follower : coro::test::manual, observer {
+struct timed_follower : raft_world {
   static raft::options slow_timers() {
     raft::options o;
     o.self = n1;
@@ -20,15 +21,14 @@ struct timed_follower : coro::test::manual, observer {
     o.heartbeat_ticks = 20;
     return o;
   }
-  static raft::initial_state three_voters() {
-    raft::initial_state s;
-    s.start.members.voters = {n1, n2, n3};
-    return s;
-  }
 
+  const raft_context& with_mode(client::timing_mode mode) {
+    options.timing = {.mode = mode, .minute = 600ms};
+    return context;
+  }
   timed_follower(client::timing_mode mode, std::uint64_t features)
-      : service({.mode = mode, .minute = 600ms}, slow_timers(),
-                {.loop = loop, .core = core, .transport = transport, .peers = peers, .observer = *this}) {
+      : raft_world({.members = {.voters = {n1, n2, n3}}}, slow_timers())
+      , service(with_mode(mode)) {
     peers[n2].up = true;
     peers[n2].features = features;
     const raft::heartbeat beat{.term = term(1), .commit = {}, .within_us = 10'000};
@@ -48,9 +48,6 @@ struct timed_follower : coro::test::manual, observer {
     return micros(std::get<raft::heartbeat_response>(answers[0].message).patience_us);
   }
 
-  raft::core core{slow_timers(), three_voters()};
-  fake_transport transport;
-  peer_map peers;
   micros logged{};
   timing_service service;
 };

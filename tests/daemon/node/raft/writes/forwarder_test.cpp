@@ -1,6 +1,6 @@
 #include "daemon/node/raft/writes/forwarder.hpp"
 
-#include "tests/daemon/node/node_world.hpp"
+#include "tests/daemon/node/raft_world.hpp"
 
 #include <chrono>
 
@@ -9,15 +9,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-struct forward_rig : state_world {
-  fake_transport transport;
+struct forward_rig : raft_world {
+  forward_rig() { options.answers_held_max = 500ms; }
+
   client_sink client;
-  std::uint64_t failures_counted = 0;
-  write_failures failures{sinks, failures_counted};
-  forwarder forwards{
-      {.group = g1, .loop = loop, .transport = transport, .sinks = sinks, .failures = failures, .stages = stages},
-      100,
-      500ms};
+  forwarder forwards{context};
 
   /// Forwards a put to n2, and returns the number under which n2 answers it.
   std::uint64_t put(std::uint64_t id, coro::duration patience = 1s) {
@@ -27,9 +23,9 @@ struct forward_rig : state_world {
     const auto sent = transport.take<wire::forward_request>();
     return sent.empty() ? 0 : sent.front().id;
   }
-  const apply_queues& state_at(std::uint64_t index) {
+  void apply_to(std::uint64_t index) {
     if (state.applied() < log_index(index)) state.store().skip(log_index(index));
-    return queues;
+    forwards.applied();
   }
   wire::forward_reply done(std::uint64_t id, std::uint64_t applied) {
     return {.id = id,
@@ -47,20 +43,20 @@ struct forward_rig : state_world {
 TEST_CASE("forwarder: an answer waits until this node has applied what it tells of") {
   forward_rig r;
   const std::uint64_t id = r.put(1);
-  REQUIRE(id >= 100);
-  r.forwards.answered(n2, r.done(id, 7), r.state_at(5));
+  REQUIRE(id == r.context.first_id());
+  r.forwards.answered(n2, r.done(id, 7));
   CHECK(r.client.heard().empty());
   CHECK(r.forwards.size() == 1);
-  r.forwards.applied(r.state_at(6));
+  r.apply_to(6);
   CHECK(r.client.heard().empty());
-  r.forwards.applied(r.state_at(7));
+  r.apply_to(7);
   CHECK(r.client.heard() == answers{"wrote 1"});
   CHECK(r.forwards.size() == 0);
 }
 
 TEST_CASE("forwarder: an answer does not wait for ever for a node that lags") {
   forward_rig r;
-  r.forwards.answered(n2, r.done(r.put(1), 7), r.state_at(5));
+  r.forwards.answered(n2, r.done(r.put(1), 7));
   r.forwards.expire(r.time.now() + 499ms);
   CHECK(r.client.heard().empty());
   r.forwards.expire(r.time.now() + 500ms);
@@ -79,6 +75,25 @@ TEST_CASE("forwarder: the outcome is unknown if the stream breaks or the time is
   r.forwards.peer_lost(n2);
   CHECK(r.client.heard() == answers{failure(1, request_errc::unknown)});
   CHECK(r.failures_counted == 2);
+  CHECK(r.forwards.bytes().all == 0);
+}
+
+TEST_CASE("forwarder: answers come in any order, and only the asked member may answer, once and in time") {
+  forward_rig r;
+  const std::uint64_t first = r.put(1);
+  const std::size_t each = r.forwards.bytes().all;
+  const std::uint64_t second = r.put(2);
+  const std::uint64_t late = r.put(3, 10ms);
+  REQUIRE(each != 0);
+  r.forwards.answered(n3, r.done(first, 0));
+  for (const std::uint64_t id : {first - 1, late + 1, second, second}) r.forwards.answered(n2, r.done(id, 0));
+  CHECK(r.client.heard() == answers{"wrote 2"});
+  CHECK(r.forwards.bytes().all == 2 * each);
+  r.forwards.expire(r.time.now() + 10ms);
+  CHECK(r.forwards.bytes_of({}) == each);
+  for (const std::uint64_t id : {late, first}) r.forwards.answered(n2, r.done(id, 0));
+  CHECK(r.client.heard() == answers{failure(3, request_errc::unknown), "wrote 1"});
+  CHECK(r.forwards.size() == 0);
 }
 
 TEST_CASE("forwarder: refusals of the leader reach the client at once") {
@@ -86,7 +101,7 @@ TEST_CASE("forwarder: refusals of the leader reach the client at once") {
   wire::forward_reply no = r.done(r.put(1), 9);
   no.error = request_errc::no_space;
   no.text = "full";
-  r.forwards.answered(n2, std::move(no), r.state_at(5));
+  r.forwards.answered(n2, std::move(no));
   CHECK(r.client.heard() == answers{failure(1, request_errc::no_space, "full")});
   CHECK(r.failures_counted == 0); // the client's own doing
 }
@@ -99,7 +114,7 @@ TEST_CASE("forwarder: a write whose time is up is not sent") {
 
 TEST_CASE("forwarder: everything is answered at the end") {
   forward_rig r;
-  r.forwards.answered(n2, r.done(r.put(1), 7), r.state_at(5));
+  r.forwards.answered(n2, r.done(r.put(1), 7));
   r.put(2);
   r.forwards.end();
   CHECK(r.client.heard() == answers{failure(2, request_errc::unknown), "wrote 1"});
@@ -110,7 +125,7 @@ TEST_CASE("forwarder: a leader's word that it stops does not make this node say 
   forward_rig r;
   wire::forward_reply no = r.done(r.put(1), 9);
   no.error = request_errc::shutting_down;
-  r.forwards.answered(n2, std::move(no), r.state_at(5));
+  r.forwards.answered(n2, std::move(no));
   CHECK(r.client.heard() == answers{failure(1, request_errc::not_applied)});
 }
 

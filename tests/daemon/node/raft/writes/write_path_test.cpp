@@ -1,7 +1,7 @@
 #include "daemon/node/raft/writes/write_path.hpp"
 
 #include "tests/consensus/storage/wal_rig.hpp"
-#include "tests/daemon/node/node_world.hpp"
+#include "tests/daemon/node/raft_world.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -13,33 +13,18 @@ namespace {
 using namespace std::chrono_literals;
 
 /// The writes of one node. It leads alone after lead(); before, n2 leads if `soft` says so.
-struct write_rig : core_world {
-  testing::memory_files disk;
-  std::unique_ptr<storage::test::running_wal> log = storage::test::start_wal(disk, 1);
-  fake_transport transport;
+struct write_rig : raft_world {
   client_sink client;
   store_quota quota{state, *this};
-  std::uint64_t failures_counted = 0;
-  write_failures failures{sinks, failures_counted};
-  forwarder forwards{
-      {.group = g1, .loop = loop, .transport = transport, .sinks = sinks, .failures = failures, .stages = stages},
-      1,
-      1s};
-  write_path writes;
+  member_tracker tracker{context, {}};
+  feature_levels levels{context, tracker};
+  write_path writes{context, levels};
 
-  explicit write_rig(const write_limits& limits = {}, std::size_t uncommitted_bytes_max = std::size_t{64} * 1024 * 1024)
-      : writes({.loop = loop,
-                .core = core,
-                .soft = soft,
-                .wal = **log,
-                .transport = transport,
-                .state = queues,
-                .pending = pending,
-                .forwards = forwards,
-                .sinks = sinks,
-                .failures = failures,
-                .stages = stages},
-               limits, uncommitted_bytes_max) {}
+  explicit write_rig(const write_limits& limits = {},
+                     std::size_t uncommitted_bytes_max = std::size_t{64} * 1024 * 1024) {
+    static_cast<write_limits&>(options) = limits;
+    options.raft.uncommitted_bytes_max = uncommitted_bytes_max;
+  }
 
   void put(std::uint64_t id, const std::string& value = "value", std::uint32_t slot = 0,
            const std::string& key = "key") {
@@ -47,13 +32,11 @@ struct write_rig : core_world {
                 .deadline = time.now() + 1s,
                 .command = kv::encode_command(arena, kv::put{.key = key, .value = value})});
   }
-  /// Takes what next() gives, and proposes it.
+  /// Returns how many writes have left the queue.
   std::size_t turn() {
-    std::size_t n = 0;
-    writes.begin_turn();
-    for (; writes.next() != nullptr; ++n) writes.take();
+    const std::size_t before = writes.size();
     writes.propose();
-    return n;
+    return before - writes.size();
   }
 };
 
@@ -160,19 +143,24 @@ TEST_CASE("write path: a turn is due when an expected batch has not come") {
   CHECK(r.writes.due() == coro::time_point::max());
 }
 
-TEST_CASE("write path: the caller holds a write, or takes it out") {
+TEST_CASE("write path: a write that needs a feature holds up only its lane, and a question needs no entry") {
   write_rig r;
   r.lead();
-  r.put(1, "value", 1);
-  r.put(2, "value", 2);
-  r.writes.begin_turn();
-  REQUIRE(r.writes.next()->to.id == 1);
-  r.writes.hold(); // its lane alone
-  REQUIRE(r.writes.next()->to.id == 2);
-  CHECK(r.writes.remove().to.id == 2);
-  CHECK(r.writes.next() == nullptr);
-  CHECK(r.writes.size() == 1);
-  CHECK(r.turn() == 1); // it may go on in the next turn
+  for (const std::uint32_t id : {1U, 2U})
+    r.writes.add({.to = {.sink = &r.client, .slot = id, .id = id},
+                  .deadline = r.time.now() + 1s,
+                  .command = kv::encode_command(r.arena, kv::grant_lease{.ttl_s = 9}),
+                  .question = id == 2,
+                  .level = kv::lease_level});
+  r.put(3);
+  CHECK(r.turn() == 2);
+  CHECK(r.stores.questions == std::vector<std::uint64_t>{2});
+  proposal raise = kv::encode_command(r.arena, r.log.take<kv::raise_level>().at(0));
+  REQUIRE(r.core.propose({&raise, 1}).has_value());
+  r.settle();
+  CHECK(r.turn() == 1);
+  r.settle();
+  CHECK(r.client.heard() == answers{"wrote 3", "wrote 1"});
 }
 
 // An applied command must be answered, whether its client reads or not.
@@ -291,11 +279,10 @@ TEST_CASE("write path: writes that the core refuses wait, and keep their order")
   r.soft = {.role = raft::role::leader, .leader = n1, .term = term(1), .serving = true}; // it led a moment ago
   r.put(1);
   r.put(2);
-  CHECK(r.turn() == 2);
-  CHECK(r.writes.size() == 2);
-  CHECK(r.turn() == 0); // until retry()
+  CHECK(r.turn() == 0);
   r.lead();
-  r.writes.retry();
+  CHECK(r.turn() == 0); // until retry()
+  r.on_loop([&r] { r.writes.retry(); });
   CHECK(r.turn() == 2);
   r.settle();
   CHECK(r.client.heard() == answers{"wrote 1", "wrote 2"});

@@ -1,4 +1,4 @@
-#include "daemon/node/control/membership_guard.hpp"
+#include "daemon/node/control/members/membership_guard.hpp"
 
 #include "tests/daemon/node/members_world.hpp"
 
@@ -9,13 +9,9 @@
 namespace quorumd::node::test {
 namespace {
 
-struct guard_rig : members_world, coro::fatal_hook {
+struct guard_rig : members_world {
   fake_registry streams;
-  std::vector<std::string> fatal_reasons;
-  membership_guard guard{{.joined_at = {}, .recovered = {}, .goodbye_ticks = 60},
-                         {self, core, soft, state, peers, streams, *this}};
-
-  void fatal(coro::fatal_cause, const std::string& reason) override { fatal_reasons.push_back(reason); }
+  membership_guard guard{context, streams, 60};
 };
 
 } // namespace
@@ -42,10 +38,10 @@ TEST_CASE("membership guard: a node that was removed refuses requests first, and
   CHECK(r.guard.is_removed());
   CHECK(r.guard.removal() == "n1 was removed from cluster test (its members as of entry 7 refuse it)");
   CHECK_FALSE(r.guard.maintain(69));
-  CHECK(r.fatal_reasons.empty());
+  CHECK(r.ended.reasons.empty());
   CHECK_FALSE(r.guard.maintain(70));
-  REQUIRE(r.fatal_reasons.size() == 1);
-  CHECK(r.fatal_reasons[0].find("quorumd member add n1=HOST:PORT") != std::string::npos);
+  REQUIRE(r.ended.reasons.size() == 1);
+  CHECK(r.ended.reasons[0].find("quorumd member add n1=HOST:PORT") != std::string::npos);
 }
 
 TEST_CASE("membership guard: a node that has a leader is a member, whatever a stranger says") {

@@ -1,4 +1,4 @@
-#include "daemon/node/raft/members/catch_up_rounds.hpp"
+#include "daemon/node/control/members/catch_up_rounds.hpp"
 
 #include <doctest/doctest.h>
 

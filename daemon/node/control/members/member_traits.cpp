@@ -1,4 +1,4 @@
-#include "daemon/node/raft/members/member_traits.hpp"
+#include "daemon/node/control/members/member_traits.hpp"
 
 #include "consensus/raft/quorum.hpp"
 #include "coro/net.hpp"

@@ -1,9 +1,9 @@
 #pragma once
 
-#include "daemon/node/control/leader_gathering.hpp"
-#include "daemon/node/control/member_relay.hpp"
+#include "daemon/node/control/leaders/leader_gathering.hpp"
+#include "daemon/node/control/members/member_admin.hpp"
+#include "daemon/node/control/members/member_relay.hpp"
 #include "daemon/node/keyspace/keyspace.hpp"
-#include "daemon/node/raft/members/member_admin.hpp"
 #include "daemon/node/raft/raft_context.hpp"
 
 namespace quorumd::node {

@@ -1,5 +1,5 @@
-#include "daemon/node/raft/members/member_priorities.hpp"
-#include "daemon/node/raft/members/member_traits.hpp"
+#include "daemon/node/control/leaders/member_priorities.hpp"
+#include "daemon/node/control/members/member_traits.hpp"
 #include "tests/daemon/node/members_world.hpp"
 
 #include <doctest/doctest.h>
@@ -14,7 +14,7 @@ TEST_CASE("a timetable needs known time zones, a member that can lead, and membe
   member_record record;
   const auto set = [&](const std::string& text) {
     const client::member_spec asked{.name = "n1", .address = {}, .new_name = {}, .priority = {}, .timetable = text};
-    return set_traits(client::member_action::update, asked, {n1, w.admin.in_force(), w.peers}, record);
+    return set_traits(client::member_action::update, asked, {n1, w.tracker.in_force(), w.peers}, record);
   };
   CHECK(set("07:00-19:00 UTC=80").starts_with("n2 was not met yet"));
   w.meet(n2, wire::feature_witnesses);

@@ -1,4 +1,4 @@
-#include "daemon/node/control/witness_rule.hpp"
+#include "daemon/node/control/leaders/witness_rule.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "daemon/node/raft/members/member_priorities.hpp"
+#include "daemon/node/control/leaders/member_priorities.hpp"
 
 #include <utility>
 #include <variant>

@@ -1,4 +1,4 @@
-#include "daemon/node/raft/members/group_members.hpp"
+#include "daemon/node/control/members/group_members.hpp"
 
 #include "consensus/raft/quorum.hpp"
 #include "consensus/types/planted.hpp"

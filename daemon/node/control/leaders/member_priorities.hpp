@@ -15,8 +15,8 @@ namespace quorumd::node {
 class member_priorities {
  public:
   /// The observer hears once of each timetable that this machine cannot follow.
-  explicit member_priorities(node::observer& observer)
-      : observer_(observer) {}
+  explicit member_priorities(observer& o)
+      : observer_(o) {}
 
   /// Reads the timetables that have changed.
   void follow(const member_records& records);
@@ -30,7 +30,7 @@ class member_priorities {
     client::timetable by_clock;
   };
 
-  node::observer& observer_;
+  observer& observer_;
   std::map<node_id, known> members_;
 };
 

@@ -1,4 +1,4 @@
-#include "daemon/node/control/member_memory.hpp"
+#include "daemon/node/control/members/member_memory.hpp"
 
 #include "consensus/raft/quorum.hpp"
 

@@ -1,11 +1,11 @@
-#include "daemon/node/raft/members/member_admin.hpp"
+#include "daemon/node/control/members/member_admin.hpp"
 
 #include "consensus/raft/quorum.hpp"
 #include "consensus/types/planted.hpp"
-#include "daemon/node/raft/members/group_members.hpp"
+#include "daemon/node/control/members/group_members.hpp"
+#include "daemon/node/control/members/member_refusals.hpp"
+#include "daemon/node/control/members/member_traits.hpp"
 #include "daemon/node/raft/members/hand_over.hpp"
-#include "daemon/node/raft/members/member_refusals.hpp"
-#include "daemon/node/raft/members/member_traits.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 
 #include <algorithm>
@@ -41,122 +41,41 @@ void forget_former_change(roster& next) {
   }
 }
 
-client::member_role role_of(const configuration& c, node_id id) {
-  const bool votes = contains(c.voters, id);
-  if (!c.joint()) return votes ? client::member_role::voter : client::member_role::learner;
-  const bool voted = contains(c.outgoing, id);
-  if (votes && voted) return client::member_role::voter;
-  if (votes) return client::member_role::incoming;
-  return voted ? client::member_role::outgoing : client::member_role::learner;
-}
-
 } // namespace
-
-// --- what is in force ---
-
-void member_admin::begin(const std::vector<entry>& logged, roster introduced) {
-  introduced_ = std::move(introduced);
-  in_force_ = seams_.state.members().roster();
-  for (const entry& e : logged)
-    if (auto next = follow(in_force_, e)) in_force_ = std::move(*next);
-  in_force_.members = seams_.core.members();
-}
-
-void member_admin::members_changed() {
-  // By the next maintain(), the term may be over, and a snapshot may have replaced the first step of a change.
-  for (waiter& w : waiting_) note_progress(w, seams_.loop.now());
-  // An entry without details directly follows what is applied. Otherwise it would have some.
-  const entry* e = seams_.core.members_entry();
-  auto next = e == nullptr ? std::nullopt : follow(seams_.state.members().roster(), *e);
-  in_force_ = std::move(next).value_or(seams_.state.members().roster());
-  in_force_.members = seams_.core.members();
-}
 
 // --- questions ---
 
-/// Whether a change is not complete. It is when it is applied, because only then the data directories are recorded.
-bool member_admin::step_under_way() const {
-  return seams_.core.changing_members() || seams_.state.applied() < in_force_.index;
-}
-
 bool member_admin::under_way() const {
-  return step_under_way() || has_leaving(in_force_);
-}
-
-std::optional<raft::peer_progress> member_admin::progress_of(node_id id) const {
-  for (const raft::peer_progress& p : seams_.core.progress())
-    if (p.id == id) return p;
-  return std::nullopt;
+  return members_.is_changing() || has_leaving(in_force_);
 }
 
 bool member_admin::alive(node_id id) const {
-  if (id == seams_.self.id) return true;
-  const auto stream = seams_.peers.find(id);
-  if (stream == seams_.peers.end() || !stream->second.up || stream->second.refused) return false;
-  const auto p = progress_of(id);
+  if (id == context_.self()) return true;
+  const auto stream = context_.peers.find(id);
+  if (stream == context_.peers.end() || !stream->second.up || stream->second.refused) return false;
+  const auto p = members_.progress_of(id);
   return p && p->recently_active;
 }
 
-client::members_reply member_admin::listed(const roster& members) const {
-  const raft::soft_state soft = seams_.core.soft();
-  client::members_reply r{.cluster = seams_.self.cluster,
-                          .cluster_name = seams_.self.cluster_name,
-                          .index = members.index,
-                          .changing = seams_.core.changing_members(),
-                          .from_leader = soft.role == raft::role::leader,
-                          .term = soft.term,
-                          .rows = {}};
-  for (const auto& [id, record] : members.records) {
-    client::member_row row{.id = id,
-                           .name = record.name,
-                           .address = record.address,
-                           .role = role_of(members.members, id),
-                           .promotes = record.promotes && contains(members.members.learners, id),
-                           .leader = id == soft.leader,
-                           .witness = record.witness,
-                           .priority = record.priority,
-                           .timetable = record.timetable,
-                           .urls = record.urls};
-    if (const auto on_record = seams_.state.members().recorded(id)) row.incarnation = *on_record;
-    if (id == seams_.self.id) {
-      row.client_address = seams_.self.client_address;
-      row.client_urls = seams_.self.client_urls;
-      row.connected = true;
-      row.match = seams_.core.persisted_index();
-    } else if (const auto p = seams_.peers.find(id); p != seams_.peers.end()) {
-      row.client_address = p->second.client_address;
-      row.client_urls = p->second.client_urls;
-      row.connected = p->second.up && !p->second.refused;
-    }
-    if (const auto p = progress_of(id)) row.match = p->match;
-    if (r.from_leader) row.behind = seams_.core.last_index() - std::min(row.match, seams_.core.last_index());
-    r.rows.push_back(std::move(row));
-  }
-  std::sort(r.rows.begin(), r.rows.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
-  return r;
-}
-
-client::members_reply member_admin::shown() const {
-  client::members_reply all = now();
+void member_admin::describe(client::members_reply& all) const {
   all.changing = all.changing || probe_.has_value();
-  if (!has_groups()) return all;
-  show_steps(all, seams_.board->groups(), in_force_);
+  if (!has_groups()) return;
+  show_steps(all, context_.outside.board.groups(), in_force_);
   for (client::member_row& row : all.rows)
     if (all.from_leader && row.role == client::member_role::learner && !contains(ready_in_groups_, row.id))
       ++row.behind;
-  return all;
 }
 
 /// The learner's lag in words; empty if it is small enough for a voter.
 std::string member_admin::lag_of(node_id learner) const {
-  const auto p = progress_of(learner);
-  const log_index match = p ? std::min(p->match, seams_.core.last_index()) : log_index();
-  if (match.next() < seams_.core.first_index() || (p && p->state == raft::peer_progress::state::snapshot))
+  const auto p = members_.progress_of(learner);
+  const log_index match = p ? std::min(p->match, context_.core.last_index()) : log_index();
+  if (match.next() < context_.core.first_index() || (p && p->state == raft::peer_progress::state::snapshot))
     return "has yet to receive a snapshot of all data";
   if (has_groups() && !contains(ready_in_groups_, learner)) return "lags in a further group";
-  const std::uint64_t entries = seams_.core.last_index() - match;
+  const std::uint64_t entries = context_.core.last_index() - match;
   if (!match || entries > caught_up_entries) return "is " + std::to_string(entries) + " entries behind";
-  const std::uint64_t bytes = seams_.bytes_after(match);
+  const std::uint64_t bytes = context_.outside.wal.logged_since(context_.group(), match);
   return bytes > caught_up_bytes ? "is " + std::to_string(bytes >> 20) + " MiB behind" : std::string();
 }
 
@@ -167,13 +86,13 @@ member_answer member_admin::refusal(request_errc error, const std::string& text)
 /// Only the leader decides, because a node that lags may not know of a removal. The node becomes a learner, because its
 /// empty disk may have forgotten votes.
 member_answer member_admin::join(const client::join_request& r) const {
-  if (!seams_.core.soft().serving && !planted(bug::join_anywhere))
+  if (!context_.core.soft().serving && !planted(bug::join_anywhere))
     return refusal(request_errc::not_leader, "only the leader says who may join");
   if (under_way()) // the node must hear only what is final
     return refusal(request_errc::refused, "a membership change is in progress: it will be known in a moment");
   const node_id id = in_force_.find_newcomer(r.name, r.address);
-  if (!id) return refusal(request_errc::refused, not_added_yet(r, seams_.self.cluster_name));
-  const bool known = seams_.state.members().recorded(id).has_value();
+  if (!id) return refusal(request_errc::refused, not_added_yet(r, context_.options.self.cluster_name));
+  const bool known = context_.state.members().recorded(id).has_value();
   const bool votes = raft::is_voter(in_force_.members, id) && !planted(bug::join_anywhere);
   if (known || votes)
     return refusal(request_errc::refused,
@@ -188,13 +107,13 @@ member_answer member_admin::join(const client::join_request& r) const {
 
 /// The data directory of an earlier member of that number, which may still run.
 incarnation member_admin::data_seen_of(node_id id) const {
-  if (const auto known = seams_.state.members().recorded(id)) return *known;
-  const auto seen = seams_.peers.find(id);
-  return seen == seams_.peers.end() ? incarnation() : seen->second.incarnation;
+  if (const auto known = context_.state.members().recorded(id)) return *known;
+  const auto seen = context_.peers.find(id);
+  return seen == context_.peers.end() ? incarnation() : seen->second.incarnation;
 }
 
 std::string member_admin::add(const std::string& name, const std::string& address, bool promote, roster& next) const {
-  const node_id id = name.size() <= client::member_name_max ? seams_.id_of(name, in_force_.index) : node_id();
+  const node_id id = name.size() <= client::member_name_max ? context_.options.id_of(name, in_force_.index) : node_id();
   if (!id) return "'" + name.substr(0, 80) + "' cannot be a member's name";
   if (next.find(name)) return name + " is a member already";
   if (next.records.contains(id)) return name + " has the number of " + next.name_of(id) + ": choose another name";
@@ -209,9 +128,10 @@ std::string member_admin::add(const std::string& name, const std::string& addres
 /// Sets `id` to the new member's number.
 std::string member_admin::replace(const client::member_change& c, const client::member_spec& m, node_id& id,
                                   roster& next) const {
-  if (id == seams_.self.id)
+  if (id == context_.self())
     return m.name + " is the leader, and well: run 'quorumd leader transfer' first, and stop it";
-  if (const auto p = seams_.peers.find(id); p != seams_.peers.end() && p->second.up && !p->second.refused && !c.force)
+  if (const auto p = context_.peers.find(id);
+      p != context_.peers.end() && p->second.up && !p->second.refused && !c.force)
     return m.name + " is connected and well: stop it first, or use --force to make its data directory void though it "
                     "runs";
   std::erase(next.members.voters, id);
@@ -286,8 +206,8 @@ std::string member_admin::unsafe(const roster& next, log_index logged) const {
   if (next.members.voters == in_force_.members.voters) return {};
   voter_census all;
   for (const node_id id : next.members.voters) {
-    const auto p = progress_of(id);
-    const bool lags = id == seams_.self.id ? seams_.core.persisted_index() < logged : p && p->match < logged;
+    const auto p = members_.progress_of(id);
+    const bool lags = id == context_.self() ? context_.core.persisted_index() < logged : p && p->match < logged;
     (!alive(id) ? all.silent : lags ? all.lagging : all.sound).push_back(next.name_of(id));
   }
   return lacks_majority(all);
@@ -301,9 +221,9 @@ std::string member_admin::too_old(const client::member_change& c, const roster& 
   };
   for (const auto& [id, record] : next.records) {
     const bool stays = raft::is_member(in_force_.members, id) && raft::is_member(next.members, id);
-    if (id == seams_.self.id || !stays || is_replaced(record.name)) continue;
-    const auto p = seams_.peers.find(id);
-    const bool met = p != seams_.peers.end() && p->second.incarnation; // since this node's start
+    if (id == context_.self() || !stays || is_replaced(record.name)) continue;
+    const auto p = context_.peers.find(id);
+    const bool met = p != context_.peers.end() && p->second.incarnation; // since this node's start
     if (met && (p->second.features & wire::feature_member_changes) == 0)
       return record.name + " runs a version that knows no change of members: upgrade it first";
     // After the first change, all members support them.
@@ -323,7 +243,7 @@ member_admin::plan member_admin::plan_of(const client::member_change& c) const {
       node_id id;
       p.refusal = plan_one(c, m, p.next, id);
       if (p.refusal.empty())
-        p.refusal = set_traits(c.action, m, {seams_.self.id, in_force_, seams_.peers}, p.next.records.at(id));
+        p.refusal = set_traits(c.action, m, {context_.self(), in_force_, context_.peers}, p.next.records.at(id));
       if (p.refusal.empty() && !m.urls.empty()) p.next.records.at(id).urls = m.urls;
     }
   if (!p.refusal.empty()) return p;
@@ -334,7 +254,7 @@ member_admin::plan member_admin::plan_of(const client::member_change& c) const {
     p.refusal = "no voter that holds data would be left, only witnesses, which cannot lead";
   else if (p.next.members.voters.empty())
     p.refusal = "no voter would be left; to end a cluster, stop its nodes";
-  else if (std::string loss = discards_other_history(c, in_force_, seams_.streams); !loss.empty())
+  else if (std::string loss = discards_other_history(c, in_force_, &context_.outside.transport); !loss.empty())
     p.refusal = std::move(loss);
   else if (p.refusal = too_old(c, p.next); p.refusal.empty() && !c.force)
     p.refusal = unsafe(p.next);
@@ -342,9 +262,9 @@ member_admin::plan member_admin::plan_of(const client::member_change& c) const {
 }
 
 void member_admin::change(const client::member_change& c, coro::time_point deadline, receiver done) {
-  if (seams_.core.soft().role != raft::role::leader)
+  if (context_.core.soft().role != raft::role::leader)
     return done(refusal(request_errc::not_leader, "only the leader changes the members"));
-  if (seams_.loop.now() >= deadline) // the client has left, and may have asked for something else since
+  if (context_.loop.now() >= deadline) // the client has left, and may have asked for something else since
     return done(refusal(request_errc::timeout, "the time was up before the leader came to it"));
   if (under_way() || probe_)
     return done(refusal(request_errc::refused,
@@ -353,10 +273,10 @@ void member_admin::change(const client::member_change& c, coro::time_point deadl
   if (!p.refusal.empty()) return done(refusal(p.error, p.refusal));
   if (c.force || p.next.members.voters == in_force_.members.voters)
     return propose(std::move(p.next), deadline, std::move(done));
-  seams_.incarnations.repeat_own(); // a log without room for it has uncommitted entries, which show the same
-  if (seams_.core.commit() == seams_.core.last_index())
+  incarnations_.repeat_own(); // a log without room for it has uncommitted entries, which show the same
+  if (context_.core.commit() == context_.core.last_index())
     return done(refusal(request_errc::not_applied, "the leader is handing its leadership over"));
-  const coro::time_point begun = seams_.loop.now();
+  const coro::time_point begun = context_.loop.now();
   const coro::duration wait =
       std::min<coro::duration>((deadline - begun) / 4 * 3, std::chrono::seconds(client::serious_backlog_s));
   probe_ = probe{c,
@@ -364,16 +284,16 @@ void member_admin::change(const client::member_change& c, coro::time_point deadl
                  std::move(done),
                  deadline,
                  begun + wait,
-                 seams_.core.soft().term,
-                 seams_.core.last_index()};
-  seams_.wake.set();
+                 context_.core.soft().term,
+                 context_.core.last_index()};
+  context_.wake.set();
 }
 
 void member_admin::follow_probe(coro::time_point now_is) {
   const auto refuse = [this](request_errc error, const std::string& text) {
     std::exchange(probe_, std::nullopt)->done(refusal(error, text));
   };
-  if (const raft::soft_state soft = seams_.core.soft(); soft.role != raft::role::leader || soft.term != probe_->term)
+  if (const raft::soft_state soft = context_.core.soft(); soft.role != raft::role::leader || soft.term != probe_->term)
     return refuse(request_errc::not_leader, "only the leader changes the members");
   if (now_is >= probe_->deadline) return refuse(request_errc::timeout, "the time was up before the leader came to it");
   plan p = plan_of(probe_->change);
@@ -387,64 +307,69 @@ void member_admin::follow_probe(coro::time_point now_is) {
 }
 
 void member_admin::propose(roster next, coro::time_point deadline, receiver done) {
-  seams_.incarnations.record(); // the recorded directory of a removed member becomes void
+  incarnations_.record(); // the recorded directory of a removed member becomes void
   if (has_groups()) begin_in_steps(next);
-  const auto placed = seams_.core.change_members(next.members, encode_details(next.records, next.groups));
+  const auto placed = context_.core.change_members(next.members, encode_details(next.records, next.groups));
   if (!placed) {
     const bool invalid = placed.error() == raft::change_error::invalid;
-    return done(refusal(invalid ? request_errc::refused : request_errc::not_applied, describe(placed.error())));
+    return done(refusal(invalid ? request_errc::refused : request_errc::not_applied, raft::describe(placed.error())));
   }
   waiting_.push_back(
       {.done = std::move(done), .deadline = deadline, .index = placed->first, .term = placed->term, .to = {}});
-  seams_.wake.set();
+  context_.wake.set();
 }
 
 void member_admin::transfer(const client::leader_transfer& t, coro::time_point deadline, receiver done) {
-  if (seams_.core.soft().role != raft::role::leader)
+  if (context_.core.soft().role != raft::role::leader)
     return done(refusal(request_errc::not_leader, "only the leader hands its leadership over"));
-  const node_id to = t.to.empty() ? best_successor(seams_.core, seams_.peers) : in_force_.find(t.to);
+  const node_id to = t.to.empty() ? best_successor(context_.core, context_.peers) : in_force_.find(t.to);
   if (!to)
     return done(refusal(request_errc::refused, t.to.empty() ? "no other voter answers: there is nobody to lead"
                                                             : t.to.substr(0, 80) + " is no member: 'quorumd member "
                                                                                    "list' shows who is"));
-  if (to == seams_.self.id) return done({.error = request_errc::none, .text = {}, .reply = now()});
+  if (to == context_.self()) return done({.error = request_errc::none, .text = {}, .reply = now()});
   if (!contains(in_force_.members.voters, to))
     return done(refusal(request_errc::refused, in_force_.name_of(to) + " is a learner, and cannot lead"));
   if (!alive(to))
     return done(refusal(request_errc::refused, in_force_.name_of(to) + " does not answer, and cannot lead"));
-  if (!seams_.core.transfer_leadership(to))
+  if (!context_.core.transfer_leadership(to))
     return done(refusal(request_errc::refused, in_force_.name_of(to) + " cannot lead"));
   waiting_.push_back({.done = std::move(done),
-                      .deadline = std::min(deadline, seams_.loop.now() + transfer_patience),
+                      .deadline = std::min(deadline, context_.loop.now() + transfer_patience),
                       .index = {},
-                      .term = seams_.core.soft().term,
+                      .term = context_.core.soft().term,
                       .to = to});
-  seams_.wake.set();
+  context_.wake.set();
 }
 
 // --- the end of a change ---
 
+void member_admin::members_changed() {
+  // By the next maintain(), the term may be over, and a snapshot may have replaced the first step of a change.
+  for (waiter& w : waiting_) note_progress(w, context_.loop.now());
+}
+
 void member_admin::note_progress(waiter& w, coro::time_point now_is) const {
   if (!w.index) return;
-  const bool kept = w.index >= seams_.core.first_index();
-  const bool own = kept ? seams_.core.term_at(w.index) == w.term : seams_.core.soft().term == w.term;
-  w.made = w.made || (own && seams_.core.commit() >= w.index);
-  const bool is_out = has_groups() && !raft::is_member(in_force_.members, seams_.self.id);
+  const bool kept = w.index >= context_.core.first_index();
+  const bool own = kept ? context_.core.term_at(w.index) == w.term : context_.core.soft().term == w.term;
+  w.made = w.made || (own && context_.core.commit() >= w.index);
+  const bool is_out = has_groups() && !raft::is_member(in_force_.members, context_.self());
   if (w.made && is_out && !w.left_at) w.left_at = now_is;
 }
 
 std::optional<member_answer> member_admin::outcome(const waiter& w, coro::time_point now_is) const {
-  const raft::soft_state soft = seams_.core.soft();
+  const raft::soft_state soft = context_.core.soft();
   if (!w.index) { // a transfer
     if (soft.leader == w.to) return member_answer{.error = request_errc::none, .text = {}, .reply = now()};
     if (now_is < w.deadline) return std::nullopt;
     return refusal(request_errc::refused, in_force_.name_of(w.to) + " did not take the leadership over in time" +
                                               (soft.leader ? ": " + in_force_.name_of(soft.leader) + " leads" : ""));
   }
-  const bool has_left = w.left_at && now_is - *w.left_at >= last_step_timeout;
-  if (has_left || (w.made && !under_way() && groups_are_done()))
+  const bool is_gone = w.left_at && now_is - *w.left_at >= last_step_timeout;
+  if (is_gone || (w.made && !under_way() && groups_are_done()))
     return member_answer{.error = request_errc::none, .text = {}, .reply = now()};
-  if (!w.made && soft.term != w.term && !seams_.core.changing_members())
+  if (!w.made && soft.term != w.term && !context_.core.changing_members())
     return refusal(request_errc::unknown,
                    "the leader changed meanwhile: 'quorumd member list' shows whether the change was made");
   if (now_is < w.deadline) return std::nullopt;
@@ -453,11 +378,11 @@ std::optional<member_answer> member_admin::outcome(const waiter& w, coro::time_p
 }
 
 bool member_admin::groups_are_done() const {
-  if (!has_groups() || !raft::is_member(in_force_.members, seams_.self.id)) return true;
-  return have_followed(seams_.board->groups(), in_force_, in_force_.index);
+  if (!has_groups() || !raft::is_member(in_force_.members, context_.self())) return true;
+  return have_followed(context_.outside.board.groups(), in_force_, in_force_.index);
 }
 
-void member_admin::maintain(coro::time_point now_is) {
+void member_admin::maintain(coro::time_point now_is, std::size_t groups_wanted) {
   if (probe_) follow_probe(now_is);
   for (std::size_t i = 0; i < waiting_.size();) {
     note_progress(waiting_[i], now_is);
@@ -470,29 +395,32 @@ void member_admin::maintain(coro::time_point now_is) {
     waiting_.erase(waiting_.begin() + static_cast<std::ptrdiff_t>(i));
     done(*over);
   }
-  change_by_itself(now_is);
+  const std::vector<node_id> ready = caught_up(now_is);
+  if (!context_.core.soft().serving || members_.is_changing() || probe_) return;
+  if (const auto next = next_step(ready, groups_wanted)) members_.propose(*next);
 }
 
 void member_admin::name_newcomers(roster& next) const {
   for (auto& [id, record] : next.records) {
-    const auto p = seams_.peers.find(id);
-    const bool is_self = id == seams_.self.id;
-    if (!record.unnamed() || (!is_self && (p == seams_.peers.end() || !p->second.up || p->second.refused))) continue;
-    const std::string& name = is_self ? seams_.self.name : p->second.name;
-    if (name.size() <= client::member_name_max && seams_.id_of(name, {}) && !next.find(name)) record.name = name;
+    const auto p = context_.peers.find(id);
+    const bool is_self = id == context_.self();
+    if (!record.unnamed() || (!is_self && (p == context_.peers.end() || !p->second.up || p->second.refused))) continue;
+    const std::string& name = is_self ? context_.options.self.name : p->second.name;
+    if (name.size() <= client::member_name_max && context_.options.id_of(name, {}) && !next.find(name))
+      record.name = name;
   }
 }
 
 /// The learners whose logs are good enough to vote.
 std::vector<node_id> member_admin::caught_up(coro::time_point now) {
-  const log_index end = seams_.core.last_index();
+  const log_index end = context_.core.last_index();
   const log_index before = std::exchange(last_before_, end);
   std::vector<node_id> all;
-  if (!seams_.core.soft().serving) rounds_.clear();
-  if (!seams_.core.soft().serving || in_force_.members.learners.empty()) return all;
-  for (const raft::peer_progress& p : seams_.core.progress()) {
+  if (!context_.core.soft().serving) rounds_.clear();
+  if (!context_.core.soft().serving || in_force_.members.learners.empty()) return all;
+  for (const raft::peer_progress& p : context_.core.progress()) {
     if (!contains(in_force_.members.learners, p.id)) continue;
-    const bool near = rounds_.look(p.id, p.match, {.committed = seams_.core.commit(), .end = end}, now);
+    const bool near = rounds_.look(p.id, p.match, {.committed = context_.core.commit(), .end = end}, now);
     const bool follows = p.recently_active && p.state == raft::peer_progress::state::replicate;
     const bool ready = planted(bug::promote_by_last_look) ? p.match >= before : near;
     if (follows && (ready || planted(bug::promote_early))) all.push_back(p.id);
@@ -500,19 +428,12 @@ std::vector<node_id> member_admin::caught_up(coro::time_point now) {
   return all;
 }
 
-void member_admin::change_by_itself(coro::time_point now) {
-  const std::vector<node_id> ready = caught_up(now);
-  if (!seams_.core.soft().serving || step_under_way() || probe_) return;
-  const auto next = seams_.is_further ? following(*seams_.board->members(), in_force_) : next_step(ready);
-  if (next && seams_.core.change_members(next->members, encode_details(next->records, next->groups))) seams_.wake.set();
-}
-
-std::optional<roster> member_admin::next_step(const std::vector<node_id>& ready) const {
-  const group_board::standings groups = has_groups() ? seams_.board->groups() : group_board::standings();
+std::optional<roster> member_admin::next_step(const std::vector<node_id>& ready, std::size_t groups_wanted) const {
+  const group_board::standings groups = has_groups() ? context_.outside.board.groups() : group_board::standings();
   roster next = in_force_;
   for (const node_id id : ready) {
     const auto record = next.records.find(id);
-    if (record == next.records.end() || !record->second.promotes || !seams_.state.members().recorded(id)) continue;
+    if (record == next.records.end() || !record->second.promotes || !context_.state.members().recorded(id)) continue;
     if (has_groups() && !contains(ready_in_groups_, id)) continue;
     std::erase(next.members.learners, id);
     insert(next.members.voters, id);
@@ -520,7 +441,7 @@ std::optional<roster> member_admin::next_step(const std::vector<node_id>& ready)
   }
   if (have_followed(groups, in_force_, in_force_.index)) drop_leaving(next);
   name_newcomers(next);
-  const std::size_t wanted = in_force_.groups.count != 0 || !seams_.groups_wanted ? 0 : seams_.groups_wanted();
+  const std::size_t wanted = in_force_.groups.count != 0 ? 0 : groups_wanted;
   // A witness has no catalog. It learns only here that the cluster has keyspaces.
   const auto is_witness = [](const auto& each) { return each.second.witness; };
   if (wanted > 1 || (wanted == 1 && std::ranges::any_of(next.records, is_witness)))

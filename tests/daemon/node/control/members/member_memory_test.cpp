@@ -1,4 +1,4 @@
-#include "daemon/node/control/member_memory.hpp"
+#include "daemon/node/control/members/member_memory.hpp"
 #include "tests/daemon/node/members_world.hpp"
 
 #include <chrono>

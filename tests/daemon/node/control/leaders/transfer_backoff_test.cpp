@@ -1,4 +1,4 @@
-#include "daemon/node/raft/members/transfer_backoff.hpp"
+#include "daemon/node/control/leaders/transfer_backoff.hpp"
 
 #include <doctest/doctest.h>
 

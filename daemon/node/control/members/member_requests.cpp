@@ -1,4 +1,4 @@
-#include "daemon/node/control/member_requests.hpp"
+#include "daemon/node/control/members/member_requests.hpp"
 
 #include "consensus/types/overloaded.hpp"
 #include "daemon/kv/codec/command_codec.hpp"

@@ -1,4 +1,4 @@
-#include "daemon/node/control/member_relay.hpp"
+#include "daemon/node/control/members/member_relay.hpp"
 
 #include "wire/frame.hpp"
 

@@ -1,4 +1,4 @@
-#include "daemon/node/control/leader_gathering.hpp"
+#include "daemon/node/control/leaders/leader_gathering.hpp"
 
 #include "wire/peer_message.hpp"
 #include "wire/request_error.hpp"

@@ -1,10 +1,7 @@
 #pragma once
 
-#include "consensus/raft/core.hpp"
-#include "coro/fatal.hpp"
-#include "daemon/node/common/members/peer_map.hpp"
 #include "daemon/node/common/members/peer_registry.hpp"
-#include "daemon/node/state/applier.hpp"
+#include "daemon/node/raft/raft_context.hpp"
 
 #include <cstdint>
 #include <string>
@@ -15,23 +12,10 @@ namespace quorumd::node {
 /// loop.
 class membership_guard {
  public:
-  struct options {
-    log_index joined_at;             ///< see raft::options::joined_at
-    log_index recovered;             ///< known committed at the start
-    std::uint64_t goodbye_ticks = 0; ///< from the removal to the stop
-  };
-  struct dependencies {
-    const wire::local_identity& self;
-    const raft::core& core;
-    const raft::soft_state& soft; ///< as it was announced last
-    const applier& state;
-    peer_map& peers;
-    peer_registry& streams;
-    coro::fatal_hook& fatal;
-  };
-  membership_guard(const options& o, const dependencies& d)
-      : options_(o)
-      , deps_(d) {}
+  membership_guard(const raft_context& c, peer_registry& streams, std::uint64_t goodbye_ticks)
+      : context_(c)
+      , streams_(streams)
+      , goodbye_ticks_(goodbye_ticks) {}
 
   /// Refuses the connected members whose data directory is void, and stops this node if its own is.
   void check();
@@ -48,10 +32,11 @@ class membership_guard {
  private:
   [[nodiscard]] bool applied_removal() const;
 
-  const options options_;
-  const dependencies deps_;
-  std::uint64_t removed_at_ = 0; ///< tick; 0: this node is a member
-  log_index removed_by_;         ///< as other members say; 0: none says so
+  const raft_context& context_;
+  peer_registry& streams_;
+  const std::uint64_t goodbye_ticks_; ///< from the removal to the stop
+  std::uint64_t removed_at_ = 0;      ///< tick; 0: this node is a member
+  log_index removed_by_;              ///< as other members say; 0: none says so
 };
 
 } // namespace quorumd::node

@@ -1,4 +1,4 @@
-#include "daemon/node/raft/members/member_refusals.hpp"
+#include "daemon/node/control/members/member_refusals.hpp"
 
 #include "consensus/types/planted.hpp"
 #include "coro/net.hpp"

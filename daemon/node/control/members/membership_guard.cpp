@@ -1,0 +1,67 @@
+#include "daemon/node/control/members/membership_guard.hpp"
+
+#include "consensus/raft/quorum.hpp"
+#include "consensus/types/planted.hpp"
+
+#include <algorithm>
+
+namespace quorumd::node {
+
+void membership_guard::check() {
+  const membership& known = context_.state.members();
+  // A removed member leaves by itself: see maintain().
+  if (known.is_void(context_.options.self.incarnation) && raft::is_member(known.roster().members, context_.self()))
+    return context_.fatal.fatal(coro::fatal_cause::identity,
+                                "this node cannot go on: " +
+                                    known.objection(context_.self(), context_.options.self.incarnation).value());
+  for (auto& [id, p] : context_.peers) {
+    if (planted(bug::accept_any_data)) break;
+    if (!p.up || p.refused || !raft::is_member(known.roster().members, id)) continue;
+    if (p.members_index > known.changed_at()) continue; // a change that this node does not know may have replaced it
+    const auto objection = known.objection(id, p.incarnation);
+    if (!objection) continue;
+    p.refused = true;
+    streams_.refuse(id, *objection);
+  }
+}
+
+void membership_guard::told_removed(log_index by) {
+  if (by > context_.options.raft.joined_at) removed_by_ = by;
+}
+
+bool membership_guard::maintain(std::uint64_t tick) {
+  // If the log could not tell this node in time, the members that refuse its streams do.
+  const bool told = removed_by_ && !context_.soft.leader;
+  if (!told && !applied_removal()) {
+    removed_at_ = 0;
+    return false;
+  }
+  if (removed_at_ == 0) {
+    removed_at_ = std::max<std::uint64_t>(tick, 1);
+    return true;
+  }
+  if (tick - removed_at_ >= goodbye_ticks_)
+    context_.fatal.fatal(coro::fatal_cause::identity,
+                         removal() + ", and stops. To have it back as a new member, run 'quorumd member add " +
+                             context_.options.self.name +
+                             "=HOST:PORT', and start it with a new data directory and --join. Keep the old directory "
+                             "until you have checked the cluster's data");
+  return false;
+}
+
+bool membership_guard::applied_removal() const {
+  const roster& applied = context_.state.members().roster();
+  return applied.index > context_.options.raft.joined_at && !raft::is_member(applied.members, context_.self()) &&
+         !raft::is_member(context_.core.members(), context_.self()) &&
+         context_.state.applied() >= context_.machine.ready().recovered();
+}
+
+std::string membership_guard::removal() const {
+  const std::string by =
+      applied_removal() ? "by entry " + std::to_string(context_.state.members().roster().index.value()) + " of the log"
+                        : "its members as of entry " + std::to_string(removed_by_.value()) + " refuse it";
+  return context_.options.self.name + " was removed from cluster " + context_.options.self.cluster_name + " (" + by +
+         ")";
+}
+
+} // namespace quorumd::node
