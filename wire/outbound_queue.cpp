@@ -1,7 +1,6 @@
 #include "wire/outbound_queue.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 
@@ -104,9 +103,7 @@ void outbound_queue::choose() {
   byte_buffer& log = lane(traffic::log);
   byte_buffer& bulk = lane(traffic::bulk);
   const bool several = !control.empty() + !log.empty() + !bulk.empty() > 1;
-  if (planted(bug::bulk_first) && !bulk.empty()) {
-    choose_frames(bulk, options_.block_bytes);
-  } else if (pieces_.empty() && several && queued_bytes_ <= std::min(options_.coalesce_bytes, ahead_)) {
+  if (pieces_.empty() && several && queued_bytes_ <= std::min(options_.coalesce_bytes, ahead_)) {
     control.append(log.bytes()); // copying so little is cheaper than another write
     log.clear();
     control.append(bulk.bytes());

@@ -1,6 +1,5 @@
 #include "wire/peer_stream.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "coro/certificate.hpp"
 
 #include <boost/asio/error.hpp>
@@ -23,7 +22,7 @@ outbound_options queue_options(const transport_options& o, const peer_info& peer
   q.bytes_max = o.queue_bytes_max;
   q.block_bytes = o.block_bytes;
   q.coalesce_bytes = o.coalesce_bytes;
-  q.pieces = (peer.features & feature_pieces) != 0 && !planted(bug::whole_frames);
+  q.pieces = (peer.features & feature_pieces) != 0;
   return q;
 }
 

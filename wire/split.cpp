@@ -1,7 +1,5 @@
 #include "wire/split.hpp"
 
-#include "consensus/types/planted.hpp"
-
 #include <algorithm>
 #include <set>
 #include <string_view>
@@ -52,7 +50,6 @@ bool may_share_configuration(const local_identity& self, const hello& other) {
 }
 
 std::optional<std::string> find_split(const local_identity& self, const hello& other) {
-  if (planted(bug::hide_split)) return std::nullopt;
   if (!has_common_origin(self, other) || knows_records_of(self.directories, other.directories) ||
       knows_records_of(other.directories, self.directories))
     return std::nullopt;
@@ -66,9 +63,7 @@ std::optional<std::string> find_split(const local_identity& self, const hello& o
 }
 
 bool knows_earlier_start(const local_identity& self, const hello& other) {
-  if (planted(bug::found_again)) return false;
-  return self.directories.empty() && !self.members_index &&
-         (self.cluster_name == other.cluster_name || planted(bug::any_cluster_bars)) &&
+  return self.directories.empty() && !self.members_index && self.cluster_name == other.cluster_name &&
          records_another(other.directories, self.id, self.incarnation);
 }
 

@@ -1,7 +1,6 @@
 #include "wire/transport.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 #include "wire/member_certificate.hpp"
 #include "wire/transport_impl.hpp"
 
@@ -204,7 +203,6 @@ coro::task<void> transport::impl::run_inbox() {
 
 coro::duration transport::impl::patience_with(node_id id) const {
   const coro::duration usual = 6 * options_.heartbeat;
-  if (planted(bug::close_by_heartbeats)) return usual;
   return id && id == leader.load() ? patience.load() : std::max(usual, patience.load());
 }
 

@@ -24,7 +24,7 @@ check_types() {
     build/types/node_modules/.bin/tsc --allowJs --noEmit --strict --target es2022 --module es2022 daemon/cli/console/page/main.js &&
     mypy --strict --ignore-missing-imports --no-error-summary --cache-dir build/types/mypy docs/examples/python &&
     mypy --strict --allow-untyped-calls --follow-imports silent --ignore-missing-imports --no-error-summary \
-      --cache-dir build/types/mypy tests/bench/sites.py tests/bench/hotstuff.py tests/bench/keyspaces*.py
+      --cache-dir build/types/mypy tests/bench/sites.py tests/bench/hotstuff.py tests/bench/keyspaces*.py tests/mutants/patches
 }
 
 cmd_lint() {
@@ -33,6 +33,7 @@ cmd_lint() {
   cmd_fmt --check || failed+=(clang-format)
   tests/tidy/check . || failed+=(tests/tidy/check)
   tests/tidy/wording . || failed+=(tests/tidy/wording)
+  tests/mutants/patches check || failed+=(tests/mutants/patches)
   mapfile -t scripts < <(git grep -lE '^#!.*(/|env )(ba|da)?sh( |$)')
   shellcheck -x --check-sourced -S warning "${scripts[@]}" || failed+=(shellcheck)
   { git ls-files -z '*.py'; git grep -zl '^#!.*python3'; } | sort -zu | xargs -0 -r pyflakes3 || failed+=(pyflakes)

@@ -1,5 +1,4 @@
 #include "consensus/hotstuff/batch_pool.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -31,7 +30,7 @@ void batch_pool::advance(node_id origin, const origin_head& head, millis now, mi
   l.since = never;
   if (!l.held.contains(head.sequence + 1)) return;
   waiting& next = l.held.begin()->second;
-  l.since = planted(bug::trickle_resets) ? now : std::max(earned, next.came);
+  l.since = std::max(earned, next.came);
   next.passed = false; // it may have been beyond the window of a leader that lagged
 }
 

@@ -1,7 +1,6 @@
 #include "consensus/hotstuff/block_tree.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -80,7 +79,7 @@ certified_path::certified_path(std::span<const block_ref> blocks, const chain_pr
 }
 
 bool certified_path::commits_parent(std::size_t at) const {
-  return headers_[at]->at.step != 0 || planted(bug::commit_across_views);
+  return headers_[at]->at.step != 0;
 }
 
 chain_proof certified_path::proof_of(std::size_t at) const {

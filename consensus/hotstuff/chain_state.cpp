@@ -1,7 +1,6 @@
 #include "consensus/hotstuff/chain_state.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -32,12 +31,11 @@ void chain_state::commit(const digest& block, const chain_proof& proof, std::vec
   if (path.committed() == 0) return;
   std::optional<committee> next;
   tree_root root = tree_.root();
-  for (std::size_t at = 0; at < path.committed() && (!next || planted(bug::commit_beyond_epoch)); ++at) {
+  for (std::size_t at = 0; at < path.committed() && !next; ++at) {
     const hotstuff::block& b = *blocks[at];
     QUORUMD_INVARIANT(b.epoch() == members_.epoch, "a committee commits only blocks of its own epoch");
     QUORUMD_INVARIANT(b.parent.block == root.id, "a committed block is the child of the last committed one");
     if (auto ends = app_.commit(b)) next = std::move(ends);
-    if (planted(bug::stay_in_epoch) && !proof.later.empty()) next.reset();
     const bool proves = next || at + 1 == path.committed() || path.has_short_proof(at);
     out.push_back({blocks[at], proves ? std::optional(path.proof_of(at)) : std::nullopt});
     root = {b.id, b.height, next ? round() : b.at};

@@ -1,7 +1,6 @@
 #include "consensus/hotstuff/committee.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 
@@ -27,7 +26,7 @@ std::uint64_t committee::weight_of(seat_set some) const {
 }
 
 bool committee::is_quorum(std::uint64_t weight) const {
-  return planted(bug::quorum_rounded_down) ? weight >= 2 * total() / 3 : 3 * weight > 2 * total();
+  return 3 * weight > 2 * total();
 }
 
 } // namespace quorumd::hotstuff

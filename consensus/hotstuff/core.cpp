@@ -2,7 +2,6 @@
 
 #include "consensus/hotstuff/codec.hpp"
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <variant>
@@ -129,7 +128,7 @@ core::objection core::receive(std::size_t from, const proposal& p) {
   if (!is_current(sender, b.epoch(), p)) return nullptr;
   if (!signer::is_justified(b, p.opener)) return "a block does not follow from its certificates";
   if (members().leader_of(b.at.view) != sender) return "a block does not come from the leader of its view";
-  if (b.at.view < view() && !planted(bug::vote_in_earlier_view)) {
+  if (b.at.view < view()) {
     tell({sender});
     return nullptr;
   }
@@ -158,15 +157,14 @@ core::objection core::receive(std::size_t from, const proposal& p) {
 
 void core::hold_and_vote(const proposal& p) {
   const block& b = *p.block;
-  QUORUMD_INVARIANT(b.at.view == view() || planted(bug::vote_in_earlier_view), "a member votes only in its view");
+  QUORUMD_INVARIANT(b.at.view == view(), "a member votes only in its view");
   chain_.tree().add(p.block);
   for (const batch_ref& each : b.batches)
     if (each->origin == self_) own_proposed_ = each->id;
   QUORUMD_INVARIANT(high().at >= b.parent.at, "a voter has learned the certificate of the block's parent");
   const bool is_new = b.at > signer_.voted();
   if (const auto given = votes() ? signer_.vote_for(b, p.opener) : std::nullopt) {
-    std::vector<block_ref> unsaved = chain_.tree().take_unjournaled(b.id);
-    if (planted(bug::drop_voted_block)) unsaved.clear();
+    const std::vector<block_ref> unsaved = chain_.tree().take_unjournaled(b.id);
     if (is_new) out_.save(unsaved);
     if (is_new || !out_.is_writing()) out_.hold({members().leader_of(b.at.view)}, *given);
   }
@@ -308,7 +306,6 @@ void core::follow_chain() {
     origins.push_back(s.id);
     pool_.advance(s.id, app_.head_of(s.id), now_, pace_.timeout(now_) / batches_a_timeout);
   }
-  if (planted(bug::any_commit_resets)) pool_.restart_timers(now_);
   if (high().epoch == members().epoch) return;
   signer_.begin(members());
   pool_.keep_only(origins);
@@ -350,7 +347,7 @@ void core::send_timeout(std::vector<node_id> to) {
 /// Any commit restarts the timer of this member's own batch, because the member may only be catching up. The other
 /// correct members hold more than a third of the weight, so their timers suffice.
 millis core::batch_deadline() const {
-  if (has_timed_out() || !votes() || planted(bug::no_batch_timer)) return never;
+  if (has_timed_out() || !votes()) return never;
   const millis own = std::max(pool_.waits_since(self_), committed_at_);
   return pace_.batch_deadline(std::min(own, pool_.others_wait_since(self_)), now_);
 }

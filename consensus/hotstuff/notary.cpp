@@ -2,7 +2,6 @@
 
 #include "consensus/hotstuff/byte_cursor.hpp"
 #include "consensus/hotstuff/codec.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -20,7 +19,7 @@ bool is_quorum(const committee& c, const std::vector<Signed>& all) {
   std::uint64_t weight = 0;
   std::size_t next = 0;
   for (const Signed& s : all) {
-    if (s.seat >= c.seats.size() || (s.seat < next && !planted(bug::count_signer_twice))) return false;
+    if (s.seat >= c.seats.size() || s.seat < next) return false;
     next = s.seat + std::size_t{1};
     weight += c.seats[s.seat].weight;
   }
@@ -30,12 +29,10 @@ bool is_quorum(const committee& c, const std::vector<Signed>& all) {
 } // namespace
 
 bytes notary::vote_text(epoch_number e, round at, const digest& block) const {
-  if (planted(bug::sign_without_round)) at = {};
   return byte_writer().put(std::string_view("quorumd vote"), chain_, e, at, block).take();
 }
 
 bytes notary::timeout_text(epoch_number e, view_number v, round high) const {
-  if (planted(bug::sign_without_round)) high = {};
   return byte_writer().put(std::string_view("quorumd timeout"), chain_, e, v, high).take();
 }
 
@@ -50,7 +47,7 @@ batch_ref notary::seal(batch b) const {
 }
 
 bool notary::verify(const public_key& key, const batch& b) const {
-  return crypto_.verify(key, batch_text(b.id), b.signed_by) || planted(bug::foreign_caller);
+  return crypto_.verify(key, batch_text(b.id), b.signed_by);
 }
 
 bool notary::verify(const public_key& key, const vote& v) const {
@@ -73,7 +70,6 @@ bool notary::verify(const committee& c, const timeout_certificate& t) const {
 
 bool notary::verify(const committee& c, const certificate& q, const std::optional<vote>& own,
                     std::size_t own_seat) const {
-  if (q.votes.empty() && planted(bug::skip_missing_votes)) return true;
   if (!q.at.view) return q == beginning_of(c);
   if (q.epoch != c.epoch || !is_quorum(c, q.votes)) return false;
   const bytes text = vote_text(q.epoch, q.at, q.block);

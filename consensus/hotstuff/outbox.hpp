@@ -2,7 +2,6 @@
 
 #include "consensus/hotstuff/messages.hpp"
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -68,7 +67,7 @@ class outbox {
 
   /// A held message that may leave now.
   [[nodiscard]] std::optional<outgoing> release() {
-    if (held_.empty() || (held_.front().first > durable_ && !planted(bug::vote_before_sync))) return std::nullopt;
+    if (held_.empty() || held_.front().first > durable_) return std::nullopt;
     outgoing o = std::move(held_.front().second);
     held_.pop_front();
     return o;

@@ -1,7 +1,6 @@
 #include "consensus/hotstuff/signer.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 
@@ -10,15 +9,13 @@ namespace quorumd::hotstuff {
 bool signer::is_justified(const header& h, const std::optional<timeout_certificate>& opener) {
   const round parent = h.parent.at;
   if (h.at.view && h.at.step != 0 && parent == round{h.at.view, h.at.step - 1}) return true;
-  if (h.at.step != 0 && !planted(bug::opener_at_any_step)) return false;
+  if (h.at.step != 0) return false;
   if (parent.view >= h.at.view) return false;
   if (h.at.view == view_number(1)) return true;
-  return opener && opener->view.next() == h.at.view && (parent >= opener->highest() || planted(bug::ignore_reports));
+  return opener && opener->view.next() == h.at.view && parent >= opener->highest();
 }
 
 bool signer::is_closed(round at) const {
-  if (planted(bug::timeout_closes_round)) return at.view == state_.timed_out && at.step == 0;
-  if (planted(bug::vote_in_earlier_view)) return at.view == state_.timed_out;
   return at.view <= state_.timed_out;
 }
 

@@ -2,7 +2,6 @@
 
 #include "consensus/raft/state.hpp"
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <boost/throw_exception.hpp>
 
@@ -179,7 +178,6 @@ void core::snapshot_sent(node_id to, bool success, log_index has) {
 }
 
 void core::replaced(node_id member) {
-  if (planted(bug::keep_replaced_progress)) return;
   if (follower_progress* p = state_->peer(member)) p->reset(state_->log.last_index());
 }
 

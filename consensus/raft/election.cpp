@@ -1,7 +1,6 @@
 #include "consensus/raft/state.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -79,12 +78,10 @@ node_id core::state::faster_disk() const {
 
 void core::state::tick_leader(leader_role& l) {
   if (disk_stalled()) {
-    const bool yields = planted(bug::yield_to_slow_disk);
-    const node_id target = yields ? transfer_target() : faster_disk();
-    if (target || yields) {
+    if (const node_id target = faster_disk()) {
       const term own = current_term;
       step_down();
-      if (target) send(target, timeout_now{own});
+      send(target, timeout_now{own});
       return;
     }
   }
@@ -94,7 +91,7 @@ void core::state::tick_leader(leader_role& l) {
     const follower_progress* p = peer(id);
     return now - std::max(l.since, p->heard_at) <= patience;
   });
-  if (!quorum && !planted(bug::no_check_quorum)) {
+  if (!quorum) {
     step_down();
     return;
   }
@@ -137,7 +134,7 @@ std::uint32_t core::state::election_timeout() const {
 // need more time, and so may the candidate's own disk before the others hear of its candidature.
 std::uint32_t core::state::backoff() const {
   const std::uint64_t terms = current_term - led_term; // the first one is under way, or would be the next one
-  if (terms <= 1 || planted(bug::stand_again_soon)) return 1;
+  if (terms <= 1) return 1;
   return std::uint32_t{1} << std::min<std::uint64_t>(terms - 1, doublings_max);
 }
 
@@ -173,7 +170,7 @@ void core::state::ask_for_vote(node_id voter) {
                              .last_term = log.last_term(),
                              .pre_vote = pre,
                              .transfer = !pre && candidate->transfer};
-  if (pre || planted(bug::vote_request_before_sync))
+  if (pre)
     send(voter, request);
   else
     send_with_hard_state(voter, request);
@@ -186,10 +183,6 @@ void core::state::campaign(bool transfer) {
   role = candidate_role{.votes = {}, .transfer = transfer};
   election_due += std::uint64_t{election_timeout()} * (backoff() - 1);
   for (const follower_progress& p : peers) ask_for_vote(p.id());
-  if (planted(bug::vote_request_before_sync)) {
-    std::get<candidate_role>(role).votes.record(opt.self, true);
-    count_votes();
-  }
 }
 
 // The node's own vote counts only once it is durable.
@@ -203,8 +196,7 @@ void core::state::self_vote_durable() {
 void core::state::count_votes() {
   if (const auto* p = std::get_if<pre_candidate_role>(&role)) {
     const vote_result result = p->votes.result(members());
-    const bool enough = !planted(bug::elect_by_all) || p->votes.all_answered(members());
-    if (result == vote_result::won && enough)
+    if (result == vote_result::won)
       campaign(false);
     else if (result == vote_result::lost)
       step_down();
@@ -262,7 +254,7 @@ bool core::state::in_lease() const {
 // The leader of joined_term had committed the entry joined_at. A log that ends in that term or later, at or after that
 // entry, comes from that leader or a later one. So it holds the entry (thesis §3.6.3).
 bool core::state::has_forgotten(log_index last, term last_term) const {
-  if (commit >= opt.joined_at || planted(bug::vote_before_joined)) return false;
+  if (commit >= opt.joined_at) return false;
   return !opt.joined_term || last < opt.joined_at || last_term < opt.joined_term;
 }
 
@@ -290,13 +282,12 @@ void core::state::receive(node_id from, const vote_request& m) {
     become_follower(m.term, node_id());
   }
   if (m.term < current_term) {
-    tell_term(from, 0);
+    tell_term(from);
     return;
   }
-  const bool free = !vote || vote == from || planted(bug::two_votes_a_term);
+  const bool free = !vote || vote == from;
   const bool bound = promised() && !m.transfer;
-  if (!free || bound || has_forgotten(m.last_index, m.last_term) ||
-      (!up_to_date(m.last_index, m.last_term) && !planted(bug::vote_without_log))) {
+  if (!free || bound || has_forgotten(m.last_index, m.last_term) || !up_to_date(m.last_index, m.last_term)) {
     send(from, vote_response{.term = current_term, .pre_vote = false, .granted = false});
     return;
   }
@@ -310,13 +301,13 @@ void core::state::receive(node_id from, const vote_request& m) {
 // Answers whether this node would vote for the sender. Changes nothing but this node's own candidature (thesis §9.6).
 void core::state::receive_pre_vote(node_id from, const vote_request& m) {
   const bool free = m.term > current_term || (m.term == current_term && (!vote || vote == from) && !known_leader());
-  const bool recent = up_to_date(m.last_index, m.last_term) || planted(bug::vote_without_log);
+  const bool recent = up_to_date(m.last_index, m.last_term);
   // While this node stores its vote for another candidate, that candidate's election is under way.
-  const bool voting = hard_state_in_flight() && vote && vote != from && !planted(bug::stand_again_soon);
+  const bool voting = hard_state_in_flight() && vote && vote != from;
   const bool granted =
       free && !in_lease() && !promised() && !voting && recent && !has_forgotten(m.last_index, m.last_term);
   if (!granted && m.term <= current_term) {
-    tell_term(from, 0);
+    tell_term(from);
     return;
   }
   send(from, vote_response{.term = granted ? m.term : current_term, .pre_vote = true, .granted = granted});

@@ -1,7 +1,6 @@
 #include "consensus/raft/state.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 
@@ -44,9 +43,8 @@ bool core::state::admit_leader(node_id from, term t) {
 // Tells the sender this node's term. So a deposed leader learns of the newer term, and a node that is stuck in a higher
 // term can follow a leader again. The answer contains nothing else, because the receiver may lead or campaign in this
 // term when it arrives.
-void core::state::tell_term(node_id to, std::uint64_t older_round) {
-  const std::uint64_t round = planted(bug::echo_old_round) ? older_round : 0;
-  send(to, heartbeat_response{.term = current_term, .round = round, .sent_us = 0, .promise_us = 0});
+void core::state::tell_term(node_id to) {
+  send(to, heartbeat_response{.term = current_term, .round = 0, .sent_us = 0, .promise_us = 0});
 }
 
 void core::state::receive(node_id from, append_request& m) {
@@ -54,7 +52,7 @@ void core::state::receive(node_id from, append_request& m) {
   if (admit_leader(from, m.term))
     accept(from, m);
   else
-    tell_term(from, m.round);
+    tell_term(from);
 }
 
 void core::state::accept(node_id from, append_request& m) {
@@ -73,14 +71,11 @@ void core::state::accept(node_id from, append_request& m) {
     prev_term = m.entries[i - 1].term();
   }
   const bool matches = prev <= log.last_index() && log.term_at(prev) == prev_term;
-  if (!matches && !(planted(bug::skip_conflict_check) && prev <= log.last_index())) {
+  if (!matches) {
     refuse(from, m);
     return;
   }
-  const auto here_already = [&](const entry& e) {
-    if (planted(bug::truncate_always) && e.index() > commit) return false;
-    return log.term_at(e.index()) == e.term();
-  };
+  const auto here_already = [&](const entry& e) { return log.term_at(e.index()) == e.term(); };
   while (i < m.entries.size() && here_already(m.entries[i])) ++i;
   bool changed = false; // the configuration in force
   if (i < m.entries.size()) {
@@ -88,7 +83,7 @@ void core::state::accept(node_id from, append_request& m) {
     if (first <= log.last_index()) {
       QUORUMD_INVARIANT(first > commit, "a committed entry is never truncated");
       log.truncate(first);
-      if (!planted(bug::keep_truncated_members)) changed = configs.truncate(first);
+      changed = configs.truncate(first);
       writes.truncated(first);
       handed_to_disk = std::min(handed_to_disk, first.prev());
     }
@@ -101,7 +96,7 @@ void core::state::accept(node_id from, append_request& m) {
     }
   }
   if (changed) configuration_changed();
-  commit_to(std::min(m.commit, planted(bug::commit_beyond_match) ? log.last_index() : last_new));
+  commit_to(std::min(m.commit, last_new));
   acknowledge(from, last_new, m.round);
 }
 
@@ -129,7 +124,7 @@ void core::state::acknowledge(node_id to, log_index match, std::uint64_t round) 
 
 void core::state::receive(node_id from, const heartbeat& m) {
   if (!admit_leader(from, m.term)) {
-    tell_term(from, m.round);
+    tell_term(from);
     return;
   }
   // A leader's heartbeat names only entries that this log has matched. Ignore any other index.
@@ -145,7 +140,7 @@ void core::state::receive(node_id from, const heartbeat& m) {
 
 void core::state::receive(node_id from, const install_snapshot& m) {
   if (!admit_leader(from, m.term)) {
-    tell_term(from, 0);
+    tell_term(from);
     return;
   }
   if (m.mark.term > m.term || validate(m.mark.members)) return; // no leader sends such a snapshot
@@ -153,8 +148,7 @@ void core::state::receive(node_id from, const install_snapshot& m) {
     acknowledge(from, commit, 0);
     return;
   }
-  const bool has_it = m.mark.index <= log.last_index() &&
-                      (log.term_at(m.mark.index) == m.mark.term || planted(bug::install_over_conflict));
+  const bool has_it = m.mark.index <= log.last_index() && log.term_at(m.mark.index) == m.mark.term;
   if (has_it) {
     commit_to(m.mark.index); // the entries after it stay
     acknowledge(from, m.mark.index, 0);

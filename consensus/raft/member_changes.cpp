@@ -1,5 +1,4 @@
 #include "consensus/raft/state.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -13,10 +12,9 @@ boost::system::result<proposed, change_error> core::state::change_members(config
   if (l == nullptr) return change_error::not_leader;
   if (l->transferee) return change_error::transferring;
   if (commit < l->start) return change_error::not_ready;
-  if ((configs.index() > commit && !planted(bug::change_while_pending)) || members().joint())
-    return change_error::pending;
+  if (configs.index() > commit || members().joint()) return change_error::pending;
   if (!target.outgoing.empty() || validate(target)) return change_error::invalid;
-  if (target.voters != members().voters && !planted(bug::change_in_one_step)) target.outgoing = members().voters;
+  if (target.voters != members().voters) target.outgoing = members().voters;
   append_configuration(target, details);
   return proposed{.term = current_term, .first = configs.index()};
 }
@@ -50,7 +48,7 @@ void core::state::append_configuration(const configuration& next, std::span<cons
   for (follower_progress& p : peers)
     if (is_member(next, p.id()) && !is_member(members(), p.id())) p.reset(log.last_index());
   l->departed_at = e.index();
-  if (!planted(bug::removal_unknown)) l->departing_since = now; // the entry may be committed before the next tick
+  l->departing_since = now; // the entry may be committed before the next tick
   configs.append(e);
   log.append(std::move(e));
   configuration_changed();
@@ -71,7 +69,7 @@ void core::state::configuration_changed() {
 // Voters may campaign. A removed voter may campaign until its removal is committed. Voters without that entry cannot
 // get its vote, so it may have to lead until they have the entry (thesis §4.2.2).
 bool core::state::promotable() const {
-  if (has_forgotten(log.last_index(), log.last_term()) || (opt.witness && !planted(bug::witness_leads))) return false;
+  if (has_forgotten(log.last_index(), log.last_term()) || opt.witness) return false;
   if (is_voter(members(), opt.self)) return true;
   return configs.index() > commit && is_voter(configs.at(configs.index().prev()), opt.self);
 }

@@ -1,7 +1,6 @@
 #include "consensus/raft/state.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -70,7 +69,7 @@ void core::state::release(ready& out) {
 write_number core::state::acknowledgement_waits_for() const {
   const std::optional<write_number> entries = writes.covering(ack->match);
   QUORUMD_INVARIANT(entries, "an acknowledged entry is durable or part of a write");
-  return planted(bug::ack_before_sync) ? write_number() : std::max(*entries, writes.hard());
+  return std::max(*entries, writes.hard());
 }
 
 void core::state::release_acknowledgement(ready& out) {

@@ -60,11 +60,6 @@ class ballot {
     if (!quorum_holds(members, [&](node_id id) { return answer(id) != 0; })) return vote_result::lost;
     return vote_result::pending;
   }
-  [[nodiscard]] bool all_answered(const configuration& members) const {
-    const auto answered = [this](node_id id) { return answer(id) >= 0; };
-    return std::all_of(members.voters.begin(), members.voters.end(), answered) &&
-           std::all_of(members.outgoing.begin(), members.outgoing.end(), answered);
-  }
 
  private:
   // 1 granted, 0 refused, -1 not answered yet

@@ -1,5 +1,4 @@
 #include "consensus/raft/state.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -44,7 +43,7 @@ void core::state::receive(node_id from, const read_index_response& m) {
 
 void core::state::register_read(node_id from, read_context context) {
   const pending_read r{.from = from, .context = context, .index = commit, .round = 0};
-  if (planted(bug::read_without_round) || lease_holds())
+  if (lease_holds())
     answer_read(r, true, commit);
   else
     leading()->reads.push_back(r);
@@ -55,13 +54,12 @@ void core::state::register_read(node_id from, read_context context) {
 std::uint64_t core::state::lease_until() const {
   const leader_role* l = leading();
   if (l == nullptr || opt.lease_ticks == 0 || commit < l->start) return 0;
-  if (l->lease_given_up && !planted(bug::lease_in_transfer)) return 0;
+  if (l->lease_given_up) return 0;
   return quorum_value(members(), [&](node_id id) { return id == opt.self ? UINT64_MAX : peer(id)->lease_us; });
 }
 
 bool core::state::lease_holds() const {
-  const std::uint64_t until = lease_until();
-  return clock_us < until || (until != 0 && planted(bug::lease_for_ever));
+  return clock_us < lease_until();
 }
 
 // By this node's clock, the promise began no earlier than the heartbeat left. The lease ends one tick early, because
@@ -85,7 +83,7 @@ void core::state::answer_read(const pending_read& r, bool ok, log_index index) {
 // be lower than one that a former leader returned (case 78). Reads wait until then.
 void core::state::begin_rounds(leader_role& l) {
   if (l.reads_begun == l.reads.size()) return;
-  if (commit < l.start && !planted(bug::read_before_commit)) return;
+  if (commit < l.start) return;
   ++l.round;
   for (follower_progress& p : peers) p.heartbeat_due = true;
   for (; l.reads_begun < l.reads.size(); ++l.reads_begun) {

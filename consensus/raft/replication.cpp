@@ -1,7 +1,6 @@
 #include "consensus/raft/state.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -39,8 +38,7 @@ boost::system::result<proposed, propose_error> core::state::propose(std::span<pr
 follower_progress* core::state::answered(node_id from, term t, std::uint64_t round) {
   if (t > current_term) become_follower(t, node_id());
   leader_role* l = leading();
-  const bool older = t < current_term && !planted(bug::count_older_answers);
-  if (l == nullptr || older || round > l->round) return nullptr;
+  if (l == nullptr || t < current_term || round > l->round) return nullptr;
   follower_progress* p = peer(from);
   if (p == nullptr) return nullptr;
   p->heard = true;
@@ -91,7 +89,7 @@ log_index core::state::held_with_data(node_id voter) const {
   const log_index match = peer(voter)->match();
   if (witnesses.empty() || !witnessed(voter)) return match;
   // Not the patience: with less of it, a write would count sooner with one machine's data.
-  const std::uint32_t waits = planted(bug::witness_by_patience) ? patience : opt.election_ticks;
+  const std::uint32_t waits = opt.election_ticks;
   std::optional<log_index> furthest;
   for (const follower_progress& p : peers) {
     const bool keeps_up = p.heard && now - p.heard_at <= waits && now - p.near_at <= waits;
@@ -113,26 +111,10 @@ void core::state::look_at_laggards(leader_role& l) {
   advance_commit(); // commits no longer wait for a follower that fell back
 }
 
-/// The wrong counts of deliberate bugs.
-template <class ValueOf>
-static std::optional<std::uint64_t> planted_count(const configuration& members, ValueOf value_of) {
-  if (planted(bug::new_majority_alone)) return majority_value(members.voters, value_of);
-  if (planted(bug::count_learners)) {
-    std::vector<node_id> all = members.voters;
-    all.insert(all.end(), members.learners.begin(), members.learners.end());
-    return majority_value(all, value_of);
-  }
-  if (!planted(bug::commit_by_all)) return std::nullopt;
-  std::uint64_t least = UINT64_MAX;
-  for (const auto* half : {&members.voters, &members.outgoing})
-    for (const node_id id : *half) least = std::min(least, value_of(id));
-  return least;
-}
-
 // The last index that a quorum holds durably.
 log_index core::state::acknowledged_by_quorum() const {
   const auto value_of = [&](node_id id) { return held_with_data(id).value(); };
-  return log_index(planted_count(members(), value_of).value_or(quorum_value(members(), value_of)));
+  return log_index(quorum_value(members(), value_of));
 }
 
 // A leader counts acknowledgements only for entries of its own term. Earlier entries are committed with them (paper
@@ -141,7 +123,7 @@ void core::state::advance_commit() {
   if (leading() == nullptr) return;
   const log_index reached = acknowledged_by_quorum();
   if (reached <= commit) return;
-  if (log.term_at(reached) != current_term && !planted(bug::commit_old_term)) return;
+  if (log.term_at(reached) != current_term) return;
   commit_to(reached);
   finish_change();
 }
@@ -198,7 +180,7 @@ void core::state::lead(ready& out) {
 }
 
 void core::state::send_heartbeat(follower_progress& p, ready& out, bool is_notice) {
-  const log_index known = planted(bug::commit_beyond_match) ? commit : std::min(commit, p.match());
+  const log_index known = std::min(commit, p.match());
   out.messages.push_back({p.id(), heartbeat{.term = current_term,
                                             .commit = known,
                                             .round = leading()->round,

@@ -1,7 +1,6 @@
 #include "consensus/raft/state.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 
@@ -16,7 +15,7 @@ core::state::state(options o, initial_state s)
     , commit(std::max(s.commit, s.applied))
     , snapshot(std::move(s.start))
     , random(o.seed)
-    , promised_until(planted(bug::forget_promise) ? 0 : now + o.promised_ticks)
+    , promised_until(now + o.promised_ticks)
     , writes(s.last)
     , handed_to_disk(s.last)
     , handed_to_apply(s.applied)
@@ -100,7 +99,6 @@ void core::state::trim_cache() {
   if (leading() != nullptr)
     for (const follower_progress& p : peers) unwanted = std::min(unwanted, p.match());
   log.evict(unwanted, unwanted_bytes_max);
-  if (planted(bug::keep_backlog)) return;
   log_index readable = writes.durable();
   if (const leader_role* l = leading()) readable = std::min(readable, std::max(commit, l->start.prev()));
   log.evict(readable, std::max(opt.cache_bytes_max, opt.backlog_bytes_max));

@@ -8,7 +8,6 @@
 #include "consensus/raft/random.hpp"
 #include "consensus/raft/roles.hpp"
 #include "consensus/raft/writes.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -73,12 +72,12 @@ struct core::state {
   void receive(node_id from, const vote_response& m);
   void receive(node_id from, const timeout_now& m);
   [[nodiscard]] bool in_lease() const;
-  [[nodiscard]] bool promised() const { return now < promised_until && !planted(bug::lease_without_promise); }
+  [[nodiscard]] bool promised() const { return now < promised_until; }
   [[nodiscard]] bool up_to_date(log_index last, term last_term) const;
 
   // --- follower.cpp
   [[nodiscard]] bool admit_leader(node_id from, term t);
-  void tell_term(node_id to, std::uint64_t older_round);
+  void tell_term(node_id to);
   void receive(node_id from, append_request& m);
   void receive(node_id from, const heartbeat& m);
   void receive(node_id from, const install_snapshot& m);

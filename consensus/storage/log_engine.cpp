@@ -1,7 +1,5 @@
 #include "consensus/storage/log_engine.hpp"
 
-#include "consensus/types/planted.hpp"
-
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -69,11 +67,7 @@ segment_header log_engine::next_header(std::uint64_t sequence) {
 }
 
 void log_engine::encode_openings() {
-  for (const auto& [group, log] : groups_.by_id) {
-    opening_record o = log.opening();
-    if (planted(bug::free_last_vote)) o.hard = {};
-    builder_.add_opening(group, o);
-  }
+  for (const auto& [group, log] : groups_.by_id) builder_.add_opening(group, log.opening());
 }
 
 void log_engine::encode_truncations(std::vector<truncation>& truncations) {
@@ -176,9 +170,6 @@ result<log_engine::outcome> log_engine::commit(std::optional<roll>& opening) {
       opening ? &opening->header : nullptr);
   const std::uint64_t offset = opening ? 0 : end_;
   const std::uint64_t batch_at = opening ? block_bytes : offset;
-  std::optional<contradiction> wrong;
-  if (planted(bug::free_before_sync) && opening) free_below(opening->header.oldest);
-  if (planted(bug::place_before_write)) wrong = remember(batch_at + batch_builder::records_offset);
   const result<void> written = put(batch, offset);
   if (!written) return written.error();
 
@@ -186,7 +177,7 @@ result<log_engine::outcome> log_engine::commit(std::optional<roll>& opening) {
   if (opening) opening_end_ = end_;
   pool_.log_reached(end_);
   ++next_number_;
-  if (!planted(bug::place_before_write)) wrong = remember(batch_at + batch_builder::records_offset);
+  const std::optional<contradiction> wrong = remember(batch_at + batch_builder::records_offset);
   if (wrong)
     return error(error_code::corrupt, current_->path(), "a write contradicts the log: " + wrong->what)
         .at(batch_at)

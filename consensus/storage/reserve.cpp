@@ -1,7 +1,6 @@
 #include "consensus/storage/reserve.hpp"
 
 #include "consensus/storage/wal_format.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -10,7 +9,7 @@ namespace quorumd::storage {
 
 result<void> shorten_for_room(file_system& fs, const std::string& path, std::uint64_t keep_bytes,
                               std::uint64_t room_bytes) {
-  if (room_bytes == 0 || planted(bug::create_before_free)) return {};
+  if (room_bytes == 0) return {};
   const result<std::uint64_t> free = fs.free_bytes(parent_of(path));
   if (!free) return free.error();
   if (*free >= room_bytes) return {};

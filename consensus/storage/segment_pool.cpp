@@ -2,7 +2,6 @@
 
 #include "consensus/storage/reserve.hpp"
 #include "consensus/storage/wal_format.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <span>
@@ -108,9 +107,8 @@ std::string segment_pool::path_of(std::uint64_t sequence) const {
 
 /// The position of the first freed segment that can be reused; freed_.size() if there is none.
 std::size_t segment_pool::recyclable() const {
-  const bool any = planted(bug::recycle_in_use);
-  const auto it = std::find_if(freed_.begin(), freed_.end(),
-                               [&](const auto& s) { return (any || s.use_count() == 1) && is_reusable(*s); });
+  const auto it =
+      std::find_if(freed_.begin(), freed_.end(), [&](const auto& s) { return s.use_count() == 1 && is_reusable(*s); });
   return static_cast<std::size_t>(it - freed_.begin());
 }
 
@@ -204,10 +202,9 @@ result<void> segment_pool::open_spare() {
     const std::lock_guard lock(mutex_);
     s = spares_.front();
   }
-  const bool clears_late = planted(bug::ready_before_clear);
-  result<std::unique_ptr<file>> f = clears_late ? fs_.open(s.path, file_system::mode::write) : make_ready(s);
+  result<std::unique_ptr<file>> f = make_ready(s);
   if (!f && f.error().code != error_code::no_space) return f.error();
-  std::unique_lock lock(mutex_);
+  const std::lock_guard lock(mutex_);
   if (!f) {
     now_full(f.error(), 2 * block_bytes);
     spare_blocked_ = true;
@@ -216,8 +213,6 @@ result<void> segment_pool::open_spare() {
   spares_.pop_front();
   ready_.push_back({s, std::move(*f)});
   wanted_ = log_waits_ = false;
-  lock.unlock();
-  if (clears_late) (void)make_ready(s);
   return {};
 }
 
@@ -245,8 +240,7 @@ result<void> segment_pool::recycle() {
   }
   if (!renamed) return renamed.error();
   // The name must be durable before the segment is used. Otherwise a restart would find its batches under the old name.
-  const bool sync = !planted(bug::name_without_sync);
-  const result<void> synced = sync ? fs_.sync_directory(directory_) : result<void>();
+  const result<void> synced = fs_.sync_directory(directory_);
   if (!synced) return synced.error();
   if (old->bytes > fresh.bytes) {
     const result<std::unique_ptr<file>> f = fs_.open(fresh.path, file_system::mode::write);
@@ -298,7 +292,7 @@ result<void> segment_pool::fill() {
     if (done) return done;
   } else {
     done = filling_file_->file->sync();
-    if (done && !planted(bug::name_without_sync)) done = fs_.sync_directory(directory_);
+    if (done) done = fs_.sync_directory(directory_);
   }
   prepared p = std::move(*filling_file_);
   filling_file_.reset();

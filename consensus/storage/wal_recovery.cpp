@@ -1,6 +1,5 @@
 #include "consensus/storage/reserve.hpp"
 #include "consensus/storage/wal_recovery_impl.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <map>
@@ -10,11 +9,7 @@ namespace quorumd::storage {
 
 void recovery::collect_records(batch_builder& b) const {
   b.begin();
-  for (const auto& [group, log] : groups_.by_id) {
-    opening_record o = log.opening();
-    if (planted(bug::free_last_vote)) o.hard = {};
-    b.add_opening(group, o);
-  }
+  for (const auto& [group, log] : groups_.by_id) b.add_opening(group, log.opening());
   record_reader reader(pending_);
   while (const std::optional<record> r = reader.next())
     if (!std::holds_alternative<opening_record>(r->body) || !groups_.by_id.contains(r->group))
@@ -118,7 +113,7 @@ result<std::unique_ptr<file>> recovery::fresh_file(const std::string& path) {
   }
   if (spares_.empty()) {
     result<std::unique_ptr<file>> made = fs_.open(path, file_system::mode::create);
-    if (made || made.error().code != error_code::no_space || planted(bug::create_before_free)) return made;
+    if (made || made.error().code != error_code::no_space) return made;
     // The free bytes show neither a user's quota nor a lack of inodes.
     if (const result<void> dropped = drop_reserve(); !dropped) return dropped.error();
     return fs_.open(path, file_system::mode::create);
@@ -249,7 +244,7 @@ result<void> recovery::sort_segments(const segment_header& h, opened_log& o) {
       if (!cut) return cut;
       // Without this sync, the old last batch might reappear, and the new segment's first batch would not follow it
       // (check_tail()).
-      const result<void> synced = planted(bug::cut_without_sync) ? result<void>() : (*ended)->sync();
+      const result<void> synced = (*ended)->sync();
       if (!synced) return synced;
       s.bytes = h.previous_end;
     }

@@ -1,5 +1,4 @@
 #include "consensus/storage/wal_recovery_impl.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -153,16 +152,13 @@ result<void> recovery::replay_segment(const found_segment& s, std::uint64_t end_
   const result<std::unique_ptr<segment_reader>> reader = open_segment(s.where.path);
   if (!reader) return reader.error();
   const segment_header& h = s.header.header;
-  const bool anything_goes = planted(bug::accept_stale_batch);
-  if (h.first_number != next_number_ && !anything_goes)
+  if (h.first_number != next_number_)
     return corrupt_log(s.where.path, 0,
                        "the segment begins with batch " + std::to_string(h.first_number) + " and not " +
                            std::to_string(next_number_));
   std::uint64_t offset = block_bytes;
   while (is_last || offset < end_at_least) {
-    const segment_reader::expected e = anything_goes
-                                           ? segment_reader::expected{}
-                                           : segment_reader::expected{h.id, next_number_, !planted(bug::skip_checksum)};
+    const segment_reader::expected e{h.id, next_number_};
     const result<segment_reader::batch> b = (*reader)->read(offset, e);
     if (!b) return b.error();
     if (b->state == segment_reader::found::good) {
@@ -194,7 +190,6 @@ result<void> recovery::replay_segment(const found_segment& s, std::uint64_t end_
 result<std::string> recovery::find_durable(segment_reader& reader, const found_segment& s, std::uint64_t offset,
                                            std::uint64_t end_at_least) {
   if (offset < end_at_least) return std::string("the next segment");
-  if (planted(bug::torn_anywhere)) return std::string();
   const result<std::optional<std::uint64_t>> proof = reader.find_proof(offset, s.header.header.id, next_number_);
   if (!proof) return proof.error();
   return *proof ? "the batch at offset " + std::to_string(**proof) : std::string();
@@ -231,7 +226,6 @@ result<bool> recovery::take_damaged(segment_reader& reader, const found_segment&
 
 /// The next batch may be in a file that looks as if it was never started.
 result<void> recovery::check_next_file(segment_reader& reader, const found_segment& s, std::uint64_t offset) {
-  if (planted(bug::torn_anywhere)) return {};
   // A segment with a damaged header looks as if it was never started. A file that still has the header of an earlier
   // use was never started.
   const auto next = all_.find(s.where.sequence + 1);
@@ -241,7 +235,6 @@ result<void> recovery::check_next_file(segment_reader& reader, const found_segme
   // That segment begins with the next number. If the end of this segment was not cut off durably, it begins with the
   // last number.
   for (const std::uint64_t first : {next_number_, next_number_ - 1}) {
-    if (first != next_number_ && planted(bug::cut_without_sync)) break;
     const result<std::optional<std::uint64_t>> there = (*beyond)->find_proof_without_header(first);
     if (!there) return there.error();
     if (*there)

@@ -1,7 +1,5 @@
 #include "daemon/api/admission_control.hpp"
 
-#include "consensus/types/planted.hpp"
-
 namespace quorumd::api {
 
 bool admission_control::is_welcome(std::uint64_t id, bool for_all) const {
@@ -55,7 +53,7 @@ node::reply_to admission_control::pin() {
 void admission_control::release(const answered& came) {
   inflight_ -= came.requests;
   lasting_ -= came.lasting;
-  if (!planted(bug::keep_places) || !sink_.gone({})) session_.limiter.leave(came.requests);
+  session_.limiter.leave(came.requests);
 }
 
 void admission_control::leave_place() {

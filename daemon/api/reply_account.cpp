@@ -1,7 +1,5 @@
 #include "daemon/api/reply_account.hpp"
 
-#include "consensus/types/planted.hpp"
-
 #include <utility>
 
 namespace quorumd::api {
@@ -23,7 +21,7 @@ bool reply_account::take_wish() {
 
 /// The last large reply may exceed the share, so the headroom must be larger than one.
 void reply_account::add_headroom() {
-  if (!planted(bug::paused_calls_hold)) headroom_ = (std::size_t{2} << 20) + own_max_ / 4;
+  headroom_ = (std::size_t{2} << 20) + own_max_ / 4;
 }
 
 /// A client that holds next to nothing gets a small reply whatever the others hold.
@@ -39,7 +37,7 @@ bool reply_account::has_headroom_for(std::size_t staged, std::size_t bytes) cons
 
 bool reply_account::has_room(std::size_t staged, kind k) const {
   const auto room = [&] {
-    if (k == kind::any || planted(bug::paused_calls_hold)) return held() + staged + reserved_ < share();
+    if (k == kind::any) return held() + staged + reserved_ < share();
     // One event can go to all clients, and must leave the end of the pool to reads.
     if (k != kind::pageable && pool_.nearly_full()) return false;
     return 4 * (held() + staged) < static_cast<std::size_t>(k) * share();

@@ -1,4 +1,3 @@
-#include "consensus/types/planted.hpp"
 #include "daemon/client/client.hpp"
 
 #include <boost/asio/error.hpp>
@@ -371,7 +370,7 @@ void client::lose_connection(const std::string& why) {
   calls_.for_each_open([this](client_call& c) {
     if (!c.encoded || c.end != call_end::none) return;
     // A request of which only a part arrived has no effect.
-    const bool arrived = c.frame_end <= written_bytes_ && !heard_farewell_ && !planted(bug::call_written_unsent);
+    const bool arrived = c.frame_end <= written_bytes_ && !heard_farewell_;
     if (c.direct) c.code = arrived ? request_errc::unknown : request_errc::not_applied;
     complete(c, arrived ? call_end::lost : call_end::unsent);
   });

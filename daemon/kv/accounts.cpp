@@ -1,7 +1,6 @@
 #include "daemon/kv/accounts.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 #include "daemon/kv/key_ranges.hpp"
 #include "daemon/kv/record.hpp"
 
@@ -234,12 +233,6 @@ result<void> accounts::apply(const delete_user& c) {
   const auto at = users_.find(c.name);
   if (at == users_.end()) return error(errc::user_unknown);
   const user& u = at->second;
-  if (planted(bug::keep_tokens)) { // with its user, under a name that none can have
-    auto kept = users_.extract(at);
-    kept.key() = '\0' + std::to_string(at_.value());
-    users_.insert(std::move(kept));
-    return {};
-  }
   end_tokens_of(u);
   for (const std::string& role : u.roles) remove(grant_item(u.name, role));
   remove(item_of(u));

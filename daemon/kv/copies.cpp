@@ -1,6 +1,5 @@
 #include "daemon/kv/copies.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "daemon/kv/key_ranges.hpp"
 
 #include <algorithm>
@@ -40,7 +39,6 @@ copies::marks::const_iterator copies::from(std::string_view key) const {
 
 result<void> copies::check_change(std::string_view key, std::string_view range_end,
                                   std::span<const std::string_view> marked) const {
-  if (planted(bug::range_passes_copy)) range_end = {};
   if (!range_end.empty() && !below(key, range_end)) return {};
   for (auto at = from(key); at != marks_.end(); ++at) {
     const auto& [prefix, mark] = *at;

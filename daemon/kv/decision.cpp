@@ -1,6 +1,5 @@
 #include "daemon/kv/decision.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "daemon/kv/key_ranges.hpp"
 
 #include <algorithm>
@@ -76,7 +75,6 @@ class judge {
  private:
   [[nodiscard]] bool allows(const std::vector<operation>& list) const {
     return std::all_of(list.begin(), list.end(), [this](const operation& o) {
-      if (planted(bug::allow_nested) && std::holds_alternative<txn>(o.what)) return true;
       return std::visit([this](const auto& each) { return allows(each); }, o.what);
     });
   }

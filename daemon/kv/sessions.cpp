@@ -194,14 +194,14 @@ void sessions::settle(const session_call& c, const result<reply>& r) {
 
 std::size_t sessions::counted(const kept_answer& k) const {
   const auto* whole = std::get_if<std::shared_ptr<const owned_reply>>(&k.what);
-  return whole == nullptr ? 0 : bytes_of((*whole)->get()) + counts_more_;
+  return whole == nullptr ? 0 : bytes_of((*whole)->get());
 }
 
 kept_answer sessions::keep(std::uint64_t sequence, const result<reply>& r, std::size_t bytes_left) const {
   if (!r) return {.sequence = sequence, .after = {}, .what = r.error()};
   kept_answer k{.sequence = sequence, .after = (*r).revision, .what = kept_answer::plain_put{}};
   if (is_plain_put(*r)) return k;
-  if (bytes_of(*r) + counts_more_ > bytes_left)
+  if (bytes_of(*r) > bytes_left)
     k.what = kept_answer::not_kept{};
   else
     k.what = std::make_shared<const owned_reply>(*r);

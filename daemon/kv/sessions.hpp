@@ -68,9 +68,6 @@ struct session_record {
 /// session ends when it is closed, or was idle too long by the log's time.
 class sessions {
  public:
-  /// A deliberate bug for the simulator to find: this member counts each kept answer as so many bytes larger.
-  void count_more(std::size_t bytes) { counts_more_ = bytes; }
-
   /// The id derives from the log entry and the nonce, so it is unique.
   [[nodiscard]] result<session_id> open(log_index at, const open_session& o, log_index user = {});
   [[nodiscard]] result<void> close(session_id id);
@@ -113,7 +110,6 @@ class sessions {
   table all_;
   std::uint64_t now_ms_ = 0;
   std::uint64_t hash_ = 0; ///< the sum over the sessions
-  std::size_t counts_more_ = 0;
 };
 
 } // namespace quorumd::kv

@@ -1,7 +1,6 @@
 #include "daemon/kv/snapshot.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <boost/sort/pdqsort/pdqsort.hpp>
 
@@ -45,8 +44,7 @@ snapshot_cursor::snapshot_cursor(store& s, snapshot_scope scope)
               .time_ms = s.sessions_.now_ms(),
               .content_hash = s.content_hash(),
               .compacted_unasked = s.compacted_ - s.compacted_by_clients_,
-              .lacks_floor_deletions = scope == snapshot_scope::comparable || s.history_floor() != s.compacted_ ||
-                                       planted(bug::drop_last_deletions),
+              .lacks_floor_deletions = scope == snapshot_scope::comparable || s.history_floor() != s.compacted_,
               .is_lenient = scope == snapshot_scope::comparable || s.is_lenient_}
     , sessions_(s.sessions_.capture())
     , leases_(s.leases_, s.applied_)
@@ -175,9 +173,7 @@ result<void> store_builder::add(const record_view& r) {
                             .mod = r.mod_revision,
                             .sub = r.sub,
                             .number = r.version,
-                            .lease = planted(bug::restore_unleased) && how_.as_of && !store_->leases_.contains(r.lease)
-                                         ? lease_id()
-                                         : r.lease};
+                            .lease = r.lease};
   const std::uint64_t hash = version_hash(r.key, parts);
   version::owner v = version::make(parts, hash);
   if (parts.mod > header_.compacted || !r.tombstone()) store_->now_.versions_hash += hash;

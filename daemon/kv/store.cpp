@@ -14,9 +14,7 @@ namespace quorumd::kv {
 store::run_state::run_state() = default;
 
 store::store(const options& o)
-    : options_(o) {
-  sessions_.count_more(o.answers_count_more);
-}
+    : options_(o) {}
 
 store::~store() {
   QUORUMD_INVARIANT(pinned_floors_.empty(), "no snapshot cursor, reading or pin outlives its store");

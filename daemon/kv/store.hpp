@@ -32,8 +32,6 @@ namespace quorumd::kv {
 struct options {
   /// due_compaction lets history exceed the settings by a tenth or by this many revisions, whichever is more.
   std::uint64_t compaction_slack = 1000;
-  /// For bug::count_structs: added to the size of each answer that a session keeps.
-  std::size_t answers_count_more = 0;
 };
 
 /// Counts what a store has run, for metrics. It is no part of the state.

@@ -1,4 +1,3 @@
-#include "consensus/types/planted.hpp"
 #include "daemon/kv/store_walk.hpp"
 
 #include <algorithm>
@@ -178,9 +177,6 @@ sliced<bool> store::run(const range_request& r, range_reply& done, run_state& s)
 
 sliced<bool> store::run(const txn& t, txn_reply& done, path::const_iterator& decided, run_state& s) {
   done.succeeded = *decided++;
-  if (planted(bug::decide_late) && s.making != nullptr)
-    done.succeeded = std::all_of(t.compares.begin(), t.compares.end(),
-                                 [&](const compare& c) { return holds_for_one(c, s.making->main); });
   const std::vector<operation>& list = chosen(t, done.succeeded);
   done.responses.reserve(list.size());
   for (const operation& o : list) {

@@ -1,7 +1,6 @@
 #include "daemon/kv/watch_hub.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -52,7 +51,6 @@ void watch_hub::resume(watch_sink& s) {
   if (at == audiences_.end()) return;
   for (watcher* w : std::exchange(at->second->stalled, {})) {
     w->stalled = false;
-    if (planted(bug::skip_on_resume)) ++w->next.sub;
     pursue(*w, w->next);
   }
 }

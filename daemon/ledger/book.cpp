@@ -1,7 +1,6 @@
 #include "daemon/ledger/book.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -47,8 +46,7 @@ book::outcome book::take(const hotstuff::block& b) {
   outcome out;
   at_.root = {b.id, b.height, b.at};
   for (const hotstuff::batch_ref& each : b.batches) {
-    const hotstuff::origin_head head = head_of(each->origin);
-    if (!head.precedes(*each) && !(planted(bug::count_batch_twice) && head.id == each->id)) continue;
+    if (!head_of(each->origin).precedes(*each)) continue;
     count(*each);
     out.counted.push_back(each);
   }
@@ -89,9 +87,7 @@ std::uint64_t book::time_by_clocks() const {
   std::uint64_t time_ms = 0;
   for (const hotstuff::seat& s : at_.members.seats) {
     const std::uint64_t clock = clock_of(s.id);
-    if (clock > time_ms &&
-        (at_.members.has_correct(reached(at_.members.seats, clock)) || planted(bug::time_on_one_word)))
-      time_ms = clock;
+    if (clock > time_ms && at_.members.has_correct(reached(at_.members.seats, clock))) time_ms = clock;
   }
   return time_ms;
 }

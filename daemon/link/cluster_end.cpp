@@ -1,6 +1,5 @@
 #include "daemon/link/cluster_end.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "daemon/kv/key_ranges.hpp"
 
 #include <absl/strings/str_replace.h>
@@ -44,7 +43,6 @@ coro::task<void> cluster_end::connect() {
 }
 
 coro::task<client::call_result> cluster_end::call(client::client_body body, coro::duration limit) {
-  if (auto* r = std::get_if<client::range_read>(&body)) r->serializable = planted(bug::as_of_stale_read);
   return client_.call(std::move(body), loop_.now() + limit, client::client::repeat::idempotent);
 }
 

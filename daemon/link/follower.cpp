@@ -1,7 +1,6 @@
 #include "daemon/link/follower.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 #include "daemon/link/marks/copy_report.hpp"
 
 #include <algorithm>
@@ -135,15 +134,14 @@ coro::task<void> follower::check() {
   checked_at_ = loop_.now();
   co_await lineage_.note_start();
   const coro::boot_point began = real_time();
-  moment as_of = co_await copy_.time();
-  if (planted(bug::as_of_own_clock)) as_of = moment_of(loop_.timers().the_clock(), {});
+  const moment as_of = co_await copy_.time();
   const cluster_id target = (is_read_ ? own_ : centre_).server().cluster;
   if (std::exchange(target_id_, target) != target) {
     forget();
     lineage_.doubt();
   }
   if (!is_loaded_) co_await load();
-  const bool may_name = !copy_.mark() || copy_.mark()->home_id.empty() || planted(bug::follow_wiped_home);
+  const bool may_name = !copy_.mark() || copy_.mark()->home_id.empty();
   const source::sighting seen = co_await home_.look(may_name);
   if (seen.is_new) { // only the mark is compared with it, so nothing else from earlier processes may be used
     transfer_.reset();
@@ -200,7 +198,7 @@ coro::task<void> follower::step_transfer() {
 coro::task<void> follower::follow_changes() {
   // A watch of a quiet prefix says only at its end how far the home is.
   const auto left = std::max(std::chrono::ceil<std::chrono::milliseconds>(next_check_ - loop_.now()), 1ms);
-  const bool is_brief = !stamps_.empty() || planted(bug::marks_echo);
+  const bool is_brief = !stamps_.empty();
   const auto answer = co_await home_.watch(position_, is_brief ? std::min(left, breath) : left);
   if (!answer) {
     needs_transfer_ = true;
@@ -226,8 +224,7 @@ coro::task<void> follower::follow_changes() {
   }
   // A mark raises the revision that the opposite direction sees. So a new revision alone is no reason to write one.
   const revision through = news.next.at.prev();
-  if (staged.size() != 0 || (planted(bug::marks_echo) && through != position_))
-    co_await write_whole(std::move(staged), through);
+  if (staged.size() != 0) co_await write_whole(std::move(staged), through);
   QUORUMD_INVARIANT(through >= position_, "a watch never moves the copy back");
   position_ = through;
 }
@@ -236,7 +233,6 @@ coro::task<void> follower::write_whole(replication::delta changes, revision at) 
   const auto reached = std::ranges::count_if(stamps_, [at](const stamp& s) { return s.latest <= at; });
   std::optional<moment> as_of;
   if (reached != 0) as_of = stamps_[static_cast<std::size_t>(reached - 1)].as_of;
-  if (planted(bug::as_of_arrival)) as_of = co_await copy_.time();
   co_await copy_.write_whole(std::move(changes), at, as_of);
   position_ = at;
   refused_writes_ = 0;

@@ -1,6 +1,5 @@
 #include "daemon/link/lineage.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "daemon/link/marks/copy_report.hpp"
 
 #include <algorithm>
@@ -16,7 +15,7 @@ lineage::lineage(source& home, replica& copy, const key_span& keys, cluster_end*
 
 /// With several members, the link of an earlier leader could still copy revisions after the note.
 coro::task<void> lineage::note_start() {
-  if (own_ == nullptr || has_noted_ || planted(bug::skip_proof)) co_return;
+  if (own_ == nullptr || has_noted_) co_return;
   const client::client_answer members = co_await own_->ask(client::members_request{}, "name its members");
   if (own_->expect<client::members_reply>(members.reply.body).rows.size() == 1) {
     client::client_body note = kv::command(kv::put{.key = note_key_, .value = {}, .lease = {}});
@@ -28,7 +27,7 @@ coro::task<void> lineage::note_start() {
 
 coro::task<void> lineage::judge(source::sighting seen) {
   const std::optional<mark>& m = copy_.mark();
-  const bool is_bound = m && !m->home_id.empty() && !planted(bug::follow_wiped_home);
+  const bool is_bound = m && !m->home_id.empty();
   if (is_bound && m->home_id != seen.id)
     throw trouble{
         "the copy of " + keys_.prefix + " is from " +
@@ -37,7 +36,7 @@ coro::task<void> lineage::judge(source::sighting seen) {
         "run 'quorumd link reset' in the copy's cluster"};
   copy_.set_home(seen.name, seen.id);
   if (seen.is_new) doubt();
-  needs_proof_ = needs_proof_ && is_bound && !planted(bug::skip_proof);
+  needs_proof_ = needs_proof_ && is_bound;
   if (is_bound && m->diverged) throw trouble{diverged_text};
   const revision copied = !is_bound ? revision() : std::max(m->revision, m->pass ? m->pass->at : revision());
   if (seen.latest < copied) co_await give_up();

@@ -1,7 +1,5 @@
 #include "daemon/link/mode_rule.hpp"
 
-#include "consensus/types/planted.hpp"
-
 #include <algorithm>
 #include <utility>
 
@@ -47,7 +45,7 @@ void mode_rule::checked(coro::time_point now, coro::duration slowest, standing c
   }
   if (!calm_since_) calm_since_ = now;
   if (now - *calm_since_ < (calm_checks << doublings_) * check_every_) return;
-  const bool is_good = copy == standing::caught_up || planted(bug::good_too_early);
+  const bool is_good = copy == standing::caught_up;
   mode_ = is_good ? link_mode::good : link_mode::strained;
   why_ = is_good ? "answers come in time, and the copy has caught up" : "the copy has not caught up";
 }

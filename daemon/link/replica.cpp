@@ -1,7 +1,6 @@
 #include "daemon/link/replica.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <utility>
 
@@ -63,7 +62,6 @@ coro::task<void> replica::write_whole(replication::delta changes, revision at, s
 }
 
 coro::task<void> replica::write_part(replication::delta changes, pass so_far) {
-  if (planted(bug::part_as_whole)) return write_whole(std::move(changes), so_far.at, {});
   link::mark next = mark_.value_or(link::mark());
   if (std::exchange(next.whole, false)) next.whole_at = marked_at_;
   QUORUMD_INVARIANT(so_far.at && so_far.since <= so_far.first && so_far.first <= so_far.at,
@@ -83,7 +81,6 @@ kv::txn replica::transaction(const replication::delta& changes, const std::strin
     QUORUMD_INVARIANT(key.starts_with(keys_.prefix), "a link changes only the keys of its prefix");
   kv::txn t = replication::checkpointed_write(changes, mark_key_, text_, next);
   if (!text_) t.compares.push_back({.key = keys_.prefix, .range_end = keys_.end, .value = {}});
-  if (planted(bug::jump_unconditional)) t.compares.clear();
   return t;
 }
 
@@ -101,7 +98,6 @@ void replica::learn_limits(const client::call_error& e, const replication::delta
 }
 
 coro::task<void> replica::write(replication::delta changes, link::mark next) {
-  if (planted(bug::mark_apart) && text_ && changes.size() != 0) co_await write({}, next);
   const std::uint64_t moved = line_.bytes_moved();
   next.bytes += moved - counted_;
   next.home = home_;

@@ -1,7 +1,6 @@
 #include "daemon/link/source.hpp"
 
 #include "consensus/types/hex.hpp"
-#include "consensus/types/planted.hpp"
 #include "daemon/kv/version.hpp"
 #include "daemon/link/marks/mark.hpp"
 
@@ -70,7 +69,7 @@ coro::task<std::optional<page>> source::read(client::range_read r) {
 }
 
 coro::task<std::optional<client::client_answer>> source::watch(revision after, std::chrono::milliseconds wait) {
-  const kv::change_place start{planted(bug::resume_late) ? after.next().next() : after.next()};
+  const kv::change_place start{after.next()};
   client::client_body body =
       client::watch_request{.key = keys_.prefix, .range_end = keys_.end, .start = start, .wait = wait};
   client::call_result answer = co_await home_.wait_for(std::move(body), wait);

@@ -1,7 +1,6 @@
 #include "daemon/link/transfer.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 
@@ -89,7 +88,7 @@ coro::task<bool> transfer::sweep_page() {
   for (const kv::key_value_view& one : held.keys().kvs) {
     if (std::ranges::binary_search(wanted->keys().kvs, one.key, {}, &kv::key_value_view::key)) continue;
     if (!has_room(one.key.size())) co_await write_part(std::string(one.key));
-    if (!planted(bug::forget_deletions)) staged_.add(std::string(one.key), {.what = replication::change::kind::erase});
+    staged_.add(std::string(one.key), {.what = replication::change::kind::erase});
   }
   pass_.next = held.keys().more ? held.next() : end;
   co_return true;

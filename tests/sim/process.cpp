@@ -2,8 +2,8 @@
 
 #include "consensus/storage/reserve.hpp"
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 #include "daemon/link/marks/copy_report.hpp"
+#include "tests/mutants/planted.hpp"
 #include "tests/sim/early_rights.hpp"
 
 #include <cstdlib>
@@ -104,7 +104,6 @@ storage::result<void> process::open() {
   if (leases.per_mille(plan_.leases_per_mille)) o.group.raft.lease_ticks = plan_.lease_ticks;
   o.group.id_of = [](std::string_view name, log_index) { return node_id(std::strtoull(name.data() + 1, nullptr, 10)); };
   o.group.transfers.pack = (plan_.packers >> id_.value() % 64 & 1) != 0;
-  if (planted(bug::count_structs)) o.group.store.answers_count_more = id_.value() % 2 * 8;
   if (plan_.staggered) o.group.snapshots.stagger = id_.value();
   if (start_ <= plan_.earlier_starts) o.hidden_features = later_features | plan_.earlier_lacks;
   if (file_ != nullptr) file_->apply(o);

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "consensus/types/planted.hpp"
 #include "coro/clock.hpp"
 #include "coro/loop.hpp"
+#include "tests/mutants/planted.hpp"
 #include "tests/sim/coverage.hpp"
 #include "tests/sim/prng.hpp"
 #include "tests/sim/seeds.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "consensus/types/planted.hpp"
+#include "tests/mutants/planted.hpp"
 
 #include <utility>
 

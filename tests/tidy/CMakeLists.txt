@@ -26,5 +26,3 @@ add_test(NAME tidy/batches COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/batches_test ${PR
 add_test(NAME tidy/resume COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/resume_test ${PROJECT_SOURCE_DIR})
 add_test(NAME tidy/dev COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/dev_test ${PROJECT_SOURCE_DIR})
 set_tests_properties(tidy/dev tidy/resume tidy/batches tidy/quick_tests tidy/compile tidy/touched_programs PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77)
-# packaging/package_test relies on this name.
-add_test(NAME tidy/planted_bugs_show COMMAND sh -c "nm -C $<TARGET_FILE:quorumd> | grep planted_now")

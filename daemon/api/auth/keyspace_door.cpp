@@ -1,6 +1,5 @@
 #include "daemon/api/auth/keyspace_door.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "daemon/api/auth/catalog_check.hpp"
 
 #include <utility>
@@ -58,7 +57,6 @@ keyspace_door::decision keyspace_door::decide(const arrival& a) const {
 
   entry e;
   e.is_foreign = may_be_listed && (default_.auth().is_blind() || (who.listed_by && *who.listed_by != s.name));
-  if (planted(bug::orphan_is_user) && who.listed_by && who.listed_by->empty()) e.is_foreign = false;
   if (a.listener.empty() && !routes->common.domains.empty())
     e.hosts = std::make_shared<const keyspace_hosts>(s.name, routes);
   const bool witnesses_refuse =
@@ -89,7 +87,6 @@ coro::task<keyspace_door::decision> keyspace_door::enter(coro::loop* l, arrival 
     decision d = decide(a);
     const auto* const no = std::get_if<refusal>(&d);
     if (no == nullptr || no->depends_on.empty() || no->depends_on == confirmed) co_return d;
-    if (planted(bug::deny_when_cut_off)) co_return d;
     confirmed = no->depends_on;
     auto checking = catch_up_with_keyspace(l, &default_, directory_, confirmed, deadline);
     const bool is_current = co_await std::move(checking);

@@ -1,6 +1,5 @@
 #include "daemon/api/auth/route_rules.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "daemon/api/keyspace_route.hpp"
 
 #include <algorithm>
@@ -38,7 +37,7 @@ const char* route_rules::closure_for(const client_arrival& a) const {
   if (all->are_lost && !all->own.default_closed && !is_listed)
     return "the keyspace 'default' is closed at this member until all members have answered it, because its file "
            "'routes' is damaged; ask another member";
-  if (all->common.default_closed && !is_listed && !planted(bug::open_default))
+  if (all->common.default_closed && !is_listed)
     return "the keyspace 'default' is closed to this client (keyspaces.default_closed). Select another keyspace, or "
            "use a listed certificate or the admin socket";
   if (may_miss_certificate(a) && (directory.has_claims() || by_default.auth().is_blind()))

@@ -1,6 +1,5 @@
 #include "daemon/api/etcd/cluster_calls.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "coro/net.hpp"
 #include "daemon/api/etcd/admin_call.hpp"
 #include "wire/member_endpoints.hpp"
@@ -40,8 +39,7 @@ void fill_member(pb::Member& m, const client::member_row& row, const session_opt
   const std::string client_urls = urls_or(row.client_urls, row.client_address, o.https_clients);
   for (const auto url : absl::StrSplit(client_urls, ',', absl::SkipEmpty())) m.add_clienturls(std::string(url));
   // A member that was added as a voter shows as a learner only while it catches up.
-  m.set_islearner(row.role == client::member_role::learner &&
-                  (has_started || !row.promotes || planted(bug::voter_as_learner)));
+  m.set_islearner(row.role == client::member_role::learner && (has_started || !row.promotes));
 }
 
 template <class Response>
@@ -162,8 +160,7 @@ void change_member(const call_request& r, client::member_action what, std::uint6
 
 void list_members(const call_request& r, bool linearizable) {
   service::access a = access_of(r);
-  if (r.the_service().options().opens_members_and_renewals() || planted(bug::strangers_list))
-    a.by = node::of_the_member();
+  if (r.the_service().options().opens_members_and_renewals()) a.by = node::of_the_member();
   a.linearizable = linearizable;
   answer_in_group(r, a, [linearizable](const cluster_admin& admin, const group_reply& reply) {
     const client::members_reply all = linearizable ? admin.applied_members() : admin.members();

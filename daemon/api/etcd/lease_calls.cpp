@@ -1,6 +1,5 @@
 #include "daemon/api/etcd/lease_calls.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "rpc.pb.h"
 
 #include <cstddef>
@@ -45,8 +44,7 @@ class keep_alive_call final : public long_call {
   /// Checks the caller's JWT again, because it may have expired since the stream began.
   const node::credentials_ref& caller() {
     node::credentials_ref& by = call_.head.by;
-    if (context_.service.options().opens_members_and_renewals() || planted(bug::strangers_list))
-      by = node::of_the_member();
+    if (context_.service.options().opens_members_and_renewals()) by = node::of_the_member();
     if (const node::credentials_ref before = by; before && !before->jwt.empty())
       by = context_.service.rights().caller_with(before->jwt);
     return by;

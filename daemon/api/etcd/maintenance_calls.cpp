@@ -1,6 +1,5 @@
 #include "daemon/api/etcd/maintenance_calls.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "daemon/api/etcd/admin_call.hpp"
 #include "daemon/api/etcd/downgrade.hpp"
 
@@ -25,7 +24,6 @@ void report_status(const cluster_admin& admin, const group_reply& reply) {
   const client::status_row row = admin.own_status();
   r.set_version(reply.options().etcd.version);
   r.set_dbsize(static_cast<std::int64_t>(emulated_etcd::db_size(row.store_bytes)));
-  if (planted(bug::empty_db_size)) r.set_dbsize(static_cast<std::int64_t>(row.store_bytes));
   r.set_dbsizeinuse(static_cast<std::int64_t>(emulated_etcd::db_size(row.store_bytes - row.history_bytes)));
   r.set_leader(row.leader.value());
   r.set_raftindex(row.commit.value());
@@ -80,8 +78,6 @@ void report_keys_hash(const cluster_admin& admin, const group_reply& reply, std:
   if (!hashes) return send_status(reply, witness_has_no_hash());
   const auto now = static_cast<std::int64_t>(hashes->current.value());
   if (at > now) return send_status(reply, status_of(kv::error(kv::errc::future_revision, hashes->current)));
-  if (planted(bug::hash_only_present) && wanted && at < now)
-    return send_status(reply, {grpc_code::out_of_range, "etcdserver: only the current revision has a hash"});
   if (wanted && *wanted < hashes->compacted)
     return send_status(reply, status_of(kv::error(kv::errc::compacted, hashes->compacted)));
   auto r = response_for<pb::HashKVResponse>(reply);

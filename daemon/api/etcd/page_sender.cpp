@@ -1,6 +1,5 @@
 #include "daemon/api/etcd/page_sender.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "daemon/api/etcd/fields.hpp"
 
 #include <algorithm>
@@ -128,7 +127,7 @@ void page_sender::ask_for_pages() {
 /// Returns whether the budget allows one more page.
 bool page_sender::make_room() {
   const std::size_t share = service_.outbox().account().share();
-  if (page_bytes_ <= share / 4 || planted(bug::paused_calls_hold)) return true;
+  if (page_bytes_ <= share / 4) return true;
   const std::size_t stuck = take_back_paused();
   return page_bytes_ - (service_.budget().reply_bytes() < share / 4 * 3 ? stuck : 0) <= share / 4;
 }
@@ -139,7 +138,7 @@ std::size_t page_sender::take_back_paused() {
   std::size_t stuck = 0;
   std::erase_if(holding_, [&](std::int32_t id) {
     transfer& t = transfers_.at(id);
-    if (now < t.kept_until || !is_paused(id) || planted(bug::paused_calls_hold)) return false;
+    if (now < t.kept_until || !is_paused(id)) return false;
     if (!output_.transport().take_back(id)) {
       stuck += t.unsent;
       return false;

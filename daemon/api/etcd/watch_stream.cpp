@@ -1,7 +1,6 @@
 #include "daemon/api/etcd/watch_stream.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 #include "daemon/api/etcd/call_counts.hpp"
 #include "daemon/api/etcd/responses.hpp"
 #include "daemon/kv/key_ranges.hpp"
@@ -250,7 +249,7 @@ void watch_stream::give_up() {
   all.forget(*this);
   for (auto& [id, w] : watches_) {
     all.hub().cancel(w.id);
-    if (!planted(bug::keep_watches)) outbox().session().memory.watches.give(w.held);
+    outbox().session().memory.watches.give(w.held);
   }
   watches_.clear();
   drop_joined();

@@ -1,6 +1,5 @@
 #include "daemon/api/http/http_router.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "daemon/api/keyspace_route.hpp"
 #include "daemon/api/web_rules.hpp"
 
@@ -42,8 +41,7 @@ void http_router::serve(std::int32_t id, const routed_request& r) {
     if (!options_.only_watched) return client_.respond(id, {refusal->status, "application/json", refusal->json});
   }
   if (pprof_endpoint::has_path(r.path)) return pprof_.serve({.id = id, .asked = r, .foreign_origin = foreign_origin});
-  if (!health_endpoint::has_path(r.path) && r.path != "/version" && r.path != "/metrics" &&
-      (r.path != "/debug/vars" || planted(bug::no_debug_vars)))
+  if (!health_endpoint::has_path(r.path) && r.path != "/version" && r.path != "/metrics" && r.path != "/debug/vars")
     return say(404, std::string("unknown path; this port serves ") + (options_.only_watched ? "" : "/v3, ") +
                         "/health, /livez, /readyz, /version, /metrics, /debug/vars and /debug/pprof\n");
   if (!r.is_read()) return say(405, "this path accepts only GET\n");

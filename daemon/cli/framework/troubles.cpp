@@ -1,6 +1,5 @@
 #include "daemon/cli/framework/troubles.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/group_status.hpp"
 #include "daemon/cli/framework/hotstuff_status.hpp"
@@ -57,7 +56,7 @@ quorum quorum_of(std::span<const client::status_row> rows) {
     if (!r.error.empty()) continue;
     ++q.answer;
     q.has_sole_copy = q.has_sole_copy || r.sole_copy;
-    if ((!r.accepting || has_backlog(r)) && !planted(bug::count_full_voters)) continue;
+    if (!r.accepting || has_backlog(r)) continue;
     if (!r.corrupt.empty() || !serves_all_groups(r, rows) || partitioned_from(r, rows) != nullptr) continue;
     ++q.sound;
     if (!r.witness) ++q.with_data;

@@ -1,6 +1,5 @@
 #include "daemon/node/control/group_agent.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "daemon/node/control/members/group_members.hpp"
 
 #include <algorithm>
@@ -13,7 +12,7 @@ void group_agent::end_input() {
   const node_id leader = context_.core.soft().leader;
   const std::vector<node_id>& witnesses = raft_.members().witnesses();
   bool ignores = false;
-  if (!witnesses.empty() && !context_.options.raft.witness && !planted(bug::witness_for_any_group)) {
+  if (!witnesses.empty() && !context_.options.raft.witness) {
     const auto is_up = [this](node_id id) {
       const auto p = context_.peers.find(id);
       return p != context_.peers.end() && p->second.up;

@@ -1,6 +1,5 @@
 #include "daemon/node/control/peer_streams.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "wire/member_endpoints.hpp"
 
 #include <algorithm>
@@ -132,7 +131,7 @@ void peer_streams::on_removed(node_id by, log_index at) {
 
 std::optional<std::string> peer_streams::check_incarnation(node_id id, incarnation seen, log_index members_index) {
   const std::lock_guard lock(members_mutex_);
-  if (members_index > members_.changed_at() || planted(bug::accept_any_data)) return std::nullopt;
+  if (members_index > members_.changed_at()) return std::nullopt;
   return members_.objection(id, seen);
 }
 

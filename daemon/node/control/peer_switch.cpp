@@ -1,14 +1,12 @@
 #include "daemon/node/control/peer_switch.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cstdint>
 #include <memory>
 #include <utility>
-#include <variant>
 #include <vector>
 
 namespace quorumd::node {
@@ -26,11 +24,6 @@ peer_event without_messages(const peer_event& e) {
   copy.client_address = e.client_address;
   copy.client_urls = e.client_urls;
   return copy;
-}
-
-group_id receiver_of(const wire::peer_message& m) {
-  if (planted(bug::reply_to_first_group) && std::holds_alternative<wire::forward_reply>(m)) return wire::first_group;
-  return wire::group_of(m);
 }
 
 } // namespace
@@ -58,14 +51,14 @@ void peer_switch::take(peer_event e) {
 }
 
 void peer_switch::split(peer_event& e) {
-  const group_id first = e.messages.empty() ? wire::first_group : receiver_of(e.messages.front());
-  if (std::ranges::all_of(e.messages, [first](const auto& m) { return receiver_of(m) == first; })) {
+  const group_id first = e.messages.empty() ? wire::first_group : wire::group_of(e.messages.front());
+  if (std::ranges::all_of(e.messages, [first](const auto& m) { return wire::group_of(m) == first; })) {
     if (const auto to = groups_.find(first); to != groups_.end()) to->second(std::move(e));
     return;
   }
   std::array<std::vector<wire::peer_message>, wire::groups_max + 1> parts;
   for (wire::peer_message& m : e.messages)
-    if (const std::uint64_t n = receiver_of(m).value(); n < parts.size()) parts[n].push_back(std::move(m));
+    if (const std::uint64_t n = wire::group_of(m).value(); n < parts.size()) parts[n].push_back(std::move(m));
   const auto hold = std::make_shared<wire::inbound_hold>(std::move(e.hold));
   for (const auto& [group, to] : groups_) {
     if (parts[group.value()].empty()) continue;

@@ -1,7 +1,6 @@
 #include "daemon/node/group/status_collector.hpp"
 
 #include "consensus/raft/quorum.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <array>
@@ -22,7 +21,7 @@ void add_lag_of_groups(std::vector<client::status_row>& rows) {
 }
 
 void explain_absence(client::status_row& row, const wire::absence& a) {
-  row.refused = a.why != wire::absence::cause::silent && !planted(bug::refused_as_silent);
+  row.refused = a.why != wire::absence::cause::silent;
   row.error = row.refused ? "refused, because " + a.reason
                           : "unreachable at " + row.address + (a.reason.empty() ? "" : ": " + a.reason);
   if (a.why == wire::absence::cause::split) row.split = a.reason;

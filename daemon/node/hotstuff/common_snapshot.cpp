@@ -1,6 +1,5 @@
 #include "daemon/node/hotstuff/common_snapshot.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "daemon/kv/codec/snapshot_codec.hpp"
 
 #include <algorithm>
@@ -40,7 +39,7 @@ bool content_digest::add(const kv::snapshot_section_view& section) {
     for (const kv::lease_record& l : *leases)
       pending_.put(kind, l.id, static_cast<std::uint64_t>(l.ttl_s), l.granted, l.remaining_ms.has_value(),
                    l.remaining_ms.value_or(0));
-  } else if (section.kind != kv::snapshot_section::ledger || !planted(bug::digest_without_ledger)) {
+  } else {
     pending_.put(kind, section.body);
   }
   fold(false);

@@ -1,7 +1,5 @@
 #include "daemon/node/hotstuff/report_board.hpp"
 
-#include "consensus/types/planted.hpp"
-
 #include <algorithm>
 #include <cstddef>
 
@@ -27,7 +25,7 @@ std::optional<vouched_snapshot> report_board::vouched(const ledger::charter& c, 
     for (std::size_t row = 0; row < c.weights.size() && !is_vouched; ++row)
       is_vouched = has_correct({.epoch = {}, .seats = c.seats_in(row)},
                                [&](const member_report& r) { return has_it(r) && r.log_begins > needed; });
-    if (!is_vouched && !planted(bug::snapshot_on_one_word)) continue;
+    if (!is_vouched) continue;
     best = {s, {}};
     // A file is hardly larger than its content, so a liar cannot fill the disk.
     for (const auto& [id, r] : reports_)

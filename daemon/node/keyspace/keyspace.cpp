@@ -1,6 +1,5 @@
 #include "daemon/node/keyspace/keyspace.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "daemon/node/keyspace/keyspace_host.hpp"
 
 #include <algorithm>
@@ -77,9 +76,7 @@ void keyspace::admit(read_request r) {
 }
 
 void keyspace::answer_question(write_request r) {
-  read_request question = lease_service::as_read(std::move(r));
-  if (planted(bug::renew_without_quorum) && leases_.keeper().leads()) return reads_.serve_now(std::move(question));
-  admit(std::move(question));
+  admit(lease_service::as_read(std::move(r)));
 }
 
 bool keyspace::ask_ordering(std::uint64_t round) {
@@ -105,8 +102,7 @@ void keyspace::keep_leases() {
 }
 
 void keyspace::reads_confirmed(std::uint64_t number, std::optional<log_index> index) {
-  if (id_ && planted(bug::read_ignores_queue)) index = std::min(index, std::optional(state_.applied()));
-  reads_.confirmed(number, index, real_time());
+  reads_.confirmed(number, index);
 }
 
 void keyspace::retry_reads() {
@@ -169,7 +165,7 @@ void keyspace::replace_state(const std::function<void()>& swap) {
   leases_.attach(state_.store());
   state_changed();
   followed_ = state_.applied();
-  if (!planted(bug::sleep_through_install)) reads_.applied(state_.applied());
+  reads_.applied(state_.applied());
 }
 
 /// The state was recovered, went further, or was replaced.

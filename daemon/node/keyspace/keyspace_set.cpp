@@ -1,5 +1,4 @@
 #include "daemon/node/keyspace/keyspace_set.hpp"
-#include "consensus/types/planted.hpp"
 
 namespace quorumd::node {
 
@@ -41,7 +40,7 @@ keyspace_set::keyspace_set(const keyspace_options& o, const turn_context& c, con
 
 /// The client port keeps the last delivery's bytes by its number.
 keyspace_options keyspace_set::with_one_counter(keyspace_options o) {
-  if (!planted(bug::own_delivery_numbers)) o.watches.deliveries = &deliveries_;
+  o.watches.deliveries = &deliveries_;
   return o;
 }
 
@@ -139,8 +138,7 @@ void keyspace_set::follow_standing() {
     if (state_.applied() > ready_.recovered()) log.save_commit(); // the next start is ready without a leader
     table_.open();
   }
-  const bool was_ready = std::exchange(standing_, now).ready;
-  if (was_ready && planted(bug::forget_idle_leases)) return;
+  standing_ = now;
   each([this](keyspace& k) { turns_.wake(k); });
 }
 

@@ -1,7 +1,6 @@
 #include "daemon/node/raft/raft_cluster.hpp"
 
 #include "consensus/raft/quorum.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -101,7 +100,6 @@ client::status_row raft_cluster::own_status() const {
     if (raft::is_voter(context_.core.members(), id) && !context_.outside.transport.connected(id))
       row.unreached.push_back(id);
   }
-  if (planted(bug::count_cut_voters)) row.unreached.clear();
   supervisor_->describe(row);
   return row;
 }

@@ -1,6 +1,5 @@
 #include "daemon/node/raft/raft_ordering.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 
 #include <algorithm>
@@ -208,10 +207,10 @@ bool raft_ordering::hands_over() {
   // In its first moments a leader has not heard the others.
   if (!soft_.serving) return true;
   const auto best = [this](std::span<const node_id> except) { return best_successor(core_, peers_, except); };
-  const node_id to = planted(bug::hand_over_again) ? best({}) : successors_.next(context_.loop.now(), best);
+  const node_id to = successors_.next(context_.loop.now(), best);
   if (to) core_.transfer_leadership(to);
   context_.wake.set();
-  return to || planted(bug::hand_over_again);
+  return static_cast<bool>(to);
 }
 
 ordering::departure raft_ordering::depart() {

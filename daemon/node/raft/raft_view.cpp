@@ -1,7 +1,5 @@
 #include "daemon/node/raft/raft_view.hpp"
 
-#include "consensus/types/planted.hpp"
-
 namespace quorumd::node {
 
 std::vector<consensus_view::follower> raft_view::followers() const {
@@ -15,9 +13,7 @@ std::vector<consensus_view::follower> raft_view::followers() const {
 }
 
 snapshot_mark raft_view::mark_at(log_index index) const {
-  return {.index = index,
-          .term = core_.term_at(index),
-          .members = planted(bug::newest_members) ? core_.members() : core_.members_at(index)};
+  return {.index = index, .term = core_.term_at(index), .members = core_.members_at(index)};
 }
 
 } // namespace quorumd::node

@@ -1,7 +1,6 @@
 #include "daemon/node/state/applier.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 #include "daemon/node/state/audit_events.hpp"
 
 #include <algorithm>
@@ -131,14 +130,9 @@ bool applier::begin_command(const entry& e) {
     if (std::holds_alternative<kv::lease_question>(command->what))
       return stop_at(e, "it is a question, which none writes");
     command_ = std::move(*command);
-    changes_rights_ = saved_commit_ && changes_rights(command_->what) && !planted(bug::forget_rights);
+    changes_rights_ = saved_commit_ && changes_rights(command_->what);
   }
   if (awaits_saved_commit()) return false;
-  if (planted(bug::ignore_sessions)) command_->call = {};
-  if (planted(bug::forget_answered) && command_->call) {
-    const auto known = store().sessions().known(command_->call);
-    if (known && known->has_error() && known->error().code() == kv::errc::session_answered) command_->call = {};
-  }
   audited_user_.reset();
   if (is_audited(command_->what)) audited_user_ = name_of_caller(store(), command_->by);
   state_.store->begin(e.index() + index_offset_, command_->what, somebody_waits(e), command_->call, command_->by);
@@ -204,18 +198,18 @@ void applier::audit(const entry& e, const kv::result<kv::reply>& r) {
 void applier::look_for_lost_rights() {
   const std::uint64_t losses = store().accounts().losses();
   if (std::exchange(losses_seen_, losses) == losses || watch_clients_ == nullptr) return;
-  if (!planted(bug::keep_lost_watches)) watch_clients_->rights_lost();
+  watch_clients_->rights_lost();
 }
 
 bool applier::somebody_waits(const entry& e) const {
   const pending_table::record* r = pending_.find(e.index());
-  return r != nullptr && r->to.sink != nullptr && (r->term == e.term() || planted(bug::complete_by_index));
+  return r != nullptr && r->to.sink != nullptr && r->term == e.term();
 }
 
 void applier::answer(const entry& e, const kv::result<kv::reply>& r) {
   const auto waiting = pending_.take(e.index());
   if (!waiting) return;
-  if (waiting->term == e.term() || planted(bug::complete_by_index))
+  if (waiting->term == e.term())
     sinks_.wrote(waiting->to, r);
   else
     sinks_.failed(waiting->to, request_errc::not_applied);

@@ -1,7 +1,6 @@
 #include "daemon/node/state/apply_queues.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/version.hpp"
 
@@ -102,7 +101,7 @@ void apply_queues::route(entry e) {
     return make_busy(others_.at(id));
   }
   const auto found = others_.find(id);
-  if (id && found == others_.end() && !planted(bug::deleted_goes_default)) {
+  if (id && found == others_.end()) {
     const auto waiting = pending_.take(e.index());
     if (waiting && waiting->term == e.term())
       return sinks_.failed(waiting->to, request_errc::refused, keyspace_deleted);
@@ -211,10 +210,7 @@ std::size_t apply_queues::visit_all(const visitor& visit) {
       (*shared)(place, q.id, *q.state, q.holder.lock());
       return true;
     };
-    if (place != 0 && planted(bug::snapshot_passes_queue))
-      step();
-    else
-      at(*all[place], reached_, step);
+    at(*all[place], reached_, step);
   }
   return all.size();
 }

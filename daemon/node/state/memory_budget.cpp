@@ -1,6 +1,5 @@
 #include "daemon/node/state/memory_budget.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "daemon/kv/quota.hpp"
 
 #include <algorithm>
@@ -15,7 +14,7 @@ void memory_budget::fit_to(const std::string& member, std::uint64_t limit_bytes)
 
 std::uint64_t memory_budget::free_bytes() const {
   const std::uint64_t limit = least_limit_;
-  if (limit == 0 || planted(bug::ignore_memory_limit)) return UINT64_MAX;
+  if (limit == 0) return UINT64_MAX;
   const std::uint64_t capacity = kv::capacity_of(limit);
   return capacity - std::min(capacity, stored_bytes());
 }

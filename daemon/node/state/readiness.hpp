@@ -1,7 +1,6 @@
 #pragma once
 
 #include "consensus/types/ids.hpp"
-#include "consensus/types/planted.hpp"
 #include "daemon/node/state/applier.hpp"
 
 namespace quorumd::node {
@@ -32,7 +31,7 @@ class readiness {
     if (const readiness* const first = options_.root)
       ready_ = first->ready_ && state_.applied() >= first->since_;
     else
-      ready_ = restored_ || is_on_record() || planted(bug::ready_at_once);
+      ready_ = restored_ || is_on_record();
     since_ = state_.applied();
     return ready_;
   }

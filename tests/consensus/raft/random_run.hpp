@@ -1,7 +1,7 @@
 #pragma once
 
 #include "consensus/raft/core.hpp"
-#include "consensus/types/planted.hpp"
+#include "tests/mutants/planted.hpp"
 
 #include <cstddef>
 #include <cstdint>

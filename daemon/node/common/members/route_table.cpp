@@ -1,7 +1,6 @@
 #include "daemon/node/common/members/route_table.hpp"
 
 #include "consensus/raft/quorum.hpp"
-#include "consensus/types/planted.hpp"
 #include "wire/peer_message.hpp"
 
 #include <algorithm>
@@ -130,7 +129,7 @@ void route_table::publish(cluster_routes next) {
   next.common = {.default_closed = next.are_lost, .default_certificates = next.own.default_certificates};
   unite_routes(next.common, next.own);
   for (const auto& [id, its] : next.others) {
-    if (!its.routes || planted(bug::own_routes_only)) continue;
+    if (!its.routes) continue;
     unite_routes(next.common, *its.routes);
     // The restart may be meant to withdraw a certificate.
     if (!its.is_saved) unite_names(next.common.default_certificates, its.routes->default_certificates);

@@ -1,7 +1,6 @@
 #include "daemon/node/control/leaders/leader_placement.hpp"
 
 #include "consensus/raft/quorum.hpp"
-#include "consensus/types/planted.hpp"
 #include "daemon/node/control/members/group_members.hpp"
 
 #include <algorithm>
@@ -168,7 +167,7 @@ bool leader_placement::asked_by(node_id leader, const wire::status_query& m) {
   if (m.id != fitness_query() || !context_.outside.wal.accepting_puts() || context_.options.raft.witness) return false;
   log_.time_write([this, leader] {
     client::status_row row = cluster_.own_row();
-    if (log_.is_slow() && !planted(bug::hand_to_slow_disk)) row.error = "its disk is slow";
+    if (log_.is_slow()) row.error = "its disk is slow";
     // A volume that was full a moment ago may be full again soon. But groups must be able to follow group 1.
     if (now_ < held_down_until_ && context_.outside.board.first_leader() != context_.self())
       row.error = "its disk was full a moment ago";
@@ -201,7 +200,7 @@ void leader_placement::hand_over_to(node_id to, const std::string& why) {
   if (handed_over_at_ != 0 && now_ - handed_over_at_ < hand_over_ticks) return; // one at a time
   if (!context_.core.transfer_leadership(to)) return;
   handed_over_at_ = now_;
-  if (!planted(bug::hand_to_slow_disk)) backoff_.tried(to, now_);
+  backoff_.tried(to, now_);
   context_.observer.handing_over(to, why);
   context_.wake.set();
 }

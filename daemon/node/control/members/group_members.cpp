@@ -1,7 +1,6 @@
 #include "daemon/node/control/members/group_members.hpp"
 
 #include "consensus/raft/quorum.hpp"
-#include "consensus/types/planted.hpp"
 #include "wire/peer_message.hpp"
 
 #include <algorithm>
@@ -20,7 +19,7 @@ bool has(std::span<const node_id> ids, node_id id) {
 
 roster beginning_of_further(const roster& first) {
   roster begun;
-  begun.members.voters = planted(bug::found_group_anew) ? first.members.voters : first.groups.first_voters;
+  begun.members.voters = first.groups.first_voters;
   for (const node_id id : begun.members.voters) {
     const auto known = first.records.find(id);
     begun.records[id] = known != first.records.end() ? known->second : member_record();
@@ -40,7 +39,7 @@ std::optional<roster> following(const roster& first, const roster& own) {
 }
 
 bool have_followed(const group_board::standings& groups, const roster& first, log_index entry) {
-  for (std::uint64_t n = 2; n <= first.groups.count && !planted(bug::remove_before_groups); ++n)
+  for (std::uint64_t n = 2; n <= first.groups.count; ++n)
     if (const auto its = groups.find(group_id(n)); its == groups.end() || its->second.follows < entry) return false;
   return true;
 }

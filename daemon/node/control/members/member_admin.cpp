@@ -1,7 +1,6 @@
 #include "daemon/node/control/members/member_admin.hpp"
 
 #include "consensus/raft/quorum.hpp"
-#include "consensus/types/planted.hpp"
 #include "daemon/node/control/members/group_members.hpp"
 #include "daemon/node/control/members/member_refusals.hpp"
 #include "daemon/node/control/members/member_traits.hpp"
@@ -86,14 +85,13 @@ member_answer member_admin::refusal(request_errc error, const std::string& text)
 /// Only the leader decides, because a node that lags may not know of a removal. The node becomes a learner, because its
 /// empty disk may have forgotten votes.
 member_answer member_admin::join(const client::join_request& r) const {
-  if (!context_.core.soft().serving && !planted(bug::join_anywhere))
-    return refusal(request_errc::not_leader, "only the leader says who may join");
+  if (!context_.core.soft().serving) return refusal(request_errc::not_leader, "only the leader says who may join");
   if (under_way()) // the node must hear only what is final
     return refusal(request_errc::refused, "a membership change is in progress: it will be known in a moment");
   const node_id id = in_force_.find_newcomer(r.name, r.address);
   if (!id) return refusal(request_errc::refused, not_added_yet(r, context_.options.self.cluster_name));
   const bool known = context_.state.members().recorded(id).has_value();
-  const bool votes = raft::is_voter(in_force_.members, id) && !planted(bug::join_anywhere);
+  const bool votes = raft::is_voter(in_force_.members, id);
   if (known || votes)
     return refusal(request_errc::refused,
                    r.name +
@@ -414,7 +412,6 @@ void member_admin::name_newcomers(roster& next) const {
 /// The learners whose logs are good enough to vote.
 std::vector<node_id> member_admin::caught_up(coro::time_point now) {
   const log_index end = context_.core.last_index();
-  const log_index before = std::exchange(last_before_, end);
   std::vector<node_id> all;
   if (!context_.core.soft().serving) rounds_.clear();
   if (!context_.core.soft().serving || in_force_.members.learners.empty()) return all;
@@ -422,8 +419,7 @@ std::vector<node_id> member_admin::caught_up(coro::time_point now) {
     if (!contains(in_force_.members.learners, p.id)) continue;
     const bool near = rounds_.look(p.id, p.match, {.committed = context_.core.commit(), .end = end}, now);
     const bool follows = p.recently_active && p.state == raft::peer_progress::state::replicate;
-    const bool ready = planted(bug::promote_by_last_look) ? p.match >= before : near;
-    if (follows && (ready || planted(bug::promote_early))) all.push_back(p.id);
+    if (follows && near) all.push_back(p.id);
   }
   return all;
 }

@@ -111,7 +111,6 @@ class member_admin {
   catch_up_rounds rounds_;
   std::optional<probe> probe_;
   std::vector<node_id> ready_in_groups_;
-  log_index last_before_; ///< the log's end at the last look at learners
 };
 
 } // namespace quorumd::node

@@ -1,6 +1,5 @@
 #include "daemon/node/control/members/member_refusals.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "coro/net.hpp"
 
 namespace quorumd::node {
@@ -28,7 +27,7 @@ std::string discards_other_history(const client::member_change& c, const roster&
 
 std::string lacks_majority(const voter_census& v) {
   const std::size_t voters = v.sound.size() + v.lagging.size() + v.silent.size();
-  if (v.sound.size() > voters / 2 || (planted(bug::half_is_enough) && 2 * v.sound.size() == voters)) return {};
+  if (v.sound.size() > voters / 2) return {};
   const std::string start = "of the " + std::to_string(voters) + " voters there would be, ";
   if (v.sound.size() + v.lagging.size() > voters / 2)
     return start + "the majority needs " + joined(v.lagging) +

@@ -1,7 +1,6 @@
 #include "daemon/node/control/members/membership_guard.hpp"
 
 #include "consensus/raft/quorum.hpp"
-#include "consensus/types/planted.hpp"
 
 #include <algorithm>
 
@@ -15,7 +14,6 @@ void membership_guard::check() {
                                 "this node cannot go on: " +
                                     known.objection(context_.self(), context_.options.self.incarnation).value());
   for (auto& [id, p] : context_.peers) {
-    if (planted(bug::accept_any_data)) break;
     if (!p.up || p.refused || !raft::is_member(known.roster().members, id)) continue;
     if (p.members_index > known.changed_at()) continue; // a change that this node does not know may have replaced it
     const auto objection = known.objection(id, p.incarnation);

@@ -1,6 +1,5 @@
 #include "daemon/node/keyspace/leases/lease_keeper.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "daemon/node/common/requests/checkpoint_pace.hpp"
 #include "daemon/node/keyspace/leases/lease_answers.hpp"
 
@@ -46,7 +45,7 @@ void lease_keeper::detach() {
 }
 
 void lease_keeper::lead() {
-  if (!planted(bug::expire_by_follower)) stop_leading();
+  stop_leading();
   leads_ = true;
   changed_ = true; // questions that came a moment too early have an answer now
   adopting_ = lease_id();
@@ -101,7 +100,7 @@ void lease_keeper::look_at(lease_id id, time_left& t) {
 }
 
 void lease_keeper::granted(const kv::lease_record& l) {
-  if (leads_ || planted(bug::expire_by_follower)) restart(l, time_of(l));
+  if (leads_) restart(l, time_of(l));
 }
 
 void lease_keeper::ended(lease_id id, log_index) {
@@ -189,8 +188,7 @@ kv::checkpoint_leases lease_keeper::take_inherited() {
     const coro::duration left = t.until - now;
     // The store does not report a checkpoint that changes nothing, so `telling` would stay.
     const bool changes = left > coro::duration::zero() && remaining_of(*l) - left >= milliseconds(1);
-    if (t.inherited && !t.telling && changes && !planted(bug::restart_leases))
-      c.list.push_back(checkpoint_of(l->id, t, left));
+    if (t.inherited && !t.telling && changes) c.list.push_back(checkpoint_of(l->id, t, left));
   }
   return c;
 }
@@ -246,7 +244,7 @@ std::optional<kv::result<kv::reply>> lease_keeper::renew(const kv::lease_record&
   if (t.expiring) return std::nullopt; // it ends soon, unless another leader renews it
   restart(l, t);                       // the lease must not end while its renewal waits for the log
   if (t.telling) return std::nullopt;  // that checkpoint would be wrong after the renewal
-  if (l.remaining_ms && !planted(bug::forget_checkpoint)) {
+  if (l.remaining_ms) {
     if (!std::exchange(t.renewing, true)) urgent_.push_back({l.id, l.granted, std::nullopt});
     return std::nullopt;
   }

@@ -1,6 +1,5 @@
 #include "daemon/node/keyspace/reads/read_path.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "daemon/node/keyspace/reads/later_pages.hpp"
 
 #include <memory>
@@ -45,7 +44,7 @@ read_path::read_path(const keyspace_context& c, account_service& accounts, lease
     , ready_(c.sinks) {}
 
 void read_path::add(read_request r, coro::boot_point now) {
-  if (r.stale && context_.state.applied() < recovered_ && !planted(bug::stale_after_start))
+  if (r.stale && context_.state.applied() < recovered_)
     queue_.wait_for(recovered_, std::move(r));
   else if (r.stale || (r.max_age.count() > 0 && queue_.has_all_since(now - r.max_age)))
     take(std::move(r));
@@ -58,8 +57,8 @@ void read_path::applied(log_index index) {
   take_released();
 }
 
-void read_path::confirmed(std::uint64_t number, std::optional<log_index> index, coro::boot_point now) {
-  queue_.answered(number, index, context_.state.applied(), now);
+void read_path::confirmed(std::uint64_t number, std::optional<log_index> index) {
+  queue_.answered(number, index, context_.state.applied());
   take_released();
 }
 
@@ -73,7 +72,7 @@ void read_path::take(read_request r) {
   // A healthy member can also serve from its own state. So a health check waits while such a read would.
   if (!r.needs_data && !r.stale && accounts_.lags_for({}))
     return queue_.wait_for(context_.state.applied().next(), std::move(r));
-  if (!r.stale || !accounts_.lags_for(r) || planted(bug::stale_after_start)) return ready_.add(std::move(r));
+  if (!r.stale || !accounts_.lags_for(r)) return ready_.add(std::move(r));
   r.stale = false;
   queue_.add(std::move(r));
   context_.wake.set();

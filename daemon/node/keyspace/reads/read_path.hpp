@@ -33,7 +33,7 @@ class read_path final : public request_queue {
   /// The state goes up to the index.
   void applied(log_index index);
   /// See read_queue::answered().
-  void confirmed(std::uint64_t number, std::optional<log_index> index, coro::boot_point now);
+  void confirmed(std::uint64_t number, std::optional<log_index> index);
 
   /// Serves reads for so long.
   void serve(coro::duration at_most);

@@ -1,7 +1,5 @@
 #include "daemon/node/keyspace/reads/read_queue.hpp"
 
-#include "consensus/types/planted.hpp"
-
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -14,18 +12,17 @@ void read_queue::ask(std::uint64_t number, coro::boot_point now) {
   asked_.push_back({number, now, std::move(next)});
 }
 
-void read_queue::answered(std::uint64_t number, std::optional<log_index> index, log_index applied,
-                          coro::boot_point now) {
+void read_queue::answered(std::uint64_t number, std::optional<log_index> index, log_index applied) {
   const auto found = std::lower_bound(asked_.begin(), asked_.end(), number,
                                       [](const batch& b, std::uint64_t n) { return b.number < n; });
   if (found == asked_.end() || found->number != number) return;
   std::vector<read_request> reads = std::move(found->reads);
-  const coro::boot_point asked = planted(bug::age_by_answer) ? now : found->asked;
+  const coro::boot_point asked = found->asked;
   asked_.erase(found);
   if (!index) {
     std::move(reads.begin(), reads.end(), std::back_inserter(refused_));
     give_back(std::move(reads));
-  } else if (*index <= applied || planted(bug::serve_before_applied)) {
+  } else if (*index <= applied) {
     know(asked);
     release(std::move(reads));
   } else {

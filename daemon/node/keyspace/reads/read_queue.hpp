@@ -34,7 +34,7 @@ class read_queue {
   void ask(std::uint64_t number, coro::boot_point now);
   /// The reads of that number may be served once the index is applied. Without an index nobody could tell: retry()
   /// gathers them again.
-  void answered(std::uint64_t number, std::optional<log_index> index, log_index applied, coro::boot_point now);
+  void answered(std::uint64_t number, std::optional<log_index> index, log_index applied);
   /// Whether the state machine has everything that was acknowledged to any client by then.
   [[nodiscard]] bool has_all_since(coro::boot_point then) const { return known_ && *known_ >= then; }
   /// The state machine has reached the index: releases the reads that waited for it.

@@ -1,7 +1,5 @@
 #include "daemon/node/keyspace/tenants/tenant_cluster.hpp"
 
-#include "consensus/types/planted.hpp"
-
 #include <utility>
 #include <vector>
 
@@ -70,7 +68,7 @@ void tenant_cluster::collect_status(status_receiver done) {
 /// Clients take their endpoints from this list, so it has no address of a member that may refuse them.
 client::members_reply tenant_cluster::as_own(client::members_reply all) const {
   all.cluster = self_.cluster;
-  std::erase_if(all.rows, [](const client::member_row& r) { return r.witness && !planted(bug::list_witness); });
+  std::erase_if(all.rows, [](const client::member_row& r) { return r.witness; });
   for (client::member_row& r : all.rows) {
     if (r.role != client::member_role::learner && !corrupt_members().contains(r.id)) continue;
     r.client_address.clear();

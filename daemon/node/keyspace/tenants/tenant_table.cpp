@@ -1,7 +1,6 @@
 #include "daemon/node/keyspace/tenants/tenant_table.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 #include "daemon/node/keyspace/tenants/tenant_stores.hpp"
 
 #include <algorithm>
@@ -148,7 +147,7 @@ void tenant_table::replace_stores(std::vector<applier::tenant_store>& stores) {
     tenant* t = get(item.id);
     if (t != nullptr) {
       t->change(item.record);
-      if (t->the_keyspace().turns().active || !planted(bug::install_skips_idle)) replace_store(*t, stores[i + 1]);
+      replace_store(*t, stores[i + 1]);
     } else {
       t = &add(item.record, std::move(stores[i + 1]));
     }

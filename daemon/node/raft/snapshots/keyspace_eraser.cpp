@@ -2,7 +2,6 @@
 
 #include "consensus/storage/erasure_schedule.hpp"
 #include "consensus/types/hex.hpp"
-#include "consensus/types/planted.hpp"
 #include "daemon/node/state/catalog.hpp"
 
 #include <algorithm>
@@ -57,7 +56,7 @@ void keyspace_eraser::maintain() {
   seen_ = list->store().current();
   next_look_ = context_.loop.now() + erasure_delay;
   const std::uint64_t changes = catalog(&list->store()).vanished_changes();
-  if (changes == erased_ || planted(bug::keep_deleted_values)) return;
+  if (changes == erased_) return;
   running_ = true;
   context_.tasks.spawn(run(changes));
 }

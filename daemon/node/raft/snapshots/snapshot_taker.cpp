@@ -1,7 +1,5 @@
 #include "daemon/node/raft/snapshots/snapshot_taker.hpp"
 
-#include "consensus/types/planted.hpp"
-
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -83,7 +81,6 @@ log_index snapshot_taker::keep_from() const {
 }
 
 void snapshot_taker::shorten_log() {
-  if (planted(bug::never_shorten)) return;
   const log_index from = keep_from();
   context_.wal.truncate_prefix(context_.place.group, newest_, from);
   context_.consensus.compacted(newest_, from);
@@ -173,15 +170,14 @@ coro::task<storage::result<storage::snapshot_file>> snapshot_taker::take() {
   }
   auto written = co_await write_blocks(**writer);
   blocks_.reset();
-  const bool waits = !planted(bug::publish_early);
-  while (waits && written && !forgotten_ && !hopeless_ && given_up_.empty() &&
+  while (written && !forgotten_ && !hopeless_ && given_up_.empty() &&
          context_.consensus.persisted_index() < mark_.index) {
     waits_for_log_ = true;
     co_await persisted_.wait();
     waits_for_log_ = false;
   }
   const bool publish =
-      written && !forgotten_ && given_up_.empty() && (!waits || context_.consensus.persisted_index() >= mark_.index);
+      written && !forgotten_ && given_up_.empty() && context_.consensus.persisted_index() >= mark_.index;
   const storage::error why_not =
       given_up_.empty()
           ? storage::error(storage::error_code::no_space, context_.place.directory,

@@ -1,7 +1,5 @@
 #include "daemon/node/raft/timing/patience_controller.hpp"
 
-#include "consensus/types/planted.hpp"
-
 #include <algorithm>
 
 namespace quorumd::node {
@@ -29,8 +27,6 @@ void patience_controller::aim(micros now, micros target, client::patience_reason
   target = std::clamp(target, least_, most_);
   if (target >= value_)
     move(now, target, why);
-  else if (planted(bug::lower_at_once))
-    move(now, target, client::patience_reason::calm);
   else if (now - moved_at_ >= minute_)
     move(now, std::max(target, value_ * 9 / 10), client::patience_reason::calm);
 }

@@ -1,7 +1,5 @@
 #include "daemon/node/raft/timing/timing_estimator.hpp"
 
-#include "consensus/types/planted.hpp"
-
 #include <algorithm>
 #include <utility>
 
@@ -27,9 +25,7 @@ timing_estimator::line& timing_estimator::add_line(micros now, node_id id) {
 }
 
 void timing_estimator::set_voters(micros now, std::span<const node_id> voters) {
-  if (!planted(bug::keep_removed_patience))
-    std::erase_if(lines_,
-                  [&](const auto& l) { return l.first != leader_ && std::ranges::count(voters, l.first) == 0; });
+  std::erase_if(lines_, [&](const auto& l) { return l.first != leader_ && std::ranges::count(voters, l.first) == 0; });
   for (const node_id id : voters)
     if (id != self_) add_line(now, id);
   update_at_ = {};
@@ -51,7 +47,7 @@ void timing_estimator::follow(micros now, node_id leader, term of) {
   if (leader != self_) add_line(now, leader);
   if (std::exchange(last_leader_, leader) != leader) {
     promise_ = {};
-    if (!planted(bug::keep_old_line)) controller_.begin(now);
+    controller_.begin(now);
   }
   if (alarm_ && of > alarm_->term) alarm_->replaced = true;
   judge_alarm(now);
@@ -72,10 +68,10 @@ void timing_estimator::heard(micros now, node_id from) {
 void timing_estimator::measure(micros now, node_id from, line& l) {
   const micros silence = now - l.heard_at;
   if (silence > controller_.most()) return; // an outage, which no patience may cover
-  const micros lateness = planted(bug::keep_promise_in) ? silence : std::max(silence - l.promise, micros::zero());
+  const micros lateness = std::max(silence - l.promise, micros::zero());
   // The loop notices a pause only when it should wake, so the pause may have begun a sleep earlier.
   const bool own_fault = l.own_delay != micros::zero() && l.own_delay + promises_in_sleep * l.promise >= lateness / 2;
-  if (own_fault && !planted(bug::count_own_pause)) return;
+  if (own_fault) return;
   // One cable that is pulled for seconds must not delay the next failover as much. Repeated silences are learned in
   // steps.
   const micros credible = 2 * std::max(controller_.patience(), configured_.election_timeout);
@@ -162,7 +158,7 @@ void timing_estimator::update_leader(micros now) {
   // Without clients, nobody gains from a quick failover, and an idle node should sleep.
   if (now >= busy_until_) least = std::max(least, configured_.election_timeout);
   const micros often_enough = least / heartbeats_in_patience / configured_.tick * configured_.tick;
-  if (!planted(bug::heartbeat_untied)) heartbeat_ = std::clamp(often_enough, configured_.tick, configured_.heartbeat);
+  heartbeat_ = std::clamp(often_enough, configured_.tick, configured_.heartbeat);
 }
 
 micros timing_estimator::advised() const {

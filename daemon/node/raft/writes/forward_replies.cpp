@@ -1,7 +1,6 @@
 #include "daemon/node/raft/writes/forward_replies.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "consensus/types/planted.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/kv/validate_command.hpp"
 
@@ -100,7 +99,7 @@ void forward_replies::flush() {
 void forward_replies::queue(const reply_to& to, wire::forward_reply reply) {
   const node_id peer = peers_[to.slot - 1];
   stream& s = streams_[peer];
-  if (s.generation == to.generation || !planted(bug::keep_reserved)) s.reserved_bytes -= to.reserved;
+  s.reserved_bytes -= to.reserved;
   if (s.generation != to.generation) return;
   s.staged_bytes += reply.result.bytes.size();
   outgoing_.push_back({peer, std::move(reply)});

@@ -1,6 +1,5 @@
 #include "daemon/node/raft/writes/forwarder.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "daemon/kv/codec/command_codec.hpp"
 
 #include <algorithm>
@@ -47,7 +46,7 @@ void forwarder::answered(node_id leader, wire::forward_reply m) {
   context_.stages.forward_answered(m.id);
   held_answer a{take(sent_[place]), std::move(m)};
   drop_ended();
-  if (a.reply.error != request_errc::none || is_applied(a) || planted(bug::answer_early)) return tell(a);
+  if (a.reply.error != request_errc::none || is_applied(a)) return tell(a);
   a.of.deadline = std::min(a.of.deadline, context_.loop.now() + context_.options.answers_held_max);
   held_.push_back(std::move(a));
 }
@@ -83,7 +82,7 @@ void forwarder::tell(const held_answer& a) {
 
 void forwarder::peer_lost(node_id peer) {
   for (sent_write& w : sent_)
-    if (w.leader == peer) fail(w, planted(bug::call_unsent) ? request_errc::not_applied : request_errc::unknown);
+    if (w.leader == peer) fail(w, request_errc::unknown);
   drop_ended();
 }
 

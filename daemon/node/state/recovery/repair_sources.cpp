@@ -1,7 +1,6 @@
 #include "daemon/node/state/recovery/repair_sources.hpp"
 
 #include "consensus/storage/snapshot_file.hpp"
-#include "consensus/types/planted.hpp"
 #include "daemon/node/state/snapshots/state_builder.hpp"
 
 #include <algorithm>
@@ -30,7 +29,6 @@ void repair_sources::take(const roster& r) {
 }
 
 void repair_sources::take_log(const storage::recovered_group& log) {
-  if (planted(bug::repair_by_founders)) return;
   has_unlisted_ = log.snapshot.index > newest_.index && !lists_all_of(newest_, log.snapshot.members);
   for (const entry& e : log.configurations) {
     auto next = e.index() > newest_.index ? follow(newest_, e) : std::nullopt;

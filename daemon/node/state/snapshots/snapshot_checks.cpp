@@ -1,7 +1,5 @@
 #include "daemon/node/state/snapshots/snapshot_checks.hpp"
 
-#include "consensus/types/planted.hpp"
-
 #include <algorithm>
 #include <chrono>
 
@@ -51,7 +49,7 @@ storage::result<snapshot_checks::outcome> snapshot_checks::found_damaged(const s
                                                                          const storage::error& e) {
   const std::optional<storage::snapshot_info> before = std::exchange(damaged_, which);
   if (before != which) observer_.snapshot_failed(e.message() + ". A new snapshot replaces it. Check the disk");
-  if ((before && before != which) || planted(bug::back_up_damage)) return e;
+  if (before && before != which) return e;
   return outcome{.needs_another = true};
 }
 

@@ -1,6 +1,5 @@
 #include "daemon/node/state/snapshots/snapshot_copies.hpp"
 
-#include "consensus/types/planted.hpp"
 #include "daemon/etcd_files/etcd_export.hpp"
 #include "daemon/node/common/requests/admission.hpp"
 #include "daemon/node/state/snapshots/backup_origin.hpp"
@@ -27,7 +26,7 @@ struct opened_copy {
 
 coro::task<storage::result<opened_copy>> open_copy(const snapshot_copies::seams* s, snapshot_checks* checks,
                                                    log_index wanted, snapshot_copies::format f, kv::keyspace_id of) {
-  auto checked = co_await checks->open(planted(bug::back_up_old_snapshot) ? log_index(1) : wanted);
+  auto checked = co_await checks->open(wanted);
   if (!checked) co_return checked.error();
   if (!checked->whole) co_return opened_copy{.index = {}, .needs_another = checked->needs_another};
   const log_index index = checked->whole->info().mark.index;

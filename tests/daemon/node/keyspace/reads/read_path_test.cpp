@@ -49,7 +49,7 @@ TEST_CASE("read path: a linearizable read waits for its index, and until that is
   CHECK(r.serve().empty());
   REQUIRE(r.reads.queue().has_gathered());
   r.reads.queue().ask(1, {});
-  r.reads.confirmed(1, log_index(2), {});
+  r.reads.confirmed(1, log_index(2));
   CHECK(r.serve().empty());
   r.apply(kv::put{.key = "key", .value = "1"});
   r.apply(kv::put{.key = "key", .value = "2"});

@@ -48,7 +48,7 @@ TEST_CASE("reads of one turn share a round and wait for the applied index") {
   q.add(1);
   q.add(2);
   const auto c = q.ask(at(0));
-  q.reads.answered(c, log_index(10), log_index(9), at(5));
+  q.reads.answered(c, log_index(10), log_index(9));
   CHECK(q.served().empty());
   q.reads.applied(log_index(9));
   CHECK(q.served().empty());
@@ -64,12 +64,12 @@ TEST_CASE("answers find their batch by its number, in any order") {
   const auto first = q.ask(at(0));
   q.add(2);
   const auto second = q.ask(at(0));
-  q.reads.answered(second + 1, log_index(1), log_index(5), at(5));
+  q.reads.answered(second + 1, log_index(1), log_index(5));
   CHECK(q.served().empty());
-  q.reads.answered(second, log_index(3), log_index(5), at(5));
-  q.reads.answered(second, log_index(3), log_index(5), at(5));
+  q.reads.answered(second, log_index(3), log_index(5));
+  q.reads.answered(second, log_index(3), log_index(5));
   CHECK(q.served() == std::vector<std::uint64_t>{2});
-  q.reads.answered(first, log_index(3), log_index(5), at(5));
+  q.reads.answered(first, log_index(3), log_index(5));
   CHECK(q.served() == std::vector<std::uint64_t>{2, 1});
 }
 
@@ -78,14 +78,14 @@ TEST_CASE("a refused read is repeated, and fails with no quorum at its deadline"
   read_rig q;
   q.add(1, 100);
   q.add(2, 1000);
-  q.reads.answered(q.ask(at(0)), std::nullopt, log_index(1), at(5));
+  q.reads.answered(q.ask(at(0)), std::nullopt, log_index(1));
   CHECK(q.served().empty());
   q.reads.expire(coro::time_point(std::chrono::milliseconds(200)));
   CHECK(q.failed == std::vector<std::pair<std::uint64_t, request_errc>>{{1, request_errc::no_quorum}});
   CHECK_FALSE(q.reads.has_gathered());
   q.reads.retry();
   REQUIRE(q.reads.has_gathered());
-  q.reads.answered(q.ask(at(0)), log_index(1), log_index(1), at(5));
+  q.reads.answered(q.ask(at(0)), log_index(1), log_index(1));
   CHECK(q.served() == std::vector<std::uint64_t>{2});
 }
 
@@ -93,7 +93,7 @@ TEST_CASE("a refused read is repeated, and fails with no quorum at its deadline"
 TEST_CASE("clear answers reads in every stage") {
   read_rig q;
   q.add(1);
-  q.reads.answered(q.ask(at(0)), log_index(10), log_index(1), at(5));
+  q.reads.answered(q.ask(at(0)), log_index(10), log_index(1));
   q.add(2);
   q.ask(at(0));
   q.add(3);
@@ -111,15 +111,15 @@ TEST_CASE("the time of a read's request shows how old the state can be") {
   const auto early = q.ask(at(10));
   q.add(2);
   const auto late = q.ask(at(20));
-  q.reads.answered(late, log_index(9), log_index(8), at(30));
+  q.reads.answered(late, log_index(9), log_index(8));
   CHECK_FALSE(q.reads.has_all_since(at(10)));
   q.reads.applied(log_index(9));
   CHECK(q.reads.has_all_since(at(20)));
   CHECK_FALSE(q.reads.has_all_since(at(21)));
-  q.reads.answered(early, log_index(9), log_index(9), at(40)); // no newer information
+  q.reads.answered(early, log_index(9), log_index(9)); // no newer information
   CHECK(q.reads.has_all_since(at(20)));
   CHECK_FALSE(q.reads.has_all_since(at(21)));
   q.add(3);
-  q.reads.answered(q.ask(at(50)), std::nullopt, log_index(9), at(60));
+  q.reads.answered(q.ask(at(50)), std::nullopt, log_index(9));
   CHECK_FALSE(q.reads.has_all_since(at(21)));
 }

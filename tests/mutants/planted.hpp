@@ -4,8 +4,8 @@
 
 namespace quorumd {
 
-/// Deliberate bugs. The simulator and other tests must find each of them. They exist only in builds with
-/// tests. In the shipped program planted() is a constant, so the compiler removes them.
+/// Deliberate bugs. The simulator and other tests must find each of them. The patches in this folder
+/// plant them in a copy of the sources.
 enum class bug : std::uint8_t {
   none,
 
@@ -195,16 +195,17 @@ enum class bug : std::uint8_t {
   ignore_memory_limit, ///< the limit of the container sizes nothing
 };
 
-#ifdef QUORUMD_PLANTED_BUGS
+/// Whether this program is built from the patched copy.
+#ifdef QUORUMD_MUTANTS
+inline constexpr bool has_mutants = true;
+#else
+inline constexpr bool has_mutants = false;
+#endif
+
 inline bug planted_now = bug::none; ///< see tests/support/planted_bug.hpp
 
 [[nodiscard]] inline bool planted(bug b) {
   return planted_now == b;
 }
-#else
-[[nodiscard]] constexpr bool planted(bug) {
-  return false;
-}
-#endif
 
 } // namespace quorumd
