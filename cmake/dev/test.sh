@@ -216,7 +216,18 @@ cmd_upgrade() {
 cmd_kubernetes() {
   cmd_setup clients
   build_type release quorumd
-  say "Building build/kubernetes/kube-apiserver, unless it exists"
-  tests/kubernetes/build_apiserver build/kubernetes
-  PYTHONPATH=tests/clients TMPDIR=$PWD/build exec /usr/bin/python3 -uB tests/kubernetes/trial.py build/kubernetes "$@"
+  local programs
+  if [ -n "${KUBE_BIN:-}" ]; then
+    programs=$KUBE_BIN
+  elif command -v micromamba >/dev/null; then
+    programs=$PWD/build/kubernetes-1.34/bin
+    [ -x "$programs/kube-apiserver" ] ||
+      micromamba create -y -p "${programs%/bin}" --override-channels -c conda-forge kubernetes-{server,client}=1.34
+  else
+    programs=build/kubernetes
+    say "Using Kubernetes 1.20 from Debian's source. For a current one, install micromamba or set KUBE_BIN"
+    tests/kubernetes/build_apiserver $programs
+  fi
+  [[ -x $programs/kube-apiserver && -x $programs/kubectl ]] || die "$programs must contain kube-apiserver and kubectl"
+  PYTHONPATH=tests/clients TMPDIR=$PWD/build exec /usr/bin/python3 -uB tests/kubernetes/trial.py "$programs" "$@"
 }

@@ -27,7 +27,7 @@ class ApiServer:
             --bind-address={s.ip} --secure-port={self.port} --tls-cert-file={tls}/root.crt
             --tls-private-key-file={tls}/root.key --token-auth-file={s.folder}/tokens --service-account-issuer=trial
             --service-account-key-file={tls}/root.crt --service-account-signing-key-file={tls}/root.key
-            --advertise-address=192.0.2.1 --endpoint-reconciler-type=none --service-cluster-ip-range=198.51.100.0/24"""
+            --advertise-address={s.ip} --endpoint-reconciler-type=none --service-cluster-ip-range=198.51.100.0/24"""
         with open(s.folder / "apiserver.log", "ab") as log:
             self.process = subprocess.Popen([f"{self.programs}/kube-apiserver", *flags.split()], stdout=log, stderr=log)
         eventually(lambda: self.ask("GET", "/readyz") and self.ask("GET", "/api/v1/namespaces/default"), patience=120)

@@ -13,7 +13,7 @@ import traceback
 import yaml
 
 from api_server import ApiServer
-from cluster import eventually
+from cluster import eventually, run
 from etcd_like import AS_ETCD, ETCD, EtcdLike, quorumd
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -118,8 +118,9 @@ def compaction(k):
 def manifests(k):
     """`packaging/kubernetes` with `--dry-run=server`"""
     text = (ROOT / "packaging/kubernetes/quorumd.yaml").read_text()
-    # Kubernetes 1.20 knows the same disruption budget only under its earlier name.
-    assert k.kubectl("apply", "--dry-run=server", "-f", "-", stdin=text.replace("policy/v1", "policy/v1beta1")).count("created") == 4
+    if k.ask("GET", "/apis/policy")["preferredVersion"]["version"] != "v1":  # before Kubernetes 1.21
+        text = text.replace("policy/v1", "policy/v1beta1")
+    assert k.kubectl("apply", "--dry-run=server", "-f", "-", stdin=text).count("created") == 4
     env = {}
     for v in list(yaml.safe_load_all(text))[-1]["spec"]["template"]["spec"]["containers"][0]["env"]:
         env[v["name"]] = re.sub(r"\$\((\w+)\)", lambda m: env[m[1]], v.get("value", "quorumd-1"))
@@ -173,7 +174,8 @@ def results(program):
 def main():
     stores = sys.argv[2:] or ["quorumd", "etcd"]
     columns = [list(results({"quorumd": AS_ETCD, "etcd": ETCD}[name])) for name in stores]
-    for row in (["", *stores], ["---"] * (1 + len(stores)), *zip((s.__doc__ for s in STEPS), *columns)):
+    kubernetes = run([f"{sys.argv[1]}/kube-apiserver", "--version"]).stdout.strip()
+    for row in ([kubernetes, *stores], ["---"] * (1 + len(stores)), *zip((s.__doc__ for s in STEPS), *columns)):
         print("|", " | ".join(row), "|")
     return any("FAILED" in column for column in columns)
 
