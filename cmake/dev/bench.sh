@@ -3,16 +3,31 @@
 # bench_python SCRIPT [ARGUMENT ...]: executes a script of tests/bench. Its servers keep their data under build.
 bench_python() { PYTHONPATH=tests/bench:tests/clients TMPDIR=$PWD/build exec /usr/bin/python3 -uB "tests/bench/$1" "${@:2}"; }
 
+# Published figures are those of the package's program. QUORUMD_BIN names another one.
+use_tuned() {
+  [ -n "${QUORUMD_BIN:-}" ] || build_type tuned quorumd
+  QUORUMD_BIN=$(realpath -e "${QUORUMD_BIN:-build/tuned/quorumd}")
+  export QUORUMD_BIN CLUSTER_PROGRAM=$QUORUMD_BIN
+}
+tuned() { use_tuned; "$@"; }
+
+# bench_repeat COMMAND [ARGUMENT ...]: for benchmarks that print no spread themselves.
+bench_repeat() { bench_python repeat.py "${RUNS:-3}" "$@"; }
+bench_runs() {
+  [[ " $* " != *" --help "* ]] || bench_python "$@"
+  tuned bench_repeat /usr/bin/python3 -B "tests/bench/$1" "${@:2}"
+}
+
 # bench_rivals SCRIPT [ARGUMENT ...]
 bench_rivals() {
   install_servers "${peer_packages[@]}"
   bench_python "$1" build/release "${@:2}"
 }
 bench_report() {
-  [[ " $* " == *" --no-run "* ]] || build_type tuned quorumd
-  QUORUMD_BIN=$PWD/build/tuned/quorumd bench_rivals report/report.py "$@"
+  [[ " $* " == *" --no-run "* ]] || use_tuned
+  bench_rivals report/report.py "$@"
 }
-bench_sites() { install_packages vde-wirefilter vdeplug; bench_python sites.py "$@"; }
+bench_sites() { install_packages vde-wirefilter vdeplug; bench_runs sites.py "$@"; }
 bench_failover() { FAILOVER_ROUNDS=${1:-20} exec build/release/tests/bench/bench_failover_gap --minimal; }
 bench_apart() { APART_MS=${1:-1} exec build/release/tests/bench/bench_members_apart --minimal; }
 # The figures are for OpenSSL's defaults. A machine's own configuration may choose much slower curves.
@@ -22,25 +37,25 @@ bench_security() { OPENSSL_CONF=/dev/null bench_python security.py; }
 beside_rivals='quorumd bench_floor bench_peers_load bench_watch_fan bench_rpc'
 declare -A benchmarks=(
   [rpc]='bench_rpc: build/release/tests/bench/rpc/bench_rpc'
-  [peers]="$beside_rivals: bench_rivals peers/compare.py"
-  [limits]="$beside_rivals: bench_rivals peers/limits.py"
-  [goals]="$beside_rivals: bench_rivals peers/limits.py" # its earlier name
+  [peers]="$beside_rivals: tuned bench_rivals peers/compare.py"
+  [limits]="$beside_rivals: tuned bench_rivals peers/limits.py"
+  [goals]="$beside_rivals: tuned bench_rivals peers/limits.py" # its earlier name
   [report]="$beside_rivals bench_everyday: bench_report"
-  [growth]='quorumd: bench_python growth.py'
-  [everyday]='quorumd bench_everyday: bench_rivals peers/everyday.py'
+  [growth]='quorumd: bench_runs growth.py'
+  [everyday]='quorumd bench_everyday: tuned bench_rivals peers/everyday.py'
   [sites]='quorumd: bench_sites'
-  [hotstuff]='quorumd: bench_python hotstuff.py'
-  [keyspaces]='quorumd bench_keyspaces_load: bench_python keyspaces.py'
-  [move]='quorumd: bench_python move.py'
-  [security]='quorumd: bench_security'
-  [failover]='bench_failover_gap: bench_failover'
+  [hotstuff]='quorumd: bench_runs hotstuff.py'
+  [keyspaces]='quorumd bench_keyspaces_load: bench_runs keyspaces.py'
+  [move]='quorumd: bench_runs move.py'
+  [security]='quorumd: tuned bench_security'
+  [failover]='bench_failover_gap: tuned bench_failover'
   [apart]='bench_members_apart: bench_apart'
-  [http2]='bench_http2_share: build/release/tests/bench/bench_http2_share'
+  [http2]='bench_http2_share: bench_repeat build/release/tests/bench/bench_http2_share'
   [members]='quorumd: tests/bench/members_under_load build/release'
-  [lists]='quorumd: tests/bench/lists build/release'
+  [lists]='quorumd: tuned tests/bench/lists build/release'
   [floor]='quorumd bench_log_floor: tests/bench/share_of_floor build/release'
   [costs]='quorumd quorumd_count_shim: tests/bench/write_costs build/release'
-  [etcd]='quorumd bench_watch_fan: tests/bench/beside_etcd build/release'
+  [etcd]='quorumd bench_watch_fan: tuned tests/bench/beside_etcd build/release'
 )
 
 cmd_bench() {

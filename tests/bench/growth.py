@@ -199,7 +199,7 @@ def main():
                 f"Keys of {KEY_BYTES} bytes with values of {VALUE_BYTES}, so {KEY_BYTES + VALUE_BYTES} raw bytes a key. "
                 f"The puts come at {RATE:,} a second. Counts, pages and deletes go through etcd's JSON API. Times of "
                 "small requests are medians. So are the restart and the p99 during a snapshot, of three. Everything else "
-                "is one run.")
+                "is measured once in a run.")
 
 
 if __name__ == "__main__":

@@ -1,6 +1,10 @@
 """The tables of benchmarks: Markdown that people read, and from which the performance report is made."""
 
 import dataclasses
+import statistics
+from collections.abc import Iterable
+
+SPREAD = "Figures are medians, with the lowest and the highest result in square brackets if these differ."
 
 
 def figure(number):
@@ -10,10 +14,22 @@ def figure(number):
     return f"{float(rounded):,.{max(0, 2 - exponent)}f}"
 
 
+class Median:
+    """The median of several results. Its text also has their spread."""
+
+    def __init__(self, results: Iterable[float]):
+        self.results = sorted(results)
+        self.value = statistics.median(self.results)
+
+    def __str__(self) -> str:
+        low, high = figure(self.results[0]), figure(self.results[-1])
+        return figure(self.value) + (f" [{low}–{high}]" if low != high else "")
+
+
 def print_table(identifier, title, columns, rows, note=""):
-    """A cell is a text, an integer, which stays exact, or a float, which is rounded. Numbers align to the right."""
+    """A cell is a text, a Median, an integer, which stays exact, or a float, which is rounded. Numbers align to the right."""
     def text(cell):
-        return cell if isinstance(cell, str) else f"{cell:,}" if isinstance(cell, int) else figure(cell)
+        return str(cell) if isinstance(cell, (str, Median)) else f"{cell:,}" if isinstance(cell, int) else figure(cell)
 
     texts = [list(columns), *([text(cell) for cell in row] for row in rows)]
     widths = [max(3, *map(len, column)) for column in zip(*texts)]
@@ -42,7 +58,7 @@ class Table:
 
 
 def number_in(cell):
-    return float(cell.replace(",", ""))
+    return float(cell.partition(" [")[0].replace(",", ""))
 
 
 def parse_tables(text):

@@ -15,7 +15,7 @@ import tempfile
 import time
 
 from processes import Failure, cpu_seconds, output_of
-from tables import figure, print_table
+from tables import Median, figure, print_table
 from ways import RECIPES, VALUE_BYTES, Load
 
 FULL_SPEED = [Load(clients) for clients in (1, 16, 256, 1000)]
@@ -31,7 +31,7 @@ class Plan:
     warm_up: tuple  # loads, each with its share of the time that a way needs to warm up
 
 
-FULL = Plan(rounds=3, seconds=1.8, steady_seconds=5, warm_up=((Load(1), 0.1), (Load(16), 0.1), (Load(1000), 0.8)))
+FULL = Plan(rounds=5, seconds=1.8, steady_seconds=5, warm_up=((Load(1), 0.1), (Load(16), 0.1), (Load(1000), 0.8)))
 QUICK = Plan(rounds=1, seconds=0.1, steady_seconds=0.1, warm_up=((Load(256), 0.05),))
 
 
@@ -109,13 +109,13 @@ class Comparison:
         return sample
 
     def median(self, load, name, field):
-        return statistics.median(getattr(sample, field) for sample in self.samples[load, name])
+        return Median(getattr(sample, field) for sample in self.samples[load, name])
 
     def print_tables(self, versions):
         rounds = f"the median of {self.plan.rounds} alternating rounds" if self.plan.rounds > 1 else "one round"
         method = f"Each figure is {rounds} of {self.plan.seconds} s."
         rows = [(load.clients, name, self.median(load, name, "rate"), self.median(load, name, "cpu_us"),
-                 100 * self.median(load, name, "rate") / self.median(load, "floor", "rate"))
+                 Median(100 * own.rate / floor.rate for own, floor in zip(self.samples[load, name], self.samples[load, "floor"])))
                 for load in FULL_SPEED for name in self.ways]
         print_table("peers-rate", "Durable writes beside the peers",
                     ("clients", "way", "writes/s", "CPU us/write", "% of floor"), rows,

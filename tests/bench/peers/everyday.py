@@ -9,7 +9,6 @@ import contextlib
 import dataclasses
 import json
 import pathlib
-import statistics
 import subprocess
 import sys
 import tempfile
@@ -18,7 +17,7 @@ import time
 import clusters
 from compare import handle_signals, ignore_signals, interrupt, progress
 from processes import Failure, cpu_seconds, kernel_seconds, wait_until_idle, wake_ups
-from tables import figure, print_table
+from tables import Median, figure, print_table
 
 # In ascending order, because a compaction clears up after the round before it.
 LOADS = [("reads", 300), ("updates", 100), ("updates", 300), ("updates", 3000)]
@@ -90,7 +89,7 @@ class Subject:
             self.system_calls[load] = int(perf.communicate()[1].strip().splitlines()[-1].split(",")[0]) / total
 
     def row(self, load: tuple) -> list:
-        medians = map(statistics.median, zip(*map(dataclasses.astuple, self.samples[load])))
+        medians = map(Median, zip(*map(dataclasses.astuple, self.samples[load])))
         return [f"{load[1]:,} {load[0]}", self.name, *medians, self.system_calls.get(load, "-")]
 
 
@@ -110,7 +109,7 @@ def measure_idle(subjects: list, plan: Plan) -> list:
         share = 1 / plan.seconds / len(clusters.MEMBERS)
         for s, (cpu, woken) in zip(subjects, before):
             samples[s.name].append(((cpu_seconds(s.cluster.pids()) - cpu) * 1000 * share, (wake_ups(s.cluster.pids()) - woken) * share))
-    return [[name, *map(statistics.median, zip(*its))] for name, its in samples.items()]
+    return [[name, *map(Median, zip(*its))] for name, its in samples.items()]
 
 
 def compare(subjects: list, plan: Plan) -> None:

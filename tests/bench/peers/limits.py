@@ -1,4 +1,4 @@
-"""Shows what limits quorumd at full load, and where the processor time goes."""
+"""Shows what limits quorumd at full load, and where the CPU time goes."""
 
 import argparse
 import collections
@@ -117,7 +117,7 @@ def print_tables(subjects, rounds):
                 "Two clusters of three take turns with the floor, after their history has filled. The first has the "
                 f"default settings. The shares of the floor are medians of {rounds} rounds; quorumd's clients use four "
                 "connections, and the floor's use one. CPU is the sum of the three members. It is a mean over all "
-                "rounds, because a short round has either one snapshot or none. The watchers run once.")
+                "rounds, because a short round has either one snapshot or none. The watchers have one round.")
     jobs = dict.fromkeys(THREADS.values())
     print_table("threads", "CPU for a native write at 256 clients, by thread", ["history", "threads", "program, us", "kernel, us"],
                 [[name, job, *(s.threads[job, mode] * 1e6 / s.writes for mode in ("program", "kernel"))]

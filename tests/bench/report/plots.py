@@ -39,7 +39,7 @@ def draw(plot, table):
     panels = {}
     for row in table.rows:
         if row[1] not in plot.without:
-            panels.setdefault(row[0], {})[row[1]] = row[table.heading.index(plot.column)]
+            panels.setdefault(row[0], {})[row[1]] = row[table.heading.index(plot.column)].partition(" [")[0]
     ways = list(next(iter(panels.values())))
     left = LETTER * max(map(len, ways)) + 20
     width, height = (WIDTH - left) / len(panels), HEAD + ROW * len(ways) + 4

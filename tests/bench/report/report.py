@@ -11,7 +11,8 @@ import textwrap
 import time
 
 from plots import Plot, draw
-from tables import figure, parse_tables
+from repeat import repeated
+from tables import SPREAD, figure, parse_tables
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
@@ -43,18 +44,19 @@ def machine(build):
     version = output_of(build / "quorumd", "version").split()[1]
     return (f"Measured with quorumd {version} on {time.strftime('%Y-%m-%d')}, "
             f"on a {'virtual ' if virtual else ''}machine with "
-            f"{len(os.sched_getaffinity(0))} processors ({model[1] if model else platform.machine()}), "
+            f"{len(os.sched_getaffinity(0))} CPUs ({model[1] if model else platform.machine()}), "
             f"{memory:.0f} GiB of memory, Linux {platform.release().split('-')[0]} and {files}.")
 
 
-def measure(build):
+def measure(build: pathlib.Path, runs: int) -> str:
     began = time.monotonic()
     peers = output_of(sys.executable, "-B", HERE.parent / "peers/compare.py", build)  # first, because it may lack a rival
-    tables = [output_of(build / "tests/bench/rpc/bench_rpc"),
-              output_of(sys.executable, "-B", HERE.parent / "growth.py"),
-              output_of(sys.executable, "-B", HERE.parent / "peers/limits.py", build),
+    tables = [repeated(runs, build / "tests/bench/rpc/bench_rpc"),
+              repeated(runs, sys.executable, "-B", HERE.parent / "growth.py"),
+              repeated(runs, sys.executable, "-B", HERE.parent / "peers/limits.py", build),
               output_of(sys.executable, "-B", HERE.parent / "peers/everyday.py", build), peers]
-    return "\n".join([f"{machine(build)} The run took {(time.monotonic() - began) / 60:.0f} minutes.\n", *tables])
+    return "\n".join([f"{machine(build)} The run took {(time.monotonic() - began) / 60:.0f} minutes. {SPREAD} "
+                      f"Runs of the benchmarks of bottlenecks, growth and RPC: {runs}.\n", *tables])
 
 
 def without(printed: str, words: str) -> str:
@@ -106,10 +108,11 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", metavar="BUILD_FOLDER", type=lambda text: pathlib.Path(text).resolve())
     parser.add_argument("--no-run", action="store_true", help="use the last figures, after a change of page.txt")
+    parser.add_argument("--runs", type=int, choices=range(1, 10), default=3, help="of limits, growth and rpc; default: 3")
     arguments = parser.parse_args()
     if not arguments.no_run:
         try:
-            MEASURED.write_text(measure(arguments.build))
+            MEASURED.write_text(measure(arguments.build, arguments.runs))
         except subprocess.CalledProcessError as why:
             sys.exit(f"report: {' '.join(why.cmd)} ended with code {why.returncode}. No file was changed")
     for path, content in files_of(MEASURED.read_text()).items():

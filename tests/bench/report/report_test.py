@@ -9,6 +9,7 @@ import unittest
 from xml.etree import ElementTree
 
 from plots import Plot, draw
+from repeat import merged
 from report import HERE, MEASURED, files_of, fill, output_of
 from tables import number_in, parse_tables
 
@@ -45,6 +46,14 @@ class Report(unittest.TestCase):
     def test_a_table_can_omit_a_column_or_a_row(self):
         self.assertEqual(fill("{{table|calls|way}}", SAMPLE), "| calls | calls/s |\n| --- | --- |\n| 1 | 500 |\n| 1 | 2,000 |\n")
         self.assertEqual(fill("{{table|calls|p99}}", SAMPLE + "| p99 | c | 7 |\n"), fill("{{table|calls}}", SAMPLE))
+
+    def test_several_runs_give_the_median_and_the_spread(self) -> None:
+        runs = merged([SAMPLE.replace("2,000", rate).replace("---", "-" * len(rate)) for rate in ("12,000", " 900", "2,000")])
+        self.assertEqual(runs, SAMPLE.replace("2,000", "2,000 [900–12,000]"))
+        self.assertEqual(fill("{{ratio|calls|calls/s|1|quorumd|a & b}}", runs), "4.0\n")
+
+    def test_runs_with_different_outcomes_all_stay(self) -> None:
+        self.assertEqual(merged(["exact after 3 s", "7 keys differ"]), "exact after 3 s\n7 keys differ")
 
     def test_bars_are_as_long_as_their_numbers(self):
         svg = ElementTree.fromstring(draw(Plot("calls", "calls/s", "Calls", "{}"), parse_tables(SAMPLE)["calls"]))

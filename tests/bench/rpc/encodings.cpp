@@ -13,7 +13,7 @@ void encodings(table& t) {
                 return {r.appends_per_second * entries, r.encode_us, r.decode_us, r.wire_bytes};
               }));
   }
-  t.method("Four appends are under way on a blocking socket. Times and bytes are for one append. Every decoder "
+  t.method("Four appends are in flight on a blocking socket. Times and bytes are for one append. Every decoder "
            "validates its input and reads every byte of every entry. Payloads are binary, so JSON carries them as "
            "base64. Only quorumd's block has checksums: both ends compute a CRC-32C of the frame, and the receiver "
            "checks two more for each entry. Its entries already have their 40-byte headers, because the log stores the "

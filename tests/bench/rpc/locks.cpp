@@ -13,7 +13,7 @@
 namespace quorumd::bench {
 namespace {
 
-constexpr std::size_t puts_each = 16; // under way for each client
+constexpr std::size_t puts_each = 16; // in flight for each client
 
 /// Stands in for the store. Both ways do the same work in it.
 class ordered_state {
@@ -137,7 +137,7 @@ void locks(table& t) {
                                      {"quorumd: owner, two loops", [&] { return owner(true); }}});
   }
   t.method(
-      "Each client has a connection with 16 puts of 256 bytes under way, and one loop drives all clients. An ordered "
+      "Each client has a connection with 16 puts of 256 bytes in flight, and one loop drives all clients. An ordered "
       "map of 20,000 keys stands in for the store, without a log. All ways read and write in batches. The mean wait "
       "counts only the time at the lock or in the mailbox, not in a socket or for a processor; p50 and p99 are whole "
       "round trips. CPU and context switches are the server's. With one loop, the owner also serves the sockets, as "

@@ -14,7 +14,7 @@ void round_trip(table& t) {
                 return {r.round_trip_us, coding_us, 100 * coding_us / r.round_trip_us};
               }));
   }
-  t.method("One append with entries of 250 bytes is under way on a blocking socket. All ways get the same 16-byte "
+  t.method("One append with entries of 250 bytes is in flight on a blocking socket. All ways get the same 16-byte "
            "acknowledgement. Times are medians. Loopback has no delay, so the share is smaller on a real network.");
 }
 
