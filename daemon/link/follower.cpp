@@ -1,6 +1,5 @@
 #include "daemon/link/follower.hpp"
 
-#include "consensus/types/invariant.hpp"
 #include "daemon/link/marks/copy_report.hpp"
 
 #include <algorithm>
@@ -44,8 +43,9 @@ coro::task<void> follower::stop() {
 }
 
 std::optional<std::chrono::milliseconds> follower::age() const {
-  if (!written_ || !copy_.mark() || copy_.mark()->as_of != written_->as_of) return std::nullopt;
-  return std::chrono::ceil<std::chrono::milliseconds>(real_time() - written_->began);
+  const std::optional<stamp>& written = engine_.as_of();
+  if (!written || !copy_.mark() || copy_.mark()->as_of != written->as_of) return std::nullopt;
+  return std::chrono::ceil<std::chrono::milliseconds>(real_time() - written->began);
 }
 
 void follower::describe(client::link_row& row) const {
@@ -64,7 +64,7 @@ coro::task<void> follower::run() {
   for (;;) {
     std::optional<trouble> failed;
     try {
-      if (loop_.now() >= next_check_) co_await check();
+      if (loop_.now() >= next_check_ && !engine_.has_pending()) co_await check();
       co_await advance();
       if (copy_.take_written()) rule_.wrote();
       continue;
@@ -85,7 +85,7 @@ coro::task<void> follower::run() {
 }
 
 void follower::forget() {
-  is_loaded_ = false;
+  engine_.restart();
   transfer_.reset();
 }
 
@@ -125,8 +125,12 @@ coro::task<void> follower::load() {
     co_await home_.probe();
     throw std::move(*refused);
   }
-  is_loaded_ = true;
-  position_ = copy_.mark() ? copy_.mark()->revision : revision();
+  resume();
+}
+
+void follower::resume() {
+  transfer_.reset();
+  engine_.resume(copy_.mark() ? copy_.mark()->revision : revision(), copy_.mark() && copy_.mark()->whole);
 }
 
 /// Takes the time before it asks for the home's revision. So that revision has every write from before the time.
@@ -140,20 +144,18 @@ coro::task<void> follower::check() {
     forget();
     lineage_.doubt();
   }
-  if (!is_loaded_) co_await load();
+  if (!engine_.has_resumed()) co_await load();
   const bool may_name = !copy_.mark() || copy_.mark()->home_id.empty();
   const source::sighting seen = co_await home_.look(may_name);
   if (seen.is_new) { // only the mark is compared with it, so nothing else from earlier processes may be used
-    transfer_.reset();
-    stamps_.clear();
-    position_ = copy_.mark() ? copy_.mark()->revision : revision();
+    engine_.forget_sightings();
+    resume();
   }
   co_await lineage_.judge(seen);
-  latest_ = seen.latest;
   rule_.checked(loop_.now(), std::max(centre_.take_slowest(), own_.take_slowest()), standing());
   tell();
-  if (stamps_.size() == 2) stamps_.pop_back();
-  stamps_.push_back({seen.latest, as_of, began});
+  engine_.sighted(seen.latest, {as_of, began});
+  engine_.renew();
   co_await mode_key_.show(rule_.mode());
   // The jitter keeps sites apart that came back at the same time. On a long line, checks leave half of the time.
   const coro::duration usual = rule_.mode() == link_mode::strained ? check_every_ * 3 / 5 : check_every_;
@@ -163,7 +165,8 @@ coro::task<void> follower::check() {
 
 mode_rule::standing follower::standing() const {
   using enum mode_rule::standing;
-  if (!stamps_.empty()) return real_time() - stamps_.front().began > check_every_ * 4 / 5 ? behind : near;
+  if (const stamp* oldest = engine_.awaited())
+    return real_time() - oldest->began > check_every_ * 4 / 5 ? behind : near;
   const auto old = age();
   return old && *old < 2 * check_every_ && copy_.mark()->whole ? caught_up : near;
 }
@@ -171,73 +174,60 @@ mode_rule::standing follower::standing() const {
 // --- copying ---
 
 coro::task<void> follower::advance() {
-  QUORUMD_INVARIANT(is_loaded_, "a link copies only after it has read the mark");
   const bool is_good = rule_.mode() == link_mode::good;
-  const bool is_whole = copy_.mark() && copy_.mark()->whole;
-  if (transfer_ || !is_whole || needs_transfer_ || (latest_ > position_ && !is_good)) return step_transfer();
-  if (!stamps_.empty() && stamps_.front().latest <= position_) return write_whole({}, position_);
+  switch (engine_.next(copy_.limits(), is_good)) {
+  case replication::step::resume:
+    return check();
+  case replication::step::resync:
+    return step_transfer();
+  case replication::step::write:
+    return write();
+  case replication::step::follow:
+    break;
+  }
   return is_good ? follow_changes() : loop_.timers().sleep_until(next_check_);
 }
 
 coro::task<void> follower::step_transfer() {
-  if (!transfer_) transfer_.emplace(home_, copy_, keys_, position_, std::exchange(begins_anew_, false));
+  if (!transfer_) transfer_.emplace(home_, copy_, keys_, engine_.position(), std::exchange(begins_anew_, false));
   const bool is_done = co_await transfer_->step();
   if (!is_done) co_return;
-  needs_transfer_ = false;
   const revision at = transfer_->at();
   if (lineage_.needs_proof()) { // the copy was not whole, or the home has compacted the revision that it showed
     co_await transfer_->write_rest();
     co_await lineage_.prove(at);
   }
-  replication::delta rest = transfer_->take_rest();
+  engine_.resynced(transfer_->take_rest(), at);
   transfer_.reset();
-  co_await write_whole(std::move(rest), at);
+  co_await write();
 }
 
-/// Writes whole revisions, as many at a time as have come.
 coro::task<void> follower::follow_changes() {
   // A watch of a quiet prefix says only at its end how far the home is.
   const auto left = std::max(std::chrono::ceil<std::chrono::milliseconds>(next_check_ - loop_.now()), 1ms);
-  const bool is_brief = !stamps_.empty();
-  const auto answer = co_await home_.watch(position_, is_brief ? std::min(left, breath) : left);
+  const bool is_brief = engine_.awaited() != nullptr;
+  const auto answer = co_await home_.watch(engine_.position(), is_brief ? std::min(left, breath) : left);
   if (!answer) {
-    needs_transfer_ = true;
+    engine_.request_resync();
     co_await loop_.timers().sleep_for(breath);
     co_return;
   }
   const auto& news = std::get<client::watch_reply>(answer->reply.body);
-  replication::delta staged;
-  for (auto e = news.events.begin(); e != news.events.end();) {
-    const revision at = e->kv.mod_revision;
-    replication::delta one;
-    for (; e != news.events.end() && e->kv.mod_revision == at; ++e) {
-      one.add(std::string(e->kv.key), replication::change::of_key(e->deletion(), std::string(e->kv.value)));
-    }
-    const bool fits_alone = at < news.next.at && copy_.fits(one.size(), one.bytes());
-    if (staged.size() != 0 && (!fits_alone || !copy_.fits(staged.size() + one.size(), staged.bytes() + one.bytes())))
-      co_await write_whole(std::exchange(staged, {}), at.prev());
-    if (!fits_alone) {
-      needs_transfer_ = true;
-      co_return;
-    }
-    staged.add(std::move(one));
+  for (const kv::event& e : news.events) {
+    engine_.changes_of(e.kv.mod_revision)
+        .add(std::string(e.kv.key), replication::change::of_key(e.deletion(), std::string(e.kv.value)));
+    if (e.kv.mod_revision == news.next.at) engine_.request_resync(); // the answer ends within this revision
   }
-  // A mark raises the revision that the opposite direction sees. So a new revision alone is no reason to write one.
-  const revision through = news.next.at.prev();
-  if (staged.size() != 0) co_await write_whole(std::move(staged), through);
-  QUORUMD_INVARIANT(through >= position_, "a watch never moves the copy back");
-  position_ = through;
+  engine_.received(news.next.at.prev());
 }
 
-coro::task<void> follower::write_whole(replication::delta changes, revision at) {
-  const auto reached = std::ranges::count_if(stamps_, [at](const stamp& s) { return s.latest <= at; });
+coro::task<void> follower::write() {
+  auto batch = engine_.take();
   std::optional<moment> as_of;
-  if (reached != 0) as_of = stamps_[static_cast<std::size_t>(reached - 1)].as_of;
-  co_await copy_.write_whole(std::move(changes), at, as_of);
-  position_ = at;
+  if (batch.as_of) as_of = batch.as_of->as_of;
+  co_await copy_.write_whole(std::move(batch.changes), batch.at, as_of);
+  engine_.written();
   refused_writes_ = 0;
-  if (reached != 0) written_ = stamps_[static_cast<std::size_t>(reached - 1)];
-  stamps_.erase(stamps_.begin(), stamps_.begin() + reached);
 }
 
 } // namespace quorumd::link

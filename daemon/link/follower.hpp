@@ -6,15 +6,16 @@
 #include "daemon/link/mode_key.hpp"
 #include "daemon/link/mode_rule.hpp"
 #include "daemon/link/transfer.hpp"
+#include "daemon/replication/engine.hpp"
 
 #include <optional>
 #include <string>
-#include <vector>
+#include <utility>
 
 namespace quorumd::link {
 
-/// Keeps the copy of one prefix up to date, in either direction. It alternates between checks and single steps of the
-/// copying. It holds one transaction and two pages at most, however long a cut was. Belongs to the loop. Call stop()
+/// Drives the engine for the copy of one prefix, in either direction. It alternates between checks and the engine's
+/// steps. It holds one transaction and two pages at most, however long a cut was. Belongs to the loop. Call stop()
 /// before destroying it.
 class follower {
  public:
@@ -26,9 +27,8 @@ class follower {
   [[nodiscard]] coro::task<void> stop();
 
  private:
-  /// The result of a check. The first mark that reaches the revision gets the time.
+  /// The time of a check.
   struct stamp {
-    revision latest;
     moment as_of;
     coro::boot_point began; ///< by this member's clock
   };
@@ -42,13 +42,14 @@ class follower {
   [[nodiscard]] coro::boot_point real_time() const { return coro::boot_now(loop_.timers().the_clock()); }
 
   [[nodiscard]] coro::task<void> load();
+  void resume();
   [[nodiscard]] coro::task<void> check();
   [[nodiscard]] mode_rule::standing standing() const;
 
   [[nodiscard]] coro::task<void> advance();
   [[nodiscard]] coro::task<void> step_transfer();
   [[nodiscard]] coro::task<void> follow_changes();
-  [[nodiscard]] coro::task<void> write_whole(replication::delta changes, revision at);
+  [[nodiscard]] coro::task<void> write();
 
   coro::loop& loop_;
   coro::entropy& entropy_;
@@ -65,16 +66,11 @@ class follower {
   mode_rule rule_;
   std::optional<std::pair<client::link_mode, bool>> told_; ///< the mode, and whether the link was refused
 
-  bool is_loaded_ = false;      ///< copy_ knows the mark
-  revision position_;           ///< a whole copy shows this revision of the home too. At least the mark's
-  revision latest_;             ///< the home's at the last check
-  bool needs_transfer_ = false; ///< a watch cannot bring the next changes
+  replication::engine<stamp> engine_{replication::oversized::resync};
   bool begins_anew_ = false;    ///< a write was refused since the last transfer began
   unsigned refused_writes_ = 0; ///< in a row
   cluster_id target_id_;
   std::optional<transfer> transfer_;
-  std::vector<stamp> stamps_;    ///< the oldest and the newest that no mark has reached
-  std::optional<stamp> written_; ///< the last one that a mark has reached
   coro::time_point checked_at_;
   coro::time_point next_check_;
   coro::task_group tasks_;

@@ -46,10 +46,6 @@ void replica::set_home(std::string name, std::string id) {
   home_id_ = std::move(id);
 }
 
-bool replica::fits(std::size_t changes, std::size_t bytes) const {
-  return limits_.fits(changes, bytes, target_.bytes_a_call());
-}
-
 coro::task<void> replica::write_whole(replication::delta changes, revision at, std::optional<moment> as_of) {
   link::mark next = mark_.value_or(link::mark());
   QUORUMD_INVARIANT(at && (!next.whole || at >= next.revision), "a whole copy shows a revision, and never goes back");

@@ -25,9 +25,8 @@ class replica {
   /// Sets the home in all further marks.
   void set_home(std::string name, std::string id);
 
-  /// Whether one transaction can take that much.
-  [[nodiscard]] bool fits(std::size_t changes, std::size_t bytes) const;
-  [[nodiscard]] std::size_t bytes_a_call() const { return std::min(target_.bytes_a_call(), limits_.bytes_max); }
+  /// The limits of the next transaction.
+  [[nodiscard]] replication::delta_limits limits() const { return limits_.within(target_.bytes_a_call()); }
   /// After these changes the copy shows that revision of the home. `as_of` replaces the mark's, if it is given.
   [[nodiscard]] coro::task<void> write_whole(replication::delta changes, revision at, std::optional<moment> as_of);
   /// After these changes the copy is between two revisions.

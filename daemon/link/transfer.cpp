@@ -35,7 +35,7 @@ client::range_read transfer::next_page() const {
   return {.request = {.key = pass_.next,
                       .range_end = keys_.end,
                       .revision = floats_ ? revision() : pass_.at,
-                      .page_bytes_max = std::min(home_.bytes_a_call(), copy_.bytes_a_call())},
+                      .page_bytes_max = std::min(home_.bytes_a_call(), copy_.limits().bytes_max)},
           .keep = is_new_ && pass_.doing == pass::step::changes ? std::chrono::seconds(0) : kept_for};
 }
 
@@ -82,7 +82,7 @@ coro::task<bool> transfer::sweep_page() {
   const std::string end = wanted->next();
   if (!end.empty()) r.request.range_end = end;
   r.request.revision = {};
-  r.request.page_bytes_max = copy_.bytes_a_call();
+  r.request.page_bytes_max = copy_.limits().bytes_max;
   r.keep = {};
   const page held = co_await copy_.read(r);
   for (const kv::key_value_view& one : held.keys().kvs) {

@@ -33,7 +33,7 @@ class transfer {
   [[nodiscard]] client::range_read next_page() const;
   [[nodiscard]] coro::task<std::optional<page>> read(client::range_read r);
   [[nodiscard]] bool has_room(std::size_t bytes) const {
-    return copy_.fits(staged_.size() + 1, staged_.bytes() + bytes);
+    return copy_.limits().fits(staged_.size() + 1, staged_.bytes() + bytes);
   }
   /// Writes the staged changes. The step continues at that key.
   [[nodiscard]] coro::task<void> write_part(std::string next);

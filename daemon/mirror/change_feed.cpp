@@ -15,19 +15,16 @@ change_feed::change_feed(key_span& source, std::int64_t after)
   line_ = source.cluster().open_stream("Watch/Watch", request);
 }
 
-change_feed::revision_changes* change_feed::peek(coro::duration patience) {
-  while (revisions_.size() <= (last_is_partial_ ? 1U : 0U)) {
-    if (const auto message = line_->next(patience))
-      take(*message);
-    else if (const auto end = line_->outcome())
-      throw start_over{.lacks_history = is_too_large(*end), .must_verify = true};
-    else
-      return nullptr;
-  }
-  return &revisions_.front();
+bool change_feed::read(engine& into, coro::duration timeout) {
+  const auto message = line_->next(timeout);
+  if (message)
+    take(into, *message);
+  else if (const auto end = line_->outcome())
+    throw start_over{.lacks_history = is_too_large(*end), .must_verify = true};
+  return message.has_value();
 }
 
-void change_feed::take(const std::string& message) {
+void change_feed::take(engine& into, const std::string& message) {
   pb::WatchResponse r;
   if (!r.ParseFromString(message)) throw failure(source_.cluster().name() + ": its events are not etcd's");
   if (r.cancel_reason().find("permission denied") != std::string::npos)
@@ -37,17 +34,17 @@ void change_feed::take(const std::string& message) {
   source_.cluster().check({}, r.header());
   // If a watch begins exactly at the compacted revision, many versions of etcd leave its deletions out.
   if (!std::exchange(has_begun_, true)) source_.revision(after_);
-  last_is_partial_ = r.fragment();
   for (mvccpb::Event& e : *r.mutable_events()) {
     mvccpb::KeyValue& kv = *e.mutable_kv();
-    if (revisions_.empty() || revisions_.back().revision != kv.mod_revision())
-      revisions_.push_back({kv.mod_revision()});
+    replication::delta& changes = into.changes_of(revision_of(kv.mod_revision())); // an empty one moves the mark too
     if (!source_.has(kv.key())) continue;
-    revisions_.back().changes.add(kv.key().substr(source_.prefix().size()),
-                                  change::of_key(e.type() != mvccpb::Event::PUT, std::move(*kv.mutable_value())));
+    changes.add(kv.key().substr(source_.prefix().size()),
+                replication::change::of_key(e.type() != mvccpb::Event::PUT, std::move(*kv.mutable_value())));
   }
+  const revision at = revision_of(r.events().rbegin()->kv().mod_revision());
+  into.received(r.fragment() ? at.prev() : at);
   constexpr std::size_t change_bytes = 128; // in memory
-  const delta& last = revisions_.back().changes;
+  const replication::delta& last = into.changes_of(at);
   if (last.bytes() + last.size() * change_bytes > grpc_line::message_bytes_max) throw start_over{.lacks_history = true};
 }
 

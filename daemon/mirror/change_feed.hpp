@@ -1,39 +1,36 @@
 #pragma once
 
 #include "daemon/mirror/key_span.hpp"
-#include "daemon/replication/delta.hpp"
+#include "daemon/replication/engine.hpp"
 
+#include <algorithm>
 #include <cstdint>
-#include <deque>
 #include <memory>
 
 namespace quorumd::mirror {
 
-using replication::change;
-using replication::delta;
+/// Its times are Unix milliseconds.
+using engine = replication::engine<std::uint64_t>;
 
-/// Watches the source, and hands out whole revisions in order.
+[[nodiscard]] inline revision revision_of(std::int64_t of_etcd) {
+  return revision(static_cast<std::uint64_t>(std::max<std::int64_t>(of_etcd, 0)));
+}
+
+/// Watches the source for an engine.
 class change_feed {
  public:
-  struct revision_changes {
-    std::int64_t revision = 0;
-    delta changes{};
-  };
   change_feed(key_span& source, std::int64_t after);
 
-  /// The next revision; null if none came in time. Throws start_over if the watch has ended.
-  [[nodiscard]] revision_changes* peek(coro::duration patience);
-  void pop() { revisions_.pop_front(); }
+  /// Gives the engine the events of one message. False: none came in time. Throws start_over if the watch has ended.
+  [[nodiscard]] bool read(engine& into, coro::duration timeout);
 
  private:
-  void take(const std::string& message);
+  void take(engine& into, const std::string& message);
 
   key_span& source_;
   const std::int64_t after_;
   std::unique_ptr<grpc_line> line_;
-  std::deque<revision_changes> revisions_;
   bool has_begun_ = false;
-  bool last_is_partial_ = false;
 };
 
 } // namespace quorumd::mirror

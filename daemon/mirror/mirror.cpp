@@ -91,7 +91,7 @@ bool is_still_equal(key_span& source, replica& copy) {
   }
 }
 
-/// Decides what the copy needs next.
+/// Carries out the engine's steps through etcd's API.
 class mirroring {
  public:
   explicit mirroring(const plan& p)
@@ -101,6 +101,7 @@ class mirroring {
     try {
       copy_.load();
       check_start();
+      if (plan_.overwrite) engine_.request_resync();
       for (;; copy_.load())
         if (const auto ended = try_to_end()) return *ended;
     } catch (const objection& o) {
@@ -111,33 +112,57 @@ class mirroring {
  private:
   [[nodiscard]] coro::time_point now() const { return plan_.from.loop.now(); }
   [[nodiscard]] std::int64_t copied() const { return copy_.mark()->revision; }
+  [[nodiscard]] replication::delta_limits limits() const { return copy_.limits().within(merged_bytes_max); }
 
   /// Nothing: the mirror must read the mark again.
   std::optional<standing> try_to_end() {
     try {
-      wait_for_other_mirror();
-      const auto& m = copy_.mark();
-      if (copy_.has_moved() && (!m || m->source != identity_))
-        throw failure("somebody removed or replaced the mirror's checkpoint in the target");
-      if (m && m->has_ended() && (copy_.has_moved() || !plan_.overwrite)) return found_ended();
-      if (m && !(plan_.overwrite && must_compare_)) {
-        check_revision(look());
-        // A switch verifies the copy anyway.
-        if (!plan_.until_equal || must_compare_ || m->state != phase::following) verify();
+      std::optional<standing> ended;
+      while (!ended) {
+        switch (engine_.next(limits())) {
+        case replication::step::resume:
+          ended = resume();
+          break;
+        case replication::step::resync:
+          compare();
+          break;
+        case replication::step::follow:
+          ended = follow();
+          break;
+        case replication::step::write:
+          write();
+          break;
+        }
       }
-      if (must_compare_ || !m || m->state != phase::following) compare();
-      follow();
-      return standing{.mark = *m, .source_revision = m->revision, .is_equal = true};
+      return ended;
     } catch (const start_over& why) {
       if (why.lacks_history) plan_.from.tell("the source cannot tell the changes since the last delta");
       if (why.must_verify) verified_.reset();
-      must_compare_ |= why.lacks_history;
+      if (why.lacks_history) engine_.request_resync();
     } catch (const objection& o) {
       if (!plan_.overwrite) throw;
       plan_.from.tell(o.why);
-      must_compare_ = true;
+      engine_.request_resync();
     }
+    engine_.restart();
+    feed_.reset();
     std::this_thread::sleep_for(plan_.until_equal ? 10ms : 100ms); // not a loop's thread
+    return std::nullopt;
+  }
+
+  /// Has a result if a mirror has switched.
+  std::optional<standing> resume() {
+    wait_for_other_mirror();
+    const auto& m = copy_.mark();
+    if (copy_.has_moved() && (!m || m->source != identity_))
+      throw failure("somebody removed or replaced the mirror's checkpoint in the target");
+    if (m && m->has_ended() && (copy_.has_moved() || !plan_.overwrite)) return found_ended();
+    if (m && !(plan_.overwrite && engine_.needs_resync())) {
+      check_revision(look());
+      // A switch verifies the copy anyway.
+      if (!plan_.until_equal || engine_.needs_resync() || m->state != phase::following) verify();
+    }
+    engine_.resume(revision_of(m ? m->revision : 0), m && m->state == phase::following);
     return std::nullopt;
   }
 
@@ -192,8 +217,7 @@ class mirroring {
     const std::uint64_t before = unix_ms(plan_.from);
     const std::int64_t revision = source_.revision();
     looked_ = now();
-    seen_.erase(seen_.upper_bound(revision), seen_.end()); // from before a restore
-    if (seen_.size() < 100'000) seen_[revision] = before;
+    engine_.sighted(revision_of(revision), before);
     return revision;
   }
 
@@ -223,12 +247,6 @@ class mirroring {
     verified_ = source_.cluster().interruptions();
   }
 
-  void arrive(std::int64_t revision) {
-    std::uint64_t ms = copy_.mark() ? copy_.mark()->unix_ms : 0;
-    for (; !seen_.empty() && seen_.begin()->first <= revision; seen_.erase(seen_.begin())) ms = seen_.begin()->second;
-    copy_.commit({.state = phase::following, .revision = revision, .unix_ms = ms});
-  }
-
   /// Makes the copy equal to one revision, without leases. It writes only the differences.
   void compare() {
     const std::int64_t revision = look();
@@ -247,39 +265,38 @@ class mirroring {
       copy_.stage(std::string(p.name()),
                   p.wanted() == nullptr ? change{change::kind::erase} : change{.text = p.wanted()->value()});
     }
-    arrive(revision);
-    must_compare_ = false;
+    engine_.resynced({}, revision_of(revision));
+    commit();
     verified_ = interruptions;
     plan_.from.tell("the copy is whole after " + std::to_string(differences) + " changes");
   }
 
-  /// Returns when this mirror has switched.
-  void follow() {
-    change_feed feed(source_, copied());
-    for (coro::time_point moved = now();;) {
-      if (feed.peek(plan_.until_equal ? 20ms : 500ms) != nullptr) {
-        if (now() - looked_ > 1s) look();
-        take_delta(feed);
-        moved = now();
-        watch_patience_ = plan_.from.timeout;
-        continue;
-      }
-      if (copy_.load()) throw start_over{};
-      const std::int64_t revision = look();
-      check_revision(revision);
-      // A watch of all keys sees every revision, so waiting is cheaper than asking.
-      const bool may_ask = now() >= next_scan_ && (!source_.prefix().empty() || now() - moved > watch_patience_ / 2);
-      if (revision == copied() || (may_ask && is_copied(revision))) {
-        if (switch_ && switch_->run()) return;
-        verify();
-        if (revision > copied() || unix_ms(plan_.from) - copy_.mark()->unix_ms > renew_every_ms)
-          arrive(std::max(revision, copied()));
-        moved = now();
-      } else if (may_ask && now() - moved > watch_patience_) { // the watch's connection may be dead
-        watch_patience_ *= 2;
-        throw start_over{};
-      }
+  /// Waits for the watch, and looks at both sides if it is quiet. Has a result if this mirror has switched.
+  std::optional<standing> follow() {
+    const std::int64_t from = copied();
+    if (!feed_) {
+      feed_.emplace(source_, from);
+      moved_ = now();
     }
+    if (feed_->read(engine_, plan_.until_equal ? 20ms : 500ms)) return std::nullopt;
+    if (copy_.load()) throw start_over{};
+    const std::int64_t revision = look();
+    check_revision(revision);
+    // A watch of all keys sees every revision, so waiting is cheaper than asking.
+    const bool may_ask = now() >= next_scan_ && (!source_.prefix().empty() || now() - moved_ > watch_patience_ / 2);
+    if (revision == from || (may_ask && is_copied(revision))) {
+      if (switch_ && switch_->run())
+        return standing{.mark = *copy_.mark(), .source_revision = copied(), .is_equal = true};
+      if (copied() != from) throw start_over{}; // the switch began at another mirror's mark
+      verify();
+      engine_.skip_to(revision_of(revision));
+      if (revision > from || unix_ms(plan_.from) - copy_.mark()->unix_ms > renew_every_ms) engine_.renew();
+      moved_ = now();
+    } else if (may_ask && now() - moved_ > watch_patience_) { // the watch's connection may be dead
+      watch_patience_ *= 2;
+      throw start_over{};
+    }
+    return std::nullopt;
   }
 
   /// Whether the source's keys at that revision are those of the copy. A watch cannot prove this: etcd 3.4 reports
@@ -292,21 +309,24 @@ class mirroring {
   }
 
   /// Writes all revisions that have arrived and fit into one transaction.
-  void take_delta(change_feed& feed) {
-    delta all;
-    std::int64_t to = copied();
-    for (int n = 0; auto* next = feed.peek(0s); feed.pop()) {
-      const std::size_t bytes = all.bytes() + next->changes.bytes();
-      if (n++ != 0 && (n > 10'000 || bytes > merged_bytes_max || !copy_.fits(all.size() + next->changes.size(), bytes)))
-        break;
-      if (next->revision <= to) continue;
-      to = next->revision;
-      all.add(std::move(next->changes));
+  void write() {
+    if (now() - looked_ > 1s) look();
+    while (engine_.gather(limits()) && feed_->read(engine_, 0s)) {
     }
     verify();
-    if (!copy_.fits(all.size(), all.bytes())) shrink(all, to);
-    for (const auto& [name, c] : all.changes()) copy_.stage(name, c);
-    if (to != copied()) arrive(to);
+    commit();
+    moved_ = now();
+    watch_patience_ = plan_.from.timeout;
+  }
+
+  void commit() {
+    auto [changes, at, as_of] = engine_.take();
+    const auto revision = static_cast<std::int64_t>(at.value());
+    if (!copy_.fits(changes.size(), changes.bytes())) shrink(changes, revision);
+    for (const auto& [name, c] : changes.changes()) copy_.stage(name, c);
+    const std::uint64_t ms = as_of.value_or(copy_.mark() ? copy_.mark()->unix_ms : 0);
+    copy_.commit({.state = phase::following, .revision = revision, .unix_ms = ms});
+    engine_.written();
   }
 
   /// One revision may delete any number of keys.
@@ -331,9 +351,10 @@ class mirroring {
   const std::uint64_t identity_ = source_.identity();
   replica copy_{plan_.to, identity_, plan_.overwrite};
   std::optional<switchover> switch_;
-  bool must_compare_ = plan_.overwrite;
-  std::optional<std::uint64_t> verified_;      ///< the source's interruptions when the copy was last known to be right
-  std::map<std::int64_t, std::uint64_t> seen_; ///< the last time at which the source had each revision
+  engine engine_{replication::oversized::write};
+  std::optional<change_feed> feed_;
+  std::optional<std::uint64_t> verified_; ///< the source's interruptions when the copy was last known to be right
+  coro::time_point moved_;                ///< when the copy last advanced, or was up to date
   coro::time_point looked_;
   coro::time_point next_scan_;
   coro::duration watch_patience_ = plan_.from.timeout;

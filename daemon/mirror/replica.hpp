@@ -45,6 +45,7 @@ class replica {
   /// Sets mark::shares_leases in all further marks.
   void note_shared_leases() { shares_leases_ = true; }
 
+  [[nodiscard]] const replication::delta_limits& limits() const { return limits_; }
   /// Whether one transaction can take that much.
   [[nodiscard]] bool fits(std::size_t changes, std::size_t bytes) const { return limits_.fits(changes, bytes); }
   /// Likewise for a step of commit_in_order(), which needs some operations itself.

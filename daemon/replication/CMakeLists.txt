@@ -1,2 +1,2 @@
-# How a mirror or a link writes to its copy.
+# The engine that keeps a copy, for mirrors and links.
 quorumd_library(replication SOURCES delta.cpp USES quorumd_types quorumd_kv)

@@ -39,9 +39,9 @@ kv::txn checkpointed_write(const delta& d, std::string_view checkpoint_key, cons
   return t;
 }
 
-bool delta_limits::fits(std::size_t changes, std::size_t bytes, std::size_t budget) const {
+bool delta_limits::fits(std::size_t changes, std::size_t bytes) const {
   const std::size_t encoded = checkpoint_bytes + bytes + changes * change_bytes;
-  return changes <= 1 || (changes <= changes_max && encoded <= std::min(bytes_max, budget));
+  return changes <= 1 || (changes <= changes_max && encoded <= bytes_max);
 }
 
 bool delta_limits::lower(excess of, std::size_t changes, std::size_t bytes) {

@@ -2,6 +2,7 @@
 
 #include "daemon/kv/command.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -62,8 +63,12 @@ struct delta_limits {
   std::size_t change_bytes = 0; ///< the encoding of a change, besides its name and text
   std::size_t checkpoint_bytes = 0;
 
-  /// A single change always fits, because it cannot be split. `budget` is a further limit of bytes.
-  [[nodiscard]] bool fits(std::size_t changes, std::size_t bytes, std::size_t budget = SIZE_MAX) const;
+  /// A single change always fits, because it cannot be split.
+  [[nodiscard]] bool fits(std::size_t changes, std::size_t bytes) const;
+  /// These limits, with a further one for bytes.
+  [[nodiscard]] delta_limits within(std::size_t budget) const {
+    return {changes_max, std::min(bytes_max, budget), change_bytes, checkpoint_bytes};
+  }
   /// Lowers a limit until the refused delta no longer fits. Returns false if that delta cannot be split.
   [[nodiscard]] bool lower(excess of, std::size_t changes, std::size_t bytes);
 };
