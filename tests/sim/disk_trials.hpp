@@ -11,7 +11,9 @@
 namespace quorumd::sim {
 
 /// Tests what a node would find on its disk after a failure at this moment. The trial works on a copy and recovers it
-/// like a start.
+/// like a start. A real crash meets the renaming or removal of segments only once in hundreds of runs, so every fourth
+/// one gets a trial: the log must continue, and forget no vote. A flipped bit in the log or a snapshot must be noticed,
+/// unless it is in a part that may be lost.
 class disk_trials {
  public:
   disk_trials(storage::wal_options o, prng p, counters& c)

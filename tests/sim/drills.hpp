@@ -8,6 +8,8 @@
 namespace quorumd::sim {
 
 /// Situations with one right answer that must come at once. Among random faults, a late answer always has an excuse.
+/// A member loses its majority, a waiting lock loses its lease, a machine sleeps, a list has 8 MB, a change would leave
+/// half of the voters, a newcomer loses its first disk, or a leader stops beside a corrupt follower.
 /// The seed chooses the order, the nodes and the moments. Needs three members, a spare node and no other clients.
 class drills {
  public:

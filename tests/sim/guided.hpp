@@ -45,6 +45,9 @@ struct guided_result {
 
 /// Runs fresh seeds, keeps runs that reached something new, and runs variations of them in between. The result depends
 /// only on the first seed, not on the number of parallel processes.
+///
+/// A variation has one run's plan with other random numbers, mixes two plans, or follows a run until shortly before its
+/// new behaviour and then continues differently. Only the first of similar failures is printed.
 [[nodiscard]] guided_result sweep_guided(const guided_options& o);
 
 } // namespace quorumd::sim

@@ -16,6 +16,9 @@ namespace quorumd::sim {
 /// The clients of a run that use the real client library, from hosts of their own over the simulated network. Several
 /// may share a line, which has one connection at a time to a node that the library chooses. Requests and answers are
 /// passed on unchanged.
+///
+/// If the library says that a request had no effect, it must have had none, even if the connection broke within it. A
+/// command that it sends again must not take effect twice.
 class port_clients {
  public:
   port_clients(scheduler& s, cluster& c, const plan& p, counters& n);

@@ -12,7 +12,8 @@ namespace quorumd::sim::etcd {
 /// Clients that keep a copy of some keys through etcd's API. They list the keys, and watch from the revision after the
 /// list's. List and watch together count as one operation: they must show the state at each later revision, complete,
 /// in order, and without repetitions. The clients change to other nodes, continue there or start again, and sometimes
-/// read slowly.
+/// read slowly. No other response may come between two fragments of one. A JSON object must not have a key twice,
+/// because most readers keep only the last one.
 class informers {
  public:
   informers(scheduler& s, cluster& c, const plan& p, counters& n);

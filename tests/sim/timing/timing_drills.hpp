@@ -12,6 +12,9 @@ namespace quorumd::sim {
 
 /// Situations in which measured timeouts have one right behaviour. The seed chooses the order, the nodes and the
 /// lengths. Needs three members on calm lines, and no other clients. Must live until the cluster is shut down.
+///
+/// A leader falls idle, silent or late, a follower pauses, a sound leader is replaced, a member with a long timeout is
+/// removed, or a cluster with a witness loses its second copy.
 class timing_drills {
  public:
   /// Lets the cluster run until the condition holds or the time is up. Returns whether it holds.
