@@ -105,7 +105,8 @@ class range_map {
       at = std::move(made);
       return;
     }
-    insert(compare(made->of.key, made->of.range_end, *at) < 0 ? at->left : at->right, std::move(made));
+    link& below = compare(made->of.key, made->of.range_end, *at) < 0 ? at->left : at->right;
+    insert(below, std::move(made));
     balance(at);
   }
   static void take_first(link& at, link& first) {
