@@ -25,10 +25,11 @@ target_compile_definitions(quorumd_flags INTERFACE
   QUORUMD_VERSION="${PROJECT_VERSION}")
 target_include_directories(quorumd_flags INTERFACE ${PROJECT_SOURCE_DIR})
 target_link_libraries(quorumd_flags INTERFACE Threads::Threads)
+set(light_optimization -O1 "$<$<CXX_COMPILER_ID:Clang>:SHELL:-mllvm -inline-threshold=25>")
 if(QUORUMD_QUICK AND NOT QUORUMD_SANITIZE)
-  target_compile_options(quorumd_flags INTERFACE -O1 -UNDEBUG "$<$<CXX_COMPILER_ID:Clang>:SHELL:-mllvm -inline-threshold=25>")
+  target_compile_options(quorumd_flags INTERFACE ${light_optimization} -UNDEBUG)
 elseif(CMAKE_BUILD_TYPE STREQUAL "Release")
-  target_compile_options(quorumd_flags INTERFACE -O2 -g1 -UNDEBUG)
+  target_compile_options(quorumd_flags INTERFACE -O2 $<$<NOT:$<BOOL:${QUORUMD_COLD}>>:-g1> -UNDEBUG)
 endif()
 if(QUORUMD_MUTANTS)
   target_compile_definitions(quorumd_flags INTERFACE QUORUMD_MUTANTS)
@@ -84,6 +85,10 @@ endif()
 # These options follow quorumd_flags, and so override them.
 add_library(quorumd_unoptimized INTERFACE)
 target_compile_options(quorumd_unoptimized INTERFACE -O0)
+add_library(quorumd_lightly_optimized INTERFACE)
+if(QUORUMD_COLD)
+  target_compile_options(quorumd_lightly_optimized INTERFACE ${light_optimization})
+endif()
 
 # quorumd_precompile(TARGET [UNOPTIMIZED]): lets the target share precompiled headers. Call it after the target is
 # linked with quorumd_flags. A header serves one level of optimization, and the folder decides what it contains.
@@ -98,6 +103,8 @@ function(quorumd_precompile target)
   if("UNOPTIMIZED" IN_LIST ARGN)
     string(APPEND shared _unoptimized)
     set(flags quorumd_unoptimized)
+  elseif(folder MATCHES "^tests/" AND NOT folder MATCHES "^tests/bench")
+    set(flags quorumd_lightly_optimized)
   endif()
   target_link_libraries(${target} PRIVATE ${flags})
   target_precompile_headers(${target} REUSE_FROM ${shared})
@@ -112,16 +119,26 @@ foreach(header precompiled precompiled_daemon)
   target_link_libraries(quorumd_${header}_unoptimized PRIVATE quorumd_unoptimized)
 endforeach()
 
-# Tests spend little time in these libraries, and optimizing sanitized code takes long.
+# Programs spend little time in these libraries, and optimizing takes two thirds of a compiler's time.
 set(unoptimized_libraries cluster_harness every_call node_rig samples)
 if(QUORUMD_SANITIZE AND NOT QUORUMD_FUZZ)
   list(APPEND unoptimized_libraries admin cli config etcd_files mirror server telemetry node_control)
+elseif(QUORUMD_COLD)
+  list(APPEND unoptimized_libraries admin cli config server)
 endif()
 
 # quorumd_library(NAME SOURCES a.cpp ... USES lib ...): declares the library quorumd_NAME. A module may include only the
-# folders of the libraries in USES (tests/tidy checks this).
+# folders of the libraries in USES (tests/tidy checks this). With HOT REGEX, the matching sources of a cold library are
+# still optimized.
 function(quorumd_library name)
-  cmake_parse_arguments(arg "" "" "SOURCES;USES" ${ARGN})
+  cmake_parse_arguments(arg "" "HOT" "SOURCES;USES" ${ARGN})
+  if(arg_HOT AND QUORUMD_COLD)
+    set(hot ${arg_SOURCES})
+    list(FILTER hot INCLUDE REGEX ${arg_HOT})
+    list(REMOVE_ITEM arg_SOURCES ${hot})
+    quorumd_library(${name}_hot SOURCES ${hot} USES ${arg_USES})
+    list(PREPEND arg_SOURCES $<TARGET_OBJECTS:quorumd_${name}_hot>)
+  endif()
   if(arg_SOURCES)
     add_library(quorumd_${name} STATIC ${arg_SOURCES})
     target_link_libraries(quorumd_${name} PUBLIC quorumd_flags ${arg_USES})
@@ -129,6 +146,7 @@ function(quorumd_library name)
       quorumd_precompile(quorumd_${name} UNOPTIMIZED)
     else()
       quorumd_precompile(quorumd_${name})
+      set_property(GLOBAL APPEND PROPERTY optimized_objects $<TARGET_OBJECTS:quorumd_${name}>)
     endif()
     # For the guided search, every library of the product counts its branches (tests/sim/coverage.cpp).
     file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})

@@ -23,6 +23,11 @@ add_subdirectory(cli)
 
 # The one binary. In a release it needs nothing but glibc.
 add_executable(quorumd main.cpp)
+if(QUORUMD_COLD)
+  # The linker keeps the first copy of each inline function, which must be an optimized one.
+  get_property(objects GLOBAL PROPERTY optimized_objects)
+  target_link_libraries(quorumd PRIVATE ${objects})
+endif()
 target_link_libraries(quorumd PRIVATE quorumd_cli)
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT QUORUMD_SANITIZE)
   set_target_properties(quorumd PROPERTIES RULE_LAUNCH_LINK ${PROJECT_SOURCE_DIR}/cmake/link_archives)

@@ -9,11 +9,16 @@ jobs_max() {
   echo $((processors < by_memory ? processors : by_memory))
 }
 
+# type_named WORD: checks the value of --type, and prints its preset.
+type_named() {
+  [[ ! $1 =~ ^(test|optimized)$ ]] || set -- release # its other names
+  [[ $(cmake --list-presets) == *"\"$1\""* ]] || die "--type $1: expected release, tuned, debug, asan or tsan"
+  echo "$1"
+}
+
 # configure TYPE: runs CMake, unless the build has these options already.
 configure() {
   local type=$1 options=("-DCMAKE_CXX_COMPILER=$compiler") stamp
-  [[ $(cmake --list-presets) == *"\"$type\""* ]] ||
-    die "--type $type: expected release, tuned, test, optimized, debug, asan or tsan"
   if [ "$type" = tuned ]; then
     record_profile
     options+=("-DQUORUMD_PROFILE=$(readlink -f build/recording/profile)")
@@ -82,9 +87,10 @@ build_type() {
 cmd_build() {
   local type=release
   if [ "${1:-}" = --type ]; then
-    type=${2:?--type needs release, tuned, test, optimized, debug, asan or tsan}
+    type=$(type_named "${2:-}")
     shift 2
   fi
+  [[ $# -gt 0 || $type != release ]] || set -- quorumd quorumd_pages quorumd_shared
   cmd_setup
   build_type "$type" "$@"
 }

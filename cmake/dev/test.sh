@@ -16,18 +16,18 @@ run_ctest() {
 test_quick() {
   local failed=() builder
   install_packages "${test_packages[@]}"
-  build_type test quorumd test_cluster
-  chrt --idle 0 ./dev build --type test >build/test/build.log 2>&1 &
+  build_type release quorumd test_cluster
+  chrt --idle 0 ./dev build all >build/release/build.log 2>&1 &
   builder=$!
   stage "Testing one whole cluster for each feature"
-  run_ctest test -L '^quick$' || failed+=(clusters)
+  run_ctest release -L '^quick$' || failed+=(clusters)
   stage "Building the other tests"
-  follow_build $builder build/test/build.log || die "the build of the tests failed"
+  follow_build $builder build/release/build.log || die "the build of the tests failed"
   stage "Testing units and the simulator"
-  run_ctest test -LE '^(long|quick)$' || failed+=(units)
+  run_ctest release -LE '^(long|quick)$' || failed+=(units)
   [ ${#failed[@]} -eq 0 ] || die "tests failed in: ${failed[*]}"
   say "Left out, for ./dev test --all: the sanitizers, the check of the package, and these tests"
-  ctest --test-dir build/test -N -L '^long$' 2>/dev/null | sed -nE 's/^ *Test +#[0-9]+: //; T; s/_NOT_BUILT//; p' |
+  ctest --test-dir build/release -N -L '^long$' 2>/dev/null | sed -nE 's/^ *Test +#[0-9]+: //; T; s/_NOT_BUILT//; p' |
     awk -F / '/ / { cases[$1]++; next } { printf "%s ", $0 }
               END { for (c in cases) printf "\n%d further cases of %s", cases[c], c; print "" }' | fold -s -w 120 >&2
   stage "The tests passed"
@@ -69,14 +69,14 @@ test_everything() {
   local failed=() builder commit
   setup_clients
   tests/resume begin
-  build_type optimized all long_tests
+  build_type release all long_tests
   chrt --idle 0 sh -c "./dev build --type asan && ./dev build --type tsan pool_tests &&
                        ./dev build --type recording ${recorders[*]}" >build/sanitizers.log 2>&1 &
   builder=$!
   stage "Testing whole clusters and real clients"
-  tests/resume ctest build/optimized -L '^cluster$' || failed+=(clusters)
+  tests/resume ctest build/release -L '^cluster$' || failed+=(clusters)
   stage "Testing the simulator, and what a sanitizer would slow down"
-  tests/resume ctest build/optimized -LE '^(unit|fuzz|cluster|part)$' || failed+=(optimized)
+  tests/resume ctest build/release -LE '^(unit|fuzz|cluster|part)$' || failed+=(release)
   stage "Building with sanitizers"
   follow_build $builder build/sanitizers.log || die "the builds with sanitizers failed"
   stage "Testing asan: all other tests"
@@ -86,7 +86,7 @@ test_everything() {
   stage "Testing the package and upgrades"
   [ "$system" != debian-12 ] || tests/resume run sh -c './dev build --type tuned && packaging/package_test build/tuned .' || failed+=(package)
   for commit in "${supported[@]}"; do tests/resume run ./dev upgrade "$commit" || failed+=("upgrade:$commit"); done
-  slowest optimized asan tsan
+  slowest release asan tsan
   [ ${#failed[@]} -eq 0 ] || die "tests failed in: ${failed[*]}"
   tests/resume end
   stage "Every test passed"
@@ -105,7 +105,7 @@ slowest() {
 }
 
 cmd_test() {
-  local type=debug rest=() name="" targets=()
+  local type=release rest=() name="" targets=()
   cmd_setup
   case ${1:-} in
     '') test_quick; return ;;
@@ -115,13 +115,12 @@ cmd_test() {
   esac
   while [ $# -gt 0 ]; do
     case $1 in
-      --type) type=${2:?--type needs release, test, optimized, debug, asan or tsan}; shift 2 ;;
+      --type) type=$(type_named "${2:-}"); shift 2 ;;
       --list) rest+=(-N); shift ;;
       -R) name=${2:?-R needs a name or a regular expression}; rest+=(-R "$2"); shift 2 ;;
       *) rest+=("$1"); shift ;;
     esac
   done
-  [ "$type" != release ] || type=optimized # the release itself has no tests
   if [ "$type" = tsan ]; then
     build_type tsan pool_tests
     run_ctest tsan "${rest[@]}"
@@ -138,13 +137,12 @@ cmd_test() {
 
 # run_program NAME [--type TYPE] [OPTIONS]: builds the program and executes it.
 run_program() {
-  local name=$1 type=test program
+  local name=$1 type=release program
   shift
   if [ "${1:-}" = --type ]; then
-    type=${2:?--type needs test, optimized, debug or asan}
+    type=$(type_named "${2:-}")
     shift 2
   fi
-  [ "$type" != release ] || type=optimized # the release itself has no simulator
   cmd_setup
   build_type "$type" "$name"
   program=$(find "build/$type" -name "$name" -type f -perm -u+x -print -quit)
@@ -198,15 +196,15 @@ supported=(678e1d3aa740 8e6462795e1b 00d03fd1f7d5 841cfbf20a3a bf626d0294b9 83e1
 cmd_upgrade() {
   local name commit
   cmd_setup
-  build_type test quorumd test_cluster
+  build_type release quorumd test_cluster
   for name in "${@:-${supported[@]}}"; do
     commit=$(git rev-parse --verify --quiet "$name^{commit}") ||
       die "upgrade: commit $name is missing: a shallow clone needs 'git fetch --unshallow'"
-    export QUORUMD_OLD_PROGRAM=$PWD/build/old/$commit/build/release/quorumd QUORUMD_BIN=$PWD/build/test/quorumd
+    export QUORUMD_OLD_PROGRAM=$PWD/build/old/$commit/build/release/quorumd QUORUMD_BIN=$PWD/build/release/quorumd
     [ -d "build/old/$commit" ] || git worktree add --detach "build/old/$commit" "$commit" >/dev/null
     [ -x "$QUORUMD_OLD_PROGRAM" ] || (cd "build/old/$commit" && ./dev build quorumd)
     say "Upgrading from $(git log -1 --format='%h %s' "$commit")"
-    build/test/tests/cluster/test_cluster --source-file='*upgrade_test*'
+    build/release/tests/cluster/test_cluster --source-file='*upgrade_test*'
     git merge-base --is-ancestor 411709e7bbde "$commit" || continue # 0.5.0 has keyspaces, sites and HotStuff
     /usr/bin/python3 -W ignore -B tests/clients/upgrade_test.py
     /usr/bin/python3 -W ignore -B tests/clients/runbooks_test.py Upgrades

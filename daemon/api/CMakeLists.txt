@@ -24,6 +24,8 @@ target_compile_options(quorumd_etcd_messages PRIVATE -w)
 target_link_libraries(quorumd_etcd_messages PUBLIC quorumd_flags protobuf::libprotobuf)
 if(QUORUMD_SANITIZE)
   target_link_libraries(quorumd_etcd_messages PRIVATE quorumd_unoptimized)
+else()
+  target_link_libraries(quorumd_etcd_messages PRIVATE quorumd_lightly_optimized) # frequent calls have their own codecs
 endif()
 target_include_directories(quorumd_etcd_messages SYSTEM INTERFACE ${CMAKE_CURRENT_BINARY_DIR}/proto)
 

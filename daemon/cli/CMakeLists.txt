@@ -12,6 +12,8 @@ add_custom_command(OUTPUT ${page_source} VERBATIM
 # A change of the page recompiles only this file.
 set_source_files_properties(${page_source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
+# These sources work on each key, byte or request.
+set(hot "/(bench|import|export|csv_records|pair_doubts|pair_lines|json_dump|sorted_keys|kv_output|range_pages|escapes|json_output|streams).cpp")
 quorumd_library(cli
   SOURCES accounts/account_calls.cpp accounts/auth.cpp accounts/role.cpp accounts/user.cpp
           framework/args.cpp framework/command_context.cpp framework/command_error.cpp framework/commands.cpp framework/completion.cpp framework/escapes.cpp framework/help.cpp framework/json_output.cpp framework/manual.cpp framework/new_file.cpp framework/other_words.cpp framework/password_input.cpp framework/permission_text.cpp framework/progress_bar.cpp framework/run_other.cpp framework/screen.cpp framework/target.cpp framework/terminal.cpp framework/version.cpp
@@ -27,6 +29,7 @@ quorumd_library(cli
           keyspaces/keyspace.cpp keyspaces/keyspace_load.cpp keyspaces/keyspace_options.cpp keyspaces/keyspace_text.cpp measuring/top_keyspaces.cpp
           keys/mirror_command.cpp local/etcd.cpp local/etcd_data_dir.cpp local/etcd_heritage.cpp local/etcd_member_folder.cpp local/etcd_pairing.cpp
           framework/streams.cpp cluster/backup_folder.cpp
+  HOT ${hot}
   USES quorumd_types quorumd_metrics quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client
        quorumd_wire quorumd_http1 quorumd_tls quorumd_config quorumd_etcd_files quorumd_node_hotstuff quorumd_mirror
        quorumd_link_marks quorumd_telemetry quorumd_server quorumd_version Boost::json Boost::program_options
