@@ -11,16 +11,16 @@
 
 namespace quorumd::node {
 
-node::node(node_options o, node_seams s)
+node::node(node_options o, environment s)
     : options_(std::move(o))
-    , seams_(s) {
+    , outside_(s) {
   options_.group.memory = std::make_shared<memory_budget>();
   set_memory_limit(options_.memory_bytes);
 }
 
 node::~node() = default;
 
-storage::result<std::unique_ptr<node>> node::open(node_options o, node_seams s, const recovery_progress& progress,
+storage::result<std::unique_ptr<node>> node::open(node_options o, environment s, const recovery_progress& progress,
                                                   const recovery_repair& repair) {
   std::unique_ptr<node> n(new node(std::move(o), s));
   const auto recovered = n->options_.hotstuff ? n->recover_hotstuff(progress) : n->recover(progress, repair);
@@ -53,10 +53,10 @@ storage::result<void> node::recover(const recovery_progress& progress, const rec
                             wire::feature_large_requests | wire::feature_timing | wire::feature_timetables |
                             wire::feature_links | wire::feature_keyspaces;
   options_.self.features &= ~options_.hidden_features;
-  if (storage::has_member_key(seams_.files, options_.data_dir))
+  if (storage::has_member_key(outside_.files, options_.data_dir))
     return storage::error(storage::error_code::foreign, options_.data_dir,
                           "this is the directory of a HotStuff member: set cluster.protocol and cluster.charter");
-  node_recovery from(recovery(), {.files = seams_.files, .entropy = seams_.entropy, .observer = seams_.observer});
+  node_recovery from(recovery(), {.files = outside_.files, .entropy = outside_.entropy, .observer = outside_.observer});
   auto recovered = from.run(progress, repair);
   if (!recovered) return recovered.error();
   directory_ = std::move(recovered->directory);
@@ -74,7 +74,7 @@ storage::result<void> node::recover(const recovery_progress& progress, const rec
   if (const auto own = recovered->first.records.find(raft.self); own != recovered->first.records.end())
     raft.witness = own->second.witness; // this never changes for a data directory
   raft.joined_term = directory_->identity().beginning_term;
-  raft.seed = seams_.entropy.next();
+  raft.seed = outside_.entropy.next();
   group::origin state{.state = std::move(recovered->state),
                       .member = {.self = raft.self,
                                  .data = options_.self.incarnation,
@@ -91,7 +91,7 @@ storage::result<void> node::recover_hotstuff(const recovery_progress& progress) 
   options_.transport.heartbeat = c.timeout / 3; // a stream is probed after one timeout, and closed after two
   options_.self.features = wire::feature_pieces;
   const recovery_options from = recovery();
-  auto recovered = hotstuff_recovery(from, c, {seams_.files, seams_.entropy, seams_.observer}).run(progress);
+  auto recovered = hotstuff_recovery(from, c, {outside_.files, outside_.entropy, outside_.observer}).run(progress);
   if (!recovered) return recovered.error();
   directory_ = std::move(recovered->directory);
   wal_ = std::move(recovered->wal);
@@ -108,27 +108,13 @@ storage::result<void> node::recover_hotstuff(const recovery_progress& progress) 
 
 storage::result<void> node::connect(wire::local_identity self) {
   options_.transport.self = options_.group.self = options_.self = std::move(self);
-  auto marker = storage::read_corruption_marker(seams_.files, options_.data_dir);
+  auto marker = storage::read_corruption_marker(outside_.files, options_.data_dir);
   if (!marker) return marker.error();
   options_.group.corrupt = std::move(*marker);
-  streams_ = std::make_unique<peer_streams>(
-      options_.transport, peer_streams::dependencies{seams_.network_loop, seams_.network, seams_.entropy,
-                                                     seams_.observer, seams_.peer_observer, options_.started_before});
-  std::vector<coro::loop*> loops = seams_.further_loops;
-  loops.insert(loops.begin(), &seams_.group_loop);
-  groups_ = std::make_unique<group_set>(group_set::dependencies{.options = options_.group,
-                                                                .election_timeout = options_.transport.election_timeout,
-                                                                .loops = std::move(loops),
-                                                                .network_loop = seams_.network_loop,
-                                                                .streams = *streams_,
-                                                                .wal = *wal_,
-                                                                .directory = *directory_,
-                                                                .files = seams_.files,
-                                                                .snapshot_worker = seams_.snapshot_worker,
-                                                                .passwords = seams_.passwords,
-                                                                .fatal = seams_.fatal,
-                                                                .observer = seams_.observer,
-                                                                .reports = *seams_.reports});
+  streams_ = std::make_unique<peer_streams>(options_.transport, outside_);
+  if (options_.ends_if_started_before) streams_->end_if_started_before(options_.data_dir);
+  groups_ = std::make_unique<group_set>(options_.group, options_.transport.election_timeout, outside_, *streams_, *wal_,
+                                        *directory_);
   return {};
 }
 
@@ -137,12 +123,12 @@ coro::task<boost::system::result<void>> node::start() {
   auto listening = transport().start();
   if (!listening) co_return listening;
   auto run = run_group();
-  co_await boost::asio::co_spawn(seams_.group_loop.get_executor(), std::move(run), coro::use_task);
+  co_await boost::asio::co_spawn(outside_.group_loop.get_executor(), std::move(run), coro::use_task);
   co_return boost::system::result<void>();
 }
 
 coro::task<void> node::run_group() {
-  wal_->start(seams_.group_loop, seams_.log_worker, seams_.prepare_worker, seams_.clock);
+  wal_->start(outside_.group_loop, outside_.log_worker, outside_.prepare_worker, outside_.clock);
   the_group().start();
   the_group().spawn(wal_->run_space_watch());
   if (replays_records_) the_group().spawn(release_transport());
@@ -153,7 +139,7 @@ coro::task<void> node::run_group() {
 coro::task<void> node::release_transport() {
   for (bool replayed = false; !replayed && !the_keyspace().state().members().has_all_records();)
     replayed = co_await the_group().catch_up(options_.group.tick);
-  seams_.network_loop.post([this] { transport().release(); });
+  outside_.network_loop.post([this] { transport().release(); });
 }
 
 raft_ordering& node::the_raft() const {
@@ -183,9 +169,9 @@ bool node::is_joining() const {
 
 coro::task<void> node::stop(coro::duration grace) {
   auto drained = groups_->drain(grace);
-  co_await boost::asio::co_spawn(seams_.group_loop.get_executor(), std::move(drained), coro::use_task);
+  co_await boost::asio::co_spawn(outside_.group_loop.get_executor(), std::move(drained), coro::use_task);
   auto ended = end_groups();
-  co_await boost::asio::co_spawn(seams_.group_loop.get_executor(), std::move(ended), coro::use_task);
+  co_await boost::asio::co_spawn(outside_.group_loop.get_executor(), std::move(ended), coro::use_task);
   co_await transport().stop();
 }
 

@@ -1,16 +1,8 @@
 #pragma once
 
 #include "consensus/storage/data_directory.hpp"
-#include "consensus/storage/file.hpp"
 #include "consensus/storage/wal.hpp"
-#include "coro/clock.hpp"
-#include "coro/entropy.hpp"
-#include "coro/fatal.hpp"
-#include "coro/loop.hpp"
-#include "coro/net.hpp"
 #include "coro/task_group.hpp"
-#include "coro/worker.hpp"
-#include "daemon/node/common/members/node_observer.hpp"
 #include "daemon/node/common/requests/request.hpp"
 #include "daemon/node/control/group_options.hpp"
 #include "daemon/node/control/group_set.hpp"
@@ -21,6 +13,7 @@
 #include "daemon/node/state/recovery/node_recovery.hpp"
 #include "wire/transport.hpp"
 
+#include "daemon/node/control/environment.hpp"
 #include <functional>
 #include <memory>
 #include <optional>
@@ -44,27 +37,8 @@ struct node_options {
   std::uint64_t memory_bytes = 0;          ///< the limit of the process; 0: none
   /// Features (wire/handshake.hpp) that the node hides from others, like an earlier version. For tests of upgrades.
   std::uint64_t hidden_features = 0;
-  /// See wire::peer_handler::on_started_before(). Called on the network loop.
-  std::function<void(const std::string& address)> started_before = [](const std::string&) {};
-};
-
-/// The interfaces to the outside. The simulator has its own implementation of each.
-struct node_seams {
-  coro::loop& group_loop;   ///< for the first group and the log
-  coro::loop& network_loop; ///< for the streams to the other members; may be the same
-  const coro::clock& clock;
-  coro::network& network;
-  coro::entropy& entropy;
-  coro::fatal_hook& fatal;
-  storage::file_system& files;
-  coro::worker& log_worker;
-  coro::worker& prepare_worker;
-  coro::worker& snapshot_worker;
-  password_hasher* passwords = nullptr; ///< null: nobody can log in, or be given a password
-  node::observer& observer;
-  wire::peer_observer& peer_observer;
-  std::vector<coro::loop*> further_loops{}; ///< further groups take these in turn with group_loop
-  const process_reports* reports = &process_reports::none();
+  /// The node ends if it has no history yet, and another member knows an earlier data directory of it.
+  bool ends_if_started_before = false;
 };
 
 /// One member of a cluster: its data directory, log, groups, and the streams to the other members.
@@ -74,7 +48,7 @@ class node {
  public:
   /// Recovers the data directory; see node_recovery. Blocking, before the loops run anything of this node.
   [[nodiscard]] static storage::result<std::unique_ptr<node>>
-  open(node_options o, node_seams s, const recovery_progress& progress = {}, const recovery_repair& repair = {});
+  open(node_options o, environment s, const recovery_progress& progress = {}, const recovery_repair& repair = {});
   ~node();
 
   /// Listens for the other members, dials them and runs the group. On the network loop. An error says why it cannot
@@ -100,8 +74,8 @@ class node {
   /// How the members in the log differ from those of the configuration file, in words; empty if they do not.
   [[nodiscard]] const std::string& members_differ() const { return members_differ_; }
   [[nodiscard]] coro::endpoint peer_endpoint() const { return transport().listening(); }
-  [[nodiscard]] coro::loop& group_loop() const { return seams_.group_loop; }
-  [[nodiscard]] coro::loop& network_loop() const { return seams_.network_loop; }
+  [[nodiscard]] coro::loop& group_loop() const { return outside_.group_loop; }
+  [[nodiscard]] coro::loop& network_loop() const { return outside_.network_loop; }
   /// On the group's loop.
   [[nodiscard]] coro::task<bool> catch_up(coro::duration at_most) const { return groups_->catch_up(at_most); }
   /// Grows whenever any group applies entries.
@@ -115,7 +89,7 @@ class node {
   [[nodiscard]] wire::transport& transport() const { return streams_->transport(); }
 
  private:
-  node(node_options o, node_seams s);
+  node(node_options o, environment s);
   [[nodiscard]] recovery_options recovery() const;
   [[nodiscard]] storage::result<void> recover(const recovery_progress& progress, const recovery_repair& repair);
   [[nodiscard]] storage::result<void> recover_hotstuff(const recovery_progress& progress);
@@ -126,7 +100,7 @@ class node {
 
   // Never change after open().
   node_options options_;
-  const node_seams seams_;
+  const environment outside_;
   std::unique_ptr<storage::data_directory> directory_;
   std::string members_differ_;
   bool replays_records_ = false; ///< the log may record data directories that the snapshot lacks

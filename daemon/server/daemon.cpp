@@ -146,20 +146,20 @@ class server final : private node::process_reports {
 
   /// `s` is a copy, because the main thread may reload the settings meanwhile.
   storage::result<void> open_node(const config::settings& s) {
-    node::node_seams seams{.group_loop = home(),
-                           .network_loop = network_loop(),
-                           .clock = clock_,
-                           .network = chartered_.options() ? *chartered_.network() : security_.members(),
-                           .entropy = entropy_,
-                           .fatal = lifecycle_,
-                           .files = files_,
-                           .log_worker = log_worker_,
-                           .prepare_worker = prepare_worker_,
-                           .snapshot_worker = snapshot_worker_,
-                           .passwords = &passwords_,
-                           .observer = observer_,
-                           .peer_observer = observer_,
-                           .reports = this};
+    node::environment seams{.group_loop = home(),
+                            .network_loop = network_loop(),
+                            .clock = clock_,
+                            .network = chartered_.options() ? *chartered_.network() : security_.members(),
+                            .entropy = entropy_,
+                            .fatal = lifecycle_,
+                            .files = files_,
+                            .log_worker = log_worker_,
+                            .prepare_worker = prepare_worker_,
+                            .snapshot_worker = snapshot_worker_,
+                            .passwords = &passwords_,
+                            .observer = observer_,
+                            .peer_observer = observer_,
+                            .reports = this};
     for (std::size_t i = 1; i < loops_.size(); ++i) seams.further_loops.push_back(loops_[i].get());
     storage::make_start_room(files_, s.node.data_dir.string(), node_options_of(s).wal.start_room_bytes);
     recovery_aid aid(seams, manager_);
@@ -198,9 +198,7 @@ class server final : private node::process_reports {
                            .files = files_};
     if (s.cluster.joins()) return find_cluster(s, options, seams, [this] { manager_.extend_start(start_extension); });
     if (s.cluster.by_charter()) return {};
-    options.started_before = [this, place = options.data_dir, name = s.node.name](const std::string& peer) {
-      lifecycle_.fatal(coro::fatal_cause::identity, started_before(place, name, peer).message());
-    };
+    options.ends_if_started_before = true;
     return check_first_start(s, options.self, seams);
   }
 

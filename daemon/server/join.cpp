@@ -16,6 +16,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "daemon/node/common/members/beginning.hpp"
 #include <algorithm>
 #include <chrono>
 #include <iterator>
@@ -216,17 +217,7 @@ storage::result<void> check_first_start(const config::settings& settings, const 
   if (who.peers.empty() || known || known.error().code != storage::error_code::not_found) return {};
   const std::string peer = ask_once(find_witness_of_start, who, s);
   if (peer.empty()) return {};
-  return started_before(data_dir, who.name, peer);
-}
-
-storage::error started_before(const std::string& data_dir, const std::string& name, const std::string& peer) {
-  return {storage::error_code::foreign, data_dir,
-          "it holds no data, but the member at " + peer + " knows that " + name +
-              " has already been bootstrapped. Bring its data back. If that is lost and the cluster still serves, run "
-              "'quorumd member replace " +
-              name +
-              "', and start it with a new data directory and --join. If most members have lost their data, the others "
-              "hold the only copy: see 'quorumd help recover'. To begin a new cluster, stop all members first"};
+  return node::already_bootstrapped(data_dir, who.name, peer);
 }
 
 storage::result<void> find_cluster(const config::settings& settings, node::node_options& options, join_seams s,

@@ -33,8 +33,4 @@ struct join_seams {
 [[nodiscard]] storage::result<void> check_first_start(const config::settings& settings,
                                                       const wire::local_identity& self, join_seams s);
 
-/// The error of a new data directory whose member has started before, as the member at `peer` knows.
-[[nodiscard]] storage::error started_before(const std::string& data_dir, const std::string& name,
-                                            const std::string& peer);
-
 } // namespace quorumd::daemon

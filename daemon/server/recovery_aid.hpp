@@ -16,7 +16,7 @@ inline constexpr std::chrono::seconds start_extension{30};
 /// keeps the log and systemd informed. It must outlive the functions that it returns.
 class recovery_aid {
  public:
-  recovery_aid(const node::node_seams& s, telemetry::service_manager& m)
+  recovery_aid(const node::environment& s, telemetry::service_manager& m)
       : seams_(s)
       , manager_(m) {}
 
@@ -28,7 +28,7 @@ class recovery_aid {
   /// Extends systemd's time limit with each step. A start without progress still reaches the limit.
   void tell_progress(const char* what, std::uint64_t done, std::uint64_t total);
 
-  const node::node_seams seams_;
+  const node::environment seams_;
   telemetry::service_manager& manager_;
 };
 

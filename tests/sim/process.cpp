@@ -108,10 +108,7 @@ storage::result<void> process::open() {
   if (start_ <= plan_.earlier_starts) o.hidden_features = later_features | plan_.earlier_lacks;
   if (file_ != nullptr) file_->apply(o);
   for (extension* const e : extensions_) e->configure(o);
-  if (heeds_earlier_start_)
-    o.started_before = [this](const std::string& peer) {
-      seams_.fatal.fatal(coro::fatal_cause::identity, peer + " knows an earlier directory");
-    };
+  o.ends_if_started_before = heeds_earlier_start_;
   o.hotstuff = charter_;
   if (charter_) o.self.members.clear();
   storage::make_start_room(seams_.disk.files(), o.data_dir, o.wal.start_room_bytes);

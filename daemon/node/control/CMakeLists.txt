@@ -6,4 +6,4 @@ quorumd_library(node_control
           members/member_relay.cpp members/member_requests.cpp members/member_traits.cpp members/membership_guard.cpp
           peer_streams.cpp peer_switch.cpp
   USES quorumd_coro quorumd_kv_codec quorumd_node_common quorumd_node_group quorumd_node_hotstuff quorumd_node_keyspace
-       quorumd_node_raft quorumd_node_state quorumd_protocol quorumd_raft quorumd_types quorumd_wire)
+       quorumd_node_raft quorumd_node_state quorumd_protocol quorumd_raft quorumd_storage quorumd_types quorumd_wire)

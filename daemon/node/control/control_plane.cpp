@@ -54,15 +54,14 @@ void control_plane::maintain() {
     look_at_learners();
   }
   const bool has_backlog = context_.outside.wal.stats().backlog >= std::chrono::seconds(client::serious_backlog_s);
-  if (has_backlog && !context_.admitted.is_closed()) log_.time_write({}); // an idle log would not notice its recovery
+  if (has_backlog && !context_.admitted.is_closed()) log_.time_write(); // an idle log would not notice its recovery
   memory_.maintain(context_.loop.now(), cluster_.tracker().in_force());
   placement_.maintain();
 }
 
 void control_plane::maintain_routes() {
   if (routes_ == nullptr) return;
-  routes_->follow(context_.options.self.id, cluster_.tracker().newest(), context_.state.members(),
-                  [this](node_id id) { return context_.outside.transport.connected(id); });
+  routes_->follow(context_.options.self.id, cluster_.tracker().newest(), context_.state.members(), context_.peers);
 }
 
 /// Only a learner knows how far it is in the further groups.
@@ -82,6 +81,7 @@ void control_plane::look_at_learners() {
 
 /// The further groups start when this data directory is on record. So a wiped directory never votes in one.
 void control_plane::end_output() {
+  placement_.end_output();
   const roster& applied = context_.state.members().roster();
   if (applied.groups.count <= 1 || applied.index == posted_members_ || !context_.machine.ready().holds()) return;
   context_.outside.board.post(applied);

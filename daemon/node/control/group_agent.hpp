@@ -22,6 +22,7 @@ class group_agent final : public raft_supervisor {
  private:
   void end_input() override;
   void maintain() override;
+  void end_output() override { placement_.end_output(); }
   using raft_supervisor::take;
   bool take(node_id from, const wire::status_query& m) override { return placement_.asked_by(from, m); }
   bool take(node_id from, std::uint64_t query, const client::status_row& its) override {

@@ -46,27 +46,27 @@ coro::task<void> note_lag(group* g, coro::duration at_most, std::atomic<bool>* l
 // --- building ---
 
 replica_resources group_set::resources_of(group_id id, wire::peer_sender& transport) const {
-  return {.self = deps_.options.self,
-          .data_dir = deps_.directory.path(),
-          .wal = deps_.wal,
-          .snapshots = {deps_.files, deps_.directory.snapshot_directory(), deps_.options.self.cluster, id},
+  return {.self = options_.self,
+          .data_dir = directory_.path(),
+          .wal = wal_,
+          .snapshots = {outside_.files, directory_.snapshot_directory(), options_.self.cluster, id},
           .transport = transport,
-          .snapshot_worker = deps_.snapshot_worker,
-          .reports = deps_.reports};
+          .snapshot_worker = outside_.snapshot_worker,
+          .reports = *outside_.reports};
 }
 
 void group_set::build(group_id id, const group_options& o, group::origin state, const group::ordering_maker& make) {
   slot& s = slots_[id.value()];
   QUORUMD_INVARIANT(!s.replica, "a member runs one replica of a group, so it votes once");
-  const group::options pace{.tick = o.tick, .election_timeout = deps_.election_timeout, .turn_budget = o.turn_budget};
+  const group::options pace{.tick = o.tick, .election_timeout = election_timeout_, .turn_budget = o.turn_budget};
   const group::dependencies around{.id = id,
                                    .loop = loop_of(id.value()),
-                                   .self = deps_.options.self,
-                                   .peers = deps_.streams,
-                                   .observer = s.reporter ? *s.reporter : deps_.observer,
-                                   .fatal = deps_.fatal,
-                                   .passwords = deps_.passwords,
-                                   .worker = &deps_.snapshot_worker,
+                                   .self = options_.self,
+                                   .peers = streams_,
+                                   .observer = s.reporter ? *s.reporter : outside_.observer,
+                                   .fatal = outside_.fatal,
+                                   .passwords = outside_.passwords,
+                                   .worker = &outside_.snapshot_worker,
                                    .store = o.store};
   s.replica = std::make_unique<group>(pace, around, o, std::move(state), make);
 }
@@ -74,13 +74,13 @@ void group_set::build(group_id id, const group_options& o, group::origin state, 
 void group_set::build_raft(const group_options& o, group::origin state, const raft::initial_state& core) {
   const group_id id = o.raft.group;
   slot& s = slots_[id.value()];
-  const raft_resources resources{resources_of(id, s.sender.emplace(deps_.streams.transport(), id, count_)), board_};
+  const raft_resources resources{resources_of(id, s.sender.emplace(streams_.transport(), id, count_)), board_};
   build(id, o, std::move(state), [&](const turn_context& turn, state_machine& machine) {
     return std::make_unique<raft_ordering>(o, resources, turn, machine, core);
   });
   auto& its_raft = dynamic_cast<raft_ordering&>(s.replica->the_ordering());
   if (id == wire::first_group)
-    s.supervisor = std::make_unique<control_plane>(*s.replica, its_raft, *this, deps_.streams);
+    s.supervisor = std::make_unique<control_plane>(*s.replica, its_raft, *this, streams_);
   else
     s.supervisor = std::make_unique<group_agent>(*s.replica, its_raft);
   its_raft.members().set_supervisor(*s.supervisor);
@@ -89,18 +89,17 @@ void group_set::build_raft(const group_options& o, group::origin state, const ra
 void group_set::open(group::origin state, const raft::initial_state& core,
                      std::map<group_id, recovered_replica> further) {
   recovered_ = std::move(further);
-  build_raft(deps_.options, std::move(state), core);
+  build_raft(options_, std::move(state), core);
   connect_first();
 }
 
 void group_set::open(group::origin state, const charter_options& charter, hotstuff_start start) {
-  const group_options& g = deps_.options;
+  const group_options& g = options_;
   const hotstuff_options o{charter,          g.self,   g.store, g.waiting_max, g.snapshots.slice_bytes,
                            g.snapshots.rate, g.corrupt};
-  const hotstuff_resources resources{
-      resources_of(chain_group, deps_.streams.transport()),
-      {deps_.files, backup_directory(deps_.directory.path()), g.self.cluster, chain_group},
-      deps_.streams};
+  const hotstuff_resources resources{resources_of(chain_group, streams_.transport()),
+                                     {outside_.files, backup_directory(directory_.path()), g.self.cluster, chain_group},
+                                     streams_};
   build(chain_group, g, std::move(state), [&](const turn_context& turn, state_machine& machine) {
     return std::make_unique<hotstuff_ordering>(o, resources, turn, machine, std::move(start));
   });
@@ -109,7 +108,7 @@ void group_set::open(group::origin state, const charter_options& charter, hotstu
 
 void group_set::connect_first() {
   slots_[1].running = &first();
-  deps_.streams.attach(first());
+  streams_.attach(first());
 }
 
 // --- starting and ending ---
@@ -129,7 +128,7 @@ void group_set::start_further() {
 void group_set::start(group_id id, const roster& of_first, recovered_replica from) {
   QUORUMD_INVARIANT(id > wire::first_group && id.value() <= of_first.groups.count,
                     "a further group has a log of its own, and the first group's roster names it");
-  group_options o = share_of(deps_.options, id, of_first.groups.count);
+  group_options o = share_of(options_, id, of_first.groups.count);
   o.corrupt = std::move(from.corrupt);
   const roster begun = beginning_of_further(of_first);
   if (!from.state.store) from.state.store = std::make_unique<kv::store>(o.store);
@@ -137,7 +136,7 @@ void group_set::start(group_id id, const roster& of_first, recovered_replica fro
   if (!from.core.start.index) from.core.start.members = begun.members;
 
   slot& s = slots_[id.value()];
-  s.reporter.emplace(deps_.observer, id, board_);
+  s.reporter.emplace(outside_.observer, id, board_);
   build_raft(o,
              {.state = std::move(from.state),
               .member = {.self = o.raft.self, .data = {}, .recovered = from.core.commit},
@@ -145,7 +144,7 @@ void group_set::start(group_id id, const roster& of_first, recovered_replica fro
              from.core);
   s.replica->start();
   s.running = s.replica.get();
-  deps_.network_loop.post([this, &g = *s.replica] { deps_.streams.attach(g); });
+  outside_.network_loop.post([this, &g = *s.replica] { streams_.attach(g); });
 }
 
 coro::task<void> group_set::run_step(std::size_t number, const step* s) {

@@ -23,24 +23,14 @@ namespace quorumd::node {
 /// plane's log, so it starts before the others and ends after them.
 class group_set final : public keyspace_directory, public group_lookup {
  public:
-  /// The parts of a node that all its groups use.
-  struct dependencies {
-    const group_options& options;
-    coro::duration election_timeout;
-    std::vector<coro::loop*> loops; ///< the groups take them in turn
-    coro::loop& network_loop;
-    peer_streams& streams;
-    storage::wal& wal;
-    const storage::data_directory& directory;
-    storage::file_system& files;
-    coro::worker& snapshot_worker;
-    password_hasher* passwords;
-    coro::fatal_hook& fatal;
-    node::observer& observer;
-    const process_reports& reports;
-  };
-  explicit group_set(dependencies d)
-      : deps_(std::move(d)) {}
+  group_set(const group_options& o, coro::duration election_timeout, const environment& outside, peer_streams& streams,
+            storage::wal& wal, const storage::data_directory& directory)
+      : options_(o)
+      , election_timeout_(election_timeout)
+      , outside_(outside)
+      , streams_(streams)
+      , wal_(wal)
+      , directory_(directory) {}
 
   // --- one of these, before the loops run anything of the node ---
   void open(group::origin state, const raft::initial_state& core, std::map<group_id, recovered_replica> further);
@@ -84,7 +74,8 @@ class group_set final : public keyspace_directory, public group_lookup {
   using step = std::function<coro::task<void>(group&)>;
 
   [[nodiscard]] coro::loop& loop_of(std::size_t number) const {
-    return *deps_.loops[(number - 1) % deps_.loops.size()];
+    const std::size_t at = (number - 1) % (outside_.further_loops.size() + 1);
+    return at == 0 ? outside_.group_loop : *outside_.further_loops[at - 1];
   }
   [[nodiscard]] replica_resources resources_of(group_id id, wire::peer_sender& transport) const;
   void build(group_id id, const group_options& o, group::origin state, const group::ordering_maker& make);
@@ -96,7 +87,12 @@ class group_set final : public keyspace_directory, public group_lookup {
   coro::task<void> visit(std::size_t number, const step* s);
   coro::task<void> run_step(std::size_t number, const step* s);
 
-  const dependencies deps_;
+  const group_options& options_;
+  const coro::duration election_timeout_;
+  const environment& outside_;
+  peer_streams& streams_;
+  storage::wal& wal_;
+  const storage::data_directory& directory_;
   std::atomic<std::size_t> count_{1};
   group_board board_;
   std::map<group_id, recovered_replica> recovered_; ///< until start_further()

@@ -2,6 +2,7 @@
 
 #include "wire/member_endpoints.hpp"
 
+#include "daemon/node/common/members/beginning.hpp"
 #include <algorithm>
 #include <utility>
 
@@ -52,11 +53,12 @@ wire::admission answer_newcomer(cluster_view& cluster, const std::string& name,
 
 } // namespace
 
-peer_streams::peer_streams(const wire::transport_options& o, dependencies d)
-    : deps_(std::move(d))
-    , transport_(deps_.loop, deps_.network, deps_.entropy, o, *this, deps_.peer_observer)
+peer_streams::peer_streams(const wire::transport_options& o, const environment& outside)
+    : outside_(outside)
+    , name_(o.self.name)
+    , transport_(outside_.network_loop, outside_.network, outside_.entropy, o, *this, outside_.peer_observer)
     , reachable_(o.self.members) {
-  deps_.observer.members_known(reachable_);
+  outside_.observer.members_known(reachable_);
 }
 
 void peer_streams::attach(group& g) {
@@ -65,30 +67,30 @@ void peer_streams::attach(group& g) {
 }
 
 void peer_streams::admit(const membership& on_record, const std::vector<wire::member>& to_reach) {
-  deps_.observer.members_known(to_reach);
+  outside_.observer.members_known(to_reach);
   {
     const std::lock_guard lock(members_mutex_);
     members_ = on_record;
     reachable_ = to_reach;
   }
-  deps_.loop.post([this, on_record, to_reach] {
+  outside_.network_loop.post([this, on_record, to_reach] {
     transport_.set_directories(on_record.directories());
     transport_.set_members(on_record.roster().index, on_record.roster().listed(), to_reach);
   });
 }
 
 void peer_streams::admit(log_index serial, const std::vector<wire::member>& to_reach) {
-  deps_.observer.members_known(to_reach);
+  outside_.observer.members_known(to_reach);
   {
     const std::lock_guard lock(members_mutex_);
     reachable_ = to_reach;
   }
-  deps_.loop.post([this, serial, to_reach] { transport_.set_members(serial, to_reach, to_reach); });
+  outside_.network_loop.post([this, serial, to_reach] { transport_.set_members(serial, to_reach, to_reach); });
 }
 
 void peer_streams::refuse(node_id id, const std::string& reason) {
-  deps_.observer.member_refused(id, reason);
-  deps_.loop.post([this, id, reason] { transport_.disconnect(id, reason); });
+  outside_.observer.member_refused(id, reason);
+  outside_.network_loop.post([this, id, reason] { transport_.disconnect(id, reason); });
 }
 
 std::vector<wire::member> peer_streams::reachable() const {
@@ -129,6 +131,11 @@ void peer_streams::on_removed(node_id by, log_index at) {
   groups_.take(std::move(e));
 }
 
+void peer_streams::on_started_before(const std::string& address) {
+  if (founder_dir_)
+    outside_.fatal.fatal(coro::fatal_cause::identity, already_bootstrapped(*founder_dir_, name_, address).message());
+}
+
 std::optional<std::string> peer_streams::check_incarnation(node_id id, incarnation seen, log_index members_index) {
   const std::lock_guard lock(members_mutex_);
   if (members_index > members_.changed_at()) return std::nullopt;
@@ -138,7 +145,7 @@ std::optional<std::string> peer_streams::check_incarnation(node_id id, incarnati
 void peer_streams::on_newcomer(std::string name, std::vector<std::string> addresses,
                                std::function<void(wire::admission)> done) {
   first_->call([this, name = std::move(name), addresses = std::move(addresses), done = std::move(done)](keyspace& k) {
-    deps_.loop.post([done, answer = answer_newcomer(k.cluster(), name, addresses)] { done(answer); });
+    outside_.network_loop.post([done, answer = answer_newcomer(k.cluster(), name, addresses)] { done(answer); });
   });
 }
 

@@ -6,6 +6,7 @@
 #include "daemon/node/group/group.hpp"
 #include "wire/transport.hpp"
 
+#include "daemon/node/control/environment.hpp"
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -19,15 +20,10 @@ namespace quorumd::node {
 /// network loop, except for the functions of peer_registry.
 class peer_streams final : public peer_registry, private wire::peer_handler {
  public:
-  struct dependencies {
-    coro::loop& loop;
-    coro::network& network;
-    coro::entropy& entropy;
-    node::observer& observer;
-    wire::peer_observer& peer_observer;
-    std::function<void(const std::string& address)> started_before; ///< see wire::peer_handler
-  };
-  peer_streams(const wire::transport_options& o, dependencies d);
+  peer_streams(const wire::transport_options& o, const environment& outside);
+
+  /// Makes wire::peer_handler::on_started_before() fatal. Call it before the transport starts.
+  void end_if_started_before(std::string data_dir) { founder_dir_ = std::move(data_dir); }
 
   [[nodiscard]] wire::transport& transport() { return transport_; }
   /// The group gets its events from now on. Attach the first group before the transport starts.
@@ -44,12 +40,14 @@ class peer_streams final : public peer_registry, private wire::peer_handler {
   void on_peer_messages(node_id from, std::vector<wire::peer_message>& batch, wire::inbound_hold hold) override;
   void on_peer_writable(node_id id, bool writable) override;
   void on_removed(node_id by, log_index at) override;
-  void on_started_before(const std::string& address) override { deps_.started_before(address); }
+  void on_started_before(const std::string& address) override;
   void on_newcomer(std::string name, std::vector<std::string> addresses,
                    std::function<void(wire::admission)> done) override;
   std::optional<std::string> check_incarnation(node_id id, incarnation seen, log_index members_index) override;
 
-  const dependencies deps_;
+  const environment& outside_;
+  const std::string name_;
+  std::optional<std::string> founder_dir_;
   peer_switch groups_;
   group* first_ = nullptr; ///< it answers newcomers
   wire::transport transport_;

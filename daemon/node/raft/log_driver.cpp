@@ -52,8 +52,7 @@ void log_driver::save_commit() {
   context_.core.save_commit();
 }
 
-void log_driver::time_write(std::function<void()> done) {
-  on_timed_ = std::move(done);
+void log_driver::time_write() {
   if (!timed_write_) context_.core.save_commit();
 }
 
@@ -68,7 +67,7 @@ void log_driver::persisted(raft::write_number up_to) {
     last_write_ = context_.loop.now() - timed_write_->submitted;
     pace_.log_took(last_write_);
     timed_write_.reset();
-    if (on_timed_) std::exchange(on_timed_, nullptr)();
+    ++writes_timed_;
   }
   context_.stages.persisted(context_.core.persisted_index());
   while (!held_back_.empty() && held_back_.front().number <= up_to) {

@@ -4,8 +4,8 @@
 #include "daemon/node/raft/raft_context.hpp"
 #include "daemon/node/state/snapshots/snapshot_pace.hpp"
 
+#include <cstdint>
 #include <deque>
-#include <functional>
 #include <optional>
 #include <vector>
 
@@ -36,8 +36,9 @@ class log_driver {
   [[nodiscard]] log_index saved_commit() const { return saved_commit_; }
   /// Whether a recent write took longer than raft_context::slow_write().
   [[nodiscard]] bool is_slow() const { return last_write_ > context_.slow_write(); }
-  /// Calls `done` when is_slow() is current. An idle log gets a write for that. Replaces an earlier `done`.
-  void time_write(std::function<void()> done);
+  /// Makes is_slow() current, after which writes_timed() grows. An idle log gets a write for that.
+  void time_write();
+  [[nodiscard]] std::uint64_t writes_timed() const { return writes_timed_; }
   /// Reads old entries for the core.
   void load(const raft::load_request& r) { context_.tasks.spawn(read(r)); }
   /// The log cannot be written any more.
@@ -66,7 +67,7 @@ class log_driver {
   std::deque<held_back> held_back_;
   std::optional<timed_write> timed_write_; ///< one at a time, for the pace
   coro::duration last_write_{};
-  std::function<void()> on_timed_;
+  std::uint64_t writes_timed_ = 0;
   std::optional<commit_write> saving_;
   bool saves_again_ = false; ///< the save under way lacks a commit that was asked for
   log_index saved_commit_;

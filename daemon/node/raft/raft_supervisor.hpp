@@ -18,7 +18,7 @@ class raft_supervisor {
   // --- a turn: see ordering ---
   virtual void end_input() = 0;
   virtual void maintain() = 0;
-  virtual void end_output() {}
+  virtual void end_output() = 0;
   [[nodiscard]] virtual std::uint32_t idle_ticks() const = 0;
   /// Whether an operator waits for a change of the members or of the leader.
   [[nodiscard]] virtual bool is_changing() const { return false; }

@@ -52,10 +52,9 @@ TEST_CASE("a member follows the routes of another one until that one drops them 
   for (const node_id id : after.members.voters) after.records[id] = {};
   node::roster before = after;
   before.records[node_id(2)].name = "n2";
-  const auto is_connected = [](node_id) { return false; };
-  routes.follow(node_id(4), after, node::membership(before), is_connected); // the removal may be undone
+  routes.follow(node_id(4), after, node::membership(before), {}); // the removal may be undone
   CHECK(routes.now()->closure(before) == "n2 reported keyspaces.default_closed");
-  routes.follow(node_id(4), after, node::membership(after), is_connected);
+  routes.follow(node_id(4), after, node::membership(after), {});
   CHECK(routes.now()->common == client::member_routes());
 }
 

@@ -44,4 +44,14 @@ std::optional<roster> members_before(const entry& first_change) {
   return before;
 }
 
+storage::error already_bootstrapped(const std::string& data_dir, const std::string& name, const std::string& peer) {
+  return {storage::error_code::foreign, data_dir,
+          "it holds no data, but the member at " + peer + " knows that " + name +
+              " has already been bootstrapped. Bring its data back. If that is lost and the cluster still serves, run "
+              "'quorumd member replace " +
+              name +
+              "', and start it with a new data directory and --join. If most members have lost their data, the others "
+              "hold the only copy: see 'quorumd help recover'. To begin a new cluster, stop all members first"};
+}
+
 } // namespace quorumd::node

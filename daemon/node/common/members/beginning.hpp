@@ -22,4 +22,8 @@ namespace quorumd::node {
 /// without witnesses. Nothing if the entry is not in a known form.
 [[nodiscard]] std::optional<roster> members_before(const entry& first_change);
 
+/// The error of a new data directory whose member has started before, as the member at `peer` knows.
+[[nodiscard]] storage::error already_bootstrapped(const std::string& data_dir, const std::string& name,
+                                                  const std::string& peer);
+
 } // namespace quorumd::node

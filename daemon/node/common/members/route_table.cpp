@@ -97,13 +97,13 @@ void route_table::learn(node_id member, told_routes its) {
   publish(std::move(next));
 }
 
-void route_table::follow(node_id self, const roster& newest, const membership& applied,
-                         const std::function<bool(node_id)>& is_connected) {
+void route_table::follow(node_id self, const roster& newest, const membership& applied, const peer_map& peers) {
   if (newest.members.voters.empty()) return;
   const auto has_left = [&](const routes_by_member::value_type& other) {
     const node_id id = other.first;
     // A removal may be undone until it is applied, and this member may not know of a new member yet.
-    const bool is_member = newest.records.contains(id) || applied.roster().records.contains(id) || is_connected(id);
+    const bool is_member =
+        newest.records.contains(id) || applied.roster().records.contains(id) || (peers.contains(id) && peers.at(id).up);
     return !is_member || applied.is_void(other.second.data);
   };
   const auto has_answered = [&](node_id id) {

@@ -5,9 +5,9 @@
 #include "daemon/node/common/members/roster.hpp"
 #include "daemon/protocol/member_routes.hpp"
 
+#include "daemon/node/common/members/peer_map.hpp"
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -56,8 +56,7 @@ class route_table {
   void restore(std::optional<routes_by_member> saved);
   void learn(node_id member, told_routes its);
   /// Drops the routes of removed and replaced members, and settles the table when enough members have answered.
-  void follow(node_id self, const roster& newest, const membership& applied,
-              const std::function<bool(node_id)>& is_connected);
+  void follow(node_id self, const roster& newest, const membership& applied, const peer_map& peers);
 
   // --- from any loop ---
   [[nodiscard]] std::shared_ptr<const cluster_routes> now() const;

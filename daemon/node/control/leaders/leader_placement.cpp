@@ -25,7 +25,7 @@ bool leader_placement::follows_first_group() const {
 }
 
 void leader_placement::maintain() {
-  if (has_stray_groups()) log_.time_write({}); // an idle group does not notice a slow disk
+  if (has_stray_groups()) log_.time_write(); // an idle group does not notice a slow disk
   if (!context_.admitted.is_closed()) seek_successor();
   std::vector<node_id> unfit = worse_leaders();
   for (const auto& [id, why] : cluster_.corrupt_replicas()) unfit.push_back(id);
@@ -165,16 +165,20 @@ void leader_placement::ask(node_id id) {
 
 bool leader_placement::asked_by(node_id leader, const wire::status_query& m) {
   if (m.id != fitness_query() || !context_.outside.wal.accepting_puts() || context_.options.raft.witness) return false;
-  log_.time_write([this, leader] {
-    client::status_row row = cluster_.own_row();
-    if (log_.is_slow()) row.error = "its disk is slow";
-    // A volume that was full a moment ago may be full again soon. But groups must be able to follow group 1.
-    if (now_ < held_down_until_ && context_.outside.board.first_leader() != context_.self())
-      row.error = "its disk was full a moment ago";
-    context_.outside.transport.send(leader,
-                                    wire::status_answer{.id = fitness_query(), .row = client::encode_status(row)});
-  });
+  asker_ = leader;
+  timed_when_asked_ = log_.writes_timed();
+  log_.time_write();
   return true;
+}
+
+void leader_placement::answer_leader() {
+  client::status_row row = cluster_.own_row();
+  if (log_.is_slow()) row.error = "its disk is slow";
+  // A volume that was full a moment ago may be full again soon. But groups must be able to follow group 1.
+  if (now_ < held_down_until_ && context_.outside.board.first_leader() != context_.self())
+    row.error = "its disk was full a moment ago";
+  context_.outside.transport.send(std::exchange(asker_, {}),
+                                  wire::status_answer{.id = fitness_query(), .row = client::encode_status(row)});
 }
 
 bool leader_placement::answered(std::uint64_t query, node_id member, const client::status_row& its) {

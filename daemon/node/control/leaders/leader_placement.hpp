@@ -28,6 +28,10 @@ class leader_placement {
 
   /// Called a few times a second.
   void maintain();
+  /// Called at the end of each turn.
+  void end_output() {
+    if (asker_ && log_.writes_timed() != timed_when_asked_) answer_leader();
+  }
   /// A member's status has arrived. False if this class did not ask for it.
   bool answered(std::uint64_t query, node_id member, const client::status_row& its);
   /// False if the query is not about this member's fitness to lead, or if its usual status answers that.
@@ -63,6 +67,7 @@ class leader_placement {
   [[nodiscard]] bool is_fit(const client::status_row& its) const;
   [[nodiscard]] bool keeps_up(node_id id) const;
   void ask(node_id id);
+  void answer_leader();
   void hand_over_to(node_id to, const std::string& why);
 
   const raft_context& context_;
@@ -77,6 +82,8 @@ class leader_placement {
   std::uint64_t rounds_ = 0; ///< how often this leader has asked the others for room
   std::uint64_t times_full_ = 0;
   std::set<node_id> full_; ///< by each member's last status
+  node_id asker_;          ///< a leader that waits to hear whether this member is fit
+  std::uint64_t timed_when_asked_ = 0;
   choice candidate_;
   std::uint64_t candidate_since_ = 0;
 };

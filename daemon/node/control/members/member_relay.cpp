@@ -80,14 +80,17 @@ void member_relay::answered(node_id from, const wire::relay_reply& m) {
   done(body.value_or(relay_error(request_errc::unknown, "the other member's answer cannot be read")));
 }
 
-void member_relay::carry_out(node_id from, const wire::relay_request& m, coro::time_point now, const server& serve) {
-  const auto answer = [&transport = transport_, from, id = m.id](const relayed_reply& r) {
+std::optional<relayed_request> member_relay::accept(node_id from, const wire::relay_request& m) {
+  auto request = client::decode_request(m.request);
+  auto body = request && m.group == group_ ? narrowed<relayed_request>(std::move(request->body)) : std::nullopt;
+  if (!body) answer_to(from, m)(relay_error(request_errc::invalid, "members do not pass this request on"));
+  return body;
+}
+
+relayed_receiver member_relay::answer_to(node_id from, const wire::relay_request& m) {
+  return [&transport = transport_, from, id = m.id](const relayed_reply& r) {
     transport.send(from, relayed_answer(id, r));
   };
-  auto request = client::decode_request(m.request);
-  const auto body = request && m.group == group_ ? narrowed<relayed_request>(std::move(request->body)) : std::nullopt;
-  if (!body) return answer(relay_error(request_errc::invalid, "members do not pass this request on"));
-  serve(*body, now + m.remaining, answer);
 }
 
 template <class Over>

@@ -6,8 +6,8 @@
 #include "wire/peer_sender.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <map>
+#include <optional>
 #include <variant>
 
 namespace quorumd::node {
@@ -29,10 +29,11 @@ class member_relay {
   void ask(node_id member, const relayed_request& r, coro::time_point now, coro::time_point deadline,
            relayed_receiver done);
   void answered(node_id from, const wire::relay_reply& m);
-  /// The request's views are valid until the server returns.
-  using server = std::function<void(const relayed_request&, coro::time_point deadline, relayed_receiver)>;
-  /// Another member passes a request on to this one.
-  void carry_out(node_id from, const wire::relay_request& m, coro::time_point now, const server& serve);
+  /// Another member passes a request on to this one. Nothing: it is invalid, and has been answered. The views point
+  /// into `m`.
+  [[nodiscard]] std::optional<relayed_request> accept(node_id from, const wire::relay_request& m);
+  [[nodiscard]] relayed_receiver answer_to(node_id from, const wire::relay_request& m);
+
   void broken(node_id member);
   void expire(coro::time_point now);
   /// Whether a request waits for its answer.

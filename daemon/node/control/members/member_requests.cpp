@@ -5,16 +5,15 @@
 #include "daemon/node/keyspace/accounts/operators.hpp"
 #include "daemon/node/state/audit_events.hpp"
 
-#include <functional>
 #include <utility>
 
 namespace quorumd::node {
 
 void member_requests::take(node_id from, const wire::relay_request& m) {
-  relay_.carry_out(from, m, context_.loop.now(), std::bind_front(&member_requests::serve_relayed, this));
-}
-
-void member_requests::serve_relayed(const relayed_request& r, coro::time_point deadline, const relayed_receiver& done) {
+  const auto r = relay_.accept(from, m);
+  if (!r) return;
+  const coro::time_point deadline = context_.loop.now() + m.remaining;
+  const relayed_receiver done = relay_.answer_to(from, m);
   const overloaded serve{
       [&](const client::member_change& c) {
         const auto by = kv::caller_in(c.by);
@@ -33,7 +32,7 @@ void member_requests::serve_relayed(const relayed_request& r, coro::time_point d
         if (!context_.outside.reports.measure(context_.loop, done))
           done(client::client_error{.code = request_errc::overloaded, .text = describe(request_errc::overloaded)});
       }};
-  std::visit(serve, r);
+  std::visit(serve, *r);
 }
 
 bool member_requests::takes_relayed(node_id member) const {

@@ -39,7 +39,6 @@ class member_requests final : public member_service {
   void change_here(const client::member_change& c, const credentials_ref& by, coro::time_point deadline,
                    member_receiver done);
   void transfer_here(const client::leader_transfer& t, coro::time_point deadline, member_receiver done);
-  void serve_relayed(const relayed_request& r, coro::time_point deadline, const relayed_receiver& done);
   [[nodiscard]] member_receiver with_audit(const credentials_ref& by, audit_record r, member_receiver done);
 
   const raft_context& context_;

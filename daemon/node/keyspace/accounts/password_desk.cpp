@@ -270,24 +270,25 @@ void password_desk::failed(const reply_to& to, request_errc why, std::string_vie
 
 /// A first job that was compared with a proven password stays, without its client, until it was hashed. Otherwise a
 /// client that gives up at once could guess for free.
-void password_desk::drop(request_errc why, const std::function<bool(const job&)>& which) {
+void password_desk::drop(request_errc why, coro::time_point now) {
+  const auto is_over = [now](const job& j) { return j.deadline <= now || j.to.sink->gone(j.to); };
   for (auto at = lanes_.begin(); at != lanes_.end();) {
     std::list<job>& jobs = at->second.jobs;
     for (job& j : jobs)
-      if (j.to.sink != nullptr && which(j)) context_.sinks.failed(std::exchange(j.to, {}), why);
+      if (j.to.sink != nullptr && is_over(j)) context_.sinks.failed(std::exchange(j.to, {}), why);
     const job* stays = at->second.hashing || proven_.contains(at->first.second) ? &jobs.front() : nullptr;
     count_out(at->first.first, jobs.remove_if([stays](const job& j) { return j.to.sink == nullptr && &j != stays; }));
     at = jobs.empty() ? lanes_.erase(at) : std::next(at);
   }
   std::erase_if(parked_, [&](const auto& each) {
-    if (!which(each.second)) return false;
+    if (!is_over(each.second)) return false;
     context_.sinks.failed(each.second.to, why);
     return true;
   });
 }
 
 void password_desk::expire(coro::time_point now) {
-  drop(request_errc::timeout, [now](const job& j) { return j.deadline <= now || j.to.sink->gone(j.to); });
+  drop(request_errc::timeout, now);
   for (auto at = parked_.begin(); at != parked_.end();) { // the log-in that they waited for may have failed
     const std::string user = at->first;
     if (!proposed_.contains(user)) resume(user);
@@ -299,7 +300,7 @@ void password_desk::expire(coro::time_point now) {
 
 void password_desk::clear(request_errc why) {
   proven_.clear();
-  drop(why, [](const job&) { return true; });
+  drop(why, coro::time_point::max());
   expire(coro::time_point::max());
   for (const auto& [id, l] : std::exchange(logging_in_, {})) context_.sinks.failed(l.to, why);
   proposed_.clear();

@@ -10,7 +10,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -108,7 +107,8 @@ class password_desk final : public reply_sink {
   void compared(lane_table::iterator at, bool same);
   void hashed(lane_table::iterator at, std::string_view password);
   void finish(lane_table::iterator at);
-  void drop(request_errc why, const std::function<bool(const job&)>& which);
+  /// Ends the jobs whose deadline has come, or whose client has left.
+  void drop(request_errc why, coro::time_point now);
   void count_out(const std::string& host, std::size_t jobs);
   void log_in(const job& j);
   [[nodiscard]] bool has_its_share(const std::string& user) const;
