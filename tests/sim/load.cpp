@@ -138,7 +138,8 @@ operation clients::draw_txn() {
   else
     o.otherwise.push_back(draw_range(action::kind::get));
   if (random_.below(4) == 0) {
-    o.then.insert(o.then.begin() + static_cast<std::ptrdiff_t>(random_.below(o.then.size() + 1)), draw_inner_txn());
+    const auto at = static_cast<std::ptrdiff_t>(random_.below(o.then.size() + 1));
+    o.then.insert(o.then.begin() + at, draw_inner_txn());
     if (!kv::validate(command_of(o)))
       std::erase_if(o.then, [](const action& a) { return a.what == action::kind::txn; });
   }

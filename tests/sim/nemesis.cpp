@@ -128,9 +128,9 @@ void nemesis::perform(const fault& f) {
   } else if (f.kind == fault_kind::slow_candidate) {
     if (known) cluster_.slow_disk(f.who, 50ms);
   } else if (f.kind == fault_kind::crash_candidate) {
+    const bool quietly = known && random_.coin();
     if (known)
-      cluster_.crash(f.who, random_.coin(), random_.between(coro::duration(1ms), coro::duration(100ms)),
-                     "new in its role");
+      cluster_.crash(f.who, quietly, random_.between(coro::duration(1ms), coro::duration(100ms)), "new in its role");
   } else if (f.kind == fault_kind::line) {
     break_line();
   } else if (f.kind == fault_kind::garble) {

@@ -191,7 +191,8 @@ void strangers::keep_asking() {
     for (const node_id id : ids)
       if (cluster_.up(id) && std::exchange(starts_seen_[id], cluster_.starts(id)) != cluster_.starts(id))
         for (const bool as_user : {false, true}) ask(id, as_user, 1);
-    ask(ids[random_.below(ids.size())], random_.coin(), 16);
+    const node_id asked = ids[random_.below(ids.size())];
+    ask(asked, random_.coin(), 16);
     keep_asking();
   });
 }

@@ -24,9 +24,10 @@ coro::task<client::call_result> site_clients::send(kv::command c) {
 
 coro::task<void> site_clients::change_own(std::uint64_t changes) {
   std::map<std::string, std::string> values;
-  while (values.size() < std::min(changes, keys_))
-    values[at_.prefix + std::to_string(random_.below(keys_))] =
-        std::to_string(random_.next()) + std::string(random_.below(400), 'v');
+  while (values.size() < std::min(changes, keys_)) {
+    const std::string unique = std::to_string(random_.next());
+    values[at_.prefix + std::to_string(random_.below(keys_))] = unique + std::string(random_.below(400), 'v');
+  }
   kv::txn t;
   for (const auto& [key, value] : values)
     t.success.push_back(random_.below(4) == 0 ? kv::operation{kv::delete_range{.key = key, .range_end = {}}}
