@@ -21,7 +21,7 @@ node::node(node_options o, environment s)
 node::~node() = default;
 
 storage::result<std::unique_ptr<node>> node::open(node_options o, environment s, const recovery_progress& progress,
-                                                  const recovery_repair& repair) {
+                                                  peer_repair* repair) {
   std::unique_ptr<node> n(new node(std::move(o), s));
   const auto recovered = n->options_.hotstuff ? n->recover_hotstuff(progress) : n->recover(progress, repair);
   if (!recovered) return recovered.error();
@@ -41,7 +41,7 @@ recovery_options node::recovery() const {
   return o;
 }
 
-storage::result<void> node::recover(const recovery_progress& progress, const recovery_repair& repair) {
+storage::result<void> node::recover(const recovery_progress& progress, peer_repair* repair) {
   raft::options& raft = options_.group.raft;
   raft.tick_us =
       static_cast<std::uint32_t>(std::chrono::duration_cast<std::chrono::microseconds>(options_.group.tick).count());

@@ -48,7 +48,7 @@ class node {
  public:
   /// Recovers the data directory; see node_recovery. Blocking, before the loops run anything of this node.
   [[nodiscard]] static storage::result<std::unique_ptr<node>>
-  open(node_options o, environment s, const recovery_progress& progress = {}, const recovery_repair& repair = {});
+  open(node_options o, environment s, const recovery_progress& progress = {}, peer_repair* repair = nullptr);
   ~node();
 
   /// Listens for the other members, dials them and runs the group. On the network loop. An error says why it cannot
@@ -91,7 +91,7 @@ class node {
  private:
   node(node_options o, environment s);
   [[nodiscard]] recovery_options recovery() const;
-  [[nodiscard]] storage::result<void> recover(const recovery_progress& progress, const recovery_repair& repair);
+  [[nodiscard]] storage::result<void> recover(const recovery_progress& progress, peer_repair* repair);
   [[nodiscard]] storage::result<void> recover_hotstuff(const recovery_progress& progress);
   [[nodiscard]] storage::result<void> connect(wire::local_identity self);
   coro::task<void> run_group();

@@ -172,7 +172,7 @@ class server final : private node::process_reports {
       return member_id(cluster, name, changed_at);
     };
     options.group.routes = routes_;
-    auto opened = node::node::open(std::move(options), seams, aid.progress(), aid.repair_by_others());
+    auto opened = node::node::open(std::move(options), seams, aid.progress(), &aid);
     if (!opened) return opened.error();
     node_ = std::move(*opened);
     routes_file_.load();

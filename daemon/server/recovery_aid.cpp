@@ -1,6 +1,7 @@
 #include "daemon/server/recovery_aid.hpp"
 
 #include "daemon/node/state/recovery/directory_upgrade.hpp"
+#include "daemon/node/state/recovery/peer_fetcher.hpp"
 
 #include <spdlog/spdlog.h>
 
@@ -33,28 +34,31 @@ node::recovery_progress recovery_aid::progress() {
           .log = [this](std::uint64_t done, std::uint64_t total) { tell_progress("replaying the log", done, total); }};
 }
 
-node::recovery_repair recovery_aid::repair_by_others() {
-  const auto snapshot = [this](const node::wanted_snapshot& wanted, const std::string& why) {
-    spdlog::error("{}. Getting a snapshot from the other members. Until then, this member does not take part", why);
+storage::result<void> recovery_aid::repair_snapshot(const node::snapshot_place& place, log_index at_least,
+                                                    const wire::transport_options& others, const std::string& why) {
+  spdlog::error("{}. Getting a snapshot from the other members. Until then, this member does not take part", why);
+  manager_.extend_start(repair_extension);
+  node::peer_fetcher peers(others, seams_.clock, seams_.network, seams_.entropy, seams_.peer_observer);
+  auto fetched = peers.fetch_snapshot(place, at_least, [this](std::uint64_t done, std::uint64_t total) {
+    tell_progress("receiving a snapshot", done, total);
+  });
+  if (fetched) spdlog::info("received a snapshot in place of the damaged one");
+  return fetched;
+}
+
+storage::result<void> recovery_aid::repair_entries(std::span<const storage::lost_entry> lost,
+                                                   const wire::transport_options& others, const std::string& why) {
+  spdlog::error("{}. Getting the damaged entries from the other members. Until then, this member does not take part",
+                why);
+  manager_.extend_start(repair_extension);
+  node::peer_fetcher peers(others, seams_.clock, seams_.network, seams_.entropy, seams_.peer_observer);
+  for (const storage::lost_entry& l : lost) {
+    const auto from = peers.fetch_entry(seams_.files, l);
+    if (!from) return from.error();
+    spdlog::info("restored entry {} at offset {} of {} from {}", l.header.index.value(), l.offset, l.path, *from);
     manager_.extend_start(repair_extension);
-    auto fetched = node::fetch_snapshot(
-        wanted, seams_.files, seams_.clock, seams_.network, seams_.entropy, seams_.peer_observer,
-        [this](std::uint64_t done, std::uint64_t total) { tell_progress("receiving a snapshot", done, total); });
-    if (fetched) spdlog::info("received a snapshot in place of the damaged one");
-    return fetched;
-  };
-  const auto entries = [this](const node::wanted_entries& wanted, const std::string& why) {
-    spdlog::error("{}. Getting the damaged entries from the other members. Until then, this member does not take part",
-                  why);
-    manager_.extend_start(repair_extension);
-    return node::fetch_entries(wanted, seams_.files, seams_.clock, seams_.network, seams_.entropy, seams_.peer_observer,
-                               [this](const storage::lost_entry& lost, const std::string& from) {
-                                 spdlog::info("restored entry {} at offset {} of {} from {}", lost.header.index.value(),
-                                              lost.offset, lost.path, from);
-                                 manager_.extend_start(repair_extension);
-                               });
-  };
-  return {.snapshot = snapshot, .entries = entries};
+  }
+  return {};
 }
 
 } // namespace quorumd::daemon

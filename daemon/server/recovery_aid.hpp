@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <span>
 #include <string>
 
 namespace quorumd::daemon {
@@ -14,7 +15,7 @@ inline constexpr std::chrono::seconds start_extension{30};
 
 /// Accompanies the recovery of a data directory: it upgrades old formats, gets damaged parts from other members, and
 /// keeps the log and systemd informed. It must outlive the functions that it returns.
-class recovery_aid {
+class recovery_aid final : public node::peer_repair {
  public:
   recovery_aid(const node::environment& s, telemetry::service_manager& m)
       : seams_(s)
@@ -22,7 +23,10 @@ class recovery_aid {
 
   [[nodiscard]] storage::result<void> upgrade_directory(const std::string& place);
   [[nodiscard]] node::recovery_progress progress();
-  [[nodiscard]] node::recovery_repair repair_by_others();
+  storage::result<void> repair_snapshot(const node::snapshot_place& place, log_index at_least,
+                                        const wire::transport_options& others, const std::string& why) override;
+  storage::result<void> repair_entries(std::span<const storage::lost_entry> lost, const wire::transport_options& others,
+                                       const std::string& why) override;
 
  private:
   /// Extends systemd's time limit with each step. A start without progress still reaches the limit.

@@ -151,18 +151,24 @@ storage::result<recovered_log> without(const place& last, const memory_files& di
   return recover(*shorter, o, p);
 }
 
+/// Repairs nothing, and notes as of which change it would have asked the members.
+struct noting_repair final : node::peer_repair {
+  std::optional<log_index> members_index; ///< nothing if a change of the members is itself lost
+
+  storage::result<void> repair_snapshot(const node::snapshot_place&, log_index, const wire::transport_options&,
+                                        const std::string&) override {
+    return storage::error(error_code::stopped, {}, "the trial is over");
+  }
+  storage::result<void> repair_entries(std::span<const storage::lost_entry> lost, const wire::transport_options& others,
+                                       const std::string&) override {
+    if (lost.front().header.kind != entry_kind::members) members_index = others.self.members_index;
+    return storage::error(error_code::stopped, {}, "the trial is over");
+  }
+};
+
 /// Whether a start on the damaged disk misses a change of members that the sound log has committed.
 bool asks_former_members(memory_files& damaged, const recovered_group& sound, const wire::local_identity& self,
                          const storage::wal_options& wal) {
-  bool misses = false;
-  const auto look = [&](const node::wanted_entries& wanted, const std::string&) -> storage::result<void> {
-    const auto is_missed = [&](const entry& e) {
-      return e.index() <= sound.commit && e.index() > wanted.transport.self.members_index;
-    };
-    misses =
-        wanted.lost.front().header.kind != entry_kind::members && std::ranges::any_of(sound.configurations, is_missed);
-    return storage::error(error_code::stopped, {}, "the trial is over");
-  };
   node::recovery_options o;
   o.data_dir = "/data";
   o.transport.self = self;
@@ -171,8 +177,10 @@ bool asks_former_members(memory_files& damaged, const recovered_group& sound, co
   o.slice_bytes = 65536;
   sim_entropy entropy(prng(1));
   node::observer nobody;
-  (void)node::node_recovery(std::move(o), {damaged, entropy, nobody}).run({}, {.snapshot = {}, .entries = look});
-  return misses;
+  noting_repair repair;
+  (void)node::node_recovery(std::move(o), {damaged, entropy, nobody}).run({}, &repair);
+  const auto is_missed = [&](const entry& e) { return e.index() <= sound.commit && e.index() > *repair.members_index; };
+  return repair.members_index && std::ranges::any_of(sound.configurations, is_missed);
 }
 
 } // namespace

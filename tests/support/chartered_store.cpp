@@ -52,12 +52,15 @@ bool chartered_store::apply(hotstuff::block_ref b, std::size_t slice) {
   return is_due;
 }
 
+node::snapshot_summary chartered_store::save(const node::snapshot_place& place) {
+  QUORUMD_INVARIANT(place.files.make_directory(place.directory).has_value(), "a directory can be made");
+  return node::write_common(place, toy_hashes, state_, ledger()).value().summary;
+}
+
 std::pair<node::snapshot_summary, node::loaded_snapshot> chartered_store::snapshot() {
   testing::memory_files files;
   const node::snapshot_place place{files, "/snapshots", cluster_id(1), node::chain_group};
-  QUORUMD_INVARIANT(files.make_directory(place.directory).has_value(), "a directory can be made");
-  const node::kept_snapshot kept = node::write_common(place, toy_hashes, state_, ledger()).value();
-  return {kept.summary, load_newest(place).value()};
+  return {save(place), load_newest(place).value()};
 }
 
 storage::result<node::loaded_snapshot> chartered_store::load_as(const snapshot_mark& mark) {

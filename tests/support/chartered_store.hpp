@@ -37,6 +37,8 @@ class chartered_store final : private node::block_runner::listener, private node
 
   /// Applies the block in slices of that cost. Whether a common snapshot is due after it.
   bool apply(hotstuff::block_ref b, std::size_t slice = 1000);
+  /// Writes a common snapshot.
+  [[nodiscard]] node::snapshot_summary save(const node::snapshot_place& place);
   /// Writes a common snapshot, and reads it again.
   [[nodiscard]] std::pair<node::snapshot_summary, node::loaded_snapshot> snapshot();
   /// The same with any mark in the header.

@@ -128,6 +128,27 @@ storage::result<loaded_snapshot> snapshot_loader::finish(const std::string& path
   return loaded_snapshot{std::move(*state), {std::move(*book), std::move(held)}};
 }
 
+storage::result<bool> digest_verifier::read_on(storage::snapshot_reader& file, std::size_t bytes_max) {
+  if (second_pass_) return load_on(bytes_max);
+  if (auto more = sum_.read_on(file, bytes_max); !more || *more) return more;
+  if (sum_.finish(file.info().mark) != wanted_)
+    return storage::error(storage::error_code::not_found, {}, "the file is not the one that the members report");
+  auto again = storage::snapshot_reader::open(files_, file.path());
+  if (!again) return again.error();
+  second_pass_ = std::move(*again);
+  return true;
+}
+
+storage::result<bool> digest_verifier::load_on(std::size_t bytes_max) {
+  if (auto more = loader_.read_on(*second_pass_, bytes_max); !more || *more) return more;
+  auto loaded = loader_.finish(second_pass_->path());
+  if (!loaded) return loaded.error();
+  if (!own_.precedes(*loaded))
+    return storage::error(storage::error_code::not_found, {}, "its state does not follow this member's state");
+  loaded_ = std::move(*loaded);
+  return false;
+}
+
 storage::result<kept_snapshot> write_common(const snapshot_place& place, const hotstuff::crypto& tools, applier& state,
                                             const ledger_state& ledger) {
   const storage::snapshot_info info = info_of(place, ledger.book, ledger.book.time_ms());

@@ -3,14 +3,17 @@
 #include "consensus/storage/snapshot_file.hpp"
 #include "daemon/node/hotstuff/block_runner.hpp"
 #include "daemon/node/state/snapshots/snapshot_place.hpp"
+#include "daemon/node/state/snapshots/snapshot_transfer.hpp"
 #include "daemon/node/state/snapshots/state_builder.hpp"
 #include "daemon/node/state/snapshots/state_writer.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 
 /// All members take snapshots after the same blocks. The bytes of their files differ, and their content does not.
 namespace quorumd::node {
@@ -107,6 +110,42 @@ class snapshot_loader {
   state_builder builder_;
   snapshot_mark mark_;
   hotstuff::bytes ledger_;
+};
+
+/// Trusts no sender. It compares the content with the summary that the members report, and builds nothing from the file
+/// before that. The state must also follow this member's own.
+class digest_verifier final : public snapshot_verifier {
+ public:
+  digest_verifier(storage::file_system& files, const hotstuff::crypto& tools, const kv::options& store,
+                  const snapshot_summary& wanted, const member_progress& own)
+      : files_(files)
+      , wanted_(wanted)
+      , own_(own)
+      , sum_(tools)
+      , loader_(tools, store) {}
+
+  [[nodiscard]] storage::result<bool> read_on(storage::snapshot_reader& file, std::size_t bytes_max) override;
+  /// The state of the accepted file.
+  [[nodiscard]] loaded_snapshot take_state() { return std::move(*loaded_); }
+
+ private:
+  [[nodiscard]] storage::result<bool> load_on(std::size_t bytes_max);
+
+  storage::file_system& files_;
+  const snapshot_summary wanted_;
+  const member_progress& own_;
+  content_digest sum_;
+  std::unique_ptr<storage::snapshot_reader> second_pass_;
+  snapshot_loader loader_;
+  std::optional<loaded_snapshot> loaded_;
+};
+
+/// Gets each new common snapshot, after its file is durable.
+class snapshot_owner {
+ public:
+  virtual ~snapshot_owner() = default;
+  virtual void taken(const kept_snapshot& s) = 0;
+  virtual void install(loaded_snapshot loaded, const kept_snapshot& s) = 0;
 };
 
 [[nodiscard]] storage::snapshot_info info_of(const snapshot_place& place, const ledger::book& b, std::uint64_t unix_ms);

@@ -25,9 +25,8 @@ bool core_driver::timed_crypto::verify(const hotstuff::public_key& key, std::spa
   return good;
 }
 
-core_driver::core_driver(const hotstuff_context& c, const seams& s, hotstuff::journaled kept)
+core_driver::core_driver(const hotstuff_context& c, hotstuff::journaled kept)
     : context_(c)
-    , seams_(s)
     , crypto_(c)
     , kept_(std::move(kept)) {}
 
@@ -51,7 +50,7 @@ void core_driver::start_from(const ledger::book& b) {
   const hotstuff::options o{.self = context_.self(), .chain = b.chain(), .timeout = context_.options.timeout};
   hotstuff::application& app = *this;
   core_.emplace(o, crypto_, app, b.anchor(), std::move(kept_), now());
-  for (const node_id id : seams_.lanes.connected()) core_->stream_began(id);
+  for (const node_id id : context_.lanes.connected()) core_->stream_began(id);
 }
 
 const ledger::charter& core_driver::trusted() const {
@@ -76,7 +75,7 @@ std::optional<hotstuff::committee> core_driver::commit(const hotstuff::block& b)
     context_.fatal.fatal(coro::fatal_cause::version, "a quorum has approved a charter that this version cannot read. "
                                                      "Nothing is lost. Start the version that the other members run");
   for (const hotstuff::batch_ref& each : out.counted)
-    if (each->origin == context_.self()) seams_.batches.counted(*each);
+    if (each->origin == context_.self()) context_.batches.counted(*each);
   return out.ends_epoch ? std::optional(book_->anchor().members) : std::nullopt;
 }
 
@@ -87,7 +86,7 @@ void core_driver::set_time() {
 void core_driver::take(node_id from, std::span<const std::byte> message) {
   if (!core_) return;
   const std::optional<hotstuff::message> m = hotstuff::decode_message(crypto_, message);
-  if (!m) return seams_.lanes.refuse(from, "a message is malformed");
+  if (!m) return context_.lanes.refuse(from, "a message is malformed");
   core_->take(from, *m);
   // The cost of an answer counts against the sender's lane. The runner's backlog must show fetched blocks.
   if (std::holds_alternative<hotstuff::fetch>(*m) || std::holds_alternative<hotstuff::answer>(*m) ||
@@ -106,44 +105,44 @@ void core_driver::send(std::span<const node_id> to, const hotstuff::message& m) 
   const bool is_urgent = std::holds_alternative<hotstuff::vote>(m) || std::holds_alternative<hotstuff::timeout>(m);
   group_metrics::hotstuff_stages& counts = context_.stages.metrics().hotstuff;
   (std::holds_alternative<hotstuff::batch_ref>(m) ? counts.batch_messages : counts.messages) +=
-      seams_.lanes.send(to, hotstuff::encode(m), is_urgent ? wire::traffic::control : wire::traffic::log);
+      context_.lanes.send(to, hotstuff::encode(m), is_urgent ? wire::traffic::control : wire::traffic::log);
 }
 
 void core_driver::carry_out() {
   if (!core_) return;
-  seams_.batches.resend_displaced(*core_, head_of(context_.self()));
+  context_.batches.resend_displaced(*core_, head_of(context_.self()));
   hotstuff::ready r = core_->take_output();
   if (stopped_) return;
   for (const hotstuff::outgoing& o : r.messages) send(o.to, o.what);
   for (hotstuff::committed_block& b : r.committed) {
-    seams_.runner.push(b.block);
-    seams_.log.append(std::move(b));
+    context_.runner.push(b.block);
+    context_.log.append(std::move(b));
   }
   if (r.write) {
     syncing_.emplace_back(r.write->number, context_.now());
-    seams_.log.write(*r.write);
+    context_.log.write(*r.write);
   }
   for (const hotstuff::fetch_request& f : r.fetches) answer(f);
-  for (const hotstuff::refusal& no : r.refused) seams_.lanes.refuse(no.from, no.why);
+  for (const hotstuff::refusal& no : r.refused) context_.lanes.refuse(no.from, no.why);
   for (const hotstuff::evidence& e : r.accused)
     context_.observer.ordering_trouble(
         name_of(e.member) + " has voted for two blocks in one round. Its key is misused, or two daemons share "
                             "it. 'quorumd charter evidence' prints both votes. Approve a charter without it");
   // The core has dropped the batches of a removed member. If it is added again, its next batch must not follow them.
-  if (!seams_.batches.empty() && !core_->members().seat_of(context_.self())) seams_.batches.skipped();
-  if (seams_.batches.is_displaced()) context_.wake.set();
+  if (!context_.batches.empty() && !core_->members().seat_of(context_.self())) context_.batches.skipped();
+  if (context_.batches.is_displaced()) context_.wake.set();
 }
 
 void core_driver::answer(const hotstuff::fetch_request& f) {
   if (context_.outside.transport.room(f.from) == 0) return;
-  if (const auto recent = seams_.log.recent_after(f.after))
+  if (const auto recent = context_.log.recent_after(f.after))
     send({&f.from, 1}, core_->chain().answer_with(f.after, *recent));
   else if (reading_for_.insert(f.from).second)
     context_.tasks.spawn(answer_from_disk(f));
 }
 
 coro::task<void> core_driver::answer_from_disk(hotstuff::fetch_request f) {
-  const auto blocks = co_await seams_.log.read_after(f.after);
+  const auto blocks = co_await context_.log.read_after(f.after);
   reading_for_.erase(f.from);
   if (blocks) co_return send({&f.from, 1}, core_->chain().answer_with(f.after, *blocks));
   if (blocks.error().code == storage::error_code::stopped) co_return;

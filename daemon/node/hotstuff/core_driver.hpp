@@ -19,14 +19,7 @@ namespace quorumd::node {
 /// its first snapshot has no core yet. Belongs to the group's loop.
 class core_driver final : private hotstuff::application {
  public:
-  struct seams {
-    chain_log& log;
-    peer_lanes& lanes;
-    block_runner& runner;
-    own_batches& batches;
-  };
-
-  core_driver(const hotstuff_context& c, const seams& s, hotstuff::journaled kept);
+  core_driver(const hotstuff_context& c, hotstuff::journaled kept);
 
   /// Continues from this book: at the start, and after a snapshot.
   void start_from(const ledger::book& b);
@@ -74,7 +67,6 @@ class core_driver final : private hotstuff::application {
   [[nodiscard]] coro::task<void> answer_from_disk(hotstuff::fetch_request f);
 
   const hotstuff_context& context_;
-  const seams seams_;
   const timed_crypto crypto_;
   hotstuff::journaled kept_; ///< until the core has it
   std::optional<ledger::book> book_;

@@ -16,28 +16,31 @@ std::string as_text(std::span<const std::byte> bytes) {
 
 } // namespace
 
-hotstuff_cluster::hotstuff_cluster(const hotstuff_context& c, const seams& s)
+hotstuff_cluster::hotstuff_cluster(const hotstuff_context& c, const core_driver& driver, own_writes& writes,
+                                   hotstuff_snapshots& snapshots)
     : context_(c)
-    , seams_(s)
+    , driver_(driver)
+    , writes_(writes)
+    , snapshots_(snapshots)
     , status_({.self = c.self(), .group = chain_group, .transport = c.outside.transport, .source = *this}) {}
 
 const ledger::charter& hotstuff_cluster::in_force() const {
-  return seams_.driver.core() != nullptr ? *seams_.driver.book().in_force() : context_.options.charter;
+  return driver_.core() != nullptr ? *driver_.book().in_force() : context_.options.charter;
 }
 
 node_id hotstuff_cluster::leader() const {
-  const hotstuff::core* const core = seams_.driver.core();
+  const hotstuff::core* const core = driver_.core();
   return core != nullptr && core->reaches_quorum() ? core->leader() : node_id();
 }
 
 // --- changes ---
 
 void hotstuff_cluster::admit(const std::vector<wire::member>& also) {
-  admitted_ = members_of(seams_.driver.trusted());
+  admitted_ = members_of(driver_.trusted());
   for (const std::vector<wire::member>& more : {members_of(in_force()), also})
     for (const wire::member& m : more)
       if (std::ranges::count(admitted_, m.id, &wire::member::id) == 0) admitted_.push_back(m);
-  context_.outside.peers.admit(log_index(seams_.driver.trusted().serial), admitted_);
+  context_.outside.peers.admit(log_index(driver_.trusted().serial), admitted_);
 }
 
 void hotstuff_cluster::follow_charter() {
@@ -48,11 +51,10 @@ void hotstuff_cluster::follow_charter() {
   }
   roster_ = roster_of(members_of(c));
   admit(std::vector(admitted_));
-  const bool is_removed =
-      c.find(context_.self()) == nullptr && seams_.driver.trusted().find(context_.self()) == nullptr;
+  const bool is_removed = c.find(context_.self()) == nullptr && driver_.trusted().find(context_.self()) == nullptr;
   const std::string how = "charter " + std::to_string(c.serial) +
                           " has removed this member. It serves no clients. Stop it once the others are in that charter";
-  context_.admitted.set_removed(is_removed ? how : seams_.driver.is_outdated() ? waits() : std::string());
+  context_.admitted.set_removed(is_removed ? how : driver_.is_outdated() ? waits() : std::string());
   if (!is_removed) return;
   context_.observer.ordering_trouble(how);
   context_.queues.refuse(request_errc::not_leader, how);
@@ -60,11 +62,11 @@ void hotstuff_cluster::follow_charter() {
 }
 
 void hotstuff_cluster::follow() {
-  const hotstuff::core* const core = seams_.driver.core();
+  const hotstuff::core* const core = driver_.core();
   const bool is_first_epoch = core != nullptr && !epoch_;
   if (in_force().serial != serial_ || is_first_epoch) follow_charter();
   if (std::exchange(has_quorum_, bool(leader())) != bool(leader())) {
-    seams_.writes.set_quorum(has_quorum_);
+    writes_.set_quorum(has_quorum_);
     has_quorum_ ? context_.leader.found() : context_.leader.lost(context_.now());
   }
   if (core == nullptr) return;
@@ -78,8 +80,7 @@ void hotstuff_cluster::follow() {
   view_ = core->view();
   ++context_.stages.metrics().leader_changes;
   context_.observer.ordering_changed("epoch " + std::to_string(epoch_.value()) + ", view " +
-                                     std::to_string(view_.value()) + ": " + seams_.driver.name_of(core->leader()) +
-                                     " leads");
+                                     std::to_string(view_.value()) + ": " + driver_.name_of(core->leader()) + " leads");
 }
 
 void hotstuff_cluster::maintain() {
@@ -130,39 +131,39 @@ void hotstuff_cluster::collect_status(status_receiver done) {
 }
 
 std::string hotstuff_cluster::waits() const {
-  if (seams_.snapshots.is_pulling()) return "this member fetches a snapshot";
-  if (seams_.driver.is_outdated())
+  if (snapshots_.is_pulling()) return "this member fetches a snapshot";
+  if (driver_.is_outdated())
     return "this member waits for a snapshot of the charter in cluster.charter, and no longer trusts the earlier "
            "members. If that charter is not in force yet, put the earlier file back";
-  if (seams_.driver.core() == nullptr && in_force().serial == 1)
+  if (driver_.core() == nullptr && in_force().serial == 1)
     return "this member waits for the charter's backup. Members with more than a third of the weight in one row must "
            "start with hotstuff.backup";
-  if (seams_.driver.core() == nullptr)
+  if (driver_.core() == nullptr)
     return "this member waits for a snapshot. The others admit it once a quorum has approved its charter";
   if (in_force().find(context_.self()) == nullptr) return "the charter in force does not name this member";
-  const auto delay = seams_.driver.book().delayed();
+  const auto delay = driver_.book().delayed();
   if (!delay) return {};
   std::vector<std::string> names;
   for (const node_id id : delay->silent)
-    if (in_force().find(id) != nullptr) names.push_back(seams_.driver.name_of(id));
+    if (in_force().find(id) != nullptr) names.push_back(driver_.name_of(id));
   return std::string(delay->of_charter ? "the approved charter" : "the timetable's next row") +
          " waits for a quorum of its weights. These members are away, or their clocks are behind: " + joined(names);
 }
 
 client::hotstuff_report hotstuff_cluster::report() const {
   const ledger::charter& c = in_force();
-  const hotstuff::core* const core = seams_.driver.core();
+  const hotstuff::core* const core = driver_.core();
   client::hotstuff_report r{
       .serial = c.serial, .charter = hex_of_bytes(context_.options.keys->hash(ledger::encode(c))), .waits = waits()};
   for (const hotstuff::seat& s :
        core != nullptr ? core->members().seats : c.seats_in(c.slot_at(context_.calendar_ms()))) {
-    const auto approved = core != nullptr ? seams_.driver.book().approval_of(s.id) : std::nullopt;
+    const auto approved = core != nullptr ? driver_.book().approval_of(s.id) : std::nullopt;
     r.seats.push_back({.id = s.id,
                        .name = c.find(s.id)->name,
                        .weight = s.weight,
-                       .connected = s.id == context_.self() || seams_.lanes.is_connected(s.id),
+                       .connected = s.id == context_.self() || context_.lanes.is_connected(s.id),
                        .accused = accused_.contains(s.id),
-                       .refused = seams_.lanes.refused(s.id),
+                       .refused = context_.lanes.refused(s.id),
                        .approves = approved ? hex_of_bytes(*approved) : std::string()});
   }
   if (core == nullptr) return r;
@@ -170,7 +171,7 @@ client::hotstuff_report hotstuff_cluster::report() const {
   r.view = core->view().value();
   r.height = core->committed().value();
   r.timeout_ms = static_cast<std::uint64_t>(core->current_timeout().count());
-  r.next_row_ms = seams_.driver.book().next_row_ms();
+  r.next_row_ms = driver_.book().next_row_ms();
   return r;
 }
 
@@ -188,7 +189,7 @@ client::members_reply hotstuff_cluster::members() const {
                         .address = m.address,
                         .client_address = is_self ? self.client_address : "",
                         .leader = m.id() == leader(),
-                        .connected = is_self || seams_.lanes.is_connected(m.id()),
+                        .connected = is_self || context_.lanes.is_connected(m.id()),
                         .incarnation = recorded_for(m.id()),
                         .urls = "https://" + m.address,
                         .client_urls = is_self ? self.client_urls : ""});
@@ -200,7 +201,7 @@ client::members_reply hotstuff_cluster::members() const {
 
 client::charter_reply hotstuff_cluster::charter_now() const {
   client::charter_reply r{.charter = as_text(ledger::encode(in_force())), .evidence = {}};
-  const hotstuff::core* const core = seams_.driver.core();
+  const hotstuff::core* const core = driver_.core();
   for (const hotstuff::evidence& e : core != nullptr ? core->accusations() : std::vector<hotstuff::evidence>())
     for (const hotstuff::vote& v : {e.first, e.second})
       r.evidence.push_back({e.member, as_text(core->signatures().vote_text(v.epoch, v.at, v.block)), as_text(v.value)});
@@ -211,13 +212,13 @@ std::string hotstuff_cluster::objection_to_approval(std::span<const std::byte> e
   const std::optional<ledger::charter> next = ledger::decode_charter(encoded);
   const ledger::charter& now = in_force();
   if (!next) return "this member's version cannot read the charter";
-  if (seams_.driver.core() == nullptr) return "its approval does not count yet: " + waits();
+  if (driver_.core() == nullptr) return "its approval does not count yet: " + waits();
   if (now.find(context_.self()) == nullptr)
     return "the charter in force does not name this member, so its approval does not count";
   if (next->serial != now.serial + 1)
     return "charter " + std::to_string(now.serial) + " is in force, so the next one needs the serial " +
            std::to_string(now.serial + 1) + ". Begin with the output of 'quorumd charter next'";
-  if (next->first != seams_.driver.book().chain()) return "the charter belongs to another cluster";
+  if (next->first != driver_.book().chain()) return "the charter belongs to another cluster";
   for (const ledger::charter_member& m : next->members)
     if (const ledger::charter_member* const before = now.find(m.id()); before != nullptr && before->name != m.name)
       return "a key keeps its name, and " + m.name + " has the key of " + before->name;
@@ -235,9 +236,9 @@ std::string hotstuff_cluster::objection_to_approval(std::span<const std::byte> e
 void hotstuff_cluster::ask_charter(const client::charter_request& r, const credentials_ref& by,
                                    coro::time_point deadline, charter_receiver done) {
   const auto encoded = std::as_bytes(std::span(r.approves));
-  if (encoded.empty() && seams_.driver.core() == nullptr)
+  if (encoded.empty() && driver_.core() == nullptr)
     return done({.error = request_errc::refused, .text = "the charter in force is not known: " + waits()});
-  if (encoded.empty() || (seams_.driver.core() != nullptr && r.approves == charter_now().charter))
+  if (encoded.empty() || (driver_.core() != nullptr && r.approves == charter_now().charter))
     return done({.reply = charter_now()});
   if (context_.admitted.is_closed())
     return done({.error = request_errc::shutting_down, .text = describe(request_errc::shutting_down)});
@@ -245,11 +246,11 @@ void hotstuff_cluster::ask_charter(const client::charter_request& r, const crede
     return done({.error = request_errc::refused, .text = std::move(why)});
   context_.machine.accounts().guard().audit(
       by, {.action = "charter approve", .object = hex_of_bytes(context_.options.keys->hash(encoded))});
-  seams_.writes.add_approval({encoded.begin(), encoded.end()}, deadline,
-                             [this, done = std::move(done)](request_errc why) {
-                               done(why == request_errc::none ? charter_answer{.reply = charter_now()}
-                                                              : charter_answer{.error = why, .text = describe(why)});
-                             });
+  auto answer = [this, done = std::move(done)](request_errc why) {
+    done(why == request_errc::none ? charter_answer{.reply = charter_now()}
+                                   : charter_answer{.error = why, .text = describe(why)});
+  };
+  writes_.add_approval({encoded.begin(), encoded.end()}, {deadline, std::move(answer)});
 }
 
 } // namespace quorumd::node

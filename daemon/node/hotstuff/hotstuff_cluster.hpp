@@ -20,14 +20,8 @@ namespace quorumd::node {
 /// another organisation runs it. Belongs to the group's loop.
 class hotstuff_cluster final : public cluster_view, private charter_service, private status_source {
  public:
-  struct seams {
-    const core_driver& driver;
-    const peer_lanes& lanes;
-    own_writes& writes;
-    hotstuff_snapshots& snapshots;
-  };
-
-  hotstuff_cluster(const hotstuff_context& c, const seams& s);
+  hotstuff_cluster(const hotstuff_context& c, const core_driver& driver, own_writes& writes,
+                   hotstuff_snapshots& snapshots);
 
   /// Announces a new view, epoch or charter, and admits the charter's members.
   void follow();
@@ -55,7 +49,7 @@ class hotstuff_cluster final : public cluster_view, private charter_service, pri
                    charter_receiver done) override;
   void copy_snapshot(const client::snapshot_request& r, snapshot_format f, kv::keyspace_id of,
                      snapshot_receiver done) override {
-    seams_.snapshots.copies().ask(r, std::move(done), f, of);
+    snapshots_.copies().ask(r, std::move(done), f, of);
   }
 
   /// 0 while this member reaches no quorum.
@@ -71,7 +65,9 @@ class hotstuff_cluster final : public cluster_view, private charter_service, pri
   void admit(const std::vector<wire::member>& also);
 
   const hotstuff_context& context_;
-  const seams seams_;
+  const core_driver& driver_;
+  own_writes& writes_;
+  hotstuff_snapshots& snapshots_;
   roster roster_;
   status_collector status_;
   std::map<node_id, std::string> accused_;

@@ -17,9 +17,15 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace quorumd::node {
+
+class block_runner;
+class chain_log;
+class own_batches;
+class peer_lanes;
 
 /// The settings that only a HotStuff member has.
 struct charter_options {
@@ -51,11 +57,20 @@ struct hotstuff_context : turn_context {
   state_machine& machine;
   applier& state;
   replica_health& health;
+  chain_log& log;
+  peer_lanes& lanes;
+  block_runner& runner;
+  own_batches& batches;
 
   [[nodiscard]] node_id self() const { return options.self.id; }
   [[nodiscard]] coro::time_point now() const { return loop.now(); }
   [[nodiscard]] std::uint64_t calendar_ms() const { return loop.timers().the_clock().calendar_ms(); }
   [[nodiscard]] disposal leftovers() const { return {loop, outside.snapshot_worker, tasks}; }
+  /// Runs a job that touches snapshot files.
+  template <class F>
+  [[nodiscard]] auto on_worker(F job) const {
+    return coro::run_on(outside.snapshot_worker, loop, std::move(job));
+  }
 };
 
 [[nodiscard]] inline std::vector<wire::member> members_of(const ledger::charter& c) {

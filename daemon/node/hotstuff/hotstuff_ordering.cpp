@@ -19,15 +19,15 @@ hotstuff_ordering::hotstuff_ordering(hotstuff_options o, hotstuff_resources s, c
     : options_(std::move(o))
     , outside_(std::move(s))
     , health_(turn, outside_, machine, options_.corrupt)
-    , context_{turn, options_, outside_, machine, machine.state_to_change(), health_}
+    , context_{turn, options_, outside_, machine, machine.state_to_change(), health_, log_, lanes_, runner_, batches_}
     , log_(outside_.wal, *options_.keys, std::move(from.log))
     , lanes_(context_)
     , writes_(context_)
     , batches_(context_)
     , runner_(context_.state, std::move(from.ledger), &batches_)
-    , driver_(context_, {log_, lanes_, runner_, batches_}, std::move(from.journal))
-    , snapshots_(context_, {log_, lanes_, runner_, batches_, driver_}, from.snapshot)
-    , cluster_(context_, {driver_, lanes_, writes_, snapshots_}) {
+    , driver_(context_, std::move(from.journal))
+    , snapshots_(context_, driver_, from.snapshot)
+    , cluster_(context_, driver_, writes_, snapshots_) {
   context_.queues.set(waits_for::proposal, writes_);
   context_.queues.set(waits_for::leader, batches_);
 }

@@ -199,9 +199,7 @@ storage::error hotstuff_recovery::malformed(const entry& e) const {
           "this version cannot apply entry " + std::to_string(e.index().value()) + ": start the version that wrote it"};
 }
 
-storage::result<void>
-hotstuff_recovery::read_group(group_id group, log_index after,
-                              const std::function<storage::result<void>(const entry&)>& take) const {
+storage::result<void> hotstuff_recovery::read_group(group_id group, log_index after, const auto& take) const {
   const auto g = std::ranges::find(out_.wal->recovered(), group, &storage::recovered_group::group);
   if (g == out_.wal->recovered().end()) return {};
   for (after = std::max(after, g->start.index); after < g->last;) {

@@ -6,7 +6,6 @@
 #include "daemon/node/hotstuff/hotstuff_context.hpp"
 #include "daemon/node/state/recovery/node_recovery.hpp"
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -49,8 +48,7 @@ class hotstuff_recovery {
   [[nodiscard]] storage::result<void> open_log(const storage::recovery_progress& progress);
   [[nodiscard]] storage::result<void> replay(const storage::recovery_progress& progress);
   [[nodiscard]] storage::result<void> read_journal();
-  [[nodiscard]] storage::result<void> read_group(group_id group, log_index after,
-                                                 const std::function<storage::result<void>(const entry&)>& take) const;
+  [[nodiscard]] storage::result<void> read_group(group_id group, log_index after, const auto& take) const;
   [[nodiscard]] storage::error malformed(const entry& e) const;
   [[nodiscard]] snapshot_place place() const;
 

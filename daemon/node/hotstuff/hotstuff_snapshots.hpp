@@ -12,21 +12,13 @@ namespace quorumd::node {
 
 /// A HotStuff member's snapshots: it takes the common ones, reports them, installs one that the others vouch for, and
 /// takes backups for clients. The same reports show whether its state is corrupt. Belongs to the group's loop.
-class hotstuff_snapshots {
+class hotstuff_snapshots final : private snapshot_owner, private snapshot_producer {
  public:
-  struct seams {
-    chain_log& log;
-    peer_lanes& lanes;
-    block_runner& runner;
-    own_batches& batches;
-    core_driver& driver;
-  };
-
-  hotstuff_snapshots(const hotstuff_context& c, const seams& s, std::optional<kept_snapshot> newest);
+  hotstuff_snapshots(const hotstuff_context& c, core_driver& driver, std::optional<kept_snapshot> newest);
 
   /// Begins the snapshot that the runner waits for. False if there is none, or the last one is still under way.
   [[nodiscard]] bool begin_due();
-  void log_persisted() { common_.look(); }
+  void log_persisted() { common_.log_persisted(); }
   void stream_began(node_id id);
   void stream_lost(node_id id) { board_.forget(id); }
   void take(node_id from, side_message m);
@@ -41,18 +33,18 @@ class hotstuff_snapshots {
  private:
   [[nodiscard]] hotstuff::bytes report() const;
   [[nodiscard]] member_progress progress() const;
-  void taken(const kept_snapshot& s);
-  void install(loaded_snapshot loaded, const kept_snapshot& s);
-  [[nodiscard]] std::string take_backup();
+  void taken(const kept_snapshot& s) override;
+  void install(loaded_snapshot loaded, const kept_snapshot& s) override;
+  [[nodiscard]] std::string take_backup() override;
+  [[nodiscard]] bool is_urgent() const override;
   void judge();
 
   const hotstuff_context& context_;
-  const seams seams_;
+  core_driver& driver_;
   std::optional<kept_snapshot> newest_;
   snapshot_pace pace_;
   state_saver common_;
   state_saver backups_;
-  std::string backup_failure_;
   snapshot_copies copies_;
   report_board board_;
   bool has_news_ = false; ///< a report has come since the last look at the board

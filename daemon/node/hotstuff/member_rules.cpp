@@ -35,7 +35,7 @@ bool may_visit_many(const kv::command& c) {
   return std::holds_alternative<kv::txn>(c) || (d != nullptr && d->prev_kv);
 }
 
-bool any_put(const kv::command& c, const std::function<bool(const kv::put&)>& is) {
+bool any_put(const kv::command& c, const auto& is) {
   if (const auto* p = std::get_if<kv::put>(&c)) return is(*p);
   const auto* t = std::get_if<kv::txn>(&c);
   return t != nullptr && ledger::any_operation(*t, [&](const kv::operation& o) {

@@ -55,7 +55,7 @@ void own_batches::send(hotstuff::core& core, const hotstuff::origin_head& head, 
     waiting_ += w.to.sink != nullptr ? 1 : 0;
   }
   if (!riders.writes.empty()) stages.batch.record(riders.writes.size());
-  waiting_ += riders.approver ? 1 : 0;
+  waiting_ += riders.approver.done ? 1 : 0;
   flights_.push_back({std::move(b), std::move(riders), now, std::nullopt});
 }
 
@@ -103,9 +103,9 @@ void own_batches::batch_applied(const hotstuff::batch& b) {
   for (const batch_riders::write& w : done.riders.writes)
     if (w.received != coro::time_point()) stages.whole.record(now - w.received);
   answer_reads(done.riders, context_.state.applied());
-  if (!done.riders.approver) return;
+  if (!done.riders.approver.done) return;
   --waiting_;
-  done.riders.approver(request_errc::none);
+  done.riders.approver.done(request_errc::none);
 }
 
 /// The batch was signed after the reads came, so it follows every write that was acknowledged before them.
@@ -130,9 +130,9 @@ void own_batches::expire(coro::time_point now) {
       --waiting_;
       context_.sinks.write_failed(std::exchange(w.to, {}), request_errc::unknown);
     }
-    if (!f.riders.approver || f.riders.approver_deadline > now) continue;
+    if (!f.riders.approver.done || f.riders.approver.deadline > now) continue;
     --waiting_;
-    std::exchange(f.riders.approver, nullptr)(request_errc::unknown);
+    std::exchange(f.riders.approver.done, nullptr)(request_errc::unknown);
   }
 }
 

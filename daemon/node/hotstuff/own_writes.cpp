@@ -47,13 +47,11 @@ void own_writes::add_reads(std::uint64_t number) {
   next_.last_read = number;
 }
 
-void own_writes::add_approval(hotstuff::bytes charter, coro::time_point deadline,
-                              std::function<void(request_errc)> done) {
-  if (next_.approver) return done(request_errc::overloaded);
+void own_writes::add_approval(hotstuff::bytes charter, approval_waiter waiter) {
+  if (next_.approver.done) return waiter.done(request_errc::overloaded);
   approval_ = std::move(charter);
-  next_.approver = std::move(done);
-  next_.approver_deadline = deadline;
-  context_.queues.expect(deadline);
+  next_.approver = std::move(waiter);
+  context_.queues.expect(next_.approver.deadline);
 }
 
 void own_writes::fail(const write_request& r, request_errc why, std::string_view detail) {
@@ -79,7 +77,7 @@ write_request* own_writes::next_with_room() {
 
 bool own_writes::has_work() {
   waiting_.unblock();
-  return next_.first_read != 0 || next_.approver || next_with_room() != nullptr;
+  return next_.first_read != 0 || next_.approver.done || next_with_room() != nullptr;
 }
 
 bool own_writes::is_crowded() const {
@@ -117,9 +115,9 @@ void own_writes::expire(coro::time_point now) {
     fail(r, why);
     return true;
   });
-  if (!next_.approver || next_.approver_deadline > now) return;
+  if (!next_.approver.done || next_.approver.deadline > now) return;
   approval_.clear();
-  std::exchange(next_.approver, nullptr)(why);
+  std::exchange(next_.approver.done, nullptr)(why);
 }
 
 void own_writes::refuse(request_errc why, std::string_view detail) {
@@ -128,7 +126,7 @@ void own_writes::refuse(request_errc why, std::string_view detail) {
     return true;
   });
   approval_.clear();
-  if (next_.approver) std::exchange(next_.approver, nullptr)(why);
+  if (next_.approver.done) std::exchange(next_.approver.done, nullptr)(why);
 }
 
 } // namespace quorumd::node

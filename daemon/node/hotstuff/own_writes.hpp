@@ -12,6 +12,11 @@
 
 namespace quorumd::node {
 
+struct approval_waiter {
+  coro::time_point deadline;
+  std::function<void(request_errc)> done; ///< called once the approval is applied, or has failed
+};
+
 /// Everybody who waits for one batch.
 struct batch_riders {
   struct write {
@@ -22,8 +27,7 @@ struct batch_riders {
   std::vector<write> writes;    ///< one for each command
   std::uint64_t first_read = 0; ///< the numbers of command_log::confirm_reads(); 0: none
   std::uint64_t last_read = 0;
-  std::function<void(request_errc)> approver;
-  coro::time_point approver_deadline;
+  approval_waiter approver;
 };
 
 /// This member's writes, reads and approval, until they get into a batch. Belongs to the group's loop.
@@ -35,8 +39,7 @@ class own_writes final : public request_queue {
   /// Refuses every command that the other members would not vote for.
   void add(write_request r);
   void add_reads(std::uint64_t number);
-  /// `done` is called once the approval is applied, or has failed.
-  void add_approval(hotstuff::bytes charter, coro::time_point deadline, std::function<void(request_errc)> done);
+  void add_approval(hotstuff::bytes charter, approval_waiter waiter);
   void set_quorum(bool reached) { has_quorum_ = reached; }
 
   [[nodiscard]] bool has_work();
@@ -45,7 +48,7 @@ class own_writes final : public request_queue {
   /// The body of the next batch, which may have nothing.
   [[nodiscard]] std::pair<hotstuff::bytes, batch_riders> take();
 
-  [[nodiscard]] std::size_t size() const override { return waiting_.size() + (next_.approver ? 1 : 0); }
+  [[nodiscard]] std::size_t size() const override { return waiting_.size() + (next_.approver.done ? 1 : 0); }
   void expire(coro::time_point now) override;
   void refuse(request_errc why, std::string_view detail) override;
   void end() override { refuse(request_errc::shutting_down, {}); }

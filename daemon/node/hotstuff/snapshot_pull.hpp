@@ -4,11 +4,9 @@
 #include "daemon/node/hotstuff/report_board.hpp"
 
 #include <cstddef>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
-#include <utility>
 
 namespace quorumd::node {
 
@@ -17,13 +15,9 @@ namespace quorumd::node {
 /// Belongs to the group's loop.
 class snapshot_pull {
  public:
-  /// Gets the state, after its file is durable.
-  using receiver = std::function<void(loaded_snapshot, const kept_snapshot&)>;
-
-  snapshot_pull(const hotstuff_context& c, peer_lanes& lanes, receiver installed)
+  snapshot_pull(const hotstuff_context& c, snapshot_owner& owner)
       : context_(c)
-      , lanes_(lanes)
-      , installed_(std::move(installed))
+      , owner_(owner)
       , came_(c.loop) {}
 
   [[nodiscard]] bool busy() const { return busy_; }
@@ -38,8 +32,7 @@ class snapshot_pull {
     node_id source;
     kept_snapshot wanted;
     member_progress own;
-    std::shared_ptr<storage::snapshot_receiver> file{};
-    std::optional<loaded_snapshot> loaded{};
+    std::shared_ptr<snapshot_transfer> file{};
   };
   struct awaited {
     node_id source;
@@ -50,11 +43,10 @@ class snapshot_pull {
 
   [[nodiscard]] coro::task<void> run(attempt a);
   [[nodiscard]] coro::task<storage::result<void>> receive(attempt* a);
-  [[nodiscard]] coro::task<storage::result<void>> check_and_load(attempt* a);
+  [[nodiscard]] coro::task<storage::result<void>> verify_and_install(attempt* a);
 
   const hotstuff_context& context_;
-  peer_lanes& lanes_;
-  receiver installed_;
+  snapshot_owner& owner_;
   coro::event came_;
   std::optional<awaited> awaited_;
   std::size_t attempts_ = 0;
@@ -66,9 +58,8 @@ class snapshot_pull {
 /// Serves the pieces of this member's snapshot. A member that has begun keeps its file when a newer one replaces it.
 class snapshot_lender {
  public:
-  snapshot_lender(const hotstuff_context& c, peer_lanes& lanes)
-      : context_(c)
-      , lanes_(lanes) {}
+  explicit snapshot_lender(const hotstuff_context& c)
+      : context_(c) {}
 
   /// Each member gets one piece at a time.
   void take(node_id from, const piece_request& r);
@@ -84,7 +75,6 @@ class snapshot_lender {
   [[nodiscard]] coro::task<void> serve(node_id to, piece_request r);
 
   const hotstuff_context& context_;
-  peer_lanes& lanes_;
   std::map<node_id, loan> loans_;
 };
 

@@ -1,17 +1,18 @@
 #include "daemon/node/hotstuff/state_saver.hpp"
 
 #include "consensus/types/invariant.hpp"
+#include "daemon/node/hotstuff/chain_log.hpp"
 
 #include <utility>
 
 namespace quorumd::node {
 
-void state_saver::begin(job j) {
+void state_saver::begin(storage::snapshot_info info, const ledger_state* ledger) {
   QUORUMD_INVARIANT(!busy_, "a saver writes one snapshot at a time");
   busy_ = true;
   abandoned_ = false;
-  source_.emplace(context_.state, j.ledger);
-  context_.tasks.spawn(run(std::move(j)));
+  source_.emplace(context_.state, ledger);
+  context_.tasks.spawn(run(std::move(info), ledger != nullptr));
 }
 
 void state_saver::abandon() {
@@ -30,25 +31,25 @@ coro::task<storage::result<void>> state_saver::write(storage::snapshot_writer* t
       if (sum != nullptr) (void)sum->add(block);
       return block.empty() ? storage::result<void>() : to->append(block);
     };
-    auto appended = co_await coro::run_on(context_.outside.snapshot_worker, context_.loop, std::move(append));
+    auto appended = co_await context_.on_worker(std::move(append));
     if (!appended) co_return appended.error();
     co_await pace_.after_piece(block_.bytes().size(), context_.now() - begun);
   }
   co_return storage::result<void>();
 }
 
-coro::task<void> state_saver::run(job j) {
-  coro::worker& worker = context_.outside.snapshot_worker;
-  auto create = [&] { return storage::snapshot_writer::create(place_.files, place_.directory, j.info); };
-  auto writer = co_await coro::run_on(worker, context_.loop, std::move(create));
+coro::task<void> state_saver::run(storage::snapshot_info info, bool is_common) {
+  auto create = [&] { return storage::snapshot_writer::create(place_.files, place_.directory, info); };
+  auto writer = co_await context_.on_worker(std::move(create));
   content_digest sum(*context_.options.keys);
   storage::result<void> written;
   if (writer)
-    written = co_await write(writer->get(), j.ledger != nullptr ? &sum : nullptr);
+    written = co_await write(writer->get(), is_common ? &sum : nullptr);
   else
     written = writer.error();
   source_.reset();
-  while (written && !abandoned_ && !j.may_publish()) co_await changed_.wait();
+  while (written && !abandoned_ && is_common && context_.log.durable().value() < info.mark.index.value())
+    co_await changed_.wait();
   auto finish = [&, wanted = !abandoned_]() -> storage::result<kept_snapshot> {
     const auto file = writer ? std::move(*writer) : nullptr;
     if (!written) return written.error();
@@ -56,14 +57,15 @@ coro::task<void> state_saver::run(job j) {
     const auto published = file->finish();
     if (!published) return published.error();
     (void)storage::remove_snapshots_below(place_.files, place_.directory, place_.group,
-                                          j.info.mark.index); // the next one tries again
-    return kept_snapshot{sum.finish(j.info.mark), published->bytes};
+                                          info.mark.index); // the next one tries again
+    return kept_snapshot{sum.finish(info.mark), published->bytes};
   };
-  const auto kept = co_await coro::run_on(worker, context_.loop, std::move(finish));
+  const auto kept = co_await context_.on_worker(std::move(finish));
   busy_ = false;
   if (!kept) context_.observer.snapshot_failed(kept.error().message());
   if (!kept && kept.error().code == storage::error_code::no_space) context_.outside.wal.report_no_space(kept.error());
-  if (!abandoned_) j.done(kept);
+  if (!abandoned_) last_failure_ = kept ? "" : kept.error().message();
+  if (!abandoned_ && kept && is_common) owner_.taken(*kept);
   context_.wake.set();
 }
 

@@ -88,8 +88,4 @@ void peer_dispatcher::receive(node_id from, wire::forward_request m) {
   writes_.take(from, std::move(m));
 }
 
-void peer_dispatcher::receive(node_id from, const wire::snapshot_credit& m) {
-  snapshots_.take(from, m, context_.leads() ? context_.soft.term : term());
-}
-
 } // namespace quorumd::node

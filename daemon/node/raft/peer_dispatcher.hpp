@@ -33,16 +33,16 @@ class peer_dispatcher {
   void receive(node_id from, wire::raft_message m);
   void receive(node_id from, wire::forward_request m);
   void receive(node_id from, wire::forward_reply m) { writes_.take(from, std::move(m)); }
-  void receive(node_id from, const wire::snapshot_credit& m);
-  void receive(node_id from, wire::snapshot_chunk m) { snapshots_.take(from, std::move(m)); }
+  void receive(node_id from, const wire::snapshot_credit& m) { snapshots_.sender().take(from, m); }
+  void receive(node_id from, wire::snapshot_chunk m) { snapshots_.installer().take(from, std::move(m)); }
   void receive(node_id from, wire::snapshot_known m) {
-    if (m.group == group_) snapshots_.take(from, std::move(m));
+    if (m.group == group_) snapshots_.sender().take(from, std::move(m));
   }
   void receive(node_id from, const wire::snapshot_order& m) {
-    if (m.group == group_) snapshots_.take(from, m);
+    if (m.group == group_) snapshots_.sender().start(from, m);
   }
   void receive(node_id from, const wire::snapshot_report& m) {
-    if (m.group == group_) snapshots_.take(from, m);
+    if (m.group == group_) snapshots_.delegation().take(from, m);
   }
   void receive(node_id from, const wire::entry_query& m) {
     if (m.group == group_) lender_.take(from, m);

@@ -11,8 +11,8 @@
 #include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/group/replica_health.hpp"
 #include "daemon/node/keyspace/state_machine.hpp"
-#include "daemon/node/raft/snapshots/snapshot_taker.hpp"
 #include "daemon/node/raft/timing/timing_options.hpp"
+#include "daemon/node/state/snapshots/disposal.hpp"
 #include "daemon/node/state/snapshots/snapshot_place.hpp"
 #include "wire/handshake.hpp"
 #include "wire/peer_sender.hpp"
@@ -21,6 +21,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace quorumd::node {
@@ -33,6 +34,24 @@ struct write_limits {
   std::size_t bulk_ahead_bytes_max = std::size_t{1} * 1024 * 1024; ///< likewise, of bulk
   /// Likewise, for each keyspace of a cluster that has several. It includes the keyspace's queue of committed entries.
   std::size_t keyspace_ahead_bytes_max = std::size_t{1} * 1024 * 1024;
+};
+
+/// When a snapshot is due: after so many bytes of log or so many entries, whichever comes first, and when the volume is
+/// full. A large state also waits until the log has a third of its size. Otherwise the cost of snapshots for each write
+/// would grow with the state.
+struct snapshot_policy {
+  std::uint64_t every_bytes = std::uint64_t{256} * 1024 * 1024; ///< several times that is kept during transfers
+  std::uint64_t every_entries = 1'000'000;
+  std::uint64_t large_state_bytes = std::uint64_t{256} * 1024 * 1024;
+  std::uint64_t trailing_entries = 10'000; ///< kept in the log for followers that were briefly absent
+  std::uint64_t trailing_bytes = std::uint64_t{64} * 1024 * 1024; ///< likewise, on the disk
+  std::size_t slice_bytes = std::size_t{256} * 1024;              ///< taken from the store at a time
+  std::uint64_t rate = 0; ///< bytes a second for writing or receiving one; 0: as the disk allows
+  /// A different number for each member, so that they take snapshots at different times: up to a quarter of the
+  /// interval earlier. 0: never earlier.
+  std::uint64_t stagger = 0;
+  /// Until the next try after a failure.
+  coro::duration retry_after = std::chrono::seconds(5);
 };
 
 struct consistency_options {
@@ -81,6 +100,12 @@ struct raft_context : turn_context {
   [[nodiscard]] std::uint64_t first_id() const { return wire::first_id_of(group(), options.self.boot); }
   /// A leader with longer writes might step down. A write may wait for another one, so half the limit counts.
   [[nodiscard]] coro::duration slow_write() const { return clock.tick() * options.raft.disk_stall_ticks / 2; }
+  [[nodiscard]] disposal leftovers() const { return {loop, outside.snapshot_worker, tasks}; }
+  /// Runs a job that touches snapshot files.
+  template <class F>
+  [[nodiscard]] auto on_worker(F job) const {
+    return coro::run_on(outside.snapshot_worker, loop, std::move(job));
+  }
 };
 
 } // namespace quorumd::node

@@ -20,34 +20,14 @@ raft_ordering::raft_ordering(const raft_ordering_options& o, raft_resources s, c
     , state_(machine.state_to_change())
     , core_(options_.raft, recovered)
     , soft_(core_.soft())
-    , view_(core_, options_.raft.joined_at)
     , health_(turn, outside_, machine, options_.corrupt)
     , context_{turn, options_, outside_, machine, state_, core_, soft_, peers_, *this, health_}
     , timing_(context_)
     , cluster_(context_, timing_, snapshots_, recovered.configurations)
     , levels_(context_, cluster_.tracker())
     , writes_(context_, levels_)
-    , snapshots_(options_.snapshots, {.place = outside_.snapshots,
-                                      .loop = turn.loop,
-                                      .worker = outside_.snapshot_worker,
-                                      .tasks = turn.tasks,
-                                      .consensus = view_,
-                                      .state = state_,
-                                      .queues = machine.queues(),
-                                      .wal = outside_.wal,
-                                      .transport = outside_.transport,
-                                      .observer = turn.observer,
-                                      .fatal = turn.fatal,
-                                      .wake = turn.wake,
-                                      .peers = peers_,
-                                      .witnesses = cluster_.witnesses(),
-                                      .corrupt = turn.admitted.corrupt(),
-                                      .transfers = options_.transfers,
-                                      .store = options_.store,
-                                      .slices = turn.stages.metrics().snapshot_slice,
-                                      .sent = turn.stages.metrics().snapshots_sent,
-                                      .witness = options_.raft.witness})
-    , log_(context_, cluster_.witnesses(), snapshots_.pace())
+    , snapshots_(context_, cluster_.witnesses())
+    , log_(context_, cluster_.witnesses(), snapshots_.taker().pace())
     , dispatcher_(context_, timing_, writes_, cluster_, snapshots_)
     , successors_(election_timeout() * successor_timeouts) {}
 
@@ -121,7 +101,7 @@ void raft_ordering::carry_out(raft::ready& r) {
   stage_recorder& stages = context_.stages;
   timing_.stamp(r.messages);
   log_.send(r.messages);
-  if (r.install) snapshots_.install(r.number.value(), *r.install);
+  if (r.install) snapshots_.installer().install(r.number.value(), *r.install);
   if (r.number) log_.persist(r);
   stages.queued();
   if (!r.committed.empty()) stages.committed(r.committed.back().index());
@@ -134,7 +114,7 @@ void raft_ordering::carry_out(raft::ready& r) {
     context_.machine.reads_confirmed(answer.context.sequence, answer.ok ? std::optional(answer.index) : std::nullopt);
   }
   for (const raft::load_request& l : r.loads) log_.load(l);
-  for (const node_id to : r.snapshots) snapshots_.send(to, core_.soft().term);
+  for (const node_id to : r.snapshots) snapshots_.delegation().start(to, core_.soft().term);
   if (r.soft) follow(*r.soft);
   if (r.members) {
     cluster_.tracker().core_changed();
@@ -149,7 +129,7 @@ void raft_ordering::follow(const raft::soft_state& s) {
     context_.observer.members_known({{s.leader, its->second.name, {}}}); // it may have joined while this node was away
   if (before.role != s.role || before.leader != s.leader || before.term != s.term) context_.observer.role_changed(s);
   if (s.leader && before.leader != s.leader) ++context_.stages.metrics().leader_changes;
-  if (before.leader != s.leader || before.term != s.term) snapshots_.leader_changed();
+  if (before.leader != s.leader || before.term != s.term) snapshots_.sender().stop_all("the leader has changed");
   if (before.role == raft::role::leader && s.role != raft::role::leader) {
     snapshots_.stop_leading();
     writes_.stop_leading(context_.clock.tick() * timing_.patience_ticks());
@@ -171,8 +151,8 @@ void raft_ordering::wal_persisted(group_id, raft::write_number up_to) {
   context_.loop.assert_here();
   log_.persisted(up_to);
   state_.commit_saved(log_.saved_commit());
-  while (auto received = snapshots_.take_installed(up_to.value())) replace_state(std::move(*received));
-  snapshots_.log_persisted();
+  while (auto received = snapshots_.installer().take_installed(up_to.value())) replace_state(std::move(*received));
+  snapshots_.taker().log_persisted();
   context_.wake.set();
 }
 
@@ -183,7 +163,7 @@ void raft_ordering::applied() {
     if (state_.applied() > recovered_commit_) log_.save_commit();
   }
   follow_state();
-  snapshots_.applied();
+  snapshots_.taker().applied();
 }
 
 void raft_ordering::replace_state(applier::state received) {
@@ -226,7 +206,7 @@ ordering::departure raft_ordering::depart() {
 
 void raft_ordering::end() {
   cluster_.end();
-  snapshots_.end();
+  snapshots_.copies().end();
 }
 
 } // namespace quorumd::node

@@ -7,8 +7,6 @@
 #include "daemon/node/raft/peer_dispatcher.hpp"
 #include "daemon/node/raft/raft_cluster.hpp"
 #include "daemon/node/raft/raft_context.hpp"
-
-#include "daemon/node/raft/raft_view.hpp"
 #include "daemon/node/raft/writes/write_path.hpp"
 
 #include <algorithm>
@@ -47,7 +45,7 @@ class raft_ordering final : public ordering, private storage::completion {
   void propose_writes() override { writes_.propose(); }
   bool proceed() override;
   void end_output() override {
-    snapshots_.drop_unwanted();
+    snapshots_.installer().drop_unwanted();
     cluster_.supervisor().end_output();
   }
   coro::time_point writes_due() override { return writes_.due(); }
@@ -88,7 +86,6 @@ class raft_ordering final : public ordering, private storage::completion {
   raft::soft_state soft_; ///< as it was announced last
   peer_map peers_;
   chunk_arena arena_;
-  raft_view view_;
   replica_health health_;
   const raft_context context_;
 

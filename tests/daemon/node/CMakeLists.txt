@@ -7,8 +7,8 @@ quorumd_test(node
           common/measuring/stage_recorder_test.cpp
           common/members/beginning_test.cpp common/members/leader_presence_test.cpp common/members/membership_test.cpp
           keyspace/reads/read_path_test.cpp keyspace/reads/read_queue_test.cpp keyspace/reads/read_server_test.cpp
-          state/recovery/directory_upgrade_test.cpp state/recovery/entry_fetcher_test.cpp state/recovery/entry_lender_test.cpp
-          state/recovery/offline_test.cpp state/recovery/snapshot_fetcher_test.cpp
+          state/recovery/directory_upgrade_test.cpp state/recovery/peer_fetcher_test.cpp state/recovery/entry_lender_test.cpp
+          state/recovery/offline_test.cpp state/snapshots/snapshot_transfer_test.cpp
           common/requests/admission_test.cpp common/requests/fair_queue_test.cpp common/requests/pending_table_test.cpp
           state/snapshots/snapshot_chunks_test.cpp state/snapshots/snapshot_pace_test.cpp raft/snapshots/snapshot_service_test.cpp
           state/snapshots/state_builder_test.cpp state/snapshots/witness_test.cpp
@@ -24,4 +24,4 @@ quorumd_test(node
   TIMEOUT 300)
 set_source_files_properties(state/recovery/directory_upgrade_test.cpp PROPERTIES
   COMPILE_DEFINITIONS "QUORUMD_FIXTURES=\"${PROJECT_SOURCE_DIR}/tests/cluster/fixtures\"")
-quorumd_test(node/hotstuff SOURCES hotstuff/chain_log_test.cpp hotstuff/member_rules_test.cpp hotstuff/report_board_test.cpp USES quorumd_node_hotstuff quorumd_chartered_store quorumd_memory_files)
+quorumd_test(node/hotstuff SOURCES hotstuff/chain_log_test.cpp hotstuff/digest_verifier_test.cpp hotstuff/member_rules_test.cpp hotstuff/report_board_test.cpp USES quorumd_node_hotstuff quorumd_chartered_store quorumd_memory_files)

@@ -26,6 +26,7 @@ class admission {
   explicit admission(bool witness)
       : witness_(witness) {}
 
+  [[nodiscard]] bool is_witness() const { return witness_; }
   [[nodiscard]] refusal objection_to(const write_request& r) const;
   [[nodiscard]] refusal objection_to(const read_request& r) const;
 

@@ -15,7 +15,7 @@ constexpr std::uint64_t doublings_max = 3;
 void installed_followers::installed(node_id id, log_index index) {
   follower& f = followers_[id];
   f.has = index;
-  f.target = context_.consensus.last_index();
+  f.target = context_.core.last_index();
   f.moved = context_.loop.now();
   f.sent_another = false;
 }
@@ -28,7 +28,7 @@ void installed_followers::sending(node_id id) {
 
 void installed_followers::maintain() {
   if (followers_.empty()) return;
-  const std::vector<consensus_view::follower> all = context_.consensus.followers();
+  const std::vector<raft::peer_progress> all = context_.core.progress();
   for (auto it = followers_.begin(); it != followers_.end();) {
     const auto p = std::find_if(all.begin(), all.end(), [id = it->first](const auto& peer) { return peer.id == id; });
     const bool gone = p == all.end() || over(it->second, *p);
@@ -36,14 +36,15 @@ void installed_followers::maintain() {
   }
 }
 
-bool installed_followers::over(follower& f, const consensus_view::follower& p) const {
+bool installed_followers::over(follower& f, const raft::peer_progress& p) const {
   const coro::time_point now = context_.loop.now();
   if (p.match > f.has) {
     f.has = p.match;
     f.moved = now;
   }
   // The log may begin after the newest snapshot, so the follower must be past that.
-  const bool follows = p.follows && p.match >= f.target && p.match >= taker_.newest();
+  const bool follows =
+      p.state == raft::peer_progress::state::replicate && p.match >= f.target && p.match >= taker_.newest();
   return follows || (!f.sent_another && now - f.moved > standstill_limit);
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/node/raft/snapshots/snapshot_context.hpp"
+#include "daemon/node/raft/raft_context.hpp"
 #include "daemon/node/raft/snapshots/snapshot_taker.hpp"
 
 #include <cstdint>
@@ -15,7 +15,7 @@ namespace quorumd::node {
 /// group's loop.
 class installed_followers {
  public:
-  installed_followers(snapshot_context& context, const snapshot_taker& taker)
+  installed_followers(const raft_context& context, const snapshot_taker& taker)
       : context_(context)
       , taker_(taker) {}
 
@@ -41,9 +41,9 @@ class installed_followers {
     bool sent_another = false;
     std::uint64_t in_vain = 0; ///< snapshots after which it needed another one
   };
-  [[nodiscard]] bool over(follower& f, const consensus_view::follower& p) const;
+  [[nodiscard]] bool over(follower& f, const raft::peer_progress& p) const;
 
-  snapshot_context& context_;
+  const raft_context& context_;
   const snapshot_taker& taker_;
   std::map<node_id, follower> followers_;
 };

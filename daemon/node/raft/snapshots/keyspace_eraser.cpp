@@ -50,7 +50,7 @@ storage::result<void> prepare_erasure(const snapshot_place& place, log_index thr
 } // namespace
 
 void keyspace_eraser::maintain() {
-  const applier* const list = context_.queues.find(kv::catalog_keyspace);
+  const applier* const list = context_.machine.queues().find(kv::catalog_keyspace);
   if (list == nullptr || running_ || context_.tasks.cancelled()) return;
   if (list->store().current() == seen_ || context_.loop.now() < next_look_) return;
   seen_ = list->store().current();
@@ -75,31 +75,31 @@ coro::task<void> keyspace_eraser::run(std::uint64_t changes) {
 }
 
 coro::task<storage::result<void>> keyspace_eraser::erase(std::uint64_t changes) {
-  auto look = [place = context_.place, changes] { return was_erased(place, changes); };
-  const bool is_done = co_await coro::run_on(context_.worker, context_.loop, std::move(look));
+  auto look = [place = context_.outside.snapshots, changes] { return was_erased(place, changes); };
+  const bool is_done = co_await context_.on_worker(std::move(look));
   if (is_done) co_return storage::result<void>();
 
   co_await context_.loop.timers().sleep_for(erasure_delay);
-  const log_index through = context_.queues.reached();
+  const log_index through = context_.machine.queues().reached();
   co_await context_.loop.timers().sleep_for(erasure_delay);
   co_await drop_from_log(through);
 
-  auto prepare = [place = context_.place, through, bytes = context_.wal.erasure_bytes()] {
+  auto prepare = [place = context_.outside.snapshots, through, bytes = context_.outside.wal.erasure_bytes()] {
     return prepare_erasure(place, through, bytes);
   };
-  const storage::result<void> prepared = co_await coro::run_on(context_.worker, context_.loop, std::move(prepare));
+  const storage::result<void> prepared = co_await context_.on_worker(std::move(prepare));
   if (!prepared) co_return prepared;
-  const std::uint64_t pass = context_.wal.erase_dropped();
-  while (!context_.wal.has_erased(pass)) co_await context_.loop.timers().sleep_for(erasure_poll);
+  const std::uint64_t pass = context_.outside.wal.erase_dropped();
+  while (!context_.outside.wal.has_erased(pass)) co_await context_.loop.timers().sleep_for(erasure_poll);
 
-  auto record = [place = context_.place, changes] { return record_erasure(place, changes); };
-  const storage::result<void> recorded = co_await coro::run_on(context_.worker, context_.loop, std::move(record));
+  auto record = [place = context_.outside.snapshots, changes] { return record_erasure(place, changes); };
+  const storage::result<void> recorded = co_await context_.on_worker(std::move(record));
   co_return recorded;
 }
 
 coro::task<void> keyspace_eraser::drop_from_log(log_index through) {
   const coro::time_point begun = context_.loop.now();
-  while (!context_.wal.has_dropped(context_.place.group, through)) {
+  while (!context_.outside.wal.has_dropped(context_.group(), through)) {
     taker_.drop_through(through);
     co_await context_.loop.timers().sleep_for(erasure_poll);
   }

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "coro/task.hpp"
-#include "daemon/node/raft/snapshots/snapshot_context.hpp"
+#include "daemon/node/raft/raft_context.hpp"
 #include "daemon/node/raft/snapshots/snapshot_taker.hpp"
 
 #include <cstdint>
@@ -14,7 +14,7 @@ namespace quorumd::node {
 /// deletion that came in a snapshot, or before a crash. Belongs to the group's loop.
 class keyspace_eraser {
  public:
-  keyspace_eraser(snapshot_context& context, snapshot_taker& taker)
+  keyspace_eraser(const raft_context& context, snapshot_taker& taker)
       : context_(context)
       , taker_(taker) {}
 
@@ -26,7 +26,7 @@ class keyspace_eraser {
   [[nodiscard]] coro::task<storage::result<void>> erase(std::uint64_t changes);
   [[nodiscard]] coro::task<void> drop_from_log(log_index through);
 
-  snapshot_context& context_;
+  const raft_context& context_;
   snapshot_taker& taker_;
   revision seen_;            ///< the catalog's, at the last look
   std::uint64_t erased_ = 0; ///< vanished changes

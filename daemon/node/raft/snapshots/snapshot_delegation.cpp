@@ -11,20 +11,20 @@ constexpr std::uint64_t near_entries = 10'000; // a follower that keeps up lags 
 } // namespace
 
 bool snapshot_delegation::knows_orders(node_id id) const {
-  const auto p = peers_.find(id);
-  return p != peers_.end() && p->second.up && !p->second.refused &&
+  const auto p = context_.peers.find(id);
+  return p != context_.peers.end() && p->second.up && !p->second.refused &&
          (p->second.features & wire::feature_delegated_snapshots) != 0;
 }
 
 /// The follower with the longest log, because its snapshot is probably the newest; 0: none.
 node_id snapshot_delegation::choose(node_id to) const {
-  if (context_.is_witness(to) || !knows_orders(to)) return {};
+  if (own_.is_witness(to) || !knows_orders(to)) return {};
   node_id best;
   log_index most;
-  for (const consensus_view::follower& p : context_.consensus.followers()) {
-    if (p.id == to || context_.is_witness(p.id) || !knows_orders(p.id)) continue;
-    if (!p.heard_from || !p.follows) continue;
-    if (p.match + near_entries < context_.consensus.last_index() || p.match <= most) continue;
+  for (const raft::peer_progress& p : context_.core.progress()) {
+    if (p.id == to || own_.is_witness(p.id) || !knows_orders(p.id)) continue;
+    if (!p.recently_active || p.state != raft::peer_progress::state::replicate) continue;
+    if (p.match + near_entries < context_.core.last_index() || p.match <= most) continue;
     best = p.id;
     most = p.match;
   }
@@ -33,22 +33,20 @@ node_id snapshot_delegation::choose(node_id to) const {
 
 void snapshot_delegation::start(node_id to, quorumd::term term) {
   if (orders_.contains(to)) return; // when it ends, the core asks again if necessary
-  if (own_.backs_off(to)) return context_.consensus.snapshot_sent(to, false, {}); // it asks again with a heartbeat
-  const node_id by = context_.transfers.delegate ? choose(to) : node_id();
+  if (own_.backs_off(to)) return context_.core.snapshot_sent(to, false, {}); // it asks again with a heartbeat
+  const node_id by = context_.options.transfers.delegate ? choose(to) : node_id();
   const auto failed = disappointed_.find(to);
   const bool again = failed != disappointed_.end() && failed->second == by;
   disappointed_.erase(to);
   if (!by || again) return own_.start(to, term);
-  const order o{.number = next_number_++,
-                .by = by,
-                .pinned = context_.consensus.first_index().prev(),
-                .heard = context_.loop.now()};
+  const order o{
+      .number = next_number_++, .by = by, .pinned = context_.core.first_index().prev(), .heard = context_.loop.now()};
   orders_.emplace(to, o);
   installed_.sending(to);
   context_.observer.snapshot_ordered(by, to, o.pinned);
-  context_.transport.send(
+  context_.outside.transport.send(
       by, wire::snapshot_order{
-              .group = context_.place.group, .term = term, .number = o.number, .to = to, .at_least = o.pinned});
+              .group = context_.group(), .term = term, .number = o.number, .to = to, .at_least = o.pinned});
 }
 
 void snapshot_delegation::take(node_id from, const wire::snapshot_report& report) {
@@ -75,7 +73,7 @@ void snapshot_delegation::end(node_id to, const std::string& why) {
   else
     disappointed_[to] = o.by;
   context_.observer.snapshot_order_ended(o.by, to, why);
-  context_.consensus.snapshot_sent(to, why.empty(), {});
+  context_.core.snapshot_sent(to, why.empty(), {});
   context_.wake.set();
 }
 

@@ -1,12 +1,10 @@
 #pragma once
 
-#include "daemon/node/common/members/peer_map.hpp"
+#include "daemon/node/raft/raft_context.hpp"
 #include "daemon/node/raft/snapshots/installed_followers.hpp"
-#include "daemon/node/raft/snapshots/snapshot_context.hpp"
 #include "daemon/node/raft/snapshots/snapshot_sender.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -17,10 +15,8 @@ namespace quorumd::node {
 /// leader nothing. If no follower can, or one has failed, the leader sends its own. Belongs to the group's loop.
 class snapshot_delegation {
  public:
-  snapshot_delegation(snapshot_context& context, const peer_map& peers, snapshot_sender& own,
-                      installed_followers& installed)
+  snapshot_delegation(const raft_context& context, snapshot_sender& own, installed_followers& installed)
       : context_(context)
-      , peers_(peers)
       , own_(own)
       , installed_(installed) {}
 
@@ -46,8 +42,7 @@ class snapshot_delegation {
   [[nodiscard]] bool knows_orders(node_id id) const;
   void end(node_id to, const std::string& why);
 
-  snapshot_context& context_;
-  const peer_map& peers_;
+  const raft_context& context_;
   snapshot_sender& own_;
   installed_followers& installed_;
   std::map<node_id, order> orders_;         ///< by the member that needs the snapshot

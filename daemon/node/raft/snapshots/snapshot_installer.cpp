@@ -2,11 +2,11 @@
 
 #include "consensus/types/invariant.hpp"
 #include "consensus/types/little_endian.hpp"
-#include "daemon/node/state/snapshots/snapshot_chunks.hpp"
 
 #include <algorithm>
 #include <span>
 #include <utility>
+#include <vector>
 
 namespace quorumd::node {
 namespace {
@@ -57,7 +57,7 @@ coro::task<void> snapshot_installer::run() {
       co_await receive(std::move(next));
       life_.reset();
     }
-    if (stock_ && (!transfer_ || !stock_for_)) co_await free_stock();
+    if (!transfer_ || !stock_for_) stock_.reset();
   }
 }
 
@@ -67,33 +67,34 @@ coro::task<void> snapshot_installer::receive(arrived a) {
     credit(a.from, c.transfer, c.total_bytes, wire::snapshot_status::done, {});
     co_return;
   }
-  if (!transfer_ || transfer_->from != a.from || transfer_->number != c.transfer || transfer_->mark != c.mark) {
+  if (!transfer_ || transfer_->from != a.from || transfer_->number != c.transfer || transfer_->file->mark() != c.mark) {
     auto begun = co_await begin(a.from, c);
     if (!begun) {
       refuse(a.from, c.transfer, begun.error());
       co_return;
     }
   }
-  storage::snapshot_receiver& receiver = *transfer_->receiver; // only this coroutine ends the transfer
-  life_->offset = receiver.received();
+  snapshot_transfer& file = *transfer_->file; // only this coroutine ends the transfer
+  life_->offset = file.received();
   storage::result<void> went_well;
-  if (c.known_bytes != 0 && c.offset <= receiver.received()) {
+  if (c.known_bytes != 0 && c.offset <= file.received()) {
     went_well = co_await copy_known(c);
-  } else if (c.offset <= receiver.received()) {
-    auto write = [&receiver, &unpacker = transfer_->unpacker, &c] { return write_chunk(receiver, unpacker, c); };
+  } else if (c.offset <= file.received()) {
+    auto write = [&file, &c] { return file.write(c); };
     const coro::time_point begun = context_.loop.now();
-    went_well = co_await coro::run_on(context_.worker, context_.loop, std::move(write));
-    co_await context_.pace.after_piece(c.file_bytes(), context_.loop.now() - begun);
+    went_well = co_await context_.on_worker(std::move(write));
+    co_await pace_.after_piece(c.file_bytes(), context_.loop.now() - begun);
   }
-  if (went_well && !receiver.complete()) {
-    credit(a.from, c.transfer, receiver.received(), wire::snapshot_status::more, {});
+  if (went_well && !file.complete()) {
+    credit(a.from, c.transfer, file.received(), wire::snapshot_status::more, {});
     co_return;
   }
   if (went_well) {
-    if (stock_) co_await free_stock();
+    stock_.reset();
     life_->offset = c.total_bytes;
     went_well = co_await finish(c.term, c.leader ? c.leader : a.from);
   }
+  transfer_.reset();
   if (went_well) {
     distrusts_ = false;
     credit(a.from, c.transfer, c.total_bytes, wire::snapshot_status::done, {});
@@ -102,39 +103,37 @@ coro::task<void> snapshot_installer::receive(arrived a) {
   // Otherwise the file stays: the next sender need not send again what arrived.
   if (went_well.error().code != storage::error_code::stopped) {
     distrusts_ = true;
-    co_await abandon();
+    unfinished_ = log_index();
   }
-  transfer_.reset();
   refuse(a.from, c.transfer, went_well.error());
 }
 
 coro::task<storage::result<void>> snapshot_installer::begin(node_id from, wire::snapshot_chunk c) {
   // Neither of these replaces the current transfer.
-  if (c.term < context_.consensus.current_term()) co_return outdated(context_.place.directory);
+  if (c.term < context_.core.hard().term) co_return outdated(context_.outside.snapshots.directory);
   if (c.offset != 0)
-    co_return storage::error(storage::error_code::stopped, context_.place.directory, "the transfer was given up");
+    co_return storage::error(storage::error_code::stopped, context_.outside.snapshots.directory,
+                             "the transfer was given up");
   transfer_.reset();
   unfinished_ = c.mark.index;
   // An open file keeps its room after its removal, so do without old blocks on a full volume.
   const bool offers =
-      !distrusts_ && context_.wal.accepting_puts() && knows(context_.peers, from, wire::feature_known_blocks);
+      !distrusts_ && context_.outside.wal.accepting_puts() && knows(context_.peers, from, wire::feature_known_blocks);
   stock_for_ = offers ? from : node_id();
-  auto create = [this, &c, offers] {
-    const snapshot_place& place = context_.place;
-    stock_.reset();
+  stock_.reset();
+  const snapshot_place& place = context_.outside.snapshots;
+  const auto file = context_.leftovers().shared(std::make_unique<snapshot_transfer>(place, c.mark, c.total_bytes));
+  std::unique_ptr<storage::block_stock> stock;
+  auto open = [&] {
     if (offers) // before the rest of another transfer is removed
-      if (auto stock = storage::block_stock::open(place.files, place.directory, place.group, c.mark.index))
-        stock_ = std::move(*stock);
-    return storage::snapshot_receiver::create(place.files, place.directory, place.cluster, place.group, c.mark.index,
-                                              c.mark.term, c.total_bytes);
+      if (auto found = storage::block_stock::open(place.files, place.directory, place.group, c.mark.index))
+        stock = std::move(*found);
+    return file->open();
   };
-  auto receiver = co_await coro::run_on(context_.worker, context_.loop, std::move(create));
-  if (!receiver) co_return receiver.error();
-  transfer_ = transfer{.from = from,
-                       .number = c.transfer,
-                       .mark = c.mark,
-                       .receiver = context_.leftovers().shared(std::move(*receiver)),
-                       .unpacker = {}};
+  auto opened = co_await context_.on_worker(std::move(open));
+  if (stock) stock_ = context_.leftovers().shared(std::move(stock));
+  if (!opened) co_return opened;
+  transfer_ = transfer{.from = from, .number = c.transfer, .file = file};
   if (stock_) co_await offer_stock();
   co_return storage::result<void>();
 }
@@ -143,9 +142,9 @@ coro::task<storage::result<void>> snapshot_installer::begin(node_id from, wire::
 coro::task<void> snapshot_installer::offer_stock() {
   for (bool more = true; more;) {
     auto find = [this] { return stock_->find_on(storage::block_looks); };
-    auto found = co_await coro::run_on(context_.worker, context_.loop, std::move(find));
+    auto found = co_await context_.on_worker(std::move(find));
     if (!found) { // the whole snapshot is sent
-      co_await free_stock();
+      stock_.reset();
       co_return;
     }
     more = *found;
@@ -154,124 +153,80 @@ coro::task<void> snapshot_installer::offer_stock() {
   for (std::size_t i = 0; i < heads.size(); i += wire::snapshot_known_max) {
     const auto begin = heads.begin() + static_cast<std::ptrdiff_t>(i);
     const std::size_t n = std::min(wire::snapshot_known_max, heads.size() - i);
-    context_.transport.send(transfer_->from,
-                            wire::snapshot_known{.group = context_.place.group,
-                                                 .transfer = transfer_->number,
-                                                 .blocks = {begin, begin + static_cast<std::ptrdiff_t>(n)}});
+    context_.outside.transport.send(transfer_->from,
+                                    wire::snapshot_known{.group = context_.group(),
+                                                         .transfer = transfer_->number,
+                                                         .blocks = {begin, begin + static_cast<std::ptrdiff_t>(n)}});
   }
-}
-
-/// Closes the old files on the worker, because closing a removed file takes time.
-coro::task<void> snapshot_installer::free_stock() {
-  auto close = [this] {
-    stock_.reset();
-    block_ = {};
-    return true;
-  };
-  co_await coro::run_on(context_.worker, context_.loop, std::move(close));
 }
 
 /// Copies blocks that the sender left out from this node's other snapshots, one in each job.
 coro::task<storage::result<void>> snapshot_installer::copy_known(const wire::snapshot_chunk& c) {
-  storage::snapshot_receiver& receiver = *transfer_->receiver; // only the caller ends the transfer
+  snapshot_transfer& file = *transfer_->file; // only the caller ends the transfer
   std::uint64_t at = c.offset;
   for (std::span<const std::byte> heads = c.bytes.bytes; !heads.empty();
        heads = heads.subspan(sizeof(storage::block_head))) {
     const auto head = load_le<storage::block_head>(heads.data());
-    auto copy = [this, &receiver, head, at]() -> storage::result<void> {
-      if (!stock_) return storage::error(storage::error_code::corrupt, {}, "blocks are left out that were not named");
-      auto read = stock_->read(head, block_);
-      return read ? receiver.write(at, block_) : read;
+    auto copy = [this, &file, head, at]() -> storage::result<void> {
+      if (stock_) return file.write(at, *stock_, head);
+      return file.fail({storage::error_code::corrupt, {}, "blocks are left out that were not named"});
     };
     const coro::time_point begun = context_.loop.now();
-    auto copied = co_await coro::run_on(context_.worker, context_.loop, std::move(copy));
+    auto copied = co_await context_.on_worker(std::move(copy));
     if (!copied) co_return copied;
     const std::uint64_t bytes = storage::bytes_of_block(head);
     at += bytes;
-    life_->offset = receiver.received();
-    co_await context_.pace.after_piece(bytes, context_.loop.now() - begun);
+    life_->offset = file.received();
+    co_await pace_.after_piece(bytes, context_.loop.now() - begun);
   }
   if (at == c.offset + c.known_bytes) co_return storage::result<void>();
-  co_return storage::error(storage::error_code::corrupt, {}, "blocks of another length are left out than was said");
+  auto fail = [&file]() -> storage::result<void> {
+    return file.fail({storage::error_code::corrupt, {}, "blocks of another length are left out than was said"});
+  };
+  co_return co_await context_.on_worker(std::move(fail));
 }
 
+/// Hands the snapshot to the core, unless the log catches up meanwhile.
 coro::task<storage::result<void>> snapshot_installer::finish(quorumd::term term, node_id leader) {
-  transfer& t = *transfer_; // only the caller ends it
-  auto seal = [&t] { return t.receiver->seal(); };
-  auto sealed = co_await coro::run_on(context_.worker, context_.loop, std::move(seal));
-  if (!sealed) co_return sealed.error();
-  const std::shared_ptr<storage::snapshot_reader> reader = context_.leftovers().shared(std::move(*sealed));
-  if (reader->info().mark != t.mark)
-    co_return storage::error(storage::error_code::foreign, reader->path(), "it is not the snapshot that was announced");
-  auto builder = std::make_unique<state_builder>(kv::restoration(), context_.store);
-  auto built = co_await build(term, *reader, *builder);
-  if (!built || passed(t.mark)) {
-    auto free = [&builder] {
-      builder.reset();
-      return true;
-    };
-    co_await coro::run_on(context_.worker, context_.loop, std::move(free));
-    co_return built;
-  }
-
-  auto publish = [&t, &reader, &builder]() -> storage::result<applier::state> {
-    auto state = builder->finish();
-    builder.reset();
-    if (!state) return state;
-    auto published = t.receiver->publish(*reader);
-    if (!published) return published.error();
-    return state;
-  };
-  auto state = co_await coro::run_on(context_.worker, context_.loop, std::move(publish));
-  if (!state) co_return passed(t.mark) ? storage::result<void>() : state.error();
-  if (passed(t.mark)) { // the log has caught up meanwhile
-    context_.leftovers().discard(std::make_shared<applier::state>(std::move(*state)));
-    co_return storage::result<void>();
-  }
-  unfinished_ = log_index();
-  prepared_ = prepared_state{.mark = t.mark, .state = std::move(*state)};
-  context_.consensus.snapshot_received(leader, term, t.mark);
-  context_.wake.set();
-  transfer_.reset();
-  co_return storage::result<void>();
-}
-
-/// Reads the whole file, unless the log catches up meanwhile.
-coro::task<storage::result<void>> snapshot_installer::build(quorumd::term term, storage::snapshot_reader& reader,
-                                                            state_builder& builder) {
+  snapshot_transfer& file = *transfer_->file; // only the caller ends the transfer
+  auto seal = [&file] { return file.seal(); };
+  auto sealed = co_await context_.on_worker(std::move(seal));
+  if (!sealed) co_return sealed;
+  const auto verifier = context_.leftovers().shared(std::make_unique<checksum_verifier>(context_.options.store));
   for (;;) {
-    auto slice = [&reader, &builder, bytes = context_.transfers.slice_bytes] { return builder.read_on(reader, bytes); };
-    auto more = co_await coro::run_on(context_.worker, context_.loop, std::move(slice));
+    auto verify = [&] { return file.verify_on(*verifier, context_.options.transfers.slice_bytes); };
+    auto more = co_await context_.on_worker(std::move(verify));
     if (!more) co_return more.error();
-    if (!*more || passed(reader.info().mark)) co_return storage::result<void>();
-    if (term < context_.consensus.current_term()) co_return outdated(reader.path()); // the core would not take it
+    if (passed(file.mark())) co_return storage::result<void>();
+    if (!*more) break;
+    if (term < context_.core.hard().term)
+      co_return outdated(context_.outside.snapshots.directory); // the core refuses it
   }
-}
-
-coro::task<void> snapshot_installer::abandon() {
-  const std::shared_ptr<storage::snapshot_receiver> receiver = std::move(transfer_->receiver);
-  auto remove = [&receiver] {
-    receiver->abandon();
-    return true;
-  };
-  transfer_.reset();
+  auto publish = [&file] { return file.publish(); };
+  auto published = co_await context_.on_worker(std::move(publish));
+  if (passed(file.mark())) co_return storage::result<void>();
+  if (!published) co_return published;
   unfinished_ = log_index();
-  co_await coro::run_on(context_.worker, context_.loop, std::move(remove));
+  prepared_ = prepared_state{.mark = file.mark(), .state = verifier->take_state()};
+  context_.core.step(leader, raft::install_snapshot{.term = term, .mark = file.mark()});
+  context_.wake.set();
+  co_return storage::result<void>();
 }
 
 /// Removes snapshots and unfinished transfers that the log has passed. A file that cannot be removed now goes with the
 /// next snapshot, or at the next start.
 coro::task<void> snapshot_installer::remove_useless() {
-  if (transfer_ && passed(transfer_->mark)) transfer_.reset();
+  if (transfer_ && passed(transfer_->file->mark())) transfer_.reset();
   const log_index below = std::exchange(installed_, log_index());
-  auto remove = [place = context_.place, below, commit = context_.consensus.commit()]() -> storage::result<log_index> {
+  auto remove = [place = context_.outside.snapshots, below,
+                 commit = context_.core.commit()]() -> storage::result<log_index> {
     if (below) {
       auto removed = storage::remove_snapshots_below(place.files, place.directory, place.group, below);
       if (!removed) return removed.error();
     }
     return storage::remove_received(place.files, place.directory, place.group, commit);
   };
-  auto left = co_await coro::run_on(context_.worker, context_.loop, std::move(remove));
+  auto left = co_await context_.on_worker(std::move(remove));
   unfinished_ = left ? *left : log_index();
   if (!left) context_.observer.snapshot_failed("an old snapshot stays: " + left.error().message());
 }
@@ -281,11 +236,17 @@ void snapshot_installer::installed(log_index index) {
   came_.set();
 }
 
-applier::state snapshot_installer::take_prepared(const snapshot_mark& mark) {
+void snapshot_installer::install(std::uint64_t write_number, const snapshot_mark& mark) {
   QUORUMD_INVARIANT(prepared_ && prepared_->mark == mark, "the core installs only the snapshot that was received");
-  applier::state s = std::move(prepared_->state);
-  prepared_.reset();
-  return s;
+  prepared_->write_number = write_number;
+  installing_.push_back(*std::exchange(prepared_, std::nullopt));
+}
+
+std::optional<applier::state> snapshot_installer::take_installed(std::uint64_t persisted_number) {
+  if (installing_.empty() || installing_.front().write_number > persisted_number) return std::nullopt;
+  applier::state received = std::move(installing_.front().state);
+  installing_.pop_front();
+  return received;
 }
 
 void snapshot_installer::drop_unwanted() {
@@ -295,7 +256,7 @@ void snapshot_installer::drop_unwanted() {
 }
 
 void snapshot_installer::refuse(node_id from, std::uint64_t number, const storage::error& e) {
-  if (e.code == storage::error_code::no_space) context_.wal.report_no_space(e);
+  if (e.code == storage::error_code::no_space) context_.outside.wal.report_no_space(e);
   const std::string why = "receiving from " + context_.state.members().roster().name_of(from) + ": " + e.message();
   // This version can never catch up.
   if (e.code == storage::error_code::version) context_.fatal.fatal(coro::fatal_cause::version, why);
@@ -305,11 +266,10 @@ void snapshot_installer::refuse(node_id from, std::uint64_t number, const storag
 
 void snapshot_installer::credit(node_id to, std::uint64_t number, std::uint64_t offset, wire::snapshot_status status,
                                 std::string text) {
-  context_.transport.send(to, wire::snapshot_credit{.group = context_.place.group,
-                                                    .transfer = number,
-                                                    .offset = offset,
-                                                    .status = status,
-                                                    .text = std::move(text)});
+  context_.outside.transport.send(
+      to,
+      wire::snapshot_credit{
+          .group = context_.group(), .transfer = number, .offset = offset, .status = status, .text = std::move(text)});
 }
 
 } // namespace quorumd::node

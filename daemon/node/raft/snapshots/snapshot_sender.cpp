@@ -17,13 +17,13 @@ constexpr coro::duration refusal_pause_least = std::chrono::milliseconds(100);
 constexpr coro::duration refusal_pause_most = std::chrono::seconds(10);
 } // namespace
 
-snapshot_sender::snapshot_sender(snapshot_context& context, snapshot_taker& taker, installed_followers& installed,
-                                 coro::task_group& tasks)
+snapshot_sender::snapshot_sender(const raft_context& context, const std::vector<node_id>& witnesses,
+                                 snapshot_taker& taker, installed_followers& installed)
     : context_(context)
     , taker_(taker)
     , installed_(installed)
-    , tasks_(tasks) {
-  const snapshot_transfer_options& o = context.transfers;
+    , witnesses_(witnesses) {
+  const snapshot_transfer_options& o = context.options.transfers;
   QUORUMD_INVARIANT(o.chunk_bytes != 0 && o.chunk_bytes <= wire::snapshot_chunk_bytes_max && o.window_bytes != 0 &&
                         o.window_bytes <= o.chunk_bytes * snapshot_window_chunks_max,
                     "a receiver has room for the chunks of a window");
@@ -38,15 +38,15 @@ void snapshot_sender::start(node_id to, quorumd::term term) {
 }
 
 void snapshot_sender::start(node_id leader, const wire::snapshot_order& o) {
-  if (tasks_.cancelled()) return; // this node stops: the leader hears that when the stream ends
+  if (context_.tasks.cancelled()) return; // this node stops: the leader hears that when the stream ends
   const bool busy = transfers_.contains(o.to);
-  const bool leads = o.term == context_.consensus.current_term() && leader == context_.consensus.leader();
-  if (!busy && leads && !context_.witness) {
+  const bool leads = o.term == context_.core.hard().term && leader == context_.core.soft().leader;
+  if (!busy && leads && !context_.options.raft.witness) {
     begin(o.to, o.term, leader, o.number, o.at_least);
     return;
   }
-  context_.transport.send(
-      leader, wire::snapshot_report{.group = context_.place.group,
+  context_.outside.transport.send(
+      leader, wire::snapshot_report{.group = context_.group(),
                                     .number = o.number,
                                     .status = wire::report_status::failed,
                                     .text = busy ? "it sends it one already" : "it does not know this leader"});
@@ -61,21 +61,21 @@ std::shared_ptr<snapshot_sender::transfer> snapshot_sender::begin(node_id to, qu
   t->awaited = !leader;
   t->order = order;
   t->at_least = at_least;
-  t->pinned = context_.consensus.first_index().prev();
+  t->pinned = context_.core.first_index().prev();
   transfers_.emplace(to, t);
   installed_.sending(to);
-  tasks_.spawn(send(to, t)); // runs until it first waits, which may be its end
+  context_.tasks.spawn(send(to, t)); // runs until it first waits, which may be its end
   return t;
 }
 
 void snapshot_sender::report(const transfer& t, wire::report_status status, std::string text) {
-  context_.transport.send(
-      t.leader, wire::snapshot_report{
-                    .group = context_.place.group, .number = t.order, .status = status, .text = std::move(text)});
+  context_.outside.transport.send(
+      t.leader,
+      wire::snapshot_report{.group = context_.group(), .number = t.order, .status = status, .text = std::move(text)});
 }
 
 void snapshot_sender::offer(node_id to, quorumd::term term, log_index at_least) {
-  if (tasks_.cancelled()) return;
+  if (context_.tasks.cancelled()) return;
   const auto there = transfers_.find(to);
   const std::shared_ptr<transfer> t = there == transfers_.end() ? begin(to, term) : there->second;
   if (t->mark.index == log_index()) t->at_least = std::max(t->at_least, at_least);
@@ -91,7 +91,7 @@ coro::task<void> snapshot_sender::send(node_id to, std::shared_ptr<transfer> t) 
   if (t->refused && !t->failed) note_refusal(to, context_.loop.now() - began);
   if (success && !t->leader) installed_.installed(to, t->mark.index);
   if (t->leader) report(*t, success ? wire::report_status::done : wire::report_status::failed, t->why);
-  if (t->awaited) context_.consensus.snapshot_sent(to, success, t->mark.index);
+  if (t->awaited) context_.core.snapshot_sent(to, success, t->mark.index);
   context_.observer.snapshot_send_ended(to, t->mark.index, success ? "" : t->why);
   context_.wake.set();
 }
@@ -110,7 +110,7 @@ bool snapshot_sender::backs_off(node_id from) const {
 
 coro::task<void> snapshot_sender::send_file(node_id to, transfer& t) {
   if (t.failed) co_return;
-  if (!context_.corrupt.empty()) {
+  if (!context_.admitted.corrupt().empty()) {
     fail(t, "this node's state differs from that of the other members");
     co_return;
   }
@@ -127,13 +127,13 @@ coro::task<void> snapshot_sender::send_file(node_id to, transfer& t) {
 }
 
 coro::task<snapshot_sender::open_reader> snapshot_sender::open(node_id to, transfer& t) {
-  auto open = [place = context_.place, witness = context_.is_witness(to)] {
+  auto open = [place = context_.outside.snapshots, witness = is_witness(to)] {
     if (witness) return open_for_witness(place);
     return storage::open_newest_snapshot(place.files, place.directory, place.group);
   };
-  auto opened = co_await coro::run_on(context_.worker, context_.loop, std::move(open));
+  auto opened = co_await context_.on_worker(std::move(open));
   t.renewals = renewals_;
-  if (!opened && opened.error().code == storage::error_code::not_found && !context_.consensus.first_index().prev()) {
+  if (!opened && opened.error().code == storage::error_code::not_found && !context_.core.first_index().prev()) {
     demand_newer(t, "this node has not taken one yet");
     co_return nullptr;
   }
@@ -144,8 +144,8 @@ coro::task<snapshot_sender::open_reader> snapshot_sender::open(node_id to, trans
   open_reader reader = context_.leftovers().shared(std::move(*opened)); // the file may be removed meanwhile
   t.mark = reader->info().mark;
   t.total = reader->bytes();
-  if (t.mark.index < context_.consensus.first_index().prev()) {
-    found_damaged(t, storage::error(storage::error_code::corrupt, context_.place.directory,
+  if (t.mark.index < context_.core.first_index().prev()) {
+    found_damaged(t, storage::error(storage::error_code::corrupt, context_.outside.snapshots.directory,
                                     "the snapshot before the log's beginning is damaged or gone"));
     co_return nullptr;
   }
@@ -172,25 +172,25 @@ coro::task<void> snapshot_sender::wait_for_newer(transfer& t) {
 coro::task<void> snapshot_sender::send_chunks(node_id to, transfer& t, storage::snapshot_reader& reader) {
   std::uint64_t& offset = t.sent;
   std::optional<wire::chunk_packer> packer; // a new stream to the member ends this transfer
-  if (context_.transfers.pack && knows(context_.peers, to, wire::feature_packed_chunks)) packer.emplace();
+  if (context_.options.transfers.pack && knows(context_.peers, to, wire::feature_packed_chunks)) packer.emplace();
   known_blocks known(reader.blocks());
   std::deque<std::uint64_t> under_way; // the ends of the chunks
   while (!t.ended()) {
     offset = std::max(offset, t.credited); // the receiver may have a part from an earlier transfer
     while (!under_way.empty() && under_way.front() <= t.credited) under_way.pop_front();
-    if (offset >= t.total || offset - t.credited >= context_.transfers.window_bytes ||
+    if (offset >= t.total || offset - t.credited >= context_.options.transfers.window_bytes ||
         under_way.size() == snapshot_window_chunks_max) {
       if (!t.waits_since) t.waits_since = context_.loop.now();
       co_await t.changed.wait();
       continue;
     }
     t.waits_since.reset();
-    auto read = [&reader, &packer, &known, offset, at_most = context_.transfers.chunk_bytes,
+    auto read = [&reader, &packer, &known, offset, at_most = context_.options.transfers.chunk_bytes,
                  heads = std::exchange(t.known, {})] {
       known.add(heads);
       return read_part(reader, offset, at_most, packer, known);
     };
-    auto next = co_await coro::run_on(context_.worker, context_.loop, std::move(read));
+    auto next = co_await context_.on_worker(std::move(read));
     if (!next) {
       found_damaged(t, next.error());
       break;
@@ -198,19 +198,20 @@ coro::task<void> snapshot_sender::send_chunks(node_id to, transfer& t, storage::
     if (next->file_bytes == 0) continue;
     const std::uint64_t at = std::exchange(offset, offset + next->file_bytes);
     under_way.push_back(offset);
-    (next->known ? context_.sent.known_bytes : context_.sent.file_bytes) += next->file_bytes;
-    if (!next->known) context_.sent.wire_bytes += next->bytes.bytes.size();
-    context_.transport.send(to, wire::snapshot_chunk{.group = context_.place.group,
-                                                     .term = t.term,
-                                                     .leader = t.leader,
-                                                     .mark = t.mark,
-                                                     .transfer = t.number,
-                                                     .offset = at,
-                                                     .total_bytes = t.total,
-                                                     .last = offset == t.total,
-                                                     .bytes = std::move(next->bytes),
-                                                     .packed_of = next->packed ? next->file_bytes : 0,
-                                                     .known_bytes = next->known ? next->file_bytes : 0});
+    snapshot_traffic& sent = context_.stages.metrics().snapshots_sent;
+    (next->known ? sent.known_bytes : sent.file_bytes) += next->file_bytes;
+    if (!next->known) sent.wire_bytes += next->bytes.bytes.size();
+    context_.outside.transport.send(to, wire::snapshot_chunk{.group = context_.group(),
+                                                             .term = t.term,
+                                                             .leader = t.leader,
+                                                             .mark = t.mark,
+                                                             .transfer = t.number,
+                                                             .offset = at,
+                                                             .total_bytes = t.total,
+                                                             .last = offset == t.total,
+                                                             .bytes = std::move(next->bytes),
+                                                             .packed_of = next->packed ? next->file_bytes : 0,
+                                                             .known_bytes = next->known ? next->file_bytes : 0});
   }
   t.waits_since.reset();
 }
@@ -218,14 +219,18 @@ coro::task<void> snapshot_sender::send_chunks(node_id to, transfer& t, storage::
 /// Checks this node's own file, a slice in each job, because others need the worker, too.
 coro::task<void> snapshot_sender::check_own(transfer& t, storage::snapshot_reader& reader) {
   for (bool more = true; more && !t.failed;) {
-    auto check = [&reader, bytes = context_.transfers.slice_bytes] { return reader.check_on(bytes); };
-    auto checked = co_await coro::run_on(context_.worker, context_.loop, std::move(check));
+    auto check = [&reader, bytes = context_.options.transfers.slice_bytes] { return reader.check_on(bytes); };
+    auto checked = co_await context_.on_worker(std::move(check));
     if (!checked) found_damaged(t, checked.error());
     more = checked && *checked;
   }
 }
 
 void snapshot_sender::take(node_id from, const wire::snapshot_credit& credit) {
+  if (credit.status == wire::snapshot_status::wanted) {
+    if (context_.leads()) offer(from, context_.soft.term, log_index(credit.offset));
+    return;
+  }
   const auto found = transfers_.find(from);
   if (found == transfers_.end() || found->second->number != credit.transfer) return;
   transfer& t = *found->second;

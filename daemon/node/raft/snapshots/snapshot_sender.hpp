@@ -2,11 +2,11 @@
 
 #include "coro/event.hpp"
 #include "coro/task.hpp"
-#include "coro/task_group.hpp"
+#include "daemon/node/raft/raft_context.hpp"
 #include "daemon/node/raft/snapshots/installed_followers.hpp"
-#include "daemon/node/raft/snapshots/snapshot_context.hpp"
 #include "daemon/node/raft/snapshots/snapshot_taker.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -22,21 +22,19 @@ namespace quorumd::node {
 /// group's loop.
 class snapshot_sender {
  public:
-  snapshot_sender(snapshot_context& context, snapshot_taker& taker, installed_followers& installed,
-                  coro::task_group& tasks);
+  snapshot_sender(const raft_context& context, const std::vector<node_id>& witnesses, snapshot_taker& taker,
+                  installed_followers& installed);
 
   /// The member needs a snapshot from this leader of that term.
   void start(node_id to, quorumd::term term);
   /// The leader orders this follower to send its snapshot, and hears how that ends.
   void start(node_id leader, const wire::snapshot_order& o);
-  /// A member that cannot start asks for a snapshot up to that index. If there is none, one is taken, and the member
-  /// asks again.
-  void offer(node_id to, quorumd::term term, log_index at_least);
   void take(node_id from, const wire::snapshot_credit& credit);
   void take(node_id from, wire::snapshot_known known);
   void peer_lost(node_id peer);
   /// Whether the member has refused a snapshot so recently that the next one must wait. A full disk refuses every one.
   [[nodiscard]] bool backs_off(node_id from) const;
+  [[nodiscard]] bool is_witness(node_id id) const { return std::ranges::count(witnesses_, id) != 0; }
   /// Ends all transfers.
   void stop_all(const std::string& why);
   /// Gives up transfers whose receivers are silent; called a few times a second.
@@ -81,6 +79,9 @@ class snapshot_sender {
   /// The transfer may have ended when this returns.
   std::shared_ptr<transfer> begin(node_id to, quorumd::term term, node_id leader = {}, std::uint64_t order = 0,
                                   log_index at_least = {});
+  /// A member that cannot start asks for a snapshot up to that index. If there is none, one is taken, and the member
+  /// asks again.
+  void offer(node_id to, quorumd::term term, log_index at_least);
   void report(const transfer& t, wire::report_status status, std::string text = {});
   [[nodiscard]] coro::task<void> send(node_id to, std::shared_ptr<transfer> t);
   // References: the caller awaits in the same statement.
@@ -94,10 +95,10 @@ class snapshot_sender {
   void found_damaged(transfer& t, const storage::error& e);
   void fail(transfer& t, std::string why);
 
-  snapshot_context& context_;
+  const raft_context& context_;
   snapshot_taker& taker_;
   installed_followers& installed_;
-  coro::task_group& tasks_;
+  const std::vector<node_id>& witnesses_;
   std::map<node_id, std::shared_ptr<transfer>> transfers_;
   std::map<node_id, back_off> back_offs_; ///< until the member takes a snapshot, or its stream ends
   std::uint64_t next_number_ = 1;

@@ -5,65 +5,32 @@
 
 namespace quorumd::node {
 
-snapshot_service::snapshot_service(const snapshot_policy& policy, const snapshot_surroundings& s)
-    : pace_(
-          s.loop, [this] { return !context_.wal.accepting_puts() || taker_.overdue(); }, policy.rate)
-    , context_{s, pace_}
-    , taker_(policy, context_, *this)
-    , installed_(context_, taker_)
-    , sender_(context_, taker_, installed_, s.tasks)
-    , delegation_(context_, s.peers, sender_, installed_)
-    , installer_(context_)
-    , eraser_(context_, taker_)
-    , copies_({.place = s.place,
-               .loop = s.loop,
-               .worker = s.worker,
-               .tasks = s.tasks,
-               .wake = s.wake,
-               .state = s.queues,
-               .corrupt = s.corrupt,
-               .pace = pace_,
-               .sent = s.sent,
-               .observer = s.observer,
-               .witness = s.witness,
-               .take_one = [this] {
-                 taker_.take_now();
-                 return taker_.last_failure();
-               }}) {}
+snapshot_service::snapshot_service(const raft_context& c, const std::vector<node_id>& witnesses)
+    : context_(c)
+    , taker_(c, *this)
+    , installed_(c, taker_)
+    , sender_(c, witnesses, taker_, installed_)
+    , delegation_(c, sender_, installed_)
+    , installer_(c, taker_.pace())
+    , eraser_(c, taker_)
+    , copies_(c, c.outside.snapshots, c.outside.snapshot_worker, c.machine.queues(), taker_.pace(), taker_) {}
 
 void snapshot_service::start() {
   context_.tasks.spawn(taker_.run());
   context_.tasks.spawn(installer_.run());
 }
 
-void snapshot_service::install(std::uint64_t write_number, const snapshot_mark& mark) {
-  installing_.push_back({write_number, installer_.take_prepared(mark)});
-}
-
-std::optional<applier::state> snapshot_service::take_installed(std::uint64_t persisted_number) {
-  if (installing_.empty() || installing_.front().write_number > persisted_number) return std::nullopt;
-  applier::state received = std::move(installing_.front().state);
-  installing_.pop_front();
-  return received;
-}
-
 void snapshot_service::replace(applier::state received) {
   taker_.forget(received.store->applied());
-  context_.tasks.spawn(disposal::free(&context_.loop, &context_.worker,
-                                      std::make_shared<applier::state>(context_.queues.replace(std::move(received)))));
+  context_.tasks.spawn(
+      disposal::free(&context_.loop, &context_.outside.snapshot_worker,
+                     std::make_shared<applier::state>(context_.machine.queues().replace(std::move(received)))));
 }
 
 void snapshot_service::replaced() {
   sender_.renewed();
   installer_.installed(context_.state.applied());
   context_.observer.snapshot_installed(context_.state.applied());
-}
-
-void snapshot_service::take(node_id from, const wire::snapshot_credit& m, term leads_in) {
-  if (m.status != wire::snapshot_status::wanted)
-    sender_.take(from, m);
-  else if (leads_in)
-    sender_.offer(from, leads_in, log_index(m.offset));
 }
 
 void snapshot_service::peer_began(node_id peer) {

@@ -11,18 +11,18 @@ constexpr auto stuck_limit = std::chrono::seconds(1);
 } // namespace
 
 void snapshot_taker::applied() {
-  if (taking_ || too_early() || !context_.corrupt.empty()) return;
-  const log_index applied = context_.queues.reached();
+  if (taking_ || too_early() || !context_.admitted.corrupt().empty()) return;
+  const log_index applied = context_.machine.queues().reached();
   if (applied <= last_taken_) return;
   // At once while there is room, because the next entries may use it.
-  const bool fits_now = found_no_room_ != 0 && context_.queues.stored_bytes() < found_no_room_ / 2;
+  const bool fits_now = found_no_room_ != 0 && context_.machine.queues().stored_bytes() < found_no_room_ / 2;
   const bool many = applied - last_taken_ >= policy_.every_entries - earlier(policy_.every_entries);
   if (fits_now || (many && has_logged(bytes_for_state()))) due_.set();
 }
 
 void snapshot_taker::maintain() {
-  const bool full = !context_.wal.accepting_puts();
-  const bool stuck = context_.wal.waits_for_room();
+  const bool full = !context_.outside.wal.accepting_puts();
+  const bool stuck = context_.outside.wal.waits_for_room();
   if (!stuck || !waits_for_log_)
     stuck_since_.reset();
   else if (!stuck_since_)
@@ -34,15 +34,16 @@ void snapshot_taker::maintain() {
   if (taking_) return;
   const bool released = kept_for_transfers_ && !holders_.pinned({});
   if ((full || released) && newest_.index && keep_from() > shortened_to_) shorten_log();
-  if (stuck || too_early() || !context_.corrupt.empty()) return;
+  if (stuck || too_early() || !context_.admitted.corrupt().empty()) return;
   // If none was taken since the start, the log may still hold entries that the recovered snapshot covers.
-  const bool trails = !newest_.index && context_.consensus.first_index() <= last_taken_;
-  const bool worth = context_.queues.reached() > last_taken_ || (full && trails);
+  const bool trails = !newest_.index && context_.core.first_index() <= last_taken_;
+  const bool worth = context_.machine.queues().reached() > last_taken_ || (full && trails);
   if (worth && (full || has_logged(interval_bytes()))) due_.set();
 }
 
-bool snapshot_taker::overdue() const {
-  return taking_ && context_.wal.logged_since(context_.place.group, last_taken_) > 3 * interval_bytes();
+bool snapshot_taker::is_urgent() const {
+  if (!context_.outside.wal.accepting_puts()) return true;
+  return taking_ && context_.outside.wal.logged_since(context_.group(), last_taken_) > 3 * interval_bytes();
 }
 
 std::uint64_t snapshot_taker::interval_bytes() const {
@@ -50,12 +51,12 @@ std::uint64_t snapshot_taker::interval_bytes() const {
 }
 
 std::uint64_t snapshot_taker::bytes_for_state() const {
-  const std::uint64_t state = context_.queues.stored_bytes();
+  const std::uint64_t state = context_.machine.queues().stored_bytes();
   return state > policy_.large_state_bytes ? state / 3 : 0;
 }
 
 bool snapshot_taker::has_logged(std::uint64_t bytes) const {
-  return context_.wal.logged_since(context_.place.group, last_taken_) >= bytes - earlier(bytes);
+  return context_.outside.wal.logged_since(context_.group(), last_taken_) >= bytes - earlier(bytes);
 }
 
 std::uint64_t snapshot_taker::earlier(std::uint64_t whole) const {
@@ -68,34 +69,34 @@ std::uint64_t snapshot_taker::earlier(std::uint64_t whole) const {
 /// The first entry that has to be kept. While the volume is full, no entry that the newest snapshot covers is kept.
 log_index snapshot_taker::keep_from() const {
   const log_index after = newest_.index.next();
-  if (!context_.wal.accepting_puts()) return after;
-  const group_id group = context_.place.group;
+  if (!context_.outside.wal.accepting_puts()) return after;
+  const group_id group = context_.group();
   const log_index by_entries = after - std::min(policy_.trailing_entries, newest_.index.value());
-  const std::uint64_t since = context_.wal.logged_since(group, newest_.index);
-  log_index from = std::min(
-      after,
-      std::max({by_entries, context_.wal.first_within(group, policy_.trailing_bytes + since), unwanted_.next()}));
-  const log_index floor = context_.wal.first_within(group, holders_.intervals() * interval_bytes()).prev();
+  const std::uint64_t since = context_.outside.wal.logged_since(group, newest_.index);
+  log_index from =
+      std::min(after, std::max({by_entries, context_.outside.wal.first_within(group, policy_.trailing_bytes + since),
+                                unwanted_.next()}));
+  const log_index floor = context_.outside.wal.first_within(group, holders_.intervals() * interval_bytes()).prev();
   if (const std::optional<log_index> pinned = holders_.pinned(floor)) from = std::min(from, pinned->next());
   return from;
 }
 
 void snapshot_taker::shorten_log() {
   const log_index from = keep_from();
-  context_.wal.truncate_prefix(context_.place.group, newest_, from);
-  context_.consensus.compacted(newest_, from);
+  context_.outside.wal.truncate_prefix(context_.group(), newest_, from);
+  context_.core.compacted(newest_, from);
   shortened_to_ = from;
   kept_for_transfers_ = holders_.pinned({}).has_value();
 }
 
 void snapshot_taker::take_now() {
-  if (taking_ || too_early() || !context_.queues.reached() || !context_.corrupt.empty()) return;
+  if (taking_ || too_early() || !context_.machine.queues().reached() || !context_.admitted.corrupt().empty()) return;
   due_.set();
 }
 
 void snapshot_taker::drop_through(log_index index) {
   unwanted_ = index;
-  if (taking_ || !context_.corrupt.empty() || context_.wal.waits_for_room()) return;
+  if (taking_ || !context_.admitted.corrupt().empty() || context_.outside.wal.waits_for_room()) return;
   if (newest_.index < index)
     take_now();
   else if (keep_from() > shortened_to_)
@@ -123,7 +124,7 @@ coro::task<void> snapshot_taker::run() {
   for (;;) {
     co_await due_.wait();
     due_.consume(); // it may have been set twice
-    if (!context_.corrupt.empty()) continue;
+    if (!context_.admitted.corrupt().empty()) continue;
     taking_ = true;
     forgotten_ = hopeless_ = false;
     given_up_.clear();
@@ -139,57 +140,55 @@ coro::task<void> snapshot_taker::run() {
     found_no_room_ = 0;
     last_failure_.clear();
     if (given_up_.empty()) shorten_log(); // otherwise the state turned out to be corrupt meanwhile
-    if (!context_.wal.accepting_puts()) not_before_ = context_.loop.now() + policy_.retry_after;
+    if (!context_.outside.wal.accepting_puts()) not_before_ = context_.loop.now() + policy_.retry_after;
     context_.observer.snapshot_taken(mark_.index, taken->bytes);
     holders_.renewed();
-    auto remove = [place = context_.place, keep = mark_.index] {
+    auto remove = [place = context_.outside.snapshots, keep = mark_.index] {
       return storage::remove_snapshots_below(place.files, place.directory, place.group, keep);
     };
-    auto removed = co_await coro::run_on(context_.worker, context_.loop, std::move(remove));
+    auto removed = co_await context_.on_worker(std::move(remove));
     if (!removed) context_.observer.snapshot_failed("an old snapshot stays: " + removed.error().message());
     applied(); // the next one may be due already
   }
 }
 
 coro::task<storage::result<storage::snapshot_file>> snapshot_taker::take() {
-  const log_index at = context_.queues.reached();
-  mark_ = context_.consensus.mark_at(at);
-  blocks_.emplace(context_.queues, [this] { ready_.set(); });
+  const log_index at = context_.machine.queues().reached();
+  mark_ = {.index = at, .term = context_.core.term_at(at), .members = context_.core.members_at(at)};
+  blocks_.emplace(context_.machine.queues(), ready_);
 
-  const storage::snapshot_info info{.cluster = context_.place.cluster,
-                                    .group = context_.place.group,
+  const storage::snapshot_info info{.cluster = context_.outside.snapshots.cluster,
+                                    .group = context_.group(),
                                     .mark = mark_,
                                     .created_unix_ms = context_.loop.timers().the_clock().calendar_ms()};
-  auto create = [place = context_.place, info] {
+  auto create = [place = context_.outside.snapshots, info] {
     return storage::snapshot_writer::create(place.files, place.directory, info);
   };
-  auto writer = co_await coro::run_on(context_.worker, context_.loop, std::move(create));
+  auto writer = co_await context_.on_worker(std::move(create));
   if (!writer) {
     blocks_.reset();
     co_return writer.error();
   }
   auto written = co_await write_blocks(**writer);
   blocks_.reset();
-  while (written && !forgotten_ && !hopeless_ && given_up_.empty() &&
-         context_.consensus.persisted_index() < mark_.index) {
+  while (written && !forgotten_ && !hopeless_ && given_up_.empty() && context_.core.persisted_index() < mark_.index) {
     waits_for_log_ = true;
     co_await persisted_.wait();
     waits_for_log_ = false;
   }
-  const bool publish =
-      written && !forgotten_ && given_up_.empty() && context_.consensus.persisted_index() >= mark_.index;
+  const bool publish = written && !forgotten_ && given_up_.empty() && context_.core.persisted_index() >= mark_.index;
   const storage::error why_not =
-      given_up_.empty()
-          ? storage::error(storage::error_code::no_space, context_.place.directory,
-                           "given up: the log needs its disk space")
-          : storage::error(storage::error_code::corrupt, context_.place.directory, "given up: " + given_up_);
+      given_up_.empty() ? storage::error(storage::error_code::no_space, context_.outside.snapshots.directory,
+                                         "given up: the log needs its disk space")
+                        : storage::error(storage::error_code::corrupt, context_.outside.snapshots.directory,
+                                         "given up: " + given_up_);
   // The worker publishes or removes the file.
   auto finish = [w = std::move(*writer), publish, why_not]() mutable -> storage::result<storage::snapshot_file> {
     if (publish) return w->finish();
     w.reset();
     return why_not;
   };
-  auto finished = co_await coro::run_on(context_.worker, context_.loop, std::move(finish));
+  auto finished = co_await context_.on_worker(std::move(finish));
   if (!written) co_return written.error();
   co_return finished;
 }
@@ -202,7 +201,7 @@ coro::task<storage::result<void>> snapshot_taker::write_blocks(storage::snapshot
     }
     const coro::time_point slice_begun = context_.loop.now();
     blocks_->next(block_, policy_.slice_bytes);
-    context_.slices.record(context_.loop.now() - slice_begun);
+    context_.stages.metrics().snapshot_slice.record(context_.loop.now() - slice_begun);
     context_.loop.worked(blocks_->visits());
     if (block_.bytes().empty()) { // all visited keys are newer than the snapshot
       co_await context_.loop.yield();
@@ -210,9 +209,9 @@ coro::task<storage::result<void>> snapshot_taker::write_blocks(storage::snapshot
     }
     auto append = [&writer, block = block_.bytes()] { return writer.append(block); };
     const coro::time_point begun = context_.loop.now();
-    auto appended = co_await coro::run_on(context_.worker, context_.loop, std::move(append));
+    auto appended = co_await context_.on_worker(std::move(append));
     if (!appended) co_return appended.error();
-    co_await context_.pace.after_piece(block_.bytes().size(), context_.loop.now() - begun);
+    co_await pace_.after_piece(block_.bytes().size(), context_.loop.now() - begun);
   }
   co_return storage::result<void>();
 }
@@ -220,16 +219,17 @@ coro::task<storage::result<void>> snapshot_taker::write_blocks(storage::snapshot
 /// Whether the members are unknown yet, or the last one failed a moment ago. If the state has shrunk to half since,
 /// there may be room now.
 bool snapshot_taker::too_early() const {
-  if (!context_.consensus.knows_members_at(context_.queues.reached())) return true;
-  return context_.loop.now() < not_before_ && context_.queues.stored_bytes() >= found_no_room_ / 2;
+  // A node that joined knows the members only from that index on.
+  if (context_.machine.queues().reached() < context_.options.raft.joined_at) return true;
+  return context_.loop.now() < not_before_ && context_.machine.queues().stored_bytes() >= found_no_room_ / 2;
 }
 
 void snapshot_taker::failed(const storage::error& e) {
   not_before_ = context_.loop.now() + policy_.retry_after;
-  found_no_room_ = e.code == storage::error_code::no_space ? context_.queues.stored_bytes() : 0;
+  found_no_room_ = e.code == storage::error_code::no_space ? context_.machine.queues().stored_bytes() : 0;
   last_failure_ = e.message();
   context_.observer.snapshot_failed(last_failure_);
-  if (e.code == storage::error_code::no_space) context_.wal.report_no_space(e);
+  if (e.code == storage::error_code::no_space) context_.outside.wal.report_no_space(e);
 }
 
 } // namespace quorumd::node

@@ -2,7 +2,8 @@
 
 #include "coro/event.hpp"
 #include "coro/task.hpp"
-#include "daemon/node/raft/snapshots/snapshot_context.hpp"
+#include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/state/snapshots/snapshot_pace.hpp"
 #include "daemon/node/state/snapshots/state_writer.hpp"
 
 #include <cstdint>
@@ -11,24 +12,6 @@
 #include <string>
 
 namespace quorumd::node {
-
-/// When a snapshot is due: after so many bytes of log or so many entries, whichever comes first, and when the volume is
-/// full. A large state also waits until the log has a third of its size. Otherwise the cost of snapshots for each write
-/// would grow with the state.
-struct snapshot_policy {
-  std::uint64_t every_bytes = std::uint64_t{256} * 1024 * 1024; ///< several times that is kept during transfers
-  std::uint64_t every_entries = 1'000'000;
-  std::uint64_t large_state_bytes = std::uint64_t{256} * 1024 * 1024;
-  std::uint64_t trailing_entries = 10'000; ///< kept in the log for followers that were briefly absent
-  std::uint64_t trailing_bytes = std::uint64_t{64} * 1024 * 1024; ///< likewise, on the disk
-  std::size_t slice_bytes = std::size_t{256} * 1024;              ///< taken from the store at a time
-  std::uint64_t rate = 0; ///< bytes a second for writing or receiving one; 0: as the disk allows
-  /// A different number for each member, so that they take snapshots at different times: up to a quarter of the
-  /// interval earlier. 0: never earlier.
-  std::uint64_t stagger = 0;
-  /// Until the next try after a failure.
-  coro::duration retry_after = std::chrono::seconds(5);
-};
 
 /// The transfers of snapshots, for whose sake the log is kept longer.
 class snapshot_holders {
@@ -45,12 +28,13 @@ class snapshot_holders {
 /// Takes snapshots of the state machine while it continues to change: a cursor yields bounded slices of a pinned
 /// revision, and a worker writes them. A snapshot is published only when everything up to its index is durable in the
 /// local log. Then the log may begin later. Belongs to the group's loop.
-class snapshot_taker {
+class snapshot_taker final : public snapshot_producer {
  public:
-  snapshot_taker(snapshot_policy policy, snapshot_context& context, snapshot_holders& holders)
-      : policy_(policy)
+  snapshot_taker(const raft_context& context, snapshot_holders& holders)
+      : policy_(context.options.snapshots)
       , context_(context)
       , holders_(holders)
+      , pace_(context.loop, *this, policy_.rate)
       , due_(context.loop)
       , persisted_(context.loop)
       , ready_(context.loop)
@@ -59,8 +43,14 @@ class snapshot_taker {
   /// Endless: takes a snapshot whenever one is due. Cancelled to end.
   [[nodiscard]] coro::task<void> run();
 
-  /// Whether a snapshot is taking so long that the log has grown by three intervals.
-  [[nodiscard]] bool overdue() const;
+  /// Whether the volume is full, or a snapshot is taking so long that the log has grown by three intervals.
+  [[nodiscard]] bool is_urgent() const override;
+  std::string take_backup() override {
+    take_now();
+    return last_failure_;
+  }
+  /// For everything that the group's snapshots write.
+  [[nodiscard]] snapshot_pace& pace() { return pace_; }
   /// The state machine has applied more.
   void applied();
   /// Looks at the size of the log and at the free space; called a few times a second.
@@ -98,8 +88,9 @@ class snapshot_taker {
   [[nodiscard]] bool too_early() const;
 
   const snapshot_policy policy_;
-  snapshot_context& context_;
+  const raft_context& context_;
   snapshot_holders& holders_;
+  snapshot_pace pace_;
   coro::event due_;
   coro::event persisted_;
   coro::event ready_;                  ///< a further keyspace has reached the snapshot's index

@@ -10,7 +10,7 @@
 
 namespace quorumd::node {
 
-/// Sends entries of this node's log to members that start, and whose own copies are damaged (entry_fetcher). Belongs to
+/// Sends entries of this node's log to members that start, and whose own copies are damaged (peer_fetcher). Belongs to
 /// the group's loop.
 class entry_lender {
  public:

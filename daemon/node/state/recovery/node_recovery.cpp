@@ -41,7 +41,7 @@ raft::initial_state initial_of(const storage::wal& log, group_id group,
 
 } // namespace
 
-storage::result<recovered_node> node_recovery::run(const recovery_progress& progress, const recovery_repair& repair) {
+storage::result<recovered_node> node_recovery::run(const recovery_progress& progress, peer_repair* repair) {
   out_.self = configured();
   if (auto opened = open_directory(); !opened) return opened.error();
   auto initial = recover_data(progress, repair);
@@ -149,16 +149,12 @@ storage::result<void> node_recovery::check_beginning() const {
 
 /// Tries again with a snapshot of the other members. Without others, the error is `why`.
 node_recovery::start node_recovery::recover_with_snapshot(storage::error why, const recovery_progress& progress,
-                                                          const recovery_repair& repair) {
-  const auto others = repair.snapshot ? reaching_others(progress.log) : std::nullopt;
+                                                          peer_repair* repair) {
+  const auto others = repair != nullptr ? reaching_others(progress.log) : std::nullopt;
   if (!others) return why;
   for (const auto& [group, index] : damaged_) {
-    const wanted_snapshot wanted{.directory = out_.directory->snapshot_directory(),
-                                 .cluster = out_.self.cluster,
-                                 .group = group,
-                                 .at_least = index,
-                                 .transport = *others};
-    const storage::result<void> repaired = repair.snapshot(wanted, why.message());
+    const snapshot_place place{seams_.files, out_.directory->snapshot_directory(), out_.self.cluster, group};
+    const storage::result<void> repaired = repair->repair_snapshot(place, index, *others, why.message());
     if (repaired) continue;
     why.detail += ". The other members could not repair it: " + repaired.error().message();
     return why;
@@ -185,16 +181,14 @@ node_recovery::reaching_others(const storage::recovery_progress& progress) const
   return o;
 }
 
-storage::entry_repair node_recovery::repair_with(const recovery_repair& repair,
-                                                 const storage::recovery_progress& progress) {
-  if (!repair.entries) return {};
-  return [this, &repair, &progress](std::span<const storage::lost_entry> lost,
-                                    const storage::error& why) -> storage::result<void> {
+storage::entry_repair node_recovery::repair_with(peer_repair* repair, const storage::recovery_progress& progress) {
+  if (repair == nullptr) return {};
+  return [this, repair, &progress](std::span<const storage::lost_entry> lost,
+                                   const storage::error& why) -> storage::result<void> {
     const auto others = reaching_others(progress);
     if (!others)
       return storage::error(storage::error_code::not_found, {}, "there is no other member, so this is the only copy");
-    const wanted_entries wanted{.lost = {lost.begin(), lost.end()}, .transport = *others};
-    storage::result<void> restored = repair.entries(wanted, why.message());
+    storage::result<void> restored = repair->repair_entries(lost, *others, why.message());
     if (!restored && restored.error().code == storage::error_code::not_found)
       for (const storage::lost_entry& l : lost)
         damaged_[l.header.group] = std::max(damaged_[l.header.group], l.header.index);
@@ -202,7 +196,7 @@ storage::entry_repair node_recovery::repair_with(const recovery_repair& repair,
   };
 }
 
-node_recovery::start node_recovery::recover_data(const recovery_progress& progress, const recovery_repair& repair) {
+node_recovery::start node_recovery::recover_data(const recovery_progress& progress, peer_repair* repair) {
   const std::string place = out_.directory->snapshot_directory();
   if (auto cleaned = storage::remove_unfinished_snapshots(seams_.files, place); !cleaned) return cleaned.error();
   auto groups = storage::snapshot_groups(seams_.files, place);

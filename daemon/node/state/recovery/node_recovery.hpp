@@ -3,22 +3,22 @@
 #include "consensus/raft/core.hpp"
 #include "consensus/storage/data_directory.hpp"
 #include "consensus/storage/file.hpp"
+#include "consensus/storage/snapshot_file.hpp"
 #include "consensus/storage/wal.hpp"
 #include "coro/entropy.hpp"
 #include "daemon/kv/store.hpp"
 #include "daemon/node/common/members/node_observer.hpp"
 #include "daemon/node/common/members/roster.hpp"
 #include "daemon/node/state/applier.hpp"
-#include "daemon/node/state/recovery/entry_fetcher.hpp"
-#include "daemon/node/state/recovery/snapshot_fetcher.hpp"
+#include "daemon/node/state/snapshots/snapshot_place.hpp"
 #include "wire/transport.hpp"
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -31,9 +31,17 @@ struct recovery_progress {
 };
 
 /// Gets from the other members what a recovery cannot do without; `why` says what is damaged.
-struct recovery_repair {
-  std::function<storage::result<void>(const wanted_snapshot& wanted, const std::string& why)> snapshot;
-  std::function<storage::result<void>(const wanted_entries& wanted, const std::string& why)> entries;
+class peer_repair {
+ public:
+  virtual ~peer_repair() = default;
+  /// Publishes a snapshot that reaches the index.
+  [[nodiscard]] virtual storage::result<void> repair_snapshot(const snapshot_place& place, log_index at_least,
+                                                              const wire::transport_options& others,
+                                                              const std::string& why) = 0;
+  /// Restores the entries on the disk. `not_found` if no member has one of them.
+  [[nodiscard]] virtual storage::result<void> repair_entries(std::span<const storage::lost_entry> lost,
+                                                             const wire::transport_options& others,
+                                                             const std::string& why) = 0;
 };
 
 struct recovery_options {
@@ -84,8 +92,8 @@ class node_recovery {
       : options_(std::move(o))
       , seams_(s) {}
 
-  /// Once. An error says what is wrong with which file, and what to do.
-  [[nodiscard]] storage::result<recovered_node> run(const recovery_progress& progress, const recovery_repair& repair);
+  /// Once. `repair` may be null. An error says what is wrong with which file, and what to do.
+  [[nodiscard]] storage::result<recovered_node> run(const recovery_progress& progress, peer_repair* repair);
 
  private:
   using start = storage::result<raft::initial_state>;
@@ -94,9 +102,8 @@ class node_recovery {
   [[nodiscard]] storage::identity expected_identity() const;
   [[nodiscard]] storage::result<void> settle_members(raft::initial_state& recovered);
   [[nodiscard]] storage::result<void> check_beginning() const;
-  [[nodiscard]] start recover_data(const recovery_progress& progress, const recovery_repair& repair);
-  [[nodiscard]] start recover_with_snapshot(storage::error why, const recovery_progress& progress,
-                                            const recovery_repair& repair);
+  [[nodiscard]] start recover_data(const recovery_progress& progress, peer_repair* repair);
+  [[nodiscard]] start recover_with_snapshot(storage::error why, const recovery_progress& progress, peer_repair* repair);
   [[nodiscard]] storage::result<std::optional<storage::group_snapshot>>
   recover_snapshot(group_id group, applier::state& into, const storage::recovery_progress& progress);
   [[nodiscard]] start recover_log(const std::vector<storage::group_snapshot>& snapshots,
@@ -104,8 +111,7 @@ class node_recovery {
   [[nodiscard]] storage::result<void> settle_further();
   [[nodiscard]] std::optional<wire::transport_options>
   reaching_others(const storage::recovery_progress& progress) const;
-  [[nodiscard]] storage::entry_repair repair_with(const recovery_repair& repair,
-                                                  const storage::recovery_progress& progress);
+  [[nodiscard]] storage::entry_repair repair_with(peer_repair* repair, const storage::recovery_progress& progress);
 
   const recovery_options options_;
   const seams seams_;

@@ -223,11 +223,9 @@ result<built_state> build(storage::file_system& files, const std::string& path, 
   return built_state{std::move(*state), std::move(contents)};
 }
 
-using group_visitor = std::function<result<void>(const storage::snapshot_reader&, applier::state&)>;
-
 /// Builds the other groups of a backup, one at a time.
 result<void> each_further(storage::file_system& files, const std::string& path, kv::restoration how,
-                          const storage::snapshot_progress& progress, const group_visitor& visit) {
+                          const storage::snapshot_progress& progress, const auto& visit) {
   if (has_etcd_format(files, path)) return {};
   if (auto all = check_all_groups(files, path); !all) return all;
   const auto parts = storage::open_backup(files, path);

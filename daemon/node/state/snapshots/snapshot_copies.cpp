@@ -17,36 +17,36 @@ snapshot_answer refused(wire::request_errc why, std::string text) {
   return {.error = why, .text = std::move(text), .reply = {}};
 }
 
-struct opened_copy {
+} // namespace
+
+struct snapshot_copies::opened_copy {
   log_index index; ///< 0: no snapshot is ready
   bool needs_another = false;
   std::unique_ptr<storage::snapshot_reader> file{};
   std::unique_ptr<etcd_files::etcd_export> converted{};
 };
 
-coro::task<storage::result<opened_copy>> open_copy(const snapshot_copies::seams* s, snapshot_checks* checks,
-                                                   log_index wanted, snapshot_copies::format f, kv::keyspace_id of) {
-  auto checked = co_await checks->open(wanted);
+coro::task<storage::result<snapshot_copies::opened_copy>> snapshot_copies::open_copy(log_index wanted, format f,
+                                                                                     kv::keyspace_id of) {
+  auto checked = co_await checks_.open(wanted);
   if (!checked) co_return checked.error();
   if (!checked->whole) co_return opened_copy{.index = {}, .needs_another = checked->needs_another};
   const log_index index = checked->whole->info().mark.index;
-  if (f == snapshot_copies::format::own) co_return opened_copy{.index = index, .file = std::move(checked->whole)};
-  auto job = [place = s->place, file = std::move(checked->whole), of]() mutable {
+  if (f == format::own) co_return opened_copy{.index = index, .file = std::move(checked->whole)};
+  auto job = [place = place_, file = std::move(checked->whole), of]() mutable {
     return etcd_files::etcd_export::begin(std::move(file), place.files, storage::join(place.directory, "sorting"), of);
   };
-  auto begun = co_await coro::run_on(s->worker, s->loop, std::move(job));
+  auto begun = co_await coro::run_on(leftovers_.worker, context_.loop, std::move(job));
   if (!begun) co_return begun.error();
-  if (const membership& m = s->state.find({})->members(); of)
+  if (const membership& m = state_.find({})->members(); of)
     for (const std::uint64_t hash : directory_hashes(m, m.roster().members.voters)) (*begun)->add_directory(hash);
   co_return opened_copy{.index = index, .converted = std::move(*begun)};
 }
 
-} // namespace
-
 void snapshot_copies::ask(const client::snapshot_request& r, receiver done, format f, kv::keyspace_id of) {
   const std::uint64_t ticket = ++tickets_;
-  if (seams_.witness) return done(refused(wire::request_errc::refused, witness_refusal));
-  if (!seams_.corrupt.empty())
+  if (context_.admitted.is_witness()) return done(refused(wire::request_errc::refused, witness_refusal));
+  if (!context_.admitted.corrupt().empty())
     return done(refused(wire::request_errc::corrupt, "this node's state differs from that of the other members: "
                                                      "ask another"));
   if (r.handle != 0) {
@@ -63,18 +63,18 @@ void snapshot_copies::ask(const client::snapshot_request& r, receiver done, form
     if (std::exchange(found->second.busy, true))
       return done(refused(wire::request_errc::overloaded, "one piece of a snapshot is read at a time"));
     waiting_.emplace(ticket, std::move(done));
-    seams_.tasks.spawn(f == format::own ? read(ticket, r.handle, r.offset) : convert(ticket, r.handle));
+    context_.tasks.spawn(f == format::own ? read(ticket, r.handle, r.offset) : convert(ticket, r.handle));
     return;
   }
   if (!has_place(of))
     return done(refused(wire::request_errc::overloaded, "so many clients copy a snapshot of this node already: try "
                                                         "again later, or ask another"));
-  const log_index wanted = r.at_least ? r.at_least : seams_.state.reached();
-  if (!wanted || wanted > seams_.state.reached())
+  const log_index wanted = r.at_least ? r.at_least : state_.reached();
+  if (!wanted || wanted > state_.reached())
     return done(refused(wire::request_errc::no_quorum, "the node has not applied what the snapshot is to hold"));
   opening_.insert(of);
   waiting_.emplace(ticket, std::move(done));
-  seams_.tasks.spawn(open(ticket, wanted, f, of));
+  context_.tasks.spawn(open(ticket, wanted, f, of));
 }
 
 /// Makes a place. A snapshot that was copied to its end is kept only in case the client asks for the last piece again.
@@ -91,23 +91,23 @@ bool snapshot_copies::has_place(kv::keyspace_id of) {
 }
 
 coro::task<void> snapshot_copies::open(std::uint64_t ticket, log_index wanted, format f, kv::keyspace_id of) {
-  auto opened = co_await open_copy(&seams_, &checks_, wanted, f, of);
+  auto opened = co_await open_copy(wanted, f, of);
   opening_.erase(opening_.find(of));
   if (!opened) co_return answer(ticket, refused(wire::request_errc::refused, opened.error().message()));
   if (!opened->index) {
     snapshot_answer later;
     later.reply.index = wanted;
-    if (opened->needs_another) later.reply.note = seams_.take_one();
+    if (opened->needs_another) later.reply.note = producer_.take_backup();
     answer(ticket, later);
     co_return;
   }
   const std::uint64_t handle =
-      kv::hash_of(std::array{ticket, static_cast<std::uint64_t>(seams_.loop.now().time_since_epoch().count())}) | 1;
+      kv::hash_of(std::array{ticket, static_cast<std::uint64_t>(context_.loop.now().time_since_epoch().count())}) | 1;
   copy& c = copies_[handle];
   c.of = of;
   if (opened->file) c.file = leftovers_.shared(std::move(opened->file));
   if (opened->converted) c.converted = leftovers_.shared(std::move(opened->converted));
-  c.asked = seams_.loop.now();
+  c.asked = context_.loop.now();
   snapshot_answer a;
   a.reply = {.handle = handle, .index = opened->index, .total = c.file ? c.file->bytes() : 0, .bytes = {}, .note = {}};
   answer(ticket, a);
@@ -117,8 +117,8 @@ coro::task<void> snapshot_copies::read(std::uint64_t ticket, std::uint64_t handl
   const std::shared_ptr<storage::snapshot_reader> file = copies_.at(handle).file;
   std::vector<std::byte> piece(std::min<std::uint64_t>(client::snapshot_piece_max, file->bytes()));
   auto job = [file, offset, into = std::span(piece)] { return file->read_raw(offset, into); };
-  const coro::time_point begun = seams_.loop.now();
-  auto got = co_await coro::run_on(seams_.worker, seams_.loop, std::move(job));
+  const coro::time_point begun = context_.loop.now();
+  auto got = co_await coro::run_on(leftovers_.worker, context_.loop, std::move(job));
   snapshot_answer a;
   if (got) {
     a.reply = {.handle = handle,
@@ -126,7 +126,7 @@ coro::task<void> snapshot_copies::read(std::uint64_t ticket, std::uint64_t handl
                .total = file->bytes(),
                .bytes = {reinterpret_cast<const char*>(piece.data()), *got},
                .note = {}};
-    co_await seams_.pace.after_piece(*got, seams_.loop.now() - begun);
+    co_await pace_.after_piece(*got, context_.loop.now() - begun);
   } else {
     a = refused(wire::request_errc::internal, got.error().message());
   }
@@ -137,12 +137,12 @@ coro::task<void> snapshot_copies::read(std::uint64_t ticket, std::uint64_t handl
 coro::task<void> snapshot_copies::convert(std::uint64_t ticket, std::uint64_t handle) {
   const std::shared_ptr<etcd_files::etcd_export> from = copies_.at(handle).converted;
   auto job = [e = from.get()] { return e->next(); };
-  const coro::time_point begun = seams_.loop.now();
-  const auto piece = co_await coro::run_on(seams_.worker, seams_.loop, std::move(job));
+  const coro::time_point begun = context_.loop.now();
+  const auto piece = co_await coro::run_on(leftovers_.worker, context_.loop, std::move(job));
   snapshot_answer a;
   if (piece) {
     a.reply = {.handle = handle, .index = {}, .total = from->bytes(), .bytes = *piece, .note = {}};
-    co_await seams_.pace.after_piece(piece->size(), seams_.loop.now() - begun);
+    co_await pace_.after_piece(piece->size(), context_.loop.now() - begun);
   } else {
     a = refused(wire::request_errc::internal, piece.error().message());
   }
@@ -155,9 +155,10 @@ void snapshot_copies::end_piece(std::uint64_t handle, bool good, bool last) {
   if (found == copies_.end()) return;
   copy& c = found->second;
   c.busy = false;
-  c.asked = seams_.loop.now();
+  c.asked = context_.loop.now();
   c.ended |= last;
-  if (last && !c.of) seams_.sent.copied_unix_ms = seams_.loop.timers().the_clock().calendar_ms();
+  if (last && !c.of)
+    context_.stages.metrics().snapshots_sent.copied_unix_ms = context_.loop.timers().the_clock().calendar_ms();
   if (!good || (last && c.converted)) copies_.erase(found);
 }
 
@@ -167,11 +168,11 @@ void snapshot_copies::answer(std::uint64_t ticket, const snapshot_answer& a) {
   const receiver done = std::move(found->second);
   waiting_.erase(found);
   done(a);
-  seams_.wake.set(); // answers leave at the end of a turn
+  context_.wake.set(); // answers leave at the end of a turn
 }
 
 void snapshot_copies::maintain() {
-  const coro::time_point now = seams_.loop.now();
+  const coro::time_point now = context_.loop.now();
   checks_.drop_before(now - idle_max);
   std::erase_if(copies_, [&](const auto& c) { return !c.second.busy && now - c.second.asked > idle_max; });
 }

@@ -1,18 +1,15 @@
 #pragma once
 
 #include "consensus/storage/snapshot_file.hpp"
-#include "coro/event.hpp"
 #include "coro/task.hpp"
-#include "coro/task_group.hpp"
-#include "daemon/node/common/measuring/group_metrics.hpp"
 #include "daemon/node/common/members/cluster_view.hpp"
+#include "daemon/node/common/turn_context.hpp"
 #include "daemon/node/state/apply_queues.hpp"
 #include "daemon/node/state/snapshots/snapshot_checks.hpp"
 #include "daemon/node/state/snapshots/snapshot_pace.hpp"
 #include "daemon/protocol/protocol.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -31,26 +28,15 @@ class snapshot_copies {
  public:
   using receiver = snapshot_receiver;
 
-  struct seams {
-    snapshot_place place;
-    coro::loop& loop;
-    coro::worker& worker;
-    coro::task_group& tasks;
-    coro::event& wake;
-    const apply_queues& state;
-    const std::string& corrupt; ///< why this node's state is corrupt; empty if it is not
-    snapshot_pace& pace;
-    snapshot_traffic& sent;
-    node::observer& observer;
-    bool witness = false;
-    /// Begins a snapshot of the present state, unless one is under way. Returns why the last one failed, if it did.
-    std::function<std::string()> take_one;
-  };
-
-  explicit snapshot_copies(seams s)
-      : seams_(std::move(s))
-      , leftovers_{seams_.loop, seams_.worker, seams_.tasks}
-      , checks_(seams_.place, leftovers_, seams_.observer) {}
+  snapshot_copies(const turn_context& c, const snapshot_place& place, coro::worker& worker, const apply_queues& state,
+                  snapshot_pace& pace, snapshot_producer& producer)
+      : context_(c)
+      , place_(place)
+      , state_(state)
+      , pace_(pace)
+      , producer_(producer)
+      , leftovers_{c.loop, worker, c.tasks}
+      , checks_(place, leftovers_, c.observer) {}
 
   using format = snapshot_format;
   /// Answers soon. If a snapshot has to be taken or checked first, the client asks again. Only etcd's format can hold
@@ -73,6 +59,8 @@ class snapshot_copies {
     bool ended = false; ///< its end was read, so another copy may replace it
     kv::keyspace_id of;
   };
+  struct opened_copy;
+  [[nodiscard]] coro::task<storage::result<opened_copy>> open_copy(log_index wanted, format f, kv::keyspace_id of);
   [[nodiscard]] coro::task<void> open(std::uint64_t ticket, log_index wanted, format f, kv::keyspace_id of);
   [[nodiscard]] coro::task<void> convert(std::uint64_t ticket, std::uint64_t handle);
   void end_piece(std::uint64_t handle, bool good, bool last);
@@ -80,7 +68,11 @@ class snapshot_copies {
   void answer(std::uint64_t ticket, const snapshot_answer& a);
   [[nodiscard]] bool has_place(kv::keyspace_id of);
 
-  const seams seams_;
+  const turn_context& context_;
+  const snapshot_place& place_;
+  const apply_queues& state_;
+  snapshot_pace& pace_;
+  snapshot_producer& producer_;
   const disposal leftovers_;
   snapshot_checks checks_;
   std::map<std::uint64_t, receiver> waiting_; ///< by ticket

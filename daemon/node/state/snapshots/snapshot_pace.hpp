@@ -7,10 +7,19 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
-#include <utility>
+#include <string>
 
 namespace quorumd::node {
+
+/// The part of an ordering that takes its snapshots.
+class snapshot_producer {
+ public:
+  virtual ~snapshot_producer() = default;
+  /// Whether snapshots must be written without pauses.
+  [[nodiscard]] virtual bool is_urgent() const = 0;
+  /// Begins a snapshot for a client, unless one is in flight. Returns why the last one failed, if it did.
+  [[nodiscard]] virtual std::string take_backup() = 0;
+};
 
 /// Slows snapshots down that share the disk with the log. After each piece there is a pause if the log's writes take
 /// longer than usual, or if a rate is configured. There is no pause while the snapshot is urgent: when the volume is
@@ -19,9 +28,9 @@ namespace quorumd::node {
 class snapshot_pace {
  public:
   /// `rate` in bytes a second; 0: as fast as the disk allows.
-  snapshot_pace(coro::loop& l, std::function<bool()> urgent, std::uint64_t rate)
+  snapshot_pace(coro::loop& l, const snapshot_producer& producer, std::uint64_t rate)
       : loop_(l)
-      , urgent_(std::move(urgent))
+      , producer_(producer)
       , rate_(rate) {}
 
   /// A write of the log took that long to become durable. The usual time is learned while no snapshot is written.
@@ -36,7 +45,7 @@ class snapshot_pace {
   [[nodiscard]] coro::duration pause(std::size_t bytes, coro::duration took);
 
   coro::loop& loop_;
-  const std::function<bool()> urgent_;
+  const snapshot_producer& producer_;
   const std::uint64_t rate_;
   coro::duration usual_{};   ///< time of the log's writes; 0: not known yet
   coro::duration slowest_{}; ///< write since the last piece

@@ -74,15 +74,15 @@ void state_blocks::next(wire::byte_buffer& out, std::size_t bytes_max) {
   if (!records.empty()) kv::encode_snapshot_records(out, records, header().compacted);
 }
 
-group_blocks::group_blocks(apply_queues& state, std::function<void()> arrived) {
-  count_ = state.visit_all([all = std::weak_ptr(parts_), arrived = std::move(arrived)](
-                               std::size_t place, kv::keyspace_id id, applier& its, std::shared_ptr<void> holder) {
+group_blocks::group_blocks(apply_queues& state, coro::event& arrived) {
+  count_ = state.visit_all([all = std::weak_ptr(parts_), &arrived](std::size_t place, kv::keyspace_id id, applier& its,
+                                                                   std::shared_ptr<void> holder) {
     const auto wanted = all.lock();
     if (!wanted) return;
     auto blocks = id ? std::make_unique<state_blocks>(its.store(), kv::snapshot_keyspace{id, its.index_offset()})
                      : std::make_unique<state_blocks>(its.store(), its.members());
     wanted->emplace(place, part{std::move(holder), std::move(blocks)});
-    arrived();
+    arrived.set();
   });
 }
 

@@ -1,13 +1,13 @@
 #pragma once
 
 #include "consensus/storage/snapshot_file.hpp"
+#include "coro/event.hpp"
 #include "daemon/kv/codec/snapshot_codec.hpp"
 #include "daemon/kv/snapshot.hpp"
 #include "daemon/node/state/apply_queues.hpp"
 #include "wire/byte_buffer.hpp"
 
 #include <cstddef>
-#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -51,8 +51,8 @@ class state_blocks {
 /// Belongs to the group's loop.
 class group_blocks {
  public:
-  /// A keyspace with a queue of entries comes to that index later. `arrived` is called then.
-  group_blocks(apply_queues& state, std::function<void()> arrived);
+  /// A keyspace with a queue of entries comes to that index later. `arrived` is set then.
+  group_blocks(apply_queues& state, coro::event& arrived);
   /// For a state that nobody else uses.
   explicit group_blocks(applier::state& state);
 

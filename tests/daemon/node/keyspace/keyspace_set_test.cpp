@@ -194,11 +194,13 @@ TEST_CASE("keyspaces: a snapshot has all of them as they were when it began") {
   const kv::keyspace_id green = r.create("green");
   r.write(blue, 1, kv::put{.key = "k", .value = "before"});
   state_builder builder;
-  group_blocks blocks(r.order->machine().queues(), [] {});
+  coro::event arrived(r.loop);
+  std::optional<group_blocks> blocks;
+  r.on_loop([&] { blocks.emplace(r.order->machine().queues(), arrived); });
   r.write(blue, 2, kv::put{.key = "k", .value = "after"});
   r.ask({.action = keyspace_action::remove, .name = "green"});
-  for (wire::byte_buffer block; !blocks.done();) {
-    blocks.next(block, 4096);
+  for (wire::byte_buffer block; !blocks->done();) {
+    blocks->next(block, 4096);
     REQUIRE(builder.take(block.bytes()).has_value());
   }
   const auto state = builder.finish();

@@ -1,5 +1,6 @@
 #include "daemon/node/raft/log_driver.hpp"
 
+#include "tests/daemon/node/fake_producer.hpp"
 #include "tests/daemon/node/raft_world.hpp"
 
 #include <string>
@@ -15,7 +16,8 @@ struct driver_rig : raft_world {
       : raft_world({.members = {.voters = {n1, n2}}}) {}
 
   std::vector<node_id> witnesses;
-  snapshot_pace pace{loop, [] { return false; }, 0};
+  fake_producer producer;
+  snapshot_pace pace{loop, producer, 0};
   log_driver driver{context, witnesses, pace};
 
   /// The leader appends an entry: the acknowledgement depends on the write.

@@ -1,6 +1,7 @@
 #include "daemon/node/state/snapshots/snapshot_pace.hpp"
 
 #include "tests/coro/manual.hpp"
+#include "tests/daemon/node/fake_producer.hpp"
 
 #include <doctest/doctest.h>
 
@@ -13,11 +14,10 @@ using namespace std::chrono_literals;
 
 constexpr std::size_t piece = std::size_t{256} * 1024;
 
-struct writer {
+struct writer final : fake_producer {
   explicit writer(std::uint64_t rate)
-      : pace(
-            m.loop, [this] { return full; }, rate) {}
-  ~writer() {
+      : pace(m.loop, *this, rate) {}
+  ~writer() override {
     m.on_loop([this] { tasks.cancel(); });
     m.drain();
   }
@@ -44,7 +44,6 @@ struct writer {
   }
 
   coro::test::manual m;
-  bool full = false;
   bool resting = false;
   snapshot_pace pace;
   coro::task_group tasks{m.loop};

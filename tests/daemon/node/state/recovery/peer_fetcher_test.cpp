@@ -1,4 +1,4 @@
-#include "daemon/node/state/recovery/entry_fetcher.hpp"
+#include "daemon/node/state/recovery/peer_fetcher.hpp"
 
 #include "coro/asio_network.hpp"
 #include "coro/clock.hpp"
@@ -24,7 +24,7 @@ namespace {
 const group_id in_group(1);
 constexpr const char* segment = "/wal/1.log";
 constexpr auto nobody = 1s;
-constexpr node::entry_patience brief{.nobody = nobody, .connect = 100ms, .answer = 1s};
+constexpr node::fetch_timeouts brief{.nobody = nobody, .connect = 100ms, .answer = 1s};
 
 entry entry_of(std::uint64_t in_term, const std::string& payload) {
   return entry::make(in_group, term(in_term), log_index(5), entry_kind::command, std::as_bytes(std::span(payload)));
@@ -102,23 +102,24 @@ struct borrower {
     REQUIRE(files.make_directory("/wal").has_value());
     files.set_contents(segment, std::move(bytes));
   }
-  storage::result<void> fetch(const std::string& other, node::entry_patience patience = brief,
+  storage::result<void> fetch(const std::string& other, node::fetch_timeouts patience = brief,
                               bool third_is_away = false) {
-    coro::steady_clock clock;
-    coro::asio_network network;
-    coro::system_entropy entropy;
-    wire::peer_observer observer;
-    node::wanted_entries wanted{.lost = {{segment, 0, *read_entry_header(whole.encoded())}},
-                                .transport = options_of(1, wire::feature_lent_entries, other)};
-    if (third_is_away) wanted.transport.self.members.push_back({node_id(3), "n3", "127.0.0.1:1"});
-    return node::fetch_entries(
-        wanted, files, clock, network, entropy, observer,
-        [this](const storage::lost_entry&, const std::string& name) { from = name; }, patience);
+    wire::transport_options others = options_of(1, wire::feature_lent_entries, other);
+    if (third_is_away) others.self.members.push_back({node_id(3), "n3", "127.0.0.1:1"});
+    node::peer_fetcher peers(others, clock, network, entropy, observer, patience);
+    const auto name = peers.fetch_entry(files, {segment, 0, *read_entry_header(whole.encoded())});
+    if (!name) return name.error();
+    from = *name;
+    return {};
   }
   [[nodiscard]] bool repaired() const { return std::ranges::equal(files.contents(segment), whole.encoded()); }
 
   const entry whole;
   testing::memory_files files;
+  coro::steady_clock clock;
+  coro::asio_network network;
+  coro::system_entropy entropy;
+  wire::peer_observer observer;
   std::string from;
 };
 
@@ -129,7 +130,7 @@ TEST_CASE("a lost entry is restored from a member that has it") {
   for (const std::string& payload : {std::string("the original"), std::string(entry_payload_max, 'x')}) {
     lender other(entry_of(3, payload), wire::feature_lent_entries);
     borrower b(payload);
-    const auto fetched = b.fetch(other.address(), node::entry_patience{});
+    const auto fetched = b.fetch(other.address(), node::fetch_timeouts{});
     REQUIRE_MESSAGE(fetched.has_value(), fetched.error().message());
     CHECK(b.repaired());
     CHECK(b.from == "n2");
@@ -177,4 +178,16 @@ TEST_CASE("the search for lost entries ends if no member can be asked") {
   CHECK(fetched.error().code == storage::error_code::io);
   CHECK(fetched.error().message().find("start the others first") != std::string::npos);
   CHECK_FALSE(b.repaired());
+}
+
+// No member answers, so the node gives up and reports it.
+TEST_CASE("the search for a snapshot ends if no member sends one") {
+  lender silent(entry_of(3, "the original"), 0);
+  borrower b;
+  const wire::transport_options others = options_of(1, 0, silent.address());
+  node::peer_fetcher peers(others, b.clock, b.network, b.entropy, b.observer, {.nobody = 300ms});
+  const auto fetched = peers.fetch_snapshot({b.files, "snapshots", cluster_id(1), in_group}, log_index(5), nullptr);
+  REQUIRE(fetched.has_error());
+  CHECK(fetched.error().code == storage::error_code::not_found);
+  CHECK(fetched.error().message().find("no member that leads sent a snapshot") != std::string::npos);
 }
