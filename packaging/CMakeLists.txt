@@ -15,7 +15,7 @@ install(FILES ${pages}/quorumd DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-complet
 install(FILES ${pages}/_quorumd DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
 install(FILES ${pages}/quorumd.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
 
-if(QUORUMD_TESTS)
+if(QUORUMD_MUTANTS)
   return() # this program has deliberate bugs
 endif()
 

@@ -34,7 +34,7 @@ class count_cases final : public doctest::IReporter {
 DOCTEST_REGISTER_LISTENER("count_cases", 1, count_cases);
 
 /// Doctest's own main, but a filter that no case passes is a failure: a test that runs nothing proves nothing.
-/// `--mutant NAME` before all other arguments plants that bug.
+/// `--mutant NAME` before all other arguments plants that bug. Cases named "mutant: ..." run only with the patches.
 int main(int argc, char** argv) {
   const auto mutant = quorumd::test::bug_named(argc > 2 && std::string_view(argv[1]) == "--mutant" ? argv[2] : "none");
   if (!mutant) {
@@ -43,8 +43,10 @@ int main(int argc, char** argv) {
   }
   const quorumd::planted_bug planted(*mutant);
   doctest::Context context(argc, argv);
+  if (!quorumd::has_mutants) context.addFilter("test-case-exclude", "mutant: *");
   const int result = context.run();
   if (context.shouldExit() || chosen != 0) return result;
-  std::fprintf(stderr, "no test case has such a name\n");
+  std::fprintf(stderr, "no test case has such a name%s\n",
+               quorumd::has_mutants ? "" : "; cases named 'mutant: ...' need ./dev test --mutants");
   return 1;
 }

@@ -22,6 +22,9 @@ configure() {
   if [ "$type" = tuned ]; then
     record_profile
     options+=("-DQUORUMD_PROFILE=$(readlink -f build/recording/profile)")
+  elif [ "$type" = mutants ]; then
+    tests/mutants/patches apply || die "the patches with the deliberate bugs do not apply"
+    options+=(-S "$PWD/build/patched" -B "$PWD/build/mutants")
   fi
   stamp="${options[*]} $(sha256sum "$PWD"/CMake*Presets.json)"
   [ ! -f "build/$type/build.ninja" ] || [ "$(cat "build/$type/options" 2>/dev/null)" != "$stamp" ] || return 0

@@ -26,11 +26,21 @@ test_quick() {
   stage "Testing units and the simulator"
   run_ctest release -LE '^(long|quick)$' || failed+=(units)
   [ ${#failed[@]} -eq 0 ] || die "tests failed in: ${failed[*]}"
-  say "Left out, for ./dev test --all: the sanitizers, the check of the package, and these tests"
+  say "Left out, for ./dev test --all: the sanitizers, the deliberate bugs, the check of the package, and these tests"
   ctest --test-dir build/release -N -L '^long$' 2>/dev/null | sed -nE 's/^ *Test +#[0-9]+: //; T; s/_NOT_BUILT//; p' |
     awk -F / '/ / { cases[$1]++; next } { printf "%s ", $0 }
               END { for (c in cases) printf "\n%d further cases of %s", cases[c], c; print "" }' | fold -s -w 120 >&2
   stage "The tests passed"
+}
+
+# test_mutants [CTEST OPTIONS]: the tests that must find the deliberate bugs.
+test_mutants() {
+  local targets
+  build_type mutants build.ninja
+  read -ra targets <<<"$(cmake/test_targets build/mutants '/mutant: ')"
+  [ ${#targets[@]} -gt 0 ] || die "cmake/test_targets finds no case named 'mutant: ...'"
+  build_type mutants mutant_tests "${targets[@]}"
+  run_ctest mutants "$@"
 }
 
 # test_recent SECONDS. A build that the time cuts short is left out; a test that has begun runs to its end.
@@ -83,6 +93,8 @@ test_everything() {
   tests/resume ctest build/asan -LE '^(cluster|heavy)$' || failed+=(asan)
   stage "Testing tsan: tests with several threads"
   tests/resume ctest build/tsan -L '^pool$' || failed+=(tsan)
+  stage "Testing that the deliberate bugs are found"
+  tests/resume run ./dev test --mutants || failed+=(mutants)
   stage "Testing the package and upgrades"
   [ "$system" != debian-12 ] || tests/resume run sh -c './dev build --type tuned && packaging/package_test build/tuned .' || failed+=(package)
   for commit in "${supported[@]}"; do tests/resume run ./dev upgrade "$commit" || failed+=("upgrade:$commit"); done
@@ -111,6 +123,7 @@ cmd_test() {
     '') test_quick; return ;;
     --recent) [[ ${2:-0} =~ ^[0-9]+$ ]] || die "test --recent $2: expected seconds"
               test_recent "${2:-86400}"; return ;;
+    --mutants) test_mutants "${@:2}"; return ;;
     --all) test_everything; return ;;
   esac
   while [ $# -gt 0 ]; do
@@ -139,6 +152,7 @@ cmd_test() {
 run_program() {
   local name=$1 type=release program
   shift
+  [[ " $*" != *" --mutant"* ]] || type=mutants
   if [ "${1:-}" = --type ]; then
     type=$(type_named "${2:-}")
     shift 2

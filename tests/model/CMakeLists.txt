@@ -11,7 +11,7 @@ set_target_properties(quorumd_model_explore PROPERTIES EXCLUDE_FROM_ALL ON)
 quorumd_test(model SOURCES spec_test.cpp trace_test.cpp USES quorumd_model_trace TIMEOUT 300)
 # Each run with a deliberate bug has a process of its own, and there are many. The exploration uses all the time that it
 # gets.
-quorumd_test(model/mutants SOURCES trace_mutants_test.cpp USES quorumd_model_trace quorumd_bug_names TIMEOUT 300 UNSANITIZED)
+quorumd_test(model/mutants SOURCES trace_mutants_test.cpp USES quorumd_model_trace quorumd_bug_names LABELS long TIMEOUT 300 UNSANITIZED)
 quorumd_test(model/explore SOURCES explore_test.cpp USES quorumd_model_explore quorumd_bug_names LABELS long TIMEOUT 600 UNSANITIZED)
 
 add_executable(quorumd_explore EXCLUDE_FROM_ALL main.cpp random_figures.cpp)

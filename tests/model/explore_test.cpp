@@ -42,6 +42,7 @@ void aborted(int) {
 
 /// The violation that an exploration with the bug finds, and the path to it. Empty if there is none.
 std::string found(bounds b, bug m) {
+  require_mutants();
   b.planted = m;
   return apart([&b](int out) {
     report_to = out;
@@ -140,7 +141,7 @@ TEST_CASE("explore: it reports when it has not explored everything") {
 }
 
 // Breadth first, the first violation is near the start, so its path is short enough to read.
-TEST_CASE("explore: deliberate bugs are found, with the path to them") {
+TEST_CASE("mutant: explore: deliberate bugs are found, with the path to them") {
   const bounds b{.timeouts = 2, .slow_disks = 0, .entries = 0, .crashes = 0, .beats = 1};
   check_found(b, bug::two_votes_a_term, "one vote in a term");
   check_found(b, bug::vote_without_log, "leader completeness");
@@ -148,7 +149,7 @@ TEST_CASE("explore: deliberate bugs are found, with the path to them") {
   check_found(b, bug::vote_request_before_sync, "votes are requested before the node's own vote is durable");
   check_found(b, bug::commit_beyond_match, "state machine safety");
 }
-TEST_CASE("explore: deliberate bugs of membership are found, with the path to them") {
+TEST_CASE("mutant: explore: deliberate bugs of membership are found, with the path to them") {
   const bounds b{.target = {1}, .timeouts = 2, .slow_disks = 0, .entries = 0, .crashes = 0};
   check_found(b, bug::change_in_one_step, "leader completeness");
   check_found(b, bug::new_majority_alone, "leader completeness");

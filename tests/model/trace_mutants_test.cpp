@@ -30,13 +30,13 @@ int before_harm(std::initializer_list<bug> mutants, std::uint64_t seeds, bool ch
 } // namespace
 
 // The check finds the wrong step itself, before it does harm.
-TEST_CASE("trace: deliberate bugs are found at the first wrong step") {
+TEST_CASE("mutant: trace: deliberate bugs are found at the first wrong step") {
   CHECK(before_harm({bug::ack_before_sync, bug::vote_request_before_sync, bug::two_votes_a_term, bug::commit_old_term,
                      bug::skip_conflict_check, bug::vote_without_log, bug::commit_beyond_match, bug::truncate_always,
                      bug::install_over_conflict, bug::count_older_answers},
                     100, false) == 10);
 }
-TEST_CASE("trace: deliberate bugs of membership are found at the first wrong step") {
+TEST_CASE("mutant: trace: deliberate bugs of membership are found at the first wrong step") {
   CHECK(before_harm({bug::change_in_one_step, bug::change_while_pending, bug::keep_truncated_members,
                      bug::new_majority_alone, bug::count_learners},
                     200, true) == 5);

@@ -2,6 +2,7 @@
 
 #include "tests/model/apart.hpp"
 #include "tests/model/trace.hpp"
+#include "tests/support/planted_bug.hpp"
 
 #include <unistd.h>
 
@@ -80,6 +81,7 @@ traced traced_run(std::uint64_t seed, std::uint64_t nodes, raft::test::run_count
 }
 
 catches catch_mutant(bug m, std::uint64_t seeds, bool changes) {
+  require_mutants();
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     findings f = parse(apart([&](int out) { run_and_report(seed, m, changes, out); }));
     // If the wrong step itself does harm, the run cannot show which check is earlier.

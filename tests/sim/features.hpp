@@ -18,7 +18,7 @@ namespace quorumd::sim {
 struct open_pair {
   std::string_view feature;
   std::string_view fault;
-  std::string_view complaint; ///< --mutants must still find it, so that a fix removes the pair
+  std::string_view complaint; ///< --open-pairs must still find it, so that a fix removes the pair
 };
 inline constexpr std::array open_pairs{
     open_pair{"hotstuff", "lasting-narrow", "has waited for a commit"},

@@ -116,7 +116,7 @@ TEST_CASE("a guided sweep always gives the same result") {
   CHECK(one.kept == other.kept);
 }
 
-TEST_CASE("a guided sweep reports each kind of failure once, with a run that repeats it") {
+TEST_CASE("mutant: a guided sweep reports each kind of failure once, with a run that repeats it") {
   const guided_result r =
       sweep_guided({.first = 1, .runs_max = 12, .jobs = 2, .mutant = "never-shorten", .quiet = true});
   REQUIRE_FALSE(r.failures.empty());

@@ -101,7 +101,7 @@ TEST_CASE("a follower keeps its whole promise if its thread is paused between cl
   CHECK(asked >= 16);
 }
 
-TEST_CASE("with promises that begin before the message arrives, a lost leader answers stale reads") {
+TEST_CASE("mutant: with promises that begin before the message arrives, a lost leader answers stale reads") {
   int stale = 0;
   for (std::uint64_t seed = 1; seed <= 8; ++seed)
     stale += read_of_a_lost_leader(seed, 120ms, bug::promise_from_before) == "caught" ? 1 : 0;

@@ -3,6 +3,7 @@
 #include "tests/sim/guided.hpp"
 #include "tests/sim/shrink.hpp"
 #include "tests/sim/sweep.hpp"
+#include "tests/support/planted_bug.hpp"
 
 #include <unistd.h>
 
@@ -33,9 +34,10 @@ constexpr const char* usage =
                                              A wrong name lists all
       [--keyspaces] [--hotstuff] [--sites]   short for --with keyspaces, hotstuff and links
   --mutants [--within N] [--jobs J]          each deliberate bug must be caught within N runs that have the features it
-      [--mutant NAME]                        needs, and the seed that catches it must pass without it. It also searches
-                                             for the faults that sweeps leave out. --with: the bugs of one feature
+      [--mutant NAME]                        needs, and the seed that catches it must pass without it.
+                                             --with: the bugs of one feature
   --list-mutants
+  --open-pairs [--within N] [--jobs J]       each pair of feature and fault that sweeps leave out must still fail
 
 One run (--seed, --explain, --shrink) can differ from its seed's. Its faults are then those of the seed's own run, at
 the same moments, and what is left out moves no other:
@@ -159,7 +161,8 @@ int run_minutes(const arguments& a) {
                        .twice = a.twice});
 }
 
-bool finds_open_pairs(const arguments& a, std::size_t& searches) {
+int run_open_pairs(const arguments& a) {
+  std::size_t searches = 0;
   bool good = true;
   for (const open_pair& o : open_pairs) {
     const std::string with = std::string(o.feature) + "," + std::string(o.fault);
@@ -179,13 +182,14 @@ bool finds_open_pairs(const arguments& a, std::size_t& searches) {
       std::printf("%s fails within %" PRIu64 " runs, in seed %" PRIu64 ": %s\n", with.c_str(), r.runs,
                   r.failures.front().seed, r.failures.front().why.c_str());
   }
-  return good;
+  if (searches == 0) std::puts("FAILED: nothing was searched, because these options select no open pair");
+  return good && searches != 0 ? 0 : 1;
 }
 
 int run_mutants(const arguments& a) {
   std::set<std::uint64_t> found_by;
   std::size_t searches = 0;
-  bool good = !a.spec.mutant.empty() || finds_open_pairs(a, searches);
+  bool good = true;
   for (const std::string_view name : mutant_names()) {
     if (!a.spec.mutant.empty() && name != a.spec.mutant) continue;
     if (features_of_mutant(name) == by_unit_test) {
@@ -242,6 +246,7 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "quorumd_sim: %s\n\n%s", wrong.c_str(), usage);
     return 64;
   }
+  if (a.what == arguments::task::mutants || !a.spec.mutant.empty()) quorumd::require_mutants();
   switch (a.what) {
   case arguments::task::report:
     write_report(a.spec, STDOUT_FILENO);
@@ -262,6 +267,8 @@ int main(int argc, char** argv) {
     return run_minutes(a);
   case arguments::task::mutants:
     return run_mutants(a);
+  case arguments::task::open_pairs:
+    return run_open_pairs(a);
   case arguments::task::list:
     return run_list();
   default:

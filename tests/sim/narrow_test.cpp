@@ -114,7 +114,7 @@ TEST_CASE("a member hears its leader while it receives a snapshot on a slow line
   CHECK_FALSE(stands_while_it_receives());
 }
 
-TEST_CASE("a member that heard nothing while it receives a snapshot on a slow line would campaign") {
+TEST_CASE("mutant: a member that heard nothing while it receives a snapshot on a slow line would campaign") {
   CHECK(stands_while_it_receives(bug::bulk_first));
 }
 
@@ -123,7 +123,7 @@ TEST_CASE("a member hears its leader while it receives a large append on a slow 
   CHECK_FALSE(stands_while_it_catches_up());
 }
 
-TEST_CASE("a member that heard nothing while it receives a large append on a slow line would campaign") {
+TEST_CASE("mutant: a member that heard nothing while it receives a large append on a slow line would campaign") {
   CHECK(stands_while_it_catches_up(bug::whole_frames));
 }
 

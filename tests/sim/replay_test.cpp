@@ -150,7 +150,7 @@ TEST_CASE("complaints that differ only in numbers and operations are of one kind
 }
 
 // A failure caused by a deliberate bug is shrunk and replayed. A few runs are enough to leave out most of its faults.
-TEST_CASE("a failing run shrinks to one that fails in the same way") {
+TEST_CASE("mutant: a failing run shrinks to one that fails in the same way") {
   shrink_result r;
   for (std::uint64_t seed = 1; seed <= 100 && r.complaint.empty(); ++seed) {
     const auto shrink_within = [seed](std::size_t runs) {
@@ -187,7 +187,7 @@ TEST_CASE("a story names the leaders and the faults of a run") {
   }));
 }
 
-TEST_CASE("the story of a failed run ends with the state of all nodes and the operations concerned") {
+TEST_CASE("mutant: the story of a failed run ends with the state of all nodes and the operations concerned") {
   explanation e;
   std::size_t named = std::string::npos; // the position where the complaint names an operation
   for (std::uint64_t seed = 1; seed <= 100 && named == std::string::npos; ++seed) {

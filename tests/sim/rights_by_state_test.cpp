@@ -129,7 +129,7 @@ TEST_CASE("rights by state: a watch with a token that its member does not know y
   hosts.close();
 }
 
-TEST_CASE("rights by state: the strangers find a member that answers at once") {
+TEST_CASE("mutant: rights by state: the strangers find a member that answers at once") {
   const planted_bug b(bug::ready_at_once);
   guarded_cluster w;
   w.write_much();
@@ -166,12 +166,9 @@ TEST_CASE("rights by state: a member that joins, restarts half-way, and is cut o
   CHECK(w.cluster().the_node(w.fourth).the_keyspace().cluster().members().rows.size() == 4);
 }
 
-TEST_CASE("rights by state: a member that restarts alone") {
-  bool forgets = false;
-  SUBCASE("it keeps the rights") {}
-  SUBCASE("the checker finds one that forgets them") {
-    forgets = true;
-  }
+namespace {
+
+void restart_each_alone(bool forgets) {
   const planted_bug b(forgets ? bug::forget_rights : bug::none);
   guarded_cluster w;
   w.guard(false);
@@ -184,6 +181,16 @@ TEST_CASE("rights by state: a member that restarts alone") {
     w.cluster().crash(id, false, 1h, "the test");
   }
   CHECK(w.cluster().wrong().empty() != forgets);
+}
+
+} // namespace
+
+TEST_CASE("rights by state: a member that restarts alone") {
+  restart_each_alone(false);
+}
+
+TEST_CASE("mutant: rights by state: the checker finds a member that forgets them in a restart") {
+  restart_each_alone(true);
 }
 
 TEST_CASE("rights by state: a member that installs a snapshot") {

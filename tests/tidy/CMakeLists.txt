@@ -25,4 +25,5 @@ add_test(NAME tidy/touched_programs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/touched_
 add_test(NAME tidy/batches COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/batches_test ${PROJECT_SOURCE_DIR})
 add_test(NAME tidy/resume COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/resume_test ${PROJECT_SOURCE_DIR})
 add_test(NAME tidy/dev COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/dev_test ${PROJECT_SOURCE_DIR})
-set_tests_properties(tidy/dev tidy/resume tidy/batches tidy/quick_tests tidy/compile tidy/touched_programs PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77)
+add_test(NAME tidy/patches COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/patches_test ${PROJECT_SOURCE_DIR})
+set_tests_properties(tidy/patches tidy/dev tidy/resume tidy/batches tidy/quick_tests tidy/compile tidy/touched_programs PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77)

@@ -51,7 +51,10 @@ TEST_CASE("case 48: tables of matched majorities") {
 // A leader without the entry could still overwrite it.
 TEST_CASE("case 49: figure 8: an older term's entry is not committed by counting") {
   CHECK(figure_8(bug::none) == 0);
-  CHECK(figure_8(bug::commit_old_term) == 2); // the deliberate bug commits it
+}
+
+TEST_CASE("mutant: a leader that counts commits the older entry of figure 8") {
+  CHECK(figure_8(bug::commit_old_term) == 2);
 }
 
 // All earlier entries are committed with it.

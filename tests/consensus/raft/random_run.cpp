@@ -401,6 +401,7 @@ std::string directed_run(std::span<const std::byte> given, std::uint64_t nodes, 
 }
 
 bool caught_by_random_runs(bug b, std::uint64_t seeds, bool changes) {
+  require_mutants();
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     const pid_t child = ::fork();
     if (child == 0) {

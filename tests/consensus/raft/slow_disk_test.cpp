@@ -157,6 +157,12 @@ TEST_CASE("case 29: a leader stays where all disks stall alike") {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     CAPTURE(seed);
     CHECK(committed_slowly(seed, bug::none) >= 20);
+  }
+}
+
+TEST_CASE("mutant: leaders that yield to equally slow disks commit little") {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    CAPTURE(seed);
     CHECK(committed_slowly(seed, bug::yield_to_slow_disk) < 10);
   }
 }
@@ -184,6 +190,12 @@ TEST_CASE("case 5: a candidate with a fast disk waits longer and longer for vote
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     CAPTURE(seed);
     CHECK(elected_by_slow_voters(seed, bug::none) <= term(8));
+  }
+}
+
+TEST_CASE("mutant: a candidate that does not back off needs many terms with slow voters") {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    CAPTURE(seed);
     CHECK(elected_by_slow_voters(seed, bug::stand_again_soon) > term(20));
   }
 }

@@ -108,27 +108,35 @@ TEST_CASE("timing: each heartbeat keeps the promise of the one before, while the
   }
 }
 
-TEST_CASE("timing: with a witness, a write waits the configured time for a second copy, whatever the patience is") {
-  const auto ticks_until_commit = [](std::uint32_t patience) {
-    subject s(options_of(1), state_with(3));
-    s.c.set_witnesses({id(3)});
-    s.win(3);
-    s.c.set_timing(patience, 1);
-    for (const std::uint64_t n : {2, 3}) s.c.step(id(n), accepted(1, 1));
+namespace {
+
+std::uint32_t ticks_until_commit(std::uint32_t patience) {
+  subject s(options_of(1), state_with(3));
+  s.c.set_witnesses({id(3)});
+  s.win(3);
+  s.c.set_timing(patience, 1);
+  for (const std::uint64_t n : {2, 3}) s.c.step(id(n), accepted(1, 1));
+  s.tick(1);
+  std::vector<proposal> one;
+  one.push_back(make_proposal("x"));
+  REQUIRE(s.c.propose(one).has_value());
+  std::uint32_t ticks = 0;
+  for (s.settle(); s.c.commit() < log_index(2) && ticks < 1000; ++ticks) {
+    s.c.step(id(3), accepted(1, 2));
     s.tick(1);
-    std::vector<proposal> one;
-    one.push_back(make_proposal("x"));
-    REQUIRE(s.c.propose(one).has_value());
-    std::uint32_t ticks = 0;
-    for (s.settle(); s.c.commit() < log_index(2) && ticks < 1000; ++ticks) {
-      s.c.step(id(3), accepted(1, 2));
-      s.tick(1);
-      s.settle();
-    }
-    return ticks;
-  };
+    s.settle();
+  }
+  return ticks;
+}
+
+} // namespace
+
+TEST_CASE("timing: with a witness, a write waits the configured time for a second copy, whatever the patience is") {
   CHECK(ticks_until_commit(10) == 30);
   CHECK(ticks_until_commit(100) == 30);
+}
+
+TEST_CASE("mutant: a short election timeout shortens the wait for a second copy") {
   const planted_bug planted(bug::witness_by_patience);
   CHECK(ticks_until_commit(10) == 10);
 }

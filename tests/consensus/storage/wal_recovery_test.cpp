@@ -209,25 +209,34 @@ TEST_CASE("clients' data never counts as proof") {
   CHECK(found > 30);
 }
 
-// A recycled segment contains old batches with correct checksums.
-TEST_CASE("old batches in a recycled segment are ignored, and the deliberate bug that uses them is found") {
-  memory_files whole;
-  std::vector<group_snapshot> snapshots;
-  {
-    auto log = start_wal(whole, 1);
-    for (std::uint64_t n = 1; n <= 40; ++n) {
-      fill(*log, n, n, 900);
-      const snapshot_mark mark{log_index(n), term(1), {}};
-      snapshots = {{g1, mark}};
-      if (n % 5 == 0) (*log)->truncate_prefix(g1, mark, mark.index);
-      log->pump();
-    }
-    REQUIRE((*log)->stats().segments_recycled > 3);
+namespace {
+
+/// Leaves recycled segments, which contain old batches with correct checksums. Returns the last snapshot.
+std::vector<group_snapshot> recycle_segments(memory_files& disk) {
+  auto log = start_wal(disk, 1);
+  for (std::uint64_t n = 1; n <= 40; ++n) {
+    fill(*log, n, n, 900);
+    const snapshot_mark mark{log_index(n), term(1), {}};
+    if (n % 5 == 0) (*log)->truncate_prefix(g1, mark, mark.index);
+    log->pump();
   }
-  snapshots = {{g1, {log_index(40), term(1), {}}}};
+  REQUIRE((*log)->stats().segments_recycled > 3);
+  return {{g1, {log_index(40), term(1), {}}}};
+}
+
+} // namespace
+
+TEST_CASE("old batches in a recycled segment are ignored") {
+  memory_files whole;
+  const std::vector<group_snapshot> snapshots = recycle_segments(whole);
   auto honest = whole.copy();
   auto log = start_wal(*honest, 5, small_options(), {g1}, snapshots);
   CHECK((*log)->recovered().front().last == log_index(40));
+}
+
+TEST_CASE("mutant: a recovery that uses the old batches of a recycled segment goes wrong") {
+  memory_files whole;
+  const std::vector<group_snapshot> snapshots = recycle_segments(whole);
   const planted_bug planted(bug::accept_stale_batch);
   auto fooled = whole.copy();
   const std::optional<error> e = open_error(*fooled, small_options(), snapshots);

@@ -339,7 +339,7 @@ TEST_CASE("in steady state no new segment is prepared") {
 }
 
 // The simulator must find this deliberate bug.
-TEST_CASE("with the bug free_last_vote, the vote of an idle group is lost with its segment") {
+TEST_CASE("mutant: with the bug free_last_vote, the vote of an idle group is lost with its segment") {
   const planted_bug planted(bug::free_last_vote);
   const wal_options o = small_options();
   memory_files disk;

@@ -2,7 +2,6 @@
 #include "daemon/node/state/snapshots/state_writer.hpp"
 #include "tests/daemon/api/port_client.hpp"
 #include "tests/support/named_network.hpp"
-#include "tests/support/planted_bug.hpp"
 #include "wire/chunk_packing.hpp"
 #include "wire/transport.hpp"
 
@@ -191,8 +190,8 @@ class failures final : public node::observer {
 
 /// A snapshot file of a state with one key, at a configuration of three voters.
 struct sent_file {
-  explicit sent_file(log_index at = log_index(1)) {
-    node::applier::state s{.store = std::make_unique<kv::store>(kv::options{}), .members = {}};
+  explicit sent_file(log_index at = log_index(1), node::membership members = {}) {
+    node::applier::state s{.store = std::make_unique<kv::store>(kv::options{}), .members = std::move(members)};
     REQUIRE(s.store->apply(at, kv::put{.key = "key", .value = records(200'000)}).has_value());
     const storage::snapshot_info info{
         .cluster = cluster_id(1),
@@ -249,7 +248,6 @@ TEST_CASE("a snapshot is compressed, except for members of older versions") {
 // A chunk that cannot be decompressed ends the transfer. Both sides learn the reason and the sender. The next transfer
 // works.
 TEST_CASE("a damaged compressed chunk is refused, and the log names its sender") {
-  const planted_bug once_led(bug::ready_at_once); // no leader records this node
   failures log;
   node_rig::options three = with(1);
   three.members = 3;
@@ -259,7 +257,9 @@ TEST_CASE("a damaged compressed chunk is refused, and the log names its sender")
   wire::local_identity self = node_rig::identity(2, 3);
   self.features = wire::feature_packed_chunks;
   other_end n2(rig.peer_port(), self);
-  sent_file file;
+  node::membership members; // the node answers reads only from a state that records its data directory
+  REQUIRE(members.record(node::membership::encode(node_id(1), rig.the_node().self().incarnation)));
+  sent_file file(log_index(1), members);
 
   REQUIRE(comes_true([&] {
     wire::snapshot_chunk damaged = file.chunk(1, 0);

@@ -212,7 +212,7 @@ TEST_CASE("tokens: a use changes the state only when its command ends") {
   CHECK(s.content_hash() != before);
 }
 
-TEST_CASE("tokens: a deliberate bug keeps one after its user is gone") {
+TEST_CASE("mutant: tokens: a deliberate bug keeps one after its user is gone") {
   const planted_bug b(bug::keep_tokens);
   store s{options{}};
   auth_rig r(s);

@@ -102,7 +102,7 @@ TEST_CASE("decisions: transactions need the rights of both lists, and of what is
   CHECK(d.says({}, &nothing) == nobody);
 }
 
-TEST_CASE("decisions: a deliberate bug lets nested operations through") {
+TEST_CASE("mutant: decisions: a deliberate bug lets nested operations through") {
   const planted_bug b(bug::allow_nested);
   const decisions d;
   CHECK(d.says(doing({doing({put{.key = "zz"}})})) == "ok");

@@ -13,7 +13,6 @@
 #include "daemon/node/state/applier.hpp"
 #include "daemon/node/state/apply_queues.hpp"
 #include "tests/coro/manual.hpp"
-#include "tests/support/planted_bug.hpp"
 #include "wire/peer_sender.hpp"
 
 #include <doctest/doctest.h>
@@ -141,6 +140,12 @@ struct fatal_notes final : coro::fatal_hook {
   }
 };
 
+inline applier::state state_with_record_of(node_id member) {
+  applier::state s{.store = std::make_unique<kv::store>(kv::options{}), .members = {}};
+  s.members.record(membership::encode(member, incarnation(1)));
+  return s;
+}
+
 /// A loop on virtual time, and a state machine that applies commands as if a majority had committed them.
 struct state_world : coro::test::manual, observer {
   explicit state_world(const roster& members = {})
@@ -157,10 +162,11 @@ struct state_world : coro::test::manual, observer {
   apply_queues queues{state, pending, sinks};
   idle_log no_leader;
   admission admitted{false};
+  /// The state that makes `ready` hold. It is a separate one, so that `state` begins without records.
+  applier on_record{state_with_record_of(n1), false, pending, sinks, *this};
   /// Tests that need a member that is not ready make their own.
   readiness ready = [this] {
-    const planted_bug at_once(bug::ready_at_once);
-    readiness r({}, state);
+    readiness r({.self = n1}, on_record);
     r.look();
     return r;
   }();

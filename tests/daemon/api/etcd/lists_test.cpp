@@ -1,5 +1,4 @@
 #include "tests/daemon/api/etcd/served_rig.hpp"
-#include "tests/support/planted_bug.hpp"
 
 #include <doctest/doctest.h>
 #include <google/protobuf/util/json_util.h>
@@ -477,9 +476,10 @@ TEST_CASE("lists: clients that leave in the middle free all memory") {
 }
 
 TEST_CASE("lists: a transaction of serializable ranges needs no leader") {
-  const planted_bug once_led(bug::ready_at_once); // the node stands for one that has had a leader
-  node_rig alone(
-      {.loops = 1, .clients = {.session = {.timeout_default = std::chrono::milliseconds(300)}}, .members = 3});
+  node_rig alone({.loops = 1,
+                  .clients = {.session = {.timeout_default = std::chrono::milliseconds(300)}},
+                  .members = 3,
+                  .restored = true});
   grpc_client c(at(alone));
   pb::TxnRequest t;
   t.add_success()->mutable_request_range()->set_key("a");

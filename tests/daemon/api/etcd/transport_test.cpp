@@ -1,7 +1,6 @@
 #include "tests/daemon/api/etcd/grpc_client.hpp"
 #include "tests/daemon/api/port_client.hpp"
 #include "tests/daemon/fixture/node_rig.hpp"
-#include "tests/support/planted_bug.hpp"
 
 #include "election.pb.h"
 #include "health.pb.h"
@@ -26,6 +25,12 @@ constexpr std::string_view range_call = "/etcdserverpb.KV/Range";
 /// One of three members. The others never start.
 node_rig::options alone_of_three(std::chrono::milliseconds timeout = 300ms) {
   return {.loops = 1, .clients = {.session = {.timeout_default = timeout}}, .members = 3};
+}
+
+node_rig::options ready_without_leader(std::chrono::milliseconds timeout = 300ms) {
+  node_rig::options o = alone_of_three(timeout);
+  o.restored = true;
+  return o;
 }
 
 pb::WatchRequest watch_of(const std::string& key) {
@@ -85,8 +90,7 @@ TEST_CASE("transport: pings are answered") {
 }
 
 TEST_CASE("transport: without a leader, serializable reads are served") {
-  const planted_bug once_led(bug::ready_at_once); // the node stands for one that has had a leader
-  node_rig alone(alone_of_three());
+  node_rig alone(ready_without_leader());
   grpc_client c(at(alone));
   pb::RangeRequest get;
   get.set_key("k");
@@ -121,8 +125,7 @@ TEST_CASE("transport: a founder that never had a leader does not know the keys")
 
 // Clients use this flag to find a member with a leader, whatever they request.
 TEST_CASE("transport: a call that needs a leader") {
-  const planted_bug once_led(bug::ready_at_once); // the node stands for one that has had a leader
-  node_rig alone(alone_of_three(60s));            // a call that waited for a leader would outlast the client
+  node_rig alone(ready_without_leader(60s)); // a call that waited for a leader would outlast the client
   grpc_client c(at(alone));
   const grpc_client::headers needs{{"hasleader", "true"}};
   pb::RangeRequest get;
