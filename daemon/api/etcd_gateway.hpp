@@ -78,7 +78,8 @@ class etcd_gateway {
   [[nodiscard]] virtual call_traits begin(const request_head& head, call_sink& sink) = 0;
   /// Takes text of the request. The call may end before this function returns.
   virtual void take_text(std::string_view text, bool last) = 0;
-  [[nodiscard]] virtual bool has_incomplete_object() const = 0;
+  /// Whether an incomplete request must continue. A stream of requests or a WebSocket may pause between two objects.
+  [[nodiscard]] virtual bool awaits_text() const = 0;
   /// Ends the call with an error, because its request is malformed.
   virtual void reject(std::string_view why) = 0;
   /// The client gave up the call, if one is open. The sink gets no further event.

@@ -31,7 +31,7 @@ class json_gateway final : public etcd_gateway, private carrier {
 
   [[nodiscard]] call_traits begin(const request_head& request, call_sink& sink) override;
   void take_text(std::string_view text, bool last) override;
-  [[nodiscard]] bool has_incomplete_object() const override { return call_ && call_->json.bytes() != 0; }
+  [[nodiscard]] bool awaits_text() const override { return call_ && (call_->needs_end || call_->json.bytes() != 0); }
   void reject(std::string_view why) override { fail({grpc_code::invalid_argument, std::string(why)}); }
   void cancel() override;
   void sent(std::int32_t id, std::size_t message_bytes) override { calls_.left(id, message_bytes); }
@@ -51,6 +51,7 @@ class json_gateway final : public etcd_gateway, private carrier {
     json_call json;
     call_sink& sink;
     bool has_no_end; ///< see request_head
+    bool needs_end;  ///< the call starts only when its request is complete
   };
 
   // carrier
@@ -81,8 +82,11 @@ class json_gateway final : public etcd_gateway, private carrier {
 etcd_gateway::call_traits json_gateway::begin(const request_head& request, call_sink& sink) {
   close_ended();
   const method what = find_json_method(request.path);
-  call_.emplace(
-      current_call{.id = ++last_id_, .json = json_call(what), .sink = sink, .has_no_end = request.has_no_end});
+  call_.emplace(current_call{.id = ++last_id_,
+                             .json = json_call(what),
+                             .sink = sink,
+                             .has_no_end = request.has_no_end,
+                             .needs_end = !goes_on(what) && !request.has_no_end});
   const call_traits traits{.id = call_->id, .streams = call_->json.answers_go_on(), .lasts = call_->json.lasts()};
   call_head& head = calls_.begin(traits.id);
   head.path = request.path;

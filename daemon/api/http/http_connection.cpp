@@ -195,7 +195,7 @@ std::string http_connection::complaint(coro::time_point now) {
   gateway_->look_after(now);
   const bool late = now - exchange_.waiting_since >= the_service().options().handshake_timeout;
   const bool incomplete =
-      lasts() ? calls_.takes_more() && gateway_->has_incomplete_object() : http_.has_begun() && !exchange_.pending;
+      lasts() ? calls_.takes_more() && gateway_->awaits_text() : http_.has_begun() && !exchange_.pending;
   if (late && incomplete) return "it did not complete a request in time";
   return connection::complaint(now);
 }

@@ -303,6 +303,23 @@ TEST_CASE("json: an incomplete request") {
   CHECK_FALSE(c.closed_within(1500ms));
 }
 
+TEST_CASE("json: the body of a Lock or Election call must not stall outside its object") {
+  node_rig rig(impatient(1));
+  REQUIRE(served(rig.call(client::health_request{})));
+  for (const std::string path : {"/v3/lock/lock", "/v3/election/observe"})
+    for (const char* const begun : {"", R"({"name":"bg=="})"}) {
+      json_client c(rig);
+      static_cast<void>(c.ask(200, "/v3/maintenance/status", "{}")); // the first request has a timeout of its own
+      REQUIRE(c.wire().send("POST " + path + " HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n" + begun));
+      CHECK(c.wire().closed_within(10s));
+    }
+  CHECK(rig.bad_clients() == 4);
+  // A complete request may wait longer.
+  raw_connection observer(at(rig));
+  REQUIRE(observer.send(post("/v3/election/observe", R"({"name":"bg=="})")));
+  CHECK_FALSE(observer.closed_within(1500ms));
+}
+
 TEST_CASE("json: a client that waits for a lock may leave") {
   for (const std::size_t loops : {1U, 2U}) {
     node_rig rig(with(loops));
