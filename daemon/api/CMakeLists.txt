@@ -42,7 +42,7 @@ quorumd_library(api
           http/prometheus.cpp http/websocket.cpp
           etcd/json_call.cpp etcd/json_enumerators.cpp etcd/json_gateway.cpp etcd/json_pieces.cpp
           etcd/answer_encoder.cpp etcd/call.cpp etcd/call_intake.cpp etcd/call_output.cpp etcd/call_table.cpp
-          etcd/dispatch.cpp etcd/grpc_connection.cpp etcd/open_calls.cpp etcd/page_sender.cpp
+          etcd/grpc_connection.cpp etcd/open_calls.cpp etcd/page_sender.cpp
           etcd/admin_call.cpp etcd/auth_calls.cpp etcd/cluster_calls.cpp etcd/concurrency_calls.cpp etcd/health_calls.cpp
           etcd/kv_calls.cpp etcd/lease_calls.cpp etcd/maintenance_calls.cpp etcd/snapshot_call.cpp etcd/watch_call.cpp
           etcd/call_steps.cpp etcd/call_stream.cpp etcd/contender.cpp etcd/key_watch.cpp etcd/multi_step_call.cpp

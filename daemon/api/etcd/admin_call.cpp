@@ -1,7 +1,7 @@
 #include "daemon/api/etcd/admin_call.hpp"
 
-#include "daemon/api/etcd/required_right.hpp"
 #include "daemon/api/etcd/responses.hpp"
+#include "daemon/api/etcd/services.hpp"
 #include "daemon/api/etcd/staging.hpp"
 
 #include "rpc.pb.h"

@@ -1,7 +1,5 @@
-#include "daemon/api/etcd/auth_calls.hpp"
-
 #include "daemon/api/auth/passwords.hpp"
-
+#include "daemon/api/etcd/services.hpp"
 #include "rpc.pb.h"
 
 #include <absl/strings/escaping.h>

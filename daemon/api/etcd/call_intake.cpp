@@ -1,8 +1,7 @@
 #include "daemon/api/etcd/call_intake.hpp"
 
-#include "daemon/api/etcd/dispatch.hpp"
 #include "daemon/api/etcd/grpc_text.hpp"
-#include "daemon/api/etcd/kv_calls.hpp"
+#include "daemon/api/etcd/services.hpp"
 #include "daemon/api/keyspace_route.hpp"
 
 #include <string>
@@ -132,7 +131,7 @@ void call_intake::take_stream(call& c, bool in_turn) {
   if (c.queued) return;
   if (c.stage == call_stage::opened) {
     if (service_.admission().awaits_its_standing()) return wait(c);
-    if (start(c)) c.handler = open_stream(context_, c);
+    if (start(c)) c.handler = c.head.what == method::watch ? open_watch(context_, c) : open_keep_alive(context_, c);
   }
   std::string_view rest = c.body;
   while (!c.ended() && rest.size() >= prefix_bytes && rest.size() - prefix_bytes >= message_length(rest)) {

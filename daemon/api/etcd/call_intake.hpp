@@ -17,7 +17,7 @@
 
 namespace quorumd::api::etcd {
 
-/// Cuts the bytes of calls into messages, and passes each to its service (dispatch.hpp). While the client has no room
+/// Cuts the bytes of calls into messages, and passes each to its service (services.hpp). While the client has no room
 /// for more requests, calls wait here in their order. Belongs to the connection's loop.
 class call_intake {
  public:

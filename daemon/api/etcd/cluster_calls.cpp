@@ -1,11 +1,9 @@
-#include "daemon/api/etcd/cluster_calls.hpp"
-
 #include "coro/net.hpp"
 #include "daemon/api/etcd/admin_call.hpp"
-#include "wire/member_endpoints.hpp"
-
+#include "daemon/api/etcd/services.hpp"
 #include "daemon/node/keyspace/accounts/operators.hpp"
 #include "rpc.pb.h"
+#include "wire/member_endpoints.hpp"
 
 #include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>

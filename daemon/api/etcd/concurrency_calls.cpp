@@ -1,11 +1,9 @@
-#include "daemon/api/etcd/concurrency_calls.hpp"
-
 #include "daemon/api/etcd/contender.hpp"
 #include "daemon/api/etcd/key_watch.hpp"
 #include "daemon/api/etcd/multi_step_call.hpp"
+#include "daemon/api/etcd/services.hpp"
 #include "daemon/client/queue_place.hpp"
 #include "daemon/kv/command.hpp"
-
 #include "election.pb.h"
 #include "lock.pb.h"
 #include "rpc.pb.h"

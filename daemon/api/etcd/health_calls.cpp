@@ -1,8 +1,6 @@
-#include "daemon/api/etcd/health_calls.hpp"
-
 #include "daemon/api/etcd/grpc_text.hpp"
 #include "daemon/api/etcd/multi_step_call.hpp"
-
+#include "daemon/api/etcd/services.hpp"
 #include "health.pb.h"
 
 #include <array>

@@ -11,8 +11,6 @@
 #include <google/protobuf/util/type_resolver.h>
 #include <google/protobuf/util/type_resolver_util.h>
 
-#include <algorithm>
-#include <array>
 #include <memory>
 
 namespace quorumd::api::etcd {
@@ -21,72 +19,6 @@ namespace {
 namespace pbu = google::protobuf::util;
 
 constexpr const char* types = "type.googleapis.com";
-
-struct path_in_json {
-  std::string_view path; ///< after the prefix
-  method what;
-};
-
-constexpr std::array json_paths{
-    path_in_json{"kv/range", method::range},
-    path_in_json{"kv/put", method::put},
-    path_in_json{"kv/deleterange", method::delete_range},
-    path_in_json{"kv/txn", method::txn},
-    path_in_json{"kv/compaction", method::compact},
-    path_in_json{"watch", method::watch},
-    path_in_json{"lease/grant", method::lease_grant},
-    path_in_json{"lease/revoke", method::lease_revoke},
-    path_in_json{"kv/lease/revoke", method::lease_revoke},
-    path_in_json{"lease/keepalive", method::lease_keep_alive},
-    path_in_json{"lease/timetolive", method::lease_time_to_live},
-    path_in_json{"kv/lease/timetolive", method::lease_time_to_live},
-    path_in_json{"lease/leases", method::lease_leases},
-    path_in_json{"kv/lease/leases", method::lease_leases},
-    path_in_json{"cluster/member/list", method::member_list},
-    path_in_json{"cluster/member/add", method::member_add},
-    path_in_json{"cluster/member/remove", method::member_remove},
-    path_in_json{"cluster/member/update", method::member_update},
-    path_in_json{"cluster/member/promote", method::member_promote},
-    path_in_json{"maintenance/alarm", method::alarm},
-    path_in_json{"maintenance/status", method::status},
-    path_in_json{"maintenance/defragment", method::defragment},
-    path_in_json{"maintenance/hash", method::hash},
-    path_in_json{"maintenance/hashkv", method::hash_kv},
-    path_in_json{"maintenance/snapshot", method::snapshot},
-    path_in_json{"maintenance/transfer-leadership", method::move_leader},
-    path_in_json{"maintenance/downgrade", method::downgrade},
-    path_in_json{"lock/lock", method::lock},
-    path_in_json{"lock/unlock", method::unlock},
-    path_in_json{"election/campaign", method::campaign},
-    path_in_json{"election/proclaim", method::proclaim},
-    path_in_json{"election/leader", method::leader},
-    path_in_json{"election/observe", method::observe},
-    path_in_json{"election/resign", method::resign},
-    path_in_json{"auth/status", method::auth_status},
-    path_in_json{"auth/authenticate", method::authenticate},
-    path_in_json{"auth/disable", method::auth_disable},
-    path_in_json{"auth/enable", method::auth_enable},
-    path_in_json{"auth/user/add", method::user_add},
-    path_in_json{"auth/user/get", method::user_get},
-    path_in_json{"auth/user/list", method::user_list},
-    path_in_json{"auth/user/delete", method::user_delete},
-    path_in_json{"auth/user/changepw", method::user_change_password},
-    path_in_json{"auth/user/grant", method::user_grant_role},
-    path_in_json{"auth/user/revoke", method::user_revoke_role},
-    path_in_json{"auth/role/add", method::role_add},
-    path_in_json{"auth/role/get", method::role_get},
-    path_in_json{"auth/role/list", method::role_list},
-    path_in_json{"auth/role/delete", method::role_delete},
-    path_in_json{"auth/role/grant", method::role_grant_permission},
-    path_in_json{"auth/role/revoke", method::role_revoke_permission},
-};
-
-/// The path below /v3, /v3beta or /v3alpha. Nothing: it is another path.
-std::optional<std::string_view> below_version(std::string_view path) {
-  for (const std::string_view version : {"/v3/", "/v3beta/", "/v3alpha/"})
-    if (path.starts_with(version)) return path.substr(version.size());
-  return std::nullopt;
-}
 
 pbu::TypeResolver& resolver() {
   static const std::unique_ptr<pbu::TypeResolver> all(
@@ -108,24 +40,6 @@ bool is_space(char c) {
 }
 
 } // namespace
-
-method find_json_method(std::string_view path) {
-  const auto rest = below_version(path);
-  if (!rest) return method::none;
-  const auto found =
-      std::find_if(json_paths.begin(), json_paths.end(), [&](const path_in_json& p) { return p.path == *rest; });
-  return found != json_paths.end() ? found->what : method::none;
-}
-
-std::string_view json_path_of(method m) {
-  for (const auto& [path, what] : json_paths)
-    if (what == m) return path;
-  return {};
-}
-
-bool is_json_path(std::string_view path) {
-  return below_version(path).has_value();
-}
 
 unsigned http_status_of(grpc_code code) {
   switch (code) {

@@ -14,13 +14,6 @@
 /// etcd's API in JSON, over any transport. It uses protobuf's own mapping and keeps the field names.
 namespace quorumd::api::etcd {
 
-/// Finds a call by its path, `/v3/kv/range` or one of its aliases, also below /v3beta and /v3alpha. Returns none if
-/// there is no such call.
-[[nodiscard]] method find_json_method(std::string_view path);
-/// The method's path below /v3/; empty if it has none.
-[[nodiscard]] std::string_view json_path_of(method m);
-/// Whether the path is below /v3, /v3beta or /v3alpha.
-[[nodiscard]] bool is_json_path(std::string_view path);
 /// The HTTP status for a gRPC status code.
 [[nodiscard]] unsigned http_status_of(grpc_code code);
 /// The body of an answer to a call that failed.

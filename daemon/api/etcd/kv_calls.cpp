@@ -1,8 +1,7 @@
-#include "daemon/api/etcd/kv_calls.hpp"
-
 #include "daemon/api/etcd/first_reads.hpp"
 #include "daemon/api/etcd/paged_answer.hpp"
 #include "daemon/api/etcd/requests.hpp"
+#include "daemon/api/etcd/services.hpp"
 #include "daemon/kv/validate_command.hpp"
 
 #include <cstddef>

@@ -1,5 +1,4 @@
-#include "daemon/api/etcd/lease_calls.hpp"
-
+#include "daemon/api/etcd/services.hpp"
 #include "rpc.pb.h"
 
 #include <cstddef>

@@ -1,8 +1,6 @@
-#include "daemon/api/etcd/maintenance_calls.hpp"
-
 #include "daemon/api/etcd/admin_call.hpp"
 #include "daemon/api/etcd/downgrade.hpp"
-
+#include "daemon/api/etcd/services.hpp"
 #include "rpc.pb.h"
 
 #include <cstdint>

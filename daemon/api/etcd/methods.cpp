@@ -1,152 +1,189 @@
 #include "daemon/api/etcd/methods.hpp"
 
+#include "daemon/api/etcd/services.hpp"
+
 #include <algorithm>
 #include <array>
+#include <string>
 
 namespace quorumd::api::etcd {
 namespace {
 
+using kv::action;
+
+/// The call becomes commands and reads of keys, and each of them needs its own right.
+constexpr std::optional<action> by_content;
+
 struct call_of_api {
-  std::string_view path;
   method what;
-  std::string_view request;
-  std::string_view response;
+  std::string_view path;
+  std::string_view json_path;         ///< below /v3/; empty: it has none
+  void (*serve)(const call_request&); ///< null: the request has many messages
+  std::optional<action> right;
+  std::string_view request;    ///< the message's name, without its package and `Request`
+  std::string_view response{}; ///< the same, without `Response`; empty: as the request
 };
 
-constexpr std::array all_calls{
-    call_of_api{"/etcdserverpb.KV/Range", method::range, "etcdserverpb.RangeRequest", "etcdserverpb.RangeResponse"},
-    call_of_api{"/etcdserverpb.KV/RangeStream", method::range_stream, "etcdserverpb.RangeRequest",
-                "etcdserverpb.RangeStreamResponse"},
-    call_of_api{"/etcdserverpb.KV/Put", method::put, "etcdserverpb.PutRequest", "etcdserverpb.PutResponse"},
-    call_of_api{"/etcdserverpb.KV/DeleteRange", method::delete_range, "etcdserverpb.DeleteRangeRequest",
-                "etcdserverpb.DeleteRangeResponse"},
-    call_of_api{"/etcdserverpb.KV/Txn", method::txn, "etcdserverpb.TxnRequest", "etcdserverpb.TxnResponse"},
-    call_of_api{"/etcdserverpb.KV/Compact", method::compact, "etcdserverpb.CompactionRequest",
-                "etcdserverpb.CompactionResponse"},
-    call_of_api{"/etcdserverpb.Watch/Watch", method::watch, "etcdserverpb.WatchRequest", "etcdserverpb.WatchResponse"},
-    call_of_api{"/etcdserverpb.Lease/LeaseGrant", method::lease_grant, "etcdserverpb.LeaseGrantRequest",
-                "etcdserverpb.LeaseGrantResponse"},
-    call_of_api{"/etcdserverpb.Lease/LeaseRevoke", method::lease_revoke, "etcdserverpb.LeaseRevokeRequest",
-                "etcdserverpb.LeaseRevokeResponse"},
-    call_of_api{"/etcdserverpb.Lease/LeaseKeepAlive", method::lease_keep_alive, "etcdserverpb.LeaseKeepAliveRequest",
-                "etcdserverpb.LeaseKeepAliveResponse"},
-    call_of_api{"/etcdserverpb.Lease/LeaseTimeToLive", method::lease_time_to_live,
-                "etcdserverpb.LeaseTimeToLiveRequest", "etcdserverpb.LeaseTimeToLiveResponse"},
-    call_of_api{"/etcdserverpb.Lease/LeaseLeases", method::lease_leases, "etcdserverpb.LeaseLeasesRequest",
-                "etcdserverpb.LeaseLeasesResponse"},
-    call_of_api{"/etcdserverpb.Cluster/MemberList", method::member_list, "etcdserverpb.MemberListRequest",
-                "etcdserverpb.MemberListResponse"},
-    call_of_api{"/etcdserverpb.Maintenance/Status", method::status, "etcdserverpb.StatusRequest",
-                "etcdserverpb.StatusResponse"},
-    call_of_api{"/etcdserverpb.Maintenance/Alarm", method::alarm, "etcdserverpb.AlarmRequest",
-                "etcdserverpb.AlarmResponse"},
-    call_of_api{"/etcdserverpb.Maintenance/Defragment", method::defragment, "etcdserverpb.DefragmentRequest",
-                "etcdserverpb.DefragmentResponse"},
-    call_of_api{"/etcdserverpb.Maintenance/Hash", method::hash, "etcdserverpb.HashRequest",
-                "etcdserverpb.HashResponse"},
-    call_of_api{"/etcdserverpb.Maintenance/HashKV", method::hash_kv, "etcdserverpb.HashKVRequest",
-                "etcdserverpb.HashKVResponse"},
-    call_of_api{"/etcdserverpb.Maintenance/Snapshot", method::snapshot, "etcdserverpb.SnapshotRequest",
-                "etcdserverpb.SnapshotResponse"},
-    call_of_api{"/etcdserverpb.Maintenance/MoveLeader", method::move_leader, "etcdserverpb.MoveLeaderRequest",
-                "etcdserverpb.MoveLeaderResponse"},
-    call_of_api{"/etcdserverpb.Cluster/MemberAdd", method::member_add, "etcdserverpb.MemberAddRequest",
-                "etcdserverpb.MemberAddResponse"},
-    call_of_api{"/etcdserverpb.Maintenance/Downgrade", method::downgrade, "etcdserverpb.DowngradeRequest",
-                "etcdserverpb.DowngradeResponse"},
-    call_of_api{"/etcdserverpb.Cluster/MemberRemove", method::member_remove, "etcdserverpb.MemberRemoveRequest",
-                "etcdserverpb.MembersResponse"},
-    call_of_api{"/etcdserverpb.Cluster/MemberUpdate", method::member_update, "etcdserverpb.MemberUpdateRequest",
-                "etcdserverpb.MembersResponse"},
-    call_of_api{"/etcdserverpb.Cluster/MemberPromote", method::member_promote, "etcdserverpb.MemberPromoteRequest",
-                "etcdserverpb.MembersResponse"},
-    call_of_api{"/etcdserverpb.Auth/AuthStatus", method::auth_status, "etcdserverpb.AuthStatusRequest",
-                "etcdserverpb.AuthStatusResponse"},
-    call_of_api{"/etcdserverpb.Auth/Authenticate", method::authenticate, "etcdserverpb.AuthenticateRequest",
-                "etcdserverpb.AuthenticateResponse"},
-    call_of_api{"/etcdserverpb.Auth/AuthEnable", method::auth_enable, "etcdserverpb.AuthEnableRequest",
-                "etcdserverpb.AuthEnableResponse"},
-    call_of_api{"/etcdserverpb.Auth/AuthDisable", method::auth_disable, "etcdserverpb.AuthDisableRequest",
-                "etcdserverpb.AuthDisableResponse"},
-    call_of_api{"/etcdserverpb.Auth/UserAdd", method::user_add, "etcdserverpb.AuthUserAddRequest",
-                "etcdserverpb.AuthUserAddResponse"},
-    call_of_api{"/etcdserverpb.Auth/UserGet", method::user_get, "etcdserverpb.AuthUserGetRequest",
-                "etcdserverpb.AuthUserGetResponse"},
-    call_of_api{"/etcdserverpb.Auth/UserList", method::user_list, "etcdserverpb.AuthUserListRequest",
-                "etcdserverpb.AuthUserListResponse"},
-    call_of_api{"/etcdserverpb.Auth/UserDelete", method::user_delete, "etcdserverpb.AuthUserDeleteRequest",
-                "etcdserverpb.AuthUserDeleteResponse"},
-    call_of_api{"/etcdserverpb.Auth/UserChangePassword", method::user_change_password,
-                "etcdserverpb.AuthUserChangePasswordRequest", "etcdserverpb.AuthUserChangePasswordResponse"},
-    call_of_api{"/etcdserverpb.Auth/UserGrantRole", method::user_grant_role, "etcdserverpb.AuthUserGrantRoleRequest",
-                "etcdserverpb.AuthUserGrantRoleResponse"},
-    call_of_api{"/etcdserverpb.Auth/UserRevokeRole", method::user_revoke_role, "etcdserverpb.AuthUserRevokeRoleRequest",
-                "etcdserverpb.AuthUserRevokeRoleResponse"},
-    call_of_api{"/etcdserverpb.Auth/RoleAdd", method::role_add, "etcdserverpb.AuthRoleAddRequest",
-                "etcdserverpb.AuthRoleAddResponse"},
-    call_of_api{"/etcdserverpb.Auth/RoleGet", method::role_get, "etcdserverpb.AuthRoleGetRequest",
-                "etcdserverpb.AuthRoleGetResponse"},
-    call_of_api{"/etcdserverpb.Auth/RoleList", method::role_list, "etcdserverpb.AuthRoleListRequest",
-                "etcdserverpb.AuthRoleListResponse"},
-    call_of_api{"/etcdserverpb.Auth/RoleDelete", method::role_delete, "etcdserverpb.AuthRoleDeleteRequest",
-                "etcdserverpb.AuthRoleDeleteResponse"},
-    call_of_api{"/etcdserverpb.Auth/RoleGrantPermission", method::role_grant_permission,
-                "etcdserverpb.AuthRoleGrantPermissionRequest", "etcdserverpb.AuthRoleGrantPermissionResponse"},
-    call_of_api{"/etcdserverpb.Auth/RoleRevokePermission", method::role_revoke_permission,
-                "etcdserverpb.AuthRoleRevokePermissionRequest", "etcdserverpb.AuthRoleRevokePermissionResponse"},
-    call_of_api{"/grpc.health.v1.Health/Check", method::health_check, "grpc.health.v1.HealthCheckRequest",
-                "grpc.health.v1.HealthCheckResponse"},
-    call_of_api{"/grpc.health.v1.Health/Watch", method::health_watch, "grpc.health.v1.HealthCheckRequest",
-                "grpc.health.v1.HealthCheckResponse"},
-    call_of_api{"/v3lockpb.Lock/Lock", method::lock, "v3lockpb.LockRequest", "v3lockpb.LockResponse"},
-    call_of_api{"/v3lockpb.Lock/Unlock", method::unlock, "v3lockpb.UnlockRequest", "v3lockpb.UnlockResponse"},
-    call_of_api{"/v3electionpb.Election/Campaign", method::campaign, "v3electionpb.CampaignRequest",
-                "v3electionpb.CampaignResponse"},
-    call_of_api{"/v3electionpb.Election/Proclaim", method::proclaim, "v3electionpb.ProclaimRequest",
-                "v3electionpb.ProclaimResponse"},
-    call_of_api{"/v3electionpb.Election/Leader", method::leader, "v3electionpb.LeaderRequest",
-                "v3electionpb.LeaderResponse"},
-    call_of_api{"/v3electionpb.Election/Observe", method::observe, "v3electionpb.LeaderRequest",
-                "v3electionpb.LeaderResponse"},
-    call_of_api{"/v3electionpb.Election/Resign", method::resign, "v3electionpb.ResignRequest",
-                "v3electionpb.ResignResponse"},
+constexpr call_of_api all_calls[]{
+    {method::range, "/etcdserverpb.KV/Range", "kv/range", serve_kv, by_content, "Range"},
+    {method::range_stream, "/etcdserverpb.KV/RangeStream", "", serve_kv, by_content, "Range", "RangeStream"},
+    {method::put, "/etcdserverpb.KV/Put", "kv/put", serve_kv, by_content, "Put"},
+    {method::delete_range, "/etcdserverpb.KV/DeleteRange", "kv/deleterange", serve_kv, by_content, "DeleteRange"},
+    {method::txn, "/etcdserverpb.KV/Txn", "kv/txn", serve_kv, by_content, "Txn"},
+    {method::compact, "/etcdserverpb.KV/Compact", "kv/compaction", serve_kv, by_content, "Compaction"},
+    {method::watch, "/etcdserverpb.Watch/Watch", "watch", nullptr, action::open_stream, "Watch"},
+    {method::lease_grant, "/etcdserverpb.Lease/LeaseGrant", "lease/grant", serve_lease, by_content, "LeaseGrant"},
+    {method::lease_revoke, "/etcdserverpb.Lease/LeaseRevoke", "lease/revoke", serve_lease, by_content, "LeaseRevoke"},
+    {method::lease_keep_alive, "/etcdserverpb.Lease/LeaseKeepAlive", "lease/keepalive", nullptr, by_content,
+     "LeaseKeepAlive"},
+    {method::lease_time_to_live, "/etcdserverpb.Lease/LeaseTimeToLive", "lease/timetolive", serve_lease, by_content,
+     "LeaseTimeToLive"},
+    {method::lease_leases, "/etcdserverpb.Lease/LeaseLeases", "lease/leases", serve_lease, by_content, "LeaseLeases"},
+    {method::member_list, "/etcdserverpb.Cluster/MemberList", "cluster/member/list", serve_cluster, action::see_cluster,
+     "MemberList"},
+    {method::status, "/etcdserverpb.Maintenance/Status", "maintenance/status", serve_maintenance, action::see_cluster,
+     "Status"},
+    // A request that raises or ends an alarm needs change_cluster.
+    {method::alarm, "/etcdserverpb.Maintenance/Alarm", "maintenance/alarm", serve_maintenance, action::see_cluster,
+     "Alarm"},
+    {method::defragment, "/etcdserverpb.Maintenance/Defragment", "maintenance/defragment", serve_maintenance,
+     action::maintain, "Defragment"},
+    {method::hash, "/etcdserverpb.Maintenance/Hash", "maintenance/hash", serve_maintenance, action::inspect, "Hash"},
+    {method::hash_kv, "/etcdserverpb.Maintenance/HashKV", "maintenance/hashkv", serve_maintenance, action::inspect,
+     "HashKV"},
+    {method::snapshot, "/etcdserverpb.Maintenance/Snapshot", "maintenance/snapshot", serve_snapshot, action::copy_state,
+     "Snapshot"},
+    {method::move_leader, "/etcdserverpb.Maintenance/MoveLeader", "maintenance/transfer-leadership", serve_maintenance,
+     action::change_cluster, "MoveLeader"},
+    {method::member_add, "/etcdserverpb.Cluster/MemberAdd", "cluster/member/add", serve_cluster, action::change_cluster,
+     "MemberAdd"},
+    {method::downgrade, "/etcdserverpb.Maintenance/Downgrade", "maintenance/downgrade", serve_maintenance,
+     action::maintain, "Downgrade"},
+    {method::member_remove, "/etcdserverpb.Cluster/MemberRemove", "cluster/member/remove", serve_cluster,
+     action::change_cluster, "MemberRemove", "Members"},
+    {method::member_update, "/etcdserverpb.Cluster/MemberUpdate", "cluster/member/update", serve_cluster,
+     action::change_cluster, "MemberUpdate", "Members"},
+    {method::member_promote, "/etcdserverpb.Cluster/MemberPromote", "cluster/member/promote", serve_cluster,
+     action::change_cluster, "MemberPromote", "Members"},
+    {method::auth_status, "/etcdserverpb.Auth/AuthStatus", "auth/status", serve_auth, by_content, "AuthStatus"},
+    {method::authenticate, "/etcdserverpb.Auth/Authenticate", "auth/authenticate", serve_auth, action::log_in,
+     "Authenticate"},
+    {method::auth_enable, "/etcdserverpb.Auth/AuthEnable", "auth/enable", serve_auth, by_content, "AuthEnable"},
+    {method::auth_disable, "/etcdserverpb.Auth/AuthDisable", "auth/disable", serve_auth, by_content, "AuthDisable"},
+    {method::user_add, "/etcdserverpb.Auth/UserAdd", "auth/user/add", serve_auth, by_content, "AuthUserAdd"},
+    {method::user_get, "/etcdserverpb.Auth/UserGet", "auth/user/get", serve_auth, by_content, "AuthUserGet"},
+    {method::user_list, "/etcdserverpb.Auth/UserList", "auth/user/list", serve_auth, by_content, "AuthUserList"},
+    {method::user_delete, "/etcdserverpb.Auth/UserDelete", "auth/user/delete", serve_auth, by_content,
+     "AuthUserDelete"},
+    {method::user_change_password, "/etcdserverpb.Auth/UserChangePassword", "auth/user/changepw", serve_auth,
+     by_content, "AuthUserChangePassword"},
+    {method::user_grant_role, "/etcdserverpb.Auth/UserGrantRole", "auth/user/grant", serve_auth, by_content,
+     "AuthUserGrantRole"},
+    {method::user_revoke_role, "/etcdserverpb.Auth/UserRevokeRole", "auth/user/revoke", serve_auth, by_content,
+     "AuthUserRevokeRole"},
+    {method::role_add, "/etcdserverpb.Auth/RoleAdd", "auth/role/add", serve_auth, by_content, "AuthRoleAdd"},
+    {method::role_get, "/etcdserverpb.Auth/RoleGet", "auth/role/get", serve_auth, by_content, "AuthRoleGet"},
+    {method::role_list, "/etcdserverpb.Auth/RoleList", "auth/role/list", serve_auth, by_content, "AuthRoleList"},
+    {method::role_delete, "/etcdserverpb.Auth/RoleDelete", "auth/role/delete", serve_auth, by_content,
+     "AuthRoleDelete"},
+    {method::role_grant_permission, "/etcdserverpb.Auth/RoleGrantPermission", "auth/role/grant", serve_auth, by_content,
+     "AuthRoleGrantPermission"},
+    {method::role_revoke_permission, "/etcdserverpb.Auth/RoleRevokePermission", "auth/role/revoke", serve_auth,
+     by_content, "AuthRoleRevokePermission"},
+    {method::health_check, "/grpc.health.v1.Health/Check", "", serve_health, action::see_health, "HealthCheck"},
+    {method::health_watch, "/grpc.health.v1.Health/Watch", "", serve_health, action::see_health, "HealthCheck"},
+    {method::lock, "/v3lockpb.Lock/Lock", "lock/lock", serve_lock, by_content, "Lock"},
+    {method::unlock, "/v3lockpb.Lock/Unlock", "lock/unlock", serve_lock, by_content, "Unlock"},
+    {method::campaign, "/v3electionpb.Election/Campaign", "election/campaign", serve_election, by_content, "Campaign"},
+    {method::proclaim, "/v3electionpb.Election/Proclaim", "election/proclaim", serve_election, by_content, "Proclaim"},
+    {method::leader, "/v3electionpb.Election/Leader", "election/leader", serve_election, by_content, "Leader"},
+    {method::observe, "/v3electionpb.Election/Observe", "election/observe", serve_election, by_content, "Leader"},
+    {method::resign, "/v3electionpb.Election/Resign", "election/resign", serve_election, by_content, "Resign"},
 };
 
-const call_of_api* find_call(method m) {
-  const auto found =
-      std::find_if(all_calls.begin(), all_calls.end(), [&](const call_of_api& c) { return c.what == m; });
-  return found != all_calls.end() ? &*found : nullptr;
+/// The rows of `none` and of the three internal methods are empty.
+constexpr auto calls_by_method = [] {
+  std::array<call_of_api, methods_known> rows{};
+  for (const call_of_api& c : all_calls) rows[static_cast<std::size_t>(c.what)] = c;
+  return rows;
+}();
+static_assert(std::ranges::count(calls_by_method, method::none, &call_of_api::what) == 4, "each method needs a row");
+
+const call_of_api& row_of(method m) {
+  return calls_by_method[static_cast<std::size_t>(m)];
+}
+
+/// The full names of the method's request and response, which are in the package of its service.
+const std::array<std::string, 2>& message_names(method m) {
+  static const auto all = [] {
+    std::array<std::array<std::string, 2>, methods_known> names;
+    for (const call_of_api& c : all_calls) {
+      const std::string package(c.path.substr(1, c.path.rfind('.')));
+      names[static_cast<std::size_t>(c.what)] = {package + std::string(c.request) + "Request",
+                                                 package + std::string(c.response.empty() ? c.request : c.response) +
+                                                     "Response"};
+    }
+    return names;
+  }();
+  return all[static_cast<std::size_t>(m)];
+}
+
+/// The path below /v3, /v3beta or /v3alpha. Nothing: it is another path.
+std::optional<std::string_view> below_version(std::string_view path) {
+  for (const std::string_view version : {"/v3/", "/v3beta/", "/v3alpha/"})
+    if (path.starts_with(version)) return path.substr(version.size());
+  return std::nullopt;
 }
 
 } // namespace
 
+void dispatch(const call_request& r) {
+  row_of(r.head().what).serve(r);
+}
+
 method find_method(std::string_view path) {
-  const auto found =
-      std::find_if(all_calls.begin(), all_calls.end(), [&](const call_of_api& c) { return c.path == path; });
-  return found != all_calls.end() ? found->what : method::none;
+  for (const call_of_api& c : all_calls)
+    if (c.path == path) return c.what;
+  return method::none;
+}
+
+method find_json_method(std::string_view path) {
+  std::string_view rest = below_version(path).value_or("");
+  if (rest == "kv/lease/revoke" || rest == "kv/lease/timetolive" || rest == "kv/lease/leases") rest.remove_prefix(3);
+  for (const call_of_api& c : all_calls)
+    if (!rest.empty() && c.json_path == rest) return c.what;
+  return method::none;
+}
+
+bool is_json_path(std::string_view path) {
+  return below_version(path).has_value();
 }
 
 std::string_view request_of(method m) {
-  const call_of_api* const c = find_call(m);
-  return c != nullptr ? c->request : std::string_view();
+  return message_names(m)[0];
 }
 
 std::string_view response_of(method m) {
-  const call_of_api* const c = find_call(m);
-  return c != nullptr ? c->response : std::string_view();
+  return message_names(m)[1];
 }
 
 std::string_view path_of(method m) {
-  const auto is = [m](const call_of_api& c) { return c.what == m; };
-  const auto found = std::find_if(all_calls.begin(), all_calls.end(), is);
-  return found == all_calls.end() ? std::string_view() : found->path.substr(1);
+  const std::string_view path = row_of(m).path;
+  return path.empty() ? path : path.substr(1);
+}
+
+std::string_view json_path_of(method m) {
+  return row_of(m).json_path;
+}
+
+std::optional<kv::action> required_right(method m) {
+  return row_of(m).right;
 }
 
 std::string_view unknown_of(std::string_view path) {
   const std::size_t slash = path.rfind('/');
   const std::string_view service = slash == std::string_view::npos ? path : path.substr(0, slash + 1);
-  const bool known = std::any_of(all_calls.begin(), all_calls.end(),
-                                 [&](const call_of_api& c) { return c.path.starts_with(service); });
+  const bool known = std::ranges::any_of(all_calls, [&](const call_of_api& c) { return c.path.starts_with(service); });
   return known ? "method" : "service";
 }
 

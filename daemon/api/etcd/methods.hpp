@@ -115,6 +115,13 @@ inline constexpr std::size_t methods_known = static_cast<std::size_t>(method::sn
 [[nodiscard]] method find_method(std::string_view path);
 /// The path without its first slash. Empty for internal calls.
 [[nodiscard]] std::string_view path_of(method m);
+/// Finds a call by its path, `/v3/kv/range` or one of its aliases, also below /v3beta and /v3alpha. Returns none if
+/// there is no such call.
+[[nodiscard]] method find_json_method(std::string_view path);
+/// The method's path below /v3/; empty if it has none.
+[[nodiscard]] std::string_view json_path_of(method m);
+/// Whether the path is below /v3, /v3beta or /v3alpha.
+[[nodiscard]] bool is_json_path(std::string_view path);
 /// The error text for a path that names no call. It names the unknown service or method.
 [[nodiscard]] std::string_view unknown_of(std::string_view path);
 

@@ -1,11 +1,9 @@
-#include "daemon/api/etcd/snapshot_call.hpp"
-
 #include "consensus/types/little_endian.hpp"
 #include "daemon/api/cluster_admin.hpp"
 #include "daemon/api/etcd/admin_call.hpp"
 #include "daemon/api/etcd/grpc_text.hpp"
 #include "daemon/api/etcd/multi_step_call.hpp"
-
+#include "daemon/api/etcd/services.hpp"
 #include "rpc.pb.h"
 
 #include <chrono>

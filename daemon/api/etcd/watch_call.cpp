@@ -1,8 +1,6 @@
-#include "daemon/api/etcd/watch_call.hpp"
-
+#include "daemon/api/etcd/services.hpp"
 #include "daemon/api/etcd/stream_handle.hpp"
 #include "daemon/api/etcd/watch_stream.hpp"
-
 #include "rpc.pb.h"
 
 #include <cstddef>
