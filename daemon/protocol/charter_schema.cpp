@@ -1,5 +1,4 @@
-#include "daemon/protocol/charter_schema.hpp"
-
+#include "daemon/protocol/client_schema.hpp"
 #include "daemon/protocol/members.hpp"
 
 #include <string>

@@ -1,10 +1,19 @@
 #pragma once
 
+#include "daemon/kv/codec/schema.hpp"
+#include "daemon/protocol/charter.hpp"
+#include "daemon/protocol/cluster_status.hpp"
+#include "daemon/protocol/keyspaces.hpp"
+#include "daemon/protocol/links.hpp"
+#include "daemon/protocol/members.hpp"
+#include "daemon/protocol/metrics.hpp"
+#include "daemon/protocol/protocol.hpp"
+#include "daemon/protocol/schema/client.capnp.h"
 #include "wire/message_build.hpp"
 #include "wire/message_read.hpp"
 
-#include "daemon/kv/codec/schema.hpp"
-#include "daemon/protocol/schema/client.capnp.h"
+#include <cstddef>
+#include <span>
 
 /// Shared parts of the client protocol's schema, for the .cpp files of this folder.
 namespace quorumd::client::detail {
@@ -18,5 +27,62 @@ using kv::codec::item_words;
 using kv::codec::read;
 using kv::codec::read_item;
 using kv::codec::words_behind;
+
+// words_behind() returns the words that the struct's pointers refer to, without the struct itself.
+[[nodiscard]] std::size_t words_behind(const watch_request& w);
+void fill(schema::WatchRequest::Builder to, const watch_request& w);
+[[nodiscard]] watch_request read(schema::WatchRequest::Reader from);
+
+[[nodiscard]] std::size_t words_behind(std::span<const kv::event> events);
+void fill(schema::WatchReply::Builder to, kv::change_place next, std::span<const kv::event> events);
+[[nodiscard]] watch_reply read(schema::WatchReply::Reader from);
+
+/// How many of the ranges fit into a reply: at least one, if there is one.
+[[nodiscard]] std::size_t count_fitting(const watchers_reply& w);
+[[nodiscard]] std::size_t words_behind(const watchers_reply& w, std::size_t ranges);
+void fill(schema::WatchersReply::Builder to, const watchers_reply& w, std::size_t ranges);
+[[nodiscard]] watchers_reply read(schema::WatchersReply::Reader from);
+
+[[nodiscard]] std::size_t words_behind(const hotstuff_report& r);
+void fill(schema::Hotstuff::Builder to, const hotstuff_report& r);
+[[nodiscard]] hotstuff_report read(schema::Hotstuff::Reader from);
+
+[[nodiscard]] std::size_t words_behind(const charter_reply& r);
+void fill(schema::CharterReply::Builder to, const charter_reply& r);
+[[nodiscard]] charter_reply read(schema::CharterReply::Reader from);
+
+[[nodiscard]] std::size_t words_behind(const keyspace_request& k);
+void fill(schema::KeyspaceRequest::Builder to, const keyspace_request& k);
+[[nodiscard]] keyspace_request read(schema::KeyspaceRequest::Reader from);
+
+[[nodiscard]] std::size_t words_behind(const keyspaces_reply& k);
+void fill(schema::KeyspacesReply::Builder to, const keyspaces_reply& k);
+[[nodiscard]] keyspaces_reply read(schema::KeyspacesReply::Reader from);
+
+[[nodiscard]] std::size_t words_behind(const links_reply& l);
+void fill(schema::LinksReply::Builder to, const links_reply& l);
+[[nodiscard]] links_reply read(schema::LinksReply::Reader from);
+
+[[nodiscard]] std::size_t words_behind(const member_change& c);
+[[nodiscard]] std::size_t words_behind(const join_request& j);
+[[nodiscard]] std::size_t words_behind(const members_reply& m);
+
+void fill(schema::MemberChange::Builder to, const member_change& c);
+void fill(schema::JoinRequest::Builder to, const join_request& j);
+/// Truncates texts to their limits, and rows to member_rows_max.
+void fill(schema::MembersReply::Builder to, const members_reply& m);
+
+[[nodiscard]] std::string read_member_name(capnp::Text::Reader from);
+[[nodiscard]] member_change read(schema::MemberChange::Reader from);
+[[nodiscard]] join_request read(schema::JoinRequest::Reader from);
+[[nodiscard]] members_reply read(schema::MembersReply::Reader from);
+
+[[nodiscard]] std::size_t words_behind(const metrics_reply& m);
+void fill(schema::MetricsReply::Builder to, const metrics_reply& m);
+[[nodiscard]] metrics_reply read(schema::MetricsReply::Reader from);
+
+[[nodiscard]] std::size_t words_behind(const status_row& r);
+void fill(schema::StatusRow::Builder to, const status_row& r);
+[[nodiscard]] status_row read(schema::StatusRow::Reader from);
 
 } // namespace quorumd::client::detail

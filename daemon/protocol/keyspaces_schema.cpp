@@ -1,4 +1,4 @@
-#include "daemon/protocol/keyspaces_schema.hpp"
+#include "daemon/protocol/client_schema.hpp"
 
 #include <algorithm>
 #include <span>

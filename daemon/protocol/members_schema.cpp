@@ -1,5 +1,4 @@
-#include "daemon/protocol/members_schema.hpp"
-
+#include "daemon/protocol/client_schema.hpp"
 #include "daemon/protocol/timetable.hpp"
 
 #include <algorithm>

@@ -1,14 +1,8 @@
 #include "daemon/protocol/protocol.hpp"
 
 #include "daemon/kv/codec/schema.hpp"
-#include "daemon/protocol/charter_schema.hpp"
-#include "daemon/protocol/keyspaces_schema.hpp"
-#include "daemon/protocol/links_schema.hpp"
-#include "daemon/protocol/members_schema.hpp"
-#include "daemon/protocol/metrics_schema.hpp"
+#include "daemon/protocol/client_schema.hpp"
 #include "daemon/protocol/schema/client.capnp.h"
-#include "daemon/protocol/status_schema.hpp"
-#include "daemon/protocol/watch_schema.hpp"
 
 namespace quorumd::client {
 
@@ -67,6 +61,62 @@ client_error store_error(const kv::error& e) {
   return out;
 }
 
+decltype(client_reply::body) read_body(schema::Reply::Reader from) {
+  switch (from.which()) {
+  case schema::Reply::ERROR:
+    return read_error(from.getError());
+  case schema::Reply::HELLO:
+    return read_hello(from.getHello());
+  case schema::Reply::OUTCOME: {
+    const kv::result<kv::reply> outcome = read(from.getOutcome());
+    if (outcome) return *outcome;
+    return store_error(outcome.error());
+  }
+  case schema::Reply::RANGE:
+    return read(from.getRange());
+  case schema::Reply::STATUS:
+    return read_status(from.getStatus());
+  case schema::Reply::HEALTH: {
+    const schema::HealthReply::Reader health = from.getHealth();
+    return health_reply{.serving = health.getServing(),
+                        .reason = text(health.getReason()),
+                        .unix_ms = health.getUnixMs(),
+                        .boot_ms = health.getBootMs()};
+  }
+  case schema::Reply::METRICS:
+    return read(from.getMetrics());
+  case schema::Reply::PROFILE: {
+    const schema::ProfileReply::Reader profile = from.getProfile();
+    return profile_reply{.note = text(profile.getNote()), .bytes = view(profile.getBytes())};
+  }
+  case schema::Reply::MEMBERS:
+    return read(from.getMembers());
+  case schema::Reply::SNAPSHOT: {
+    const schema::SnapshotReply::Reader snapshot = from.getSnapshot();
+    return snapshot_reply{.handle = snapshot.getHandle(),
+                          .index = log_index(snapshot.getIndex()),
+                          .total = snapshot.getTotal(),
+                          .bytes = view(snapshot.getBytes()),
+                          .note = text(snapshot.getNote()),
+                          .groups = snapshot.getGroups()};
+  }
+  case schema::Reply::WATCH:
+    return read(from.getWatch());
+  case schema::Reply::INVITATION:
+    return invitation_reply{std::string(text(from.getInvitation().getAddress())),
+                            std::string(text(from.getInvitation().getTerms()))};
+  case schema::Reply::CHARTER:
+    return read(from.getCharter());
+  case schema::Reply::KEYSPACES:
+    return read(from.getKeyspaces());
+  case schema::Reply::LINKS:
+    return read(from.getLinks());
+  case schema::Reply::WATCHERS:
+    return read(from.getWatchers());
+  }
+  refuse(codec_errc::unknown_kind, "the reply is of a kind that this version does not know");
+}
+
 } // namespace
 
 void encode_reply(byte_buffer& out, std::uint64_t id, const client_error& e) {
@@ -96,19 +146,13 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const hello_reply& h) {
 }
 
 void encode_reply(byte_buffer& out, std::uint64_t id, const kv::result<kv::reply>& r) {
-  if (!r) {
-    encode_reply(out, id, store_error(r.error()));
-    return;
-  }
+  if (!r) return encode_reply(out, id, store_error(r.error()));
   append_reply(out, id, struct_words<kv::schema::Outcome> + words_behind(r),
                [&](schema::Reply::Builder to) { fill(to.initOutcome(), r); });
 }
 
 void encode_reply(byte_buffer& out, std::uint64_t id, const kv::result<kv::range_reply>& r) {
-  if (!r) {
-    encode_reply(out, id, store_error(r.error()));
-    return;
-  }
+  if (!r) return encode_reply(out, id, store_error(r.error()));
   append_reply(out, id, struct_words<kv::schema::RangeReply> + words_behind(*r),
                [&](schema::Reply::Builder to) { fill(to.initRange(), *r); });
 }
@@ -227,79 +271,7 @@ decoded<void> encode_reply(byte_buffer& out, std::uint64_t id, std::span<const s
 
 decoded<client_reply> decode_reply(std::span<const std::byte> frame) {
   return decode_segment<schema::Reply>(frame, command_nesting_max, [](schema::Reply::Reader from) {
-    client_reply r;
-    r.id = from.getId();
-    switch (from.which()) {
-    case schema::Reply::ERROR:
-      r.body = read_error(from.getError());
-      return r;
-    case schema::Reply::HELLO:
-      r.body = read_hello(from.getHello());
-      return r;
-    case schema::Reply::OUTCOME: {
-      const kv::result<kv::reply> outcome = read(from.getOutcome());
-      if (outcome)
-        r.body = *outcome;
-      else
-        r.body = store_error(outcome.error());
-      return r;
-    }
-    case schema::Reply::RANGE:
-      r.body = read(from.getRange());
-      return r;
-    case schema::Reply::STATUS:
-      r.body = read_status(from.getStatus());
-      return r;
-    case schema::Reply::HEALTH: {
-      const schema::HealthReply::Reader health = from.getHealth();
-      r.body = health_reply{.serving = health.getServing(),
-                            .reason = text(health.getReason()),
-                            .unix_ms = health.getUnixMs(),
-                            .boot_ms = health.getBootMs()};
-      return r;
-    }
-    case schema::Reply::METRICS:
-      r.body = read(from.getMetrics());
-      return r;
-    case schema::Reply::PROFILE: {
-      const schema::ProfileReply::Reader profile = from.getProfile();
-      r.body = profile_reply{.note = text(profile.getNote()), .bytes = view(profile.getBytes())};
-      return r;
-    }
-    case schema::Reply::MEMBERS:
-      r.body = read(from.getMembers());
-      return r;
-    case schema::Reply::SNAPSHOT: {
-      const schema::SnapshotReply::Reader snapshot = from.getSnapshot();
-      r.body = snapshot_reply{.handle = snapshot.getHandle(),
-                              .index = log_index(snapshot.getIndex()),
-                              .total = snapshot.getTotal(),
-                              .bytes = view(snapshot.getBytes()),
-                              .note = text(snapshot.getNote()),
-                              .groups = snapshot.getGroups()};
-      return r;
-    }
-    case schema::Reply::WATCH:
-      r.body = read(from.getWatch());
-      return r;
-    case schema::Reply::INVITATION:
-      r.body = invitation_reply{std::string(text(from.getInvitation().getAddress())),
-                                std::string(text(from.getInvitation().getTerms()))};
-      return r;
-    case schema::Reply::CHARTER:
-      r.body = read(from.getCharter());
-      return r;
-    case schema::Reply::KEYSPACES:
-      r.body = read(from.getKeyspaces());
-      return r;
-    case schema::Reply::LINKS:
-      r.body = read(from.getLinks());
-      return r;
-    case schema::Reply::WATCHERS:
-      r.body = read(from.getWatchers());
-      return r;
-    }
-    refuse(codec_errc::unknown_kind, "the reply is of a kind that this version does not know");
+    return client_reply{.id = from.getId(), .body = read_body(from)};
   });
 }
 

@@ -1,10 +1,8 @@
 #include "daemon/protocol/protocol.hpp"
 
 #include "daemon/kv/codec/schema.hpp"
-#include "daemon/protocol/keyspaces_schema.hpp"
-#include "daemon/protocol/members_schema.hpp"
+#include "daemon/protocol/client_schema.hpp"
 #include "daemon/protocol/schema/client.capnp.h"
-#include "daemon/protocol/watch_schema.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -64,6 +62,62 @@ member_question read_question(schema::MemberQuestion::Reader from) {
   if (from.isLinks()) return {member, links_request{}};
   require(from.isMetrics(), codec_errc::unknown_kind, "the question is of a kind that this version does not know");
   return {member, metrics_request{}};
+}
+
+decltype(client_request::body) read_body(schema::Request::Reader from) {
+  switch (from.which()) {
+  case schema::Request::HELLO:
+    return read_hello(from.getHello());
+  case schema::Request::COMMAND:
+    break; // see take()
+  case schema::Request::RANGE:
+    return read_range(from.getRange());
+  case schema::Request::STATUS:
+    return status_request{from.getStatus()};
+  case schema::Request::HEALTH:
+    return health_request{};
+  case schema::Request::METRICS:
+    return metrics_request{};
+  case schema::Request::PROFILE:
+    return profile_request{.kind = enumerator(from.getProfile().getKind(), profile_kind::heap),
+                           .length = std::chrono::seconds(from.getProfile().getSeconds())};
+  case schema::Request::MEMBERS:
+    return members_request{};
+  case schema::Request::MEMBER_CHANGE:
+    return read(from.getMemberChange());
+  case schema::Request::LEADER_TRANSFER:
+    return leader_transfer{read_member_name(from.getLeaderTransfer())};
+  case schema::Request::JOIN:
+    return read(from.getJoin());
+  case schema::Request::SNAPSHOT:
+    return snapshot_request{.handle = from.getSnapshot().getHandle(),
+                            .offset = from.getSnapshot().getOffset(),
+                            .at_least = log_index(from.getSnapshot().getAtLeast()),
+                            .group = group_id(from.getSnapshot().getGroup()),
+                            .stale = from.getSnapshot().getStale()};
+  case schema::Request::WATCH:
+    return read(from.getWatch());
+  case schema::Request::PASSWORD:
+    return password_request{.what = enumerator(from.getPassword().getWhat(), password_use::set_password),
+                            .name = text(from.getPassword().getName()),
+                            .password = text(from.getPassword().getPassword())};
+  case schema::Request::INVITATION: {
+    const schema::Invitation::Reader i = from.getInvitation();
+    return invitation_request{std::string(text(i.getName())), std::string(view(i.getId())),
+                              std::string(view(i.getSealed())), std::chrono::seconds(i.getValidS())};
+  }
+  case schema::Request::ASK_MEMBER:
+    return read_question(from.getAskMember());
+  case schema::Request::CHARTER:
+    return charter_request{std::string(view(from.getCharter()))};
+  case schema::Request::KEYSPACE:
+    return read(from.getKeyspace());
+  case schema::Request::LINKS:
+    return links_request{};
+  case schema::Request::WATCHERS:
+    return watchers_request{view(from.getWatchers())};
+  }
+  refuse(codec_errc::unknown_kind, "the request is of a kind that this version does not know");
 }
 
 } // namespace
@@ -222,79 +276,11 @@ decoded<client_request> decode_request(std::span<const std::byte> frame) {
     client_request r;
     r.id = from.getId();
     r.limits = {milliseconds(from.getRemainingMs()), milliseconds(from.getLeaderWaitMs())};
-    switch (from.which()) {
-    case schema::Request::HELLO:
-      r.body = read_hello(from.getHello());
-      return r;
-    case schema::Request::COMMAND:
+    if (from.isCommand())
       take(read(from.getCommand()), r);
-      return r;
-    case schema::Request::RANGE:
-      r.body = read_range(from.getRange());
-      return r;
-    case schema::Request::STATUS:
-      r.body = status_request{from.getStatus()};
-      return r;
-    case schema::Request::HEALTH:
-      r.body = health_request{};
-      return r;
-    case schema::Request::METRICS:
-      r.body = metrics_request{};
-      return r;
-    case schema::Request::PROFILE:
-      r.body = profile_request{.kind = enumerator(from.getProfile().getKind(), profile_kind::heap),
-                               .length = std::chrono::seconds(from.getProfile().getSeconds())};
-      return r;
-    case schema::Request::MEMBERS:
-      r.body = members_request{};
-      return r;
-    case schema::Request::MEMBER_CHANGE:
-      r.body = read(from.getMemberChange());
-      return r;
-    case schema::Request::LEADER_TRANSFER:
-      r.body = leader_transfer{read_member_name(from.getLeaderTransfer())};
-      return r;
-    case schema::Request::JOIN:
-      r.body = read(from.getJoin());
-      return r;
-    case schema::Request::SNAPSHOT:
-      r.body = snapshot_request{.handle = from.getSnapshot().getHandle(),
-                                .offset = from.getSnapshot().getOffset(),
-                                .at_least = log_index(from.getSnapshot().getAtLeast()),
-                                .group = group_id(from.getSnapshot().getGroup()),
-                                .stale = from.getSnapshot().getStale()};
-      return r;
-    case schema::Request::WATCH:
-      r.body = read(from.getWatch());
-      return r;
-    case schema::Request::PASSWORD:
-      r.body = password_request{.what = enumerator(from.getPassword().getWhat(), password_use::set_password),
-                                .name = text(from.getPassword().getName()),
-                                .password = text(from.getPassword().getPassword())};
-      return r;
-    case schema::Request::INVITATION: {
-      const schema::Invitation::Reader i = from.getInvitation();
-      r.body = invitation_request{std::string(text(i.getName())), std::string(view(i.getId())),
-                                  std::string(view(i.getSealed())), std::chrono::seconds(i.getValidS())};
-      return r;
-    }
-    case schema::Request::ASK_MEMBER:
-      r.body = read_question(from.getAskMember());
-      return r;
-    case schema::Request::CHARTER:
-      r.body = charter_request{std::string(view(from.getCharter()))};
-      return r;
-    case schema::Request::KEYSPACE:
-      r.body = read(from.getKeyspace());
-      return r;
-    case schema::Request::LINKS:
-      r.body = links_request{};
-      return r;
-    case schema::Request::WATCHERS:
-      r.body = watchers_request{view(from.getWatchers())};
-      return r;
-    }
-    refuse(codec_errc::unknown_kind, "the request is of a kind that this version does not know");
+    else
+      r.body = read_body(from);
+    return r;
   });
 }
 

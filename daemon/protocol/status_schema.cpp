@@ -1,8 +1,7 @@
-#include "daemon/protocol/status_schema.hpp"
 
 #include "consensus/types/configuration.hpp"
 #include "consensus/types/invariant.hpp"
-#include "daemon/protocol/charter_schema.hpp"
+#include "daemon/protocol/client_schema.hpp"
 #include "wire/peer_message.hpp"
 
 #include <algorithm>
