@@ -1,7 +1,7 @@
 #include "daemon/cli/accounts/account_calls.hpp"
 
 #include "daemon/cli/framework/actions.hpp"
-#include "daemon/cli/framework/answers.hpp"
+#include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/terminal.hpp"
@@ -12,9 +12,8 @@
 namespace quorumd::cli {
 
 int report_change(const command_context& s, const client::call_result& answer, const std::string& said) {
-  if (answer.has_error()) return complain(answer.error());
   const auto* done = body_of<kv::reply>(answer);
-  if (done == nullptr) return complain(unexpected_answer(s));
+  if (done == nullptr) return complain(failure_of(s, answer));
   if (!s.json) return print(said + "\n");
   std::string out;
   json_writer(out).begin_object().key("revision").number(done->revision.value()).end_object();
@@ -27,14 +26,10 @@ coro::task<int> change_accounts(command_context* s, kv::auth_command c, std::str
 }
 
 coro::task<int> ask_accounts(command_context* s, kv::auth_question q, shown_answer show) {
-  const coro::time_point deadline = s->deadline();
   client::client_body body = kv::command(q);
-  const client::call_result answer =
-      co_await s->client.call(std::move(body), deadline, client::client::repeat::idempotent);
-  if (answer.has_error()) co_return complain(answer.error());
-  const auto* reply = body_of<kv::reply>(answer);
-  const auto* found = reply == nullptr ? nullptr : std::get_if<kv::auth_answer>(&reply->body);
-  if (found == nullptr) co_return complain(unexpected_answer(*s));
+  const client::call_result answer = co_await s->call(std::move(body), client::client::repeat::idempotent);
+  const auto* found = reply_of<kv::auth_answer>(answer);
+  if (found == nullptr) co_return complain(failure_of(*s, answer));
   co_return print(show(*found, s->json));
 }
 

@@ -28,8 +28,7 @@ const std::vector<account_action>& user_actions() {
 /// The node hashes the password: it is not to be in the log.
 coro::task<int> send_password(command_context* s, const named_user* u, client::password_use what, std::string said) {
   client::client_body body = client::password_request{.what = what, .name = u->name, .password = u->password};
-  const coro::time_point deadline = s->deadline();
-  const client::call_result answer = co_await s->client.call(std::move(body), deadline);
+  const client::call_result answer = co_await s->call(std::move(body));
   co_return report_change(*s, answer, said);
 }
 

@@ -2,7 +2,6 @@
 
 #include "consensus/types/hex.hpp"
 #include "daemon/cli/framework/actions.hpp"
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"

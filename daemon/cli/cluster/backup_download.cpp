@@ -2,7 +2,7 @@
 
 #include "config/exit_codes.hpp"
 #include "consensus/storage/backup_file.hpp"
-#include "daemon/cli/framework/answers.hpp"
+#include "daemon/cli/framework/command_context.hpp"
 
 #include <chrono>
 #include <utility>
@@ -51,8 +51,7 @@ coro::task<backup_download::failure> backup_download::open() {
   if (!stale_) {
     client::client_body body = client::range_read{
         .request = {.key = std::string_view("\0", 1), .count_only = true, .skip_count = true}, .serializable = false};
-    const coro::time_point deadline = session_.deadline();
-    const client::call_result answer = co_await session_.client.call(std::move(body), deadline);
+    const client::call_result answer = co_await session_.call(std::move(body));
     // A user for backups may not read keys. The node says so only when it is up to date, which is all that counts.
     if (answer.has_error() && answer.error().store().code() != kv::errc::permission_denied) co_return answer.error();
     node_ = session_.client.endpoint();
@@ -63,11 +62,9 @@ coro::task<backup_download::failure> backup_download::open() {
   for (log_index wanted;;) {
     client::client_body body =
         client::snapshot_request{.handle = 0, .offset = 0, .at_least = wanted, .group = group_, .stale = stale_};
-    const coro::time_point deadline = session_.deadline();
-    const client::call_result answer = co_await session_.client.call(std::move(body), deadline);
-    if (answer.has_error()) co_return answer.error();
+    const client::call_result answer = co_await session_.call(std::move(body));
     const auto* reply = body_of<client::snapshot_reply>(answer);
-    if (reply == nullptr) co_return unexpected_answer(session_);
+    if (reply == nullptr) co_return failure_of(session_, answer);
     opened_ = {.handle = reply->handle,
                .index = reply->index,
                .total = reply->total,
@@ -98,11 +95,9 @@ coro::task<backup_download::failure> backup_download::copy() {
   for (std::uint64_t copied = 0; total == 0 || copied < total;) {
     client::client_body body =
         client::snapshot_request{.handle = opened_.handle, .offset = copied, .at_least = {}, .group = group_};
-    const coro::time_point deadline = session_.deadline();
-    const client::call_result answer = co_await session_.client.call(std::move(body), deadline);
-    if (answer.has_error()) co_return answer.error();
+    const client::call_result answer = co_await session_.call(std::move(body));
     const auto* piece = body_of<client::snapshot_reply>(answer);
-    if (piece == nullptr) co_return unexpected_answer(session_);
+    if (piece == nullptr) co_return failure_of(session_, answer);
     if (total == 0) total = piece->total;
     if (is_keyspace_ && piece->bytes.empty()) continue; // the node still converts
     if (piece->bytes.empty() || piece->total != total)

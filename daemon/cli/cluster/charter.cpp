@@ -2,7 +2,6 @@
 #include "consensus/storage/posix_files.hpp"
 #include "consensus/types/hex.hpp"
 #include "daemon/cli/framework/actions.hpp"
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
@@ -113,7 +112,7 @@ std::string evidence_json(const ledger::charter& c, const std::vector<client::si
 
 coro::task<int> ask_charter(command_context* s, std::string action, std::string approves) {
   client::client_body body = client::charter_request{approves};
-  const client::call_result answer = co_await s->client.call(std::move(body), s->deadline());
+  const client::call_result answer = co_await s->call(std::move(body));
   if (answer.has_error()) co_return complain(answer.error());
   const auto* const reply = body_of<client::charter_reply>(answer);
   auto c = reply != nullptr ? ledger::decode_charter(std::as_bytes(std::span(reply->charter))) : std::nullopt;

@@ -4,7 +4,6 @@
 #include "consensus/types/hex.hpp"
 #include "daemon/cli/cluster/status_command.hpp"
 #include "daemon/cli/cluster/verify.hpp"
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"

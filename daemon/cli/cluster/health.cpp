@@ -1,5 +1,4 @@
 #include "config/exit_codes.hpp"
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/json_output.hpp"
@@ -17,9 +16,8 @@ coro::task<int> health(command_context* s, std::chrono::milliseconds limit) {
   client::client_body body = client::health_request{};
   const coro::time_point deadline = s->loop.now() + limit;
   const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-  if (answer.has_error()) co_return complain(answer.error());
   const auto* h = body_of<client::health_reply>(answer);
-  if (h == nullptr) co_return complain(unexpected_answer(*s));
+  if (h == nullptr) co_return complain(failure_of(*s, answer));
   if (!h->serving && !s->json)
     complain(s->client.endpoint() + ": cannot serve a linearizable read: " + std::string(h->reason));
   std::string out;

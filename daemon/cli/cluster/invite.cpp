@@ -1,4 +1,3 @@
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/ca_folder.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
@@ -34,11 +33,9 @@ coro::task<int> leave_invitation(command_context* s, const ca_folder* ca, const 
   const std::string secret = tls::new_invitation_secret();
   client::client_body body = client::invitation_request{i->name, tls::invitation_id(tls::invitation_proof(secret)),
                                                         tls::seal(*i, secret), valid};
-  const coro::time_point deadline = s->deadline();
-  const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-  if (answer.has_error()) co_return complain(answer.error());
+  const client::call_result answer = co_await s->call(std::move(body));
   const auto* kept = body_of<client::invitation_reply>(answer);
-  if (kept == nullptr) co_return complain(unexpected_answer(*s));
+  if (kept == nullptr) co_return complain(failure_of(*s, answer));
   // Each certificate gets a file of its own, because 'cert revoke' needs it.
   std::string copy = i->name;
   for (int n = 2; std::filesystem::exists(ca->file(copy + ".crt")); ++n) copy = i->name + "-" + std::to_string(n);

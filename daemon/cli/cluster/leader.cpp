@@ -2,7 +2,6 @@
 #include "daemon/cli/cluster/member_order.hpp"
 #include "daemon/cli/cluster/member_table.hpp"
 #include "daemon/cli/framework/actions.hpp"
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
@@ -37,9 +36,8 @@ coro::task<int> ask(command_context* s, client::client_body first) {
   const coro::time_point deadline = s->deadline();
   for (client::client_body body = std::move(first);;) {
     const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-    if (answer.has_error()) co_return complain(answer.error());
     const auto* m = body_of<client::members_reply>(answer);
-    if (m == nullptr) co_return complain(unexpected_answer(*s));
+    if (m == nullptr) co_return complain(failure_of(*s, answer));
     if (!transfers || leader_of(*m) != nullptr || s->loop.now() + look_interval >= deadline) co_return show(*s, *m);
     co_await s->loop.timers().sleep_for(look_interval);
     body = client::members_request{};

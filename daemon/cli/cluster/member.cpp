@@ -3,7 +3,6 @@
 #include "daemon/cli/cluster/member_order.hpp"
 #include "daemon/cli/cluster/member_table.hpp"
 #include "daemon/cli/cluster/voters_after.hpp"
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
@@ -109,7 +108,7 @@ coro::task<std::optional<client::status_row>> own_status(command_context* s) {
   client::client_body body = client::status_request{};
   const coro::time_point deadline = s->deadline();
   const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-  const auto* status = answer.has_value() ? body_of<client::status_reply>(answer) : nullptr;
+  const auto* status = body_of<client::status_reply>(answer);
   co_return status == nullptr || status->rows.empty() ? std::nullopt : std::optional(status->rows.front());
 }
 
@@ -137,11 +136,9 @@ void warn_of_unmet(const client::member_change& c, const client::members_reply& 
 /// Returns the exit code if the change must not happen: after a dry run, or if the user answered no.
 coro::task<std::optional<int>> look_ahead(command_context* s, const member_order* o) {
   client::client_body body = client::members_request{};
-  const coro::time_point deadline = s->deadline();
-  const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-  if (answer.has_error()) co_return complain(answer.error());
+  const client::call_result answer = co_await s->call(std::move(body));
   const auto* m = body_of<client::members_reply>(answer);
-  if (m == nullptr) co_return complain(unexpected_answer(*s));
+  if (m == nullptr) co_return complain(failure_of(*s, answer));
   warn_of_unmet(*o->change, *m);
   if (!o->dry_run && !takes_votes(o->change->action)) co_return std::nullopt;
   const voters_after left(*m, *o->change);
@@ -172,9 +169,8 @@ coro::task<int> change(command_context* s, member_order o, std::optional<std::ch
   client::client_body body = c;
   const coro::time_point deadline = o.wait ? s->loop.now() + std::min(s->timeout, default_timeout) : s->deadline();
   const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-  if (answer.has_error()) co_return complain(answer.error());
   const auto* m = body_of<client::members_reply>(answer);
-  if (m == nullptr) co_return complain(unexpected_answer(*s));
+  if (m == nullptr) co_return complain(failure_of(*s, answer));
   if (ignores_timetables(c, *m))
     remark("the leader runs a version that knows no timetables, and ignored --priority-at");
   if (brings) tell_how_to_join(*s, c, *m, asked);
@@ -190,11 +186,9 @@ coro::task<int> change(command_context* s, member_order o, std::optional<std::ch
 
 coro::task<int> list_members(command_context* s) {
   client::client_body body = client::members_request{};
-  const coro::time_point deadline = s->deadline();
-  const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-  if (answer.has_error()) co_return complain(answer.error());
+  const client::call_result answer = co_await s->call(std::move(body));
   const auto* m = body_of<client::members_reply>(answer);
-  if (m == nullptr) co_return complain(unexpected_answer(*s));
+  if (m == nullptr) co_return complain(failure_of(*s, answer));
   co_return print(s->json ? members_json(*m) : members_table(*m));
 }
 

@@ -1,6 +1,5 @@
 #include "config/values.hpp"
 #include "daemon/cli/cluster/member_order.hpp"
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
@@ -123,12 +122,9 @@ int show(const command_context& s, const kv::settings& now, const client::member
 
 coro::task<int> change(command_context* s, const kv::configure* c, client::members_reply members) {
   client::client_body body = kv::command(*c);
-  const coro::time_point deadline = s->deadline();
-  const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-  if (answer.has_error()) co_return complain(answer.error());
-  const auto* done = body_of<kv::reply>(answer);
-  const auto* now = done == nullptr ? nullptr : std::get_if<kv::configure_reply>(&done->body);
-  if (now == nullptr) co_return complain(unexpected_answer(*s));
+  const client::call_result answer = co_await s->call(std::move(body));
+  const auto* now = reply_of<kv::configure_reply>(answer);
+  if (now == nullptr) co_return complain(failure_of(*s, answer));
   co_return show(*s, now->now, members);
 }
 
@@ -153,7 +149,7 @@ coro::task<int> carry_out_settings(command_context* s, const settings_order* o) 
   const client::call_result answer = co_await s->client.call(std::move(body), deadline);
   // A node of the first version cannot list its members, and has no timetables.
   if (answer.has_error() && (sets || s->loop.now() >= deadline)) co_return complain(answer.error());
-  const auto* const listed_members = answer.has_value() ? body_of<client::members_reply>(answer) : nullptr;
+  const auto* const listed_members = body_of<client::members_reply>(answer);
   client::members_reply members = listed_members != nullptr ? *listed_members : client::members_reply();
   coro::task<int> rest = o->store ? change(s, &*o->store, std::move(members)) : ask(s, std::move(members));
   co_return co_await std::move(rest);

@@ -8,7 +8,6 @@
 #include "coro/entropy.hpp"
 #include "daemon/cli/cluster/backup_download.hpp"
 #include "daemon/cli/cluster/backup_folder.hpp"
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
@@ -135,11 +134,9 @@ std::string delivery_text(const delivery& d, std::uint64_t bytes, const backup_d
 /// Returns the exit code.
 coro::task<int> ask_cluster(command_context* s, client::members_reply* into) {
   client::client_body body = client::members_request{};
-  const coro::time_point deadline = s->deadline();
-  const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-  if (answer.has_error()) co_return complain(answer.error());
+  const client::call_result answer = co_await s->call(std::move(body));
   const auto* m = body_of<client::members_reply>(answer);
-  if (m == nullptr) co_return complain(unexpected_answer(*s));
+  if (m == nullptr) co_return complain(failure_of(*s, answer));
   *into = *m;
   co_return config::exit_code::ok;
 }

@@ -2,7 +2,6 @@
 
 #include "config/exit_codes.hpp"
 #include "consensus/types/hex.hpp"
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"

@@ -1,6 +1,6 @@
 #include "config/exit_codes.hpp"
 #include "daemon/cli/console/console_service.hpp"
-#include "daemon/cli/framework/answers.hpp"
+#include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/run_other.hpp"
@@ -59,11 +59,9 @@ int announce(const std::string& address, const console_options& o, bool as_json)
 
 coro::task<int> console(command_context* s, console_options o) {
   client::client_body body = client::members_request{};
-  const coro::time_point deadline = s->deadline();
-  const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-  if (answer.has_error()) co_return complain(answer.error());
+  const client::call_result answer = co_await s->call(std::move(body));
   const auto* members = body_of<client::members_reply>(answer);
-  if (members == nullptr) co_return complain(unexpected_answer(*s));
+  if (members == nullptr) co_return complain(failure_of(*s, answer));
 
   auto listening = s->network.listen(s->loop, {console_host, o.port});
   if (listening.has_error())

@@ -4,7 +4,7 @@
 #include "daemon/cli/console/key_tree_view.hpp"
 #include "daemon/cli/console/list_views.hpp"
 #include "daemon/cli/console/page_files.hpp"
-#include "daemon/cli/framework/answers.hpp"
+#include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/link_rows.hpp"
 
 #include <algorithm>
@@ -70,10 +70,9 @@ kv::compare unchanged(std::string_view key, revision seen) {
 
 /// The answer to a transaction with the condition unchanged().
 http_response outcome_of(const client::call_result& answer, const command_context& s) {
-  if (answer.has_error()) return failure(answer.error());
   const auto* done = body_of<kv::reply>(answer);
-  const auto* t = done == nullptr ? nullptr : std::get_if<kv::txn_reply>(&done->body);
-  if (t == nullptr) return failure(unexpected_answer(s));
+  const auto* t = reply_of<kv::txn_reply>(answer);
+  if (t == nullptr) return failure(failure_of(s, answer));
   if (!t->succeeded)
     return refusal(409, "The key was changed meanwhile, so nothing was written. Look at its value and try again");
   std::string out;
@@ -237,8 +236,7 @@ coro::task<http_response> console_service::remove(std::string key, revision seen
 
 coro::task<http_response> console_service::transfer(std::string to) {
   client::client_body body = client::leader_transfer{std::move(to)};
-  const coro::time_point deadline = session_.deadline();
-  const client::call_result answer = co_await session_.client.call(std::move(body), deadline);
+  const client::call_result answer = co_await session_.call(std::move(body));
   if (answer.has_error()) co_return failure(answer.error());
   co_return as_json("{}");
 }

@@ -2,7 +2,7 @@
 
 #include "consensus/types/hex.hpp"
 #include "daemon/cli/console/url_text.hpp"
-#include "daemon/cli/framework/answers.hpp"
+#include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 
 #include <algorithm>
@@ -19,8 +19,7 @@ constexpr std::string_view zero_key("\0", 1); // as a key the lowest one, as a r
 
 coro::task<client::call_result> read_one(command_context* s, std::string key, revision at, bool stale) {
   client::client_body body = client::range_read{.request = {.key = key, .revision = at}, .serializable = stale};
-  const coro::time_point deadline = s->deadline();
-  client::call_result answer = co_await s->client.call(std::move(body), deadline);
+  client::call_result answer = co_await s->call(std::move(body));
   co_return answer;
 }
 
@@ -42,11 +41,8 @@ coro::task<void> append_lease(command_context* s, json_writer* w, lease_id id) {
   }
   w->begin_object().key("id").text(hex64(id.value()));
   client::client_body body = kv::command(kv::lease_question{.what = kv::lease_question::kind::time, .id = id});
-  const coro::time_point deadline = s->deadline();
-  const client::call_result answer =
-      co_await s->client.call(std::move(body), deadline, client::client::repeat::idempotent);
-  const auto* reply = answer.has_value() ? body_of<kv::reply>(answer) : nullptr;
-  const auto* a = reply == nullptr ? nullptr : std::get_if<kv::lease_answer>(&reply->body);
+  const client::call_result answer = co_await s->call(std::move(body), client::client::repeat::idempotent);
+  const auto* a = reply_of<kv::lease_answer>(answer);
   if (a != nullptr && a->ttl_s >= 0)
     w->key("left_s")
         .number(static_cast<std::uint64_t>(a->ttl_s))
@@ -65,9 +61,8 @@ void append_key(json_writer& w, std::string_view key, std::string_view shown_par
 
 coro::task<json_result> describe_key(command_context* s, std::string key, revision at, bool stale) {
   const client::call_result answer = co_await read_one(s, key, at, stale);
-  if (answer.has_error()) co_return answer.error();
   const auto* found = body_of<kv::range_reply>(answer);
-  if (found == nullptr) co_return unexpected_answer(*s);
+  if (found == nullptr) co_return failure_of(*s, answer);
   std::string out;
   json_writer w(out);
   w.begin_object();
@@ -100,7 +95,7 @@ coro::task<json_result> describe_history(command_context* s, std::string key, re
     }
     const client::call_result answer = co_await read_one(s, key, at, stale);
     if (answer.has_error() && !says_compacted(answer.error())) co_return answer.error();
-    const auto* found = answer.has_error() ? nullptr : body_of<kv::range_reply>(answer);
+    const auto* found = body_of<kv::range_reply>(answer);
     if (found == nullptr || found->kvs.empty()) {
       ended = answer.has_error() ? "compacted" : "created";
       break;

@@ -1,7 +1,7 @@
 #include "daemon/cli/console/key_tree_view.hpp"
 
 #include "coro/task_group.hpp"
-#include "daemon/cli/framework/answers.hpp"
+#include "daemon/cli/framework/command_context.hpp"
 
 #include <absl/strings/ascii.h>
 
@@ -37,8 +37,7 @@ coro::task<client::call_result> read_keys(command_context* s, std::string from, 
   kv::range_request r{.key = from, .range_end = end, .limit = limit, .keys_only = true};
   r.skip_count = true;
   client::client_body body = client::range_read{.request = r, .serializable = stale};
-  const coro::time_point deadline = s->deadline();
-  client::call_result answer = co_await s->client.call(std::move(body), deadline);
+  client::call_result answer = co_await s->call(std::move(body));
   if (answer.has_value() && body_of<kv::range_reply>(answer) == nullptr) co_return unexpected_answer(*s);
   co_return answer;
 }
@@ -52,8 +51,7 @@ coro::task<void> count_entry(command_context* s, tree_entry* e, bool stale, std:
   const std::string end = end_of(e->key);
   client::client_body body =
       client::range_read{.request = {.key = begin, .range_end = end, .count_only = true}, .serializable = stale};
-  const coro::time_point deadline = s->deadline();
-  const client::call_result answer = co_await s->client.call(std::move(body), deadline);
+  const client::call_result answer = co_await s->call(std::move(body));
   if (answer.has_error())
     *failed = answer.error();
   else if (const auto* found = body_of<kv::range_reply>(answer))

@@ -1,7 +1,7 @@
 #include "daemon/cli/console/list_views.hpp"
 
 #include "consensus/types/hex.hpp"
-#include "daemon/cli/framework/answers.hpp"
+#include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/permission_text.hpp"
 
 #include <algorithm>
@@ -20,9 +20,7 @@ constexpr std::size_t names_shown = 500;
 /// Fails unless the answer has this kind. answer_in() then finds it.
 template <class Answer>
 coro::task<client::call_result> ask_for(command_context* s, kv::command question) {
-  const coro::time_point deadline = s->deadline();
-  client::call_result answer =
-      co_await s->client.call(std::move(question), deadline, client::client::repeat::idempotent);
+  client::call_result answer = co_await s->call(std::move(question), client::client::repeat::idempotent);
   if (answer.has_error()) co_return answer;
   const auto* reply = body_of<kv::reply>(answer);
   if (reply == nullptr || !std::holds_alternative<Answer>(reply->body)) co_return unexpected_answer(*s);

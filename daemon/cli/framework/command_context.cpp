@@ -17,8 +17,6 @@
 #include <absl/strings/ascii.h>
 #include <boost/asio/co_spawn.hpp>
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <cstdlib>
 #include <exception>
@@ -26,6 +24,7 @@
 #include <fstream>
 #include <future>
 #include <memory>
+#include <unistd.h>
 #include <utility>
 
 namespace quorumd::cli {
@@ -247,6 +246,23 @@ int complain(const client::call_error& e) {
   w.key("exit_code").number(static_cast<std::uint64_t>(code)).end_object();
   write_message(std::move(out));
   return code;
+}
+
+client::call_error unexpected_answer(const command_context& s) {
+  return {wire::request_errc::internal, s.client.endpoint(), "the server sent an answer of the wrong kind"};
+}
+
+client::call_error failure_of(const command_context& s, const client::call_result& r) {
+  return r.has_error() ? r.error() : unexpected_answer(s);
+}
+
+coro::task<boost::system::result<std::vector<client::status_row>, client::call_error>> ask_members(command_context* s) {
+  client::client_body body = client::status_request{.all = true};
+  client::call_result answer = co_await s->call(std::move(body));
+  if (answer.has_error()) co_return answer.error();
+  auto* const found = std::get_if<client::status_reply>(&answer->reply.body);
+  if (found == nullptr) co_return unexpected_answer(*s);
+  co_return std::move(found->rows);
 }
 
 } // namespace quorumd::cli

@@ -6,6 +6,7 @@
 #include "daemon/cli/framework/args.hpp"
 #include "daemon/client/client.hpp"
 #include "daemon/client/client_session.hpp"
+#include "daemon/protocol/cluster_status.hpp"
 #include "wire/tls/context.hpp"
 
 #include <chrono>
@@ -13,6 +14,9 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
+#include <variant>
+#include <vector>
 
 namespace quorumd::cli {
 
@@ -27,6 +31,11 @@ struct command_context {
   bool json = false;
 
   [[nodiscard]] coro::time_point deadline() const { return loop.now() + timeout; }
+  /// Sends a request with that deadline.
+  [[nodiscard]] coro::task<client::call_result> call(client::client_body body,
+                                                     client::client::repeat r = client::client::repeat::certain) const {
+    return client.call(std::move(body), deadline(), r);
+  }
 };
 
 inline constexpr std::chrono::milliseconds default_timeout{5000};
@@ -65,5 +74,26 @@ inline constexpr std::chrono::milliseconds session_close_max{500};
 
 /// Prints why a call failed and returns the exit code.
 [[nodiscard]] int complain(const client::call_error& e);
+
+/// The body of an answer, or null if the call failed or the server sent one of another kind.
+template <class Body>
+[[nodiscard]] const Body* body_of(const client::call_result& r) {
+  return r.has_value() ? std::get_if<Body>(&r->reply.body) : nullptr;
+}
+
+/// The same for the reply to a command.
+template <class Reply>
+[[nodiscard]] const Reply* reply_of(const client::call_result& r) {
+  const auto* const done = body_of<kv::reply>(r);
+  return done != nullptr ? std::get_if<Reply>(&done->body) : nullptr;
+}
+
+/// The error for an answer of the wrong kind.
+[[nodiscard]] client::call_error unexpected_answer(const command_context& s);
+/// Why body_of() or reply_of() returned null.
+[[nodiscard]] client::call_error failure_of(const command_context& s, const client::call_result& r);
+/// Asks for the status of every member.
+[[nodiscard]] coro::task<boost::system::result<std::vector<client::status_row>, client::call_error>>
+ask_members(command_context* s);
 
 } // namespace quorumd::cli

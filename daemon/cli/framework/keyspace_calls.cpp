@@ -1,6 +1,6 @@
 #include "daemon/cli/framework/keyspace_calls.hpp"
 
-#include "daemon/cli/framework/answers.hpp"
+#include "daemon/cli/framework/command_context.hpp"
 
 #include <utility>
 
@@ -10,11 +10,9 @@ coro::task<keyspaces_result> ask_keyspaces(command_context* s, client::keyspace_
   using repeat = client::client::repeat;
   const repeat how = r.action == client::keyspace_action::finish ? repeat::idempotent : repeat::certain;
   client::client_body body = std::move(r);
-  const coro::time_point deadline = s->deadline();
-  const client::call_result answer = co_await s->client.call(std::move(body), deadline, how);
-  if (answer.has_error()) co_return answer.error();
+  const client::call_result answer = co_await s->call(std::move(body), how);
   const auto* reply = body_of<client::keyspaces_reply>(answer);
-  if (reply == nullptr) co_return unexpected_answer(*s);
+  if (reply == nullptr) co_return failure_of(*s, answer);
   co_return *reply;
 }
 

@@ -1,6 +1,6 @@
 #include "daemon/cli/framework/link_rows.hpp"
 
-#include "daemon/cli/framework/answers.hpp"
+#include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 
 #include <algorithm>

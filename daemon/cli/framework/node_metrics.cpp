@@ -1,7 +1,7 @@
 #include "daemon/cli/framework/node_metrics.hpp"
 
 #include "coro/task_group.hpp"
-#include "daemon/cli/framework/answers.hpp"
+#include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/hotstuff_status.hpp"
 

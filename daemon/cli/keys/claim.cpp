@@ -2,7 +2,7 @@
 
 #include "config/exit_codes.hpp"
 #include "consensus/types/hex.hpp"
-#include "daemon/cli/framework/answers.hpp"
+#include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 
@@ -80,8 +80,7 @@ coro::task<std::optional<int>> claim::stand() {
   client::client_body grant = kv::command(kv::grant_lease{.id = id, .ttl_s = ttl_.count()});
   const client::call_result granted = co_await ask(std::move(grant), session_.deadline());
   if (granted.has_error() && granted.error().code() != wire::request_errc::unknown) co_return complain(granted.error());
-  const auto* done = granted.has_error() ? nullptr : body_of<kv::reply>(granted);
-  const auto* made = done == nullptr ? nullptr : std::get_if<kv::grant_lease_reply>(&done->body);
+  const auto* made = reply_of<kv::grant_lease_reply>(granted);
   life_ = keeper_.keep(id, asked, made == nullptr ? ttl_ : std::chrono::seconds(made->ttl_s));
 
   // A renewal cannot move to another member while a watch waits.
@@ -99,7 +98,7 @@ coro::task<std::optional<int>> claim::stand() {
 coro::task<std::string> claim::holder(limits l) {
   client::client_body body = client::range_read{.request = waiter_->place().queue().holder(), .serializable = false};
   const client::call_result answer = co_await ask(std::move(body), waiter_->deadline(l));
-  const auto* oldest = answer.has_error() ? nullptr : body_of<kv::range_reply>(answer);
+  const auto* oldest = body_of<kv::range_reply>(answer);
   if (oldest == nullptr || oldest->kvs.empty() || oldest->kvs.front().key == key()) co_return std::string();
   const kv::key_value_view& v = oldest->kvs.front();
   std::string out;
@@ -182,7 +181,7 @@ coro::task<bool> claim::predecessor_may_work(limits l) {
         next = {oldest};
         continue;
       }
-      const auto* changes = answer.has_error() ? nullptr : body_of<client::watch_reply>(answer);
+      const auto* changes = body_of<client::watch_reply>(answer);
       if (changes == nullptr || waiter_->has_reconnected()) co_return true;
       for (const kv::event& e : changes->events)
         if (e.kv.mod_revision <= waiter_->looked_at()) last.note(e, queue.prefix());

@@ -1,5 +1,4 @@
 #include "config/values.hpp"
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
@@ -11,10 +10,8 @@ namespace {
 
 coro::task<int> compact(command_context* s, revision at) {
   client::client_body body = kv::command(kv::compact{at});
-  const coro::time_point deadline = s->deadline();
-  const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-  if (answer.has_error()) co_return complain(answer.error());
-  if (body_of<kv::reply>(answer) == nullptr) co_return complain(unexpected_answer(*s));
+  const client::call_result answer = co_await s->call(std::move(body));
+  if (body_of<kv::reply>(answer) == nullptr) co_return complain(failure_of(*s, answer));
   std::string out;
   if (s->json)
     json_writer(out).begin_object().key("compacted").number(at.value()).end_object();

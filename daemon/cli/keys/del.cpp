@@ -1,5 +1,4 @@
 #include "config/exit_codes.hpp"
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/json_output.hpp"
@@ -23,11 +22,9 @@ struct del_options {
 coro::task<int> count(command_context* s, const del_options* o) {
   client::client_body body = client::range_read{
       .request = {.key = o->range.key, .range_end = o->range.range_end, .count_only = true}, .serializable = false};
-  const coro::time_point deadline = s->deadline();
-  const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-  if (answer.has_error()) co_return complain(answer.error());
+  const client::call_result answer = co_await s->call(std::move(body));
   const auto* found = body_of<kv::range_reply>(answer);
-  if (found == nullptr) co_return complain(unexpected_answer(*s));
+  if (found == nullptr) co_return complain(failure_of(*s, answer));
   std::string out;
   if (s->json)
     json_writer(out)
@@ -47,10 +44,9 @@ coro::task<int> count(command_context* s, const del_options* o) {
 coro::task<int> del(command_context* s, const del_options* o) {
   kv::command command = kv::delete_range{.key = o->range.key, .range_end = o->range.range_end, .prev_kv = o->prev_kv};
   const client::call_result answer = co_await send(s, std::move(command), o->retry);
-  if (answer.has_error()) co_return complain(answer.error());
   const auto* done = body_of<kv::reply>(answer);
-  const auto* gone = done == nullptr ? nullptr : std::get_if<kv::delete_range_reply>(&done->body);
-  if (gone == nullptr) co_return complain(unexpected_answer(*s));
+  const auto* gone = reply_of<kv::delete_range_reply>(answer);
+  if (gone == nullptr) co_return complain(failure_of(*s, answer));
   std::string out;
   if (s->json) {
     json_writer w(out);

@@ -1,5 +1,4 @@
 #include "config/exit_codes.hpp"
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
@@ -22,8 +21,7 @@ coro::task<client::call_result> count_keys(command_context* s, const range_pages
   r.count_only = true;
   client::client_body body = client::range_read{
       .request = r, .serializable = w->serializable, .max_age = {}, .keep = std::chrono::seconds(30)};
-  const coro::time_point deadline = s->deadline();
-  client::call_result answer = co_await s->client.call(std::move(body), deadline);
+  client::call_result answer = co_await s->call(std::move(body));
   co_return answer;
 }
 

@@ -1,5 +1,4 @@
 #include "config/exit_codes.hpp"
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
@@ -36,11 +35,9 @@ coro::task<int> count(command_context* s, range_pages::what w) {
   r.count_only = true;
   client::client_body body =
       client::range_read{.request = r, .serializable = w.serializable, .max_age = w.max_age, .keep = {}};
-  const coro::time_point deadline = s->deadline();
-  const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-  if (answer.has_error()) co_return complain(answer.error());
+  const client::call_result answer = co_await s->call(std::move(body));
   const auto* found = body_of<kv::range_reply>(answer);
-  if (found == nullptr) co_return complain(unexpected_answer(*s));
+  if (found == nullptr) co_return complain(failure_of(*s, answer));
   std::string out;
   if (s->json)
     json_writer(out)
@@ -110,9 +107,8 @@ coro::task<void> tell_of_prefix(command_context* s, std::string key) {
   const std::string end = kv::prefix_end(key);
   client::client_body body =
       client::range_read{.request = {.key = key, .range_end = end, .count_only = true}, .serializable = true};
-  const coro::time_point deadline = s->deadline();
-  const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-  const auto* found = answer.has_value() ? body_of<kv::range_reply>(answer) : nullptr;
+  const client::call_result answer = co_await s->call(std::move(body));
+  const auto* found = body_of<kv::range_reply>(answer);
   if (found != nullptr && found->count != 0)
     remark(counted(found->count, "key") + (found->count == 1 ? " begins" : " begin") + " with " + shown(key) +
            ": --prefix reads them");
@@ -126,9 +122,8 @@ coro::task<int> get(command_context* s, get_options o) {
   sorted_keys sorted(o.by, o.order, o.limit);
   while (!pages.done()) {
     const client::call_result answer = co_await pages.next();
-    if (answer.has_error()) co_return complain(answer.error());
     const auto* page = body_of<kv::range_reply>(answer);
-    if (page == nullptr) co_return complain(unexpected_answer(*s));
+    if (page == nullptr) co_return complain(failure_of(*s, answer));
     if (!o.sorted) {
       if (!printer.take(*page)) co_return printer.code();
       continue;

@@ -162,8 +162,8 @@ class importer {
         cluster_session_.is_open() ? client::client::repeat::idempotent : client::client::repeat::certain;
     while (failure_.empty()) {
       client::client_body body = kv::command(kv::put{.key = key, .value = value});
-      const coro::time_point deadline = session_.deadline();
-      const client::call_result answer = co_await session_.client.call(std::move(body), deadline, repeat, turn.call());
+      const client::call_result answer =
+          co_await session_.client.call(std::move(body), session_.deadline(), repeat, turn.call());
       if (answer.has_value()) {
         ++acknowledged_;
         progress_at_ = session_.loop.now();

@@ -2,7 +2,6 @@
 #include "config/values.hpp"
 #include "consensus/types/hex.hpp"
 #include "daemon/cli/framework/actions.hpp"
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
@@ -32,10 +31,8 @@ int print_json(const std::function<void(json_writer&)>& fill) {
 
 coro::task<int> grant(command_context* s, kv::grant_lease g) {
   const client::call_result answer = co_await send(s, g, again::no);
-  if (answer.has_error()) co_return complain(answer.error());
-  const auto* done = body_of<kv::reply>(answer);
-  const auto* made = done == nullptr ? nullptr : std::get_if<kv::grant_lease_reply>(&done->body);
-  if (made == nullptr) co_return complain(unexpected_answer(*s));
+  const auto* made = reply_of<kv::grant_lease_reply>(answer);
+  if (made == nullptr) co_return complain(failure_of(*s, answer));
   if (!s->json) co_return print(hex64(made->id.value()) + "\n");
   co_return print_json([&](json_writer& w) {
     w.key("id").text(hex64(made->id.value())).key("ttl_s").number(static_cast<std::uint64_t>(made->ttl_s));
@@ -44,24 +41,17 @@ coro::task<int> grant(command_context* s, kv::grant_lease g) {
 
 coro::task<int> revoke(command_context* s, lease_id id) {
   const client::call_result answer = co_await send(s, kv::revoke_lease{id}, again::no);
-  if (answer.has_error()) co_return complain(answer.error());
   const auto* done = body_of<kv::reply>(answer);
-  if (done == nullptr) co_return complain(unexpected_answer(*s));
+  if (done == nullptr) co_return complain(failure_of(*s, answer));
   if (!s->json) co_return print("OK\n");
   co_return print_json([&](json_writer& w) { w.key("revision").number(done->revision.value()); });
 }
 
 /// Asks the leader. The request is idempotent.
 coro::task<client::call_result> ask(command_context* s, kv::lease_question q) {
-  const coro::time_point deadline = s->deadline();
   client::client_body body = kv::command(q);
-  client::call_result answer = co_await s->client.call(std::move(body), deadline, client::client::repeat::idempotent);
+  client::call_result answer = co_await s->call(std::move(body), client::client::repeat::idempotent);
   co_return answer;
-}
-
-const kv::lease_answer* lease_answer_in(const client::call_result& r) {
-  const auto* reply = body_of<kv::reply>(r);
-  return reply == nullptr ? nullptr : std::get_if<kv::lease_answer>(&reply->body);
 }
 
 int no_such_lease(lease_id id) {
@@ -77,9 +67,8 @@ coro::task<int> show_time(command_context* s, lease_id id, bool keys) {
   for (bool begun = false, more = true; more; begun = true) {
     const client::call_result answer =
         co_await ask(s, {.what = kv::lease_question::kind::time, .id = id, .keys = keys, .after = after});
-    if (answer.has_error()) co_return complain(answer.error());
-    const auto* a = lease_answer_in(answer);
-    if (a == nullptr) co_return complain(unexpected_answer(*s));
+    const auto* a = reply_of<kv::lease_answer>(answer);
+    if (a == nullptr) co_return complain(failure_of(*s, answer));
     if (a->ttl_s < 0) co_return no_such_lease(id);
     if (!begun) {
       const auto left = static_cast<std::uint64_t>(a->ttl_s);
@@ -109,9 +98,8 @@ coro::task<int> list(command_context* s) {
   lease_id after;
   for (bool more = true; more;) {
     const client::call_result answer = co_await ask(s, {.what = kv::lease_question::kind::list, .id = after});
-    if (answer.has_error()) co_return complain(answer.error());
-    const auto* a = lease_answer_in(answer);
-    if (a == nullptr) co_return complain(unexpected_answer(*s));
+    const auto* a = reply_of<kv::lease_answer>(answer);
+    if (a == nullptr) co_return complain(failure_of(*s, answer));
     for (const lease_id id : a->leases) {
       text += hex64(id.value()) + "\n";
       w.text(hex64(id.value()));

@@ -1,6 +1,5 @@
 #include "config/exit_codes.hpp"
 #include "coro/utc.hpp"
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
@@ -114,11 +113,10 @@ coro::task<int> listen(command_context* s, std::string name) {
   std::string shown_value;
   for (bool begun = false;; begun = true) {
     client::client_body body = client::range_read{.request = all.holder(), .serializable = false};
-    const coro::time_point deadline = s->deadline();
-    const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-    const auto* oldest = answer.has_error() ? nullptr : body_of<kv::range_reply>(answer);
+    const client::call_result answer = co_await s->call(std::move(body));
+    const auto* oldest = body_of<kv::range_reply>(answer);
     if (oldest == nullptr) {
-      if (!begun) co_return complain(answer.has_error() ? answer.error() : unexpected_answer(*s));
+      if (!begun) co_return complain(failure_of(*s, answer));
       co_await s->loop.timers().sleep_for(listens_again);
       continue;
     }
@@ -146,7 +144,7 @@ coro::task<int> listen(command_context* s, std::string name) {
                                 .wait = std::min(std::chrono::milliseconds(1000), s->timeout / 2)};
       const coro::time_point by = s->deadline();
       const client::call_result came = co_await s->client.call(std::move(changes), by);
-      const auto* reply = came.has_error() ? nullptr : body_of<client::watch_reply>(came);
+      const auto* reply = body_of<client::watch_reply>(came);
       if (reply == nullptr || !reply->events.empty()) break;
       next = reply->next;
     }

@@ -1,5 +1,4 @@
 #include "config/exit_codes.hpp"
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
@@ -28,23 +27,18 @@ struct put_options {
 /// Grants a lease for this key alone. Returns the exit code if that fails.
 coro::task<std::optional<int>> grant_own(command_context* s, put_options* o) {
   const client::call_result answer = co_await send(s, kv::grant_lease{.id = {}, .ttl_s = o->ttl.count()}, again::no);
-  if (answer.has_error()) co_return complain(answer.error());
-  const auto* done = body_of<kv::reply>(answer);
-  const auto* lease = done == nullptr ? nullptr : std::get_if<kv::grant_lease_reply>(&done->body);
-  if (lease == nullptr) co_return complain(unexpected_answer(*s));
+  const auto* lease = reply_of<kv::grant_lease_reply>(answer);
+  if (lease == nullptr) co_return complain(failure_of(*s, answer));
   o->lease = lease->id;
   co_return std::nullopt;
 }
 
 /// Ends the lease of the key's previous version, unless other keys use it. If this fails, the lease expires by itself.
 coro::task<void> end_replaced(command_context* s, lease_id old) {
-  const coro::time_point deadline = s->deadline();
   client::client_body body =
       kv::command(kv::lease_question{.what = kv::lease_question::kind::time, .id = old, .keys = true});
-  const client::call_result answer =
-      co_await s->client.call(std::move(body), deadline, client::client::repeat::idempotent);
-  const auto* reply = answer.has_value() ? body_of<kv::reply>(answer) : nullptr;
-  const auto* lease = reply == nullptr ? nullptr : std::get_if<kv::lease_answer>(&reply->body);
+  const client::call_result answer = co_await s->call(std::move(body), client::client::repeat::idempotent);
+  const auto* lease = reply_of<kv::lease_answer>(answer);
   if (lease == nullptr || lease->ttl_s < 0 || !lease->keys.empty()) co_return;
   const client::call_result revoked = co_await send(s, kv::revoke_lease{old}, again::no);
 }
@@ -56,10 +50,9 @@ coro::task<int> put(command_context* s, put_options* o) {
   kv::command command =
       kv::put{.key = o->key, .value = o->value, .lease = o->lease, .prev_kv = o->prev_kv || own_lease};
   const client::call_result answer = co_await send(s, std::move(command), o->retry);
-  if (answer.has_error()) co_return complain(answer.error());
   const auto* done = body_of<kv::reply>(answer);
-  const auto* was = done == nullptr ? nullptr : std::get_if<kv::put_reply>(&done->body);
-  if (was == nullptr) co_return complain(unexpected_answer(*s));
+  const auto* was = reply_of<kv::put_reply>(answer);
+  if (was == nullptr) co_return complain(failure_of(*s, answer));
   if (own_lease && was->prev && was->prev->lease) co_await end_replaced(s, was->prev->lease);
   std::string out;
   if (s->json) {

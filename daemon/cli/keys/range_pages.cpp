@@ -1,5 +1,5 @@
 #include "daemon/cli/keys/range_pages.hpp"
-#include "daemon/cli/framework/answers.hpp"
+#include "daemon/cli/framework/command_context.hpp"
 
 namespace quorumd::cli {
 

@@ -1,4 +1,3 @@
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/json_output.hpp"
@@ -86,10 +85,9 @@ struct json_printer {
 coro::task<int> txn(command_context* s, const parsed_txn* t, bool hex, again retry) {
   kv::command command = t->what;
   const client::call_result answer = co_await send(s, std::move(command), retry);
-  if (answer.has_error()) co_return complain(answer.error());
   const auto* done = body_of<kv::reply>(answer);
-  const auto* ran = done == nullptr ? nullptr : std::get_if<kv::txn_reply>(&done->body);
-  if (ran == nullptr) co_return complain(unexpected_answer(*s));
+  const auto* ran = reply_of<kv::txn_reply>(answer);
+  if (ran == nullptr) co_return complain(failure_of(*s, answer));
   std::string out;
   if (s->json) {
     json_writer w(out);

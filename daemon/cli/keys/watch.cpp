@@ -1,5 +1,4 @@
 #include "config/exit_codes.hpp"
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
@@ -181,7 +180,7 @@ coro::task<int> watch(command_context* s, watch_wanted* w) {
     const coro::time_point deadline = s->deadline();
     const std::uint64_t restores = history.restores();
     const client::call_result answer = co_await history.call(&s->client, std::move(body), deadline);
-    const auto* found = answer.has_value() ? body_of<client::watch_reply>(answer) : nullptr;
+    const auto* found = body_of<client::watch_reply>(answer);
     const bool is_due =
         s->client.counters().connections != probed_connection || s->loop.now() - probed_at >= probes_every;
     if (found != nullptr && found->events.empty() && is_due) {

@@ -1,7 +1,7 @@
 #include "config/exit_codes.hpp"
 #include "config/values.hpp"
 #include "daemon/cli/framework/actions.hpp"
-#include "daemon/cli/framework/answers.hpp"
+#include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/keyspace_calls.hpp"

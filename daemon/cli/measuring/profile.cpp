@@ -1,5 +1,4 @@
 #include "config/exit_codes.hpp"
-#include "daemon/cli/framework/answers.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
@@ -42,9 +41,8 @@ coro::task<int> take_profile(command_context* s, profile_options o) {
       .kind = o.what == "cpu" ? client::profile_kind::cpu : client::profile_kind::heap, .length = o.length};
   const coro::time_point deadline = s->deadline() + o.length;
   const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-  if (answer.has_error()) co_return complain(answer.error());
   const auto* p = body_of<client::profile_reply>(answer);
-  if (p == nullptr) co_return complain(unexpected_answer(*s));
+  if (p == nullptr) co_return complain(failure_of(*s, answer));
   const std::string file = o.file.empty() ? "quorumd." + o.what + ".prof" : o.file;
   const int code = write_file(file, p->bytes);
   if (code != config::exit_code::ok) co_return code;
@@ -60,11 +58,9 @@ coro::task<int> watch_mailboxes(command_context* s, profile_options o) {
   for (node_sight& look : looks) {
     if (&look != &looks.front()) co_await s->loop.timers().sleep_for(o.length);
     client::client_body body = client::metrics_request{};
-    const coro::time_point deadline = s->deadline();
-    client::call_result answer = co_await s->client.call(std::move(body), deadline);
-    if (answer.has_error()) co_return complain(answer.error());
+    client::call_result answer = co_await s->call(std::move(body));
     const auto* m = body_of<client::metrics_reply>(answer);
-    if (m == nullptr) co_return complain(unexpected_answer(*s));
+    if (m == nullptr) co_return complain(failure_of(*s, answer));
     look.metrics = *m;
     look.row.name = m->node;
   }

@@ -2,7 +2,7 @@
 
 #include "config/exit_codes.hpp"
 #include "consensus/types/hex.hpp"
-#include "daemon/cli/framework/answers.hpp"
+#include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/kv/copies.hpp"
@@ -33,17 +33,15 @@ struct account_facts {
 using facts_result = boost::system::result<account_facts, client::call_error>;
 
 coro::task<client::call_result> repeatedly(command_context* s, kv::command c) {
-  return s->client.call(std::move(c), s->deadline(), client::client::repeat::idempotent);
+  return s->call(std::move(c), client::client::repeat::idempotent);
 }
 
 coro::task<facts_result> ask_account(command_context* s, kv::auth_question::kind what, std::string name = {}) {
   const client::call_result answer = co_await repeatedly(s, kv::auth_question{.what = what, .name = name});
   const kv::errc said = answer.has_error() ? answer.error().store().code() : kv::errc();
   if (said == kv::errc::user_unknown || said == kv::errc::role_unknown) co_return account_facts();
-  if (answer.has_error()) co_return answer.error();
-  const auto* reply = body_of<kv::reply>(answer);
-  const auto* found = reply == nullptr ? nullptr : std::get_if<kv::auth_answer>(&reply->body);
-  if (found == nullptr) co_return unexpected_answer(*s);
+  const auto* found = reply_of<kv::auth_answer>(answer);
+  if (found == nullptr) co_return failure_of(*s, answer);
   account_facts f{
       .exists = true, .enabled = found->enabled, .names = {found->names.begin(), found->names.end()}, .rights = {}};
   for (const kv::permission& p : found->permissions)
@@ -99,9 +97,9 @@ coro::task<int> check_copies(command_context* s, const site_terms* t) {
   const std::string end = kv::prefix_end(kv::mark_keys);
   for (std::string next(kv::mark_keys); !next.empty();) {
     client::client_body body = client::range_read{.request = {.key = next, .range_end = end, .keys_only = true}};
-    const client::call_result answer = co_await s->client.call(std::move(body), s->deadline());
-    const auto* marks = answer.has_error() ? nullptr : body_of<kv::range_reply>(answer);
-    if (marks == nullptr) co_return complain(answer.has_error() ? answer.error() : unexpected_answer(*s));
+    const client::call_result answer = co_await s->call(std::move(body));
+    const auto* marks = body_of<kv::range_reply>(answer);
+    if (marks == nullptr) co_return complain(failure_of(*s, answer));
     for (const kv::key_value_view& mark : marks->kvs) {
       const std::string_view copy = mark.key.substr(std::min(kv::mark_keys.size(), mark.key.size()));
       const auto overlaps = [copy](std::string_view prefix) { return overlap(prefix, copy); };
@@ -159,8 +157,7 @@ coro::task<boost::system::result<std::pair<bool, bool>, client::call_error>> loo
   t.success.push_back({kv::range_request{.key = mark, .range_end = {}, .count_only = true}});
   const client::call_result answer = co_await repeatedly(s, std::move(t));
   if (answer.has_error()) co_return answer.error();
-  const auto* reply = body_of<kv::reply>(answer);
-  const auto* ran = reply == nullptr ? nullptr : std::get_if<kv::txn_reply>(&reply->body);
+  const auto* ran = reply_of<kv::txn_reply>(answer);
   if (ran == nullptr || ran->responses.size() != 2) co_return unexpected_answer(*s);
   const auto has_keys = [&](std::size_t i) {
     const auto* found = std::get_if<kv::range_reply>(&ran->responses[i].what);
