@@ -15,9 +15,7 @@ int report_change(const command_context& s, const client::call_result& answer, c
   const auto* done = body_of<kv::reply>(answer);
   if (done == nullptr) return complain(failure_of(s, answer));
   if (!s.json) return print(said + "\n");
-  std::string out;
-  json_writer(out).begin_object().key("revision").number(done->revision.value()).end_object();
-  return print(out + "\n");
+  return print(json_writer().begin_object().number("revision", done->revision.value()).end_object().line());
 }
 
 coro::task<int> change_accounts(command_context* s, kv::auth_command c, std::string said) {

@@ -17,9 +17,7 @@ const std::vector<account_action>& auth_actions() {
 
 std::string status_text(const kv::auth_answer& a, bool json) {
   if (!json) return a.enabled ? "Authentication is on\n" : "Authentication is off\n";
-  std::string out;
-  json_writer(out).begin_object().key("enabled").boolean(a.enabled).key("revision").number(a.revision).end_object();
-  return out + "\n";
+  return json_writer().begin_object().boolean("enabled", a.enabled).number("revision", a.revision).end_object().line();
 }
 
 /// The user root gets the role root first, as with etcdctl.

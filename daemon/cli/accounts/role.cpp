@@ -41,7 +41,7 @@ std::string permissions_text(const kv::auth_answer& a, bool json) {
   json_writer w(out);
   w.begin_array();
   for (const kv::permission& p : a.permissions) {
-    w.begin_object().key("type").text(name_of(p.type)).bytes("key", p.key);
+    w.begin_object().text("type", name_of(p.type)).bytes("key", p.key);
     if (!p.range_end.empty()) w.bytes("range_end", p.range_end);
     w.end_object();
   }

@@ -75,17 +75,16 @@ std::string alarms_table(std::span<const client::status_row> rows) {
 }
 
 std::string alarms_json(std::span<const client::status_row> rows) {
-  std::string out;
-  json_writer w(out);
+  json_writer w;
   w.begin_array();
   for (const client::status_row& r : rows) {
     for (const alarm& a : alarms_of(r, rows)) {
-      w.begin_object().key("id").text(hex64(r.id.value())).key("name").text(r.name);
-      w.key("role").text(alarm_role(r)).key("alarm").text(a.name).key("reason").text(a.reason).end_object();
+      w.begin_object().text("id", hex64(r.id.value())).text("name", r.name);
+      w.text("role", alarm_role(r)).text("alarm", a.name).text("reason", a.reason).end_object();
     }
   }
   w.end_array();
-  return out + "\n";
+  return w.line();
 }
 
 command_spec alarm_command() {

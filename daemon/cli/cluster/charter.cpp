@@ -91,23 +91,18 @@ int check_charter(const ledger::charter& c) {
 // --- at a member ---
 
 std::string evidence_json(const ledger::charter& c, const std::vector<client::signed_text>& all) {
-  std::string out;
-  json_writer w(out);
+  json_writer w;
   w.begin_array();
   for (const client::signed_text& s : all)
     if (const ledger::charter_member* m = c.find(s.member))
       w.begin_object()
-          .key("member")
-          .text(m->name)
-          .key("key")
-          .text(hex_of_bytes(m->key))
-          .key("vote")
-          .text(hex_of_bytes(s.text))
-          .key("signature")
-          .text(hex_of_bytes(s.signature))
+          .text("member", m->name)
+          .text("key", hex_of_bytes(m->key))
+          .text("vote", hex_of_bytes(s.text))
+          .text("signature", hex_of_bytes(s.signature))
           .end_object();
   w.end_array();
-  return out + "\n";
+  return w.line();
 }
 
 coro::task<int> ask_charter(command_context* s, std::string action, std::string approves) {

@@ -137,31 +137,26 @@ std::string hash_table(std::span<const client::status_row> rows) {
 }
 
 std::string hash_json(std::span<const client::status_row> rows, const hash_comparison& c) {
-  std::string out;
-  json_writer w(out);
+  json_writer w;
   w.begin_object().key("members").begin_array();
   for (const client::status_row& r : rows) {
-    w.begin_object().key("id").text(hex64(r.id.value())).key("name").text(r.name);
+    w.begin_object().text("id", hex64(r.id.value())).text("name", r.name);
     if (r.error.empty() && r.keys_hash != 0) {
-      w.key("revision").number(r.revision.value()).key("compacted").number(r.compacted.value());
-      w.key("hash").text(hex64(r.keys_hash));
+      w.number("revision", r.revision.value()).number("compacted", r.compacted.value());
+      w.text("hash", hex64(r.keys_hash));
     } else {
       w.key("revision").null().key("compacted").null().key("hash").null();
-      if (!r.error.empty()) w.key("error").text(r.error);
+      if (!r.error.empty()) w.text("error", r.error);
     }
     w.end_object();
   }
   w.end_array();
-  const auto names = [&w](std::string_view key, const std::vector<std::string>& list) {
-    w.key(key).begin_array();
-    for (const std::string& name : list) w.text(name);
-    w.end_array();
-  };
-  names("agree", c.agree);
-  names("differ", c.differ);
-  names("not_compared", c.missing);
+
+  w.texts("agree", c.agree);
+  w.texts("differ", c.differ);
+  w.texts("not_compared", c.missing);
   w.end_object();
-  return out + "\n";
+  return w.line();
 }
 
 command_spec hash_command() {

@@ -23,8 +23,8 @@ coro::task<int> health(command_context* s, std::chrono::milliseconds limit) {
   std::string out;
   if (s->json) {
     json_writer w(out);
-    w.begin_object().key("endpoint").text(s->client.endpoint()).key("serving").boolean(h->serving);
-    w.key("reason").text(h->reason).end_object();
+    w.begin_object().text("endpoint", s->client.endpoint()).boolean("serving", h->serving);
+    w.text("reason", h->reason).end_object();
     out += '\n';
   } else if (h->serving) {
     out = "ok\n";

@@ -44,12 +44,9 @@ coro::task<int> leave_invitation(command_context* s, const ca_folder* ca, const 
   const std::string token = daemon::join_token::text_of(kept->terms, secret);
   const std::vector<std::string> settings = co_await routes_for_invited(s);
   if (s->json) {
-    std::string out;
-    json_writer w(out);
-    w.begin_object().key("token").text(token).key("join").text(kept->address).key("settings").begin_array();
-    for (const std::string& setting : settings) w.text(setting);
-    w.end_array().end_object();
-    co_return print(out + "\n");
+    json_writer w;
+    w.begin_object().text("token", token).text("join", kept->address).texts("settings", settings).end_object();
+    co_return print(w.line());
   }
   std::string more;
   for (const std::string& setting : settings) more += " --set " + shell_word(setting);

@@ -38,36 +38,20 @@ std::vector<std::string> cells_of(const client::members_reply& m, const client::
   return out;
 }
 
-void append_text_or_null(json_writer& w, std::string_view name, std::string_view text) {
-  w.key(name);
-  if (text.empty())
-    w.null();
-  else
-    w.text(text);
-}
-
-void append_number_or_null(json_writer& w, std::string_view name, bool known, std::uint64_t value) {
-  w.key(name);
-  if (known)
-    w.number(value);
-  else
-    w.null();
-}
-
 void append_row(json_writer& w, const client::members_reply& m, const client::member_row& r) {
-  w.begin_object().key("id").text(hex64(r.id.value())).key("name").text(r.name).key("address").text(r.address);
-  append_text_or_null(w, "client_address", r.client_address);
-  w.key("role").text(name_of(r.role)).key("promotes").boolean(r.promotes).key("leader").boolean(r.leader);
-  w.key("witness").boolean(r.witness).key("priority").number(r.priority);
-  if (!r.timetable.empty()) w.key("priority_at").text(r.timetable);
+  w.begin_object().text("id", hex64(r.id.value())).text("name", r.name).text("address", r.address);
+  w.text_or_null("client_address", r.client_address);
+  w.text("role", name_of(r.role)).boolean("promotes", r.promotes).boolean("leader", r.leader);
+  w.boolean("witness", r.witness).number("priority", r.priority);
+  if (!r.timetable.empty()) w.text("priority_at", r.timetable);
   w.key("connected");
   if (r.connected || m.from_leader)
     w.boolean(r.connected);
   else
     w.null();
-  append_number_or_null(w, "match", bool(r.match), r.match.value());
-  append_number_or_null(w, "behind", m.from_leader, r.behind);
-  append_text_or_null(w, "incarnation", r.incarnation ? hex64(r.incarnation.value()) : std::string());
+  w.number_or_null("match", bool(r.match), r.match.value());
+  w.number_or_null("behind", m.from_leader, r.behind);
+  w.text_or_null("incarnation", r.incarnation ? hex64(r.incarnation.value()) : std::string());
   w.end_object();
 }
 
@@ -90,14 +74,13 @@ std::string members_table(const client::members_reply& m) {
 }
 
 std::string members_json(const client::members_reply& m) {
-  std::string out;
-  json_writer w(out);
-  w.begin_object().key("cluster").text(hex64(m.cluster.value())).key("cluster_name").text(m.cluster_name);
-  w.key("index").number(m.index.value()).key("changing").boolean(m.changing);
-  w.key("from_leader").boolean(m.from_leader).key("members").begin_array();
+  json_writer w;
+  w.begin_object().text("cluster", hex64(m.cluster.value())).text("cluster_name", m.cluster_name);
+  w.number("index", m.index.value()).boolean("changing", m.changing);
+  w.boolean("from_leader", m.from_leader).key("members").begin_array();
   for (const client::member_row& r : m.rows) append_row(w, m, r);
   w.end_array().end_object();
-  return out + "\n";
+  return w.line();
 }
 
 std::vector<std::string> new_names(const client::member_change& c) {

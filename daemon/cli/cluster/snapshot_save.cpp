@@ -120,12 +120,10 @@ std::string delivery_text(const delivery& d, std::uint64_t bytes, const backup_d
     return out;
   }
   json_writer w(out);
-  w.begin_object().key("path").text(d.path).key("bytes").number(bytes).key("index").number(one.index());
-  w.key("endpoint").text(one.node());
+  w.begin_object().text("path", d.path).number("bytes", bytes).number("index", one.index());
+  w.text("endpoint", one.node());
   if (prunes) {
-    w.key("removed").begin_array();
-    for (const std::string& old : d.removed) w.text(old);
-    w.end_array();
+    w.texts("removed", d.removed);
   }
   w.end_object();
   return out + "\n";

@@ -72,49 +72,41 @@ std::vector<std::string> cells_of(std::span<const client::status_row> rows, cons
 
 void append_rows(json_writer& w, std::span<const client::status_row> rows) {
   const auto figure = [&w](std::string_view key, bool is_known, std::uint64_t n) {
-    if (is_known)
-      w.key(key).number(n);
-    else
-      w.key(key).null();
+    w.number_or_null(key, is_known, n);
   };
   w.begin_array();
   for (const auto& r : rows) {
-    w.begin_object().key("id").text(hex64(r.id.value())).key("name").text(r.name);
-    if (r.refused) w.key("refused").boolean(true);
-    if (!r.split.empty()) w.key("split").text(r.split);
+    w.begin_object().text("id", hex64(r.id.value())).text("name", r.name);
+    if (r.refused) w.boolean("refused", true);
+    if (!r.split.empty()) w.text("split", r.split);
     if (!r.error.empty()) {
-      w.key("role").text(unreachable);
+      w.text("role", unreachable);
       for (std::size_t i = 3; i < status_columns.size(); ++i) w.key(status_columns[i]).null();
       for (const char* key : {"quota_bytes", "nearly_full", "speaks"}) w.key(key).null();
-      w.key("error").text(r.error).end_object();
+      w.text("error", r.error).end_object();
       continue;
     }
-    w.key("role").text(client::role_of(r)).key("leader");
-    if (r.leader)
-      w.text(hex64(r.leader.value()));
-    else
-      w.null();
-    w.key("term").number(r.term.value()).key("commit").number(r.commit.value());
-    w.key("applied").number(r.applied.value());
+    w.text("role", client::role_of(r)).text_or_null("leader", r.leader ? hex64(r.leader.value()) : "");
+    w.number("term", r.term.value()).number("commit", r.commit.value());
+    w.number("applied", r.applied.value());
     figure("revision", r.has_store(), r.revision.value());
     figure("keys", r.has_store(), r.keys);
     figure("store_bytes", r.has_store(), r.store_bytes);
-    if (r.memory_bytes != 0)
-      w.key("memory_limit_bytes").number(r.memory_bytes).key("all_stores_bytes").number(r.stores_bytes);
+    if (r.memory_bytes != 0) w.number("memory_limit_bytes", r.memory_bytes).number("all_stores_bytes", r.stores_bytes);
     figure("disk_bytes", !r.of_keyspace, r.disk_bytes);
-    w.key("version").text(r.version).key("lag").number(r.lag);
+    w.text("version", r.version).number("lag", r.lag);
     figure("quota_bytes", r.has_store(), quota_of(r));
     if (r.has_store())
-      w.key("nearly_full").boolean(is_nearly_full(r));
+      w.boolean("nearly_full", is_nearly_full(r));
     else
       w.key("nearly_full").null();
-    w.key("speaks").number(std::uint64_t{r.speaks});
-    if (r.certificate_days >= 0) w.key("certificate_days_left").number(static_cast<std::uint64_t>(r.certificate_days));
-    if (r.log_backlog_s != 0) w.key("log_backlog_seconds").number(std::uint64_t{r.log_backlog_s});
+    w.number("speaks", std::uint64_t{r.speaks});
+    if (r.certificate_days >= 0) w.number("certificate_days_left", static_cast<std::uint64_t>(r.certificate_days));
+    if (r.log_backlog_s != 0) w.number("log_backlog_seconds", std::uint64_t{r.log_backlog_s});
     if (r.timing) append_patience(w, *r.timing);
     if (r.hotstuff) append_hotstuff(w, *r.hotstuff);
     append_groups(w, r);
-    if (const std::string why = corruption_of(r); !why.empty()) w.key("corrupt").text(why);
+    if (const std::string why = corruption_of(r); !why.empty()) w.text("corrupt", why);
     w.end_object();
   }
   w.end_array();
@@ -212,10 +204,9 @@ std::string exposed(const client::metrics_reply& m) {
 }
 
 std::string status_json(std::span<const client::status_row> rows) {
-  std::string out;
-  json_writer w(out);
+  json_writer w;
   append_rows(w, rows);
-  return out + "\n";
+  return w.line();
 }
 
 std::optional<error> hidden_hashes(std::span<const client::status_row> rows) {
@@ -232,22 +223,17 @@ std::optional<error> hidden_hashes(std::span<const client::status_row> rows) {
 }
 
 std::string verified_json(std::span<const client::status_row> rows, const client::verification& v) {
-  std::string out;
-  json_writer w(out);
-  const auto names = [&w](std::string_view key, const std::vector<std::string>& list) {
-    w.key(key).begin_array();
-    for (const std::string& name : list) w.text(name);
-    w.end_array();
-  };
+  json_writer w;
+
   w.begin_object().key("members");
   append_rows(w, rows);
-  w.key("index").number(v.at.value());
-  if (v.group != 0) w.key("group").number(std::uint64_t{v.group});
-  names("same", v.same);
-  names("differ", v.differ);
-  names("not_compared", v.missing);
+  w.number("index", v.at.value());
+  if (v.group != 0) w.number("group", std::uint64_t{v.group});
+  w.texts("same", v.same);
+  w.texts("differ", v.differ);
+  w.texts("not_compared", v.missing);
   w.end_object();
-  return out + "\n";
+  return w.line();
 }
 
 command_spec status_command() {

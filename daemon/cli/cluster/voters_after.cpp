@@ -54,12 +54,9 @@ std::string voters_after::text() const {
 }
 
 std::string voters_after::json() const {
-  std::string out;
-  json_writer w(out);
-  w.begin_object().key("voters").begin_array();
-  for (const std::string& name : names_) w.text(name);
-  w.end_array().key("failures_survived").number(failures_survived()).end_object();
-  return out + "\n";
+  json_writer w;
+  w.begin_object().texts("voters", names_).number("failures_survived", failures_survived()).end_object();
+  return w.line();
 }
 
 std::string why_not_promoted(const client::member_change& c, std::span<const client::status_row> rows) {

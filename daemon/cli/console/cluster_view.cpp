@@ -63,48 +63,35 @@ void append_course(json_writer& w, bool known, const traffic::course& c) {
 
 void append_member(json_writer& w, const node_sight& n, const client::metrics_reply* earlier) {
   const client::status_row& r = n.row;
-  w.begin_object().key("name").text(r.name).key("id").text(hex64(r.id.value())).key("address").text(r.address);
+  w.begin_object().text("name", r.name).text("id", hex64(r.id.value())).text("address", r.address);
   if (!r.error.empty()) {
-    w.key("role").text("unreachable").key("error").text(r.error).end_object();
+    w.text("role", "unreachable").text("error", r.error).end_object();
     return;
   }
-  w.key("role")
-      .text(client::role_of(r))
-      .key("learner")
-      .boolean(r.learner)
-      .key("corrupt")
-      .boolean(!corruption_of(r).empty());
-  w.key("version").text(r.version).key("term").number(r.term.value()).key("revision").number(r.revision.value());
-  w.key("lag").number(r.lag).key("keys").number(r.keys);
-  if (r.of_keyspace)
-    w.key("disk_bytes").null();
-  else
-    w.key("disk_bytes").number(r.disk_bytes);
-  if (r.has_store())
-    w.key("store_bytes").number(r.store_bytes);
-  else
-    w.key("store_bytes").null();
-  w.key("quota_bytes").number(r.settings ? r.settings->quota_bytes : 0);
+  w.text("role", client::role_of(r)).boolean("learner", r.learner).boolean("corrupt", !corruption_of(r).empty());
+  w.text("version", r.version).number("term", r.term.value()).number("revision", r.revision.value());
+  w.number("lag", r.lag).number("keys", r.keys);
+  w.number_or_null("disk_bytes", !r.of_keyspace, r.disk_bytes);
+  w.number_or_null("store_bytes", r.has_store(), r.store_bytes);
+  w.number("quota_bytes", r.settings ? r.settings->quota_bytes : 0);
   if (n.metrics) {
     const client::metrics_reply& m = *n.metrics;
-    w.key("resident_bytes").number(reading_of(m, "process.resident_bytes"));
-    w.key("connections").number(reading_of(m, "client.connections")).key("watches");
-    w.number(reading_of(m, "client.watches")).key("up_s").number(static_cast<std::uint64_t>(m.up.count() / 1000));
+    w.number("resident_bytes", reading_of(m, "process.resident_bytes"));
+    w.number("connections", reading_of(m, "client.connections")).key("watches");
+    w.number(reading_of(m, "client.watches")).number("up_s", static_cast<std::uint64_t>(m.up.count() / 1000));
     const double seconds = earlier == nullptr ? 0 : static_cast<double>((m.up - earlier->up).count()) / 1000;
     if (seconds > 0) {
       const auto spent = static_cast<double>(reading_of(m, "process.cpu_ns") - reading_of(*earlier, "process.cpu_ns"));
-      w.key("cpu").number(spent / (seconds * 1e9), 3);
-      w.key("sync_p99").number(measured(m, earlier, "log.sync").quantile(0.99));
+      w.number("cpu", spent / (seconds * 1e9), 3);
+      w.number("sync_p99", measured(m, earlier, "log.sync").quantile(0.99));
     }
   }
   w.end_object();
 }
 
 void append_trouble(json_writer& w, const trouble& t) {
-  w.begin_object().key("severity").text(name_of(t.how)).key("member").text(t.member).key("title").text(t.title);
-  w.key("text").text(t.advice.empty() ? t.text : t.text + " " + t.advice).key("commands").begin_array();
-  for (const std::string& c : t.commands) w.text(c);
-  w.end_array().end_object();
+  w.begin_object().text("severity", name_of(t.how)).text("member", t.member).text("title", t.title);
+  w.text("text", t.advice.empty() ? t.text : t.text + " " + t.advice).texts("commands", t.commands).end_object();
 }
 
 } // namespace
@@ -233,29 +220,24 @@ void cluster_view::append_put(json_writer& w) const {
   std::vector<put_stage> stages = put_stages(*leader->metrics, since);
   if (stages.empty()) stages = put_stages(*leader->metrics, since = nullptr);
   const auto span = leader->metrics->up - (since == nullptr ? std::chrono::milliseconds(0) : since->up);
-  w.begin_object().key("member").text(leader->row.name).key("since_start").boolean(since == nullptr);
-  w.key("seconds").number(static_cast<std::uint64_t>(span.count() / 1000)).key("count");
+  w.begin_object().text("member", leader->row.name).boolean("since_start", since == nullptr);
+  w.number("seconds", static_cast<std::uint64_t>(span.count() / 1000)).key("count");
   w.number(measured(*leader->metrics, since, whole_put).count()).key("stages").begin_array();
   for (const put_stage& s : stages) {
-    w.begin_object().key("name").text(s.name).key("of").text(s.of).key("within").boolean(s.within);
-    w.key("from").number(s.from, 0).key("mean").number(s.mean, 0).key("p50").number(s.p50).key("p99").number(s.p99);
+    w.begin_object().text("name", s.name).text("of", s.of).boolean("within", s.within);
+    w.number("from", s.from, 0).number("mean", s.mean, 0).number("p50", s.p50).number("p99", s.p99);
     w.end_object();
   }
   w.end_array().end_object();
 }
 
 std::string cluster_view::json(std::uint64_t after) const {
-  std::string out;
-  json_writer w(out);
-  w.begin_object().key("cluster").text(cluster_name_).key("interval_ms");
-  w.number(static_cast<std::uint64_t>(interval.count())).key("points_max").number(std::uint64_t{points_max});
-  w.key("error");
-  if (error_.empty())
-    w.null();
-  else
-    w.text(error_);
+  json_writer w;
+  w.begin_object().text("cluster", cluster_name_).key("interval_ms");
+  w.number(static_cast<std::uint64_t>(interval.count())).number("points_max", std::uint64_t{points_max});
+  w.text_or_null("error", error_);
   const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(session_.loop.now() - last_at_);
-  w.key("seen_ms_ago").number(static_cast<std::uint64_t>(last_.empty() ? 0 : age.count()));
+  w.number("seen_ms_ago", static_cast<std::uint64_t>(last_.empty() ? 0 : age.count()));
   const node_sight* leader = leader_in(last_);
   w.key("leader");
   if (leader == nullptr || !error_.empty())
@@ -273,7 +255,7 @@ std::string cluster_view::json(std::uint64_t after) const {
     latest = n.row.revision.value();
     keys = std::max(keys, n.row.keys);
   }
-  w.key("term").number(terms).key("revision").number(latest).key("keys").number(keys).key("members").begin_array();
+  w.number("term", terms).number("revision", latest).number("keys", keys).key("members").begin_array();
   for (const node_sight& n : last_) append_member(w, n, same_node(earlier_, n));
   w.end_array().key("troubles").begin_array();
   if (error_.empty() && !rows.empty())
@@ -297,7 +279,7 @@ std::string cluster_view::json(std::uint64_t after) const {
     w.end_array();
   }
   w.end_array().end_object();
-  return out;
+  return w.take();
 }
 
 } // namespace quorumd::cli

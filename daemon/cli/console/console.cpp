@@ -47,7 +47,7 @@ int announce(const std::string& address, const console_options& o, bool as_json)
   std::string line = address + "\n";
   if (as_json) {
     line.clear();
-    json_writer(line).begin_object().key("url").text(address).key("write").boolean(o.write).end_object();
+    json_writer(line).begin_object().text("url", address).boolean("write", o.write).end_object();
     line += '\n';
   }
   const int code = print(line);

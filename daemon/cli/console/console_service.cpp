@@ -25,9 +25,7 @@ http_response as_json(std::string body, unsigned status = 200) {
 }
 
 http_response refusal(unsigned status, std::string_view why) {
-  std::string out;
-  json_writer(out).begin_object().key("error").text(why).end_object();
-  return as_json(std::move(out), status);
+  return as_json(json_writer().begin_object().text("error", why).end_object().take(), status);
 }
 
 /// The error as the command line prints it.
@@ -75,9 +73,7 @@ http_response outcome_of(const client::call_result& answer, const command_contex
   if (t == nullptr) return failure(failure_of(s, answer));
   if (!t->succeeded)
     return refusal(409, "The key was changed meanwhile, so nothing was written. Look at its value and try again");
-  std::string out;
-  json_writer(out).begin_object().key("revision").number(done->revision.value()).end_object();
-  return as_json(std::move(out));
+  return as_json(json_writer().begin_object().number("revision", done->revision.value()).end_object().take());
 }
 
 } // namespace
@@ -161,35 +157,28 @@ coro::task<http_response> console_service::read(std::string path, url_query q) {
 coro::task<http_response> console_service::read_tree(std::string prefix, std::string from) {
   const auto page = co_await read_tree_page(&session_, prefix, std::move(from), !view_.has_leader());
   if (page.has_error()) co_return failure(page.error());
-  std::string out;
-  json_writer w(out);
-  w.begin_object().key("total").number(page->total).key("stale").boolean(page->stale).key("next");
-  if (page->next.empty())
-    w.null();
-  else
-    w.text(url_encoded(page->next));
+  json_writer w;
+  w.begin_object()
+      .number("total", page->total)
+      .boolean("stale", page->stale)
+      .text_or_null("next", url_encoded(page->next));
   w.key("entries").begin_array();
   for (const tree_entry& e : page->entries) {
     w.begin_object();
     append_key(w, e.key, last_part(e.key, prefix));
-    w.key("folder").boolean(e.folder);
-    if (e.folder) w.key("count").number(e.count);
+    w.boolean("folder", e.folder);
+    if (e.folder) w.number("count", e.count);
     w.end_object();
   }
   w.end_array().end_object();
-  co_return as_json(std::move(out));
+  co_return as_json(w.take());
 }
 
 coro::task<http_response> console_service::search(std::string text, std::string from) {
   const auto page = co_await search_keys(&bulk_, std::move(text), std::move(from), !view_.has_leader());
   if (page.has_error()) co_return failure(page.error());
-  std::string out;
-  json_writer w(out);
-  w.begin_object().key("searched").number(page->searched).key("next");
-  if (page->next.empty())
-    w.null();
-  else
-    w.text(url_encoded(page->next));
+  json_writer w;
+  w.begin_object().number("searched", page->searched).text_or_null("next", url_encoded(page->next));
   w.key("keys").begin_array();
   for (const std::string& key : page->keys) {
     w.begin_object();
@@ -197,7 +186,7 @@ coro::task<http_response> console_service::search(std::string text, std::string 
     w.end_object();
   }
   w.end_array().end_object();
-  co_return as_json(std::move(out));
+  co_return as_json(w.take());
 }
 
 coro::task<http_response> console_service::change(std::string path, url_query q, std::string body) {

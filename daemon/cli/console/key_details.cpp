@@ -28,8 +28,8 @@ bool says_compacted(const client::call_error& e) {
 }
 
 void append_version(json_writer& w, const kv::key_value_view& v) {
-  w.key("created").number(v.create_revision.value()).key("modified").number(v.mod_revision.value());
-  w.key("version").number(v.version).key("bytes").number(v.value.size());
+  w.number("created", v.create_revision.value()).number("modified", v.mod_revision.value());
+  w.number("version", v.version).number("bytes", v.value.size());
 }
 
 /// Asks the leader how long the lease lasts. Without a leader, only the id is known.
@@ -39,15 +39,13 @@ coro::task<void> append_lease(command_context* s, json_writer* w, lease_id id) {
     w->null();
     co_return;
   }
-  w->begin_object().key("id").text(hex64(id.value()));
+  w->begin_object().text("id", hex64(id.value()));
   client::client_body body = kv::command(kv::lease_question{.what = kv::lease_question::kind::time, .id = id});
   const client::call_result answer = co_await s->call(std::move(body), client::client::repeat::idempotent);
   const auto* a = reply_of<kv::lease_answer>(answer);
   if (a != nullptr && a->ttl_s >= 0)
-    w->key("left_s")
-        .number(static_cast<std::uint64_t>(a->ttl_s))
-        .key("granted_s")
-        .number(static_cast<std::uint64_t>(a->granted_ttl_s));
+    w->number("left_s", static_cast<std::uint64_t>(a->ttl_s))
+        .number("granted_s", static_cast<std::uint64_t>(a->granted_ttl_s));
   w->end_object();
 }
 
@@ -56,19 +54,18 @@ coro::task<void> append_lease(command_context* s, json_writer* w, lease_id id) {
 void append_key(json_writer& w, std::string_view key, std::string_view shown_part) {
   std::string name;
   append_escaped(name, shown_part);
-  w.key("name").text(name).key("id").text(url_encoded(key));
+  w.text("name", name).text("id", url_encoded(key));
 }
 
 coro::task<json_result> describe_key(command_context* s, std::string key, revision at, bool stale) {
   const client::call_result answer = co_await read_one(s, key, at, stale);
   const auto* found = body_of<kv::range_reply>(answer);
   if (found == nullptr) co_return failure_of(*s, answer);
-  std::string out;
-  json_writer w(out);
+  json_writer w;
   w.begin_object();
   append_key(w, key, key);
-  w.key("revision").number(found->revision.value()).key("stale").boolean(stale);
-  w.key("found").boolean(!found->kvs.empty());
+  w.number("revision", found->revision.value()).boolean("stale", stale);
+  w.boolean("found", !found->kvs.empty());
   if (!found->kvs.empty()) {
     const kv::key_value_view& v = found->kvs.front();
     append_version(w, v);
@@ -79,12 +76,11 @@ coro::task<json_result> describe_key(command_context* s, std::string key, revisi
       co_await append_lease(s, &w, v.lease);
   }
   w.end_object();
-  co_return std::move(out);
+  co_return w.take();
 }
 
 coro::task<json_result> describe_history(command_context* s, std::string key, revision before, bool stale) {
-  std::string out;
-  json_writer w(out);
+  json_writer w;
   w.begin_object().key("versions").begin_array();
   std::string_view ended;
   for (std::size_t n = 0; n < versions_max && ended.empty(); ++n) {
@@ -105,7 +101,7 @@ coro::task<json_result> describe_history(command_context* s, std::string key, re
     append_escaped(preview, v.value.substr(0, preview_bytes));
     w.begin_object();
     append_version(w, v);
-    w.key("preview").text(preview).key("cut").boolean(v.value.size() > preview_bytes).end_object();
+    w.text("preview", preview).boolean("cut", v.value.size() > preview_bytes).end_object();
     before = v.mod_revision;
     if (v.version == 1) ended = "created";
   }
@@ -113,22 +109,21 @@ coro::task<json_result> describe_history(command_context* s, std::string key, re
   if (ended.empty())
     w.number(before.value()).key("end").null();
   else
-    w.null().key("end").text(ended);
+    w.null().text("end", ended);
   w.end_object();
-  co_return std::move(out);
+  co_return w.take();
 }
 
 coro::task<json_result> describe_watchers(fleet* f, std::string key) {
   auto answers = co_await f->ask_each(client::watchers_request{key});
   if (answers.has_error()) co_return answers.error();
-  std::string out;
-  json_writer w(out);
+  json_writer w;
   w.begin_object().key("members").begin_array();
   for (const member_answer& m : *answers) {
-    w.begin_object().key("member").text(m.name);
+    w.begin_object().text("member", m.name);
     const auto* found = m.answer.has_error() ? nullptr : body_of<client::watchers_reply>(m.answer);
     if (found == nullptr) {
-      w.key("error").text(m.answer.has_error() ? m.answer.error().message() : "it answered another question");
+      w.text("error", m.answer.has_error() ? m.answer.error().message() : "it answered another question");
       w.end_object();
       continue;
     }
@@ -140,15 +135,15 @@ coro::task<json_result> describe_watchers(fleet* f, std::string key) {
       append_escaped(end, r.range_end);
       w.begin_object();
       append_key(w, r.key, r.key);
-      w.key("kind").text(r.range_end.empty() ? "key" : all ? "all" : prefix ? "prefix" : "range").key("end").text(end);
-      w.key("count").number(r.watches).key("clients").begin_array();
+      w.text("kind", r.range_end.empty() ? "key" : all ? "all" : prefix ? "prefix" : "range").text("end", end);
+      w.number("count", r.watches).key("clients").begin_array();
       for (const std::string_view client : r.clients) w.text(client);
       w.end_array().end_object();
     }
-    w.end_array().key("more").boolean(found->more).end_object();
+    w.end_array().boolean("more", found->more).end_object();
   }
   w.end_array().end_object();
-  co_return std::move(out);
+  co_return w.take();
 }
 
 } // namespace quorumd::cli

@@ -33,12 +33,10 @@ const Answer& answer_in(const client::call_result& r) {
 }
 
 void append_time_left(json_writer& w, lease_id id, const kv::lease_answer& a) {
-  w.key("id").text(hex64(id.value()));
+  w.text("id", hex64(id.value()));
   if (a.ttl_s < 0) return;
-  w.key("left_s")
-      .number(static_cast<std::uint64_t>(a.ttl_s))
-      .key("granted_s")
-      .number(static_cast<std::uint64_t>(a.granted_ttl_s));
+  w.number("left_s", static_cast<std::uint64_t>(a.ttl_s))
+      .number("granted_s", static_cast<std::uint64_t>(a.granted_ttl_s));
 }
 
 void append_names(json_writer& w, std::span<const std::string_view> names) {
@@ -66,8 +64,7 @@ coro::task<json_result> describe_leases(command_context* s, lease_id after) {
   std::vector<lease_id> ids = answer_in<kv::lease_answer>(listed).leases;
   const bool more = ids.size() > leases_shown;
   if (more) ids.resize(leases_shown);
-  std::string out;
-  json_writer w(out);
+  json_writer w;
   w.begin_object().key("leases").begin_array();
   for (const lease_id id : ids) {
     question = kv::lease_question{.what = kv::lease_question::kind::time, .id = id};
@@ -78,7 +75,7 @@ coro::task<json_result> describe_leases(command_context* s, lease_id after) {
   }
   w.end_array().key("next");
   (more ? w.text(hex64(ids.back().value())) : w.null()).end_object();
-  co_return std::move(out);
+  co_return w.take();
 }
 
 coro::task<json_result> describe_lease(command_context* s, lease_id id) {
@@ -86,18 +83,16 @@ coro::task<json_result> describe_lease(command_context* s, lease_id id) {
   const client::call_result answer = co_await ask_for<kv::lease_answer>(s, std::move(question));
   if (answer.has_error()) co_return answer.error();
   const auto& lease = answer_in<kv::lease_answer>(answer);
-  std::string out;
-  json_writer w(out);
+  json_writer w;
   append_time_left(w.begin_object(), id, lease);
   append_names(w.key("keys"), lease.keys);
-  w.key("more").boolean(lease.more || lease.keys.size() > names_shown).end_object();
-  co_return std::move(out);
+  w.boolean("more", lease.more || lease.keys.size() > names_shown).end_object();
+  co_return w.take();
 }
 
 coro::task<json_result> describe_accounts(command_context* s) {
   using kind = kv::auth_question::kind;
-  std::string out;
-  json_writer w(out);
+  json_writer w;
   w.begin_object();
   for (const kind what : {kind::status, kind::users, kind::roles}) {
     kv::command question = kv::auth_question{.what = what};
@@ -105,14 +100,14 @@ coro::task<json_result> describe_accounts(command_context* s) {
     if (answer.has_error()) co_return answer.error();
     const auto& a = answer_in<kv::auth_answer>(answer);
     if (what == kind::status) {
-      w.key("enabled").boolean(a.enabled);
+      w.boolean("enabled", a.enabled);
       continue;
     }
     append_names(w.key(what == kind::users ? "users" : "roles").begin_object().key("names"), a.names);
-    w.key("total").number(a.names.size()).end_object();
+    w.number("total", a.names.size()).end_object();
   }
   w.end_object();
-  co_return std::move(out);
+  co_return w.take();
 }
 
 coro::task<json_result> describe_account(command_context* s, kv::auth_question::kind what, std::string name) {
@@ -122,31 +117,29 @@ coro::task<json_result> describe_account(command_context* s, kv::auth_question::
       answer.has_error() && answer.error().store().code() == kv::errc::role_unknown && kv::is_ready_made(name);
   if (answer.has_error() && !is_built_in) co_return answer.error();
   const kv::auth_answer a = is_built_in ? kv::auth_answer() : answer_in<kv::auth_answer>(answer);
-  std::string out;
-  json_writer w(out);
+  json_writer w;
   append_key(w.begin_object(), name, name);
   append_names(w.key("roles"), a.names);
-  w.key("built_in").text(built_in_right(name)).key("permissions").begin_array();
+  w.text("built_in", built_in_right(name)).key("permissions").begin_array();
   for (const kv::permission& p : a.permissions) w.text(std::string(name_of(p.type)) + ": " + range_text(p));
   w.end_array().end_object();
-  co_return std::move(out);
+  co_return w.take();
 }
 
 std::string describe_keyspaces(const keyspace_sight& seen) {
-  std::string out;
-  json_writer w(out);
-  w.begin_object().key("total").number(seen.total).key("member").text(seen.member);
-  w.key("boot").text(hex64(seen.boot.value()));
-  w.key("at_ms").number(static_cast<std::uint64_t>(seen.at.time_since_epoch() / std::chrono::milliseconds(1)));
+  json_writer w;
+  w.begin_object().number("total", seen.total).text("member", seen.member);
+  w.text("boot", hex64(seen.boot.value()));
+  w.number("at_ms", static_cast<std::uint64_t>(seen.at.time_since_epoch() / std::chrono::milliseconds(1)));
   w.key("rows").begin_array();
   for (const client::keyspace_row& row : seen.rows) {
-    w.begin_object().key("name").text(row.record.name).key("id").text(hex64(row.id.value()));
-    w.key("writes").number(row.writes).key("requests").number(row.requests).key("keys").number(row.keys);
-    w.key("stored_bytes").number(row.stored_bytes).key("quota_bytes").number(row.record.settings.quota_bytes);
-    w.key("watches").number(row.watches).end_object();
+    w.begin_object().text("name", row.record.name).text("id", hex64(row.id.value()));
+    w.number("writes", row.writes).number("requests", row.requests).number("keys", row.keys);
+    w.number("stored_bytes", row.stored_bytes).number("quota_bytes", row.record.settings.quota_bytes);
+    w.number("watches", row.watches).end_object();
   }
   w.end_array().end_object();
-  return out;
+  return w.take();
 }
 
 } // namespace quorumd::cli

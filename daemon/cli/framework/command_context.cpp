@@ -236,15 +236,10 @@ int complain(const client::call_error& e) {
   }
   std::string name = e.code() == wire::request_errc::none ? "unreachable" : wire::name_of(e.code());
   std::replace(name.begin(), name.end(), ' ', '_');
-  std::string out;
-  json_writer w(out);
-  w.begin_object().key("error").text(e.message()).key("code").text(name).key("endpoint");
-  if (e.endpoint().empty())
-    w.null();
-  else
-    w.text(e.endpoint());
-  w.key("exit_code").number(static_cast<std::uint64_t>(code)).end_object();
-  write_message(std::move(out));
+  json_writer w;
+  w.begin_object().text("error", e.message()).text("code", name).text_or_null("endpoint", e.endpoint());
+  w.number("exit_code", static_cast<std::uint64_t>(code)).end_object();
+  write_message(w.take());
   return code;
 }
 

@@ -97,19 +97,10 @@ void append_groups(json_writer& w, const client::status_row& r) {
   w.key("further_groups").begin_array();
   std::uint64_t number = 1;
   for (const client::group_report& g : r.further) {
-    w.begin_object().key("group").number(++number).key("leader");
-    if (g.leader)
-      w.text(hex64(g.leader.value()));
-    else
-      w.null();
-    w.key("term")
-        .number(g.term.value())
-        .key("commit")
-        .number(g.commit.value())
-        .key("applied")
-        .number(g.applied.value());
-    w.key("ready").boolean(g.ready);
-    if (!g.corrupt.empty()) w.key("corrupt").text(g.corrupt);
+    w.begin_object().number("group", ++number).text_or_null("leader", g.leader ? hex64(g.leader.value()) : "");
+    w.number("term", g.term.value()).number("commit", g.commit.value()).number("applied", g.applied.value());
+    w.boolean("ready", g.ready);
+    if (!g.corrupt.empty()) w.text("corrupt", g.corrupt);
     w.end_object();
   }
   w.end_array();

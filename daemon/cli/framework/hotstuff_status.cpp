@@ -150,27 +150,14 @@ std::vector<trouble> hotstuff_troubles(const client::hotstuff_report& h, std::sp
 }
 
 void append_hotstuff(json_writer& w, const client::hotstuff_report& h) {
-  w.key("hotstuff")
-      .begin_object()
-      .key("epoch")
-      .number(h.epoch)
-      .key("view")
-      .number(h.view)
-      .key("blocks")
-      .number(h.height);
-  w.key("serial").number(h.serial).key("charter").text(h.charter).key("timeout_ms").number(h.timeout_ms);
-  w.key("next_row_ms").number(h.next_row_ms).key("total_weight").number(h.total());
-  w.key("tolerated_weight").number(h.tolerated()).key("faulty_weight").number(h.faulty()).key("waits").text(h.waits);
+  w.key("hotstuff").begin_object().number("epoch", h.epoch).number("view", h.view).number("blocks", h.height);
+  w.number("serial", h.serial).text("charter", h.charter).number("timeout_ms", h.timeout_ms);
+  w.number("next_row_ms", h.next_row_ms).number("total_weight", h.total());
+  w.number("tolerated_weight", h.tolerated()).number("faulty_weight", h.faulty()).text("waits", h.waits);
   w.key("members").begin_array();
   for (const client::seat_row& s : h.seats) {
-    w.begin_object()
-        .key("name")
-        .text(s.name)
-        .key("weight")
-        .number(std::uint64_t{s.weight})
-        .key("connected")
-        .boolean(s.connected);
-    w.key("accused").boolean(s.accused).key("refused").number(s.refused).key("approves").text(s.approves).end_object();
+    w.begin_object().text("name", s.name).number("weight", std::uint64_t{s.weight}).boolean("connected", s.connected);
+    w.boolean("accused", s.accused).number("refused", s.refused).text("approves", s.approves).end_object();
   }
   w.end_array().end_object();
 }

@@ -201,6 +201,12 @@ json_writer& json_writer::null() {
   return *this;
 }
 
+json_writer& json_writer::texts(std::string_view name, std::span<const std::string> values) {
+  key(name).begin_array();
+  for (const std::string& value : values) text(value);
+  return end_array();
+}
+
 json_writer& json_writer::bytes(std::string_view name, std::string_view value) {
   if (is_utf8(value)) {
     key(name).before_value();

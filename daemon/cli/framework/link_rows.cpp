@@ -40,23 +40,17 @@ coro::task<boost::system::result<client::links_reply, client::call_error>> ask_l
 }
 
 std::string links_json(const client::links_reply& l) {
-  std::string out;
-  json_writer w(out);
-  w.begin_object().key("more").boolean(l.more).key("links").begin_array();
+  json_writer w;
+  w.begin_object().boolean("more", l.more).key("links").begin_array();
   for (const client::link_row& r : l.rows) {
-    w.begin_object().bytes("prefix", r.prefix).key("here").text(r.is_copy ? "copy" : "home").key("other").text(r.other);
-    w.key("mode")
-        .text(client::name_of(r.mode))
-        .key("whole")
-        .boolean(r.whole)
-        .key("revision")
-        .number(r.revision.value());
+    w.begin_object().bytes("prefix", r.prefix).text("here", r.is_copy ? "copy" : "home").text("other", r.other);
+    w.text("mode", client::name_of(r.mode)).boolean("whole", r.whole).number("revision", r.revision.value());
     w.key("age_ms");
-    (r.age ? w.number(static_cast<std::uint64_t>(r.age->count())) : w.null()).key("by_calendar").boolean(r.by_calendar);
-    w.key("bytes").number(r.bytes).key("note").text(r.note).end_object();
+    (r.age ? w.number(static_cast<std::uint64_t>(r.age->count())) : w.null()).boolean("by_calendar", r.by_calendar);
+    w.number("bytes", r.bytes).text("note", r.note).end_object();
   }
   w.end_array().end_object();
-  return out;
+  return w.take();
 }
 
 } // namespace quorumd::cli

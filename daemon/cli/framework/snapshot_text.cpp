@@ -41,8 +41,8 @@ void append_members(json_writer& w, const node::roster& r) {
   w.key("members").begin_array();
   for (const auto& [id, record] : r.records) {
     const bool votes = std::binary_search(r.members.voters.begin(), r.members.voters.end(), id);
-    w.begin_object().key("id").text(hex64(id.value())).key("name").text(record.name);
-    w.key("address").text(record.address).key("voter").boolean(votes).end_object();
+    w.begin_object().text("id", hex64(id.value())).text("name", record.name);
+    w.text("address", record.address).boolean("voter", votes).end_object();
   }
   w.end_array();
 }
@@ -83,30 +83,24 @@ std::string snapshot_text(const std::string& path, const node::snapshot_contents
 }
 
 std::string snapshot_json(const std::string& path, const node::snapshot_contents& c) {
-  std::string out;
-  json_writer w(out);
-  w.begin_object().key("path").text(path).key("cluster_id").text(hex64(c.info.cluster.value()));
-  if (c.info.created_unix_ms != 0) w.key("created").text(coro::utc_text(c.info.created_unix_ms));
-  w.key("index").number(c.info.mark.index.value()).key("term").number(c.info.mark.term.value());
-  w.key("revision").number(c.current.value()).key("compacted").number(c.compacted.value());
-  w.key("keys").number(c.keys).key("bytes").number(c.bytes).key("history_bytes").number(c.history_bytes);
-  w.key("hash").text(hex64(c.hash)).key("file_bytes").number(c.file_bytes);
+  json_writer w;
+  w.begin_object().text("path", path).text("cluster_id", hex64(c.info.cluster.value()));
+  if (c.info.created_unix_ms != 0) w.text("created", coro::utc_text(c.info.created_unix_ms));
+  w.number("index", c.info.mark.index.value()).number("term", c.info.mark.term.value());
+  w.number("revision", c.current.value()).number("compacted", c.compacted.value());
+  w.number("keys", c.keys).number("bytes", c.bytes).number("history_bytes", c.history_bytes);
+  w.text("hash", hex64(c.hash)).number("file_bytes", c.file_bytes);
   append_members(w, c.roster);
   if (c.keyspaces.count != 0) {
-    w.key("keyspaces").begin_object().key("count").number(c.keyspaces.count).key("keys").number(c.keyspaces.keys);
-    w.key("bytes").number(c.keyspaces.bytes).end_object();
+    w.key("keyspaces").begin_object().number("count", c.keyspaces.count).number("keys", c.keyspaces.keys);
+    w.number("bytes", c.keyspaces.bytes).end_object();
   }
   if (c.etcd) { // etcdctl's names
-    w.key("etcd")
-        .begin_object()
-        .key("hash")
-        .number(std::uint64_t{c.etcd->hash})
-        .key("revision")
-        .number(c.etcd->revision);
-    w.key("totalKey").number(c.etcd->pairs).key("totalSize").number(c.etcd->bytes).end_object();
+    w.key("etcd").begin_object().number("hash", std::uint64_t{c.etcd->hash}).number("revision", c.etcd->revision);
+    w.number("totalKey", c.etcd->pairs).number("totalSize", c.etcd->bytes).end_object();
   }
   w.end_object();
-  return out + "\n";
+  return w.line();
 }
 
 } // namespace quorumd::cli

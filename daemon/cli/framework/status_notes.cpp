@@ -136,10 +136,8 @@ std::string changed_patience(std::span<const client::status_row> rows) {
 }
 
 void append_patience(json_writer& w, const client::timing_report& t) {
-  w.key("patience_ms")
-      .number(static_cast<double>(t.patience.count()) / 1000, 0)
-      .key("patience_reason")
-      .text(client::name_of(t.reason));
+  w.number("patience_ms", static_cast<double>(t.patience.count()) / 1000, 0)
+      .text("patience_reason", client::name_of(t.reason));
 }
 
 } // namespace quorumd::cli

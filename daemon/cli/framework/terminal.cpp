@@ -63,9 +63,7 @@ void write_message(std::string line) {
 
 void complain(std::string_view message) {
   if (!messages_are_json) return write_message("quorumd: " + telemetry::plain_line(message));
-  std::string out;
-  json_writer(out).begin_object().key("error").text(message).end_object();
-  write_message(std::move(out));
+  write_message(json_writer().begin_object().text("error", message).end_object().take());
 }
 
 int complain(const error& e) {
@@ -73,19 +71,16 @@ int complain(const error& e) {
     complain(e.message());
     return e.exit_code();
   }
-  std::string out;
-  json_writer w(out);
-  w.begin_object().key("error").text(e.message()).key("exit_code").number(static_cast<std::uint64_t>(e.exit_code()));
+  json_writer w;
+  w.begin_object().text("error", e.message()).number("exit_code", static_cast<std::uint64_t>(e.exit_code()));
   w.end_object();
-  write_message(std::move(out));
+  write_message(w.take());
   return e.exit_code();
 }
 
 void remark(std::string_view message) {
   if (!messages_are_json) return write_message("quorumd: note: " + telemetry::plain_line(message));
-  std::string out;
-  json_writer(out).begin_object().key("note").text(message).end_object();
-  write_message(std::move(out));
+  write_message(json_writer().begin_object().text("note", message).end_object().take());
 }
 
 std::optional<std::size_t> output_columns() {

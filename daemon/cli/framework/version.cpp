@@ -11,13 +11,7 @@ int run_version(const invocation& in) {
   std::string out = version_text();
   if (in.json()) {
     out.clear();
-    json_writer(out)
-        .begin_object()
-        .key("version")
-        .text(version::number())
-        .key("commit")
-        .text(version::commit())
-        .end_object();
+    json_writer(out).begin_object().text("version", version::number()).text("commit", version::commit()).end_object();
   }
   return print(out + "\n");
 }

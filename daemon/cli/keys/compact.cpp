@@ -14,7 +14,7 @@ coro::task<int> compact(command_context* s, revision at) {
   if (body_of<kv::reply>(answer) == nullptr) co_return complain(failure_of(*s, answer));
   std::string out;
   if (s->json)
-    json_writer(out).begin_object().key("compacted").number(at.value()).end_object();
+    json_writer(out).begin_object().number("compacted", at.value()).end_object();
   else
     out = "compacted revision " + std::to_string(at.value());
   co_return print(out + "\n");

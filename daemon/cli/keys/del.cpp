@@ -29,10 +29,8 @@ coro::task<int> count(command_context* s, const del_options* o) {
   if (s->json)
     json_writer(out)
         .begin_object()
-        .key("revision")
-        .number(found->revision.value())
-        .key("would_delete")
-        .number(found->count)
+        .number("revision", found->revision.value())
+        .number("would_delete", found->count)
         .end_object();
   else
     out = std::to_string(found->count);
@@ -50,7 +48,7 @@ coro::task<int> del(command_context* s, const del_options* o) {
   std::string out;
   if (s->json) {
     json_writer w(out);
-    w.begin_object().key("revision").number(done->revision.value()).key("deleted").number(gone->deleted);
+    w.begin_object().number("revision", done->revision.value()).number("deleted", gone->deleted);
     if (o->prev_kv) {
       w.key("prev_kvs").begin_array();
       for (const auto& v : gone->prev) append_json(w, shown_part::both, v);

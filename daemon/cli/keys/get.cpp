@@ -42,10 +42,8 @@ coro::task<int> count(command_context* s, range_pages::what w) {
   if (s->json)
     json_writer(out)
         .begin_object()
-        .key("revision")
-        .number(found->revision.value())
-        .key("count")
-        .number(found->count)
+        .number("revision", found->revision.value())
+        .number("count", found->count)
         .end_object();
   else
     out = std::to_string(found->count);
@@ -61,7 +59,7 @@ class get_printer {
 
   /// Returns false if nobody reads the output any more.
   bool take(const kv::range_reply& page) {
-    if (json_ && !begun_) writer_.begin_object().key("revision").number(page.revision.value()).key("kvs").begin_array();
+    if (json_ && !begun_) writer_.begin_object().number("revision", page.revision.value()).key("kvs").begin_array();
     begun_ = true;
     for (const auto& v : page.kvs) take(v);
     return json_ || flush();
@@ -83,7 +81,7 @@ class get_printer {
   /// Returns the exit code. `in_range` is the number of keys in the range.
   int finish(std::uint64_t in_range) {
     if (json_) {
-      writer_.end_array().key("more").boolean(in_range > found_).key("count").number(in_range).end_object();
+      writer_.end_array().boolean("more", in_range > found_).number("count", in_range).end_object();
       out_ += '\n';
     }
     if (!flush() || found_ != 0 || !options_.single) return code_;

@@ -218,13 +218,7 @@ class importer {
              " sent again; each takes effect once");
     std::string out;
     if (session_.json)
-      json_writer(out)
-          .begin_object()
-          .key("acknowledged")
-          .number(acknowledged_)
-          .key("repeated")
-          .number(repeated_)
-          .end_object();
+      json_writer(out).begin_object().number("acknowledged", acknowledged_).number("repeated", repeated_).end_object();
     else
       out = "acknowledged " + std::to_string(acknowledged_);
     const int printed = print(out + "\n");

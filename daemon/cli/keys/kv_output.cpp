@@ -33,9 +33,9 @@ void append_json(json_writer& w, shown_part part, const kv::key_value_view& v) {
   w.begin_object();
   if (part != shown_part::value) w.bytes("key", v.key);
   if (part != shown_part::key) w.bytes("value", v.value);
-  w.key("create_revision").number(v.create_revision.value()).key("mod_revision").number(v.mod_revision.value());
-  w.key("version").number(v.version);
-  if (v.lease) w.key("lease").text(hex64(v.lease.value()));
+  w.number("create_revision", v.create_revision.value()).number("mod_revision", v.mod_revision.value());
+  w.number("version", v.version);
+  if (v.lease) w.text("lease", hex64(v.lease.value()));
   w.end_object();
 }
 

@@ -21,12 +21,11 @@ namespace quorumd::cli {
 namespace {
 
 int print_json(const std::function<void(json_writer&)>& fill) {
-  std::string out;
-  json_writer w(out);
+  json_writer w;
   w.begin_object();
   fill(w);
   w.end_object();
-  return print(out + "\n");
+  return print(w.line());
 }
 
 coro::task<int> grant(command_context* s, kv::grant_lease g) {
@@ -35,7 +34,7 @@ coro::task<int> grant(command_context* s, kv::grant_lease g) {
   if (made == nullptr) co_return complain(failure_of(*s, answer));
   if (!s->json) co_return print(hex64(made->id.value()) + "\n");
   co_return print_json([&](json_writer& w) {
-    w.key("id").text(hex64(made->id.value())).key("ttl_s").number(static_cast<std::uint64_t>(made->ttl_s));
+    w.text("id", hex64(made->id.value())).number("ttl_s", static_cast<std::uint64_t>(made->ttl_s));
   });
 }
 
@@ -44,7 +43,7 @@ coro::task<int> revoke(command_context* s, lease_id id) {
   const auto* done = body_of<kv::reply>(answer);
   if (done == nullptr) co_return complain(failure_of(*s, answer));
   if (!s->json) co_return print("OK\n");
-  co_return print_json([&](json_writer& w) { w.key("revision").number(done->revision.value()); });
+  co_return print_json([&](json_writer& w) { w.number("revision", done->revision.value()); });
 }
 
 /// Asks the leader. The request is idempotent.
@@ -74,7 +73,7 @@ coro::task<int> show_time(command_context* s, lease_id id, bool keys) {
       const auto left = static_cast<std::uint64_t>(a->ttl_s);
       const auto granted = static_cast<std::uint64_t>(a->granted_ttl_s);
       text = std::to_string(left) + " s of " + std::to_string(granted) + " s are left\n";
-      w.begin_object().key("id").text(hex64(id.value())).key("ttl_s").number(left).key("granted_ttl_s").number(granted);
+      w.begin_object().text("id", hex64(id.value())).number("ttl_s", left).number("granted_ttl_s", granted);
       if (keys) w.key("keys").begin_array();
     }
     for (const std::string_view key : a->keys) {
@@ -128,7 +127,7 @@ coro::task<int> keep_alive(command_context* s, lease_id id, bool once) {
     std::string line = "renewed for " + std::to_string(*answer) + " s\n";
     if (s->json) {
       line.clear();
-      json_writer(line).begin_object().key("ttl_s").number(static_cast<std::uint64_t>(*answer)).end_object();
+      json_writer(line).begin_object().number("ttl_s", static_cast<std::uint64_t>(*answer)).end_object();
       line += '\n';
     }
     int code = config::exit_code::ok;

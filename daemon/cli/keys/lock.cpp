@@ -74,7 +74,7 @@ int say_held(const command_context& s, const claim& held, const claim_wanted& w,
     json_writer j(out);
     j.begin_object().bytes("key", held.key());
     if (elected) j.bytes("value", w.value);
-    j.key("revision").number(held.fence().value()).end_object();
+    j.number("revision", held.fence().value()).end_object();
   } else {
     append_escaped(out, held.key());
     if (elected) {

@@ -65,20 +65,13 @@ std::string standing_text(const mirror::standing& s, bool json) {
   if (json) {
     json_writer w(out);
     w.begin_object()
-        .key("state")
-        .text(m.state_name())
-        .key("revision")
-        .number(n(m.revision))
-        .key("source_revision")
-        .number(n(s.source_revision));
-    w.key("lag_revisions")
-        .number(lag)
-        .key("lag_seconds")
-        .number(m.revision == 0 ? INFINITY : s.lag_seconds, 1)
-        .key("whole_at")
-        .number(n(m.whole_at))
-        .key("verified")
-        .boolean(s.is_equal == true)
+        .text("state", m.state_name())
+        .number("revision", n(m.revision))
+        .number("source_revision", n(s.source_revision));
+    w.number("lag_revisions", lag)
+        .number("lag_seconds", m.revision == 0 ? INFINITY : s.lag_seconds, 1)
+        .number("whole_at", n(m.whole_at))
+        .boolean("verified", s.is_equal == true)
         .end_object();
     return out + "\n";
   }

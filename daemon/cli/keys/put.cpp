@@ -57,7 +57,7 @@ coro::task<int> put(command_context* s, put_options* o) {
   std::string out;
   if (s->json) {
     json_writer w(out);
-    w.begin_object().key("revision").number(done->revision.value());
+    w.begin_object().number("revision", done->revision.value());
     if (was->prev && o->prev_kv) append_json(w.key("prev_kv"), shown_part::both, *was->prev);
     w.end_object();
     out += '\n';

@@ -51,17 +51,17 @@ struct json_printer {
   json_writer& w;
 
   void operator()(const kv::put_reply& p) const {
-    w.begin_object().key("put").boolean(true);
+    w.begin_object().boolean("put", true);
     if (p.prev) append_json(w.key("prev_kv"), shown_part::both, *p.prev);
     w.end_object();
   }
   void operator()(const kv::delete_range_reply& d) const {
-    w.begin_object().key("deleted").number(d.deleted);
+    w.begin_object().number("deleted", d.deleted);
     if (!d.prev.empty()) list("prev_kvs", d.prev);
     w.end_object();
   }
   void operator()(const kv::range_reply& r) const {
-    w.begin_object().key("count").number(r.count).key("more").boolean(r.more);
+    w.begin_object().number("count", r.count).boolean("more", r.more);
     list("kvs", r.kvs);
     w.end_object();
   }
@@ -71,7 +71,7 @@ struct json_printer {
     w.end_object();
   }
   void members(const kv::txn_reply& t) const {
-    w.key("succeeded").boolean(t.succeeded).key("responses").begin_array();
+    w.boolean("succeeded", t.succeeded).key("responses").begin_array();
     for (const auto& r : t.responses) std::visit(*this, r.what);
     w.end_array();
   }
@@ -91,7 +91,7 @@ coro::task<int> txn(command_context* s, const parsed_txn* t, bool hex, again ret
   std::string out;
   if (s->json) {
     json_writer w(out);
-    w.begin_object().key("revision").number(done->revision.value());
+    w.begin_object().number("revision", done->revision.value());
     json_printer{w}.members(*ran);
     w.end_object();
     out += '\n';

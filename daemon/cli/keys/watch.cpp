@@ -57,7 +57,7 @@ void append_text(std::string& out, const watch_wanted& w, const kv::event& e) {
 
 void append_object(std::string& out, const kv::event& e) {
   json_writer w(out);
-  w.begin_object().key("revision").number(e.kv.mod_revision.value()).key("type").text(kind_of(e));
+  w.begin_object().number("revision", e.kv.mod_revision.value()).text("type", kind_of(e));
   if (e.deletion()) {
     w.bytes("key", e.kv.key);
   } else {
@@ -90,13 +90,7 @@ class watch_output {
   }
   void progress(revision through) {
     if (json_) {
-      json_writer(out_)
-          .begin_object()
-          .key("revision")
-          .number(through.value())
-          .key("type")
-          .text("progress")
-          .end_object();
+      json_writer(out_).begin_object().number("revision", through.value()).text("type", "progress").end_object();
       out_ += '\n';
     } else {
       out_ += std::to_string(through.value()) + "\tprogress\n";

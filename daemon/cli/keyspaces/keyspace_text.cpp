@@ -24,29 +24,26 @@ std::string admitted_by(const client::keyspace_row& row) {
 
 void write_keyspace(json_writer& w, const client::keyspace_row& row) {
   const client::keyspace_settings& s = row.record.settings;
-  w.begin_object().key("name").text(row.record.name).key("id").number(row.id.value());
-  w.key("state").text(keyspace_state_name(row.record.state)).key("open").boolean(s.open);
-  w.key("certificates").begin_array();
-  for (const std::string& name : s.certificates) w.text(name);
-  w.end_array().key("authentication").boolean(row.has_users);
-  w.key("quota_bytes").number(s.quota_bytes).key("connections_max").number(s.connections_max);
-  w.key("watches_bytes_max").number(s.watches_bytes_max).key("queues_bytes_max").number(s.queues_bytes_max);
-  w.key("revision").number(row.revision.value()).key("keys").number(row.keys);
-  w.key("stored_bytes").number(row.stored_bytes).key("leases").number(row.leases).key("watches").number(row.watches);
-  w.key("requests").number(row.requests).key("writes").number(row.writes);
-  w.key("group").number(row.record.group.value()).end_object();
+  w.begin_object().text("name", row.record.name).number("id", row.id.value());
+  w.text("state", keyspace_state_name(row.record.state)).boolean("open", s.open);
+  w.texts("certificates", s.certificates).boolean("authentication", row.has_users);
+  w.number("quota_bytes", s.quota_bytes).number("connections_max", s.connections_max);
+  w.number("watches_bytes_max", s.watches_bytes_max).number("queues_bytes_max", s.queues_bytes_max);
+  w.number("revision", row.revision.value()).number("keys", row.keys);
+  w.number("stored_bytes", row.stored_bytes).number("leases", row.leases).number("watches", row.watches);
+  w.number("requests", row.requests).number("writes", row.writes);
+  w.number("group", row.record.group.value()).end_object();
 }
 
 } // namespace
 
 std::string keyspace_list_text(std::span<const client::keyspace_row> rows, bool json) {
   if (json) {
-    std::string out;
-    json_writer w(out);
+    json_writer w;
     w.begin_array();
     for (const client::keyspace_row& row : rows) write_keyspace(w, row);
     w.end_array();
-    return out + "\n";
+    return w.line();
   }
   if (rows.empty()) return {};
   std::vector<std::vector<std::string>> lines{{"NAME", "STATE", "ADMITS", "KEYS", "SIZE", "QUOTA", "REVISION"}};
@@ -60,10 +57,9 @@ std::string keyspace_list_text(std::span<const client::keyspace_row> rows, bool 
 
 std::string keyspace_text(const client::keyspace_row& row, bool json) {
   if (json) {
-    std::string out;
-    json_writer w(out);
+    json_writer w;
     write_keyspace(w, row);
-    return out + "\n";
+    return w.line();
   }
   const client::keyspace_settings& s = row.record.settings;
   const auto limit = [](std::uint64_t value, std::string (*text)(std::uint64_t)) {

@@ -116,12 +116,15 @@ void write_json(json_writer& w, const tls::certificate_facts& f) {
   const auto seconds = [](system_clock::time_point t) {
     return static_cast<std::uint64_t>(system_clock::to_time_t(t));
   };
-  w.begin_object().key("subject").text(f.subject).key("issuer").text(f.issuer).key("names").begin_array();
-  for (const std::string& n : f.names) w.text(n);
-  w.end_array().key("valid_from_unix").number(seconds(f.begins)).key("valid_until_unix").number(seconds(f.expires));
-  w.key("is_ca").boolean(f.is_authority).key("is_user").boolean(f.is_user);
-  w.key("key").text(f.key).key("serial").text(f.serial);
-  w.key("sha256").text(f.fingerprint).end_object();
+  w.begin_object()
+      .text("subject", f.subject)
+      .text("issuer", f.issuer)
+      .texts("names", f.names)
+      .number("valid_from_unix", seconds(f.begins))
+      .number("valid_until_unix", seconds(f.expires));
+  w.boolean("is_ca", f.is_authority).boolean("is_user", f.is_user);
+  w.text("key", f.key).text("serial", f.serial);
+  w.text("sha256", f.fingerprint).end_object();
 }
 
 int run_show(const invocation& in) {

@@ -20,26 +20,23 @@ namespace quorumd::cli {
 namespace {
 
 std::string mistakes_json(const std::string& file, const std::vector<config::mistake>& mistakes) {
-  std::string out;
-  json_writer w(out);
-  w.begin_object().key("file").text(file).key("valid").boolean(false).key("mistakes").begin_array();
+  json_writer w;
+  w.begin_object().text("file", file).boolean("valid", false).key("mistakes").begin_array();
   for (const config::mistake& m : mistakes) {
-    w.begin_object().key("source").text(m.source);
-    if (m.line != 0) w.key("line").number(m.line).key("column").number(m.column);
-    w.key("what").text(m.what).end_object();
+    w.begin_object().text("source", m.source);
+    if (m.line != 0) w.number("line", m.line).number("column", m.column);
+    w.text("what", m.what).end_object();
   }
   w.end_array().end_object();
-  return out + "\n";
+  return w.line();
 }
 
 std::string values_json(const std::string& file, const std::vector<config::value_origin>& values) {
-  std::string out;
-  json_writer w(out);
-  w.begin_object().key("file").text(file).key("valid").boolean(true).key("values").begin_object();
-  for (const auto& v : values)
-    w.key(v.path).begin_object().key("value").text(v.value).key("from").text(v.from).end_object();
+  json_writer w;
+  w.begin_object().text("file", file).boolean("valid", true).key("values").begin_object();
+  for (const auto& v : values) w.key(v.path).begin_object().text("value", v.value).text("from", v.from).end_object();
   w.end_object().end_object();
-  return out + "\n";
+  return w.line();
 }
 
 /// The values that do not come from the file, or all of them, in columns.

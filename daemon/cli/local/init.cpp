@@ -89,13 +89,12 @@ std::string next_steps(const cluster_files& all, const std::optional<ca_folder>&
 }
 
 std::string files_json(const std::string& cluster, const cluster_files& all) {
-  std::string out;
-  json_writer w(out);
-  w.begin_object().key("cluster").text(cluster).key("members").begin_array();
+  json_writer w;
+  w.begin_object().text("cluster", cluster).key("members").begin_array();
   for (const member_file& f : all.files)
-    w.begin_object().key("name").text(f.member).key("host").text(f.host).key("file").text(f.path.string()).end_object();
+    w.begin_object().text("name", f.member).text("host", f.host).text("file", f.path.string()).end_object();
   w.end_array().end_object();
-  return out + "\n";
+  return w.line();
 }
 
 int run_init(const invocation& in) {

@@ -67,8 +67,8 @@ class finding_printer {
   void take_json(const storage::inspected& found) {
     out_ += found_ == 1 ? "[\n" : ",\n";
     json_writer w(out_);
-    w.begin_object().key("path").text(found.path).key("offset").number(found.offset).key("bytes").number(found.bytes);
-    w.key("kind").text(name_of(found.kind)).key("text").text(found.text).end_object();
+    w.begin_object().text("path", found.path).number("offset", found.offset).number("bytes", found.bytes);
+    w.text("kind", name_of(found.kind)).text("text", found.text).end_object();
   }
 
   void take_text(const storage::inspected& found) {

@@ -67,22 +67,21 @@ std::string described(const std::string& data_dir, const node::directory_content
 }
 
 std::string json_of(const node::directory_contents& c) {
-  std::string out;
-  json_writer w(out);
-  w.begin_object().key("member").text(c.identity.node_name).key("cluster").text(c.identity.cluster_name);
-  w.key("cluster_id").text(hex64(c.identity.cluster.value())).key("last_index").number(c.last.value());
-  w.key("last_term").number(c.last_term.value()).key("commit").number(c.commit.value());
+  json_writer w;
+  w.begin_object().text("member", c.identity.node_name).text("cluster", c.identity.cluster_name);
+  w.text("cluster_id", hex64(c.identity.cluster.value())).number("last_index", c.last.value());
+  w.number("last_term", c.last_term.value()).number("commit", c.commit.value());
   if (!c.further.empty()) {
     w.key("further_groups").begin_array();
     for (const node::log_end& g : c.further) {
-      w.begin_object().key("group").number(g.group.value()).key("last_index").number(g.last.value());
-      w.key("last_term").number(g.last_term.value()).end_object();
+      w.begin_object().number("group", g.group.value()).number("last_index", g.last.value());
+      w.number("last_term", g.last_term.value()).end_object();
     }
     w.end_array();
   }
   append_members(w, c.roster);
   w.end_object();
-  return out + "\n";
+  return w.line();
 }
 
 int show(const invocation& in, const survivor& s, const node::directory_contents& c) {

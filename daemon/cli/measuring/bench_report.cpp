@@ -41,18 +41,17 @@ std::string bench_text(const bench_options& o, const bench_result& r) {
 }
 
 std::string bench_json(const bench_options& o, const bench_result& r) {
-  std::string out;
-  json_writer w(out);
-  w.begin_object().key("op").text(name_of(o.op)).key("clients").number(o.clients);
-  w.key("connections").number(o.connections).key("total").number(o.total).key("seconds").number(r.seconds, 6);
-  w.key("ops_per_second").number(r.ops_per_second(), 1).key("latency_us").begin_object();
-  w.key("p50").number(microseconds(r.latency_ns.quantile(0.5)), 1);
-  w.key("p90").number(microseconds(r.latency_ns.quantile(0.9)), 1);
-  w.key("p99").number(microseconds(r.latency_ns.quantile(0.99)), 1);
-  w.key("p999").number(microseconds(r.latency_ns.quantile(0.999)), 1);
-  w.key("max").number(microseconds(r.latency_ns.max()), 1).end_object();
-  w.key("errors").number(r.errors).end_object();
-  return out + "\n";
+  json_writer w;
+  w.begin_object().text("op", name_of(o.op)).number("clients", o.clients);
+  w.number("connections", o.connections).number("total", o.total).number("seconds", r.seconds, 6);
+  w.number("ops_per_second", r.ops_per_second(), 1).key("latency_us").begin_object();
+  w.number("p50", microseconds(r.latency_ns.quantile(0.5)), 1);
+  w.number("p90", microseconds(r.latency_ns.quantile(0.9)), 1);
+  w.number("p99", microseconds(r.latency_ns.quantile(0.99)), 1);
+  w.number("p999", microseconds(r.latency_ns.quantile(0.999)), 1);
+  w.number("max", microseconds(r.latency_ns.max()), 1).end_object();
+  w.number("errors", r.errors).end_object();
+  return w.line();
 }
 
 bool bench_schedule::take(std::uint64_t now_ns, start& out) {

@@ -211,9 +211,9 @@ bool of_a_mailbox(std::string_view name) {
 
 void append_node_json(json_writer& w, const node_sight& n, const client::metrics_reply* earlier,
                       bool (*wanted)(std::string_view)) {
-  w.begin_object().key("node").text(n.row.name).key("role");
+  w.begin_object().text("node", n.row.name).key("role");
   if (!n.metrics) {
-    w.null().key("error").text(n.error).end_object();
+    w.null().text("error", n.error).end_object();
     return;
   }
   w.text(client::name_of(n.row.role)).key("seconds");
@@ -223,16 +223,15 @@ void append_node_json(json_writer& w, const node_sight& n, const client::metrics
     if (!wanted(d.name)) continue;
     const metrics::histogram h = measured(*n.metrics, earlier, d.name, d.of);
     static constexpr std::array<std::string_view, 3> units{"ns", "count", "bytes"};
-    w.begin_object().key("name").text(d.name).key("of").text(d.of);
-    w.key("unit").text(units[static_cast<std::size_t>(d.unit)]).key("count").number(h.count());
-    w.key("mean").number(h.mean(), 1).key("p50").number(h.quantile(0.5)).key("p90").number(h.quantile(0.9));
-    w.key("p99").number(h.quantile(0.99)).key("p999").number(h.quantile(0.999)).key("max").number(h.max());
+    w.begin_object().text("name", d.name).text("of", d.of);
+    w.text("unit", units[static_cast<std::size_t>(d.unit)]).number("count", h.count());
+    w.number("mean", h.mean(), 1).number("p50", h.quantile(0.5)).number("p90", h.quantile(0.9));
+    w.number("p99", h.quantile(0.99)).number("p999", h.quantile(0.999)).number("max", h.max());
     w.end_object();
   }
   w.end_array().key("readings").begin_array();
   for (const auto& r : n.metrics->readings)
-    if (wanted(r.name))
-      w.begin_object().key("name").text(r.name).key("of").text(r.of).key("value").number(r.value).end_object();
+    if (wanted(r.name)) w.begin_object().text("name", r.name).text("of", r.of).number("value", r.value).end_object();
   w.end_array().end_object();
 }
 
@@ -266,19 +265,17 @@ std::string mailbox_table(const node_sight& n, const client::metrics_reply* earl
 }
 
 std::string mailbox_json(const node_sight& n, const client::metrics_reply* earlier) {
-  std::string out;
-  json_writer w(out);
+  json_writer w;
   append_node_json(w, n, earlier, of_a_mailbox);
-  return out + "\n";
+  return w.line();
 }
 
 std::string latency_json(const std::vector<node_sight>& now, const std::vector<node_sight>& earlier) {
-  std::string out;
-  json_writer w(out);
+  json_writer w;
   w.begin_array();
   for (const node_sight& n : now) append_node_json(w, n, same_node(earlier, n), every_name);
   w.end_array();
-  return out + "\n";
+  return w.line();
 }
 
 } // namespace quorumd::cli

@@ -73,27 +73,22 @@ std::string paragraph_of(std::span<const client::status_row> rows, const client:
 }
 
 void append_line(json_writer& w, const client::line_report& line) {
-  w.begin_object().key("observed_seconds").number(in_milliseconds(line.observed) / 1000, 0);
-  w.key("largest_lateness_ms").number(in_milliseconds(line.largest), 1);
-  w.key("p999_lateness_ms").number(in_milliseconds(line.percentile), 0);
-  w.key("advised_alarms").number(line.advised_alarms).key("timeouts").begin_array();
+  w.begin_object().number("observed_seconds", in_milliseconds(line.observed) / 1000, 0);
+  w.number("largest_lateness_ms", in_milliseconds(line.largest), 1);
+  w.number("p999_lateness_ms", in_milliseconds(line.percentile), 0);
+  w.number("advised_alarms", line.advised_alarms).key("timeouts").begin_array();
   for (const client::alarm_count& c : line.alarms)
-    w.begin_object()
-        .key("timeout_ms")
-        .number(in_milliseconds(c.timeout), 0)
-        .key("alarms")
-        .number(c.alarms)
-        .end_object();
+    w.begin_object().number("timeout_ms", in_milliseconds(c.timeout), 0).number("alarms", c.alarms).end_object();
   w.end_array().end_object();
 }
 
 void append_timing(json_writer& w, const client::timing_report& t) {
-  w.key("mode").text(client::name_of(t.mode));
+  w.text("mode", client::name_of(t.mode));
   append_patience(w, t);
-  w.key("election_timeout_ms").number(in_milliseconds(t.configured), 0);
+  w.number("election_timeout_ms", in_milliseconds(t.configured), 0);
   if (t.mode == client::timing_mode::fixed) return;
-  w.key("advised_ms").number(in_milliseconds(t.advised), 0).key("heartbeat_ms").number(in_milliseconds(t.heartbeat), 0);
-  w.key("false_elections").number(t.false_elections);
+  w.number("advised_ms", in_milliseconds(t.advised), 0).number("heartbeat_ms", in_milliseconds(t.heartbeat), 0);
+  w.number("false_elections", t.false_elections);
   if (!t.line.alarms.empty()) append_line(w.key("line"), t.line);
 }
 
@@ -106,20 +101,19 @@ std::string timing_text(std::span<const client::status_row> rows) {
 }
 
 std::string timing_json(std::span<const client::status_row> rows) {
-  std::string out;
-  json_writer w(out);
+  json_writer w;
   w.begin_array();
   for (const client::status_row& r : rows) {
-    w.begin_object().key("name").text(r.name);
+    w.begin_object().text("name", r.name);
     if (r.error.empty())
-      w.key("role").text(client::role_of(r));
+      w.text("role", client::role_of(r));
     else
-      w.key("error").text(r.error);
+      w.text("error", r.error);
     if (r.timing) append_timing(w, *r.timing);
     w.end_object();
   }
   w.end_array();
-  return out + "\n";
+  return w.line();
 }
 
 } // namespace quorumd::cli
