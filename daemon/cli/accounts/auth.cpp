@@ -10,11 +10,6 @@
 namespace quorumd::cli {
 namespace {
 
-const std::vector<account_action>& auth_actions() {
-  static const std::vector<account_action> all{{"status", {}, {}}, {"enable", {}, {}}, {"disable", {}, {}}};
-  return all;
-}
-
 std::string status_text(const kv::auth_answer& a, bool json) {
   if (!json) return a.enabled ? "Authentication is on\n" : "Authentication is off\n";
   return json_writer().begin_object().boolean("enabled", a.enabled).number("revision", a.revision).end_object().line();
@@ -32,7 +27,8 @@ coro::task<int> enable(command_context* s) {
 }
 
 int run_auth(const invocation& in) {
-  const auto found = find_action(in, auth_actions());
+  const std::vector<account_action> known{{"status", {}, {}}, {"enable", {}, {}}, {"disable", {}, {}}};
+  const auto found = find_action(in, known);
   if (found.has_error()) return complain(found.error());
   if ((*found)->name == "enable") return run_client(in, [](command_context& s) { return enable(&s); });
   if ((*found)->name == "disable")

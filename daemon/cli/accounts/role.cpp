@@ -13,18 +13,6 @@
 namespace quorumd::cli {
 namespace {
 
-const std::vector<account_action>& role_actions() {
-  static const std::vector<account_action> all{
-      {"list", {}, {}},
-      {"show", "get", {"NAME"}},
-      {"add", {}, {"NAME"}},
-      {"delete", {}, {"NAME"}},
-      {"grant", "grant-permission", {"NAME", "read|write|readwrite", "KEY"}},
-      {"revoke", "revoke-permission", {"NAME", "KEY"}},
-  };
-  return all;
-}
-
 std::optional<kv::permission_type> type_named(std::string_view word) {
   for (const auto t : {kv::permission_type::read, kv::permission_type::write, kv::permission_type::read_write})
     if (word == name_of(t)) return t;
@@ -88,7 +76,15 @@ int run_grant_permission(const invocation& in) {
 }
 
 int run_role(const invocation& in) {
-  const auto found = find_action(in, role_actions());
+  const std::vector<account_action> known{
+      {"list", {}, {}},
+      {"show", "get", {"NAME"}},
+      {"add", {}, {"NAME"}},
+      {"delete", {}, {"NAME"}},
+      {"grant", "grant-permission", {"NAME", "read|write|readwrite", "KEY"}},
+      {"revoke", "revoke-permission", {"NAME", "KEY"}},
+  };
+  const auto found = find_action(in, known);
   if (found.has_error()) return complain(found.error());
   const std::string_view action = (*found)->name;
   const bool has_range = in.has("prefix") || in.has("range-end") || in.has("from-key");

@@ -12,19 +12,6 @@
 namespace quorumd::cli {
 namespace {
 
-const std::vector<account_action>& user_actions() {
-  static const std::vector<account_action> all{
-      {"list", {}, {}},
-      {"show", "get", {"NAME"}},
-      {"add", {}, {"NAME"}},
-      {"delete", {}, {"NAME"}},
-      {"password", "passwd", {"NAME"}},
-      {"grant", "grant-role", {"NAME", "ROLE"}},
-      {"revoke", "revoke-role", {"NAME", "ROLE"}},
-  };
-  return all;
-}
-
 /// The node hashes the password: it is not to be in the log.
 coro::task<int> send_password(command_context* s, const named_user* u, client::password_use what, std::string said) {
   client::client_body body = client::password_request{.what = what, .name = u->name, .password = u->password};
@@ -47,7 +34,16 @@ int run_with_password(const invocation& in, client::password_use what) {
 }
 
 int run_user(const invocation& in) {
-  const auto found = find_action(in, user_actions());
+  const std::vector<account_action> known{
+      {"list", {}, {}},
+      {"show", "get", {"NAME"}},
+      {"add", {}, {"NAME"}},
+      {"delete", {}, {"NAME"}},
+      {"password", "passwd", {"NAME"}},
+      {"grant", "grant-role", {"NAME", "ROLE"}},
+      {"revoke", "revoke-role", {"NAME", "ROLE"}},
+  };
+  const auto found = find_action(in, known);
   if (found.has_error()) return complain(found.error());
   const std::string_view action = (*found)->name;
   if (in.has("no-password") && action != "add") return complain(usage("user: --no-password is for 'user add'"));

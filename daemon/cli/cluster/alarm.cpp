@@ -63,12 +63,9 @@ int run_alarm(const invocation& in) {
 std::string alarms_table(std::span<const client::status_row> rows) {
   std::vector<std::vector<std::string>> lines{{"id", "name", "role", "alarm", "reason"}};
   for (const client::status_row& r : rows) {
-    std::string name;
-    append_escaped(name, r.name);
+    const std::string name = escaped_text(r.name);
     for (const alarm& a : alarms_of(r, rows)) {
-      std::string why;
-      append_escaped(why, a.reason);
-      lines.push_back({hex64(r.id.value()), name, alarm_role(r), std::string(a.name), why});
+      lines.push_back({hex64(r.id.value()), name, alarm_role(r), std::string(a.name), escaped_text(a.reason)});
     }
   }
   return lines.size() == 1 ? std::string() : in_columns(lines);

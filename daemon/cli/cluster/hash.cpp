@@ -117,16 +117,12 @@ std::string comparison_text(const hash_comparison& c) {
 std::string hash_table(std::span<const client::status_row> rows) {
   std::vector<std::vector<std::string>> lines{{"id", "name", "revision", "compacted", "hash"}};
   for (const client::status_row& r : rows) {
-    std::string name;
-    append_escaped(name, r.name);
-    std::vector<std::string> line{hex64(r.id.value()), name};
+    std::vector<std::string> line{hex64(r.id.value()), escaped_text(r.name)};
     if (!r.error.empty() || r.keys_hash == 0) {
       line.resize(lines.front().size(), "-");
-      std::string why;
-      append_escaped(why, r.witness         ? "a witness holds no keys"
-                          : r.error.empty() ? "its version sends no hash"
-                                            : r.error);
-      line.push_back(why);
+      line.push_back(escaped_text(r.witness         ? "a witness holds no keys"
+                                  : r.error.empty() ? "its version sends no hash"
+                                                    : r.error));
     } else {
       line.insert(line.end(),
                   {std::to_string(r.revision.value()), std::to_string(r.compacted.value()), hex64(r.keys_hash)});

@@ -25,9 +25,7 @@ int show(const command_context& s, const client::members_reply& m) {
   if (leader == nullptr)
     return complain(error(config::exit_code::unavailable, s.client.endpoint() + ": this node knows no leader"));
   if (s.json) return print(members_json(m));
-  std::string name;
-  append_escaped(name, leader->name);
-  return print(name + "\n");
+  return print(escaped_text(leader->name) + "\n");
 }
 
 /// Prints the leader. Right after a transfer there may be none, so it waits for one.

@@ -15,9 +15,7 @@ const std::vector<std::string> headings{"name",   "role",     "leader",    "addr
 
 std::string cell(std::string_view text) {
   if (text.empty()) return "-";
-  std::string out;
-  append_escaped(out, text);
-  return out;
+  return escaped_text(text);
 }
 
 /// A follower only knows its own connections. The leader may have one that this node lacks.

@@ -38,13 +38,11 @@ std::string name_of_leader(std::span<const client::status_row> rows, node_id lea
 }
 
 std::vector<std::string> cells_of(std::span<const client::status_row> rows, const client::status_row& r) {
-  std::string name;
-  append_escaped(name, r.name);
+  const std::string name = escaped_text(r.name);
   if (!r.error.empty()) {
     std::vector<std::string> out{hex64(r.id.value()), name, std::string(unreachable)};
     out.resize(status_columns.size(), "-");
-    std::string why;
-    append_escaped(why, r.error);
+    const std::string why = escaped_text(r.error);
     out.push_back(why);
     return out;
   }

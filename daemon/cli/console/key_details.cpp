@@ -52,9 +52,7 @@ coro::task<void> append_lease(command_context* s, json_writer* w, lease_id id) {
 } // namespace
 
 void append_key(json_writer& w, std::string_view key, std::string_view shown_part) {
-  std::string name;
-  append_escaped(name, shown_part);
-  w.text("name", name).text("id", url_encoded(key));
+  w.text("name", escaped_text(shown_part)).text("id", url_encoded(key));
 }
 
 coro::task<json_result> describe_key(command_context* s, std::string key, revision at, bool stale) {
@@ -97,8 +95,7 @@ coro::task<json_result> describe_history(command_context* s, std::string key, re
       break;
     }
     const kv::key_value_view& v = found->kvs.front();
-    std::string preview;
-    append_escaped(preview, v.value.substr(0, preview_bytes));
+    const std::string preview = escaped_text(v.value.substr(0, preview_bytes));
     w.begin_object();
     append_version(w, v);
     w.text("preview", preview).boolean("cut", v.value.size() > preview_bytes).end_object();
@@ -121,7 +118,7 @@ coro::task<json_result> describe_watchers(fleet* f, std::string key) {
   w.begin_object().key("members").begin_array();
   for (const member_answer& m : *answers) {
     w.begin_object().text("member", m.name);
-    const auto* found = m.answer.has_error() ? nullptr : body_of<client::watchers_reply>(m.answer);
+    const auto* found = body_of<client::watchers_reply>(m.answer);
     if (found == nullptr) {
       w.text("error", m.answer.has_error() ? m.answer.error().message() : "it answered another question");
       w.end_object();
@@ -131,8 +128,7 @@ coro::task<json_result> describe_watchers(fleet* f, std::string key) {
     for (const kv::watched_range& r : found->ranges) {
       const bool all = r.key == zero_key && r.range_end == zero_key;
       const bool prefix = !r.range_end.empty() && kv::prefix_end(r.key) == r.range_end;
-      std::string end;
-      append_escaped(end, r.range_end);
+      const std::string end = escaped_text(r.range_end);
       w.begin_object();
       append_key(w, r.key, r.key);
       w.text("kind", r.range_end.empty() ? "key" : all ? "all" : prefix ? "prefix" : "range").text("end", end);

@@ -1,9 +1,8 @@
 #include "daemon/cli/console/url_text.hpp"
 
+#include "config/values.hpp"
 #include "consensus/types/hex.hpp"
 #include "wire/http1/target.hpp"
-
-#include <charconv>
 
 namespace quorumd::cli {
 
@@ -45,11 +44,7 @@ std::optional<std::string> url_query::text(std::string_view name) const {
 
 std::optional<std::uint64_t> url_query::number(std::string_view name) const {
   const auto digits = text(name);
-  if (!digits) return std::nullopt;
-  std::uint64_t n = 0;
-  const auto [end, wrong] = std::from_chars(digits->data(), digits->data() + digits->size(), n);
-  if (wrong != std::errc() || end != digits->data() + digits->size() || digits->empty()) return std::nullopt;
-  return n;
+  return digits ? config::parse_count(*digits) : std::nullopt;
 }
 
 } // namespace quorumd::cli

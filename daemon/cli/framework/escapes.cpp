@@ -57,6 +57,12 @@ void append_escaped(std::string& out, std::string_view bytes) {
   }
 }
 
+std::string escaped_text(std::string_view bytes) {
+  std::string out;
+  append_escaped(out, bytes);
+  return out;
+}
+
 result<void> append_unescaped(std::string& out, std::string_view text) {
   for (std::size_t i = 0; i < text.size(); ++i) {
     if (text[i] == '\t') return bad_escape(i, "write a tab inside a field as \\t");

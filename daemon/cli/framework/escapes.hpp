@@ -18,6 +18,9 @@ namespace quorumd::cli {
 /// characters and bytes that are not UTF-8 as \xHH.
 void append_escaped(std::string& out, std::string_view bytes);
 
+/// The same as a string, which is safe for a terminal.
+[[nodiscard]] std::string escaped_text(std::string_view bytes);
+
 /// Reverses append_escaped(). The error names the column, from 1.
 [[nodiscard]] result<void> append_unescaped(std::string& out, std::string_view text);
 

@@ -12,12 +12,6 @@
 namespace quorumd::cli {
 namespace {
 
-std::string escaped_name(const client::status_row& r) {
-  std::string out;
-  append_escaped(out, r.name);
-  return out;
-}
-
 /// The member that says that it leads the group, in the highest term; null if none does.
 const client::status_row* leader_of_group(std::span<const client::status_row> rows, std::size_t number) {
   const client::status_row* leader = nullptr;
@@ -41,7 +35,7 @@ std::string group_leaders(std::span<const client::status_row> rows) {
   std::map<std::string, std::vector<std::string>> led;
   for (std::size_t n = 1; n <= groups; ++n) {
     const client::status_row* const leader = leader_of_group(rows, n);
-    led[leader != nullptr ? escaped_name(*leader) : "no member"].push_back(std::to_string(n));
+    led[leader != nullptr ? escaped_text(leader->name) : "no member"].push_back(std::to_string(n));
   }
   std::string line;
   for (const auto& [name, numbers] : led) line += (line.empty() ? "" : "; ") + name + " leads " + listed(numbers);
@@ -68,7 +62,6 @@ std::vector<trouble> group_troubles(std::span<const client::status_row> rows) {
   if (!leaderless.empty())
     all.push_back(
         {.how = trouble::severity::stops,
-         .member = {},
          .title = (leaderless.size() == 1 ? "No leader in group " : "No leader in groups ") + listed(leaderless),
          .text = "Writes and linearizable reads wait in the keyspaces there.",
          .advice = "An election takes less than a second. If this lasts, start the members that are down.",
@@ -77,14 +70,14 @@ std::vector<trouble> group_troubles(std::span<const client::status_row> rows) {
     if (const std::string why = corruption_of(r); r.corrupt.empty() && !why.empty())
       all.push_back({.how = trouble::severity::threatens,
                      .member = r.name,
-                     .title = escaped_name(r) + " is corrupt",
+                     .title = escaped_text(r.name) + " is corrupt",
                      .text = "It serves only the other groups: " + why + ".",
                      .advice = "Stop it. Keep its data directory to find the cause, and replace it with an empty one.",
                      .commands = {"quorumd member replace " + shell_word(r.name)}});
     else if (leaderless.empty() && r.error.empty() && r.corrupt.empty() && !serves_all_groups(r, rows))
       all.push_back({.how = trouble::severity::threatens,
                      .member = r.name,
-                     .title = escaped_name(r) + " lags in a group",
+                     .title = escaped_text(r.name) + " lags in a group",
                      .text = "It does not serve that group's keyspaces yet.",
                      .advice = "Wait until it has caught up before you stop another member.",
                      .commands = {"quorumd status --output json"}});

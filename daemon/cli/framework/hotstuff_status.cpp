@@ -33,16 +33,14 @@ void add_row_troubles(std::vector<trouble>& all, const client::status_row& r) {
     all.push_back({.how = r.hotstuff ? trouble::severity::stops : trouble::severity::threatens,
                    .member = r.name,
                    .title = name + " has no memory left",
-                   .text = source + "It refuses puts: " + escaped_text(r.memory_alarm) + ".",
-                   .commands = {}});
+                   .text = source + "It refuses puts: " + escaped_text(r.memory_alarm) + "."});
   else if (const auto why = no_space(r); why && (r.hotstuff || !r.accepting))
     all.push_back(
         {.how = r.hotstuff ? trouble::severity::stops : trouble::severity::threatens,
          .member = r.name,
          .title = name + " has no space",
          .text = source + (r.accepting ? "The store has reached the charter's quota." : "Its disk is full."),
-         .advice = r.accepting ? "Delete keys, or approve a charter with a larger quota." : "Free disk space.",
-         .commands = {}});
+         .advice = r.accepting ? "Delete keys, or approve a charter with a larger quota." : "Free disk space."});
 }
 
 } // namespace
@@ -100,21 +98,17 @@ std::vector<trouble> hotstuff_troubles(const client::hotstuff_report& h, std::sp
                      .title = escaped_text(s.name) + " does not vote yet",
                      .text = "By its own word, it waits for a snapshot.",
                      .advice = "Members with more than a third of the weight in one row must hold it. In a new "
-                               "cluster, they start with hotstuff.backup.",
-                     .commands = {}});
+                               "cluster, they start with hotstuff.backup."});
   }
   const bool is_outside = h.epoch == 0 || std::ranges::none_of(rows, [&](const auto& r) {
                             return r.hotstuff && std::ranges::count(h.seats, r.id, &client::seat_row::id) != 0;
                           });
   if (!h.waits.empty())
     all.push_back({.how = is_outside ? stops : threatens,
-                   .member = {},
                    .title = is_outside ? "This member serves no clients" : "A change waits",
-                   .text = "Reason: " + escaped_text(h.waits) + ".",
-                   .commands = {}});
+                   .text = "Reason: " + escaped_text(h.waits) + "."});
   if (3 * reached <= 2 * h.total())
     all.push_back({.how = stops,
-                   .member = {},
                    .title = "No quorum",
                    .text = "This member reaches a weight of " + std::to_string(reached) + " in " +
                            std::to_string(h.total()) + ", and needs more than two thirds.",
@@ -135,14 +129,12 @@ std::vector<trouble> hotstuff_troubles(const client::hotstuff_report& h, std::sp
                      .member = s.name,
                      .title = escaped_text(s.name) + " is unreachable",
                      .text = "This member has no stream to it.",
-                     .advice = "Ask its organisation. If its data is lost, approve a charter with a new key for it.",
-                     .commands = {}});
+                     .advice = "Ask its organisation. If its data is lost, approve a charter with a new key for it."});
     if (s.refused != 0)
       all.push_back({.how = note,
                      .member = s.name,
                      .title = escaped_text(s.name) + " has sent invalid messages",
-                     .text = "This member has closed its stream " + counted(s.refused, "time") + ".",
-                     .commands = {}});
+                     .text = "This member has closed its stream " + counted(s.refused, "time") + "."});
   }
   for (const client::status_row& r : rows)
     if (r.error.empty()) add_row_troubles(all, r);

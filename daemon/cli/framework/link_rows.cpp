@@ -33,7 +33,7 @@ coro::task<boost::system::result<client::links_reply, client::call_error>> ask_l
   client::call_error failure(wire::request_errc::invalid, "", "no member answered about its links");
   for (const member_answer& m : *answers) {
     if (m.answer.has_error() && m.answer.error().code() != wire::request_errc::none) failure = m.answer.error();
-    if (const auto* l = m.answer.has_error() ? nullptr : body_of<client::links_reply>(m.answer)) all.push_back(*l);
+    if (const auto* l = body_of<client::links_reply>(m.answer)) all.push_back(*l);
   }
   if (all.empty()) co_return failure;
   co_return merged(all);

@@ -11,14 +11,11 @@ const char* name_of(kv::permission_type t) {
 }
 
 std::string range_text(const kv::permission& p) {
-  std::string key;
-  append_escaped(key, p.key);
+  std::string key = escaped_text(p.key);
   if (p.range_end.empty()) return key;
   if (p.range_end == kv::no_end) return p.key == kv::no_end ? "every key" : "every key from " + key + " on";
   if (p.range_end == kv::prefix_end(p.key)) return "every key that begins with " + key;
-  std::string end;
-  append_escaped(end, p.range_end);
-  return "every key from " + key + " up to, and without, " + end;
+  return "every key from " + key + " up to, and without, " + escaped_text(p.range_end);
 }
 
 } // namespace quorumd::cli

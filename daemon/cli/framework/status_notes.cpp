@@ -9,12 +9,6 @@
 
 namespace quorumd::cli {
 
-std::string escaped_text(std::string_view text) {
-  std::string out;
-  append_escaped(out, text);
-  return out;
-}
-
 bool in_keyspace(std::span<const client::status_row> rows) {
   return std::ranges::any_of(rows, &client::status_row::of_keyspace);
 }
@@ -58,8 +52,7 @@ std::string nearly_full(std::span<const client::status_row> rows) {
   for (const client::status_row& r : rows) {
     if (!is_nearly_full(r)) continue;
     quota = quota_of(r);
-    members += members.empty() ? "" : ", ";
-    append_escaped(members, r.name);
+    members += (members.empty() ? "" : ", ") + escaped_text(r.name);
     members += " uses " + std::to_string(r.store_bytes * 100 / quota) + " % of it";
   }
   if (members.empty()) return {};
@@ -97,8 +90,7 @@ std::string mixed_versions(std::span<const client::status_row> rows) {
   std::string names;
   for (const client::status_row& r : rows) {
     if (!r.error.empty() || r.speaks != least) continue;
-    names += names.empty() ? "" : ", ";
-    append_escaped(names, r.name);
+    names += (names.empty() ? "" : ", ") + escaped_text(r.name);
   }
   return names + (names.find(", ") == std::string::npos ? " runs" : " run") +
          " an older version. Upgrade to use newer features";
@@ -109,8 +101,7 @@ std::string expiring_certificates(std::span<const client::status_row> rows) {
   std::string members;
   for (const client::status_row& r : rows) {
     if (r.certificate_days < 0 || r.certificate_days >= warn_days) continue;
-    members += members.empty() ? "" : ", ";
-    append_escaped(members, r.name);
+    members += (members.empty() ? "" : ", ") + escaped_text(r.name);
     members += " has " + counted(static_cast<std::uint64_t>(r.certificate_days), "day") + " left";
   }
   if (members.empty()) return {};

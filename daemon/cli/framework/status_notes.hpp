@@ -12,8 +12,6 @@
 /// Notes about the status of members that several commands and the console show.
 namespace quorumd::cli {
 
-/// Text from a member, made safe for a terminal.
-[[nodiscard]] std::string escaped_text(std::string_view text);
 /// Whether the rows are those of a keyspace other than `default`.
 [[nodiscard]] bool in_keyspace(std::span<const client::status_row> rows);
 /// The command that raises the quota of the row's store.

@@ -29,12 +29,6 @@ struct quorum {
   }
 };
 
-std::string plain_name(const client::status_row& r) {
-  std::string out;
-  append_escaped(out, r.name);
-  return out;
-}
-
 /// A member in an earlier row that has no connection to this one, although both answer; null if there is none.
 const client::status_row* partitioned_from(const client::status_row& r, std::span<const client::status_row> rows) {
   for (const client::status_row* other = rows.data(); other != &r; ++other)
@@ -65,7 +59,7 @@ quorum quorum_of(std::span<const client::status_row> rows) {
 }
 
 trouble no_leader(std::span<const client::status_row> rows, const quorum& q) {
-  trouble t{.how = trouble::severity::stops, .member = {}, .title = "No leader", .text = {}, .commands = {}};
+  trouble t{.how = trouble::severity::stops, .title = "No leader", .text = {}};
   t.text =
       "Writes and linearizable reads wait. " + q.text() + ", and a leader needs " + std::to_string(q.needed()) + ".";
   // A witness votes only for a member that has all its entries. Its commit index may be lower than its log's end.
@@ -95,8 +89,8 @@ trouble no_leader(std::span<const client::status_row> rows, const quorum& q) {
 }
 
 trouble silent_member(const client::status_row& r, const quorum& q) {
-  trouble t{.how = trouble::severity::threatens, .member = r.name, .title = {}, .text = {}, .commands = {}};
-  t.title = plain_name(r) + " does not answer";
+  trouble t{.how = trouble::severity::threatens, .member = r.name, .title = {}, .text = {}};
+  t.title = escaped_text(r.name) + " does not answer";
   t.text = r.error + ".";
   if (!r.learner && !q.lost())
     t.text += q.answer == q.needed() ? " The cluster serves, and survives no further failure." : " The cluster serves.";
@@ -113,14 +107,13 @@ trouble silent_member(const client::status_row& r, const quorum& q) {
 trouble refused_member(const client::status_row& r) {
   return {.how = trouble::severity::threatens,
           .member = r.name,
-          .title = plain_name(r) + " runs, but is refused",
+          .title = escaped_text(r.name) + " runs, but is refused",
           .text = "It is " + r.error + ".",
           .commands = {"journalctl -u quorumd -n 50"}};
 }
 
 trouble split_cluster(const client::status_row& r) {
   return {.how = trouble::severity::stops,
-          .member = {},
           .title = "Two clusters",
           .text = "Clients may get different answers, because " + r.split + ".",
           .advice = "Stop the clients, and save a snapshot of each side before you change the members.",
@@ -133,14 +126,14 @@ void add_member(std::vector<trouble>& all, const client::status_row& r, const qu
   if (!r.corrupt.empty())
     all.push_back({.how = trouble::severity::threatens,
                    .member = r.name,
-                   .title = plain_name(r) + " is corrupt",
+                   .title = escaped_text(r.name) + " is corrupt",
                    .text = r.corrupt + ". It serves nothing.",
                    .advice = "Stop it. Keep its data directory to find the cause, and replace it with an empty one.",
                    .commands = {"quorumd member replace " + shell_word(r.name)}});
   if (r.certificate_days == 0)
     all.push_back({.how = trouble::severity::threatens,
                    .member = r.name,
-                   .title = "The certificate of " + plain_name(r) + " expires within a day, or has expired",
+                   .title = "The certificate of " + escaped_text(r.name) + " expires within a day, or has expired",
                    .text = "Then neither clients nor members can connect to it.",
                    .advice = "Renew it with 'quorumd cert renew'. If the member's log names a CA, renew that CA.",
                    .commands = {"quorumd cert renew " + shell_word(r.name) + " --dir CA_FOLDER"}});
@@ -151,7 +144,7 @@ void add_member(std::vector<trouble>& all, const client::status_row& r, const qu
   const bool stops = r.role == raft::role::leader || (quota && r.of_keyspace);
   all.push_back({.how = stops ? trouble::severity::stops : trouble::severity::threatens,
                  .member = r.name,
-                 .title = plain_name(r) + " has no space",
+                 .title = escaped_text(r.name) + " has no space",
                  .text = static_cast<char>(std::toupper(why->front())) + why->substr(1) + ".",
                  .commands = {quota ? quota_command(r) : "df -h /var/lib/quorumd"}});
 }
@@ -163,7 +156,7 @@ void add_backlogs(std::vector<trouble>& all, std::span<const client::status_row>
     if (has_backlog(r) && r.accepting) // otherwise an earlier trouble names the cause
       all.push_back({.how = stops && !r.learner ? trouble::severity::stops : trouble::severity::threatens,
                      .member = r.name,
-                     .title = "The disk of " + plain_name(r) + " does not keep up",
+                     .title = "The disk of " + escaped_text(r.name) + " does not keep up",
                      .text = "Its writes wait for " + std::to_string(r.log_backlog_s) + " s.",
                      .advice = "Repair or relieve that disk before you stop another member.",
                      .commands = {"iostat -x 1"}});
@@ -174,7 +167,7 @@ void add_replication(std::vector<trouble>& all, std::span<const client::status_r
     if (const client::status_row* const other = partitioned_from(r, rows))
       all.push_back({.how = trouble::severity::threatens,
                      .member = r.name,
-                     .title = plain_name(*other) + " and " + plain_name(r) + " cannot reach each other",
+                     .title = escaped_text(other->name) + " and " + escaped_text(r.name) + " cannot reach each other",
                      .text = "Both run, but neither can follow the other.",
                      .advice = "Repair the network between them. Their logs say how the connections fail.",
                      .commands = {"journalctl -u quorumd -n 50"}});
@@ -182,7 +175,7 @@ void add_replication(std::vector<trouble>& all, std::span<const client::status_r
   if (const auto r = std::ranges::find_if(rows, &client::status_row::sole_copy); r != rows.end() && q.with_data > 1)
     all.push_back({.how = trouble::severity::threatens,
                    .member = r->name,
-                   .title = "Only " + plain_name(*r) + " has the newest writes",
+                   .title = "Only " + escaped_text(r->name) + " has the newest writes",
                    .text = "It commits with a witness, because no other member keeps up.",
                    .advice = "Keep it running until another member has caught up. If this lasts, look for a slow disk.",
                    .commands = {"quorumd latency"}});
@@ -196,11 +189,9 @@ void add_memory_alarm(std::vector<trouble>& all, std::span<const client::status_
   if (raised == nullptr) return;
   const bool stops = raised->role == raft::role::leader;
   all.push_back({.how = stops ? trouble::severity::stops : trouble::severity::threatens,
-                 .member = {},
                  .title = "The memory is full",
                  .text = (stops ? "Puts are refused: " : "The leader does not refuse puts, although ") +
-                         escaped_text(raised->memory_alarm) + ".",
-                 .commands = {}});
+                         escaped_text(raised->memory_alarm) + "."});
 }
 
 std::vector<trouble> raft_troubles(std::span<const client::status_row> rows, std::string_view asked) {
@@ -245,8 +236,7 @@ std::vector<trouble> troubles_of(std::span<const client::status_row> rows, std::
         std::pair<const char*, std::string>{"The memory is nearly used", scarce_memory(rows)},
         std::pair<const char*, std::string>{"Certificates expire soon", expiring_certificates(rows)},
         std::pair<const char*, std::string>{"Members run different versions", mixed_versions(rows)}})
-    if (!text.empty())
-      all.push_back({.how = trouble::severity::note, .member = {}, .title = title, .text = text + ".", .commands = {}});
+    if (!text.empty()) all.push_back({.how = trouble::severity::note, .title = title, .text = text + "."});
   std::stable_sort(all.begin(), all.end(), [](const trouble& a, const trouble& b) { return a.how < b.how; });
   return all;
 }

@@ -14,11 +14,11 @@ namespace quorumd::cli {
 struct trouble {
   enum class severity : std::uint8_t { stops, threatens, note };
   severity how = severity::note;
-  std::string member; ///< empty if it concerns the cluster
+  std::string member{}; ///< empty if it concerns the cluster
   std::string title;
   std::string text;
-  std::string advice{};              ///< the remedy, unless the text has it
-  std::vector<std::string> commands; ///< shell commands that help
+  std::string advice{};                ///< the remedy, unless the text has it
+  std::vector<std::string> commands{}; ///< shell commands that help
 };
 [[nodiscard]] std::string_view name_of(trouble::severity s);
 

@@ -101,8 +101,7 @@ coro::task<std::string> claim::holder(limits l) {
   const auto* oldest = body_of<kv::range_reply>(answer);
   if (oldest == nullptr || oldest->kvs.empty() || oldest->kvs.front().key == key()) co_return std::string();
   const kv::key_value_view& v = oldest->kvs.front();
-  std::string out;
-  append_escaped(out, v.value.empty() ? v.key : v.value);
+  std::string out = escaped_text(v.value.empty() ? v.key : v.value);
   if (!v.lease) out += " (the key " + shown(v.key) + " has no lease, so it never expires)";
   co_return out;
 }
@@ -140,9 +139,8 @@ coro::task<std::optional<int>> claim::wait(coro::time_point until) {
     } else if (*now == standing::lost) {
       co_return complain(loss());
     } else if (*now == standing::blocked) {
-      std::string before;
-      append_escaped(before, waiter_->place().before());
-      co_return complain(error(config::exit_code::unavailable, client::without_lease(before)));
+      co_return complain(
+          error(config::exit_code::unavailable, client::without_lease(escaped_text(waiter_->place().before()))));
     } else if (*now == standing::waits) {
       const std::string by = co_await holder(in_time);
       const std::string what = shown(name_) + " is held" + (by.empty() ? std::string() : " by " + by);

@@ -77,22 +77,17 @@ int run_del(const invocation& in) {
   return run_client(in, [&, dry = in.has("dry-run")](command_context& s) { return dry ? count(&s, &o) : del(&s, &o); });
 }
 
-std::vector<option_spec> del_option_table() {
-  auto out = key_range_options();
-  out.push_back({"prev-kv", "", option_kind::flag, "also print the deleted pairs as key<TAB>value lines"});
-  out.push_back({"hex", "", option_kind::flag, "print every byte of them as \\xHH"});
-  out.push_back(retry_option());
-  out.push_back({"dry-run", "", option_kind::flag, "print how many keys it would delete, but delete none"});
-  return out;
-}
-
 } // namespace
 
 command_spec del_command() {
   return {.name = "del",
           .summary = "delete a key or a range of keys",
           .arguments = {{"KEY"}},
-          .options = del_option_table(),
+          .options = with_range_options(
+              {{"prev-kv", "", option_kind::flag, "also print the deleted pairs as key<TAB>value lines"},
+               {"hex", "", option_kind::flag, "print every byte of them as \\xHH"},
+               retry_option(),
+               {"dry-run", "", option_kind::flag, "print how many keys it would delete, but delete none"}}),
           .details = "Prints the number of deleted keys. Exits with 1 if a single key did not exist.",
           .examples = {"quorumd del greeting", "quorumd del /users/ --prefix --dry-run", "quorumd del /users/ --prefix",
                        "quorumd del a --range-end n --prev-kv"},

@@ -181,14 +181,19 @@ int run_get(const invocation& in) {
   return run_client(in, [&](command_context& s) { return only_count ? count(&s, o.range) : get(&s, o); });
 }
 
-std::vector<option_spec> get_option_table() {
-  auto out = key_range_options();
-  for (const option_spec& o : std::initializer_list<option_spec>{
-           {.name = "revision",
-         .value = "R",
-         .kind = option_kind::count,
-         .help = "read this revision instead of the current one",
-         .also = "rev"},
+} // namespace
+
+command_spec get_command() {
+  return {
+      .name = "get",
+      .summary = "read a key or a range of keys",
+      .arguments = {{"KEY"}},
+      .options = with_range_options(
+          {{.name = "revision",
+            .value = "R",
+            .kind = option_kind::count,
+            .help = "read this revision instead of the current one",
+            .also = "rev"},
            {"stale", "", option_kind::flag, "read the asked node's own state, which may lag"},
            {"max-age", "2s", option_kind::duration, "read the node's own state if it lags no more than this"},
            {"limit", "N", option_kind::count, "maximum number of keys"},
@@ -197,19 +202,7 @@ std::vector<option_spec> get_option_table() {
            {"keys-only", "", option_kind::flag, "print only the keys"},
            {"print-value-only", "", option_kind::flag, "print only the values, unescaped, each with a line end"},
            {"count-only", "", option_kind::flag, "print only the number of keys"},
-           {"hex", "", option_kind::flag, "print every byte of keys and values as \\xHH"}})
-    out.push_back(o);
-  return out;
-}
-
-} // namespace
-
-command_spec get_command() {
-  return {
-      .name = "get",
-      .summary = "read a key or a range of keys",
-      .arguments = {{"KEY"}},
-      .options = get_option_table(),
+           {"hex", "", option_kind::flag, "print every byte of keys and values as \\xHH"}}),
       .details =
           "Prints the value of a single key byte for byte, and adds a line end to text that has none. Prints a\n"
           "range as lines key<TAB>value with the escapes \\t \\n \\\\ \\xHH. Exits with 1 if a single key does not\n"

@@ -26,10 +26,11 @@ result<key_range> key_range_of(const invocation& in) {
   return out;
 }
 
-std::vector<option_spec> key_range_options() {
-  return {{"prefix", "", option_kind::flag, "all keys that begin with KEY; '' means all keys"},
-          {"range-end", "END", option_kind::text, "all keys from KEY up to END, without END"},
-          {"from-key", "", option_kind::flag, "all keys from KEY on"}};
+std::vector<option_spec> with_range_options(std::vector<option_spec> own) {
+  own.insert(own.begin(), {{"prefix", "", option_kind::flag, "all keys that begin with KEY; '' means all keys"},
+                           {"range-end", "END", option_kind::text, "all keys from KEY up to END, without END"},
+                           {"from-key", "", option_kind::flag, "all keys from KEY on"}});
+  return own;
 }
 
 } // namespace quorumd::cli

@@ -17,7 +17,7 @@ struct key_range {
 /// Reads KEY, --prefix, --range-end and --from-key. Returns an error if they contradict each other.
 [[nodiscard]] result<key_range> key_range_of(const invocation& in);
 
-/// The options that key_range_of() reads.
-[[nodiscard]] std::vector<option_spec> key_range_options();
+/// The options that key_range_of() reads, and then the command's own.
+[[nodiscard]] std::vector<option_spec> with_range_options(std::vector<option_spec> own);
 
 } // namespace quorumd::cli

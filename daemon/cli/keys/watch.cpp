@@ -236,45 +236,38 @@ int run_watch(const invocation& in) {
   return run_client(in, [&](command_context& s) { return watch(&s, &w); });
 }
 
-std::vector<option_spec> watch_option_table() {
-  auto out = key_range_options();
-  for (const option_spec& o : std::initializer_list<option_spec>{
-           {.name = "revision",
-         .value = "R",
-         .kind = option_kind::count,
-         .help = "start at this revision instead of now",
-         .also = "rev"},
+} // namespace
+
+command_spec watch_command() {
+  return {
+      .name = "watch",
+      .summary = "print the changes of a key or range as they happen",
+      .arguments = {{"KEY"}, {"COMMAND", true, true}},
+      .options = with_range_options(
+          {{.name = "revision",
+            .value = "R",
+            .kind = option_kind::count,
+            .help = "start at this revision instead of now",
+            .also = "rev"},
            {"prev-kv", "", option_kind::flag, "also print the version before each change"},
            {"only", "put|delete", option_kind::choice, "print only these changes"},
            {"progress", "10s", option_kind::duration, "print the revision reached after this time without a change"},
            {"follow-restore", "", option_kind::flag, "continue if a restored cluster replaces this one"},
-           {"hex", "", option_kind::flag, "print every byte of keys and values as \\xHH"}})
-    out.push_back(o);
-  return out;
-}
-
-} // namespace
-
-command_spec watch_command() {
-  return {.name = "watch",
-          .summary = "print the changes of a key or range as they happen",
-          .arguments = {{"KEY"}, {"COMMAND", true, true}},
-          .options = watch_option_table(),
-          .details =
-              "Prints each change once and in order, as a line REVISION<TAB>put<TAB>KEY<TAB>VALUE or\n"
-              "REVISION<TAB>delete<TAB>KEY. If a member fails, the watch continues on another one.\n"
-              "\n"
-              "A COMMAND after -- runs once for each change instead. Its environment has QUORUMD_WATCH_EVENT (put\n"
-              "or delete), QUORUMD_WATCH_KEY, _VALUE, _PREV and _REVISION. If it fails, the watch ends with its\n"
-              "exit code. If the watch is ended, so are a running command and its processes.\n"
-              "\n"
-              "The watch runs until it is interrupted. It ends with exit code 2 if the changes that it needs were\n"
-              "compacted, or if a restored or recovered cluster replaces this one (unless --follow-restore is set).",
-          .examples = {"quorumd watch config", "quorumd watch /jobs/ --prefix --revision 42 --prev-kv",
-                       "quorumd watch /jobs/ --prefix --only delete --progress 10s",
-                       "quorumd watch config -- systemctl reload myservice"},
-          .run = run_watch,
-          .lasting = true};
+           {"hex", "", option_kind::flag, "print every byte of keys and values as \\xHH"}}),
+      .details = "Prints each change once and in order, as a line REVISION<TAB>put<TAB>KEY<TAB>VALUE or\n"
+                 "REVISION<TAB>delete<TAB>KEY. If a member fails, the watch continues on another one.\n"
+                 "\n"
+                 "A COMMAND after -- runs once for each change instead. Its environment has QUORUMD_WATCH_EVENT (put\n"
+                 "or delete), QUORUMD_WATCH_KEY, _VALUE, _PREV and _REVISION. If it fails, the watch ends with its\n"
+                 "exit code. If the watch is ended, so are a running command and its processes.\n"
+                 "\n"
+                 "The watch runs until it is interrupted. It ends with exit code 2 if the changes that it needs were\n"
+                 "compacted, or if a restored or recovered cluster replaces this one (unless --follow-restore is set).",
+      .examples = {"quorumd watch config", "quorumd watch /jobs/ --prefix --revision 42 --prev-kv",
+                   "quorumd watch /jobs/ --prefix --only delete --progress 10s",
+                   "quorumd watch config -- systemctl reload myservice"},
+      .run = run_watch,
+      .lasting = true};
 }
 
 } // namespace quorumd::cli

@@ -52,9 +52,7 @@ result<survivor> survivor_of(const invocation& in) {
 
 std::string described(const std::string& data_dir, const node::directory_contents& c) {
   std::vector<std::vector<std::string>> lines;
-  std::string who;
-  append_escaped(who, c.identity.node_name);
-  lines.push_back({"member", who});
+  lines.push_back({"member", escaped_text(c.identity.node_name)});
   lines.push_back({"cluster", c.identity.cluster_name + " (number " + hex64(c.identity.cluster.value()) + ")"});
   lines.push_back({"members", c.roster.index ? members_text(c.roster) : "as in the configuration files"});
   lines.push_back({"last entry", grouped(c.last.value()) + ", of term " + grouped(c.last_term.value())});

@@ -238,8 +238,7 @@ void append_node_json(json_writer& w, const node_sight& n, const client::metrics
 } // namespace
 
 std::string latency_table(const node_sight& n, const client::metrics_reply* earlier) {
-  std::string out;
-  append_escaped(out, n.row.name);
+  std::string out = escaped_text(n.row.name);
   if (!n.metrics) {
     out += ": ";
     append_escaped(out, n.error);
@@ -258,8 +257,7 @@ std::string latency_table(const node_sight& n, const client::metrics_reply* earl
 }
 
 std::string mailbox_table(const node_sight& n, const client::metrics_reply* earlier) {
-  std::string out;
-  append_escaped(out, n.row.name);
+  std::string out = escaped_text(n.row.name);
   out += ", " + span_text(window(*n.metrics, earlier)) + "\n";
   return out + node_table(n, earlier).mailboxes();
 }

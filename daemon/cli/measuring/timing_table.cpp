@@ -17,12 +17,6 @@ double in_milliseconds(std::chrono::microseconds time) {
   return static_cast<double>(time.count()) / 1000;
 }
 
-std::string printed_name(const client::status_row& r) {
-  std::string name;
-  append_escaped(name, r.name);
-  return name;
-}
-
 std::string observed_text(std::chrono::microseconds time) {
   using namespace std::chrono_literals;
   if (time >= 23h) return "the last day";
@@ -49,7 +43,7 @@ std::string other_timeouts(const client::timing_report& t) {
 }
 
 std::string paragraph_of(std::span<const client::status_row> rows, const client::status_row& r) {
-  std::string out = printed_name(r);
+  std::string out = escaped_text(r.name);
   if (!r.error.empty()) {
     out += ": ";
     append_escaped(out, r.error);
@@ -59,7 +53,7 @@ std::string paragraph_of(std::span<const client::status_row> rows, const client:
   const client::timing_report& t = *r.timing;
   const bool leads = r.role == raft::role::leader;
   const auto leader = std::ranges::find(rows, r.leader, &client::status_row::id);
-  out += leads ? " leads" : leader == rows.end() ? " knows no leader" : " follows " + printed_name(*leader);
+  out += leads ? " leads" : leader == rows.end() ? " knows no leader" : " follows " + escaped_text(leader->name);
   out += std::string(" (raft.timing: ") + client::name_of(t.mode) + ")\n  " + patience_text(t) + "\n";
   if (t.mode == client::timing_mode::fixed) return out;
   if (t.false_elections != 0) out += "  " + counted(t.false_elections, "false election") + " since its start\n";

@@ -56,16 +56,10 @@ std::string quantile(const metrics::histogram& h, double q) {
   return h.count() == 0 ? "-" : short_time(static_cast<double>(h.quantile(q)));
 }
 
-std::string escaped(std::string_view text) {
-  std::string out;
-  append_escaped(out, text);
-  return out;
-}
-
 std::array<std::string, frame_columns> row_of(const node_sight& n, const client::metrics_reply* earlier) {
   std::array<std::string, frame_columns> r;
   r.fill("-");
-  r[0] = escaped(n.row.name);
+  r[0] = escaped_text(n.row.name);
   r[1] = n.row.error.empty() ? client::role_of(n.row) : "unreachable";
   if (n.row.error.empty()) {
     r[12] = short_number(static_cast<double>(n.row.lag));
@@ -106,7 +100,7 @@ std::string summary(const std::vector<node_sight>& now, const std::vector<node_s
   const auto leads = [](const node_sight& n) { return n.row.error.empty() && n.row.role == raft::role::leader; };
   const auto leader = std::find_if(now.begin(), now.end(), leads);
   if (leader == now.end()) return "no leader";
-  std::string out = "leader " + escaped(leader->row.name) + ", term " + std::to_string(leader->row.term.value());
+  std::string out = "leader " + escaped_text(leader->row.name) + ", term " + std::to_string(leader->row.term.value());
   const auto has_store = [](const node_sight& n) { return n.row.has_store(); };
   const auto counted_at = has_store(*leader) ? leader : std::ranges::find_if(now, has_store);
   if (counted_at != now.end()) out += ", revision " + grouped(counted_at->row.revision.value());
@@ -154,7 +148,7 @@ std::vector<std::string> top_frame(const std::vector<node_sight>& now, const std
     lines.push_back(std::move(line));
   }
   for (const node_sight& n : now)
-    if (!is_reached(n)) lines.push_back(escaped(n.row.name) + ": " + escaped(n.error));
+    if (!is_reached(n)) lines.push_back(escaped_text(n.row.name) + ": " + escaped_text(n.error));
   if (std::ranges::any_of(now, [](const node_sight& n) { return n.row.of_keyspace; }))
     lines.emplace_back("only clients of the keyspace 'default' get the members' measurements");
   return lines;
