@@ -17,17 +17,16 @@ set(hot "/(bench|import|export|csv_records|pair_doubts|pair_lines|json_dump|sort
 quorumd_library(cli
   SOURCES accounts/account_calls.cpp accounts/auth.cpp accounts/role.cpp accounts/user.cpp
           framework/args.cpp framework/command_context.cpp framework/command_error.cpp framework/commands.cpp framework/completion.cpp framework/escapes.cpp framework/help.cpp framework/json_output.cpp framework/manual.cpp framework/new_file.cpp framework/other_words.cpp framework/password_input.cpp framework/permission_text.cpp framework/progress_bar.cpp framework/run_other.cpp framework/screen.cpp framework/target.cpp framework/terminal.cpp framework/version.cpp
-          framework/actions.cpp framework/ca_folder.cpp framework/keyspace_calls.cpp framework/keyspace_sight.cpp framework/node_metrics.cpp framework/node_settings.cpp framework/snapshot_text.cpp framework/status_notes.cpp
-          keys/command_guard.cpp keys/guarded_command.cpp keys/json_dump.cpp keys/process_tree.cpp
+          framework/ca_folder.cpp framework/keyspace_calls.cpp framework/node_metrics.cpp framework/node_settings.cpp framework/snapshot_text.cpp framework/status_notes.cpp
+          keys/command_guard.cpp keys/guarded_command.cpp keys/json_dump.cpp
           keys/claim.cpp keys/compact.cpp keys/csv_records.cpp keys/del.cpp keys/export.cpp keys/get.cpp keys/import.cpp keys/key_range.cpp keys/kv_output.cpp keys/lease.cpp keys/lease_name.cpp keys/lock.cpp keys/pair_doubts.cpp keys/pair_lines.cpp keys/put.cpp keys/range_pages.cpp keys/sorted_keys.cpp keys/txn.cpp keys/txn_text.cpp keys/watch.cpp
-          cluster/alarm.cpp cluster/backup_download.cpp cluster/charter.cpp framework/group_status.cpp framework/hotstuff_status.cpp cluster/dated_backups.cpp cluster/hash.cpp cluster/health.cpp cluster/joiner.cpp cluster/leader.cpp cluster/member.cpp cluster/member_order.cpp cluster/member_table.cpp cluster/settings.cpp cluster/snapshot_commands.cpp cluster/snapshot_save.cpp cluster/status_command.cpp cluster/verify.cpp cluster/voters_after.cpp
-          measuring/bench.cpp measuring/bench_report.cpp measuring/latency.cpp measuring/latency_table.cpp measuring/profile.cpp measuring/timing.cpp measuring/timing_table.cpp measuring/top.cpp measuring/top_frame.cpp
-          local/check_config.cpp local/init.cpp local/inspect_command.cpp local/member_files.cpp local/recover.cpp local/self_signed.cpp local/serve.cpp local/srv_discovery.cpp
+          cluster/alarm.cpp cluster/backup_download.cpp cluster/charter.cpp framework/group_status.cpp framework/hotstuff_status.cpp cluster/hash.cpp cluster/health.cpp cluster/joiner.cpp cluster/leader.cpp cluster/member.cpp cluster/member_order.cpp cluster/member_table.cpp cluster/settings.cpp cluster/snapshot_commands.cpp cluster/snapshot_save.cpp cluster/status_command.cpp cluster/voters_after.cpp
+          measuring/bench.cpp measuring/latency.cpp measuring/latency_table.cpp measuring/profile.cpp measuring/timing.cpp measuring/timing_table.cpp measuring/top.cpp measuring/top_frame.cpp
+          local/check_config.cpp local/init.cpp local/inspect_command.cpp local/member_files.cpp local/recover.cpp local/serve.cpp local/srv_discovery.cpp
           console/cluster_view.cpp console/console.cpp console/console_service.cpp console/gate.cpp console/http_server.cpp console/key_details.cpp console/key_tree_view.cpp console/list_views.cpp framework/troubles.cpp console/url_text.cpp ${page_source}
-          framework/link_rows.cpp sites/link.cpp sites/site_accounts.cpp framework/named_context.cpp framework/tls_target.cpp local/cert.cpp cluster/invite.cpp local/reload.cpp
-          framework/route_notes.cpp
-          keyspaces/keyspace.cpp keyspaces/keyspace_load.cpp keyspaces/keyspace_options.cpp keyspaces/keyspace_text.cpp measuring/top_keyspaces.cpp
-          keys/mirror_command.cpp local/etcd.cpp local/etcd_data_dir.cpp local/etcd_heritage.cpp local/etcd_member_folder.cpp local/etcd_pairing.cpp
+          framework/link_rows.cpp sites/link.cpp sites/site_accounts.cpp local/cert.cpp cluster/invite.cpp local/reload.cpp
+          keyspaces/keyspace.cpp keyspaces/keyspace_load.cpp keyspaces/keyspace_options.cpp
+          keys/mirror_command.cpp local/etcd.cpp local/etcd_data_dir.cpp local/etcd_member_folder.cpp
           framework/streams.cpp cluster/backup_folder.cpp
   HOT ${hot}
   USES quorumd_types quorumd_metrics quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client

@@ -1,6 +1,6 @@
 #include "daemon/cli/accounts/account_calls.hpp"
 
-#include "daemon/cli/framework/actions.hpp"
+#include "daemon/cli/framework/args.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"

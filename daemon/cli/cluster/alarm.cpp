@@ -1,7 +1,7 @@
 #include "daemon/cli/cluster/alarm.hpp"
 
 #include "consensus/types/hex.hpp"
-#include "daemon/cli/framework/actions.hpp"
+#include "daemon/cli/framework/args.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"

@@ -1,14 +1,32 @@
 #pragma once
 
-#include "daemon/cli/cluster/dated_backups.hpp"
 #include "daemon/cli/framework/new_file.hpp"
 
+#include <chrono>
 #include <cstddef>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace quorumd::cli {
+
+/// The names of a cluster's backups in a directory, such as `demo-20261222T170355Z.snap`. The date is in UTC, so the
+/// names sort by time. Ignores other files in the directory.
+class dated_backups {
+ public:
+  explicit dated_backups(std::string cluster)
+      : cluster_(std::move(cluster)) {}
+
+  [[nodiscard]] std::string name(std::chrono::sys_seconds at) const;
+  /// The backups with an earlier date than that one, newest first.
+  [[nodiscard]] std::vector<std::string> before(std::span<const std::string> names, const std::string& newest) const;
+
+ private:
+  [[nodiscard]] bool is_one(std::string_view name) const;
+
+  std::string cluster_;
+};
 
 /// A directory that keeps the newest backups of each store. Clusters and keyspaces may share it, and their names may be
 /// equal. So a file's content decides whose backup it is. Locks the directory while it exists, if the file system can.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "daemon/protocol/cluster_status.hpp"
+#include "daemon/protocol/verification.hpp"
 
 #include <span>
 #include <string>
@@ -29,5 +30,8 @@ struct hash_comparison {
 [[nodiscard]] std::string hash_table(std::span<const client::status_row> rows);
 /// An object with the members, their hashes and the result.
 [[nodiscard]] std::string hash_json(std::span<const client::status_row> rows, const hash_comparison& c);
+
+/// A line for a person.
+[[nodiscard]] std::string verification_text(const client::verification& v);
 
 } // namespace quorumd::cli

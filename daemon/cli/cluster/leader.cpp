@@ -1,7 +1,7 @@
 #include "config/exit_codes.hpp"
 #include "daemon/cli/cluster/member_order.hpp"
 #include "daemon/cli/cluster/member_table.hpp"
-#include "daemon/cli/framework/actions.hpp"
+#include "daemon/cli/framework/args.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"

@@ -2,7 +2,7 @@
 
 #include "config/address.hpp"
 #include "config/values.hpp"
-#include "daemon/cli/framework/actions.hpp"
+#include "daemon/cli/framework/args.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/protocol/timetable.hpp"
 

@@ -9,7 +9,6 @@
 #include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/node_metrics.hpp"
-#include "daemon/cli/framework/route_notes.hpp"
 #include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/framework/troubles.hpp"

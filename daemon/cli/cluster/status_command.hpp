@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/cli/cluster/verify.hpp"
+#include "daemon/cli/cluster/hash.hpp"
 #include "daemon/cli/framework/command_error.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 #include "daemon/protocol/metrics.hpp"

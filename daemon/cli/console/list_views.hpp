@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/cli/console/key_details.hpp"
-#include "daemon/cli/framework/keyspace_sight.hpp"
+#include "daemon/cli/framework/keyspace_calls.hpp"
 
 #include <string>
 

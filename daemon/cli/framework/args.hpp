@@ -126,4 +126,7 @@ using parsed = std::variant<invocation, help_wanted, version_wanted>;
 [[nodiscard]] std::string suggestion(std::string_view word, std::span<const std::string_view> names,
                                      std::string_view prefix = {});
 
+/// The error for a word that is not an action of the command, whose first argument lists them.
+[[nodiscard]] error no_such_action(const command_spec& command, std::string_view word);
+
 } // namespace quorumd::cli

@@ -7,11 +7,9 @@
 #include "coro/entropy.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/named_context.hpp"
 #include "daemon/cli/framework/password_input.hpp"
 #include "daemon/cli/framework/target.hpp"
 #include "daemon/cli/framework/terminal.hpp"
-#include "daemon/cli/framework/tls_target.hpp"
 #include "wire/tls/client_network.hpp"
 
 #include <absl/strings/ascii.h>

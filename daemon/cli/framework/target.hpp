@@ -3,7 +3,9 @@
 #include "daemon/cli/framework/args.hpp"
 #include "daemon/cli/framework/command_error.hpp"
 #include "daemon/client/client.hpp"
+#include "wire/tls/context.hpp"
 
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,5 +35,26 @@ find_endpoints(const invocation& in, const endpoint_variables& variables, bool s
 
 /// The list of endpoints that find_endpoints() reads, as it is written; empty for a socket and the default.
 [[nodiscard]] std::string endpoint_list(const invocation& in, const endpoint_variables& variables);
+
+/// The environment variables for TLS. Null if a variable is not set.
+struct tls_variables {
+  const char* cacert = nullptr;               ///< QUORUMD_CACERT
+  const char* cert = nullptr;                 ///< QUORUMD_CERT
+  const char* key = nullptr;                  ///< QUORUMD_KEY
+  const char* insecure_skip_verify = nullptr; ///< QUORUMD_INSECURE_SKIP_VERIFY
+};
+
+/// How a command dials the endpoints in the list: null without TLS. `https://` asks for TLS, `http://` for none, and
+/// without either the options decide: any of them asks for TLS. Options come before the environment.
+[[nodiscard]] result<std::shared_ptr<const tls::live_context>> find_tls(const invocation& in,
+                                                                        const tls_variables& variables,
+                                                                        std::string_view endpoints,
+                                                                        const char* protocol = tls::native_protocol);
+
+enum class remarks : bool { none, all };
+
+/// The command line with the options of its context in client.yaml added. The default context applies only if neither
+/// an option nor a variable names an endpoint, so that its password goes to no other cluster.
+[[nodiscard]] result<invocation> with_context(invocation in, remarks say = remarks::all);
 
 } // namespace quorumd::cli

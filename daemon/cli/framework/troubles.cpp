@@ -3,7 +3,6 @@
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/group_status.hpp"
 #include "daemon/cli/framework/hotstuff_status.hpp"
-#include "daemon/cli/framework/route_notes.hpp"
 #include "daemon/cli/framework/status_notes.hpp"
 
 #include <algorithm>

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 
 // The guard is a process between quorumd and a command that quorumd runs. It adopts the command's orphans, so none
 // leaves the tree, and it ends the tree on time even if quorumd is stopped or dead.
@@ -31,5 +32,10 @@ inline constexpr std::chrono::seconds orphan_grace{10};
 /// Makes this process the guard. Call it just after fork(), with all signals blocked. It allocates nothing, because the
 /// parent has threads. `channel` is a socket of packets.
 [[noreturn]] void become_guard(int channel, char* const* arguments, char* const* environment, guard_order first);
+
+/// Sends the signal to the descendants of this process, parents first, so that no script goes on to its next step. It
+/// leaves out children that started before `since`, a time since boot, and their descendants. Returns how many living
+/// processes it found; none without /proc. Safe after fork(); for one thread at a time.
+std::size_t signal_descendants(int signal, std::chrono::nanoseconds since = {});
 
 } // namespace quorumd::cli

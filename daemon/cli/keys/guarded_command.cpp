@@ -1,6 +1,6 @@
 #include "daemon/cli/keys/guarded_command.hpp"
 
-#include "daemon/cli/keys/process_tree.hpp"
+#include "daemon/cli/keys/command_guard.hpp"
 #include "daemon/client/lease_life.hpp"
 
 #include <poll.h>

@@ -4,7 +4,7 @@
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
-#include "daemon/cli/framework/named_context.hpp"
+#include "daemon/cli/framework/target.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/mirror/mirror.hpp"
 #include "wire/tls/client_network.hpp"

@@ -1,5 +1,5 @@
 #include "config/exit_codes.hpp"
-#include "daemon/cli/framework/actions.hpp"
+#include "daemon/cli/framework/args.hpp"
 #include "daemon/cli/framework/ca_folder.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/escapes.hpp"

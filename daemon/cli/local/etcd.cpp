@@ -1,26 +1,47 @@
 #include "config/etcd_flag_table.hpp"
 #include "config/etcd_settings.hpp"
+#include "config/exit_codes.hpp"
 #include "config/host_limits.hpp"
 #include "config/values.hpp"
+#include "daemon/cli/framework/command_error.hpp"
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/node_settings.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/local/etcd_data_dir.hpp"
-#include "daemon/cli/local/self_signed.hpp"
 #include "daemon/cli/local/srv_discovery.hpp"
 #include "daemon/node/state/recovery/offline.hpp"
 #include "daemon/server/daemon.hpp"
 #include "daemon/version/version.hpp"
-
-#include <fcntl.h>
-#include <unistd.h>
+#include "wire/tls/authority.hpp"
+#include "wire/tls/pem.hpp"
 
 #include <cerrno>
+#include <chrono>
 #include <cstdlib>
 #include <cstring>
+#include <fcntl.h>
+#include <filesystem>
+#include <unistd.h>
 
 namespace quorumd::cli {
 namespace {
+
+/// Makes the certificate, unless its folder has a usable one that has not expired. That one may be etcd's.
+result<void> provide(const config::self_signed& wanted) {
+  tls::context_options files;
+  files.certificate = wanted.folder / "cert.pem";
+  files.key = wanted.folder / "key.pem";
+  if (const auto there = tls::context::load(files); there && (*there)->expires() > std::chrono::system_clock::now())
+    return {};
+  const auto made = tls::make_self_signed(wanted.hosts, wanted.valid);
+  if (!made) return error(config::exit_code::configuration, made.error().what());
+  std::error_code ignored; // an error shows when the files are written
+  std::filesystem::create_directories(wanted.folder, ignored);
+  std::string wrong = tls::write_file(files.key, made->key, true);
+  if (wrong.empty()) wrong = tls::write_file(files.certificate, made->certificate, false);
+  if (!wrong.empty()) return error(config::exit_code::configuration, wrong);
+  return {};
+}
 
 constexpr int etcd_failure = 1;
 constexpr int etcd_usage = 2;

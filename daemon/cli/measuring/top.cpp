@@ -4,7 +4,6 @@
 #include "daemon/cli/framework/screen.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/measuring/top_frame.hpp"
-#include "daemon/cli/measuring/top_keyspaces.hpp"
 
 #include <unistd.h>
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/cli/framework/keyspace_calls.hpp"
 #include "daemon/cli/framework/node_metrics.hpp"
 
 #include <cstddef>
@@ -13,5 +14,9 @@ namespace quorumd::cli {
 /// quantiles cover the time between two sights, so the first frame has none.
 [[nodiscard]] std::vector<std::string> top_frame(const std::vector<node_sight>& now,
                                                  const std::vector<node_sight>& earlier, std::size_t width = SIZE_MAX);
+
+/// The lines of `quorumd top` about keyspaces; none if the cluster has only `default`.
+[[nodiscard]] std::vector<std::string> keyspace_frame(const keyspace_sight& now, const keyspace_sight& earlier,
+                                                      std::size_t width = SIZE_MAX);
 
 } // namespace quorumd::cli

@@ -2,7 +2,6 @@
 #include "daemon/cli/framework/commands.hpp"
 #include "daemon/cli/framework/other_words.hpp"
 #include "daemon/cli/framework/target.hpp"
-#include "daemon/cli/framework/tls_target.hpp"
 
 #include <doctest/doctest.h>
 

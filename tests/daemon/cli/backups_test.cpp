@@ -1,5 +1,5 @@
 #include "consensus/storage/posix_files.hpp"
-#include "daemon/cli/cluster/dated_backups.hpp"
+#include "daemon/cli/cluster/backup_folder.hpp"
 #include "daemon/cli/framework/new_file.hpp"
 
 #include <doctest/doctest.h>

@@ -1,6 +1,6 @@
 #include "daemon/cli/keyspaces/keyspace_load.hpp"
 #include "daemon/cli/keyspaces/keyspace_options.hpp"
-#include "daemon/cli/measuring/top_keyspaces.hpp"
+#include "daemon/cli/measuring/top_frame.hpp"
 #include "tests/daemon/cli/run_command.hpp"
 
 #include <doctest/doctest.h>
