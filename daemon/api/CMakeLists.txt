@@ -36,7 +36,7 @@ quorumd_library(api
           auth/early_writes.cpp auth/keyspace_door.cpp auth/keyspace_pass.cpp tenant_shares.cpp
           auth/catalog_check.cpp auth/route_rules.cpp
           native/admin_requests.cpp native/diagnostic_requests.cpp native/native_session.cpp
-          native/watch_requests.cpp native/watch_waits.cpp
+          native/watch_requests.cpp
           http/call_transport.cpp http/etcd_metrics.cpp http/health_endpoint.cpp http/http_connection.cpp
           http/http_router.cpp http/metrics_endpoint.cpp http/pprof_endpoint.cpp
           http/prometheus.cpp http/websocket.cpp
@@ -46,9 +46,9 @@ quorumd_library(api
           etcd/admin_call.cpp etcd/auth_calls.cpp etcd/cluster_calls.cpp etcd/concurrency_calls.cpp etcd/health_calls.cpp
           etcd/kv_calls.cpp etcd/lease_calls.cpp etcd/maintenance_calls.cpp etcd/snapshot_call.cpp etcd/watch_call.cpp
           etcd/call_steps.cpp etcd/call_stream.cpp etcd/contender.cpp etcd/key_watch.cpp etcd/multi_step_call.cpp
-          etcd/downgrade.cpp etcd/event_encoder.cpp etcd/first_reads.cpp etcd/grpc_status.cpp etcd/grpc_text.cpp
+          etcd/event_encoder.cpp etcd/first_reads.cpp etcd/grpc_status.cpp etcd/grpc_text.cpp
           etcd/message_reader.cpp etcd/methods.cpp etcd/paged_answer.cpp etcd/requests.cpp etcd/responses.cpp
-          etcd/staging.cpp etcd/watch_stream.cpp etcd/known_paths.cpp etcd/plain_streams.cpp http_response.cpp
+          etcd/staging.cpp etcd/watch_stream.cpp etcd/plain_streams.cpp http_response.cpp
           early_probe.cpp
   USES quorumd_types quorumd_storage quorumd_metrics quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client
        quorumd_wire quorumd_http1 quorumd_http2 quorumd_node_keyspace quorumd_link_marks quorumd_tls quorumd_node_state

@@ -5,7 +5,6 @@
 #include "daemon/api/etcd/event_encoder.hpp"
 #include "daemon/api/etcd/grpc_connection.hpp"
 #include "daemon/api/etcd/json_gateway.hpp"
-#include "daemon/api/etcd/known_paths.hpp"
 #include "daemon/api/http/http_connection.hpp"
 #include "daemon/api/http/http_router.hpp"
 #include "daemon/api/native/native_session.hpp"

@@ -5,7 +5,7 @@
 #include "coro/net.hpp"
 #include "coro/task.hpp"
 #include "coro/task_group.hpp"
-#include "daemon/api/port_observer.hpp"
+#include "daemon/api/diagnostics.hpp"
 #include "daemon/api/service.hpp"
 #include "wire/byte_buffer.hpp"
 

@@ -3,7 +3,7 @@
 #include "coro/loop.hpp"
 #include "coro/task.hpp"
 #include "coro/task_group.hpp"
-#include "daemon/api/profiler.hpp"
+#include "daemon/api/diagnostics.hpp"
 
 #include <atomic>
 #include <optional>

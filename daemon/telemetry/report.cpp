@@ -1,16 +1,17 @@
 #include "daemon/telemetry/report.hpp"
 
-#include "daemon/api/etcd/call_counts.hpp"
-
-#include <dirent.h>
-#include <sys/resource.h>
-#include <unistd.h>
+#include "daemon/api/call_counts.hpp"
+#include "daemon/api/etcd/grpc_status.hpp"
+#include "daemon/api/etcd/methods.hpp"
 
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <ctime>
+#include <dirent.h>
+#include <sys/resource.h>
+#include <unistd.h>
 
 namespace quorumd::telemetry {
 namespace {
@@ -97,8 +98,8 @@ void name_machinery(namer& n, const raw_report& r, const wire::local_identity& s
   for (const auto& p : r.peers) n.bytes("peer.bytes", p.write_bytes, name_of(self, p.id));
 }
 
-void name_calls(namer& n, const api::etcd::call_counts& all) {
-  using api::etcd::call_counts;
+void name_calls(namer& n, const api::call_counts& all) {
+  using api::call_counts;
   n.now("grpc.received_bytes", all.received_bytes);
   n.now("grpc.sent_bytes", all.sent_bytes);
   for (const auto& [m, took] : all.times) n.time("grpc.handling", took, std::string(api::etcd::path_of(m)));

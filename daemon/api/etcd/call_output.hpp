@@ -1,6 +1,6 @@
 #pragma once
 
-#include "daemon/api/etcd/call_counts.hpp"
+#include "daemon/api/call_counts.hpp"
 #include "daemon/api/etcd/call_table.hpp"
 #include "daemon/api/etcd/carrier.hpp"
 #include "daemon/api/service.hpp"

@@ -1,14 +1,50 @@
 #pragma once
 
-#include "daemon/api/etcd/send_window.hpp"
+#include "daemon/api/etcd/grpc_status.hpp"
 #include "daemon/api/etcd/staging.hpp"
 #include "daemon/api/reply_outbox.hpp"
 #include "daemon/node/common/requests/request.hpp"
+#include "daemon/node/keyspace/keyspace_host.hpp"
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <utility>
 
 namespace quorumd::api::etcd {
+
+/// Counts the unsent bytes of a call with many answers. The group's loop adds them, and the connection's loop removes
+/// them.
+class send_window {
+ public:
+  /// A call gets no more messages while so many bytes are unsent. It always has room if nothing is unsent.
+  [[nodiscard]] std::size_t unsent_max() const { return unsent_max_; }
+  /// Call it before the group's loop knows the call.
+  void set_unsent_max(std::size_t bytes) { unsent_max_ = bytes; }
+  /// Bytes that the receiver takes at once.
+  [[nodiscard]] std::size_t credit() const { return credit_.load(); }
+  void set_credit(std::size_t bytes) { credit_ = bytes; }
+
+  void add(std::size_t bytes) { unsent_ += bytes; }
+  [[nodiscard]] std::size_t unsent() const { return unsent_.load(); }
+  /// The sender has found no room, and wants to be resumed.
+  void want_room() { room_wanted_ = true; }
+
+  /// Returns whether the sender waits, and half of the limit is free. Then there is enough to send for a wake-up.
+  [[nodiscard]] bool remove(std::size_t bytes) {
+    const std::size_t now = unsent_.fetch_sub(bytes) - bytes;
+    return room_wanted_.load() && now <= unsent_max_ / 2;
+  }
+  /// Whether the caller must resume the sender.
+  [[nodiscard]] bool take_wish() { return room_wanted_.exchange(false); }
+
+ private:
+  std::size_t unsent_max_ = std::size_t{4} * 1024 * 1024;
+  std::atomic<std::size_t> credit_{0};
+  std::atomic<std::size_t> unsent_{0};
+  std::atomic<bool> room_wanted_{false};
+};
 
 /// The part of a call with many answers that belongs to the group's loop. The connection reaches it through a
 /// stream_handle. The call holds a place of its connection, and the connection lives until the call has ended.
@@ -67,6 +103,34 @@ class call_stream {
   send_window window_;
   std::size_t promised_ = 0;
   bool ended_ = false;
+};
+
+/// Tells a call_stream on the group's loop what happens to its client. Belongs to the connection's loop.
+class stream_handle {
+ public:
+  stream_handle(node::keyspace_host& n, std::shared_ptr<call_stream> stream)
+      : node_(n)
+      , stream_(std::move(stream)) {}
+
+  /// The socket took so many bytes of the stream's messages.
+  void left(std::size_t bytes) {
+    if (stream_->window().remove(bytes)) room_came();
+  }
+  /// There may be room again.
+  void room_came() {
+    if (stream_->window().take_wish()) node_.call([stream = stream_](node::keyspace&) { stream->room_came(); });
+  }
+  /// The client has left.
+  void close() {
+    node_.call([stream = stream_](node::keyspace&) { stream->close(); });
+  }
+  void end(const grpc_status& s) {
+    node_.call([stream = stream_, s](node::keyspace&) { stream->end(s); });
+  }
+
+ private:
+  node::keyspace_host& node_;
+  std::shared_ptr<call_stream> stream_;
 };
 
 } // namespace quorumd::api::etcd

@@ -1,7 +1,7 @@
 #include "daemon/api/etcd/grpc_status.hpp"
 
 #include "consensus/types/hex.hpp"
-#include "daemon/api/etcd/call_counts.hpp"
+#include "daemon/api/call_counts.hpp"
 #include "daemon/node/common/requests/request.hpp"
 
 #include <array>

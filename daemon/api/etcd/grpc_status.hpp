@@ -32,6 +32,9 @@ enum class grpc_code : std::uint32_t {
   unauthenticated = 16,
 };
 
+/// The name of a status code in etcd's metrics: `OK`, `InvalidArgument`, …
+[[nodiscard]] const char* code_name(std::size_t code);
+
 struct grpc_status {
   grpc_code code = grpc_code::ok;
   std::string text;

@@ -190,4 +190,19 @@ std::unique_ptr<etcd_gateway> make_json_gateway(service& s, etcd_gateway::host& 
   return std::make_unique<json_gateway>(s, host, routes, log, events);
 }
 
+bool known_paths::has_call(std::string_view path) const {
+  return known_to(as_, find_json_method(path)) != method::none;
+}
+
+std::optional<etcd_paths::refusal> known_paths::refusal_of(std::string_view path) const {
+  if (!is_json_path(path)) return std::nullopt;
+  if (has_call(path)) return refusal{405, json_error({grpc_code::unimplemented, "Method Not Allowed"})};
+  return refusal{404, json_error({grpc_code::not_found, "Not Found"})};
+}
+
+std::string_view known_paths::grpc_type_of(std::string_view grpc_path) const {
+  const method m = find_method(grpc_path);
+  return goes_on(m) ? "bidi_stream" : answers_go_on(m) ? "server_stream" : "unary";
+}
+
 } // namespace quorumd::api::etcd

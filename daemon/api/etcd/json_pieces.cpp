@@ -1,7 +1,7 @@
 #include "daemon/api/etcd/json_pieces.hpp"
 
 #include "daemon/api/etcd/grpc_text.hpp"
-#include "daemon/api/etcd/varint.hpp"
+#include "daemon/api/etcd/message_reader.hpp"
 
 #include <absl/strings/escaping.h>
 #include <boost/json/serialize.hpp>

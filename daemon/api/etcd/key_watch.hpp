@@ -1,9 +1,9 @@
 #pragma once
 
 #include "daemon/api/etcd/call_steps.hpp"
+#include "daemon/api/etcd/call_stream.hpp"
 #include "daemon/api/etcd/event_encoder.hpp"
 #include "daemon/api/etcd/staging.hpp"
-#include "daemon/api/etcd/stream_handle.hpp"
 
 #include <cstddef>
 #include <cstdint>

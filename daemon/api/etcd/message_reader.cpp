@@ -1,7 +1,5 @@
 #include "daemon/api/etcd/message_reader.hpp"
 
-#include "daemon/api/etcd/varint.hpp"
-
 #include <cstddef>
 
 namespace quorumd::api::etcd {

@@ -1,5 +1,6 @@
 #include "daemon/api/etcd/methods.hpp"
 
+#include "daemon/api/call_counts.hpp"
 #include "daemon/api/etcd/services.hpp"
 
 #include <algorithm>
@@ -108,6 +109,8 @@ constexpr auto calls_by_method = [] {
   return rows;
 }();
 static_assert(std::ranges::count(calls_by_method, method::none, &call_of_api::what) == 4, "each method needs a row");
+
+static_assert(call_counts::method_count == methods_known, "call_counts needs one entry for each method");
 
 const call_of_api& row_of(method m) {
   return calls_by_method[static_cast<std::size_t>(m)];

@@ -1,5 +1,5 @@
+#include "daemon/api/etcd/call_stream.hpp"
 #include "daemon/api/etcd/services.hpp"
-#include "daemon/api/etcd/stream_handle.hpp"
 #include "daemon/api/etcd/watch_stream.hpp"
 #include "rpc.pb.h"
 

@@ -1,7 +1,8 @@
 #include "daemon/api/etcd/watch_stream.hpp"
 
 #include "consensus/types/invariant.hpp"
-#include "daemon/api/etcd/call_counts.hpp"
+#include "daemon/api/call_counts.hpp"
+#include "daemon/api/etcd/methods.hpp"
 #include "daemon/api/etcd/responses.hpp"
 #include "daemon/kv/key_ranges.hpp"
 #include "daemon/node/keyspace/keyspace.hpp"

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "daemon/api/etcd_paths.hpp"
 #include "daemon/api/http/health_endpoint.hpp"
 #include "daemon/api/http/metrics_endpoint.hpp"
 #include "daemon/api/http/pprof_endpoint.hpp"

@@ -1,8 +1,7 @@
 #pragma once
 
-#include "daemon/api/etcd_paths.hpp"
+#include "daemon/api/diagnostics.hpp"
 #include "daemon/api/http_routes.hpp"
-#include "daemon/api/reporter.hpp"
 #include "daemon/api/service.hpp"
 
 #include <cstdint>

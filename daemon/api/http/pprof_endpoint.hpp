@@ -1,7 +1,7 @@
 #pragma once
 
+#include "daemon/api/diagnostics.hpp"
 #include "daemon/api/http_routes.hpp"
-#include "daemon/api/profiler.hpp"
 #include "daemon/api/service.hpp"
 
 #include <cstdint>

@@ -1,8 +1,7 @@
 #pragma once
 
+#include "daemon/api/diagnostics.hpp"
 #include "daemon/api/native/direct_replies.hpp"
-#include "daemon/api/profiler.hpp"
-#include "daemon/api/reporter.hpp"
 #include "daemon/api/service.hpp"
 #include "daemon/protocol/protocol.hpp"
 

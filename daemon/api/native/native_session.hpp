@@ -2,13 +2,12 @@
 
 #include "daemon/api/auth/invitations.hpp"
 #include "daemon/api/connection.hpp"
+#include "daemon/api/diagnostics.hpp"
 #include "daemon/api/memory_queue.hpp"
 #include "daemon/api/native/admin_requests.hpp"
 #include "daemon/api/native/diagnostic_requests.hpp"
 #include "daemon/api/native/direct_replies.hpp"
 #include "daemon/api/native/watch_requests.hpp"
-#include "daemon/api/profiler.hpp"
-#include "daemon/api/reporter.hpp"
 #include "daemon/protocol/protocol.hpp"
 #include "wire/frame.hpp"
 

@@ -1,13 +1,40 @@
 #pragma once
 
-#include "daemon/api/native/watch_waits.hpp"
+#include "daemon/api/reply_outbox.hpp"
 #include "daemon/api/service.hpp"
+#include "daemon/node/state/watches.hpp"
 #include "daemon/protocol/protocol.hpp"
 
 #include <cstdint>
+#include <list>
 #include <memory>
+#include <span>
+#include <string>
 
 namespace quorumd::api {
+
+/// Requests of one session that wait for changes of keys. Each is answered once, with the first changes or when its
+/// time is up. Belongs to the group's loop. It may outlive the session for a moment.
+class watch_waits : public std::enable_shared_from_this<watch_waits> {
+ public:
+  explicit watch_waits(reply_outbox& outbox);
+  watch_waits(const watch_waits&) = delete;
+  watch_waits& operator=(const watch_waits&) = delete;
+  ~watch_waits();
+
+  void begin(node::keyspace& space, const node::reply_to& to, const node::credentials_ref& by, client::watch_request w);
+  /// Continues requests whose client has room again.
+  void resume(node::keyspace& space);
+  /// Answers all waiting requests with what they have, also those whose rights are still being checked.
+  void end_all();
+
+ private:
+  class wait;
+
+  reply_outbox& outbox_;
+  std::list<std::unique_ptr<wait>> waits_;
+  bool has_ended_ = false;
+};
 
 /// Passes a session's watch requests to its watch_waits on the group's loop. Belongs to the connection's loop.
 class watch_requests {

@@ -1,4 +1,4 @@
-#include "daemon/api/etcd/known_paths.hpp"
+#include "daemon/api/etcd/json_gateway.hpp"
 #include "daemon/api/etcd/open_calls.hpp"
 #include "daemon/api/http/http_router.hpp"
 #include "tests/daemon/api/etcd/served_rig.hpp"
