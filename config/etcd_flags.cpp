@@ -1,6 +1,5 @@
 #include "config/etcd_flags.hpp"
 
-#include "config/etcd_flag_table.hpp"
 #include "config/values.hpp"
 #include "config/variables.hpp"
 #include "config/yaml_tree.hpp"
@@ -8,9 +7,109 @@
 #include <absl/strings/ascii.h>
 
 #include <algorithm>
+#include <vector>
 
 namespace quorumd::config {
 namespace {
+
+constexpr auto mapped = etcd_flag_row::treatment::mapped;
+constexpr auto noted = etcd_flag_row::treatment::noted;
+constexpr auto refused = etcd_flag_row::treatment::refused;
+constexpr const char* treatment_words[]{"mapped", "no effect", "refused"};
+
+constexpr etcd_flag_row etcd_flag_rows[]{
+    {"name", mapped, "`node.name`"},
+    {"data-dir", mapped, "`node.data_dir` is the folder `quorumd` in it"},
+    {"wal-dir", mapped, "where quorumd reads etcd's log when it takes over. Its own log is in the data directory"},
+    {"config-file", mapped, "etcd's YAML file. It replaces all flags and variables"},
+    {"version? help?", mapped, "print and exit"},
+    {"print-config?", mapped, "prints the equivalent `quorumd.yaml` and exits. etcd has no such flag"},
+    {"listen-peer-urls", mapped, "`listen.peer`, `listen.more_peers`, `tls.members`"},
+    {"listen-client-urls listen-client-http-urls", mapped, "`listen.client`, `listen.more_clients`, `tls.clients`"},
+    {"listen-metrics-urls", mapped, "`listen.metrics`, `listen.more_metrics`, `tls.metrics`"},
+    {"initial-advertise-peer-urls advertise-client-urls", mapped, "the keys in `advertise`"},
+    {"initial-cluster initial-cluster-token initial-cluster-state", mapped,
+     "`cluster.members`, `cluster.peer_urls` and `cluster.name`; with `existing`, `cluster.join_peers`"},
+    {"discovery-srv discovery-srv-name", mapped, "the first start takes `--initial-cluster` from SRV records"},
+    {"force-new-cluster?", mapped, "runs `quorumd recover --force-new-cluster` before the start"},
+    {"heartbeat-interval election-timeout", mapped,
+     "`raft.heartbeat`, `raft.election_timeout`, rounded up to 10 ms. Without both, quorumd's defaults apply"},
+    {"quota-backend-bytes", mapped,
+     "`storage.quota_bytes`, at least 2 MiB. It counts memory. History may take a quarter of it"},
+    {"auto-compaction-mode auto-compaction-retention", mapped,
+     "`history.keep_for`, or `history.keep_revisions` every five minutes"},
+    {"max-request-bytes", mapped, "`limits.request_bytes_max`, at most 10 MiB"},
+    {"max-txn-ops", mapped, "`limits.txn_operations_max`, at most 16,384"},
+    {"max-concurrent-streams", mapped, "`limits.streams_per_connection_max`"},
+    {"snapshot-catchup-entries snapshot-catch-up-entries", mapped, "`storage.trailing_entries`"},
+    {"watch-progress-notify-interval", mapped, "`etcd.watch_progress_every`"},
+    {"cert-file key-file", mapped, "`tls.cert`, `tls.key`"},
+    {"trusted-ca-file", mapped, "`tls.client_ca`. Clients then need a certificate, as in etcd"},
+    {"client-cert-auth?", mapped,
+     "`tls.client_user`: the common name is the user. Without a CA file, the system's CAs count"},
+    {"client-cert-allowed-cn client-cert-allowed-hostname", mapped, "`tls.client_names`"},
+    {"peer-cert-file peer-key-file peer-trusted-ca-file", mapped, "`tls.member_cert`, `tls.member_key`, `tls.ca`"},
+    {"peer-client-cert-file peer-client-key-file", mapped, "`tls.member_client_cert`, `tls.member_client_key`"},
+    {"peer-client-cert-auth? peer-skip-client-san-verification?", mapped, "`tls.member_checks`"},
+    {"auto-tls? peer-auto-tls? self-signed-cert-validity", mapped,
+     "self-signed certificates in `fixtures` of the data directory. They encrypt, but prove nobody's identity"},
+    {"peer-cert-allowed-cn peer-cert-allowed-hostname", mapped, "`tls.member_names`"},
+    {"client-crl-file peer-crl-file", mapped, "`tls.crl`"},
+    {"cipher-suites tls-min-version", mapped, "`tls.ciphers`, `tls.only_v1_3`"},
+    {"auth-token auth-token-ttl", mapped, "the keys for tokens in `auth`. A simple token lasts at least a minute"},
+    {"bcrypt-cost", mapped, "`auth.bcrypt_cost`, by default 10"},
+    {"cors host-whitelist enable-pprof?", mapped,
+     "the keys in `http`. Without `--cors`, no other origin is allowed. The hosts count if any listener has `http`"},
+    {"log-level debug?", mapped, "`log.level`"},
+    {"log-outputs log-output", mapped, "the log goes to one of them: the first file, otherwise the first stream"},
+
+    {"snapshot-count max-snapshots max-wals", noted,
+     "quorumd takes snapshots by the size of its log, and removes old files"},
+    {"backend-batch-interval backend-batch-limit backend-bbolt-freelist-type bootstrap-defrag-threshold-megabytes "
+     "stop-grpc-service-on-defrag? txn-mode-write-with-shared-buffer? memory-mlock?",
+     noted, "quorumd has no database file"},
+    {"compaction-batch-limit compaction-sleep-interval", noted, "compaction always runs in short slices"},
+    {"unsafe-no-fsync?", noted, "quorumd always syncs"},
+    {"pre-vote? strict-reconfig-check? enable-grpc-gateway? enable-lease-checkpoint? enable-lease-checkpoint-persist? "
+     "socket-reuse-address?",
+     noted, "this is always on"},
+    {"initial-corrupt-check? corrupt-check-time compact-hash-check-enabled? compact-hash-check-time", noted,
+     "members compare their data every ten seconds"},
+    {"client-cert-file client-key-file", noted, "JSON calls need no connection of the node to itself"},
+    {"tls-max-version", noted, "TLS 1.3 is always offered"},
+    {"grpc-keepalive-min-time grpc-keepalive-interval grpc-keepalive-timeout raft-read-timeout raft-write-timeout",
+     noted, "quorumd answers every ping, and notices a dead connection within a minute"},
+    {"metrics", noted, "the histograms are always there"},
+    {"logger log-format log-package-levels enable-log-rotation? log-rotation-config-json", noted,
+     "the log is plain text, and quorumd does not rotate it"},
+    {"warning-apply-duration warning-unary-request-duration enable-distributed-tracing? distributed-tracing-address "
+     "distributed-tracing-service-name distributed-tracing-instance-id distributed-tracing-sampling-rate",
+     noted, "`quorumd latency` shows where time goes"},
+    {"enable-v2? enable-v2v3 v2-deprecation", noted, "quorumd has neither the v2 API nor its data"},
+    {"initial-election-tick-advance? max-learners downgrade-check-time feature-gates socket-reuse-port? "
+     "next-cluster-version-compatible?",
+     noted, "quorumd has no such setting"},
+    {"cluster-active-size? cluster-remove-delay? cluster-sync-interval? config? force? max-result-buffer? "
+     "max-retry-attempts? peer-heartbeat-interval? peer-election-timeout? retry-interval? snapshot? v? vv?",
+     noted, ignored_by_etcd},
+    {"proxy-failure-wait proxy-refresh-interval proxy-dial-timeout proxy-write-timeout proxy-read-timeout "
+     "discovery-fallback discovery-proxy discovery-dial-timeout discovery-request-timeout "
+     "discovery-keepalive-time discovery-keepalive-timeout discovery-insecure-transport? "
+     "discovery-insecure-skip-tls-verify? discovery-cert discovery-key discovery-cacert discovery-user "
+     "discovery-password",
+     noted, "it only tunes a feature that quorumd refuses"},
+
+    {"discovery discovery-endpoints discovery-token", refused,
+     "each new node would begin a cluster of its own. Use `--initial-cluster` or `--discovery-srv`"},
+    {"proxy", refused, "the node would begin a cluster of its own. Give clients the members' addresses"},
+};
+
+std::vector<etcd_flag> flags_of(const etcd_flag_row& row) {
+  std::vector<etcd_flag> all;
+  for (const std::string_view word : parts_of(row.names, ' '))
+    all.push_back({word.substr(0, word.find('?')), word.ends_with('?'), &row});
+  return all;
+}
 
 /// `ETCD_DATA_DIR` is `etcd-data-dir`.
 std::string as_flag(std::string_view text) {
@@ -127,6 +226,24 @@ class flag_reader {
 };
 
 } // namespace
+
+etcd_flag find_etcd_flag(std::string_view name) {
+  constexpr std::string_view experimental = "experimental-";
+  if (name.starts_with(experimental)) name.remove_prefix(experimental.size());
+  for (const etcd_flag_row& row : etcd_flag_rows)
+    for (const etcd_flag& f : flags_of(row))
+      if (f.name == name) return f;
+  return {};
+}
+
+std::string etcd_flags_help() {
+  std::string out;
+  for (const etcd_flag_row& row : etcd_flag_rows) {
+    for (const etcd_flag& f : flags_of(row)) out.append("  --").append(f.name).append("\n");
+    out.append("      ").append(treatment_words[static_cast<int>(row.how)]).append(": ").append(row.text).append("\n");
+  }
+  return out;
+}
 
 result<etcd_flags> read_etcd_flags(std::span<const std::string> words, environment env) {
   flag_reader r;

@@ -1,6 +1,5 @@
 #include "config/config.hpp"
 
-#include "config/memory_defaults.hpp"
 #include "config/table.hpp"
 #include "config/validate.hpp"
 #include "config/values.hpp"

@@ -1,17 +1,17 @@
 #include "config/validate.hpp"
 
 #include "config/identity.hpp"
-#include "config/link_prefixes.hpp"
 #include "config/values.hpp"
+#include "consensus/types/copy_prefix.hpp"
 
 #include <algorithm>
 #include <array>
 #include <filesystem>
 #include <map>
+#include <string_view>
 #include <system_error>
 
 namespace quorumd::config {
-
 namespace {
 
 using std::chrono::milliseconds;
@@ -407,6 +407,36 @@ class checker {
   std::vector<mistake>& found_;
 };
 
+/// The example file of versions before 0.6.0 spells out every default, and the package installed it. Such a line is no
+/// choice, and these buffers would outgrow a small container.
+provenance without_copied_defaults(const settings& s, provenance from) {
+  const settings usual;
+  const auto forget = [&](std::string_view key, auto section, auto size) {
+    const auto given = from.given.find(key);
+    const bool is_in_file = given != from.given.end() && given->second.line != 0;
+    if (is_in_file && s.*section.*size == usual.*section.*size) from.given.erase(given);
+  };
+  forget("history.pinned_bytes_max", &settings::history, &history_settings::pinned_bytes_max);
+  forget("raft.cache_bytes_max", &settings::raft, &raft_settings::cache_bytes_max);
+  forget("raft.uncommitted_bytes_max", &settings::raft, &raft_settings::uncommitted_bytes_max);
+  forget("limits.peer_queue_bytes_max", &settings::limits, &limits_settings::peer_queue_bytes_max);
+  forget("limits.client_queue_bytes_max", &settings::limits, &limits_settings::client_queue_bytes_max);
+  forget("limits.client_queues_bytes_max", &settings::limits, &limits_settings::client_queues_bytes_max);
+  forget("limits.watches_bytes_max", &settings::limits, &limits_settings::watches_bytes_max);
+  forget("limits.inflight_requests_max", &settings::limits, &limits_settings::inflight_requests_max);
+  return from;
+}
+
+/// Whether a member runs on another machine, as far as the addresses show it.
+bool has_other_machines(const cluster_settings& c) {
+  if (!c.join.host.empty()) return !c.join.loopback();
+  if (c.joins())
+    return std::ranges::any_of(c.join_peers,
+                               [](const auto& p) { return !parse_url_or_place(p, false)->at.loopback(); });
+  return c.members.size() > 1 &&
+         std::any_of(c.members.begin(), c.members.end(), [](const member& m) { return !m.peer.loopback(); });
+}
+
 } // namespace
 
 origin provenance::culprit(std::initializer_list<std::string_view> keys) const {
@@ -453,6 +483,75 @@ void adjust(settings& s) {
 
 void validate(const settings& s, const provenance& from, std::vector<mistake>& found) {
   checker(s, from, found).run();
+}
+
+void fit_to_memory(settings& s, const provenance& from) {
+  const std::uint64_t memory = s.runtime.memory_limit();
+  if (memory == 0) return;
+  const provenance chosen = without_copied_defaults(s, from);
+  const auto share = [&](std::uint64_t parts) { return std::max(memory / parts / mib * mib, mib); };
+  const auto lower = [&](std::string_view key, std::uint64_t& value, std::uint64_t to, std::uint64_t least = 0) {
+    const std::uint64_t fitted = std::max(to, least);
+    if (chosen.given.contains(key) || fitted >= value) return false;
+    value = fitted;
+    return true;
+  };
+  if (!s.cluster.by_charter()) {
+    s.runtime.derived_history = lower("history.bytes_max", s.history.bytes_max, share(16));
+    // A member that installs a snapshot holds two stores.
+    s.runtime.derived_quota = lower("storage.quota_bytes", s.storage.quota_bytes, share(4), 2 * s.history.bytes_max);
+  }
+  limits_settings& l = s.limits;
+  const std::uint64_t request = l.request_bytes_max;
+  lower("history.pinned_bytes_max", s.history.pinned_bytes_max, share(8));
+  lower("raft.cache_bytes_max", s.raft.cache_bytes_max, share(32));
+  lower("raft.uncommitted_bytes_max", s.raft.uncommitted_bytes_max, share(16), 2 * request);
+  const std::uint64_t in_flight = from.given.contains("raft.inflight_bytes_max") ? s.raft.inflight_bytes_max : 0;
+  lower("limits.peer_queue_bytes_max", l.peer_queue_bytes_max, share(16), 2 * std::max(request, in_flight));
+  lower("limits.client_queue_bytes_max", l.client_queue_bytes_max, share(16), 5 * request);
+  lower("limits.client_queues_bytes_max", l.client_queues_bytes_max, share(8),
+        std::max(2 * l.client_queue_bytes_max, 4 * mib));
+  lower("limits.watches_bytes_max", l.watches_bytes_max, share(16));
+  lower("limits.inflight_requests_max", l.inflight_requests_max, memory / (8 * kib), 2 * l.inflight_per_client_max);
+}
+
+std::string objection_to_prefixes(std::span<const std::string> all) {
+  constexpr std::size_t prefixes_max = 16; // each takes a connection to both clusters
+  if (all.size() > prefixes_max) return "expected at most 16 prefixes, got " + std::to_string(all.size());
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    if (!can_be_copied(all[i]))
+      return "expected a prefix of 1 to 128 bytes that does not overlap quorumd-link/, got " + in_quotes(all[i]);
+    if (all[i].find_first_of(" \t\n,") != std::string::npos)
+      return "expected a prefix without spaces and commas, got " + in_quotes(all[i]);
+    for (const std::string& earlier : all.first(i))
+      if (overlap(earlier, all[i]))
+        return "expected prefixes that do not overlap, because each key has one source, got " + in_quotes(earlier) +
+               " and " + in_quotes(all[i]);
+  }
+  return {};
+}
+
+std::vector<std::string> warnings(const settings& s) {
+  std::vector<std::string> out;
+  if (s.advertise.client.loopback() && has_other_machines(s.cluster))
+    out.push_back("clients are told to connect to " + s.advertise.client.text() +
+                  ", which only this machine can reach. Set advertise.client to an address that clients can reach, and "
+                  "listen.client to one that accepts them");
+  const tls_settings& t = s.tls;
+  if (t.members == tls_use::off) return out;
+  if (t.member_checks == tls_checks::none)
+    out.emplace_back("with tls.member_checks=none, TLS between members encrypts, but proves nobody's identity. Keep "
+                     "listen.peer on a trusted network");
+  if (t.member_checks == tls_checks::dialed)
+    out.emplace_back("with tls.member_checks=dialed, whoever reaches listen.peer can pose as a member. Keep it on a "
+                     "trusted network");
+  const bool takes_clients = t.member_checks == tls_checks::given_names || t.member_checks == tls_checks::issuer;
+  const bool one_ca = t.client_certs != tls_use::off && (t.client_ca.empty() || t.client_ca == t.ca);
+  if (takes_clients && one_ca && t.member_names.empty())
+    out.emplace_back(
+        "a user's certificate can pose as a member's, because tls.ca issues both. Give users another CA, or "
+        "set tls.member_names");
+  return out;
 }
 
 } // namespace quorumd::config

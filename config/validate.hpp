@@ -6,6 +6,7 @@
 #include <initializer_list>
 #include <map>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,5 +34,15 @@ void adjust(settings& s);
 
 /// Checks that settings which are valid on their own are consistent.
 void validate(const settings& s, const provenance& from, std::vector<mistake>& found);
+
+/// Lowers the sizes that were not given to their shares of the memory limit. Valid settings stay valid.
+void fit_to_memory(settings& s, const provenance& from);
+
+/// The reason why a link cannot have these prefixes, as `expected …, got …`; empty if it can. They are those of both
+/// directions.
+[[nodiscard]] std::string objection_to_prefixes(std::span<const std::string> all);
+
+/// Lists settings that are allowed and probably mistakes, in one or two sentences each.
+[[nodiscard]] std::vector<std::string> warnings(const settings& s);
 
 } // namespace quorumd::config

@@ -1,7 +1,7 @@
 #include "daemon/server/daemon.hpp"
 
 #include "config/exit_codes.hpp"
-#include "config/warnings.hpp"
+#include "config/validate.hpp"
 #include "consensus/storage/posix_files.hpp"
 #include "consensus/storage/reserve.hpp"
 #include "coro/asio_network.hpp"
@@ -26,14 +26,11 @@
 #include "daemon/server/process_lifecycle.hpp"
 #include "daemon/server/recovery_aid.hpp"
 #include "daemon/server/reloader.hpp"
-#include "daemon/server/routes.hpp"
 #include "daemon/server/routes_file.hpp"
 #include "daemon/server/security.hpp"
-#include "daemon/server/stop_signals.hpp"
 #include "daemon/telemetry/collector.hpp"
 #include "daemon/telemetry/logging.hpp"
 #include "daemon/telemetry/service_manager.hpp"
-#include "daemon/telemetry/watchdog.hpp"
 #include "daemon/version/version.hpp"
 
 #include <boost/asio/co_spawn.hpp>

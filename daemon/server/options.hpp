@@ -2,7 +2,10 @@
 
 #include "config/config.hpp"
 #include "daemon/api/client_port.hpp"
+#include "daemon/node/common/members/route_table.hpp"
 #include "daemon/node/node.hpp"
+
+#include <memory>
 
 namespace quorumd::daemon {
 
@@ -25,5 +28,10 @@ namespace quorumd::daemon {
 [[nodiscard]] bool began_plain(const config::settings& s, storage::file_system& files);
 /// For an address or a URL in a list that the configuration has checked.
 [[nodiscard]] coro::endpoint endpoint_of(const std::string& item);
+
+[[nodiscard]] client::member_routes routes_of(const config::settings& s);
+[[nodiscard]] std::shared_ptr<node::route_table> route_table_of(const config::settings& s);
+/// Whether a route needs TLS, and tls.clients is off. The configuration allows that to a node that may be invited.
+[[nodiscard]] bool routes_lack_tls(const config::settings& s);
 
 } // namespace quorumd::daemon

@@ -2,16 +2,16 @@
 
 #include "daemon/telemetry/plain_line.hpp"
 
-#include <sys/socket.h>
-#include <sys/un.h>
-#include <unistd.h>
-
+#include <algorithm>
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
 #include <string_view>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
 
 namespace quorumd::telemetry {
 namespace {
@@ -77,6 +77,22 @@ std::optional<std::chrono::microseconds> service_manager::watchdog_interval() co
   if (const char* const pid = std::getenv("WATCHDOG_PID"); pid != nullptr)
     if (number(pid) != static_cast<std::uint64_t>(::getpid())) return std::nullopt;
   return std::chrono::microseconds(*microseconds);
+}
+
+watchdog::watchdog(service_manager& manager, std::vector<coro::loop*> loops)
+    : manager_(manager)
+    , loops_(std::move(loops))
+    , answered_(std::make_shared<std::vector<std::atomic<std::uint64_t>>>(loops_.size())) {}
+
+coro::task<void> watchdog::run_feeding(std::chrono::microseconds interval) {
+  for (std::uint64_t round = 1;; ++round) {
+    for (std::size_t i = 0; i < loops_.size(); ++i)
+      loops_[i]->post([answered = answered_, i, round] { (*answered)[i].store(round); });
+    co_await loops_.front()->timers().sleep_for(interval / 3);
+    const bool all =
+        std::all_of(answered_->begin(), answered_->end(), [round](const auto& a) { return a.load() == round; });
+    if (all) manager_.alive();
+  }
 }
 
 } // namespace quorumd::telemetry

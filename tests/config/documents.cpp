@@ -1,6 +1,6 @@
 #include "tests/config/documents.hpp"
 
-#include "config/etcd_flag_table.hpp"
+#include "config/etcd_flags.hpp"
 #include "config/keys.hpp"
 #include "config/table.hpp"
 

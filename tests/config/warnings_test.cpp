@@ -1,4 +1,4 @@
-#include "config/warnings.hpp"
+#include "config/validate.hpp"
 
 #include "tests/config/sample.hpp"
 

@@ -13,7 +13,6 @@
 #include "daemon/node/state/recovery/offline.hpp"
 #include "daemon/server/invited_files.hpp"
 #include "daemon/server/options.hpp"
-#include "daemon/server/routes.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "config/etcd_flag_table.hpp"
+#include "config/etcd_flags.hpp"
 #include "config/etcd_settings.hpp"
 #include "config/exit_codes.hpp"
 #include "config/host_limits.hpp"

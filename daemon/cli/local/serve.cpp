@@ -4,7 +4,7 @@
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/server/daemon.hpp"
 #include "daemon/server/join_token.hpp"
-#include "daemon/server/routes.hpp"
+#include "daemon/server/options.hpp"
 
 #include <cstdlib>
 #include <vector>

@@ -1,5 +1,5 @@
 #include "config/exit_codes.hpp"
-#include "config/link_prefixes.hpp"
+#include "config/validate.hpp"
 #include "config/values.hpp"
 #include "daemon/cli/framework/args.hpp"
 #include "daemon/cli/framework/ca_folder.hpp"
