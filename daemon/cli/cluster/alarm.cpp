@@ -80,8 +80,7 @@ std::string alarms_json(std::span<const client::status_row> rows) {
       w.text("role", alarm_role(r)).text("alarm", a.name).text("reason", a.reason).end_object();
     }
   }
-  w.end_array();
-  return w.line();
+  return w.end_array().line();
 }
 
 command_spec alarm_command() {

@@ -101,8 +101,7 @@ std::string evidence_json(const ledger::charter& c, const std::vector<client::si
           .text("vote", hex_of_bytes(s.text))
           .text("signature", hex_of_bytes(s.signature))
           .end_object();
-  w.end_array();
-  return w.line();
+  return w.end_array().line();
 }
 
 coro::task<int> ask_charter(command_context* s, std::string action, std::string approves) {

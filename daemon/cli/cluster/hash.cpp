@@ -159,8 +159,7 @@ std::string hash_json(std::span<const client::status_row> rows, const hash_compa
   w.texts("agree", c.agree);
   w.texts("differ", c.differ);
   w.texts("not_compared", c.missing);
-  w.end_object();
-  return w.line();
+  return w.end_object().line();
 }
 
 command_spec hash_command() {

@@ -77,8 +77,7 @@ std::string members_json(const client::members_reply& m) {
   w.number("index", m.index.value()).boolean("changing", m.changing);
   w.boolean("from_leader", m.from_leader).key("members").begin_array();
   for (const client::member_row& r : m.rows) append_row(w, m, r);
-  w.end_array().end_object();
-  return w.line();
+  return w.end_array().end_object().line();
 }
 
 std::vector<std::string> new_names(const client::member_change& c) {

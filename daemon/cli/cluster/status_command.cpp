@@ -68,9 +68,6 @@ std::vector<std::string> cells_of(std::span<const client::status_row> rows, cons
 }
 
 void append_rows(json_writer& w, std::span<const client::status_row> rows) {
-  const auto figure = [&w](std::string_view key, bool is_known, std::uint64_t n) {
-    w.number_or_null(key, is_known, n);
-  };
   w.begin_array();
   for (const auto& r : rows) {
     w.begin_object().text("id", hex64(r.id.value())).text("name", r.name);
@@ -86,13 +83,13 @@ void append_rows(json_writer& w, std::span<const client::status_row> rows) {
     w.text("role", client::role_of(r)).text_or_null("leader", r.leader ? hex64(r.leader.value()) : "");
     w.number("term", r.term.value()).number("commit", r.commit.value());
     w.number("applied", r.applied.value());
-    figure("revision", r.has_store(), r.revision.value());
-    figure("keys", r.has_store(), r.keys);
-    figure("store_bytes", r.has_store(), r.store_bytes);
+    w.number_or_null("revision", r.has_store(), r.revision.value());
+    w.number_or_null("keys", r.has_store(), r.keys);
+    w.number_or_null("store_bytes", r.has_store(), r.store_bytes);
     if (r.memory_bytes != 0) w.number("memory_limit_bytes", r.memory_bytes).number("all_stores_bytes", r.stores_bytes);
-    figure("disk_bytes", !r.of_keyspace, r.disk_bytes);
+    w.number_or_null("disk_bytes", !r.of_keyspace, r.disk_bytes);
     w.text("version", r.version).number("lag", r.lag);
-    figure("quota_bytes", r.has_store(), quota_of(r));
+    w.number_or_null("quota_bytes", r.has_store(), quota_of(r));
     if (r.has_store())
       w.boolean("nearly_full", is_nearly_full(r));
     else
@@ -229,8 +226,7 @@ std::string verified_json(std::span<const client::status_row> rows, const client
   w.texts("same", v.same);
   w.texts("differ", v.differ);
   w.texts("not_compared", v.missing);
-  w.end_object();
-  return w.line();
+  return w.end_object().line();
 }
 
 command_spec status_command() {

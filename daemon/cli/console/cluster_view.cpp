@@ -278,8 +278,7 @@ std::string cluster_view::json(std::uint64_t after) const {
     append_course(w, t.known, t.reads);
     w.end_array();
   }
-  w.end_array().end_object();
-  return w.take();
+  return w.end_array().end_object().take();
 }
 
 } // namespace quorumd::cli

@@ -45,11 +45,7 @@ void open_browser(const std::string& address) {
 
 int announce(const std::string& address, const console_options& o, bool as_json) {
   std::string line = address + "\n";
-  if (as_json) {
-    line.clear();
-    json_writer(line).begin_object().text("url", address).boolean("write", o.write).end_object();
-    line += '\n';
-  }
+  if (as_json) line = json_writer().begin_object().text("url", address).boolean("write", o.write).end_object().line();
   const int code = print(line);
   remark(std::string("the page ") +
          (o.write ? "can change keys and the leader" : "only reads; --write lets it change keys") +

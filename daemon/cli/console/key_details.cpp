@@ -73,8 +73,7 @@ coro::task<json_result> describe_key(command_context* s, std::string key, revisi
     else
       co_await append_lease(s, &w, v.lease);
   }
-  w.end_object();
-  co_return w.take();
+  co_return w.end_object().take();
 }
 
 coro::task<json_result> describe_history(command_context* s, std::string key, revision before, bool stale) {
@@ -107,8 +106,7 @@ coro::task<json_result> describe_history(command_context* s, std::string key, re
     w.number(before.value()).key("end").null();
   else
     w.null().text("end", ended);
-  w.end_object();
-  co_return w.take();
+  co_return w.end_object().take();
 }
 
 coro::task<json_result> describe_watchers(fleet* f, std::string key) {
@@ -138,8 +136,7 @@ coro::task<json_result> describe_watchers(fleet* f, std::string key) {
     }
     w.end_array().boolean("more", found->more).end_object();
   }
-  w.end_array().end_object();
-  co_return w.take();
+  co_return w.end_array().end_object().take();
 }
 
 } // namespace quorumd::cli

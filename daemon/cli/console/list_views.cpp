@@ -17,19 +17,8 @@ namespace {
 constexpr std::size_t leases_shown = 25;
 constexpr std::size_t names_shown = 500;
 
-/// Fails unless the answer has this kind. answer_in() then finds it.
-template <class Answer>
 coro::task<client::call_result> ask_for(command_context* s, kv::command question) {
-  client::call_result answer = co_await s->call(std::move(question), client::client::repeat::idempotent);
-  if (answer.has_error()) co_return answer;
-  const auto* reply = body_of<kv::reply>(answer);
-  if (reply == nullptr || !std::holds_alternative<Answer>(reply->body)) co_return unexpected_answer(*s);
-  co_return answer;
-}
-
-template <class Answer>
-const Answer& answer_in(const client::call_result& r) {
-  return std::get<Answer>(body_of<kv::reply>(r)->body);
+  return s->call(std::move(question), client::client::repeat::idempotent);
 }
 
 void append_time_left(json_writer& w, lease_id id, const kv::lease_answer& a) {
@@ -59,18 +48,18 @@ std::string_view built_in_right(std::string_view role) {
 
 coro::task<json_result> describe_leases(command_context* s, lease_id after) {
   kv::command question = kv::lease_question{.what = kv::lease_question::kind::list, .id = after};
-  const client::call_result listed = co_await ask_for<kv::lease_answer>(s, question);
-  if (listed.has_error()) co_return listed.error();
-  std::vector<lease_id> ids = answer_in<kv::lease_answer>(listed).leases;
+  const client::call_result listed = co_await ask_for(s, question);
+  if (reply_of<kv::lease_answer>(listed) == nullptr) co_return failure_of(*s, listed);
+  std::vector<lease_id> ids = reply_of<kv::lease_answer>(listed)->leases;
   const bool more = ids.size() > leases_shown;
   if (more) ids.resize(leases_shown);
   json_writer w;
   w.begin_object().key("leases").begin_array();
   for (const lease_id id : ids) {
     question = kv::lease_question{.what = kv::lease_question::kind::time, .id = id};
-    const client::call_result one = co_await ask_for<kv::lease_answer>(s, question);
-    if (one.has_error()) co_return one.error();
-    append_time_left(w.begin_object(), id, answer_in<kv::lease_answer>(one));
+    const client::call_result one = co_await ask_for(s, question);
+    if (reply_of<kv::lease_answer>(one) == nullptr) co_return failure_of(*s, one);
+    append_time_left(w.begin_object(), id, *reply_of<kv::lease_answer>(one));
     w.end_object();
   }
   w.end_array().key("next");
@@ -80,9 +69,9 @@ coro::task<json_result> describe_leases(command_context* s, lease_id after) {
 
 coro::task<json_result> describe_lease(command_context* s, lease_id id) {
   kv::command question = kv::lease_question{.what = kv::lease_question::kind::time, .id = id, .keys = true};
-  const client::call_result answer = co_await ask_for<kv::lease_answer>(s, std::move(question));
-  if (answer.has_error()) co_return answer.error();
-  const auto& lease = answer_in<kv::lease_answer>(answer);
+  const client::call_result answer = co_await ask_for(s, std::move(question));
+  if (reply_of<kv::lease_answer>(answer) == nullptr) co_return failure_of(*s, answer);
+  const auto& lease = *reply_of<kv::lease_answer>(answer);
   json_writer w;
   append_time_left(w.begin_object(), id, lease);
   append_names(w.key("keys"), lease.keys);
@@ -96,9 +85,9 @@ coro::task<json_result> describe_accounts(command_context* s) {
   w.begin_object();
   for (const kind what : {kind::status, kind::users, kind::roles}) {
     kv::command question = kv::auth_question{.what = what};
-    const client::call_result answer = co_await ask_for<kv::auth_answer>(s, std::move(question));
-    if (answer.has_error()) co_return answer.error();
-    const auto& a = answer_in<kv::auth_answer>(answer);
+    const client::call_result answer = co_await ask_for(s, std::move(question));
+    if (reply_of<kv::auth_answer>(answer) == nullptr) co_return failure_of(*s, answer);
+    const auto& a = *reply_of<kv::auth_answer>(answer);
     if (what == kind::status) {
       w.boolean("enabled", a.enabled);
       continue;
@@ -106,24 +95,22 @@ coro::task<json_result> describe_accounts(command_context* s) {
     append_names(w.key(what == kind::users ? "users" : "roles").begin_object().key("names"), a.names);
     w.number("total", a.names.size()).end_object();
   }
-  w.end_object();
-  co_return w.take();
+  co_return w.end_object().take();
 }
 
 coro::task<json_result> describe_account(command_context* s, kv::auth_question::kind what, std::string name) {
   kv::command question = kv::auth_question{.what = what, .name = name};
-  const client::call_result answer = co_await ask_for<kv::auth_answer>(s, std::move(question));
+  const client::call_result answer = co_await ask_for(s, std::move(question));
   const bool is_built_in =
       answer.has_error() && answer.error().store().code() == kv::errc::role_unknown && kv::is_ready_made(name);
-  if (answer.has_error() && !is_built_in) co_return answer.error();
-  const kv::auth_answer a = is_built_in ? kv::auth_answer() : answer_in<kv::auth_answer>(answer);
+  if (reply_of<kv::auth_answer>(answer) == nullptr && !is_built_in) co_return failure_of(*s, answer);
+  const kv::auth_answer a = is_built_in ? kv::auth_answer() : *reply_of<kv::auth_answer>(answer);
   json_writer w;
   append_key(w.begin_object(), name, name);
   append_names(w.key("roles"), a.names);
   w.text("built_in", built_in_right(name)).key("permissions").begin_array();
   for (const kv::permission& p : a.permissions) w.text(std::string(name_of(p.type)) + ": " + range_text(p));
-  w.end_array().end_object();
-  co_return w.take();
+  co_return w.end_array().end_object().take();
 }
 
 std::string describe_keyspaces(const keyspace_sight& seen) {
@@ -138,8 +125,7 @@ std::string describe_keyspaces(const keyspace_sight& seen) {
     w.number("stored_bytes", row.stored_bytes).number("quota_bytes", row.record.settings.quota_bytes);
     w.number("watches", row.watches).end_object();
   }
-  w.end_array().end_object();
-  return w.take();
+  return w.end_array().end_object().take();
 }
 
 } // namespace quorumd::cli

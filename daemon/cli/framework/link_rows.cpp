@@ -49,8 +49,7 @@ std::string links_json(const client::links_reply& l) {
     (r.age ? w.number(static_cast<std::uint64_t>(r.age->count())) : w.null()).boolean("by_calendar", r.by_calendar);
     w.number("bytes", r.bytes).text("note", r.note).end_object();
   }
-  w.end_array().end_object();
-  return w.take();
+  return w.end_array().end_object().take();
 }
 
 } // namespace quorumd::cli

@@ -99,8 +99,7 @@ std::string snapshot_json(const std::string& path, const node::snapshot_contents
     w.key("etcd").begin_object().number("hash", std::uint64_t{c.etcd->hash}).number("revision", c.etcd->revision);
     w.number("totalKey", c.etcd->pairs).number("totalSize", c.etcd->bytes).end_object();
   }
-  w.end_object();
-  return w.line();
+  return w.end_object().line();
 }
 
 } // namespace quorumd::cli

@@ -24,8 +24,7 @@ int print_json(const std::function<void(json_writer&)>& fill) {
   json_writer w;
   w.begin_object();
   fill(w);
-  w.end_object();
-  return print(w.line());
+  return print(w.end_object().line());
 }
 
 coro::task<int> grant(command_context* s, kv::grant_lease g) {
@@ -48,9 +47,7 @@ coro::task<int> revoke(command_context* s, lease_id id) {
 
 /// Asks the leader. The request is idempotent.
 coro::task<client::call_result> ask(command_context* s, kv::lease_question q) {
-  client::client_body body = kv::command(q);
-  client::call_result answer = co_await s->call(std::move(body), client::client::repeat::idempotent);
-  co_return answer;
+  return s->call(kv::command(q), client::client::repeat::idempotent);
 }
 
 int no_such_lease(lease_id id) {
@@ -125,11 +122,8 @@ coro::task<int> keep_alive(command_context* s, lease_id id, bool once) {
     lost = false;
     if (life.has_ended()) co_return no_such_lease(id);
     std::string line = "renewed for " + std::to_string(*answer) + " s\n";
-    if (s->json) {
-      line.clear();
-      json_writer(line).begin_object().number("ttl_s", static_cast<std::uint64_t>(*answer)).end_object();
-      line += '\n';
-    }
+    if (s->json)
+      line = json_writer().begin_object().number("ttl_s", static_cast<std::uint64_t>(*answer)).end_object().line();
     int code = config::exit_code::ok;
     if (!print_part(line, code) || once) co_return code;
     co_await s->loop.timers().sleep_for(pause);

@@ -54,8 +54,7 @@ std::string keyspace_list_text(std::span<const client::keyspace_row> rows, bool 
     json_writer w;
     w.begin_array();
     for (const client::keyspace_row& row : rows) write_keyspace(w, row);
-    w.end_array();
-    return w.line();
+    return w.end_array().line();
   }
   if (rows.empty()) return {};
   std::vector<std::vector<std::string>> lines{{"NAME", "STATE", "ADMITS", "KEYS", "SIZE", "QUOTA", "REVISION"}};

@@ -27,16 +27,14 @@ std::string mistakes_json(const std::string& file, const std::vector<config::mis
     if (m.line != 0) w.number("line", m.line).number("column", m.column);
     w.text("what", m.what).end_object();
   }
-  w.end_array().end_object();
-  return w.line();
+  return w.end_array().end_object().line();
 }
 
 std::string values_json(const std::string& file, const std::vector<config::value_origin>& values) {
   json_writer w;
   w.begin_object().text("file", file).boolean("valid", true).key("values").begin_object();
   for (const auto& v : values) w.key(v.path).begin_object().text("value", v.value).text("from", v.from).end_object();
-  w.end_object().end_object();
-  return w.line();
+  return w.end_object().end_object().line();
 }
 
 /// The values that do not come from the file, or all of them, in columns.

@@ -93,8 +93,7 @@ std::string files_json(const std::string& cluster, const cluster_files& all) {
   w.begin_object().text("cluster", cluster).key("members").begin_array();
   for (const member_file& f : all.files)
     w.begin_object().text("name", f.member).text("host", f.host).text("file", f.path.string()).end_object();
-  w.end_array().end_object();
-  return w.line();
+  return w.end_array().end_object().line();
 }
 
 int run_init(const invocation& in) {

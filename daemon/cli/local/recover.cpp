@@ -78,8 +78,7 @@ std::string json_of(const node::directory_contents& c) {
     w.end_array();
   }
   append_members(w, c.roster);
-  w.end_object();
-  return w.line();
+  return w.end_object().line();
 }
 
 int show(const invocation& in, const survivor& s, const node::directory_contents& c) {

@@ -272,8 +272,7 @@ std::string latency_json(const std::vector<node_sight>& now, const std::vector<n
   json_writer w;
   w.begin_array();
   for (const node_sight& n : now) append_node_json(w, n, same_node(earlier, n), every_name);
-  w.end_array();
-  return w.line();
+  return w.end_array().line();
 }
 
 } // namespace quorumd::cli

@@ -106,8 +106,7 @@ std::string timing_json(std::span<const client::status_row> rows) {
     if (r.timing) append_timing(w, *r.timing);
     w.end_object();
   }
-  w.end_array();
-  return w.line();
+  return w.end_array().line();
 }
 
 } // namespace quorumd::cli
