@@ -3,6 +3,7 @@
 #include "consensus/types/overloaded.hpp"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/str_split.h>
 
 #include <algorithm>
 #include <span>
@@ -64,15 +65,8 @@ complaint unlike(const value_spec& value, std::string_view text, const std::stri
 
 /// Splits at commas. An empty text gives an empty list.
 std::vector<std::string> split(std::string_view text) {
-  std::vector<std::string> items;
-  while (!text.empty()) {
-    const std::size_t comma = text.find(',');
-    items.emplace_back(text.substr(0, comma));
-    if (comma == std::string_view::npos) break;
-    text.remove_prefix(comma + 1);
-    if (text.empty()) items.emplace_back();
-  }
-  return items;
+  if (text.empty()) return {};
+  return absl::StrSplit(std::string(text), ',');
 }
 
 template <class Spec, class T>

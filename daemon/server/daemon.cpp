@@ -19,7 +19,6 @@
 #include "daemon/server/jwt_files.hpp"
 #include "daemon/server/listeners.hpp"
 #include "daemon/server/log_observer.hpp"
-#include "daemon/server/member_warnings.hpp"
 #include "daemon/server/memory_limit.hpp"
 #include "daemon/server/open_files.hpp"
 #include "daemon/server/options.hpp"

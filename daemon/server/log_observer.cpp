@@ -1,22 +1,22 @@
 #include "daemon/server/log_observer.hpp"
 
+#include "config/address.hpp"
 #include "config/values.hpp"
 #include "daemon/kv/quota.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 #include "daemon/telemetry/plain_line.hpp"
+#include "wire/member_endpoints.hpp"
 
 #include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <unistd.h>
 #include <utility>
 
 namespace quorumd::daemon {
-
 namespace {
 
 std::string duration_text(std::uint64_t ms) {
@@ -301,6 +301,22 @@ void log_observer::accept_failed(const std::string& where, const std::string& wh
 void log_observer::too_many(const std::string& remote) {
   say(spdlog::level::warn, "many", {},
       fmt::format("refused the client {}: limits.clients_max connections are open", remote));
+}
+
+void warn_about_members(const config::settings& s, const wire::local_identity& self, const std::string& difference) {
+  if (!difference.empty())
+    spdlog::warn("cluster.members in the configuration differs from the members of the running cluster: {}. The "
+                 "configuration has no effect. Use 'quorumd member' to change the members",
+                 difference);
+  const auto own = std::ranges::find(self.members, self.id, &wire::member::id);
+  if (self.by_charter || self.members.size() < 2 || own == self.members.end()) return;
+  const auto dialed = config::parse_address(own->address);
+  if (dialed.has_error() || config::may_lead_to(*dialed, s.listen.peer) ||
+      wire::is_at(own->address, own->urls, s.advertise.peer.text()))
+    return;
+  spdlog::warn("the other members know {0} at {1}, but listen.peer is {2}. Correct it. If {0} has moved, give the new "
+               "address to 'quorumd member update'",
+               self.name, own->address, s.listen.peer.text());
 }
 
 } // namespace quorumd::daemon

@@ -95,4 +95,7 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
   bool idle_patience_ = false; ///< the patience is that for an idle leader; only for the group's loop
 };
 
+/// Logs where the configuration disagrees with the recovered members. `difference`: see node::members_differ().
+void warn_about_members(const config::settings& s, const wire::local_identity& self, const std::string& difference);
+
 } // namespace quorumd::daemon

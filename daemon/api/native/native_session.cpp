@@ -1,5 +1,6 @@
 #include "daemon/api/native/native_session.hpp"
 
+#include "consensus/types/overloaded.hpp"
 #include "daemon/api/auth/jwt.hpp"
 
 #include <algorithm>
@@ -22,13 +23,6 @@ constexpr std::size_t memory_pause_max_ms = 100;
 // The kind of a request, in the slot of its reply_to.
 constexpr std::uint32_t native_plain_slot = 0;
 constexpr std::uint32_t native_health_slot = 1;
-
-template <class... Cases>
-struct request_cases : Cases... {
-  using Cases::operator()...;
-};
-template <class... Cases>
-request_cases(Cases...) -> request_cases<Cases...>;
 
 /// A password in clear, on its way to the group.
 node::password_request owned(const client::password_request& p) {
@@ -180,7 +174,7 @@ void native_session::dispatch(const client::client_request& r) {
   const service::time_limits until = s.limits(r.limits.remaining, r.limits.leader_wait);
   if (!token_.empty()) by_ = s.rights().caller_with(token_); // a JWT may have expired meanwhile
   s.rights().meet(by_);
-  const request_cases route{
+  const overloaded route{
       [&](const kv::command& c) { s.write(r.id, native_plain_slot, until, by_, c, r.call); },
       [&](const client::range_read& read) { s.range(r.id, native_plain_slot, until, by_, read); },
       [&](const client::password_request& p) { s.password(r.id, native_plain_slot, until, by_, owned(p)); },
