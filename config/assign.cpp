@@ -14,48 +14,6 @@ namespace {
 
 using words = std::span<const std::string_view>;
 
-constexpr std::string_view level_words[]{"trace", "debug", "info", "warn", "error"};
-constexpr std::string_view compression_words[]{"none", "zstd"};
-constexpr std::string_view timing_words[]{"fixed", "advise", "measured"};
-constexpr std::string_view timing_policy_words[]{"constant", "learned"};
-constexpr std::string_view protocol_words[]{"raft", "hotstuff"};
-constexpr std::string_view switch_words[]{"false", "true"};
-constexpr std::string_view auto_switch_words[]{"false", "true", "auto"};
-constexpr std::string_view tls_use_words[]{"off", "optional", "required"};
-constexpr std::string_view tls_user_words[]{"common_name", "alternative_name", "none"};
-constexpr std::string_view tls_checks_words[]{"all", "given_names", "issuer", "dialed", "none"};
-/// In the order of the enumerators.
-words words_of(const level_value&) {
-  return level_words;
-}
-words words_of(const compression_value&) {
-  return compression_words;
-}
-words words_of(const timing_value&) {
-  return timing_words;
-}
-words words_of(const timing_policy_value&) {
-  return timing_policy_words;
-}
-words words_of(const switch_value&) {
-  return switch_words;
-}
-words words_of(const auto_switch_value&) {
-  return auto_switch_words;
-}
-words words_of(const tls_use_value&) {
-  return tls_use_words;
-}
-words words_of(const tls_user_value&) {
-  return tls_user_words;
-}
-words words_of(const protocol_value&) {
-  return protocol_words;
-}
-words words_of(const tls_checks_value&) {
-  return tls_checks_words;
-}
-
 constexpr std::string_view name_form =
     "a name of at most 64 letters, digits, `.`, `_` and `-`, a letter or digit first";
 
@@ -108,16 +66,15 @@ complaint take_name(const name_value& spec, settings& to, std::string_view text)
   return std::nullopt;
 }
 
-template <class E>
-complaint take_choice(const choice_value<E>& spec, settings& to, std::string_view text) {
-  const words all = words_of(spec);
+complaint take_choice(const choice_value& spec, settings& to, std::string_view text) {
+  const words all = spec.words;
   auto found = std::ranges::find(all, absl::AsciiStrToLower(std::string(text)));
   // YAML's libraries, as in Ansible, read `off` as a boolean and write `false` or `no` back.
   if (const auto on = parse_switch(text); on && found == all.end())
     found = std::ranges::find(all, *on ? "true" : "false");
   if (parse_switch(text) == false && found == all.end()) found = std::ranges::find(all, "off");
   if (found == all.end()) return unlike(spec, text);
-  spec.at(to) = static_cast<E>(found - all.begin());
+  spec.set(to, static_cast<std::size_t>(found - all.begin()));
   return std::nullopt;
 }
 
@@ -159,7 +116,7 @@ complaint assign(const value_spec& value, settings& to, std::string_view text) {
           [&](const path_value& v) { return take_path(v, to, text); },
           [&](const address_value& v) { return take_address(v, to, text); },
           [&](const list_value& v) { return assign_list(v, to, split(text)); },
-          [&]<class E>(const choice_value<E>& v) { return take_choice(v, to, text); },
+          [&](const choice_value& v) { return take_choice(v, to, text); },
           [&](const members_value& v) { return unlike(v, text); },
       },
       value);
@@ -204,16 +161,7 @@ std::string type_name(const value_spec& value) {
                         [](const path_value&) { return "path"; },
                         [](const address_value&) { return "address"; },
                         [](const list_value&) { return "list"; },
-                        [](const level_value&) { return "level"; },
-                        [](const compression_value&) { return "compression"; },
-                        [](const timing_value&) { return "mode"; },
-                        [](const timing_policy_value&) { return "policy"; },
-                        [](const switch_value&) { return "switch"; },
-                        [](const auto_switch_value&) { return "switch"; },
-                        [](const tls_use_value&) { return "switch"; },
-                        [](const tls_user_value&) { return "name"; },
-                        [](const tls_checks_value&) { return "level"; },
-                        [](const protocol_value&) { return "protocol"; },
+                        [](const choice_value& v) { return v.type; },
                         [](const members_value&) { return "name: address"; },
                     },
                     value);
@@ -232,7 +180,7 @@ std::string range_text(const value_spec& value) {
           [](const path_value& v) { return "at most " + std::to_string(v.bytes_max) + " bytes"; },
           [](const address_value&) { return std::string(); },
           [](const list_value&) { return std::string(); },
-          []<class E>(const choice_value<E>& v) { return listed(words_of(v)); },
+          [](const choice_value& v) { return listed(v.words); },
           [](const members_value&) { return "1 to " + std::to_string(members_max) + " members"; },
       },
       value);
@@ -249,7 +197,7 @@ std::string expectation(const value_spec& value) {
           [&](const path_value&) { return "a path of " + range; },
           [&](const address_value&) { return std::string("HOST:PORT, such as 127.0.0.1:2379"); },
           [&](const list_value& v) { return "a list of names, such as " + std::string(v.example); },
-          [&]<class E>(const choice_value<E>&) { return "one of " + range; },
+          [&](const choice_value&) { return "one of " + range; },
           [&](const members_value&) {
             return "a mapping from " + range + "' names to their addresses, such as `n1: 127.0.0.1:2380`";
           },
@@ -267,9 +215,7 @@ std::string value_text(const value_spec& value, const settings& from) {
           [&](const path_value& v) { return read(v, from).string(); },
           [&](const address_value& v) { return read(v, from).host.empty() ? std::string() : read(v, from).text(); },
           [&](const list_value& v) { return join(read(v, from)); },
-          [&]<class E>(const choice_value<E>& v) {
-            return std::string(words_of(v)[static_cast<std::size_t>(read(v, from))]);
-          },
+          [&](const choice_value& v) { return std::string(v.words[v.get(from)]); },
           [&](const members_value&) {
             std::vector<std::string> items;
             items.reserve(from.cluster.members.size());

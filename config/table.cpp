@@ -21,6 +21,22 @@ constexpr milliseconds seconds(std::int64_t n) {
 // NOLINTNEXTLINE: the shortest way to name a setting without a type of its own for each.
 #define AT(setting) [](settings& s) -> auto& { return s.setting; }
 
+// NOLINTNEXTLINE: the same for an enumeration.
+#define CHOICE(setting, type, words)                                                                                   \
+  (choice_value{type, words, [](const settings& s) { return static_cast<std::size_t>(s.setting); },                    \
+                [](settings& s, std::size_t i) { s.setting = static_cast<decltype(s.setting)>(i); }})
+
+constexpr std::string_view level_words[]{"trace", "debug", "info", "warn", "error"};
+constexpr std::string_view compression_words[]{"none", "zstd"};
+constexpr std::string_view timing_words[]{"fixed", "advise", "measured"};
+constexpr std::string_view timing_policy_words[]{"constant", "learned"};
+constexpr std::string_view protocol_words[]{"raft", "hotstuff"};
+constexpr std::string_view switch_words[]{"false", "true"};
+constexpr std::string_view auto_switch_words[]{"false", "true", "auto"};
+constexpr std::string_view tls_use_words[]{"off", "optional", "required"};
+constexpr std::string_view tls_user_words[]{"common_name", "alternative_name", "none"};
+constexpr std::string_view tls_checks_words[]{"all", "given_names", "issuer", "dialed", "none"};
+
 const key_spec key_specs[] = {
     {"node.name", name_value{AT(node.name)},
      "This node's name. It is listed in cluster.members, unless the node joins a cluster", "", "n1"},
@@ -36,7 +52,7 @@ const key_spec key_specs[] = {
      "members. `witness` after an address marks a member that votes and stores no data. Use 'quorumd member' for later "
      "changes",
      "", "{n1: 127.0.0.1:2380}"},
-    {"cluster.protocol", protocol_value{AT(cluster.protocol)},
+    {"cluster.protocol", CHOICE(cluster.protocol, "protocol", protocol_words),
      "With raft, the members trust each other. With hotstuff they do not, and cluster.charter replaces cluster.name "
      "and cluster.members (docs/operating/hotstuff.md). A cluster keeps its protocol"},
     {"cluster.charter", path_value{AT(cluster.charter), 4000},
@@ -52,7 +68,7 @@ const key_spec key_specs[] = {
      "client port to join"},
     {"cluster.peer_urls", list_value{AT(cluster.peer_urls), "NAME=URL", "[n1=https://10.0.1.1:2380]", true},
      "The peer URLs that etcd's clients see for the first members. A member with several is dialed at each in turn"},
-    {"cluster.enforce_settings", switch_value{AT(cluster.enforce_settings)},
+    {"cluster.enforce_settings", CHOICE(cluster.enforce_settings, "switch", switch_words),
      "Whenever this node becomes the leader, its quota and its limits of history replace the cluster's. A rolling "
      "restart then changes them, as in etcd"},
 
@@ -89,13 +105,13 @@ const key_spec key_specs[] = {
     {"advertise.client_urls", list_value{AT(advertise.client_urls), "a URL", "[https://node1.example:2379]", true},
      "The client URLs that etcd's clients see for this node, in the place of advertise.client"},
 
-    {"tls.clients", tls_use_value{AT(tls.clients)},
+    {"tls.clients", CHOICE(tls.clients, "switch", tls_use_words),
      "TLS at listen.client. With `optional` the port also takes plain connections, so that clients can move one by "
      "one"},
-    {"tls.members", tls_use_value{AT(tls.members)},
+    {"tls.members", CHOICE(tls.members, "switch", tls_use_words),
      "TLS between members. Each member proves its name by its certificate. `optional` protects nothing: it is the step "
      "between `off` and `required`, each by a rolling restart"},
-    {"tls.metrics", tls_use_value{AT(tls.metrics)}, "TLS at listen.metrics"},
+    {"tls.metrics", CHOICE(tls.metrics, "switch", tls_use_words), "TLS at listen.metrics"},
     {"tls.cert", path_value{AT(tls.cert), 4000},
      "This node's certificate in PEM, and after it the intermediate certificates, if there are any. Clients and "
      "members "
@@ -111,10 +127,10 @@ const key_spec key_specs[] = {
      "tls.ca", "", "/etc/quorumd/tls/clients-ca.crt"},
     {"tls.crl", list_value{AT(tls.crl), "the path of a file", "[/etc/quorumd/tls/ca.crl]", true},
      "Revocation lists of these CAs, in PEM or DER. If a certificate is revoked, its connections end"},
-    {"tls.client_certs", tls_use_value{AT(tls.client_certs)}, "Certificates of clients that use TLS"},
+    {"tls.client_certs", CHOICE(tls.client_certs, "switch", tls_use_words), "Certificates of clients that use TLS"},
     {"tls.client_names", list_value{AT(tls.client_names), "a name in a certificate", "[ann, web1.example]", true},
      "If set, only clients with one of these names in their certificate may connect"},
-    {"tls.client_user", tls_user_value{AT(tls.client_user)},
+    {"tls.client_user", CHOICE(tls.client_user, "name", tls_user_words),
      "The name in a client's certificate that is its user: the common name, or the first DNS name, e-mail address or "
      "URI among the alternative names. With `none`, clients must log in"},
     {"tls.member_cert", path_value{AT(tls.member_cert), 4000},
@@ -127,21 +143,21 @@ const key_spec key_specs[] = {
      "tls.member_cert", "", "/etc/quorumd/tls/n1-dials.crt"},
     {"tls.member_client_key", path_value{AT(tls.member_client_key), 4000}, "The private key of tls.member_client_cert",
      "tls.member_key", "", "/etc/quorumd/tls/n1-dials.key"},
-    {"tls.member_checks", tls_checks_value{AT(tls.member_checks)},
+    {"tls.member_checks", CHOICE(tls.member_checks, "level", tls_checks_words),
      "The proof that a member must give. With `all`, of its name, in both directions. The next two let a member that "
      "dials show a "
      "certificate for clients only, so give users another CA: with `given_names` that may have no names, and with "
      "`issuer` any. With `dialed` it needs none. With `none`, TLS encrypts and proves nobody's identity"},
-    {"tls.members_by_url", switch_value{AT(tls.members_by_url)},
+    {"tls.members_by_url", CHOICE(tls.members_by_url, "switch", switch_words),
      "Dials members as etcd does: with TLS if their peer URL says so, whatever tls.members says"},
     {"tls.member_names", list_value{AT(tls.member_names), "a name in a certificate", "[etcd-peer]", true},
      "If set, a member's certificate must also have one of these names"},
-    {"tls.members_by_host", switch_value{AT(tls.members_by_host)},
+    {"tls.members_by_host", CHOICE(tls.members_by_host, "switch", switch_words),
      "Accepts members as etcd does: a certificate may name the member's host instead of the member"},
-    {"tls.trust_unknown_members", switch_value{AT(tls.trust_unknown_members)},
+    {"tls.trust_unknown_members", CHOICE(tls.trust_unknown_members, "switch", switch_words),
      "Lets any node with a member's certificate claim to be a new member. Set it for one start only, if all members "
      "that this node knows are gone"},
-    {"tls.only_v1_3", switch_value{AT(tls.only_v1_3)}, "Refuses TLS 1.2"},
+    {"tls.only_v1_3", CHOICE(tls.only_v1_3, "switch", switch_words), "Refuses TLS 1.2"},
     {"tls.ciphers", list_value{AT(tls.ciphers), "a cipher suite", "[TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384]"},
      "If set, TLS 1.2 uses only these cipher suites. It never uses others than ECDHE with AES-GCM or ChaCha20"},
 
@@ -161,9 +177,9 @@ const key_spec key_specs[] = {
      "A JWT of another issuer must have one of these in its claim `aud`. If empty, it must not have that claim"},
     {"auth.jwt_issuers", list_value{AT(auth.jwt_issuers), "an issuer", "[https://sso.example.com]", true},
      "If set, a JWT of another issuer must have one of these as its claim `iss`"},
-    {"auth.jwt_check_revision", switch_value{AT(auth.jwt_check_revision)},
+    {"auth.jwt_check_revision", CHOICE(auth.jwt_check_revision, "switch", switch_words),
      "Refuses a JWT whose claim `revision` is older than the last change of users or roles, as etcd does"},
-    {"auth.open_members_and_renewals", auto_switch_value{AT(auth.open_members_and_renewals)},
+    {"auth.open_members_and_renewals", CHOICE(auth.open_members_and_renewals, "switch", auto_switch_words),
      "Lets clients of etcd's API list the members and renew leases without a user. Patroni before 4.1.1 needs it. With "
      "`auto`, only if the data began in etcd or before quorumd 0.6.0"},
     {"auth.bcrypt_cost", count_value{AT(auth.bcrypt_cost), 0, 14},
@@ -171,7 +187,7 @@ const key_spec key_specs[] = {
 
     {"audit.file", path_value{AT(audit.file), 4000}, "The file to which the audit log is appended, as JSON lines",
      "none", "", "/var/log/quorumd/audit.log"},
-    {"audit.journal", switch_value{AT(audit.journal)},
+    {"audit.journal", CHOICE(audit.journal, "switch", switch_words),
      "Writes the audit log to standard error, which is the journal under systemd"},
     {"audit.daily_bytes_max", size_value{AT(audit.daily_bytes_max), 1 * mib, 1024 * gib},
      "The most bytes that refusals and log-ins add to the audit log in a day. A line counts the events beyond that"},
@@ -183,11 +199,11 @@ const key_spec key_specs[] = {
      "A follower starts an election if it hears nothing from the leader for this long, or randomly up to twice as "
      "long. With measured timing, this is the value that each new leader starts from. Must exceed twice the heartbeat, "
      "and should be well above the network's round trip"},
-    {"raft.timing", timing_value{AT(raft.timing)},
+    {"raft.timing", CHOICE(raft.timing, "mode", timing_words),
      "With measured, the node measures how late its leader is heard, and sets its election timeout "
      "itself. With advise, it only measures, for 'quorumd timing'. With fixed, it does neither",
      "measured, or advise if raft.heartbeat or raft.election_timeout differs from its default", "", "measured"},
-    {"raft.timing_policy", timing_policy_value{AT(raft.timing_policy)},
+    {"raft.timing_policy", CHOICE(raft.timing_policy, "policy", timing_policy_words),
      "How far the election timeout exceeds the measured lateness: by a constant factor, or by a table that was learned "
      "from simulated networks"},
     {"raft.patience_min", duration_value{AT(raft.patience_min), ms(10), seconds(60)},
@@ -215,7 +231,7 @@ const key_spec key_specs[] = {
     {"raft.cache_bytes_max", size_value{AT(raft.cache_bytes_max), 1 * mib, 16 * gib},
      "Maximum bytes of recent entries in memory, for followers and until they are applied. Older entries are read from "
      "the log"},
-    {"raft.snapshot_compression", compression_value{AT(raft.snapshot_compression)},
+    {"raft.snapshot_compression", CHOICE(raft.snapshot_compression, "compression", compression_words),
      "Compression of the snapshots that this node sends to other members. A member that does not know zstd gets them "
      "uncompressed"},
 
@@ -331,7 +347,7 @@ const key_spec key_specs[] = {
      list_value{AT(http.host_whitelist), "a host's name or address without its port, or *", "[db.example]", true},
      "Host names, without port, that HTTP requests other than gRPC may use for this node. Empty: any. This blocks web "
      "pages whose own host name was pointed at this node"},
-    {"http.pprof", switch_value{AT(http.pprof)},
+    {"http.pprof", CHOICE(http.pprof, "switch", switch_words),
      "Serves profiles of this process under /debug/pprof/ on the client port, to every client that reaches it. "
      "listen.metrics and the admin socket always serve them"},
 
@@ -341,7 +357,7 @@ const key_spec key_specs[] = {
     {"keyspaces.domains", list_value{AT(keyspaces.domains), "a host name", "[n1.example, n2.example, n3.example]"},
      "Host names under which the TLS server name selects a keyspace: with n1.example, blue.n1.example selects blue. "
      "List the advertised client hosts of all members"},
-    {"keyspaces.default_closed", switch_value{AT(keyspaces.default_closed)},
+    {"keyspaces.default_closed", CHOICE(keyspaces.default_closed, "switch", switch_words),
      "Closes the keyspace `default` to unlisted clients while its authentication is off. They still get health and "
      "metrics. Set it on every member of a cluster with tenants"},
     {"keyspaces.default_certificates",
@@ -374,12 +390,13 @@ const key_spec key_specs[] = {
     {"admin.groups", list_value{.at = AT(admin.groups), .colons = true},
      "Groups whose members may use the admin socket, with the same levels"},
 
-    {"log.level", level_value{AT(log.level)}, "Minimum level of log messages. They go to standard error"},
+    {"log.level", CHOICE(log.level, "level", level_words), "Minimum level of log messages. They go to standard error"},
 
     {"shutdown.grace", duration_value{AT(shutdown.grace), ms(100), seconds(600)},
      "Time limit for a stop, in which the node hands over leadership and finishes pending requests"},
 };
 #undef AT
+#undef CHOICE
 
 struct section_spec {
   std::string_view name;

@@ -43,27 +43,17 @@ struct list_value {
   bool colons = false; ///< whether items may contain colons
 };
 /// One word of an enumeration.
-template <class E>
 struct choice_value {
-  E& (*at)(settings&);
+  const char* type;                        ///< its name in the documentation
+  std::span<const std::string_view> words; ///< in the order of the enumerators
+  std::size_t (*get)(const settings&);
+  void (*set)(settings&, std::size_t);
 };
-using level_value = choice_value<log_level>;
-using compression_value = choice_value<compression>;
-using protocol_value = choice_value<protocol>;
-using timing_value = choice_value<timing_use>;
-using timing_policy_value = choice_value<timing_policy>;
-using switch_value = choice_value<bool>;
-using auto_switch_value = choice_value<auto_switch>;
-using tls_use_value = choice_value<tls_use>;
-using tls_user_value = choice_value<tls_user>;
-using tls_checks_value = choice_value<tls_checks>;
 /// A mapping from names to addresses.
 struct members_value {};
 
-using value_spec =
-    std::variant<duration_value, size_value, count_value, name_value, path_value, address_value, list_value,
-                 level_value, compression_value, timing_value, timing_policy_value, switch_value, auto_switch_value,
-                 tls_use_value, tls_user_value, tls_checks_value, protocol_value, members_value>;
+using value_spec = std::variant<duration_value, size_value, count_value, name_value, path_value, address_value,
+                                list_value, choice_value, members_value>;
 
 /// One key. The table of keys drives the parser, the overrides, the suggestions for unknown keys, and the
 /// documentation. The defaults come from the structs.
