@@ -124,7 +124,7 @@ set(unoptimized_libraries cluster_harness every_call node_rig samples)
 if(QUORUMD_SANITIZE AND NOT QUORUMD_FUZZ)
   list(APPEND unoptimized_libraries admin cli config etcd_files mirror server telemetry node_control)
 elseif(QUORUMD_COLD)
-  list(APPEND unoptimized_libraries admin cli config server)
+  list(APPEND unoptimized_libraries admin cli config profile server telemetry)
 endif()
 
 # quorumd_library(NAME SOURCES a.cpp ... USES lib ...): declares the library quorumd_NAME. A module may include only the

@@ -26,6 +26,7 @@ add_executable(quorumd main.cpp)
 if(QUORUMD_COLD)
   # The linker keeps the first copy of each inline function, which must be an optimized one.
   get_property(objects GLOBAL PROPERTY optimized_objects)
+  list(FILTER objects EXCLUDE REGEX quorumd_library) # the program does not use it
   target_link_libraries(quorumd PRIVATE ${objects})
 endif()
 target_link_libraries(quorumd PRIVATE quorumd_cli)
