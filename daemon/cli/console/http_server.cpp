@@ -97,8 +97,8 @@ coro::task<void> http_server::stop() {
 bool http_server::make_room() {
   if (connections_.size() < limits_.connections) return true;
   connection* idlest = nullptr;
-  for (connection& c : connections_)
-    if (!c.working && !c.closing && (idlest == nullptr || c.since < idlest->since)) idlest = &c;
+  for (connection& c : connections_) // the oldest comes last, and so leaves in a tie
+    if (!c.working && !c.closing && (idlest == nullptr || c.since <= idlest->since)) idlest = &c;
   if (idlest == nullptr) return false;
   idlest->closing = true;
   idlest->stream->close(); // serve() then removes it from the list

@@ -110,6 +110,9 @@ coro::task<void> talk_http(test_loop* t) {
   co_await three->send(simple_get);
   const std::string third = co_await three->read_to("GET /x ");
   CHECK(third.starts_with("HTTP/1.1 200"));
+  co_await two->send(simple_get);
+  const std::string again = co_await two->read_to("GET /x ");
+  CHECK(!again.empty());
   const std::string ended = co_await one->read_to("");
   CHECK(ended.empty());
 
