@@ -25,8 +25,8 @@ struct member {
     world.options.snapshots = policy;
     world.outside.snapshots.cluster = cluster_id(1);
     REQUIRE(world.disk.make_directory(world.outside.snapshots.directory).has_value());
-    if (self == n1) world.lead();
     snapshots.emplace(context, witnesses);
+    if (self == n1) world.lead();
     on_loop([this] { snapshots->start(); });
   }
   ~member() {
