@@ -6,5 +6,6 @@ quorumd_library(config
   SOURCES address.cpp assign.cpp client_contexts.cpp config.cpp describe.cpp identity.cpp parse.cpp table.cpp validate.cpp values.cpp
           utf8.cpp variables.cpp yaml_tree.cpp etcd_flags.cpp etcd_settings.cpp
           etcd_addresses.cpp etcd_security.cpp etcd_translation.cpp etcd_words.cpp host_limits.cpp
+  HOT utf8.cpp
   USES quorumd_types quorumd_coro Boost::headers yaml-cpp)
 target_link_libraries(quorumd_config PRIVATE absl::strings absl::time)
