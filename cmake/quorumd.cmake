@@ -16,8 +16,12 @@ if(CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_
   target_compile_options(quorumd_flags INTERFACE -Wno-missing-designated-field-initializers)
 elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC has no separate option for designated initializers. It also objects to a constructor's parameter with the name
-  # of a member, and takes the sources of a unity build for headers.
-  target_compile_options(quorumd_flags INTERFACE -Wno-missing-field-initializers -Wno-shadow -Wno-subobject-linkage)
+  # of a member, and takes the sources of a unity build for headers. Boost's error_category has friends, so GCC
+  # wants a virtual destructor for it.
+  target_compile_options(quorumd_flags INTERFACE
+    -Wno-missing-field-initializers -Wno-shadow -Wno-subobject-linkage -Wno-non-virtual-dtor)
+  # Boost::json defines these, and GCC refuses a precompiled header that was made without them.
+  target_compile_definitions(quorumd_flags INTERFACE BOOST_CONTAINER_DYN_LINK BOOST_CONTAINER_NO_LIB)
 endif()
 # Sanitizer builds and debug builds need short compile times, and release builds need fast programs.
 target_compile_definitions(quorumd_flags INTERFACE
