@@ -91,7 +91,10 @@ std::string routed_tenants::text_of(const visit& v) const {
 coro::task<bool> routed_tenants::make(visit v) {
   const tenant_life& tenant = tenants_[v.tenant];
   const tenant_life::facts before = tenant.now();
-  const bool is_foreigner = v.certificate != v.tenant && tenants_[v.certificate].now().is_created;
+  // Claims are in group 1's log, for which a read in another group does not wait.
+  const bool may_miss_claim = cluster_.up(v.member) && cluster_.the_node(v.member).groups().count() > 1 &&
+                              !cluster_.the_node(v.member).keyspaces().claim_on(tenants_[v.certificate].name());
+  const bool is_foreigner = v.certificate != v.tenant && tenants_[v.certificate].now().is_created && !may_miss_claim;
   const bool was_informed = routes_.is_informed(v.member);
   const std::uint64_t start = cluster_.starts(v.member);
   const std::string key = "visit/" + std::to_string(++visits_);
