@@ -9,6 +9,7 @@ namespace {
 
 /// Above this, the member takes no messages until its store has caught up.
 constexpr std::size_t backlog_bytes_max = std::size_t{32} * 1024 * 1024;
+constexpr std::size_t backlog_snapshots_max = 4;
 /// Between two batches that only report the clock.
 constexpr auto clock_spacing = std::chrono::milliseconds(50);
 
@@ -68,6 +69,10 @@ void hotstuff_ordering::take(peer_event& e) {
 }
 
 bool hotstuff_ordering::has_room() const {
+  // Execution waits for the last snapshot. Each interval in the backlog delays all writes by another one.
+  if (runner_.wants_snapshot() &&
+      runner_.backlog_bytes() / backlog_snapshots_max >= runner_.ledger()->book.in_force()->snapshot_every_bytes)
+    return false;
   return runner_.backlog_bytes() < backlog_bytes_max && outside_.wal.has_room();
 }
 
