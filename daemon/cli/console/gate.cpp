@@ -24,7 +24,9 @@ bool same_secret(std::string_view a, std::string_view b) {
 } // namespace
 
 gate::gate(coro::entropy& e)
-    : token_(hex64(e.next()) + hex64(e.next())) {}
+    : token_(hex64(e.next())) {
+  token_ += hex64(e.next());
+}
 
 gate::verdict gate::judge(const http_request& r) const {
   const std::string_view host = name_in(r.host);
