@@ -86,9 +86,14 @@ coro::task<void> elects(script_connection* c, script_server* s) {
 
 using seen = std::vector<std::string>;
 
+/// GCC 14 crashes on a braced list of strings in the operand of co_await.
+std::vector<std::string> line_of(const auto&... each) {
+  return {std::string(each)...};
+}
+
 coro::task<void> added(test_loop* t) {
   script_server server(t->loop, t->network, {catches_up});
-  const outcome o = co_await run(t, {"member", "add", "n4=127.0.0.1:1", "--endpoint", server.address()});
+  const outcome o = co_await run(t, line_of("member", "add", "n4=127.0.0.1:1", "--endpoint", server.address()));
   CHECK(o.code == 0);
   CHECK(o.output == "n4 is a voter\n");
   CHECK(server.seen == seen{"add", "list", "list"});
@@ -97,7 +102,8 @@ coro::task<void> added(test_loop* t) {
 
 coro::task<void> added_without_waiting(test_loop* t) {
   script_server server(t->loop, t->network, {catches_up});
-  const outcome o = co_await run(t, {"member", "add", "n4=127.0.0.1:1", "--no-wait", "--endpoint", server.address()});
+  const outcome o =
+      co_await run(t, line_of("member", "add", "n4=127.0.0.1:1", "--no-wait", "--endpoint", server.address()));
   CHECK(o.code == 0);
   CHECK(o.output.starts_with("name  role "));
   CHECK(server.seen == seen{"add"});
@@ -106,8 +112,8 @@ coro::task<void> added_without_waiting(test_loop* t) {
 
 coro::task<void> out_of_time(test_loop* t) {
   script_server server(t->loop, t->network, {never_catches_up});
-  const outcome o =
-      co_await run(t, {"member", "replace", "n4", "--timeout", "700ms", "--endpoint", server.address(), "-w", "json"});
+  const outcome o = co_await run(
+      t, line_of("member", "replace", "n4", "--timeout", "700ms", "--endpoint", server.address(), "-w", "json"));
   CHECK(o.code == 2);
   CHECK(o.output.empty());
   CHECK(server.seen.size() >= 2);
@@ -117,7 +123,7 @@ coro::task<void> out_of_time(test_loop* t) {
 coro::task<void> interrupted(test_loop* t) {
   script_server server(t->loop, t->network, {answers_once, answers_once, catches_up});
   const outcome o =
-      co_await run(t, {"member", "add", "n4=127.0.0.1:1", "--endpoint", server.address(), "--output", "json"});
+      co_await run(t, line_of("member", "add", "n4=127.0.0.1:1", "--endpoint", server.address(), "--output", "json"));
   CHECK(o.code == 0);
   CHECK(o.output.find(R"("name":"n4","address":"","client_address":null,"role":"voter")") != std::string::npos);
   CHECK(server.seen == seen{"add", "list", "list"});
@@ -126,7 +132,7 @@ coro::task<void> interrupted(test_loop* t) {
 
 coro::task<void> transferred(test_loop* t) {
   script_server server(t->loop, t->network, {elects});
-  const outcome o = co_await run(t, {"leader", "transfer", "n1", "--endpoint", server.address()});
+  const outcome o = co_await run(t, line_of("leader", "transfer", "n1", "--endpoint", server.address()));
   CHECK(o.code == 0);
   CHECK(o.output == "n1\n");
   CHECK(server.seen == seen{"transfer to n1", "list"});
@@ -135,9 +141,9 @@ coro::task<void> transferred(test_loop* t) {
 
 coro::task<void> shown(test_loop* t) {
   script_server server(t->loop, t->network, {elects});
-  const outcome none = co_await run(t, {"leader", "--endpoint", server.address()});
+  const outcome none = co_await run(t, line_of("leader", "--endpoint", server.address()));
   CHECK(none.code == 2);
-  const outcome o = co_await run(t, {"leader", "show", "--endpoint", server.address()});
+  const outcome o = co_await run(t, line_of("leader", "show", "--endpoint", server.address()));
   CHECK(o.code == 0);
   CHECK(o.output == "n1\n");
   co_await server.stop();

@@ -194,7 +194,7 @@ TEST_CASE("a book that was written and read continues like the original") {
   CHECK(written(copy) == written(r.kept));
 
   for (std::size_t size = 0; size < saved.size(); ++size) {
-    hotstuff::byte_reader cut(std::span(saved).first(size));
+    hotstuff::byte_reader cut(std::span{saved}.first(size));
     REQUIRE_FALSE(book::read(test::toy_hashes, cut).has_value());
   }
 }
