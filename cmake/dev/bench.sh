@@ -3,11 +3,12 @@
 # bench_python SCRIPT [ARGUMENT ...]: executes a script of tests/bench. Its servers keep their data under build.
 bench_python() { PYTHONPATH=tests/bench:tests/clients TMPDIR=$PWD/build exec /usr/bin/python3 -uB "tests/bench/$1" "${@:2}"; }
 
-# Published figures are those of the package's program. QUORUMD_BIN names another one.
+# Published figures are those of the package's program. QUORUMD_BIN names another one. The load generators stay in
+# BENCH_BUILD.
 use_tuned() {
   [ -n "${QUORUMD_BIN:-}" ] || build_type tuned quorumd
   QUORUMD_BIN=$(realpath -e "${QUORUMD_BIN:-build/tuned/quorumd}")
-  export QUORUMD_BIN CLUSTER_PROGRAM=$QUORUMD_BIN
+  export QUORUMD_BIN CLUSTER_PROGRAM=$QUORUMD_BIN BENCH_BUILD=$PWD/build/release
 }
 tuned() { use_tuned; "$@"; }
 

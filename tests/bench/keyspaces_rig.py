@@ -2,12 +2,13 @@
 
 import contextlib
 import dataclasses
+import os
 import pathlib
 
 from cluster import QUORUMD, Cluster, run
 
 Row = tuple[str, str, str]  # case, goal, measured
-LOAD = pathlib.Path(QUORUMD).parent / "tests/bench/bench_keyspaces_load"
+LOAD = pathlib.Path(os.environ.get("BENCH_BUILD") or os.path.dirname(QUORUMD), "tests/bench/bench_keyspaces_load")
 SECONDS = 5
 
 
