@@ -77,7 +77,8 @@ std::string objection_to(const charter& c) {
   if (c.serial == 0 || c.serial > number_max) return "serial numbers start at 1";
   if ((c.serial == 1) != (c.first == digest()))
     return "every charter but the first names the hash of the first. Begin with the output of 'quorumd charter next'";
-  if (c.level != kv::link_level) return "this version does not know level " + std::to_string(c.level);
+  if (c.level < first_level || c.level > newest_level)
+    return "this version does not know level " + std::to_string(c.level);
   if (std::string why = objection_to_members(c.members); !why.empty()) return why;
   if (std::string why = objection_to_weights(c); !why.empty()) return why;
   if (!kv::sound(c.settings) || c.settings.keep_for_ms != 0)

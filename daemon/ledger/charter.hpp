@@ -22,6 +22,14 @@ inline constexpr std::uint32_t weight_max = 1'000'000;
 inline constexpr std::uint64_t period_ms_least = 1000;
 inline constexpr std::uint64_t snapshot_bytes_least = std::uint64_t{16} * 1024;
 
+/// A charter's level selects the rules of ordering, of execution and of snapshots. The rules of a level never change.
+inline constexpr std::uint16_t first_level = 8;
+/// From this level on, blocks name their batches, and members have quotas.
+inline constexpr std::uint16_t quota_level = 9;
+inline constexpr std::uint16_t newest_level = quota_level;
+/// The store's own level, under every charter.
+inline constexpr std::uint16_t store_level = kv::link_level;
+
 struct charter_member {
   std::string name;
   hotstuff::public_key key{};
@@ -39,7 +47,7 @@ struct charter {
   std::uint64_t serial = 1;
   digest first{};  ///< the hash of the first charter; zeros in that one
   digest backup{}; ///< the SHA-256 of the file with which the cluster began; zeros: it began empty
-  std::uint16_t level = kv::link_level;
+  std::uint16_t level = newest_level;
   std::vector<charter_member> members;             ///< they lead in this order
   std::vector<std::vector<std::uint32_t>> weights; ///< the timetable: each row has a weight for each member
   std::uint64_t period_ms = 0;                     ///< each row lasts this long; 0 with a single row

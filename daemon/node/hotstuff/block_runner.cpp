@@ -48,7 +48,7 @@ void block_runner::add(const kv::command& c, const kv::caller& by) {
 
 void block_runner::add_settings() {
   const ledger::charter& c = *ledger_->book.in_force();
-  add(kv::raise_level{c.level});
+  add(kv::raise_level{ledger::store_level});
   add(kv::configure{c.settings.keep_revisions, c.settings.history_bytes_max, c.settings.quota_bytes, 0});
 }
 

@@ -65,7 +65,7 @@ std::string core_driver::name_of(node_id id) const {
 }
 
 bool core_driver::accepts(const hotstuff::batch& b) const {
-  return ledger::is_valid_body(b.body, book_->in_force()->level);
+  return ledger::is_valid_body(b.body, ledger::store_level);
 }
 
 std::optional<hotstuff::committee> core_driver::commit(const hotstuff::block& b) {
