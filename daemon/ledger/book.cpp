@@ -47,6 +47,7 @@ book::outcome book::take(const hotstuff::block& b) {
   at_.root = {b.id, b.height, b.at};
   for (const hotstuff::batch_ref& each : b.batches) {
     if (!head_of(each->origin).precedes(*each)) continue;
+    out.set_back = out.set_back || is_setback(clock_of(each->origin), each->clock_ms);
     count(*each);
     out.counted.push_back(each);
   }
@@ -54,7 +55,7 @@ book::outcome book::take(const hotstuff::block& b) {
   unsaved_bytes_ += block_overhead;
   for (const hotstuff::batch_ref& each : b.batches) unsaved_bytes_ += each->body.size();
   if (!out.counted.empty()) {
-    time_ms_ = std::max(time_ms_, time_by_clocks());
+    out.set_back = follow_clocks() || out.set_back;
     out.unknown_charter = !tally_approvals();
     const std::uint64_t slot = charter_->slot_at(time_ms_);
     out.new_charter = successor_ && is_ready(*successor_->next, successor_->since_ms + 1);
@@ -90,6 +91,24 @@ std::uint64_t book::time_by_clocks() const {
     if (clock > time_ms && at_.members.has_correct(reached(at_.members.seats, clock))) time_ms = clock;
   }
   return time_ms;
+}
+
+bool book::is_setback(std::uint64_t from_ms, std::uint64_t to_ms) const {
+  return charter_->level >= quota_level && from_ms > to_ms + setback_ms;
+}
+
+bool book::follow_clocks() {
+  const std::uint64_t reported_ms = time_by_clocks();
+  if (!is_setback(time_ms_, reported_ms)) {
+    time_ms_ = std::max(time_ms_, reported_ms);
+    return false;
+  }
+  time_ms_ = reported_ms;
+  // The epoch keeps its weights, so its period goes back by whole turns of the timetable.
+  const std::uint64_t rows = charter_->weights.size();
+  const std::uint64_t ahead = slot_ - std::min(slot_, charter_->slot_at(time_ms_));
+  slot_ -= std::min((ahead + rows - 1) / rows, slot_ / rows) * rows;
+  return true;
 }
 
 /// False if a quorum approves an unreadable charter.

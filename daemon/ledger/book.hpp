@@ -12,6 +12,9 @@
 
 namespace quorumd::ledger {
 
+/// A clock that goes back by more than this was wrong.
+inline constexpr std::uint64_t setback_ms = 5000;
+
 /// Reads the committed blocks before the store does. It decides which batches count, keeps the log's time and the
 /// approvals, and ends epochs. It is a pure function of the blocks.
 class book {
@@ -21,6 +24,7 @@ class book {
     bool ends_epoch = false;
     bool new_charter = false;
     bool snapshot_due = false;
+    bool set_back = false; ///< the log's time or a member's clock; never below quota_level
     /// A quorum has approved a charter that this version cannot read. The book is useless from here on.
     bool unknown_charter = false;
   };
@@ -45,8 +49,8 @@ class book {
   /// The epoch of the last block.
   [[nodiscard]] hotstuff::epoch_number last_epoch() const;
   [[nodiscard]] hotstuff::origin_head head_of(node_id origin) const;
-  /// The highest time that the latest clocks of more than a third of the weight have reached. Only a new charter sets
-  /// it back.
+  /// The highest time that the latest clocks of more than a third of the weight have reached. It follows them back if
+  /// they were wrong. Below quota_level, only a new charter sets it back.
   [[nodiscard]] std::uint64_t time_ms() const { return time_ms_; }
   [[nodiscard]] std::uint64_t clock_of(node_id id) const;
   /// When the timetable's next row is due; 0: never.
@@ -75,8 +79,11 @@ class book {
   explicit book(const hotstuff::crypto& tools)
       : tools_(&tools) {}
   void count(const hotstuff::batch& b);
-  /// Unlike time_ms(), it follows clocks that were set back.
+  /// Unlike time_ms(), it follows every step back.
   [[nodiscard]] std::uint64_t time_by_clocks() const;
+  /// Whether the log's time went back.
+  [[nodiscard]] bool follow_clocks();
+  [[nodiscard]] bool is_setback(std::uint64_t from_ms, std::uint64_t to_ms) const;
   [[nodiscard]] bool tally_approvals();
   [[nodiscard]] hotstuff::seat_set reached(const std::vector<hotstuff::seat>& seats, std::uint64_t moment_ms) const;
   [[nodiscard]] bool is_ready(const charter& c, std::uint64_t moment_ms) const;

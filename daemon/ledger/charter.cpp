@@ -83,6 +83,8 @@ std::string objection_to(const charter& c) {
   if (std::string why = objection_to_weights(c); !why.empty()) return why;
   if (!kv::sound(c.settings) || c.settings.keep_for_ms != 0)
     return "the history needs at least 1MiB, and at most half of the quota";
+  if (c.level < quota_level && std::ranges::any_of(c.members, &charter_member::quota_bytes))
+    return "a member's quota needs 'level: " + std::to_string(quota_level) + "'";
   if (c.snapshot_every_bytes < snapshot_bytes_least) return "snapshots must be at least 16KiB apart";
   if (encode(c).size() > charter_bytes_max) return "the charter is larger than 64KiB";
   return {};
@@ -96,6 +98,7 @@ bytes encode(const charter& c) {
   for (const charter_member& m : c.members) {
     w.put(std::string_view(m.name), m.key, std::string_view(m.address)).count(m.prefixes.size());
     for (const std::string_view p : m.prefixes) w.put(p);
+    if (c.level >= quota_level) w.put(m.quota_bytes);
   }
   w.count(c.weights.size());
   for (const std::vector<std::uint32_t>& row : c.weights)
@@ -118,6 +121,7 @@ std::optional<charter> decode_charter(std::span<const std::byte> from) {
     m.address = r.text(address_bytes_max);
     m.prefixes.resize(r.count(charter_bytes_max, 4));
     for (std::string& p : m.prefixes) p = r.text(prefix_bytes_max);
+    if (c.level >= quota_level) r.get(m.quota_bytes);
   }
   c.weights.assign(r.count(rows_max), std::vector<std::uint32_t>(c.members.size()));
   for (std::vector<std::uint32_t>& row : c.weights)

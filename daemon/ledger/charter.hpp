@@ -35,6 +35,7 @@ struct charter_member {
   hotstuff::public_key key{};
   std::string address;               ///< HOST:PORT for the other members
   std::vector<std::string> prefixes; ///< it may write the keys that begin with one of them
+  std::uint64_t quota_bytes = 0;     ///< for its keys and leases; 0: only the store's quota limits it
 
   /// Derived from the key. So a member with a new data directory is a new member.
   [[nodiscard]] node_id id() const;

@@ -27,7 +27,7 @@ class charter_reader {
     read(*root_, "serial", charter_.serial, config::parse_count, "a number");
     read(*root_, "first", charter_.first, hash_in, "64 hexadecimal digits");
     read(*root_, "backup", charter_.backup, hash_in, "64 hexadecimal digits");
-    std::uint64_t level = charter_.level;
+    std::uint64_t level = ledger::first_level; // a file has the same hash in every version
     read(*root_, "level", level, config::parse_count, "a number");
     charter_.level = static_cast<std::uint16_t>(std::min<std::uint64_t>(level, UINT16_MAX));
     read_members();
@@ -109,7 +109,8 @@ class charter_reader {
     for (const config::yaml_node& n : all->children) {
       ledger::charter_member& m = charter_.members.emplace_back();
       m.name = name_in(n, n.key);
-      if (!is_map(n, {"key", "peer", "writes"})) continue;
+      if (!is_map(n, {"key", "peer", "writes", "quota_bytes"})) continue;
+      read(n, "quota_bytes", m.quota_bytes, config::parse_size, "a size, such as 256MiB");
       if (required(n, "key") != nullptr) read(n, "key", m.key, hash_in, "64 hexadecimal digits");
       const auto dialable = [](std::string_view text) {
         const auto at = config::parse_address(text);
@@ -200,6 +201,7 @@ std::string charter_members_text(std::span<const ledger::charter_member> all) {
     for (const std::string& p : m.prefixes) prefixes += (prefixes.empty() ? "" : ", ") + yaml_string(p);
     out += "  " + yaml_name(m.name) + ":\n    key: " + hex_of_bytes(m.key) + "\n    peer: " + yaml_string(m.address) +
            "\n    writes: [" + prefixes + "]\n";
+    if (m.quota_bytes != 0) out += "    quota_bytes: " + config::format_size(m.quota_bytes) + "\n";
   }
   return out;
 }

@@ -149,6 +149,7 @@ ledger::charter first_charter() {
   ledger::charter c = test::toy_charter(members);
   c.members[3].prefixes.emplace_back("q"); // it covers the links' keys, but gives no right to them
   c.weights.push_back({2, 3, 3, 2});
+  c.members[1].quota_bytes = 2000;
   c.period_ms = 10'000;
   c.settings = {
       .keep_revisions = 3, .history_bytes_max = kv::history_bytes_least, .quota_bytes = 2 * kv::history_bytes_least};
@@ -180,6 +181,7 @@ class two_members {
   void apply(const hotstuff::block_ref& b, std::uint8_t choice) {
     const bool is_due = founder_.apply(b);
     check_leases();
+    check_usage();
     if (copy_) {
       QUORUMD_INVARIANT(copy_->apply(b, 1 + choice % 8U) == is_due, "members take snapshots after the same blocks");
       QUORUMD_INVARIANT(copy_->store().content_hash() == founder_.store().content_hash(), "the stores are equal");
@@ -194,6 +196,11 @@ class two_members {
   }
 
  private:
+  void check_usage() const {
+    std::uint64_t sum = founder_.store().history_bytes();
+    for (const ledger::charter_member& m : rights.members) sum += founder_.ledger().used_by(m.id());
+    QUORUMD_INVARIANT(sum == founder_.store().stored_bytes(), "each key and each lease counts for one member");
+  }
   void check_leases() const {
     const kv::leases& all = founder_.store().leases();
     for (auto l = all.next({}); l; l = all.next(l->id)) {
@@ -226,7 +233,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const std::uint8_t choice = in.byte();
     now_ms += std::uint64_t{choice} * 8;
     const std::uint64_t clock_ms = choice == 0 ? 0 : choice == 255 ? number_max : now_ms;
-    if (ledger::is_valid_body(body, rights.level))
+    if (ledger::is_valid_body(body, ledger::store_level))
       batches.push_back(chain.batch(choice % members, clock_ms, std::move(body)));
   };
   const auto end_batch = [&](bool approves) {
@@ -244,7 +251,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       add_batch(raw(in));
     } else if (choice == 255 || choice % 8 > 1) {
       hotstuff::bytes command = choice == 255 ? raw(in) : maker.next();
-      if (ledger::is_valid_body(test::body_of({command}), rights.level)) commands.push_back(std::move(command));
+      if (ledger::is_valid_body(test::body_of({command}), ledger::store_level)) commands.push_back(std::move(command));
     } else {
       end_batch(choice > 160);
       if (choice % 8 == 0) end_block();

@@ -1,6 +1,7 @@
 # The ordering that uses a HotStuff core.
 quorumd_library(node_hotstuff
-  SOURCES block_runner.cpp chain_log.cpp common_snapshot.cpp core_driver.cpp hotstuff_cluster.cpp hotstuff_ordering.cpp
+  SOURCES block_runner.cpp chain_log.cpp cluster_clock.cpp
+          common_snapshot.cpp core_driver.cpp hotstuff_cluster.cpp hotstuff_ordering.cpp
           hotstuff_recovery.cpp hotstuff_snapshots.cpp member_key.cpp member_rules.cpp own_batches.cpp own_writes.cpp
           peer_lanes.cpp report_board.cpp side_messages.cpp snapshot_pull.cpp state_saver.cpp
   USES quorumd_coro quorumd_etcd_files quorumd_hotstuff quorumd_kv quorumd_kv_codec quorumd_ledger quorumd_node_common

@@ -60,6 +60,29 @@ void block_runner::begin_charter() {
     h.until_ms = std::min(h.until_ms, std::max(book.time_ms(), book.clock_of(h.owner)) + h.span_ms);
   });
   add_settings();
+  if (ledger_->has_quotas()) first_->recounted.emplace();
+}
+
+/// A holding that got its end from a wrong clock begins again. The latest clock of a correct owner is after each of its
+/// renewals, so no other member can shorten what those have promised.
+void block_runner::shorten_holdings() {
+  const ledger::book& book = ledger_->book;
+  ledger_->held.revise([&](ledger::holdings::holding& h) {
+    const std::uint64_t until_ms = std::max(book.time_ms(), book.clock_of(h.owner)) + h.span_ms;
+    if (h.until_ms <= until_ms + ledger::setback_ms) return;
+    h.until_ms = until_ms;
+    h.spared = false;
+  });
+}
+
+/// A full store halves its history until it has space. It keeps the history if its keys alone fill it.
+void block_runner::add_compaction() {
+  const kv::store& store = state_.store();
+  const std::uint64_t quota_bytes = ledger_->book.in_force()->settings.quota_bytes;
+  std::uint64_t kept_bytes = store.history_bytes();
+  if (ledger_->has_quotas() && !is_full_with(store, quota_bytes, 0))
+    while (is_full_with(store, quota_bytes, kept_bytes)) kept_bytes /= 2;
+  if (const auto due = store.due_compaction(true, kept_bytes)) add(kv::compact{.revision = *due, .automatic = true});
 }
 
 void block_runner::begin_cluster() {
@@ -67,6 +90,8 @@ void block_runner::begin_cluster() {
   if (store.accounts().enabled()) add(kv::auth_command{kv::disable_auth()}, kv::the_member_itself);
   for (auto l = store.leases().next({}); l; l = store.leases().next(l->id))
     ledger_->held.add({ledger::holdings::kind::lease, l->id.value()}, {});
+  for (std::optional<std::string> from = ""; from && ledger_->has_quotas();)
+    from = ledger_->used.recount(*from, store, *ledger_->book.in_force());
   add_settings();
   state_.take(entries_);
 }
@@ -83,7 +108,7 @@ void block_runner::add_batch(const hotstuff::batch_ref& b) {
     listener_->batch_begins(*b, state_.applied() + entries_.size() + 1, term(ledger_->book.last_epoch().value()));
   const ledger::batch_body body = ledger::parse_body(b->body).value_or(ledger::batch_body());
   for (const std::span<const std::byte> command : body.commands) add(copy_into(arena_, command, entry_kind::command));
-  rules_.begin_batch(*b, *first_->rights);
+  rules_.begin_batch(*b);
   running_ = b;
 }
 
@@ -106,7 +131,7 @@ bool block_runner::proceed() {
   if (!first_) {
     auto rights = ledger_->book.in_force();
     first_ = {std::move(rights), ledger_->book.take(*blocks_.front())};
-    rules_.begin_block();
+    rules_.begin_block(first_->rights);
   }
   switch (first_->at) {
   case stage::batches:
@@ -116,11 +141,16 @@ bool block_runner::proceed() {
       first_->at = stage::settings;
     break;
   case stage::settings:
+    if (first_->outcome.set_back) shorten_holdings();
     if (first_->outcome.new_charter) begin_charter();
-    first_->at = stage::compaction;
+    first_->at = first_->recounted ? stage::usage : stage::compaction;
+    break;
+  case stage::usage:
+    first_->recounted = ledger_->used.recount(*first_->recounted, state_.store(), *ledger_->book.in_force());
+    if (!first_->recounted) first_->at = stage::compaction;
     break;
   case stage::compaction:
-    if (const auto due = state_.store().due_compaction()) add(kv::compact{.revision = *due, .automatic = true});
+    add_compaction();
     first_->at = stage::end;
     break;
   case stage::end:

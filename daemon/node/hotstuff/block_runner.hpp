@@ -8,6 +8,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 namespace quorumd::node {
@@ -58,18 +59,21 @@ class block_runner {
   [[nodiscard]] const std::deque<block_mark>& marks() const { return marks_; }
 
  private:
-  enum class stage : std::uint8_t { batches, settings, compaction, end };
+  enum class stage : std::uint8_t { batches, settings, usage, compaction, end };
   struct under_way {
     std::shared_ptr<const ledger::charter> rights; ///< the charter before the block
     ledger::book::outcome outcome;
     std::size_t next = 0; ///< an index into the counted batches
     stage at = stage::batches;
+    std::optional<std::string> recounted{}; ///< how far a new charter's count of the keys has come
   };
 
   void add(proposal p);
   void add(const kv::command& c, const kv::caller& by = {});
   void add_settings();
   void begin_charter();
+  void shorten_holdings();
+  void add_compaction();
   void add_batch(const hotstuff::batch_ref& b);
   [[nodiscard]] bool add_ends();
   void finish_block();

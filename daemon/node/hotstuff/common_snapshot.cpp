@@ -91,6 +91,7 @@ snapshot_source::snapshot_source(applier& state, const ledger_state* ledger)
   hotstuff::byte_writer w;
   ledger->book.write(w.put(ledger_version));
   ledger->held.write(w);
+  if (ledger->has_quotas()) ledger->used.write(w);
   ledger_ = w.take();
 }
 
@@ -118,6 +119,8 @@ storage::result<loaded_snapshot> snapshot_loader::finish(const std::string& path
   r.require(r.next<std::uint16_t>() == ledger_version);
   std::optional<ledger::book> book = ledger::book::read(tools_, r);
   ledger::holdings held = ledger::holdings::read(r);
+  ledger::usage used;
+  if (book && book->in_force()->level >= ledger::quota_level) used = ledger::usage::read(r);
   if (!book || !r.whole())
     return storage::error(
         storage::error_code::version, path,
@@ -125,7 +128,8 @@ storage::result<loaded_snapshot> snapshot_loader::finish(const std::string& path
   if (book->height().value() != mark_.index.value() || book->last_epoch().value() != mark_.term.value())
     return storage::error(storage::error_code::corrupt, path,
                           "the snapshot's header and content name different blocks");
-  return loaded_snapshot{std::move(*state), {std::move(*book), std::move(held)}};
+  return loaded_snapshot{std::move(*state),
+                         {.book = std::move(*book), .held = std::move(held), .used = std::move(used)}};
 }
 
 storage::result<bool> digest_verifier::read_on(storage::snapshot_reader& file, std::size_t bytes_max) {

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <string>
+#include <utility>
 #include <variant>
 
 namespace quorumd::node {
@@ -28,6 +29,7 @@ constexpr std::size_t copied_bytes_max = std::size_t{64} * 1024;
 constexpr std::size_t given_up_max = 4;
 /// A site writes a mark with its deletions, also when the quota is reached.
 constexpr std::uint64_t marks_above_quota = std::uint64_t{16} * 1024 * 1024;
+constexpr std::uint64_t marks_above_own_quota = std::uint64_t{16} * 1024;
 
 /// Whether the command may visit many keys without changing them.
 bool may_visit_many(const kv::command& c) {
@@ -50,9 +52,20 @@ command_rules::refusal foreign_lease() {
 
 } // namespace
 
-void member_rules::begin_batch(const hotstuff::batch& b, const ledger::charter& c) {
-  member_ = c.find(b.origin);
-  sessions_max_ = kv::sessions_max / c.members.size();
+bool is_full_with(const kv::store& store, std::uint64_t quota_bytes, std::uint64_t history_bytes) {
+  const std::uint64_t live_bytes = store.stored_bytes() - store.history_bytes();
+  return kv::quota_use{quota_bytes, live_bytes + history_bytes, history_bytes, store.keys()}.is_full();
+}
+
+void member_rules::begin_block(std::shared_ptr<const ledger::charter> rights) {
+  rights_ = std::move(rights);
+  sessions_max_ = kv::sessions_max / rights_->members.size();
+  counted_ = state_.store().current();
+  spent_.clear();
+}
+
+void member_rules::begin_batch(const hotstuff::batch& b) {
+  member_ = rights_->find(b.origin);
   now_ms_ = std::max(ledger_->book.time_ms(), b.clock_ms);
 }
 
@@ -107,14 +120,26 @@ std::optional<command_rules::refusal> member_rules::charge(const kv::command& c)
 std::optional<command_rules::refusal> member_rules::check_quota(const kv::command& c) const {
   const kv::store& store = state_.store();
   const std::uint64_t quota_bytes = store.settings()->quota_bytes;
-  const auto exceeds = [&](std::uint64_t bytes) {
-    return kv::quota_use{bytes, store.stored_bytes(), store.history_bytes(), store.keys()}.is_full();
-  };
+  // The end of the block compacts the history that is in the way.
+  const std::uint64_t history_bytes = rights_->level >= ledger::quota_level ? 0 : store.history_bytes();
+  const auto exceeds = [&](std::uint64_t bytes) { return is_full_with(store, bytes, history_bytes); };
   if (!exceeds(quota_bytes)) return std::nullopt;
   if (!may_grow(c) && !(exceeds(quota_bytes + marks_above_quota) && any_put(c, [](const kv::put&) { return true; })))
     return std::nullopt;
   return refusal{request_errc::no_space, "the store has reached the charter's quota of " + std::to_string(quota_bytes) +
                                              " bytes. Delete keys, or approve a charter with a larger quota"};
+}
+
+std::optional<command_rules::refusal> member_rules::check_own_quota(const kv::command& c) const {
+  if (member_->quota_bytes == 0) return std::nullopt;
+  const std::uint64_t growth = ledger_->used.growth(c, member_->id(), state_.store(), *rights_);
+  const std::uint64_t used = ledger_->used_by(member_->id());
+  if (growth == 0 || used + growth <= member_->quota_bytes) return std::nullopt;
+  if (!may_grow(c) && used + growth - member_->quota_bytes <= marks_above_own_quota) return std::nullopt;
+  return refusal{request_errc::no_space,
+                 member_->name + " uses " + std::to_string(used) + " bytes of its quota of " +
+                     std::to_string(member_->quota_bytes) + ", and the request needs " + std::to_string(growth) +
+                     " more. Delete keys that it has written, or approve a charter with a larger quota"};
 }
 
 std::optional<command_rules::ruling> member_rules::before(log_index at, kv::logged_command& c, bool awaited) {
@@ -136,6 +161,7 @@ std::optional<command_rules::ruling> member_rules::before(log_index at, kv::logg
   const std::optional<kv::errc> why = objection_to(c.what);
   if (why == kv::errc::permission_denied) return foreign_lease();
   if (why) return kv::result<kv::reply>(kv::error(*why));
+  if (auto no = check_own_quota(c.what)) return std::move(*no);
   if (auto no = check_quota(c.what)) return std::move(*no);
   if (auto no = charge(c.what)) return std::move(*no);
   if (auto* g = std::get_if<kv::grant_lease>(&c.what); g != nullptr && !g->id) g->id = derive_lease_id(at);
@@ -151,11 +177,13 @@ lease_id member_rules::derive_lease_id(log_index at) const {
 }
 
 void member_rules::after(const kv::logged_command& c, const kv::result<kv::reply>& r) {
+  const kv::store& store = state_.store();
+  if (rights_ && rights_->level >= ledger::quota_level && std::exchange(counted_, store.current()) != store.current())
+    ledger_->used.count_revision(member_ != nullptr ? member_->id() : node_id(), store, *rights_);
   if (member_ == nullptr || repeats_) return;
   // A command with too large an answer has been undone, and nothing shows how much it had changed.
   const bool was_undone = !r && r.error().code() == kv::errc::reply_too_large;
-  if (may_visit_many(c.what))
-    spent_[member_->id()].visits += was_undone ? kv::txn_visits_max : state_.store().counted_visits();
+  if (may_visit_many(c.what)) spent_[member_->id()].visits += was_undone ? kv::txn_visits_max : store.counted_visits();
   if (!r) return;
   ledger::holdings& held = ledger_->held;
   const auto hold = [&](auto id, std::uint64_t span_ms) {

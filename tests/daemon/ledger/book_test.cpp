@@ -46,7 +46,7 @@ bytes written(const book& b) {
 
 } // namespace
 
-TEST_CASE("the log's time needs more than a third of the weight, and never goes back") {
+TEST_CASE("the log's time needs more than a third of the weight, and ignores small steps back") {
   book_rig r;
   r.clock(0, 9'000'000);
   CHECK(r.kept.time_ms() == 0);
@@ -129,10 +129,12 @@ TEST_CASE("a charter takes effect when a quorum has approved it, and its own quo
 }
 
 TEST_CASE("a liar and one wrong clock do not keep a charter out, and it sets the time back") {
-  book_rig r;
+  charter first = test::toy_charter();
+  first.level = first_level;
+  book_rig r(first);
   r.clock(0, 9'000'000);
   r.clock(1, 8'000'000);
-  charter next = test::successor_of(test::toy_charter());
+  charter next = test::successor_of(first);
   next.members[0] = toy_member(4);
   SUBCASE("the clock is corrected before the approvals") {
     for (std::size_t seat = 1; seat < 4; ++seat) r.approve(seat, encode(next));
@@ -147,6 +149,16 @@ TEST_CASE("a liar and one wrong clock do not keep a charter out, and it sets the
   for (std::size_t seat = 1; seat < 4; ++seat) r.clock(seat, 101);
   CHECK(*r.kept.in_force() == next);
   CHECK(r.kept.time_ms() == 101);
+}
+
+TEST_CASE("the time and the rows come back with clocks that were all wrong, although one member stays away") {
+  book_rig r(rotating());
+  for (std::size_t seat = 0; seat < 5; ++seat) r.clock(seat, 9'001'000);
+  REQUIRE(r.kept.anchor().members.seats == rotating().seats_in(1));
+  for (std::size_t seat = 0; seat < 4; ++seat) CHECK(r.clock(seat, 20'500).set_back);
+  CHECK(r.kept.time_ms() == 20'500);
+  CHECK(r.kept.anchor().members.seats == rotating().seats_in(0));
+  CHECK(r.kept.next_row_ms() == 21'000);
 }
 
 TEST_CASE("approvals add up only for the same content and the next serial number") {

@@ -50,7 +50,24 @@ void agreement_checker::look_at_ledger(const member_plan& m, const node::block_r
   hotstuff::byte_writer all;
   ledger.book.write(all.put(ledger.skipped_snapshots));
   ledger.held.write(all);
-  compare(ledgers_, mark.height.value(), sum_of(all), m, "the ledger after block");
+  ledger.used.write(all);
+  if (compare(ledgers_, mark.height.value(), sum_of(all), m, "the ledger after block") && ledger.has_quotas())
+    look_at_usage(ledger, cluster_.the_node(m.machine_id()).the_keyspace().store());
+}
+
+void agreement_checker::look_at_usage(const node::ledger_state& state, const kv::store& store) {
+  const ledger::charter& c = *state.book.in_force();
+  std::uint64_t sum = state.used_by({});
+  for (const member_plan& m : plan_.members) sum += state.used_by(m.id());
+  if (sum != store.stored_bytes() - store.history_bytes())
+    cluster_.complain("the members' usage does not add up to the store's size");
+  if (node::is_full_with(store, c.settings.quota_bytes, store.history_bytes()) &&
+      !node::is_full_with(store, c.settings.quota_bytes, 0))
+    cluster_.complain("history fills the store");
+  // A later charter may set a quota below the usage. The marks of links may exceed it a little.
+  for (const ledger::charter_member& m : c.members)
+    if (c.serial == 1 && m.quota_bytes != 0 && state.used_by(m.id()) > m.quota_bytes + 16'384)
+      cluster_.complain(m.name + " exceeds its quota");
 }
 
 } // namespace quorumd::sim

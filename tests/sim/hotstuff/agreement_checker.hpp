@@ -27,6 +27,7 @@ class agreement_checker {
   using agreed = std::map<std::uint64_t, hotstuff::digest>;
 
   bool compare(agreed& all, std::uint64_t at, const hotstuff::digest& value, const member_plan& m, const char* what);
+  void look_at_usage(const node::ledger_state& state, const kv::store& store);
   void look_at_ledger(const member_plan& m, const node::block_runner& runner);
 
   const hotstuff_plan& plan_;

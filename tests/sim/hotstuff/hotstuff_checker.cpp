@@ -12,7 +12,7 @@ namespace {
 bool is_privileged(const kv::logged_command& c, const ledger::charter& by) {
   if (const auto* settings = std::get_if<kv::configure>(&c.what))
     return settings->quota_bytes != by.settings.quota_bytes;
-  if (const auto* raise = std::get_if<kv::raise_level>(&c.what)) return raise->level != by.level;
+  if (const auto* raise = std::get_if<kv::raise_level>(&c.what)) return raise->level != ledger::store_level;
   if (const auto* compact = std::get_if<kv::compact>(&c.what)) return !compact->automatic;
   return c.by || std::holds_alternative<kv::auth_command>(c.what) || std::holds_alternative<kv::pass_time>(c.what) ||
          std::holds_alternative<kv::expire_lease>(c.what) || std::holds_alternative<kv::checkpoint_leases>(c.what);

@@ -41,6 +41,12 @@ void draw_timetable(ledger::charter& c, prng& p) {
   } while (!ledger::objection_to(c).empty());
 }
 
+/// A member's quota is too large for the usual clients, and small enough for the quota_filler to reach it first.
+void draw_quotas(ledger::charter& c, prng p) {
+  if (c.level < ledger::quota_level || p.below(3) == 0) return;
+  for (ledger::charter_member& m : c.members) m.quota_bytes = p.below(4) == 0 ? 0 : c.settings.quota_bytes / 3;
+}
+
 } // namespace
 
 hotstuff_plan::hotstuff_plan(prng p, const kv::settings& settings, bool has_liar, bool changes)
@@ -58,11 +64,15 @@ hotstuff_plan::hotstuff_plan(prng p, const kv::settings& settings, bool has_liar
   first.snapshot_every_bytes = p.pick(std::array<std::uint64_t, 4>{16, 64, 256, 1024}) * 1024;
   for (const member_plan& m : members) first.members.push_back(m.listed);
   draw_timetable(first, p);
-  if (!changes) return;
+  const std::uint64_t levels = p.fork(1).below(5);
+  const bool raises = levels == 0;
+  first.level = levels < 2 ? ledger::first_level : ledger::newest_level;
+  draw_quotas(first, p.fork(2));
+  if (!changes && !raises) return;
 
-  if (count == 4 || p.below(3) == 0)
+  if (changes && (count == 4 || p.below(3) == 0))
     members.emplace_back(draw_member(count + 1, signs_really, p)).joins = true;
-  else
+  else if (changes)
     members[p.below(count)].leaves = true;
   next = first;
   next->serial = 2;
@@ -71,6 +81,12 @@ hotstuff_plan::hotstuff_plan(prng p, const kv::settings& settings, bool has_liar
   for (const member_plan& m : members)
     if (!m.leaves) next->members.push_back(m.listed);
   draw_timetable(*next, p);
+  if (raises) next->level = ledger::newest_level;
+  draw_quotas(*next, p.fork(3));
+}
+
+bool hotstuff_plan::has_quotas() const {
+  return std::ranges::any_of(last().members, &ledger::charter_member::quota_bytes);
 }
 
 node_id hotstuff_plan::member_for(std::uint64_t client) const {
@@ -93,7 +109,7 @@ std::string hotstuff_plan::describe() const {
     text += m.name() + (m.lies ? " (lies)" : "") + (m.joins ? " (joins)" : m.leaves ? " (leaves)" : "") + ", ";
   for (const ledger::charter* c : {&first, next ? &*next : nullptr}) {
     if (c == nullptr) continue;
-    text += "weights";
+    text += "level " + std::to_string(c->level) + ", weights";
     for (const std::vector<std::uint32_t>& row : c->weights) {
       text += ' ';
       for (const std::uint32_t weight : row) text += std::to_string(weight);

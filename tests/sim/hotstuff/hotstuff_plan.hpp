@@ -31,6 +31,8 @@ struct hotstuff_plan {
   hotstuff_plan(prng p, const kv::settings& settings, bool has_liar, bool changes);
 
   [[nodiscard]] const member_plan& on(node_id machine) const { return members[machine.value() - 1]; }
+  [[nodiscard]] const ledger::charter& last() const { return next ? *next : first; }
+  [[nodiscard]] bool has_quotas() const;
   /// The machine of the correct member that this client belongs to. Sessions and leases work only there.
   [[nodiscard]] node_id member_for(std::uint64_t client) const;
   [[nodiscard]] std::chrono::milliseconds draw_calendar(prng& p) const;

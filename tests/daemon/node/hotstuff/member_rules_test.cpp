@@ -35,6 +35,13 @@ struct rules_rig {
     REQUIRE(send(a, kv::grant_lease{lease, 10}).is_good());
     REQUIRE(send(a, kv::put{.key = "a/1", .lease = lease}).is_good());
   }
+  void enact(const ledger::charter& next) {
+    for (const std::uint64_t ms : {now_ms, now_ms + 1})
+      for (std::size_t seat = 1; seat < 4; ++seat)
+        member.apply(chain.block({chain.batch(seat, ms, body_of({}, ledger::encode(next)))}));
+    REQUIRE(*member.ledger().book.in_force() == next);
+  }
+  [[nodiscard]] std::uint64_t used(std::size_t seat) const { return member.ledger().used_by(toy_member(seat).id()); }
   [[nodiscard]] bool has(const std::string& key) const { return member.keys().contains(key); }
 
   toy_chain chain;
@@ -162,6 +169,73 @@ TEST_CASE("a store at the charter's quota refuses puts, until deletions have mad
   CHECK(r.send(b, kv::put{.key = "b/1"}).is_good());
 }
 
+TEST_CASE("a full store compacts as soon as that frees space") {
+  ledger::charter c = toy_charter();
+  c.settings = {
+      .keep_revisions = 0, .history_bytes_max = kv::history_bytes_least, .quota_bytes = 2 * kv::history_bytes_least};
+  rules_rig r(c);
+  const std::string value(100'000, 'v');
+  for (int n = 0; n < 30; ++n) (void)r.send(a, kv::put{.key = "a/" + std::to_string(n), .value = value});
+  CHECK_FALSE(r.member.store().compacted());
+  REQUIRE(r.send(a, kv::delete_range{.key = "a/0"}).is_good());
+  for (int n = 0; n < 5; ++n) CHECK(r.send(a, kv::put{.key = "a/1", .value = value}).is_good());
+  CHECK(r.member.store().stored_bytes() < c.settings.quota_bytes);
+}
+
+TEST_CASE("a member's quota stops only its own growth, and a shared key counts for its last writer") {
+  ledger::charter c = toy_charter();
+  c.members[a].quota_bytes = 1200;
+  rules_rig r(c);
+  const std::string value(1000, 'v');
+  const kv::put first{.key = "shared/1", .value = value};
+  const kv::put second{.key = "shared/2", .value = value};
+  REQUIRE(r.send(a, first).is_good());
+  REQUIRE(r.send(b, second).is_good());
+  CHECK(r.used(a) == 1152);
+  for (const kv::command& more :
+       std::vector<kv::command>{second, kv::put{.key = "shared/2", .ignore_value = true},
+                                kv::txn{.success = {{kv::txn{.failure = {{second}}}}}}, kv::grant_lease{lease, 10}})
+    CHECK(r.send(a, more).refusal == wire::request_errc::no_space);
+  CHECK(r.send(a, first).is_good());
+  CHECK(r.send(b, first).is_good());
+  CHECK(r.used(a) == 0);
+  CHECK(r.used(b) == 2304);
+  CHECK(r.send(a, kv::delete_range{"shared/", "shared0"}).is_good());
+  CHECK(r.used(b) == 0);
+  r.lease_a_key();
+  r.pass_time_to(10'000);
+  CHECK(r.used(a) == 0);
+}
+
+TEST_CASE("keys from before the quotas count for the only member that may write them") {
+  ledger::charter c = toy_charter();
+  c.level = ledger::first_level;
+  rules_rig r(c);
+  for (int n = 1000; n < 3500; ++n) (void)r.send(a, kv::put{.key = "a/" + std::to_string(n)});
+  (void)r.send(a, kv::put{.key = "shared/1"});
+  c = successor_of(c);
+  c.level = ledger::quota_level;
+  c.members[a].key = toy_member(4).key;
+  r.enact(c);
+  CHECK(r.used(4) == 2500 * 150);
+  CHECK(r.member.snapshot().second.ledger.used_by({}) == 152);
+}
+
+TEST_CASE("a lease from a clock that was ahead ends once the clock is fixed, and other leases keep their time") {
+  rules_rig r;
+  r.now_ms = 9'000'000;
+  r.lease_a_key();
+  r.now_ms = 60'000;
+  REQUIRE(r.send(b, kv::grant_lease{.ttl_s = 10}).is_good());
+  r.member.apply(r.chain.block({r.chain.batch(a, 30'000)}));
+  r.pass_time_to(40'000);
+  CHECK_FALSE(r.has("a/1"));
+  r.pass_time_to(69'999);
+  CHECK(r.member.store().leases().size() == 1);
+  r.pass_time_to(70'000);
+  CHECK(r.member.store().leases().size() == 0);
+}
+
 TEST_CASE("marks beside deletions cannot grow a full store without bound") {
   ledger::charter c = toy_charter();
   c.settings = {
@@ -196,7 +270,7 @@ TEST_CASE("puts that keep their values copy little in one block") {
 TEST_CASE("voters refuse the ranges whose cost no budget counts") {
   const auto is_valid = [](const kv::range_request& range) {
     const kv::txn t{.success = {{kv::txn{.failure = {{range}}}}, {kv::put{.key = "a/1"}}}};
-    return ledger::is_valid_body(body_of({bytes_of(t)}), toy_charter().level);
+    return ledger::is_valid_body(body_of({bytes_of(t)}), ledger::store_level);
   };
   CHECK(is_valid({.key = "b/", .range_end = "b0"}));
   const std::string long_key(5000, 'k');
@@ -228,9 +302,7 @@ TEST_CASE("the leases of a removed member end within a minute") {
   REQUIRE(r.send(a, kv::put{.key = "a/1", .lease = lease}).is_good());
   ledger::charter next = successor_of(toy_charter());
   next.members[a] = toy_member(4);
-  for (const std::uint64_t ms : {0U, 1U})
-    for (std::size_t seat = 1; seat < 4; ++seat)
-      r.member.apply(r.chain.block({r.chain.batch(seat, ms, body_of({}, ledger::encode(next)))}));
+  r.enact(next);
   CHECK(r.has("a/1"));
   r.pass_time_to(70'000); // an outage spares it once
   r.pass_time_to(130'000);
