@@ -15,9 +15,11 @@ struct seat_row {
   std::string name;
   std::uint32_t weight = 0;
   bool connected = false;
-  bool accused = false;      ///< there is evidence that it voted twice in one round
-  std::uint64_t refused = 0; ///< its invalid messages since the answering member started
-  std::string approves{};    ///< the hash of the next charter that it approves, in hexadecimal; empty: none
+  bool accused = false;          ///< there is evidence that it voted twice in one round
+  std::uint64_t refused = 0;     ///< its invalid messages since the answering member started
+  std::string approves{};        ///< the hash of the next charter that it approves, in hexadecimal; empty: none
+  std::uint64_t used_bytes = 0;  ///< its keys and leases, from level 9 on
+  std::uint64_t quota_bytes = 0; ///< 0: it has none
 
   friend bool operator==(const seat_row&, const seat_row&) = default;
 };
@@ -32,7 +34,10 @@ struct hotstuff_report {
   std::uint64_t timeout_ms = 0;
   std::uint64_t next_row_ms = 0; ///< since 1970, when the timetable's next row is due; 0: the weights never change
   std::vector<seat_row> seats;
-  std::string waits{}; ///< why a row, a charter or this member is late; empty: nothing is
+  std::string waits{};     ///< why a row, a charter or this member is late; empty: nothing is
+  std::uint16_t level = 0; ///< the charter's
+  bool counts_usage = false;
+  std::uint64_t unowned_bytes = 0; ///< the keys that count for no member
 
   [[nodiscard]] std::uint64_t total() const {
     std::uint64_t sum = 0;

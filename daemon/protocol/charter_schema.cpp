@@ -17,6 +17,9 @@ void fill(schema::Hotstuff::Builder to, const hotstuff_report& r) {
   to.setView(r.view);
   to.setHeight(r.height);
   to.setSerial(r.serial);
+  to.setLevel(r.level);
+  to.setCountsUsage(r.counts_usage);
+  to.setUnownedBytes(r.unowned_bytes);
   to.setTimeoutMs(r.timeout_ms);
   to.setNextRowMs(r.next_row_ms);
   copy_text(r.charter, [&](unsigned n) { return to.initCharter(n); });
@@ -25,6 +28,8 @@ void fill(schema::Hotstuff::Builder to, const hotstuff_report& r) {
   for (unsigned i = 0; i < seats.size(); ++i) {
     const seat_row& s = r.seats[i];
     seats[i].setId(s.id.value());
+    seats[i].setUsedBytes(s.used_bytes);
+    seats[i].setQuotaBytes(s.quota_bytes);
     seats[i].setWeight(s.weight);
     seats[i].setConnected(s.connected);
     seats[i].setAccused(s.accused);
@@ -43,12 +48,16 @@ hotstuff_report read(schema::Hotstuff::Reader from) {
                     .timeout_ms = from.getTimeoutMs(),
                     .next_row_ms = from.getNextRowMs(),
                     .seats = {},
-                    .waits = std::string(text(from.getWaits()))};
+                    .waits = std::string(text(from.getWaits())),
+                    .level = from.getLevel(),
+                    .counts_usage = from.getCountsUsage(),
+                    .unowned_bytes = from.getUnownedBytes()};
   const auto seats = from.getSeats();
   require(seats.size() <= member_rows_max, codec_errc::count, "a status has more seats than a charter");
   for (const schema::Seat::Reader s : seats)
     r.seats.push_back({node_id(s.getId()), std::string(text(s.getName())), s.getWeight(), s.getConnected(),
-                       s.getAccused(), s.getRefused(), std::string(text(s.getApproves()))});
+                       s.getAccused(), s.getRefused(), std::string(text(s.getApproves())), s.getUsedBytes(),
+                       s.getQuotaBytes()});
   return r;
 }
 

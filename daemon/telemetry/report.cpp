@@ -199,6 +199,11 @@ void name_hotstuff(namer& n, const client::hotstuff_report& h, const node::group
   for (const client::seat_row& seat : h.seats) n.now("hotstuff.weight", seat.weight, seat.name);
   for (const client::seat_row& seat : h.seats) n.now("hotstuff.accused", seat.accused ? 1 : 0, seat.name);
   for (const client::seat_row& seat : h.seats) n.now("hotstuff.refused", seat.refused, seat.name);
+  n.now("hotstuff.level", h.level);
+  if (!h.counts_usage) return;
+  n.now("hotstuff.unowned_bytes", h.unowned_bytes);
+  for (const client::seat_row& seat : h.seats) n.now("hotstuff.used_bytes", seat.used_bytes, seat.name);
+  for (const client::seat_row& seat : h.seats) n.now("hotstuff.quota_bytes", seat.quota_bytes, seat.name);
 }
 
 void name_readings(namer& n, const raw_report& r, const wire::local_identity& self) {

@@ -2,6 +2,7 @@
 # is skipped (exit code 77). './dev setup clients' installs all clients.
 foreach(client advisories as_etcd certificates console differential etcd3gw etcd_answers etcd_snapshot etcdctl
                host
+               hotstuff_ledger
                backups
                go_clientv3 groups grpcpp guards hotstuff http invitation jwt keyspace_selection keyspaces mirror
                lock long_life
@@ -21,6 +22,9 @@ set_tests_properties(clients/as_etcd clients/backups clients/console clients/hot
   clients/runbooks clients/starts
   PROPERTIES TIMEOUT 900)
 set_tests_properties(clients/leadership PROPERTIES TIMEOUT 900)
+if(NOT QUORUMD_SANITIZE)
+  set_property(TEST clients/hotstuff_ledger APPEND PROPERTY ENVIRONMENT "CLOCK_SHIM=$<TARGET_FILE:quorumd_clock_shim>")
+endif()
 # Its members have several loops, so it also runs under ThreadSanitizer.
 if(QUORUMD_SANITIZE STREQUAL "tsan")
   set_tests_properties(clients/groups PROPERTIES LABELS "pool;cluster;long" TIMEOUT 1800)

@@ -23,7 +23,6 @@ struct open_pair {
 inline constexpr std::array open_pairs{
     open_pair{"hotstuff", "lasting-narrow", "has waited for a commit"},
     open_pair{"hotstuff", "lasting-full-disk", "and without"},
-    open_pair{"hotstuff", "lasting-wrong-clock", "does not end"},
     open_pair{"hotstuff", "lasting-slow-disk", "and without"},
     open_pair{"hotstuff", "lasting-cut", "and without"},
     open_pair{"links", "liar", "are not good"}, // a HotStuff centre stalls for seconds, again and again

@@ -77,7 +77,22 @@ int make_charter(const invocation& in) {
   return print(text);
 }
 
+/// Whether some members can fill the store, although another has a quota that it has not reached.
+bool is_overcommitted(const ledger::charter& c) {
+  if (c.settings.quota_bytes == 0 || std::ranges::none_of(c.members, &ledger::charter_member::quota_bytes))
+    return false;
+  std::uint64_t left = kv::nearly_used_from(c.settings.quota_bytes);
+  for (const ledger::charter_member& m : c.members) {
+    if (m.quota_bytes == 0 || m.quota_bytes > left) return true;
+    left -= m.quota_bytes;
+  }
+  return false;
+}
+
 int check_charter(const ledger::charter& c) {
+  if (is_overcommitted(c))
+    remark("some members can fill the store for all. To prevent that, give each member a quota, and keep their sum "
+           "within four fifths of settings.quota_bytes");
   std::string out = "charter " + std::to_string(c.serial) + " of " + c.name + " has the hash " +
                     hex_of_bytes(hash_of_charter(c)) + "\n";
   for (std::size_t row = 0; row < c.weights.size(); ++row) {
@@ -114,6 +129,9 @@ coro::task<int> ask_charter(command_context* s, std::string action, std::string 
   if (action == "evidence") co_return print(evidence_json(*c, reply->evidence));
   if (action == "next" && c->serial == 1) c->first = hash_of_charter(*c);
   if (action == "next") ++c->serial;
+  if (action == "next" && c->level < ledger::newest_level)
+    remark("the charter keeps its level. Once every member runs this version, you can set 'level: " +
+           std::to_string(ledger::newest_level) + "'. A member with an earlier version stops at such a charter");
   if (action != "approve") co_return print(daemon::charter_text(*c));
   if (reply->charter == approves) co_return print("charter " + std::to_string(c->serial) + " is in force\n");
   const auto rows = co_await ask_members(s);

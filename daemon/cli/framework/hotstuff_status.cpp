@@ -2,6 +2,7 @@
 
 #include "config/values.hpp"
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/node_metrics.hpp"
 #include "daemon/cli/framework/status_notes.hpp"
 
 #include <absl/time/time.h>
@@ -43,6 +44,30 @@ void add_row_troubles(std::vector<trouble>& all, const client::status_row& r) {
          .advice = r.accepting ? "Delete keys, or approve a charter with a larger quota." : "Free disk space."});
 }
 
+std::string usage_of(const client::seat_row& s) {
+  return short_bytes(static_cast<double>(s.used_bytes)) +
+         (s.quota_bytes == 0 ? "" : " of " + config::format_size(s.quota_bytes));
+}
+
+std::string usage_line(const client::hotstuff_report& h) {
+  std::string line;
+  for (const client::seat_row& s : h.seats)
+    line += (line.empty() ? "usage: " : ", ") + escaped_text(s.name) + " " + usage_of(s);
+  return h.unowned_bytes == 0
+             ? line
+             : line + "; " + short_bytes(static_cast<double>(h.unowned_bytes)) + " count for no member";
+}
+
+void add_quota_troubles(std::vector<trouble>& all, const client::hotstuff_report& h) {
+  for (const client::seat_row& s : h.seats)
+    if (s.quota_bytes != 0 && s.used_bytes >= kv::nearly_used_from(s.quota_bytes))
+      all.push_back({.how = trouble::severity::note,
+                     .member = s.name,
+                     .title = escaped_text(s.name) + " has used most of its quota",
+                     .text = "It uses " + usage_of(s) + ". Its puts above that are refused.",
+                     .advice = "Delete keys that it has written, or approve a charter with a larger quota."});
+}
+
 } // namespace
 
 const client::hotstuff_report* hotstuff_in(std::span<const client::status_row> rows) {
@@ -70,6 +95,7 @@ std::vector<std::string> hotstuff_lines(const client::hotstuff_report& h) {
         "; next row at " + absl::FormatTime("%F %T UTC", absl::FromUnixMillis(static_cast<std::int64_t>(h.next_row_ms)),
                                             absl::UTCTimeZone());
   lines.push_back(std::move(weights));
+  if (h.counts_usage) lines.push_back(usage_line(h));
   for (const auto& [hash, by] : approvals)
     lines.push_back("charter " + std::to_string(h.serial + 1) + " (" + escaped_text(hash.substr(0, hash_digits_shown)) +
                     ") is approved by " + listed(by.first) + ": weight " + std::to_string(by.second) +
@@ -138,6 +164,7 @@ std::vector<trouble> hotstuff_troubles(const client::hotstuff_report& h, std::sp
   }
   for (const client::status_row& r : rows)
     if (r.error.empty()) add_row_troubles(all, r);
+  add_quota_troubles(all, h);
   return all;
 }
 
@@ -146,9 +173,12 @@ void append_hotstuff(json_writer& w, const client::hotstuff_report& h) {
   w.number("serial", h.serial).text("charter", h.charter).number("timeout_ms", h.timeout_ms);
   w.number("next_row_ms", h.next_row_ms).number("total_weight", h.total());
   w.number("tolerated_weight", h.tolerated()).number("faulty_weight", h.faulty()).text("waits", h.waits);
+  w.number("level", std::uint64_t{h.level});
+  if (h.counts_usage) w.number("unowned_bytes", h.unowned_bytes);
   w.key("members").begin_array();
   for (const client::seat_row& s : h.seats) {
     w.begin_object().text("name", s.name).number("weight", std::uint64_t{s.weight}).boolean("connected", s.connected);
+    if (h.counts_usage) w.number("used_bytes", s.used_bytes).number("quota_bytes", s.quota_bytes);
     w.boolean("accused", s.accused).number("refused", s.refused).text("approves", s.approves).end_object();
   }
   w.end_array().end_object();

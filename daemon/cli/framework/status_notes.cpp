@@ -111,6 +111,9 @@ std::string nearly_full(std::span<const client::status_row> rows) {
     members += " uses " + std::to_string(r.store_bytes * 100 / quota) + " % of it";
   }
   if (members.empty()) return {};
+  if (std::ranges::any_of(rows, [](const client::status_row& r) { return r.hotstuff.has_value(); }))
+    return "the charter's quota of " + config::format_size(quota) +
+           " is nearly used. Above it, puts are refused. Delete keys, or approve a charter with a larger quota";
   if (in_keyspace(rows))
     return "the keyspace's quota of " + config::format_size(quota) + " is nearly used: " + members +
            ". Above it, puts are refused. Delete keys, or have it raised with '" + quota_command(rows.front()) + "'";

@@ -27,7 +27,9 @@ class cluster_clock {
   void answered(node_id from, std::uint64_t round, std::uint64_t calendar_ms);
 
   /// Batches wait for the comparison until then.
-  [[nodiscard]] coro::time_point usable_from() const { return usable_from_; }
+  [[nodiscard]] std::optional<coro::time_point> waits_until() const {
+    return now_ < usable_from_ ? std::optional(usable_from_) : std::nullopt;
+  }
   /// The corrected time of the last reading that was usable.
   [[nodiscard]] std::uint64_t now_ms() const { return time_ms_; }
 

@@ -14,6 +14,35 @@ std::string as_text(std::span<const std::byte> bytes) {
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
 
+void add_usage(client::hotstuff_report& r, const ledger::charter& c, const std::optional<ledger_state>& state) {
+  r.level = c.level;
+  r.counts_usage = state && state->has_quotas();
+  if (!r.counts_usage) return;
+  r.unowned_bytes = state->used_by({});
+  for (client::seat_row& s : r.seats) {
+    s.used_bytes = state->used_by(s.id);
+    s.quota_bytes = c.find(s.id)->quota_bytes;
+  }
+}
+
+/// A member stops when a quorum approves a level that its version lacks.
+std::string objection_to_level(const ledger::charter& now, const ledger::charter& next, const hotstuff_context& c) {
+  static_assert(ledger::newest_level == 9, "each level needs a feature");
+  if (next.level <= now.level) return {};
+  const std::string level = "level " + std::to_string(next.level);
+  const auto knows = [&c](node_id id) { return id == c.self() || c.lanes.knows(id, wire::feature_charter_level_9); };
+  std::vector<std::string> older;
+  for (const ledger::charter_member& m : next.members)
+    if (c.lanes.is_connected(m.id()) && !knows(m.id())) older.push_back(m.name);
+  if (!older.empty())
+    return "these members run a version without " + level + ", and would stop: " + joined(older) +
+           ". Upgrade them first, or leave them out of the charter";
+  const hotstuff::committee deciding{.epoch = {}, .seats = now.seats_in(now.slot_at(c.calendar_ms()))};
+  hotstuff::seat_set able;
+  for (std::size_t at = 0; at < deciding.seats.size(); ++at) able[at] = knows(deciding.seats[at].id);
+  return deciding.is_quorum(able) ? "" : "this member reaches no quorum of members whose version has " + level;
+}
+
 } // namespace
 
 hotstuff_cluster::hotstuff_cluster(const hotstuff_context& c, const core_driver& driver, own_writes& writes,
@@ -166,6 +195,7 @@ client::hotstuff_report hotstuff_cluster::report() const {
                        .refused = context_.lanes.refused(s.id),
                        .approves = approved ? hex_of_bytes(*approved) : std::string()});
   }
+  add_usage(r, c, context_.runner.ledger());
   if (core == nullptr) return r;
   r.epoch = core->members().epoch.value();
   r.view = core->view().value();
@@ -230,7 +260,7 @@ std::string hotstuff_cluster::objection_to_approval(std::span<const std::byte> e
   if (!then.is_quorum(staying))
     return "the members that stay must hold more than two thirds of the new weights. Give new members little or no "
            "weight first";
-  return {};
+  return objection_to_level(now, *next, context_);
 }
 
 void hotstuff_cluster::ask_charter(const client::charter_request& r, const credentials_ref& by,

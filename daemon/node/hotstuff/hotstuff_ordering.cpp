@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <variant>
+#include <vector>
 
 namespace quorumd::node {
 namespace {
@@ -24,7 +25,8 @@ hotstuff_ordering::hotstuff_ordering(hotstuff_options o, hotstuff_resources s, c
     , log_(outside_.wal, *options_.keys, std::move(from.log))
     , lanes_(context_)
     , writes_(context_)
-    , batches_(context_)
+    , clock_(options_.self.id)
+    , batches_(context_, clock_)
     , runner_(context_.state, std::move(from.ledger), &batches_)
     , driver_(context_, std::move(from.journal))
     , snapshots_(context_, driver_, from.snapshot)
@@ -88,8 +90,16 @@ void hotstuff_ordering::handle(node_id from, wire::peer_message& m) {
   const auto* own = std::get_if<wire::hotstuff_message>(&m);
   if (own == nullptr) return lanes_.refuse(from, "a message of Raft");
   if (!is_side_message(own->bytes.bytes)) return driver_.take(from, own->bytes.bytes);
-  if (std::optional<side_message> side = decode_side(own->bytes.bytes)) return snapshots_.take(from, std::move(*side));
-  lanes_.refuse(from, "a message is malformed");
+  std::optional<side_message> side = decode_side(own->bytes.bytes);
+  if (!side) return lanes_.refuse(from, "a message is malformed");
+  if (const auto* clock = std::get_if<clock_message>(&*side)) return take_clock(from, *clock);
+  snapshots_.take(from, std::move(*side));
+}
+
+void hotstuff_ordering::take_clock(node_id from, const clock_message& m) {
+  clock_.read(context_.now(), context_.calendar_ms());
+  if (m.is_answer) return clock_.answered(from, m.round, m.calendar_ms);
+  lanes_.send({&from, 1}, encode_side(clock_message{true, m.round, context_.calendar_ms()}), wire::traffic::control);
 }
 
 void hotstuff_ordering::confirm_reads(std::uint64_t number) {
@@ -124,16 +134,26 @@ void hotstuff_ordering::wal_failed(const storage::error& e) {
 
 // --- output ---
 
+void hotstuff_ordering::read_clock() {
+  clock_.read(context_.now(), context_.calendar_ms());
+  if (!clock_.wants_round()) return;
+  std::vector<node_id> asked = lanes_.connected();
+  std::erase_if(asked, [this](node_id id) { return !lanes_.knows(id, wire::feature_charter_level_9); });
+  const std::uint64_t round = clock_.begin_round(driver_.core()->members(), asked);
+  lanes_.send(asked, encode_side(clock_message{.round = round}), wire::traffic::control);
+}
+
 /// The log's time moves only with batches. So a member sends an empty one when a lease, a session or an epoch is due by
-/// its own clock. Its first batch also tells it that it has caught up.
+/// its own clock, or when its last one was ahead. Its first batch also tells it that it has caught up.
 coro::time_point hotstuff_ordering::clock_due() const {
   const ledger::book& book = driver_.book();
   if (!batches_.empty() || context_.admitted.is_closed()) return coro::time_point::max();
   if (book.head_of(context_.self()).sequence == 0) return {};
+  if (book.clock_of(context_.self()) > clock_.now_ms() + ledger::setback_ms) return sent_at_ + clock_spacing;
   const std::uint64_t due_ms =
       std::min(book.needs_clock_at(context_.self()).value_or(UINT64_MAX),
                runner_.ledger()->held.next_end(book.clock_of(context_.self())).value_or(UINT64_MAX));
-  const std::uint64_t left_ms = due_ms - std::min(due_ms, context_.calendar_ms());
+  const std::uint64_t left_ms = due_ms - std::min(due_ms, clock_.now_ms());
   constexpr std::uint64_t far_ms = 1000; // an idle group looks again sooner
   if (left_ms > far_ms) return coro::time_point::max();
   return std::max(sent_at_ + clock_spacing,
@@ -145,11 +165,14 @@ coro::time_point hotstuff_ordering::batch_due() {
   const hotstuff::core* const core = driver_.core();
   if (core == nullptr || !core->reaches_quorum() || !core->members().seat_of(context_.self()))
     return coro::time_point::max();
+  read_clock();
+  if (const auto until = clock_.waits_until()) return *until;
+
   return writes_.has_work() ? batches_.next_at(*core, writes_.is_crowded()) : clock_due();
 }
 
 bool hotstuff_ordering::send_batch() {
-  if (batch_due() > context_.now()) return false;
+  if (batch_due() > context_.now() || clock_.waits_until()) return false;
   const hotstuff::origin_head head = driver_.book().head_of(context_.self());
   batches_.resend_displaced(*driver_.core(), head);
   auto [body, riders] = writes_.take();

@@ -62,6 +62,8 @@ class hotstuff_ordering final : public ordering, private storage::completion, pr
   void handle(node_id from, wire::peer_message& m) override;
   [[nodiscard]] bool has_room() const override;
 
+  void take_clock(node_id from, const clock_message& m);
+  void read_clock();
   [[nodiscard]] coro::time_point clock_due() const;
   [[nodiscard]] coro::time_point batch_due();
   bool send_batch();
@@ -73,6 +75,7 @@ class hotstuff_ordering final : public ordering, private storage::completion, pr
   chain_log log_;
   peer_lanes lanes_;
   own_writes writes_;
+  cluster_clock clock_;
   own_batches batches_;
   block_runner runner_;
   core_driver driver_;

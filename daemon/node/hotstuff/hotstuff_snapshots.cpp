@@ -100,7 +100,8 @@ void hotstuff_snapshots::stream_began(node_id id) {
 }
 
 void hotstuff_snapshots::take(node_id from, side_message m) {
-  std::visit(overloaded{[&](member_report& r) {
+  std::visit(overloaded{[](const clock_message&) {},
+                        [&](member_report& r) {
                           board_.take(from, std::move(r));
                           has_news_ = true;
                         },

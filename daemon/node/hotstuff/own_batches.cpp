@@ -35,7 +35,7 @@ hotstuff::batch_ref own_batches::sign(hotstuff::core& core, const hotstuff::orig
                                                   .sequence = after.sequence + 1,
                                                   .previous = after.id,
                                                   .boot = context_.options.self.boot,
-                                                  .clock_ms = std::min(context_.calendar_ms(), number_max),
+                                                  .clock_ms = clock_.now_ms(),
                                                   .body = std::move(body)});
   core.submit(b);
   return b;

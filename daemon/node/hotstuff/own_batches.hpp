@@ -2,6 +2,7 @@
 
 #include "consensus/hotstuff/core.hpp"
 #include "daemon/node/hotstuff/block_runner.hpp"
+#include "daemon/node/hotstuff/cluster_clock.hpp"
 #include "daemon/node/hotstuff/own_writes.hpp"
 
 #include <cstddef>
@@ -14,8 +15,9 @@ namespace quorumd::node {
 /// under way. Belongs to the group's loop.
 class own_batches final : public request_queue, public block_runner::listener {
  public:
-  explicit own_batches(const hotstuff_context& c)
-      : context_(c) {}
+  own_batches(const hotstuff_context& c, const cluster_clock& clock)
+      : context_(c)
+      , clock_(clock) {}
 
   /// When the next batch may leave. It waits until a block has brought the last one, so that a batch has many commands
   /// and its signature costs each of them little.
@@ -49,6 +51,7 @@ class own_batches final : public request_queue, public block_runner::listener {
   void answer_reads(const batch_riders& r, std::optional<log_index> index) const;
 
   const hotstuff_context& context_;
+  const cluster_clock& clock_;
   std::deque<flight> flights_;
   std::size_t waiting_ = 0; ///< writes and approvals that pending_table does not have
   bool displaced_ = false;

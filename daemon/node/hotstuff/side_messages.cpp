@@ -29,6 +29,7 @@ bool is_side_message(std::span<const std::byte> from) {
 hotstuff::bytes encode_side(const side_message& m) {
   hotstuff::byte_writer w;
   w.put(static_cast<std::uint8_t>(first_side_kind + m.index()));
+  if (const auto* c = std::get_if<clock_message>(&m)) w.put(c->is_answer, c->round, c->calendar_ms);
   if (const auto* request = std::get_if<piece_request>(&m)) w.put(request->height, request->offset);
   if (const auto* piece = std::get_if<snapshot_piece>(&m))
     w.put(piece->of.height, piece->of.offset, std::span(piece->bytes));
@@ -49,6 +50,9 @@ std::optional<side_message> decode_side(std::span<const std::byte> from) {
   side_message m;
   if (kind == 0) {
     m = read_report(r);
+  } else if (kind == 3) {
+    clock_message& c = m.emplace<clock_message>();
+    r.get(c.is_answer, c.round, c.calendar_ms);
   } else {
     piece_request of;
     r.get(of.height, of.offset).require(of.offset <= number_max);

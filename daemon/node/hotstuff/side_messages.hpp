@@ -32,7 +32,14 @@ struct snapshot_piece {
   hotstuff::bytes bytes; ///< empty: the sender does not have it
 };
 
-using side_message = std::variant<member_report, piece_request, snapshot_piece>;
+/// For cluster_clock. Only for members with feature_charter_level_9.
+struct clock_message {
+  bool is_answer = false;
+  std::uint64_t round = 0;
+  std::uint64_t calendar_ms = 0; ///< the sender's own, without a correction
+};
+
+using side_message = std::variant<member_report, piece_request, snapshot_piece, clock_message>;
 
 [[nodiscard]] bool is_side_message(std::span<const std::byte> from);
 [[nodiscard]] hotstuff::bytes encode_side(const side_message& m);

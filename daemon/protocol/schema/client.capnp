@@ -172,6 +172,8 @@ struct Seat {
   accused @4 :Bool;  # there is evidence that it voted twice in one round
   refused @5 :UInt64;  # its invalid messages
   approves @6 :Text;  # the hash of the next charter that it approves
+  usedBytes @7 :UInt64;
+  quotaBytes @8 :UInt64;  # 0: it has none
 }
 
 struct Hotstuff {
@@ -184,6 +186,9 @@ struct Hotstuff {
   nextRowMs @6 :UInt64;  # since 1970; 0: the weights never change
   seats @7 :List(Seat);
   waits @8 :Text;
+  level @9 :UInt16 = 8;  # the charter's
+  countsUsage @10 :Bool;
+  unownedBytes @11 :UInt64;  # the keys that count for no member
 }
 
 struct SignedText {

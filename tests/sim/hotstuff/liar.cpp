@@ -50,6 +50,8 @@ void liar::says(node_id to, const wire::peer_message& m) {
 
 void liar::say_aside(node_id to, node::side_message m) {
   if (const auto* piece = std::get_if<node::snapshot_piece>(&m); piece && snapshots_.replaces(piece->of.height)) return;
+  if (auto* clock = std::get_if<node::clock_message>(&m); clock != nullptr && context_.tells(lie::false_state))
+    clock->calendar_ms = context_.random.next() >> context_.random.below(64);
   if (auto* report = std::get_if<node::member_report>(&m)) {
     if (context_.tells(lie::false_snapshot)) snapshots_.falsify(*report);
     if (context_.tells(lie::false_state))

@@ -28,7 +28,7 @@ struct clock_rig {
   void hear(const std::vector<std::uint64_t>& all) {
     for (std::size_t n = 0; n != all.size(); ++n) clock.answered(toy_member(n + 1).id(), round, all[n]);
   }
-  [[nodiscard]] bool waits() const { return clock.usable_from() > now; }
+  [[nodiscard]] bool waits() const { return clock.waits_until().has_value(); }
 
   node::cluster_clock clock{toy_member(0).id()};
   coro::time_point now;
