@@ -20,6 +20,9 @@ struct options {
   group_id group{1};
   node_id self;
   std::uint64_t seed = 1; ///< seed of the random election timeouts
+  /// A leader's first entry holds 8 bytes that follow from the seed and the term. With a random seed, they tell equal
+  /// terms of two histories apart.
+  bool names_terms = false;
 
   /// Set for a node that joined with an empty disk. The leader of `joined_term` told it the members as of the committed
   /// entry `joined_at`. In earlier entries its id may stand for an earlier node, whose votes and acknowledgements this

@@ -1,8 +1,11 @@
 #include "consensus/raft/state.hpp"
 
 #include "consensus/types/invariant.hpp"
+#include "consensus/types/little_endian.hpp"
 
 #include <algorithm>
+#include <array>
+#include <span>
 #include <utility>
 
 namespace quorumd::raft {
@@ -236,7 +239,10 @@ void core::state::become_leader() {
   l.since = now;
   l.heartbeat_within = heartbeat_interval;
   role = std::move(l);
-  entry start = entry::make(opt.group, current_term, log.last_index().next(), entry_kind::leader_start, {});
+  std::array<std::byte, 8> name{};
+  store_le(name.data(), opt.seed + current_term.value());
+  entry start = entry::make(opt.group, current_term, log.last_index().next(), entry_kind::leader_start,
+                            std::span(name).first(opt.names_terms ? name.size() : 0));
   leading()->uncommitted_bytes = start.encoded().size();
   log.append(std::move(start));
 }

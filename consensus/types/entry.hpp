@@ -13,7 +13,7 @@ namespace quorumd {
 /// The kind of a log entry. A node keeps and forwards entries whose kind it does not know, and stops when it has to
 /// apply one.
 enum class entry_kind : std::uint16_t {
-  leader_start = 0, ///< the first entry of a new leader's term (paper §8); no payload
+  leader_start = 0, ///< the first entry of a new leader's term (paper §8); see raft::options::names_terms
   command = 1,      ///< an encoded command of the state machine
   incarnations = 2, ///< which data directory each member has, for the record
   members = 3,      ///< the members (configuration.hpp), in force as soon as the entry is appended

@@ -3,6 +3,7 @@
 #include "consensus/types/copy_prefix.hpp"
 #include "consensus/types/ids.hpp"
 #include "daemon/kv/auth_command.hpp"
+#include "daemon/kv/timelines.hpp"
 
 #include <boost/container/small_vector.hpp>
 
@@ -93,6 +94,8 @@ struct range_request {
   bool skip_count = false;
   /// For links. The other kinds need a range_end, and cannot be part of a transaction.
   range_kind kind = range_kind::keys;
+  /// Asks for the range_reply::ancestry of that point, which may be empty. Not for transactions either.
+  std::optional<history_point> trace{};
 };
 
 enum class compare_target : std::uint8_t { version = 0, create = 1, mod = 2, value = 3, lease = 4 };

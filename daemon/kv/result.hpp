@@ -142,7 +142,8 @@ struct range_reply {
   /// For range_kind::digest: a hash of the keys and values, without their revisions. It is the same in every version.
   std::uint32_t digest = 0;
   range_rest rest;
-  const range_request* asked = nullptr; ///< the request, if there is a rest; a view, like the keys
+  const range_request* asked = nullptr;   ///< the request, if there is a rest; a view, like the keys
+  std::optional<kv::ancestry> ancestry{}; ///< see range_request::trace. Earlier versions never answer it
 };
 
 struct operation_reply;

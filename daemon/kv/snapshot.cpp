@@ -45,7 +45,8 @@ snapshot_cursor::snapshot_cursor(store& s, snapshot_scope scope)
               .content_hash = s.content_hash(),
               .compacted_unasked = s.compacted_ - s.compacted_by_clients_,
               .lacks_floor_deletions = scope == snapshot_scope::comparable || s.history_floor() != s.compacted_,
-              .is_lenient = scope == snapshot_scope::comparable || s.is_lenient_}
+              .is_lenient = scope == snapshot_scope::comparable || s.is_lenient_,
+              .timelines = s.timelines_.all()}
     , sessions_(s.sessions_.capture())
     , leases_(s.leases_, s.applied_)
     , accounts_(s.accounts_.capture()) {
@@ -216,6 +217,7 @@ result<std::unique_ptr<store>> store_builder::finish() {
   QUORUMD_INVARIANT(store_ != nullptr, "a store is built once");
   if (const result<void> closed = close_record(); !closed) return closed.error();
   if (header_.current.value() < 1 || header_.compacted > header_.current) return error(errc::snapshot_record);
+  if (!timelines::is_sound(header_.timelines, header_.current)) return error(errc::snapshot_record);
   if (!how_.as_of && !how_.other_hash && store_->content_hash() != header_.content_hash)
     return error(errc::snapshot_hash);
   store_->index_.fill(store_->tree_);
@@ -234,6 +236,9 @@ result<std::unique_ptr<store>> store_builder::finish() {
     store_->accounts_.end_tokens();
   }
   if (how_.as_of) store_->current_ = how_.as_of;
+  store_->timelines_ = timelines(header_.timelines);
+  store_->timelines_.cut_after(store_->current_);
+  if (how_.raise != 0) store_->begin_timeline({}); // the last timeline may have made the skipped revisions elsewhere
   store_->current_ = store_->current_ + how_.raise;
   return std::move(store_);
 }

@@ -30,6 +30,7 @@ struct snapshot_header {
   /// The records may lack tombstones of the revision `compacted`, so no watch can begin there.
   bool lacks_floor_deletions = false;
   bool is_lenient = false; ///< store::is_lenient()
+  std::vector<timeline> timelines{};
 
   friend bool operator==(const snapshot_header&, const snapshot_header&) = default;
 };

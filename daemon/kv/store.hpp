@@ -148,7 +148,15 @@ class store {
   /// without a user. It decides no command, and is in no hash.
   [[nodiscard]] bool is_lenient() const { return is_lenient_; }
   /// Makes a copy of `default` fit to be another keyspace.
-  void become_tenant() { level_ = link_level; }
+  void become_tenant() {
+    level_ = link_level;
+    begin_timeline({});
+  }
+  [[nodiscard]] const kv::timelines& timelines() const { return timelines_; }
+  /// Call it between two commands. See timelines::begin().
+  void begin_timeline(timeline_id id) { timelines_.begin(id, current_); }
+  /// For a state that must equal that of an earlier version.
+  void forget_timelines() { timelines_ = {}; }
   [[nodiscard]] const kv::sessions& sessions() const { return sessions_; }
   [[nodiscard]] const kv::leases& leases() const { return leases_; }
   [[nodiscard]] const kv::accounts& accounts() const { return accounts_; }
@@ -264,7 +272,6 @@ class store {
   [[nodiscard]] sliced<bool> decide(const txn& t, path& decided, run_state& s) const;
   [[nodiscard]] sliced<bool> holds(const compare& c, run_state& s) const;
   [[nodiscard]] bool holds_for_one(const compare& c, revision at) const;
-  [[nodiscard]] static bool holds_for_none(const compare& c);
   [[nodiscard]] result<void> check(const put& p) const;
   [[nodiscard]] result<void> check(const range_request& r) const;
   [[nodiscard]] static result<void> check_readable(revision r, revision floor, revision latest);
@@ -292,7 +299,6 @@ class store {
   [[nodiscard]] static bool look(run_state& s);
   /// Whether the live records in the tree are those that are live at the revision.
   [[nodiscard]] bool exact(revision when) const { return when == (making_.main ? making_.main : current_); }
-  [[nodiscard]] std::uint64_t live_in(std::string_view key, std::string_view range_end) const;
 
   struct placed {
     record* of;
@@ -343,6 +349,7 @@ class store {
   kv::leases leases_;
   kv::accounts accounts_;
   kv::copies copies_;
+  kv::timelines timelines_;
   totals now_;     ///< at current_
   totals changed_; ///< including the revision that is being made
   std::uint64_t held_bytes_ = 0;

@@ -212,14 +212,10 @@ sliced<bool> store::read(const range_request& r, revision when, range_reply& don
   co_return in_order;
 }
 
-std::uint64_t store::live_in(std::string_view key, std::string_view range_end) const {
-  const auto end = range_end == no_end ? tree_.end() : tree_.lower_bound(range_end);
-  return tree_.live_before(end) - tree_.live_before(tree_.lower_bound(key));
-}
-
 sliced<bool> store::count(const range_request& r, revision when, range_reply& done, run_state& s) const {
   if (exact(when)) {
-    done.count = live_in(r.key, r.range_end);
+    const auto end = r.range_end == no_end ? tree_.end() : tree_.lower_bound(r.range_end);
+    done.count = tree_.live_before(end) - tree_.live_before(tree_.lower_bound(r.key));
     co_return true;
   }
   walk w(tree_, r.key, r.range_end);
@@ -335,6 +331,7 @@ result<void> store::check(const range_request& r) const {
 sliced<result<range_reply>> store::execute_read(const range_request& r, run_state& s) const {
   range_reply done;
   done.revision = s.at;
+  if (r.trace) done.ancestry = timelines_.trace(*r.trace, s.at);
   const bool well = co_await read(r, r.revision ? r.revision : s.at, done, s);
   if (!well) co_return error(*s.failed);
   co_return done;
@@ -350,6 +347,7 @@ result<range_reply> store::range(const range_request& r) const {
     range_reply done;
     if (!read_one(r, r.revision ? r.revision : current_, done, s)) return error(*s.failed);
     done.revision = current_;
+    if (r.trace) done.ancestry = timelines_.trace(*r.trace, current_);
     return done;
   }
   sliced<result<range_reply>> run = execute_read(r, s);

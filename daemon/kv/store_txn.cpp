@@ -47,12 +47,12 @@ const std::vector<operation>& chosen(const txn& t, bool succeeded) {
   return succeeded ? t.success : t.failure;
 }
 
-} // namespace
-
 /// The result of a compare over an empty range: it compares a record of zeros; a compare of values is false.
-bool store::holds_for_none(const compare& c) {
+bool holds_for_none(const compare& c) {
   return c.target != compare_target::value && holds_for(c, version::none);
 }
+
+} // namespace
 
 bool store::holds_for_one(const compare& c, revision at) const {
   const record* r = index_.find(c.key);

@@ -28,7 +28,7 @@ follower::follower(const seams& s, const line_options& o, std::string prefix, bo
     , own_(s, o, false)
     , home_(is_read ? centre_ : own_, keys_, s.entropy)
     , copy_(is_read ? own_ : centre_, centre_, keys_, o)
-    , lineage_(home_, copy_, keys_, is_read ? nullptr : &own_)
+    , lineage_(home_, copy_, keys_, is_read)
     , mode_key_(is_read ? own_ : centre_, centre_, keys_.prefix, o.check_every)
     , rule_(o.check_every)
     , tasks_(s.loop) {
@@ -136,7 +136,6 @@ void follower::resume() {
 /// Takes the time before it asks for the home's revision. So that revision has every write from before the time.
 coro::task<void> follower::check() {
   checked_at_ = loop_.now();
-  co_await lineage_.note_start();
   const coro::boot_point began = real_time();
   const moment as_of = co_await copy_.time();
   const cluster_id target = (is_read_ ? own_ : centre_).server().cluster;
@@ -145,13 +144,14 @@ coro::task<void> follower::check() {
     lineage_.doubt();
   }
   if (!engine_.has_resumed()) co_await load();
-  const bool may_name = !copy_.mark() || copy_.mark()->home_id.empty();
-  const source::sighting seen = co_await home_.look(may_name);
-  if (seen.is_new) { // only the mark is compared with it, so nothing else from earlier processes may be used
+  const kv::history_point reached = copy_.mark() ? copy_.mark()->reached() : kv::history_point();
+  const source::sighting seen = co_await home_.look(reached);
+  if (seen.is_new) { // only the mark is compared with it, so nothing else from earlier answers may be used
     engine_.forget_sightings();
     resume();
   }
-  co_await lineage_.judge(seen);
+  const bool has_rebased = co_await lineage_.judge(seen);
+  if (has_rebased) resume();
   rule_.checked(loop_.now(), std::max(centre_.take_slowest(), own_.take_slowest()), standing());
   tell();
   engine_.sighted(seen.latest, {as_of, began});
@@ -192,12 +192,7 @@ coro::task<void> follower::step_transfer() {
   if (!transfer_) transfer_.emplace(home_, copy_, keys_, engine_.position(), std::exchange(begins_anew_, false));
   const bool is_done = co_await transfer_->step();
   if (!is_done) co_return;
-  const revision at = transfer_->at();
-  if (lineage_.needs_proof()) { // the copy was not whole, or the home has compacted the revision that it showed
-    co_await transfer_->write_rest();
-    co_await lineage_.prove(at);
-  }
-  engine_.resynced(transfer_->take_rest(), at);
+  engine_.resynced(transfer_->take_rest(), transfer_->at());
   transfer_.reset();
   co_await write();
 }

@@ -3,48 +3,54 @@
 #include "daemon/link/replica.hpp"
 #include "daemon/link/source.hpp"
 
+#include <cstdint>
+#include <optional>
 #include <string>
 
 namespace quorumd::link {
 
-/// Decides whether a home is the one that a copy came from, with all its writes. Its functions throw `trouble` if not.
-///
-/// A wiped or restored home has another id. A home whose disk was put back has its old id, and may pass the mark's
-/// revision during a cut. So after each restart, the copy is compared with the home at the mark. That fails if the home
-/// has compacted the revision. So a site of one member also notes its revision when its link starts.
+/// Decides whether a copy may follow a home. It may if the mark is in the home's past, if the home once had exactly
+/// the copy's keys, or if an operator has accepted the loss. A home without timelines is known by its id, and is
+/// compared with the copy after each restart.
 class lineage {
  public:
-  /// `own` is the home if that is this site, and otherwise null.
-  lineage(source& home, replica& copy, const key_span& keys, cluster_end* own);
+  /// `is_read`: the centre is the home.
+  lineage(source& home, replica& copy, const key_span& keys, bool is_read)
+      : home_(home)
+      , copy_(copy)
+      , keys_(keys)
+      , is_read_(is_read) {}
 
-  /// Call it before each check, also during a cut. It writes the note once.
-  [[nodiscard]] coro::task<void> note_start();
-  /// Call it with each look at the home, before anything is written to the copy.
-  [[nodiscard]] coro::task<void> judge(source::sighting seen);
+  /// Call it with each look at mark::reached(), before anything is written to the copy. Throws `trouble` if the link
+  /// must stop. True: it has rebased the mark, so resume from there.
+  [[nodiscard]] coro::task<bool> judge(source::sighting seen);
   /// The copy's cluster is another one than before, so the copy may have been changed.
   void doubt() { needs_proof_ = doubts_parts_ = true; }
-  /// Whether the copy must be compared before it counts as whole again.
-  [[nodiscard]] bool needs_proof() const { return needs_proof_; }
-  /// Compares the copy with that revision of the home, unless it is compacted.
-  [[nodiscard]] coro::task<void> prove(revision shown);
 
  private:
-  /// A copy that is not whole is compared as far as it can be, before a further part deletes what the home has lost.
-  [[nodiscard]] coro::task<void> prove_parts(mark m);
-  /// Gives up if the keys below `end` differ. False: one of the revisions is compacted.
-  [[nodiscard]] coro::task<bool> compare(std::string end, revision of_home, revision of_copy);
-  [[nodiscard]] coro::task<void> give_up();
+  [[nodiscard]] bool may_succeed(const mark& m, const source::sighting& seen) const;
+  [[nodiscard]] bool continues(const mark& m, const source::sighting& seen) const;
+  [[nodiscard]] bool is_accepted(const mark& m, const source::sighting& seen) const;
+  /// Finds the copy's place in another history, or stops the link.
+  [[nodiscard]] coro::task<void> rebase(mark m, source::sighting seen);
+  /// A point of the home's history at which it had the keys of the copy. Its revision is 0 if none is found.
+  [[nodiscard]] coro::task<kv::history_point> find_equal(mark m, source::sighting seen);
+  /// Stops the link if the copy is not what its mark says.
+  [[nodiscard]] coro::task<void> prove(mark m);
+  /// Whether the home's keys below `end` equal the copy's below `copy_end`. Nothing: a revision is compacted.
+  [[nodiscard]] coro::task<std::optional<bool>> compare(std::string end, revision of_home, std::string copy_end,
+                                                        revision of_copy = {});
+  [[nodiscard]] coro::task<void> give_up(mark m);
 
   source& home_;
   replica& copy_;
   const key_span& keys_;
-  cluster_end* const own_;
-  /// Its create revision is that of the first start after which no link has compared the mark.
-  const std::string note_key_;
-  bool has_noted_ = false;
-  bool may_have_note_ = true;
+  const bool is_read_;
+  acceptance accepted_;
+  bool knows_accepted_ = false; ///< it was read in the home's present timeline
   bool needs_proof_ = false;
   bool doubts_parts_ = false;
+  std::uint64_t failed_searches_ = 0; ///< in a row
 };
 
 } // namespace quorumd::link

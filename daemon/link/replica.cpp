@@ -2,6 +2,7 @@
 
 #include "consensus/types/invariant.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorumd::link {
@@ -22,6 +23,7 @@ coro::task<moment> replica::time() {
 void replica::take_mark(const kv::range_reply& r) {
   text_ = r.kvs.empty() ? std::nullopt : std::optional<std::string>(r.kvs.front().value);
   mark_ = text_ ? mark::parse(*text_) : std::nullopt;
+  is_rebased_ = false;
   marked_at_ = text_ ? r.kvs.front().mod_revision : revision();
 }
 
@@ -41,13 +43,26 @@ coro::task<void> replica::load() {
                   "another prefix, run 'quorumd link release' first"};
 }
 
-void replica::set_home(std::string name, std::string id) {
+void replica::set_home(std::string name, std::string id, kv::timeline_id timeline, std::uint64_t accepted_ms) {
   home_ = std::move(name);
   home_id_ = std::move(id);
+  timeline_ = timeline;
+  accepted_ms_ = accepted_ms;
+}
+
+mark replica::next_mark(const replication::delta& changes, revision at) const {
+  link::mark next = mark_.value_or(link::mark());
+  next.home = home_;
+  next.home_id = home_id_;
+  next.timeline = timeline_;
+  next.accepted_ms = std::max(next.accepted_ms, accepted_ms_);
+  next.diverged = false;
+  if (changes.size() != 0 || !next.whole || (timeline_ && !next.changed.timeline)) next.changed = {timeline_, at};
+  return next;
 }
 
 coro::task<void> replica::write_whole(replication::delta changes, revision at, std::optional<moment> as_of) {
-  link::mark next = mark_.value_or(link::mark());
+  link::mark next = next_mark(changes, at);
   QUORUMD_INVARIANT(at && (!next.whole || at >= next.revision), "a whole copy shows a revision, and never goes back");
   next.as_of = as_of.value_or(next.as_of);
   next.revision = at;
@@ -58,7 +73,7 @@ coro::task<void> replica::write_whole(replication::delta changes, revision at, s
 }
 
 coro::task<void> replica::write_part(replication::delta changes, pass so_far) {
-  link::mark next = mark_.value_or(link::mark());
+  link::mark next = next_mark(changes, so_far.at);
   if (std::exchange(next.whole, false)) next.whole_at = marked_at_;
   QUORUMD_INVARIANT(so_far.at && so_far.since <= so_far.first && so_far.first <= so_far.at,
                     "the revisions of a pass are in order, so that any link can continue it");
@@ -66,8 +81,7 @@ coro::task<void> replica::write_part(replication::delta changes, pass so_far) {
   return write(std::move(changes), std::move(next));
 }
 
-coro::task<void> replica::write_diverged() {
-  link::mark next = *mark_;
+coro::task<void> replica::write_diverged(link::mark next) {
   next.diverged = true;
   return write({}, std::move(next));
 }
@@ -96,8 +110,6 @@ void replica::learn_limits(const client::call_error& e, const replication::delta
 coro::task<void> replica::write(replication::delta changes, link::mark next) {
   const std::uint64_t moved = line_.bytes_moved();
   next.bytes += moved - counted_;
-  next.home = home_;
-  next.home_id = home_id_;
   const std::string text = next.text();
   client::client_body body = kv::command(transaction(changes, text));
   const client::call_result answer = co_await target_.move(std::move(body));
@@ -112,6 +124,7 @@ coro::task<void> replica::write(replication::delta changes, link::mark next) {
   }
   text_ = text;
   mark_ = std::move(next);
+  is_rebased_ = false;
   counted_ = moved;
   written_ = true;
 }

@@ -23,7 +23,13 @@ class replica {
   /// Empty before the first write of any link.
   [[nodiscard]] const std::optional<link::mark>& mark() const { return mark_; }
   /// Sets the home in all further marks.
-  void set_home(std::string name, std::string id);
+  void set_home(std::string name, std::string id, kv::timeline_id timeline, std::uint64_t accepted_ms);
+  /// Describes the same keys by another history of the home. The next write stores that, and load() undoes it.
+  void rebase(link::mark m) {
+    mark_ = std::move(m);
+    is_rebased_ = true;
+  }
+  [[nodiscard]] bool is_rebased() const { return is_rebased_; }
 
   /// The limits of the next transaction.
   [[nodiscard]] replication::delta_limits limits() const { return limits_.within(target_.bytes_a_call()); }
@@ -31,7 +37,8 @@ class replica {
   [[nodiscard]] coro::task<void> write_whole(replication::delta changes, revision at, std::optional<moment> as_of);
   /// After these changes the copy is between two revisions.
   [[nodiscard]] coro::task<void> write_part(replication::delta changes, pass so_far);
-  [[nodiscard]] coro::task<void> write_diverged();
+  /// Stores that mark, as diverged.
+  [[nodiscard]] coro::task<void> write_diverged(link::mark next);
   /// Whether something was written since the last call.
   [[nodiscard]] bool take_written() { return std::exchange(written_, false); }
   /// Reads the copy as it is now. See cluster_end::read().
@@ -42,6 +49,8 @@ class replica {
   }
 
  private:
+  /// The present mark, for a write that takes the copy to that revision of the home.
+  [[nodiscard]] link::mark next_mark(const replication::delta& changes, revision at) const;
   [[nodiscard]] coro::task<void> write(replication::delta changes, link::mark next);
   [[nodiscard]] kv::txn transaction(const replication::delta& changes, const std::string& next) const;
   void take_mark(const kv::range_reply& r);
@@ -53,12 +62,15 @@ class replica {
   const std::string mark_key_;
   std::string home_;
   std::string home_id_;
+  kv::timeline_id timeline_;
+  std::uint64_t accepted_ms_ = 0;
 
   std::optional<std::string> text_;
   std::optional<link::mark> mark_;
   revision marked_at_;        ///< the copy's revision of the mark
   std::uint64_t counted_ = 0; ///< the line's bytes that a mark includes
   bool written_ = false;
+  bool is_rebased_ = false;
 
   replication::delta_limits limits_;
 };

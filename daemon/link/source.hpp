@@ -1,6 +1,7 @@
 #pragma once
 
 #include "daemon/link/cluster_end.hpp"
+#include "daemon/link/marks/mark.hpp"
 
 #include <optional>
 #include <string>
@@ -8,15 +9,17 @@
 
 namespace quorumd::link {
 
-/// The home of a prefix. A home can be wiped or restored only while its members are down. So every call but look()
-/// throws start_over if a process answers that look() has not met.
+/// The home of a prefix. All answers between two looks come from one history: every call but look() and probe() throws
+/// start_over if the timeline has changed, or if a process answers that look() has not met.
 class source {
  public:
   struct sighting {
     revision latest; ///< includes every write that the home acknowledged before the look
     std::string name;
-    std::string id;      ///< empty: no link has used this home
-    bool is_new = false; ///< this process of the home has not answered before
+    cluster_id cluster;
+    kv::ancestry past; ///< the verdict on the point that was asked about
+    std::string id{};
+    bool is_new = false; ///< this process or timeline of the home has not answered before
   };
 
   source(cluster_end& home, const key_span& keys, coro::entropy& e)
@@ -24,10 +27,14 @@ class source {
       , keys_(keys)
       , entropy_(e) {}
 
-  /// The home's revision. Fails if the prefix overlaps a copy there.
-  [[nodiscard]] coro::task<revision> probe();
-  /// Begins with probe(). With `may_name` it gives the home an id if it has none.
-  [[nodiscard]] coro::task<sighting> look(bool may_name);
+  /// Sets neither `id` nor `is_new`. Fails if the prefix overlaps a copy there.
+  [[nodiscard]] coro::task<sighting> probe(kv::history_point asked = {});
+  /// Begins with probe(). It gives the home an id if it has none.
+  [[nodiscard]] coro::task<sighting> look(kv::history_point asked);
+  /// Whether the point is in the home's past.
+  [[nodiscard]] coro::task<bool> has(kv::history_point asked);
+  /// The newest one for the prefix.
+  [[nodiscard]] coro::task<acceptance> accepted();
   /// See cluster_end::read().
   [[nodiscard]] coro::task<std::optional<page>> read(client::range_read r);
   /// The changes after that revision, in the prefix and in order, as a client::watch_reply. Nothing: they are
@@ -37,10 +44,12 @@ class source {
 
  private:
   void expect_known() const;
+  void expect_timeline(kv::timeline_id present) const;
 
   cluster_end& home_;
   const key_span& keys_;
   coro::entropy& entropy_;
+  kv::timeline_id timeline_; ///< at the last look
   std::vector<boot_id> met_; ///< the latest ones
   bool met_new_ = false;     ///< and no look has reported it
 };

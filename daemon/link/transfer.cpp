@@ -95,7 +95,6 @@ coro::task<bool> transfer::sweep_page() {
 }
 
 coro::task<bool> transfer::step() {
-  last_page_ = pass_.next;
   auto reading = pass_.doing == pass::step::sweep ? sweep_page() : copy_page();
   const bool was_read = co_await std::move(reading);
   if (!was_read) co_return false;

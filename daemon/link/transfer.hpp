@@ -21,9 +21,6 @@ class transfer {
   /// again.
   [[nodiscard]] coro::task<bool> step();
   [[nodiscard]] revision at() const { return pass_.at; }
-  /// Writes the rest as a part, so that the copy can be compared before it counts as whole. A further step
-  /// repeats the last page.
-  [[nodiscard]] coro::task<void> write_rest() { return write_part(pass_.next = last_page_); }
   [[nodiscard]] replication::delta take_rest() { return std::exchange(staged_, {}); }
 
  private:
@@ -42,9 +39,8 @@ class transfer {
   replica& copy_;
   const key_span& keys_;
   pass pass_;
-  bool floats_;           ///< the next page is read at the home's present revision, which becomes pass_.at
-  bool is_new_;           ///< no page of this pass was read
-  std::string last_page_; ///< where it began
+  bool floats_; ///< the next page is read at the home's present revision, which becomes pass_.at
+  bool is_new_; ///< no page of this pass was read
   replication::delta staged_;
 };
 

@@ -75,6 +75,7 @@ storage::result<void> node::recover(const recovery_progress& progress, peer_repa
     raft.witness = own->second.witness; // this never changes for a data directory
   raft.joined_term = directory_->identity().beginning_term;
   raft.seed = outside_.entropy.next();
+  raft.names_terms = true;
   group::origin state{.state = std::move(recovered->state),
                       .member = {.self = raft.self,
                                  .data = options_.self.incarnation,

@@ -207,6 +207,7 @@ struct snapshot_reply {
 struct watch_reply {
   kv::change_place next; ///< the answers so far include everything before it
   std::vector<kv::event> events;
+  kv::timeline_id timeline{}; ///< it names the store's current revision
 };
 
 /// How many clients of a range a reply names.
@@ -280,7 +281,8 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const members_reply& m);
 /// The piece has at most etcd_snapshot_piece_max bytes.
 void encode_reply(byte_buffer& out, std::uint64_t id, const snapshot_reply& s);
 /// The events are views of the store, as above.
-void encode_reply(byte_buffer& out, std::uint64_t id, kv::change_place next, std::span<const kv::event> events);
+void encode_reply(byte_buffer& out, std::uint64_t id, kv::change_place next, std::span<const kv::event> events,
+                  kv::timeline_id timeline = {});
 void encode_reply(byte_buffer& out, std::uint64_t id, const watch_reply& w);
 /// Leaves out ranges beyond kv::reply_bytes_max, and sets `more`.
 void encode_reply(byte_buffer& out, std::uint64_t id, const watchers_reply& w);

@@ -61,6 +61,14 @@ client_error store_error(const kv::error& e) {
   return out;
 }
 
+kv::range_reply read_traced(schema::TracedRange::Reader from) {
+  kv::range_reply r = read(from.getRange());
+  r.ancestry = {.is = enumerator(from.getVerdict(), kv::ancestry::verdict::foreign),
+                .fork = number<revision>(from.getFork()),
+                .present = kv::timeline_id(from.getPresent())};
+  return r;
+}
+
 decltype(client_reply::body) read_body(schema::Reply::Reader from) {
   switch (from.which()) {
   case schema::Reply::ERROR:
@@ -74,6 +82,8 @@ decltype(client_reply::body) read_body(schema::Reply::Reader from) {
   }
   case schema::Reply::RANGE:
     return read(from.getRange());
+  case schema::Reply::TRACED_RANGE:
+    return read_traced(from.getTracedRange());
   case schema::Reply::STATUS:
     return read_status(from.getStatus());
   case schema::Reply::HEALTH: {
@@ -153,8 +163,15 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const kv::result<kv::reply
 
 void encode_reply(byte_buffer& out, std::uint64_t id, const kv::result<kv::range_reply>& r) {
   if (!r) return encode_reply(out, id, store_error(r.error()));
-  append_reply(out, id, struct_words<kv::schema::RangeReply> + words_behind(*r),
-               [&](schema::Reply::Builder to) { fill(to.initRange(), *r); });
+  const std::size_t words = struct_words<kv::schema::RangeReply> + words_behind(*r);
+  if (!r->ancestry) return append_reply(out, id, words, [&](schema::Reply::Builder to) { fill(to.initRange(), *r); });
+  append_reply(out, id, struct_words<schema::TracedRange> + words, [&](schema::Reply::Builder to) {
+    schema::TracedRange::Builder traced = to.initTracedRange();
+    traced.setVerdict(static_cast<std::uint8_t>(r->ancestry->is));
+    traced.setFork(r->ancestry->fork.value());
+    traced.setPresent(r->ancestry->present.value());
+    fill(traced.initRange(), *r);
+  });
 }
 
 void encode_reply(byte_buffer& out, std::uint64_t id, const status_reply& s) {
@@ -212,13 +229,16 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const snapshot_reply& s) {
   });
 }
 
-void encode_reply(byte_buffer& out, std::uint64_t id, kv::change_place next, std::span<const kv::event> events) {
-  append_reply(out, id, struct_words<schema::WatchReply> + words_behind(events),
-               [&](schema::Reply::Builder to) { fill(to.initWatch(), next, events); });
+void encode_reply(byte_buffer& out, std::uint64_t id, kv::change_place next, std::span<const kv::event> events,
+                  kv::timeline_id timeline) {
+  append_reply(out, id, struct_words<schema::WatchReply> + words_behind(events), [&](schema::Reply::Builder to) {
+    fill(to.initWatch(), next, events);
+    to.getWatch().setTimeline(timeline.value());
+  });
 }
 
 void encode_reply(byte_buffer& out, std::uint64_t id, const watch_reply& w) {
-  encode_reply(out, id, w.next, w.events);
+  encode_reply(out, id, w.next, w.events, w.timeline);
 }
 
 void encode_reply(byte_buffer& out, std::uint64_t id, const invitation_reply& i) {

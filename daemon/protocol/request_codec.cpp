@@ -50,6 +50,8 @@ void take(kv::logged_command c, client_request& r) {
 range_read read_range(schema::RangeRead::Reader from) {
   kv::range_request request = read(from.getRequest());
   request.kind = enumerator(from.getKind(), kv::range_kind::digest);
+  if (from.hasTrace())
+    request.trace = {kv::timeline_id(from.getTrace().getTimeline()), number<revision>(from.getTrace().getRevision())};
   return {.request = request,
           .serializable = from.getSerializable(),
           .max_age = milliseconds(from.getMaxAgeMs()),
@@ -142,7 +144,8 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
 }
 
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const range_read& r) {
-  const std::size_t words = struct_words<schema::RangeRead> + struct_words<kv::schema::Range> + words_behind(r.request);
+  const std::size_t words = struct_words<schema::RangeRead> + struct_words<kv::schema::Range> +
+                            words_behind(r.request) + (r.request.trace ? struct_words<schema::HistoryPoint> : 0);
   append_request(out, id, limits, words, [&](schema::Request::Builder to) {
     schema::RangeRead::Builder range = to.initRange();
     range.setSerializable(r.serializable);
@@ -150,6 +153,10 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
     range.setKeepMs(count_of(r.keep));
     range.setMaxAgeMs(count_of(r.max_age));
     fill(range.initRequest(), r.request);
+    if (!r.request.trace) return;
+    schema::HistoryPoint::Builder point = range.initTrace();
+    point.setTimeline(r.request.trace->timeline.value());
+    point.setRevision(r.request.trace->at.value());
   });
 }
 

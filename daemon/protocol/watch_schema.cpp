@@ -60,7 +60,9 @@ void fill(schema::WatchReply::Builder to, kv::change_place next, std::span<const
 }
 
 watch_reply read(schema::WatchReply::Reader from) {
-  watch_reply w{.next = {number<revision>(from.getNext()), from.getNextSub()}, .events = {}};
+  watch_reply w{.next = {number<revision>(from.getNext()), from.getNextSub()},
+                .events = {},
+                .timeline = kv::timeline_id(from.getTimeline())};
   const auto list = from.getEvents();
   require(list.size() <= reply_events_max, codec_errc::count, "a reply has more events than fit it");
   w.events.reserve(list.size());

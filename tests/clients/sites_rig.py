@@ -122,14 +122,14 @@ class Single:
         yield
         self.start()
 
-    def restore(self, backup):
+    def restore(self, backup, *options):
         """While it is stopped."""
         shutil.rmtree(self.data)
         peer, file = self.settings["listen.peer"], self.folder / "restore.yaml"
         file.write_text(f"node: {{name: default, data_dir: {self.data}}}\n"
                         f"cluster: {{name: {self.name}, members: {{default: '{peer}'}}}}\n"
                         f"listen: {{peer: '{peer}', client: '{self.endpoint}', admin: {self.data}/admin.sock}}\n")
-        run([QUORUMD, "snapshot", "restore", str(backup), "--config", str(file)])
+        run([QUORUMD, "snapshot", "restore", str(backup), "--config", str(file), *options])
 
     def close(self):
         self.process.kill()

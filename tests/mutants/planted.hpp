@@ -148,7 +148,7 @@ enum class bug : std::uint8_t {
   good_too_early,     ///< the mode is good before the copy has caught up
   marks_echo,         ///< a mark is written whenever the home's revision moves
   follow_wiped_home,  ///< a link takes a new home for the old one
-  skip_proof,         ///< a link does not compare the copy with a home that has restarted
+  skip_proof,         ///< a link trusts the id of a home, whatever its timelines say
 
   // keyspaces
   own_delivery_numbers,  ///< each keyspace numbers its deliveries, so the client port's cache mixes them up

@@ -50,7 +50,8 @@ class watch_waits::wait final : public node::watch_client {
   kv::watch_id id; ///< 0: the wait has left the hub
 
   void answer(kv::change_place next, std::span<const kv::event> events) {
-    finish([&](wire::byte_buffer& b) { client::encode_reply(b, to_.id, next, events); });
+    const kv::timeline_id present = keyspace_.store().timelines().of(keyspace_.store().current());
+    finish([&](wire::byte_buffer& b) { client::encode_reply(b, to_.id, next, events, present); });
   }
   void fail(const kv::error& e) {
     finish([&](wire::byte_buffer& b) { client::encode_reply(b, to_.id, kv::result<kv::range_reply>(e)); });

@@ -14,6 +14,7 @@
 #include "daemon/kv/copies.hpp"
 #include "daemon/link/marks/mark.hpp"
 
+#include <algorithm>
 #include <filesystem>
 #include <optional>
 
@@ -169,6 +170,46 @@ coro::task<int> change_mark(command_context* s, std::string prefix, bool release
               (releases ? " are writable" : " will be replaced by those of the source, when the link reaches both"));
 }
 
+coro::task<int> accept_losses(command_context* s, std::string prefix) {
+  if (!prefix.empty()) {
+    const auto found = co_await look_at_prefix(s, prefix);
+    if (found.has_error()) co_return complain(found.error());
+    if (found->second)
+      co_return complain(
+          error(config::exit_code::unavailable,
+                shown(prefix) + " is a copy in this cluster. Run this at its source, or 'quorumd link reset' here"));
+  }
+  const auto guarded = co_await needs_users(s);
+  // A HotStuff cluster has no users, and refuses the question.
+  if (guarded.has_error() && guarded.error().code() != wire::request_errc::refused) co_return complain(guarded.error());
+  if (guarded.has_value() && *guarded) {
+    const int granted = co_await show_acceptances_to_sites(s);
+    if (granted != ok) co_return granted;
+  }
+  const std::string end = kv::prefix_end(link::acceptance_keys);
+  client::client_body read = client::range_read{.request = {.key = link::acceptance_keys, .range_end = end}};
+  const client::call_result listed = co_await s->call(std::move(read));
+  const auto* earlier = body_of<kv::range_reply>(listed);
+  if (earlier == nullptr) co_return complain(failure_of(*s, listed));
+  const std::uint64_t now_ms =
+      std::max(s->loop.timers().the_clock().calendar_ms(), link::acceptance::newest_of(*earlier).unix_ms + 1);
+  const std::string key = link::acceptance_key_of(prefix);
+  const std::string text = link::acceptance{s->client.server().cluster, now_ms}.text();
+  const client::call_result answer = co_await send(s, kv::put{.key = key, .value = text, .lease = {}}, again::yes);
+  if (answer.has_error()) co_return complain(answer.error());
+  remark("a site that is cut off follows when it returns. A site of version 0.6 or earlier needs 'quorumd link reset' "
+         "there");
+  co_return say_done(*s, "All copies of this cluster's keys" + (prefix.empty() ? "" : " under " + shown(prefix)) +
+                             " will drop the writes that it has lost so far");
+}
+
+int run_accept(const invocation& in) {
+  const std::string prefix = in.argument_count() > 1 ? in.argument(1) : "";
+  if (in.argument_count() > 1 && !can_be_copied(prefix))
+    return complain(usage(std::string("link accept: ") + kv::describe(kv::errc::mark_invalid)));
+  return run_client(in, [&](command_context& s) { return accept_losses(&s, prefix); });
+}
+
 int run_link(const invocation& in) {
   const auto whole = with_context(in, remarks::none);
   if (const auto keyspace = selected_keyspace(whole ? *whole : in); keyspace && !keyspace->empty())
@@ -176,7 +217,7 @@ int run_link(const invocation& in) {
                           "and use a context without a keyspace"));
   const std::string& action = in.argument(0);
   const bool of_site = action == "allow" || action == "deny";
-  if (!of_site && action != "status" && action != "release" && action != "reset")
+  if (!of_site && action != "status" && action != "release" && action != "reset" && action != "accept")
     return complain(no_such_action(in.command(), action));
   for (const char* option : {"reads", "writes", "dir", "force"})
     if (in.has(option) && action != (option == std::string_view("force") ? "reset" : "allow"))
@@ -186,6 +227,7 @@ int run_link(const invocation& in) {
       return complain(usage("link status: " + shown(in.argument(1)) + " is one argument too many"));
     return run_client(in, [](command_context& s) { return show_links(&s); });
   }
+  if (action == "accept") return run_accept(in);
   if (in.argument_count() < 2)
     return complain(usage("link " + action + (of_site ? ": SITE" : ": PREFIX") + " is missing"));
   if (action == "allow") return run_allow(in);
@@ -202,7 +244,7 @@ command_spec link_command() {
   return {
       .name = "link",
       .summary = "show the copies between sites and their centre, and admit sites",
-      .arguments = {{.name = "status|allow|deny|release|reset"}, {.name = "SITE|PREFIX", .optional = true}},
+      .arguments = {{.name = "status|allow|deny|release|reset|accept"}, {.name = "SITE|PREFIX", .optional = true}},
       .options = {{"reads", "PREFIX", option_kind::text,
                    "allow: keys of the centre that the site copies; may be repeated", true},
                   {"writes", "PREFIX", option_kind::text, "allow: keys whose source is the site; may be repeated",
@@ -212,9 +254,10 @@ command_spec link_command() {
       .details = "status shows each prefix with its mode and age, at a site or at the centre. An age with ~ rests on\n"
                  "the calendar clocks. allow, at the centre, gives a site exactly these rights and prints its\n"
                  "configuration. deny shuts it out. In the cluster that has a copy, release makes the keys writable,\n"
-                 "and reset lets the link replace them, after the source was wiped or restored.",
+                 "and reset lets the link replace them, after the source was wiped or restored. accept, at a\n"
+                 "source that has lost writes, does that for all its copies, or for those under PREFIX.",
       .examples = {"quorumd link allow s17 --reads config/ --writes site/s17/ --dir tls", "quorumd link status",
-                   "quorumd link deny s17", "quorumd link reset config/"},
+                   "quorumd link deny s17", "quorumd link reset config/", "quorumd link accept"},
       .run = run_link};
 }
 

@@ -63,9 +63,14 @@ coro::task<int> change_all(command_context* s, std::vector<kv::command> all) {
   co_return config::exit_code::ok;
 }
 
+site_right acceptance_right() {
+  return {kv::permission_type::read, std::string(link::acceptance_keys), kv::prefix_end(link::acceptance_keys)};
+}
+
 std::vector<site_right> rights_of(const site_terms& t) {
   using enum kv::permission_type;
   std::vector<site_right> all{{read, std::string(link::id_key), {}}};
+  all.push_back(acceptance_right());
   for (const std::string& prefix : t.reads) all.push_back({read, prefix, kv::prefix_end(prefix)});
   for (const std::string& prefix : t.writes)
     all.insert(all.end(), {{read_write, prefix, kv::prefix_end(prefix)},
@@ -183,6 +188,22 @@ coro::task<int> admit_site(command_context* s, site_terms terms) {
       all.emplace_back(kv::auth_command{kv::grant_permission{role, {r.type, r.key, r.end}}});
   all.emplace_back(kv::auth_command{kv::add_user{terms.name, {}}});
   all.emplace_back(kv::auth_command{kv::grant_role{terms.name, role}});
+  const int changed = co_await change_all(s, std::move(all));
+  co_return changed;
+}
+
+coro::task<int> show_acceptances_to_sites(command_context* s) {
+  const facts_result roles = co_await ask_account(s, kv::auth_question::kind::roles);
+  if (roles.has_error()) co_return complain(roles.error());
+  const site_right r = acceptance_right();
+  std::vector<kv::command> all;
+  for (const std::string& role : roles->names) {
+    if (!role.starts_with(site_roles)) continue;
+    const facts_result its = co_await ask_account(s, kv::auth_question::kind::role, role);
+    if (its.has_error()) co_return complain(its.error());
+    if (std::ranges::count(its->rights, r) == 0)
+      all.emplace_back(kv::auth_command{kv::grant_permission{role, {r.type, r.key, r.end}}});
+  }
   const int changed = co_await change_all(s, std::move(all));
   co_return changed;
 }

@@ -23,5 +23,7 @@ struct site_terms {
 /// Whether the prefix has keys, and whether it has a mark.
 [[nodiscard]] coro::task<boost::system::result<std::pair<bool, bool>, client::call_error>>
 look_at_prefix(command_context* s, std::string prefix);
+/// Gives the right to read link::acceptance_keys to the sites that an earlier version has admitted.
+[[nodiscard]] coro::task<int> show_acceptances_to_sites(command_context* s);
 
 } // namespace quorumd::cli

@@ -9,6 +9,8 @@
 #include <algorithm>
 #include <array>
 #include <string>
+#include <type_traits>
+#include <vector>
 
 namespace quorumd::kv {
 
@@ -32,6 +34,38 @@ void append_message(byte_buffer& out, snapshot_section kind, std::size_t words_m
   const std::size_t used = build_at<Root>(at + snapshot_section_head_bytes, words_max, 0, fill);
   write_head(at, kind, used, version);
   out.commit(snapshot_section_head_bytes + used);
+}
+
+template <class Root>
+void append_header(byte_buffer& out, const snapshot_header& header) {
+  const auto fill_header = [&](typename Root::Builder to) {
+    to.setApplied(header.applied.value());
+    to.setCurrent(header.current.value());
+    to.setCompacted(header.compacted.value());
+    to.setContentHash(header.content_hash);
+    to.setLevel(header.level);
+    to.setTimeMs(header.time_ms);
+    to.setCompactedUnasked(header.compacted_unasked);
+    to.setHasFloorDeletions(!header.lacks_floor_deletions);
+    to.setStrict(!header.is_lenient);
+    if constexpr (std::is_same_v<Root, schema::SnapshotHeaderWithTimelines>) {
+      auto list = to.initTimelines(static_cast<unsigned>(header.timelines.size()));
+      for (unsigned i = 0; i < list.size(); ++i) {
+        list[i].setId(header.timelines[i].id.value());
+        list[i].setFirst(header.timelines[i].first.value());
+      }
+    }
+  };
+  append_message<Root>(out, snapshot_section::state,
+                       root_words<Root> + list_words<schema::SnapshotTimeline>(header.timelines.size()), fill_header,
+                       header.level >= link_level ? snapshot_state_version : snapshot_section_version);
+}
+
+std::vector<timeline> read_timelines(capnp::List<schema::SnapshotTimeline>::Reader from) {
+  require(from.size() <= timelines::size_max, codec_errc::count, "the state has too many timelines");
+  std::vector<timeline> all;
+  for (const auto t : from) all.push_back({timeline_id(t.getId()), number<revision>(t.getFirst())});
+  return all;
 }
 
 void fill_record(schema::SnapshotRecord::Builder to, const record_view& r) {
@@ -226,20 +260,10 @@ decoded<snapshot_section_view> take_snapshot_section(std::span<const std::byte>&
 }
 
 void encode_snapshot_header(byte_buffer& out, const snapshot_header& header) {
-  append_message<schema::SnapshotHeader>(
-      out, snapshot_section::state, root_words<schema::SnapshotHeader>,
-      [&](schema::SnapshotHeader::Builder to) {
-        to.setApplied(header.applied.value());
-        to.setCurrent(header.current.value());
-        to.setCompacted(header.compacted.value());
-        to.setContentHash(header.content_hash);
-        to.setLevel(header.level);
-        to.setTimeMs(header.time_ms);
-        to.setCompactedUnasked(header.compacted_unasked);
-        to.setHasFloorDeletions(!header.lacks_floor_deletions);
-        to.setStrict(!header.is_lenient);
-      },
-      header.level >= link_level ? snapshot_state_version : snapshot_section_version);
+  if (header.timelines.empty())
+    append_header<schema::SnapshotHeader>(out, header);
+  else
+    append_header<schema::SnapshotHeaderWithTimelines>(out, header);
   if (!header.settings) return;
   append_message<schema::Settings>(
       out, snapshot_section::settings, root_words<schema::Settings>,
@@ -267,7 +291,8 @@ decoded<settings> decode_snapshot_settings(std::span<const std::byte> body) {
 }
 
 decoded<snapshot_header> decode_snapshot_header(std::span<const std::byte> body) {
-  return decode_segment<schema::SnapshotHeader>(body, nesting_max, [](schema::SnapshotHeader::Reader from) {
+  using root = schema::SnapshotHeaderWithTimelines;
+  return decode_segment<root>(body, nesting_max, [](root::Reader from) {
     require(from.getLevel() <= level_max, codec_errc::unknown_kind, "the state has features of a later version");
     return snapshot_header{.applied = number<log_index>(from.getApplied()),
                            .current = number<revision>(from.getCurrent()),
@@ -278,7 +303,8 @@ decoded<snapshot_header> decode_snapshot_header(std::span<const std::byte> body)
                            .content_hash = from.getContentHash(),
                            .compacted_unasked = from.getCompactedUnasked(),
                            .lacks_floor_deletions = !from.getHasFloorDeletions(),
-                           .is_lenient = !from.getStrict()};
+                           .is_lenient = !from.getStrict(),
+                           .timelines = read_timelines(from.getTimelines())};
   });
 }
 

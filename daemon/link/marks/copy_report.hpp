@@ -10,9 +10,10 @@
 /// Describes the copies in a store for people.
 namespace quorumd::link {
 
-inline constexpr const char* diverged_text = "the source has lost writes, as if its disk was put back, or somebody has "
-                                             "changed the copy. The link has stopped. To replace the copy, run "
-                                             "'quorumd link reset' in the copy's cluster";
+inline constexpr const char* diverged_text =
+    "the source has lost writes or cannot prove that it has them, or somebody has changed the copy. The link has "
+    "stopped. To replace the copy, run 'quorumd link accept' at the source, or 'quorumd link reset' in the copy's "
+    "cluster";
 
 [[nodiscard]] moment moment_of(const coro::clock& c, boot_id boot);
 /// The copies of the store, as a member sees them at that moment.

@@ -51,6 +51,12 @@ class fields {
     if (v == nullptr || !expect(v->is_int64() && v->get_int64() >= 0 && v->get_int64() < INT64_MAX / 2)) return 0;
     return static_cast<std::uint64_t>(v->get_int64());
   }
+  [[nodiscard]] std::uint64_t hex(const char* name) const {
+    const std::string digits = find(name) == nullptr ? "" : text(name);
+    std::uint64_t value = 0;
+    std::from_chars(digits.data(), digits.data() + digits.size(), value, 16);
+    return value;
+  }
   [[nodiscard]] std::uint64_t unix_ms(const char* name) const {
     const std::string shown = text(name);
     absl::Time t;
@@ -96,6 +102,10 @@ std::string plain_name(std::string_view name) {
   return out;
 }
 
+kv::history_point mark::reached() const {
+  return {timeline, std::max({revision, changed.at, pass ? pass->at : revision})};
+}
+
 std::string mark::text() const {
   json::object o{{"as_of", time_text(as_of.unix_ms)},
                  {"whole", whole},
@@ -105,6 +115,10 @@ std::string mark::text() const {
                  {"bytes", bytes},
                  {"boot", hex64(as_of.boot.value())},
                  {"boot_ms", as_of.boot_ms}};
+  if (timeline) o["timeline"] = hex64(timeline.value());
+  if (changed.at) o["changed"] = changed.at.value();
+  if (changed.timeline) o["changed_in"] = hex64(changed.timeline.value());
+  if (accepted_ms != 0) o["accepted_ms"] = accepted_ms;
   if (!whole) o["whole_at"] = whole_at.value();
   if (diverged) o["diverged"] = true;
   if (pass)
@@ -122,10 +136,7 @@ std::optional<mark> mark::parse(std::string_view text) {
   const json::value all = json::parse(text, unread);
   bool sound = !unread;
   const fields f(&all, sound);
-  const std::string digits = f.text("boot");
-  std::uint64_t boot = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), boot, 16);
-  mark m{.as_of = {.unix_ms = f.unix_ms("as_of"), .boot = boot_id(boot), .boot_ms = f.number("boot_ms")},
+  mark m{.as_of = {.unix_ms = f.unix_ms("as_of"), .boot = boot_id(f.hex("boot")), .boot_ms = f.number("boot_ms")},
          .home = plain_name(f.text("home")),
          .home_id = plain_name(f.text("home_id")),
          .revision = quorumd::revision(f.number("revision")),
@@ -133,10 +144,31 @@ std::optional<mark> mark::parse(std::string_view text) {
          .whole_at = quorumd::revision(f.number("whole_at")),
          .diverged = f.flag("diverged"),
          .bytes = f.number("bytes"),
-         .pass = {}};
+         .pass = {},
+         .timeline = kv::timeline_id(f.hex("timeline")),
+         .changed = {kv::timeline_id(f.hex("changed_in")), quorumd::revision(f.number("changed"))},
+         .accepted_ms = f.number("accepted_ms")};
   if (const json::value* p = f.find("pass")) m.pass = read_pass(fields(p, sound));
   f.expect(!m.whole || (m.revision && !m.pass));
   return sound ? std::optional(std::move(m)) : std::nullopt;
+}
+
+std::string acceptance::text() const {
+  return json::serialize(json::object{{"cluster", hex64(cluster.value())}, {"unix_ms", unix_ms}});
+}
+
+acceptance acceptance::newest_of(const kv::range_reply& keys, std::optional<std::string_view> prefix) {
+  acceptance newest;
+  for (const kv::key_value_view& one : keys.kvs) {
+    if (one.value.size() > kv::mark_bytes_max || (prefix && !acceptance_key_of(*prefix).starts_with(one.key))) continue;
+    boost::system::error_code unread;
+    const json::value all = json::parse(one.value, unread);
+    bool sound = !unread;
+    const fields f(&all, sound);
+    const acceptance its{cluster_id(f.hex("cluster")), f.number("unix_ms"), one.mod_revision};
+    if (sound && its.unix_ms > newest.unix_ms) newest = its;
+  }
+  return newest;
 }
 
 } // namespace quorumd::link

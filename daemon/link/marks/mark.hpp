@@ -2,6 +2,7 @@
 
 #include "consensus/types/ids.hpp"
 #include "daemon/kv/command.hpp"
+#include "daemon/kv/result.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -56,15 +57,36 @@ struct mark {
   quorumd::revision revision; ///< the home's revision that the last whole copy showed
   bool whole = false;
   quorumd::revision whole_at; ///< unless whole: the copy's own revision that shows `revision`; 0: none does
-  bool diverged = false;      ///< the home has lost writes that the copy has. The link waits for a reset
+  bool diverged = false;      ///< the home has lost writes that the copy has. The link has stopped
   std::uint64_t bytes = 0;    ///< that have crossed the line
   std::optional<link::pass> pass;
+  kv::timeline_id timeline{};    ///< the home's, for all revisions above; 0: unknown
+  kv::history_point changed{};   ///< the keys of the copy have not changed since
+  std::uint64_t accepted_ms = 0; ///< the home's acceptances up to this time concern earlier losses
 
+  /// The newest state of the home that the copy has anything from.
+  [[nodiscard]] kv::history_point reached() const;
   /// Cuts a long pass::next, so that a link which reads the text repeats some keys.
   [[nodiscard]] std::string text() const;
   /// Another machine wrote the text. Unknown fields are ignored.
   [[nodiscard]] static std::optional<mark> parse(std::string_view text);
   friend bool operator==(const mark&, const mark&) = default;
+};
+
+inline constexpr std::string_view acceptance_keys = "quorumd-link/accept/";
+[[nodiscard]] inline std::string acceptance_key_of(std::string_view prefix) {
+  return std::string(acceptance_keys).append(prefix);
+}
+
+/// An operator's decision, stored at a home: the copies under a prefix give up what the home has lost so far.
+struct acceptance {
+  cluster_id cluster;        ///< a restored cluster keeps the key, but needs a decision of its own
+  std::uint64_t unix_ms = 0; ///< orders decisions across restores; 0: there is none
+  revision written{};        ///< its key's revision
+
+  [[nodiscard]] std::string text() const;
+  /// The newest of those keys. With a prefix, the newest that covers it.
+  [[nodiscard]] static acceptance newest_of(const kv::range_reply& keys, std::optional<std::string_view> prefix = {});
 };
 
 /// A name from another machine as a mark may hold it.

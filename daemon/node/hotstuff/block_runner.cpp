@@ -5,6 +5,7 @@
 #include "daemon/ledger/batch_body.hpp"
 
 #include <algorithm>
+#include <array>
 #include <span>
 #include <utility>
 
@@ -25,6 +26,17 @@ proposal copy_into(chunk_arena& arena, std::span<const std::byte> payload, entry
   std::ranges::copy(payload, p.payload().begin());
   p.finish();
   return p;
+}
+
+/// No leader lasts, but each process of a member draws a random boot id. So its first batch begins a timeline. The low
+/// bits name the member, which gets at most twice its share of the table. So Byzantine members cannot flush the table.
+void note_boot(kv::store& store, const hotstuff::batch& b, std::size_t members) {
+  const auto tag = static_cast<std::uint16_t>(b.origin.value());
+  const kv::timeline_id id(kv::hash_of(std::array{b.origin.value(), b.boot.value()}) << 16 | tag);
+  if (store.timelines().contains(id)) return;
+  const auto begun = std::ranges::count(store.timelines().all(), tag,
+                                        [](const kv::timeline& t) { return static_cast<std::uint16_t>(t.id.value()); });
+  if (static_cast<std::size_t>(begun) * members < 2 * kv::timelines::size_max) store.begin_timeline(id);
 }
 
 } // namespace
@@ -86,7 +98,9 @@ void block_runner::add_compaction() {
 }
 
 void block_runner::begin_cluster() {
-  const kv::store& store = state_.store();
+  kv::store& store = state_.store();
+  if (ledger_->book.in_force()->level < ledger::quota_level) store.forget_timelines();
+  store.begin_timeline({});
   if (store.accounts().enabled()) add(kv::auth_command{kv::disable_auth()}, kv::the_member_itself);
   for (auto l = store.leases().next({}); l; l = store.leases().next(l->id))
     ledger_->held.add({ledger::holdings::kind::lease, l->id.value()}, {});
@@ -102,6 +116,7 @@ void block_runner::push(hotstuff::block_ref b) {
 }
 
 void block_runner::add_batch(const hotstuff::batch_ref& b) {
+  if (first_->rights->level >= ledger::quota_level) note_boot(state_.store(), *b, first_->rights->members.size());
   if (b->sequence == 1)
     add(copy_into(arena_, membership::encode(b->origin, recorded_for(b->origin)), entry_kind::incarnations));
   if (listener_ != nullptr)

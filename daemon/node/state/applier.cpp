@@ -1,6 +1,7 @@
 #include "daemon/node/state/applier.hpp"
 
 #include "consensus/types/invariant.hpp"
+#include "consensus/types/little_endian.hpp"
 #include "daemon/node/state/audit_events.hpp"
 
 #include <algorithm>
@@ -8,6 +9,11 @@
 #include <string>
 
 namespace quorumd::node {
+
+kv::timeline_id timeline_of(const entry& leader_start) {
+  const auto name = leader_start.payload();
+  return kv::timeline_id(name.size() < 8 ? 0 : load_le<std::uint64_t>(name.data()));
+}
 
 void applier::take(std::vector<entry>& committed) {
   if (committed.empty()) return;
@@ -96,6 +102,7 @@ bool applier::begin(const entry& e) {
   QUORUMD_INVARIANT(e.index() == applied().next(), "entries are applied in order, without gaps");
   switch (e.kind()) {
   case entry_kind::leader_start:
+    if (!witness_) state_.store->begin_timeline(timeline_of(e));
     return true;
   case entry_kind::incarnations:
     if (!state_.members.record(e.payload())) return stop_at(e, "the members' incarnations are in an unknown form");

@@ -28,6 +28,9 @@
 
 namespace quorumd::node {
 
+/// The timeline that a leader's first entry begins.
+[[nodiscard]] kv::timeline_id timeline_of(const entry& leader_start);
+
 /// The replicated state of one keyspace. Only committed entries, in index order, and snapshots change it. An entry
 /// whose work grows with the state is applied in slices, so that the group continues meanwhile. Watchers hear of each
 /// change before the next entry begins. Belongs to the group's loop.

@@ -61,6 +61,8 @@ const applier* apply_queues::find(kv::keyspace_id id) const {
 applier::state apply_queues::replace(applier::state s) {
   reached_ = s.store->applied();
   marks_.clear();
+  timeline_.reset();
+  for (auto& [id, q] : others_) q.timeline.reset();
   std::vector<applier::tenant_store> stores = std::exchange(s.tenants, {});
   applier::state old = root_.state->replace(std::move(s));
   if (stores.empty()) return old;
@@ -79,6 +81,8 @@ void apply_queues::take(std::vector<entry>& committed) {
   const auto is_for_root = [](const entry& e) { return !keyspace_of(e); };
   if (root_.state->is_witness() || (!shared_ && std::ranges::all_of(committed, is_for_root))) {
     reached_ = committed.back().index();
+    for (const entry& e : committed)
+      if (e.kind() == entry_kind::leader_start) timeline_ = timeline_of(e);
     return root_.state->take(committed);
   }
   const bool is_light = std::max(committed.size(), busy_.size()) <= light_load_max;
@@ -86,7 +90,10 @@ void apply_queues::take(std::vector<entry>& committed) {
   for (entry& e : committed) {
     const log_index index = e.index();
     QUORUMD_INVARIANT(index == reached_.next(), "entries are applied in order, without gaps");
-    if (e.kind() == entry_kind::leader_start) term_start_ = index;
+    if (e.kind() == entry_kind::leader_start) {
+      term_start_ = index;
+      timeline_ = timeline_of(e);
+    }
     route(std::move(e));
     reached_ = index;
     if (shared_ && index.value() % interval == 0) mark();
@@ -113,12 +120,26 @@ void apply_queues::route(entry e) {
     queued_bytes_ += e.payload().size();
     make_busy(q);
   }
+  if (q.id) pass_timeline(q);
   q.state->take(std::move(e));
   if (q.id) owner_->work_came(id);
 }
 
+/// A tenant begins a leader's timeline with its first command, so an election wakes no idle keyspace. Its id is the
+/// tenant's own, because each keyspace counts its own revisions.
+void apply_queues::pass_timeline(queue& q) {
+  const kv::timeline_id of_group = timeline_.value_or(root_.state->store().timelines().newest());
+  if (std::exchange(q.timeline, of_group) == of_group) return;
+  const kv::timeline_id own(of_group ? kv::hash_of(std::array{of_group.value(), q.id.value()}) : 0);
+  q.state->at(reached_, [state = q.state, own] {
+    state->store().begin_timeline(own);
+    return true;
+  });
+}
+
 void apply_queues::at(kv::keyspace_id id, log_index index, std::function<bool()> step) {
   queue& q = others_.at(id);
+  q.timeline.reset(); // the step may replace the store
   make_busy(q);
   at(q, index, std::move(step));
 }

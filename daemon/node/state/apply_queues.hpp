@@ -10,6 +10,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -101,6 +102,7 @@ class apply_queues {
     bool busy = false;
     std::uint64_t hash = 0; ///< its part of idle_hash_
     std::uint64_t stored_bytes = 0;
+    std::optional<kv::timeline_id> timeline{}; ///< the group's, when its present store last began one
   };
   struct open_mark {
     client::state_mark mark;
@@ -112,6 +114,7 @@ class apply_queues {
     return queued_bytes_ < queued_bytes_max && (limit == 0 || queued_bytes_ <= limit / 32);
   }
   void route(entry e);
+  void pass_timeline(queue& q);
   void begin_sharing();
   void make_busy(queue& q);
   void count(queue& q);
@@ -128,6 +131,7 @@ class apply_queues {
   bool shared_ = false;
   log_index reached_;
   log_index term_start_;
+  std::optional<kv::timeline_id> timeline_; ///< the last taken entry's; empty: the newest in the root's store
   absl::node_hash_map<kv::keyspace_id, queue> others_;
   std::vector<queue*> busy_;
   std::size_t queued_bytes_ = 0;

@@ -18,6 +18,19 @@ struct RangeRead {
   keepMs @2 :UInt32;
   maxAgeMs @3 :UInt32;  # 0: none
   kind @4 :UInt8;  # 0 keys, 1 changes, 2 digest. A server without a boot id in its hello ignores it
+  trace @5 :HistoryPoint;  # asks for a TracedRange. Earlier versions ignore it
+}
+
+struct HistoryPoint {
+  timeline @0 :UInt64;
+  revision @1 :UInt64;
+}
+
+struct TracedRange {  # see kv::ancestry
+  range @0 :Shared.RangeReply;
+  verdict @1 :UInt8;  # 0 unknown, 1 own, 2 forked, 3 foreign
+  fork @2 :UInt64;
+  present @3 :UInt64;
 }
 
 struct ProfileRequest {
@@ -391,6 +404,7 @@ struct WatchReply {
   next @0 :UInt64;  # where to continue
   nextSub @1 :UInt32;
   events @2 :List(WatchEvent);
+  timeline @3 :UInt64;  # it names the store's current revision; 0: unknown
 }
 
 struct WatchedRange {
@@ -462,5 +476,6 @@ struct Reply {
     links @14 :LinksReply;
     charter @15 :CharterReply;
     keyspaces @16 :KeyspacesReply;
+    tracedRange @17 :TracedRange;
   }
 }

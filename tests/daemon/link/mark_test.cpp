@@ -20,6 +20,10 @@ TEST_CASE("a mark keeps its text, which sorts by its time") {
   CHECK(m.text() == stored_mark);
   CHECK(m.pass->next == std::string("c/\0\xff", 4));
   CHECK(mark::parse(mark().text()) == mark());
+  m.timeline = kv::timeline_id(UINT64_MAX);
+  m.changed = {kv::timeline_id(7), revision(30)};
+  m.accepted_ms = 5;
+  CHECK(mark::parse(m.text()) == m);
   std::string before;
   for (const std::uint64_t ms : {0UL, 1UL, 999UL, 1000UL, 1'798'363'322'459UL, UINT64_MAX}) {
     m.as_of.unix_ms = ms;

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,12 +22,16 @@ class copy_checker {
   [[nodiscard]] const std::string& prefix() const { return prefix_; }
   /// The home has applied a new revision.
   void home_is(const kv::store& home, coro::time_point now);
-  /// The home has lost all revisions after that one. A copy must not follow a home that was wiped.
-  void home_lost(revision after, bool was_wiped);
+  /// The home has lost all revisions after that one.
+  void home_lost(revision after);
   /// The copy's cluster has lost its latest marks.
-  void copy_lost() { mark_.reset(); }
+  void copy_lost() {
+    mark_.reset();
+    held_.clear();
+  }
 
   /// The copy's cluster has applied a new revision. A whole copy equals its home at its mark, and marks only rise.
+  /// The copy drops only values that its home has deleted or replaced, or whose loss an operator has accepted.
   [[nodiscard]] std::string copy_is(const kv::store& copy);
   /// The copy at that mark has every change of the home that is older than `age`.
   [[nodiscard]] std::string check_age(revision marked, coro::duration age, coro::time_point now) const;
@@ -34,25 +39,37 @@ class copy_checker {
   [[nodiscard]] const std::optional<link::mark>& mark() const { return mark_; }
   /// Whether the latest mark says that the copy has the home's latest state, and it has.
   [[nodiscard]] bool has_converged() const;
-  /// Whether the home has lost revisions since the last reset.
-  [[nodiscard]] bool may_stop() const { return histories_.size() > 1; }
+  /// Whether the mark may be from a history that the home has left.
+  [[nodiscard]] bool may_stop() const {
+    return histories_.size() > 1 && !(mark_ && timelines_.contains(mark_->timeline));
+  }
+  /// A whole copy that equals its home must continue without an operator.
+  [[nodiscard]] bool needs_operator() const {
+    return may_stop() && mark_ && !(mark_->whole && held_ == histories_.back().rbegin()->second.held);
+  }
 
  private:
+  /// A hash for each key with its value, sorted. Clients never write a value twice.
+  using content = std::vector<std::uint64_t>;
   struct state {
-    std::uint64_t hash = 0;
+    content held;
     coro::time_point since;
   };
   /// The states by the revisions that made them.
   using history = std::map<revision, state>;
 
-  [[nodiscard]] std::optional<std::uint64_t> hash_at(const kv::store& s, revision at) const;
-  [[nodiscard]] bool is_known(revision at, std::uint64_t hash) const;
+  [[nodiscard]] std::optional<content> content_at(const kv::store& s, revision at) const;
+  [[nodiscard]] bool is_known(revision at, const content& held) const;
+  /// A copy may drop the values of `before` that `after` lacks.
+  void release(const content& before, const content& after);
 
   const std::string prefix_;
   std::vector<history> histories_{{{revision(), {}}}}; ///< the present one is the last
-  std::size_t followed_ = 1;                           ///< the first so many may be copied
+  std::set<kv::timeline_id> timelines_;                ///< those that only the present history has
+  std::set<kv::timeline_id> earlier_timelines_;
+  std::set<std::uint64_t> released_;
   std::optional<link::mark> mark_;
-  std::uint64_t copy_hash_ = 0;
+  content held_; ///< by the copy
 };
 
 } // namespace quorumd::sim

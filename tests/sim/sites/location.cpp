@@ -88,6 +88,7 @@ void location::mode_changed(const std::string& copied, client::link_mode now, co
   for (const copied_prefix& c : copies_) {
     if (c.checker.prefix() != copied || (&c.home != this && &c.target != this)) continue;
     if (c.checker.mark() && c.checker.mark()->home_id.empty()) continue; // a link sees a reset only at its next write
+    if (!c.checker.mark() && c.target.nodes.has_forgotten()) continue;
     const revision marked = c.checker.mark() ? c.checker.mark()->revision : revision();
     const std::string stale = c.checker.check_age(marked, 3 * links_.line.check_every, clock_.now());
     if (!stale.empty()) nodes.complain("the mode is good too early: " + stale);

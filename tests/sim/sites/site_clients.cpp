@@ -90,4 +90,14 @@ coro::task<void> site_clients::reset(std::string prefix) {
   }
 }
 
+coro::task<void> site_clients::accept_losses() {
+  for (bool is_done = false; !is_done;) {
+    const cluster_id known = client_ == nullptr ? cluster_id() : client_->server().cluster;
+    const auto now_ms = static_cast<std::uint64_t>(host_.clock().now().time_since_epoch() / 1ms);
+    const std::string text = link::acceptance{known, now_ms}.text();
+    const client::call_result answer = co_await send(kv::put{.key = link::acceptance_keys, .value = text, .lease = {}});
+    is_done = answer.has_value() && client_->server().cluster == known;
+  }
+}
+
 } // namespace quorumd::sim

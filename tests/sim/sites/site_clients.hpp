@@ -15,6 +15,8 @@ class site_clients {
   [[nodiscard]] coro::task<void> work(coro::time_point until);
   /// Replaces the copy's mark, as an operator does.
   [[nodiscard]] coro::task<void> reset(std::string prefix);
+  /// Lets all copies drop the writes that this cluster has lost, as an operator does.
+  [[nodiscard]] coro::task<void> accept_losses();
 
  private:
   [[nodiscard]] coro::task<void> change_own(std::uint64_t changes);

@@ -29,7 +29,6 @@ sites::sites(client_host& h, fault_script& script)
     , check_every_(1s + std::chrono::floor<std::chrono::seconds>(10 * main_.the_plan().log_worker.most +
                                                                  40 * main_.the_plan().network.delay_most))
     , pause_most_(random_.pick(std::array<coro::duration, 3>{1s, 3s, 10s}))
-    , wipes_(random_.below(3) == 0)
     , weather_({.kind = random_.pick(std::array{climate::calm, climate::bursts, climate::satellite, climate::radio}),
                 .haste = 4},
                last_added_host, random_.fork(1))
@@ -54,6 +53,9 @@ sites::sites(client_host& h, fault_script& script)
   add_site(add_cluster(1, script), "site/a/");
   if (!is_centre) add_site(main_, "site/b/");
   for (location& l : locations_) clients_.emplace_back(h, l, copies_, random_.fork(10 + clients_.size()));
+  for (location& l : locations_)
+    if (&l.nodes != &main_ && random_.below(4) != 0)
+      losses_.emplace_back(l, copies_, random_.fork(20 + losses_.size()));
 }
 
 cluster& sites::add_cluster(std::uint64_t nodes, fault_script& script) {
@@ -94,8 +96,8 @@ void sites::after_step() {
     c.nodes.after_step();
     if (!c.nodes.wrong().empty()) main_.complain(c.nodes.wrong());
   }
-  if (awaits_disk_ != nullptr && awaits_disk_->nodes.down(awaits_disk_->nodes.ids().front()))
-    replace_disk(*std::exchange(awaits_disk_, nullptr));
+  for (lost_history& l : losses_)
+    if (l.after_step() && !is_healed_) after_loss(l.at);
   if (clock_.now() < look_again_) return;
   look_again_ = clock_.now() + 100ms;
   for (location& l : locations_) l.check_ages();
@@ -108,7 +110,11 @@ void sites::strike() {
   const std::uint64_t drawn = random_.below(10);
   if (drawn < 3) return cut_off(site, random_.between(coro::duration(200ms), coro::duration(8s)));
   if (drawn < 5) return cut_off(site, 0s);
-  if (drawn < 9) return lose_disk(locations_[1]);
+  if (drawn < 9) {
+    for (lost_history& l : losses_)
+      if (random_.below(3) != 0) l.strike();
+    return;
+  }
   locations_[random_.below(locations_.size())].move_calendar(std::chrono::milliseconds(random_.below(180'000)) - 60s);
 }
 
@@ -129,31 +135,16 @@ void sites::cut_off(const location& site, coro::duration length) {
     }
 }
 
-/// The site of one member is wiped, or its disk is saved and put back later.
-void sites::lose_disk(location& site) {
-  const node_id only = site.nodes.ids().front();
-  if (site.nodes.has_forgotten() || !site.nodes.leader()) return;
-  awaits_disk_ = &site;
-  site.nodes.crash(only, random_.coin(), 500ms, wipes_ || saved_ ? "its disk is replaced" : "its disk is saved");
+site_clients& sites::clients_of(const location& l) {
+  return clients_[static_cast<std::size_t>(std::ranges::find(locations_, l.prefix, &location::prefix) -
+                                           locations_.begin())];
 }
 
-void sites::replace_disk(location& site) {
-  sim_disk& disk = site.nodes.disk(site.nodes.ids().front());
-  if (!wipes_ && !saved_) {
-    saved_ = disk.memory().copy();
-    saved_at_ = site.latest;
-    return;
-  }
-  ++main_.counts()[counter::lost_sites];
-  if (!is_healed_ && random_.below(4) != 0) cut_off(site, 10s); // so it works on unseen
-  disk.wipe();
-  if (saved_) disk.memory().put_back(*saved_);
-  site.nodes.forget_history();
-  site.latest = saved_at_;
-  for (copied_prefix& c : copies_) {
-    if (&c.home == &site) c.checker.home_lost(saved_at_, wipes_);
-    if (&c.target == &site) c.checker.copy_lost();
-  }
+/// The cluster often works on unseen. Its operator may accept the loss meanwhile, which must not cover the next one.
+void sites::after_loss(const location& l) {
+  for (std::size_t n = 1; n != locations_.size(); ++n)
+    if ((&l == &locations_[n] || &l == &locations_.front()) && random_.coin()) cut_off(locations_[n], 10s);
+  if (random_.below(3) == 0) host_.spawn([&] { return clients_of(l).accept_losses(); });
 }
 
 void sites::heal() {
@@ -170,7 +161,10 @@ void sites::finish() {
   for (const copied_prefix& c : copies_) {
     if (!c.checker.may_stop()) continue;
     host_.wait(8 * check_every_); // the link gets its chance to follow the wrong source
-    host_.spawn([&] { return clients_.front().reset(c.checker.prefix()); });
+    if (!c.checker.needs_operator()) continue;
+    const bool at_home = random_.coin();
+    host_.spawn(
+        [&] { return at_home ? clients_of(c.home).accept_losses() : clients_of(c.target).reset(c.checker.prefix()); });
   }
   host_.finish("the reset of a copy");
   expect_convergence();

@@ -1,11 +1,11 @@
 #pragma once
 
 #include "tests/sim/nemesis.hpp"
+#include "tests/sim/sites/lost_history.hpp"
 #include "tests/sim/sites/site_clients.hpp"
 #include "tests/sim/workload.hpp"
 
 #include <deque>
-#include <memory>
 
 namespace quorumd::sim {
 
@@ -36,8 +36,8 @@ class sites final : public workload {
   void start_clients(coro::time_point until);
   void strike();
   void cut_off(const location& site, coro::duration length);
-  void lose_disk(location& site);
-  void replace_disk(location& site);
+  void after_loss(const location& l);
+  [[nodiscard]] site_clients& clients_of(const location& l);
   void heal();
   void expect_convergence();
   void expect_rest();
@@ -48,7 +48,6 @@ class sites final : public workload {
   prng random_ = clock_.random().fork(1600);
   const std::chrono::milliseconds check_every_;
   const coro::duration pause_most_; ///< between two faults of the wide area
-  const bool wipes_;                ///< or else a site's disk is put back
   weather weather_;
   fabric::wide_area wide_;
   std::deque<added_cluster> added_;
@@ -57,9 +56,7 @@ class sites final : public workload {
   std::deque<site_clients> clients_;
   coro::time_point look_again_;
   bool is_healed_ = false;
-  location* awaits_disk_ = nullptr;
-  std::unique_ptr<testing::memory_files> saved_;
-  revision saved_at_;
+  std::deque<lost_history> losses_; ///< only for the added clusters
 };
 
 } // namespace quorumd::sim

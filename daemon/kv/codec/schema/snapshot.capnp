@@ -16,6 +16,26 @@ struct SnapshotHeader {
   strict @8 :Bool;              # see Configure
 }
 
+# SnapshotHeader with a further field. A state without timelines keeps the shorter struct, because HotStuff members of
+# charter level 8 compare its bytes.
+struct SnapshotHeaderWithTimelines {
+  applied @0 :UInt64;
+  current @1 :UInt64;
+  compacted @2 :UInt64;
+  contentHash @3 :UInt64;
+  level @4 :UInt16;
+  timeMs @5 :UInt64;
+  compactedUnasked @6 :UInt64;
+  hasFloorDeletions @7 :Bool;
+  strict @8 :Bool;
+  timelines @9 :List(SnapshotTimeline);  # oldest first
+}
+
+struct SnapshotTimeline {
+  id @0 :UInt64;  # 0: unknown
+  first @1 :UInt64;
+}
+
 struct SnapshotAnswer {
   sequence @0 :UInt64;
   after @1 :UInt64;

@@ -1,0 +1,46 @@
+#pragma once
+
+#include "tests/sim/sites/location.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <vector>
+
+namespace quorumd::sim {
+
+/// Saves the disks and a backup of a centre or a site once. Later it takes the cluster back there, several times: it
+/// puts the disks back, or restores the backup. A cluster of one is also recovered, or wiped.
+class lost_history {
+ public:
+  lost_history(location& l, std::deque<copied_prefix>& copies, prng p)
+      : at(l)
+      , copies_(copies)
+      , random_(p) {}
+
+  /// Chooses the next act, if the cluster is ready for one.
+  void strike();
+  /// Call it after every step of the scheduler. True: the cluster has just gone back.
+  [[nodiscard]] bool after_step();
+
+  location& at;
+
+ private:
+  enum class act : std::uint8_t { none, save, put_back, restore, recover, wipe };
+
+  void back_up();
+  void restore();
+  void go_back(act how);
+
+  std::deque<copied_prefix>& copies_;
+  prng random_;
+  sim_entropy entropy_{random_.fork(1)};
+  act awaited_ = act::none;
+  std::vector<std::unique_ptr<testing::memory_files>> disks_;
+  revision disks_at_;
+  std::vector<std::byte> backup_;
+  revision backup_at_;
+};
+
+} // namespace quorumd::sim
