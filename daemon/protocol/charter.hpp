@@ -2,12 +2,34 @@
 
 #include "consensus/types/ids.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
 
 /// The part of the client protocol for HotStuff clusters.
 namespace quorumd::client {
+
+/// The measured condition of a connected member.
+enum class voter_state : std::uint8_t {
+  sound,
+  timed_out, ///< it has left the view alone. It votes again in the next one, which begins if a quorum needs it
+  full_disk,
+  slow_disk,
+  no_state, ///< it waits for a snapshot
+  lagging,
+  silent,      ///< it does not answer over its stream
+  partitioned, ///< it has no stream to another voter
+  not_voting,  ///< also stands for the states of later versions
+};
+
+/// Whether a quorum cannot count on such a member.
+[[nodiscard]] constexpr bool is_fault(voter_state s) {
+  return s > voter_state::timed_out;
+}
+[[nodiscard]] constexpr voter_state voter_state_of(std::uint8_t number) {
+  return std::min(voter_state{number}, voter_state::not_voting);
+}
 
 /// A member of the charter, as the answering member sees it.
 struct seat_row {
@@ -20,11 +42,14 @@ struct seat_row {
   std::string approves{};        ///< the hash of the next charter that it approves, in hexadecimal; empty: none
   std::uint64_t used_bytes = 0;  ///< its keys and leases, from level 9 on
   std::uint64_t quota_bytes = 0; ///< 0: it has none
+  voter_state state = voter_state::sound;
+  node_id cut_from{}; ///< with `partitioned`
 
+  [[nodiscard]] bool is_faulty() const { return !connected || accused || is_fault(state); }
   friend bool operator==(const seat_row&, const seat_row&) = default;
 };
 
-/// A member's own view of its cluster. No other member's word is in it.
+/// A member's own view of its cluster. Another member's word counts only against that member.
 struct hotstuff_report {
   std::uint64_t epoch = 0; ///< 0: the member waits for its first snapshot
   std::uint64_t view = 0;
@@ -38,6 +63,7 @@ struct hotstuff_report {
   std::uint16_t level = 0; ///< the charter's
   bool counts_usage = false;
   std::uint64_t unowned_bytes = 0; ///< the keys that count for no member
+  std::uint64_t stalled_ms = 0;    ///< how long its writes have not committed; 0: they do
 
   [[nodiscard]] std::uint64_t total() const {
     std::uint64_t sum = 0;
@@ -46,17 +72,17 @@ struct hotstuff_report {
   }
   /// The faulty weight that the cluster survives: less than a third.
   [[nodiscard]] std::uint64_t tolerated() const { return total() == 0 ? 0 : (total() - 1) / 3; }
-  /// The weight of the members that are unreachable or accused.
+  /// The weight of the members on which a quorum cannot count.
   [[nodiscard]] std::uint64_t faulty() const {
     std::uint64_t sum = 0;
-    for (const seat_row& s : seats) sum += !s.connected || s.accused ? s.weight : 0;
+    for (const seat_row& s : seats) sum += s.is_faulty() ? s.weight : 0;
     return sum;
   }
   friend bool operator==(const hotstuff_report&, const hotstuff_report&) = default;
 };
 
 /// Asks for the charter in force. With `approves`, the member first approves that encoded charter, which only the admin
-/// socket allows.
+/// socket allows. ledger::withdrawal() in its place withdraws the approval.
 struct charter_request {
   std::string approves;
 };

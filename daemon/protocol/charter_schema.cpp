@@ -21,6 +21,7 @@ void fill(schema::Hotstuff::Builder to, const hotstuff_report& r) {
   to.setCountsUsage(r.counts_usage);
   to.setUnownedBytes(r.unowned_bytes);
   to.setTimeoutMs(r.timeout_ms);
+  to.setStalledMs(r.stalled_ms);
   to.setNextRowMs(r.next_row_ms);
   copy_text(r.charter, [&](unsigned n) { return to.initCharter(n); });
   copy_text(r.waits, [&](unsigned n) { return to.initWaits(n); });
@@ -32,6 +33,8 @@ void fill(schema::Hotstuff::Builder to, const hotstuff_report& r) {
     seats[i].setQuotaBytes(s.quota_bytes);
     seats[i].setWeight(s.weight);
     seats[i].setConnected(s.connected);
+    seats[i].setState(static_cast<std::uint8_t>(s.state));
+    seats[i].setCutFrom(s.cut_from.value());
     seats[i].setAccused(s.accused);
     seats[i].setRefused(s.refused);
     copy_text(s.name, [&](unsigned n) { return seats[i].initName(n); });
@@ -51,13 +54,14 @@ hotstuff_report read(schema::Hotstuff::Reader from) {
                     .waits = std::string(text(from.getWaits())),
                     .level = from.getLevel(),
                     .counts_usage = from.getCountsUsage(),
-                    .unowned_bytes = from.getUnownedBytes()};
+                    .unowned_bytes = from.getUnownedBytes(),
+                    .stalled_ms = from.getStalledMs()};
   const auto seats = from.getSeats();
   require(seats.size() <= member_rows_max, codec_errc::count, "a status has more seats than a charter");
   for (const schema::Seat::Reader s : seats)
     r.seats.push_back({node_id(s.getId()), std::string(text(s.getName())), s.getWeight(), s.getConnected(),
                        s.getAccused(), s.getRefused(), std::string(text(s.getApproves())), s.getUsedBytes(),
-                       s.getQuotaBytes()});
+                       s.getQuotaBytes(), voter_state_of(s.getState()), node_id(s.getCutFrom())});
   return r;
 }
 

@@ -96,6 +96,9 @@ struct status_row {
   bool sole_copy = false;           ///< it leads a group, and has committed entries that no other voter with data holds
   std::string default_closure{};    ///< why it closes `default` to unlisted clients; empty if it does not
   std::uint32_t log_backlog_s = 0;  ///< about how long its writes wait for the disk
+  std::uint64_t calendar_ms = 0;    ///< its wall clock; 0: it does not say
+  std::int64_t clock_skew_ms = 0;   ///< how far that is ahead of the members' median, as the answering node measures it
+  voter_state votes = voter_state::sound; ///< a HotStuff member's measurement of its own votes
 
   /// Whether the row has the figures of the store. In a keyspace, only the row of the answering node has them.
   [[nodiscard]] bool has_store() const { return error.empty() && (!of_keyspace || revision); }

@@ -184,6 +184,9 @@ void fill(schema::StatusRow::Builder to, const status_row& r) {
   copy_text(r.default_closure, [&](unsigned n) { return to.initDefaultClosure(n); });
   to.setSoleCopy(r.sole_copy);
   to.setLogBacklogS(r.log_backlog_s);
+  to.setCalendarMs(r.calendar_ms);
+  to.setClockSkewMs(r.clock_skew_ms);
+  to.setVotes(static_cast<std::uint8_t>(r.votes));
   to.setAccepting(r.accepting);
   to.setStoreBytes(r.store_bytes);
   to.setHistoryBytes(r.history_bytes);
@@ -255,7 +258,10 @@ status_row read(schema::StatusRow::Reader from) {
           .unreached = std::move(unreached),
           .sole_copy = from.getSoleCopy(),
           .default_closure = std::string(text(from.getDefaultClosure())),
-          .log_backlog_s = from.getLogBacklogS()};
+          .log_backlog_s = from.getLogBacklogS(),
+          .calendar_ms = from.getCalendarMs(),
+          .clock_skew_ms = std::max(from.getClockSkewMs(), -INT64_MAX),
+          .votes = voter_state_of(from.getVotes())};
 }
 
 } // namespace quorumd::client::detail

@@ -196,6 +196,8 @@ void name_hotstuff(namer& n, const client::hotstuff_report& h, const node::group
   n.now("hotstuff.batch_messages", s.batch_messages);
   n.now("hotstuff.tolerated_weight", h.tolerated());
   n.now("hotstuff.faulty_weight", h.faulty());
+  n.now("hotstuff.stalled_ns", h.stalled_ms * 1'000'000);
+  for (const client::seat_row& seat : h.seats) n.now("hotstuff.faulty", seat.is_faulty() ? 1 : 0, seat.name);
   for (const client::seat_row& seat : h.seats) n.now("hotstuff.weight", seat.weight, seat.name);
   for (const client::seat_row& seat : h.seats) n.now("hotstuff.accused", seat.accused ? 1 : 0, seat.name);
   for (const client::seat_row& seat : h.seats) n.now("hotstuff.refused", seat.refused, seat.name);
@@ -226,6 +228,7 @@ void name_readings(namer& n, const raw_report& r, const wire::local_identity& se
   n.now("store.full", r.full ? 1 : 0);
   n.now("store.corrupt", r.corrupt ? 1 : 0);
   n.now("cluster.split", r.row.split.empty() ? 0 : 1);
+  n.now("clock.skew_ns", static_cast<std::uint64_t>(std::abs(r.row.clock_skew_ms)) * 1'000'000);
   n.now("store.nearly_full", r.nearly_full ? 1 : 0);
   n.now("store.leases", r.leases);
   n.now("store.puts", r.operations.puts);

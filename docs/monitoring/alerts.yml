@@ -53,6 +53,33 @@ groups:
             It serves no writes and no linearizable reads. If all members say so there is no majority, or they do not
             reach each other.
 
+      - alert: QuorumdClockSkew
+        expr: quorumd_clock_skew_seconds{job="quorumd"} >= 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "the clock of {{ $labels.instance }} differs from the members' median"
+          description: "'quorumd status' names each clock's skew. Check the time synchronization (NTP)."
+
+      - alert: QuorumdFaultyMember
+        expr: quorumd_hotstuff_faulty{job="quorumd"} == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot count on the votes of {{ $labels.of }}"
+          description: "'quorumd status' says why. Stop no other member until it is repaired."
+
+      - alert: QuorumdWritesStalled
+        expr: quorumd_hotstuff_stalled_seconds{job="quorumd"} > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "the writes of {{ $labels.instance }} do not commit"
+          description: "'quorumd status' names the faulty members."
+
       - alert: QuorumdLeaderChanges
         expr: >-
           max by (job, cluster) (increase(quorumd_raft_leader_changes_total{job="quorumd"}[15m])

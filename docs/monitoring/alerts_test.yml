@@ -231,6 +231,48 @@ tests:
                 Once it has expired, neither clients nor other members connect to this node. Replace the files tls.cert
                 and tls.key on it: the node reads them within seconds, without a restart.
 
+  - name: a clock is wrong
+    interval: 1m
+    input_series:
+      - {series: 'quorumd_clock_skew_seconds{job="quorumd", instance="n1"}', values: "0x9 1x9"}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: QuorumdClockSkew, exp_alerts: []}
+      - eval_time: 16m
+        alertname: QuorumdClockSkew
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorumd, instance: n1}
+            exp_annotations:
+              summary: "the clock of n1 differs from the members' median"
+              description: "'quorumd status' names each clock's skew. Check the time synchronization (NTP)."
+
+  - name: a HotStuff member does not vote
+    interval: 1m
+    input_series:
+      - {series: 'quorumd_hotstuff_faulty{job="quorumd", instance="n1", of="n2"}', values: "0x9 1x9"}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: QuorumdFaultyMember, exp_alerts: []}
+      - eval_time: 16m
+        alertname: QuorumdFaultyMember
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorumd, instance: n1, of: n2}
+            exp_annotations:
+              summary: "n1 cannot count on the votes of n2"
+              description: "'quorumd status' says why. Stop no other member until it is repaired."
+
+  - name: a HotStuff cluster commits nothing
+    interval: 1m
+    input_series:
+      - {series: 'quorumd_hotstuff_stalled_seconds{job="quorumd", instance="n1"}', values: "0x9 1x9"}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: QuorumdWritesStalled, exp_alerts: []}
+      - eval_time: 16m
+        alertname: QuorumdWritesStalled
+        exp_alerts:
+          - exp_labels: {severity: critical, job: quorumd, instance: n1}
+            exp_annotations:
+              summary: "the writes of n1 do not commit"
+              description: "'quorumd status' names the faulty members."
+
   - name: the cluster is split
     interval: 1m
     input_series:

@@ -1,7 +1,7 @@
 # Tests of real etcd clients with real clusters. Each is a Python program. If its client is missing on this machine, it
 # is skipped (exit code 77). './dev setup clients' installs all clients.
 foreach(client advisories as_etcd certificates console differential etcd3gw etcd_answers etcd_snapshot etcdctl
-               host
+               health host
                hotstuff_ledger
                backups
                go_clientv3 groups grpcpp guards hotstuff http invitation jwt keyspace_selection keyspaces mirror
@@ -23,7 +23,7 @@ set_tests_properties(clients/as_etcd clients/backups clients/console clients/hot
   PROPERTIES TIMEOUT 900)
 set_tests_properties(clients/leadership PROPERTIES TIMEOUT 900)
 if(NOT QUORUMD_SANITIZE)
-  set_property(TEST clients/hotstuff_ledger APPEND PROPERTY ENVIRONMENT "CLOCK_SHIM=$<TARGET_FILE:quorumd_clock_shim>")
+  set_property(TEST clients/health clients/hotstuff_ledger APPEND PROPERTY ENVIRONMENT "CLOCK_SHIM=$<TARGET_FILE:quorumd_clock_shim>")
 endif()
 # Its members have several loops, so it also runs under ThreadSanitizer.
 if(QUORUMD_SANITIZE STREQUAL "tsan")

@@ -218,10 +218,13 @@ class Consortium:
         shutil.copytree(stopped.data, twin.data, ignore=shutil.ignore_patterns("admin.sock"))
         return twin
 
-    def route(self, peer, port):
+    def dialer_at(self, port: int) -> Member:
         table = (line.split() for line in pathlib.Path("/proc/net/tcp").read_text("ascii").splitlines())
         sockets = {f"socket:[{row[9]}]" for row in table if row[1].endswith(f":{port:04X}")}
-        dialer = [d for d in self.daemons if d.runs() and d.has_socket(sockets)][0]
+        return [d for d in self.daemons if d.runs() and d.has_socket(sockets)][0]
+
+    def route(self, peer, port):
+        dialer = self.dialer_at(port)
         target = min((d for d in self.daemons if d.peer == peer), key=lambda d: d.side != dialer.side)
         return target.settings["listen.peer"], lambda: dialer.side == target.side
 

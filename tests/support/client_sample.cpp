@@ -36,8 +36,9 @@ members_reply sampler::membership() {
 hotstuff_report sampler::own_view() {
   hotstuff_report r{random_(), random_(), random_(), random_(), text(64), random_(), random_(), {}, text(60)};
   for (std::size_t n = below(17); n > 0; --n)
-    r.seats.push_back(
-        {node_id(random_()), text(20), static_cast<std::uint32_t>(random_()), coin(), coin(), random_(), text(64)});
+    r.seats.push_back({node_id(random_()), text(20), static_cast<std::uint32_t>(random_()), coin(), coin(), random_(),
+                       text(64), n, n * 2, client::voter_state_of(static_cast<std::uint8_t>(n)), node_id(n)});
+  r.stalled_ms = r.height / 2;
   return r;
 }
 

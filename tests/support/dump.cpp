@@ -64,11 +64,11 @@ class out {
   }
   out& operator<<(const seat_row& s) {
     return *this << s.id << s.name << s.weight << s.connected << s.accused << s.refused << s.approves << s.used_bytes
-                 << s.quota_bytes;
+                 << s.quota_bytes << s.state << s.cut_from;
   }
   out& operator<<(const hotstuff_report& r) {
     return *this << r.epoch << r.view << r.height << r.serial << r.charter << r.timeout_ms << r.next_row_ms << r.seats
-                 << r.waits << r.level << r.counts_usage << r.unowned_bytes;
+                 << r.waits << r.level << r.counts_usage << r.unowned_bytes << r.stalled_ms;
   }
   out& operator<<(const member& m) { return *this << m.id << m.name << m.address; }
 

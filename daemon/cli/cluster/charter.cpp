@@ -1,6 +1,7 @@
 #include "config/exit_codes.hpp"
 #include "consensus/storage/posix_files.hpp"
 #include "consensus/types/hex.hpp"
+#include "daemon/cli/cluster/charter_review.hpp"
 #include "daemon/cli/framework/args.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
@@ -9,6 +10,7 @@
 #include "daemon/cli/framework/node_settings.hpp"
 #include "daemon/cli/framework/streams.hpp"
 #include "daemon/cli/framework/terminal.hpp"
+#include "daemon/ledger/succession.hpp"
 #include "daemon/node/hotstuff/member_key.hpp"
 #include "daemon/node/state/recovery/offline.hpp"
 #include "daemon/server/charter_file.hpp"
@@ -119,26 +121,75 @@ std::string evidence_json(const ledger::charter& c, const std::vector<client::si
   return w.end_array().line();
 }
 
-coro::task<int> ask_charter(command_context* s, std::string action, std::string approves) {
-  client::client_body body = client::charter_request{approves};
-  const client::call_result answer = co_await s->call(std::move(body));
-  if (answer.has_error()) co_return complain(answer.error());
+coro::task<client::call_result> ask_charter(command_context* s, const hotstuff::bytes& approves) {
+  return s->call(client::charter_request{{reinterpret_cast<const char*>(approves.data()), approves.size()}});
+}
+
+std::optional<ledger::charter> charter_in(const client::call_result& answer) {
   const auto* const reply = body_of<client::charter_reply>(answer);
-  auto c = reply != nullptr ? ledger::decode_charter(std::as_bytes(std::span(reply->charter))) : std::nullopt;
-  if (!c) co_return complain(unexpected_answer(*s));
-  if (action == "evidence") co_return print(evidence_json(*c, reply->evidence));
+  return reply != nullptr ? ledger::decode_charter(std::as_bytes(std::span(reply->charter))) : std::nullopt;
+}
+
+coro::task<int> print_approvals(command_context* s, std::string out) {
+  const auto rows = co_await ask_members(s);
+  const client::hotstuff_report* const h = rows ? hotstuff_in(*rows) : nullptr;
+  for (const std::string& line : h != nullptr ? hotstuff_lines(*h) : std::vector<std::string>()) out += line + "\n";
+  co_return print(out);
+}
+
+coro::task<int> withdraw_approval(command_context* s, std::uint64_t serial) {
+  const client::call_result answer = co_await ask_charter(s, ledger::withdrawal(serial, node_id()));
+  const auto now = charter_in(answer);
+  if (!now) co_return complain(failure_of(*s, answer));
+  if (now->serial >= serial)
+    co_return complain(
+        error(config::exit_code::unavailable, "charter " + std::to_string(now->serial) + " is in force already"));
+  co_return co_await print_approvals(s, "this member approves no successor of charter " + std::to_string(now->serial) +
+                                            "\n");
+}
+
+coro::task<int> use_charter(command_context* s, std::string action) {
+  const client::call_result answer = co_await ask_charter(s, hotstuff::bytes());
+  auto c = charter_in(answer);
+  if (!c) co_return complain(failure_of(*s, answer));
+  if (action == "withdraw") co_return co_await withdraw_approval(s, c->serial + 1);
+  if (action == "evidence") co_return print(evidence_json(*c, body_of<client::charter_reply>(answer)->evidence));
   if (action == "next" && c->serial == 1) c->first = hash_of_charter(*c);
   if (action == "next") ++c->serial;
   if (action == "next" && c->level < ledger::newest_level)
     remark("the charter keeps its level. Once every member runs this version, you can set 'level: " +
            std::to_string(ledger::newest_level) + "'. A member with an earlier version stops at such a charter");
-  if (action != "approve") co_return print(daemon::charter_text(*c));
-  if (reply->charter == approves) co_return print("charter " + std::to_string(c->serial) + " is in force\n");
-  const auto rows = co_await ask_members(s);
-  const client::hotstuff_report* const h = rows ? hotstuff_in(*rows) : nullptr;
-  std::string out = "approved\n";
-  for (const std::string& line : h != nullptr ? hotstuff_lines(*h) : std::vector<std::string>()) out += line + "\n";
-  co_return print(out);
+  co_return print(daemon::charter_text(*c));
+}
+
+/// Prints the changes and the findings. Returns why the charter should not be approved; empty if it may be.
+coro::task<std::string> review_charter(command_context* s, ledger::charter now, ledger::charter next, bool forced) {
+  for (const std::string& line : charter_changes(now, next))
+    remark("charter " + std::to_string(next.serial) + " " + line);
+  std::string why = ledger::objection_to_successor(
+      now, next, now.serial == 1 ? hash_of_charter(now) : now.first, s->loop.timers().the_clock().calendar_ms(),
+      [s](const ledger::charter_member& m) { return m.name == s->client.node_name(); });
+  if (!why.empty()) co_return why;
+  const address_findings found = co_await check_addresses(s, now, next);
+  for (const std::string& note : found.notes) remark(note);
+  if (found.objection.empty() || forced) co_return std::string();
+  co_return found.objection + ". Correct the charter, or approve it with --force";
+}
+
+coro::task<int> approve_charter(command_context* s, ledger::charter next, bool forced, bool is_dry) {
+  const client::call_result before = co_await ask_charter(s, hotstuff::bytes());
+  const auto now = charter_in(before);
+  if (!now) co_return complain(failure_of(*s, before));
+  if (*now != next) {
+    const std::string why = co_await review_charter(s, *now, next, forced);
+    if (!why.empty()) co_return complain(error(config::exit_code::unavailable, "not approved: " + why));
+  }
+  if (is_dry) co_return check_charter(next);
+  const client::call_result answer = co_await ask_charter(s, ledger::encode(next));
+  const auto after = charter_in(answer);
+  if (!after) co_return complain(failure_of(*s, answer));
+  if (*after == next) co_return print("charter " + std::to_string(next.serial) + " is in force\n");
+  co_return co_await print_approvals(s, "approved\n");
 }
 
 int run_charter(const invocation& in) {
@@ -147,7 +198,7 @@ int run_charter(const invocation& in) {
     return std::ranges::count(words, action) != 0;
   };
   const bool needs_word = is_one_of({"new", "check", "approve"});
-  if (!needs_word && !is_one_of({"key", "show", "next", "evidence"}))
+  if (!needs_word && !is_one_of({"key", "show", "next", "withdraw", "evidence"}))
     return complain(no_such_action(in.command(), action));
   if (needs_word != (in.argument_count() == 2))
     return complain(usage("'charter " + action +
@@ -155,19 +206,16 @@ int run_charter(const invocation& in) {
                            : action == "new" ? "' needs the cluster's name"
                                              : "' needs a file")));
   for (const option_spec& o : in.command().options)
-    if (const char* of = o.help.starts_with("key:") ? "key" : "new"; in.has(o.name) && action != of)
+    if (const std::string of(o.help.substr(0, o.help.find(':'))); in.has(o.name) && action != of)
       return complain(usage("--" + std::string(o.name) + " belongs to 'charter " + of + "'"));
   if (action == "key") return draw_key(in);
   if (action == "new") return make_charter(in);
-  std::string approves;
-  if (needs_word) {
-    const auto c = daemon::load_charter(in.argument(1));
-    if (!c) return complain(c.error());
-    if (action == "check") return check_charter(*c);
-    const hotstuff::bytes encoded = ledger::encode(*c);
-    approves.assign(reinterpret_cast<const char*>(encoded.data()), encoded.size());
-  }
-  return run_client(in, [&](command_context& s) { return ask_charter(&s, action, approves); });
+  if (!needs_word) return run_client(in, [&](command_context& s) { return use_charter(&s, action); });
+  const auto c = daemon::load_charter(in.argument(1));
+  if (!c) return complain(c.error());
+  if (action == "check") return check_charter(*c);
+  return run_client(in,
+                    [&](command_context& s) { return approve_charter(&s, *c, in.has("force"), in.has("dry-run")); });
 }
 
 } // namespace
@@ -176,21 +224,25 @@ command_spec charter_command() {
   return {
       .name = "charter",
       .summary = "make, show and approve the charter of a HotStuff cluster",
-      .arguments = {{.name = "key|new|check|show|next|approve|evidence"}, {.name = "NAME|FILE", .optional = true}},
+      .arguments = {{.name = "key|new|check|show|next|approve|withdraw|evidence"},
+                    {.name = "NAME|FILE", .optional = true}},
       .options = {{"data-dir", "DIR", option_kind::text, "key: the member's data directory"},
                   {"name", "NAME", option_kind::text, "key: the member's name"},
                   {"peer", "HOST:PORT", option_kind::text, "key: where the other members reach it"},
                   {"writes", "PREFIX", option_kind::text, "key: keys that it may write; may be repeated", true},
                   {"member", "FILE", option_kind::text, "new: the output of 'charter key'; once for each member", true},
-                  {"backup", "FILE", option_kind::text, "new: the cluster begins with this snapshot"}},
+                  {"backup", "FILE", option_kind::text, "new: the cluster begins with this snapshot"},
+                  {"dry-run", "", option_kind::flag, "approve: only print the changes, and check the addresses"},
+                  {"force", "", option_kind::flag, "approve: even if the check of the addresses fails"}},
       .details = "key draws a member's key in its data directory, and prints the member's lines for the charter.\n"
                  "The private key never leaves the directory. new prints the first charter, with equal weights.\n"
                  "check prints a charter's hash, which the organisations compare.\n"
                  "\n"
                  "show prints the charter in force, and next prints its successor, for you to edit. approve, on the\n"
-                 "admin socket, gives this member's approval. A later one replaces it. The charter takes effect\n"
-                 "when more than two thirds of the weight approve it. evidence prints, as JSON, the signed votes of\n"
-                 "members that have voted twice in one round.",
+                 "admin socket, prints the changes, dials the members whose keys or addresses are new, and gives\n"
+                 "this member's approval. A later one replaces it, and withdraw takes it back. The charter takes\n"
+                 "effect when more than two thirds of the weight approve it. evidence prints, as JSON, the signed\n"
+                 "votes of members that have voted twice in one round.",
       .examples =
           {"quorumd charter key --data-dir /var/lib/quorumd --name acme --peer q.acme.example:2380 --writes acme/",
            "quorumd charter new registry --member a.yaml --member b.yaml --member c.yaml --member d.yaml",

@@ -97,6 +97,7 @@ void append_rows(json_writer& w, std::span<const client::status_row> rows) {
     w.number("speaks", std::uint64_t{r.speaks});
     if (r.certificate_days >= 0) w.number("certificate_days_left", static_cast<std::uint64_t>(r.certificate_days));
     if (r.log_backlog_s != 0) w.number("log_backlog_seconds", std::uint64_t{r.log_backlog_s});
+    if (r.calendar_ms != 0 || r.clock_skew_ms != 0) w.number("clock_skew_ms", static_cast<double>(r.clock_skew_ms), 0);
     if (r.timing) append_patience(w, *r.timing);
     if (r.hotstuff) append_hotstuff(w, *r.hotstuff);
     append_groups(w, r);
@@ -135,15 +136,15 @@ coro::task<std::string> exposure(command_context* s) {
   co_return m != nullptr ? exposed(*m) : std::string();
 }
 
-coro::task<int> status(command_context* s, bool verified) {
+coro::task<int> status(command_context* s, bool verified, bool checked) {
   for (const coro::time_point until = s->loop.now() + verify_at_most;;) {
     const auto rows = co_await ask_members(s);
     if (rows.has_error()) co_return complain(rows.error());
     if (!verified) {
       const int code = print(s->json ? status_json(*rows) : status_table(*rows, output_columns().value_or(SIZE_MAX)));
-      for (const std::string& note :
-           {mixed_versions(*rows), nearly_full(*rows), scarce_memory(*rows), expiring_certificates(*rows),
-            changed_patience(*rows), differing_routes(*rows), inherited_closure(*rows), open_default(*rows)})
+      for (const std::string& note : {mixed_versions(*rows), nearly_full(*rows), scarce_memory(*rows),
+                                      expiring_certificates(*rows), changed_patience(*rows), differing_routes(*rows),
+                                      inherited_closure(*rows), open_default(*rows), skewed_clocks(*rows)})
         if (!note.empty()) remark(note);
       const std::string open = co_await exposure(s);
       if (!open.empty()) remark(open);
@@ -151,8 +152,9 @@ coro::task<int> status(command_context* s, bool verified) {
       if (const client::hotstuff_report* h = hotstuff_in(*rows); h != nullptr && !s->json)
         for (std::string& line : hotstuff_lines(*h)) write_message(std::move(line));
       if (const std::string line = group_leaders(*rows); !line.empty() && !s->json) write_message(line);
-      if (!s->json) write_message(telemetry::plain_line(verdict_of(*rows, s->client.node_name())));
-      co_return code;
+      const std::string verdict = verdict_of(*rows, s->client.node_name());
+      if (!s->json) write_message(telemetry::plain_line(verdict));
+      co_return checked && !verdict.starts_with("healthy") ? config::exit_code::unavailable : code;
     }
     if (const auto hidden = hidden_hashes(*rows)) co_return complain(*hidden);
     const client::verification v = client::verify_all_groups(*rows);
@@ -163,7 +165,8 @@ coro::task<int> status(command_context* s, bool verified) {
 }
 
 int run_status(const invocation& in) {
-  return run_client(in, [verified = in.has("verify")](command_context& s) { return status(&s, verified); });
+  if (in.has("verify") && in.has("check")) return complain(usage("give either --verify or --check"));
+  return run_client(in, [&in](command_context& s) { return status(&s, in.has("verify"), in.has("check")); });
 }
 
 } // namespace
@@ -233,7 +236,8 @@ command_spec status_command() {
   return {.name = "status",
           .summary = "print a row for each node of the cluster",
           .options = {{"verify", "", option_kind::flag,
-                       "compare the members' states: 71 if one differs, 2 if one cannot be compared"}},
+                       "compare the members' states: 71 if one differs, 2 if one cannot be compared"},
+                      {"check", "", option_kind::flag, "exit with 2 unless the cluster is healthy"}},
           .details =
               "Columns: id (hexadecimal); name; role (leader, follower, candidate, witness, unreachable); leader\n"
               "(name, or id in JSON); term; commit; applied; revision; keys; store_bytes (approximate memory of the\n"
@@ -244,7 +248,7 @@ command_spec status_command() {
               "Narrow terminals show fewer columns. Notes after the table name members that run an older version,\n"
               "stores that use four fifths of their quota, certificates that expire within 30 days, members whose\n"
               "election timeout a bad network has raised, and a node that answers beyond its machine without TLS.\n"
-              "They also tell if the routes to keyspaces differ, or if 'default' is open beside tenants.\n"
+              "They also tell if clocks or routes to keyspaces differ, or if 'default' is open beside tenants.\n"
               "\n"
               "In a keyspace other than 'default', only the node that answers shows revision, keys and store_bytes.\n"
               "\n"
@@ -255,8 +259,8 @@ command_spec status_command() {
               "the rows of the other members are only their word.\n"
               "\n"
               "The last line, on standard error, begins with healthy, degraded or unavailable. It says what to do,\n"
-              "and how many failures the cluster survives. The exit code does not depend on it: scripts use\n"
-              "'quorumd health'.",
+              "and how many failures the cluster survives. Only with --check, the exit code depends on it.\n"
+              "'quorumd health' checks a single node.",
           .examples = {"quorumd status", "quorumd status --verify",
                        "quorumd status --endpoint 10.0.0.1:2379,10.0.0.2:2379 --output json"},
           .run = run_status};

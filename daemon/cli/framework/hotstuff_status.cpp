@@ -8,6 +8,7 @@
 #include <absl/time/time.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -18,6 +19,57 @@ namespace quorumd::cli {
 namespace {
 
 constexpr std::size_t hash_digits_shown = 12;
+
+struct voter_words {
+  const char* name; ///< in JSON
+  const char* title;
+  const char* text;
+  const char* advice;
+};
+
+const voter_words& words_for(client::voter_state s) {
+  static constexpr std::array<voter_words, static_cast<std::size_t>(client::voter_state::not_voting) + 1> all{{
+      {"sound", "", "", ""},
+      {"timed_out", "has timed out in this view", "It votes again in the next view, which begins if a quorum needs it.",
+       ""},
+      {"full_disk", "has no space", "Its disk is full.", "Free disk space."},
+      {"slow_disk", "has a disk that does not keep up", "Its votes wait for seconds.",
+       "Repair or relieve that disk before another member stops."},
+      {"no_state", "does not vote yet", "By its own word, it waits for a snapshot.",
+       "Members with more than a third of the weight in one row must hold it. In a new cluster, they start with "
+       "hotstuff.backup."},
+      {"lagging", "lags", "It lacks writes that committed seconds ago.",
+       "Let it catch up before another member stops. If this lasts, check its network and its disk."},
+      {"silent", "does not answer", "Its stream is open, but it sends no status.",
+       "Ask its organisation to check its load, its disk and its network."},
+      {"partitioned", "cannot reach", "Both run, but neither can vote for the other's blocks.",
+       "Repair the network between them. Their logs say how the connections fail."},
+      {"not_voting", "does not vote", "Blocks commit without its votes.",
+       "Check its network to the leader before another member stops."},
+  }};
+  return all.at(static_cast<std::size_t>(s));
+}
+
+trouble voter_trouble(const client::hotstuff_report& h, const client::seat_row& s, client::voter_state state) {
+  const voter_words& words = words_for(state);
+  const auto other = std::ranges::find(h.seats, s.cut_from, &client::seat_row::id);
+  return {.how = client::is_fault(state) ? trouble::severity::threatens : trouble::severity::note,
+          .member = s.name,
+          .title = escaped_text(s.name + " " + words.title + (other != h.seats.end() ? " " + other->name : "")),
+          .text = words.text,
+          .advice = words.advice};
+}
+
+trouble stalled_writes(const client::hotstuff_report& h) {
+  return {.how = trouble::severity::stops,
+          .title = "Writes do not commit",
+          .text = "This member's writes have waited for " + std::to_string(h.stalled_ms / 1000) + " s.",
+          .advice =
+              h.faulty() != 0
+                  ? "Repair the faulty members."
+                  : "Check the bandwidth between the members, and whether hotstuff.timeout covers eight round trips.",
+          .commands = {"quorumd latency"}};
+}
 
 void add_row_troubles(std::vector<trouble>& all, const client::status_row& r) {
   const std::string name = escaped_text(r.name);
@@ -96,6 +148,11 @@ std::vector<std::string> hotstuff_lines(const client::hotstuff_report& h) {
                                             absl::UTCTimeZone());
   lines.push_back(std::move(weights));
   if (h.counts_usage) lines.push_back(usage_line(h));
+  for (const client::seat_row& s : h.seats)
+    if (s.state != client::voter_state::sound) {
+      const trouble t = voter_trouble(h, s, s.state);
+      lines.push_back(t.title + ". " + t.text);
+    }
   for (const auto& [hash, by] : approvals)
     lines.push_back("charter " + std::to_string(h.serial + 1) + " (" + escaped_text(hash.substr(0, hash_digits_shown)) +
                     ") is approved by " + listed(by.first) + ": weight " + std::to_string(by.second) +
@@ -105,7 +162,7 @@ std::vector<std::string> hotstuff_lines(const client::hotstuff_report& h) {
 }
 
 std::string survival_of(const client::hotstuff_report& h) {
-  if (h.faulty() >= h.tolerated()) return "survives no further faulty weight";
+  if (h.stalled_ms != 0 || h.faulty() >= h.tolerated()) return "survives no further faulty weight";
   return std::string("survives a ") + (h.faulty() == 0 ? "" : "further ") + "faulty weight of " +
          std::to_string(h.tolerated() - h.faulty()) + " in " + std::to_string(h.total());
 }
@@ -115,16 +172,13 @@ std::vector<trouble> hotstuff_troubles(const client::hotstuff_report& h, std::sp
   std::vector<trouble> all;
   std::uint64_t reached = 0;
   for (const client::seat_row& s : h.seats) {
+    // A member of an earlier version judges no seats.
     const auto row = std::ranges::find(rows, s.id, &client::status_row::id);
-    const bool has_no_state = h.epoch != 0 && row != rows.end() && row->error.empty() && !row->term;
-    reached += s.connected && !has_no_state ? s.weight : 0;
-    if (has_no_state)
-      all.push_back({.how = threatens,
-                     .member = s.name,
-                     .title = escaped_text(s.name) + " does not vote yet",
-                     .text = "By its own word, it waits for a snapshot.",
-                     .advice = "Members with more than a third of the weight in one row must hold it. In a new "
-                               "cluster, they start with hotstuff.backup."});
+    const bool has_row = row != rows.end() && row->error.empty();
+    const client::voter_state state = h.epoch != 0 && has_row && !row->term ? client::voter_state::no_state : s.state;
+    reached += s.connected && state != client::voter_state::no_state ? s.weight : 0;
+    const bool row_tells = state == client::voter_state::full_disk && has_row && !row->accepting;
+    if (state != client::voter_state::sound && !row_tells) all.push_back(voter_trouble(h, s, state));
   }
   const bool is_outside = h.epoch == 0 || std::ranges::none_of(rows, [&](const auto& r) {
                             return r.hotstuff && std::ranges::count(h.seats, r.id, &client::seat_row::id) != 0;
@@ -141,6 +195,7 @@ std::vector<trouble> hotstuff_troubles(const client::hotstuff_report& h, std::sp
                    .advice = "Ask the other organisations to start their members, or repair the network. The log says "
                              "why a stream is refused.",
                    .commands = {"journalctl -u quorumd -n 50"}});
+  if (h.stalled_ms != 0) all.push_back(stalled_writes(h));
   for (const client::seat_row& s : h.seats)
     if (s.accused)
       all.push_back({.how = threatens,
@@ -173,12 +228,14 @@ void append_hotstuff(json_writer& w, const client::hotstuff_report& h) {
   w.number("serial", h.serial).text("charter", h.charter).number("timeout_ms", h.timeout_ms);
   w.number("next_row_ms", h.next_row_ms).number("total_weight", h.total());
   w.number("tolerated_weight", h.tolerated()).number("faulty_weight", h.faulty()).text("waits", h.waits);
+  w.number("stalled_ms", h.stalled_ms);
   w.number("level", std::uint64_t{h.level});
   if (h.counts_usage) w.number("unowned_bytes", h.unowned_bytes);
   w.key("members").begin_array();
   for (const client::seat_row& s : h.seats) {
     w.begin_object().text("name", s.name).number("weight", std::uint64_t{s.weight}).boolean("connected", s.connected);
     if (h.counts_usage) w.number("used_bytes", s.used_bytes).number("quota_bytes", s.quota_bytes);
+    w.text("state", s.connected ? words_for(s.state).name : "unreachable").boolean("faulty", s.is_faulty());
     w.boolean("accused", s.accused).number("refused", s.refused).text("approves", s.approves).end_object();
   }
   w.end_array().end_object();

@@ -7,9 +7,11 @@
 #include "daemon/kv/quota.hpp"
 
 #include <absl/strings/str_join.h>
+#include <absl/time/time.h>
 
 #include <algorithm>
 #include <cstdint>
+#include <cstdlib>
 #include <map>
 #include <optional>
 #include <set>
@@ -166,6 +168,17 @@ std::string expiring_certificates(std::span<const client::status_row> rows) {
   return "certificates expire: " + members +
          ". Run 'quorumd cert renew NAME' where ca.key is, and copy the file to the member. If the member's log names "
          "a CA, renew that CA";
+}
+
+std::string skewed_clocks(std::span<const client::status_row> rows) {
+  std::vector<std::string> members;
+  for (const client::status_row& r : rows)
+    if (const absl::Duration skew = absl::Milliseconds(std::abs(r.clock_skew_ms)); skew >= absl::Seconds(1))
+      members.push_back(r.name + " is " +
+                        absl::FormatDuration(absl::Trunc(skew + absl::Milliseconds(500), absl::Seconds(1))) +
+                        (r.clock_skew_ms > 0 ? " ahead" : " behind"));
+  if (members.empty()) return {};
+  return "clocks differ from the members' median: " + listed(members) + ". Check the time synchronization (NTP)";
 }
 
 std::string patience_text(const client::timing_report& t) {

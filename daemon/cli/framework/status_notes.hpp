@@ -35,6 +35,8 @@ namespace quorumd::cli {
 [[nodiscard]] std::string scarce_memory(std::span<const client::status_row> rows);
 /// A warning that certificates of members expire within 30 days; empty if none does.
 [[nodiscard]] std::string expiring_certificates(std::span<const client::status_row> rows);
+/// A warning that wall clocks are a second or more from the members' median; empty if none is.
+[[nodiscard]] std::string skewed_clocks(std::span<const client::status_row> rows);
 
 /// `patience 740ms: the leader was heard 350ms late`
 [[nodiscard]] std::string patience_text(const client::timing_report& t);

@@ -234,6 +234,7 @@ std::vector<trouble> troubles_of(std::span<const client::status_row> rows, std::
         std::pair<const char*, std::string>{"Routes to keyspaces differ", differing_routes(rows)},
         std::pair<const char*, std::string>{"The memory is nearly used", scarce_memory(rows)},
         std::pair<const char*, std::string>{"Certificates expire soon", expiring_certificates(rows)},
+        std::pair<const char*, std::string>{"Clocks differ", skewed_clocks(rows)},
         std::pair<const char*, std::string>{"Members run different versions", mixed_versions(rows)}})
     if (!text.empty()) all.push_back({.how = trouble::severity::note, .title = title, .text = text + "."});
   std::stable_sort(all.begin(), all.end(), [](const trouble& a, const trouble& b) { return a.how < b.how; });

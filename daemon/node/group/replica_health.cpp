@@ -69,6 +69,7 @@ client::status_row replica_health::row() const {
                        .open = machine_.ready().holds() && !state.is_witness() && !store.accounts().enabled(),
                        .log_backlog_s = static_cast<std::uint32_t>(log.backlog / std::chrono::seconds(1))};
   r.group = resources_.snapshots.group;
+  r.calendar_ms = turn_.loop.timers().the_clock().calendar_ms();
   r.memory_bytes = memory().own_limit();
   r.stores_bytes = memory().stored_bytes();
   r.memory_alarm = memory().objection();

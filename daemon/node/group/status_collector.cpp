@@ -45,13 +45,16 @@ void status_collector::begin(coro::time_point now) {
   open_ = {};
   collection& c = open_;
   c.id = next_id_++;
+  c.began = now;
   c.deadline = now + patience;
   const roster& members = seams_.source.listed();
+  clocks_.forget_if([&](node_id id) { return !members.records.contains(id) || !seams_.transport.connected(id); });
   wire::absence_map absent = seams_.transport.absent();
   for (const auto& [id, m] : members.records) {
     const bool learner = !raft::is_voter(members.members, id);
     if (id == seams_.self) {
       c.rows.push_back(seams_.source.own_row());
+      c.calendar_ms = c.rows.back().calendar_ms;
       c.rows.back().learner = learner;
       continue;
     }
@@ -72,7 +75,10 @@ void status_collector::begin(coro::time_point now) {
 
 void status_collector::answered(coro::time_point now, node_id from, std::uint64_t question,
                                 wire::decoded<client::status_row> answer) {
-  if (!is_open_ || open_.id != question) return;
+  if (open_.id == 0 || open_.id != question) return;
+  // Over a long distance, every answer comes after its round.
+  if (answer.has_value() && answer->calendar_ms != 0) clocks_.measured(from, answer->calendar_ms, open_.began, now);
+  if (!is_open_) return;
   const auto row = std::find_if(open_.rows.begin(), open_.rows.end(), [&](const auto& r) { return r.id == from; });
   if (row == open_.rows.end() || row->error.empty()) return;
   if (answer.has_value()) {
@@ -105,6 +111,9 @@ void status_collector::finish(coro::time_point now) {
   for (client::status_row& r : rows)
     if (r.error.empty()) r.lag = commit - std::min(commit, r.applied);
   add_lag_of_groups(rows);
+  // A removed member has no row of its own.
+  auto skews = clocks_.from_median(seams_.self, open_.calendar_ms, open_.began);
+  for (client::status_row& r : rows) r.clock_skew_ms = open_.calendar_ms != 0 ? skews[r.id] : 0;
   std::vector<status_receiver> asked;
   asked.swap(asking_);
   for (const status_receiver& r : asked) r(rows);

@@ -3,6 +3,7 @@
 #include "coro/clock.hpp"
 #include "daemon/node/common/members/cluster_view.hpp"
 #include "daemon/node/common/members/roster.hpp"
+#include "daemon/node/group/clock_offsets.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 #include "wire/handshake.hpp"
 #include "wire/peer_sender.hpp"
@@ -26,7 +27,7 @@ class status_source {
 };
 
 /// Asks all members for their rows of the status table, and answers their questions. One round is open at a time, and
-/// everybody who asks meanwhile shares the next one. Belongs to the group's loop.
+/// everybody who asks meanwhile shares the next one. The rounds also compare the clocks. Belongs to the group's loop.
 class status_collector {
  public:
   struct seams {
@@ -47,10 +48,18 @@ class status_collector {
   /// Answers everybody with the rows so far.
   void end();
   [[nodiscard]] bool asked() const { return is_open_; }
+  /// When the last round began.
+  [[nodiscard]] coro::time_point asked_at() const { return open_.began; }
+  /// How many milliseconds this member's wall clock is ahead of the members' median.
+  [[nodiscard]] std::int64_t own_skew_ms(std::uint64_t calendar_ms, coro::time_point now) const {
+    return clocks_.from_median(seams_.self, calendar_ms, now).at(seams_.self);
+  }
 
  private:
   struct collection {
     std::uint64_t id = 0;
+    coro::time_point began;
+    std::uint64_t calendar_ms = 0; ///< at that moment
     coro::time_point deadline;
     std::vector<client::status_row> rows;
     std::size_t missing = 0;
@@ -60,6 +69,7 @@ class status_collector {
   void finish(coro::time_point now);
 
   const seams seams_;
+  clock_offsets clocks_;
   collection open_;
   bool is_open_ = false;
   std::vector<status_receiver> asking_;  ///< for the open round

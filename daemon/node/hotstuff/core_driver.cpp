@@ -3,6 +3,7 @@
 #include "consensus/hotstuff/codec.hpp"
 #include "consensus/types/invariant.hpp"
 #include "daemon/ledger/batch_body.hpp"
+#include "daemon/ledger/succession.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -38,7 +39,7 @@ hotstuff::millis core_driver::now() const {
 void core_driver::start_from(const ledger::book& b) {
   const ledger::charter& own = *b.in_force();
   const ledger::charter& supplied = context_.options.charter;
-  const auto is_gone = [&](const ledger::charter_member& m) { return supplied.find(m.id()) == nullptr; };
+  const auto is_gone = [&](const ledger::charter_member& m) { return ledger::holder_of(supplied, m.key) == nullptr; };
   outdated_ =
       supplied.serial > own.serial + 1 || (supplied.serial > own.serial && std::ranges::any_of(own.members, is_gone));
   if (outdated_ && !core_) return;

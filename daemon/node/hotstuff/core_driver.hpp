@@ -39,6 +39,10 @@ class core_driver final : private hotstuff::application {
   /// The newest charter: the book's, or the operator's.
   [[nodiscard]] const ledger::charter& trusted() const;
   [[nodiscard]] std::string name_of(node_id id) const;
+  /// How long the oldest write of the journal has waited, and with it this member's vote.
+  [[nodiscard]] coro::duration journal_wait() const {
+    return syncing_.empty() ? coro::duration() : context_.now() - syncing_.front().second;
+  }
 
  private:
   /// Measures signing and verifying.

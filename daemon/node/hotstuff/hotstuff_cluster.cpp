@@ -1,6 +1,7 @@
 #include "daemon/node/hotstuff/hotstuff_cluster.hpp"
 
 #include "consensus/types/hex.hpp"
+#include "daemon/ledger/succession.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -9,6 +10,18 @@ namespace quorumd::node {
 namespace {
 
 constexpr auto farewell_time = std::chrono::seconds(2);
+constexpr auto poll_every = std::chrono::seconds(2);
+/// Between the probes of two neighbouring seats.
+constexpr auto probe_spacing = std::chrono::milliseconds(250);
+
+/// A longer wait is a fault. It leaves time for two view changes.
+coro::duration wait_limit(const hotstuff_options& o) {
+  return std::max<coro::duration>(std::chrono::seconds(5), 5 * o.timeout);
+}
+
+bool asks_to_withdraw(std::span<const std::byte> encoded) {
+  return std::ranges::equal(encoded, ledger::withdrawal(ledger::serial_in(encoded), node_id()));
+}
 
 std::string as_text(std::span<const std::byte> bytes) {
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
@@ -51,7 +64,9 @@ hotstuff_cluster::hotstuff_cluster(const hotstuff_context& c, const core_driver&
     , driver_(driver)
     , writes_(writes)
     , snapshots_(snapshots)
-    , status_({.self = c.self(), .group = chain_group, .transport = c.outside.transport, .source = *this}) {}
+    , status_({.self = c.self(), .group = chain_group, .transport = c.outside.transport, .source = *this})
+    , progress_(wait_limit(c.options), c.now())
+    , board_(wait_limit(c.options)) {}
 
 const ledger::charter& hotstuff_cluster::in_force() const {
   return driver_.core() != nullptr ? *driver_.book().in_force() : context_.options.charter;
@@ -60,6 +75,10 @@ const ledger::charter& hotstuff_cluster::in_force() const {
 node_id hotstuff_cluster::leader() const {
   const hotstuff::core* const core = driver_.core();
   return core != nullptr && core->reaches_quorum() ? core->leader() : node_id();
+}
+
+bool hotstuff_cluster::is_named_in(const ledger::charter& c) const {
+  return ledger::holder_of(c, context_.options.own_key) != nullptr;
 }
 
 // --- changes ---
@@ -80,7 +99,7 @@ void hotstuff_cluster::follow_charter() {
   }
   roster_ = roster_of(members_of(c));
   admit(std::vector(admitted_));
-  const bool is_removed = c.find(context_.self()) == nullptr && driver_.trusted().find(context_.self()) == nullptr;
+  const bool is_removed = !is_named_in(c) && !is_named_in(driver_.trusted());
   const std::string how = "charter " + std::to_string(c.serial) +
                           " has removed this member. It serves no clients. Stop it once the others are in that charter";
   context_.admitted.set_removed(is_removed ? how : driver_.is_outdated() ? waits() : std::string());
@@ -114,9 +133,50 @@ void hotstuff_cluster::follow() {
 
 void hotstuff_cluster::maintain() {
   status_.expire(context_.now());
+  measure();
   if (!farewell_ || context_.now() < *farewell_) return;
   farewell_.reset();
   admit({});
+}
+
+// --- health ---
+
+void hotstuff_cluster::measure() {
+  const coro::time_point now = context_.now();
+  board_.applied(context_.state.applied(), now);
+  board_.forget_if([this](node_id id) { return !context_.lanes.is_connected(id); });
+  if (now - status_.asked_at() >= poll_every && !context_.admitted.is_closed())
+    collect_status([](const std::vector<client::status_row>&) {});
+  const hotstuff::core* const core = driver_.core();
+  if (core == nullptr) return;
+  const auto seat = core->members().seat_of(context_.self());
+  const bool may_vote = seat && core->members().seats[*seat].weight != 0 && has_quorum_ && !core->has_timed_out();
+  const hotstuff::round voted = core->saved().signer.last_vote.value_or(hotstuff::vote()).at;
+  progress_.observe({.committed = core->committed().value(),
+                     .own_applied = context_.runner.ledger()->book.head_of(context_.self()).sequence,
+                     .vote_wait = driver_.journal_wait(),
+                     .own_waits = !context_.batches.empty(),
+                     .owes_vote = may_vote && voted < driver_.book().anchor().root.at},
+                    now);
+}
+
+bool hotstuff_cluster::wants_probe() const {
+  const hotstuff::core& core = *driver_.core();
+  const auto seat = static_cast<int>(core.members().seat_of(context_.self()).value_or(0));
+  return progress_.wants_probe(core.committed().value(), seat * probe_spacing);
+}
+
+void hotstuff_cluster::take(node_id from, const wire::status_answer& m) {
+  wire::decoded<client::status_row> row = client::decode_status(m.row);
+  if (row.has_value()) board_.heard(from, *row);
+  status_.answered(context_.now(), from, m.id, std::move(row));
+}
+
+/// The check's read proves a commit, but the others commit without this member's disk. A full one has its own alarm.
+std::string hotstuff_cluster::trouble_elsewhere() const {
+  if (driver_.journal_wait() < wait_limit(context_.options) || !context_.outside.wal.accepting_puts()) return {};
+  return "this member's vote has waited for its disk for " +
+         std::to_string(driver_.journal_wait() / std::chrono::seconds(1)) + " s";
 }
 
 // --- status ---
@@ -127,6 +187,12 @@ client::status_row hotstuff_cluster::own_row() const {
   row.leader = leader();
   row.term = current_term();
   row.commit = row.applied;
+  row.clock_skew_ms = status_.own_skew_ms(row.calendar_ms, context_.now());
+  for (const ledger::charter_member& m : in_force().members)
+    if (m.id() != context_.self() && !context_.lanes.is_connected(m.id())) row.unreached.push_back(m.id());
+  if (driver_.core() != nullptr && driver_.core()->has_timed_out()) row.votes = client::voter_state::timed_out;
+  if (progress_.misses_votes()) row.votes = client::voter_state::not_voting;
+  if (progress_.votes_slowly()) row.votes = client::voter_state::slow_disk;
   return row;
 }
 
@@ -142,6 +208,8 @@ void hotstuff_cluster::collect_status(status_receiver done) {
     // A charter may have removed a member while the rows were collected.
     std::erase_if(rows, [this](const client::status_row& row) { return !roster_.records.contains(row.id); });
     if (std::ranges::count(rows, context_.self(), &client::status_row::id) == 0) rows.push_back(own_row());
+    for (const client::status_row& row : rows)
+      if (!row.error.empty()) board_.missed(row.id, context_.now());
     for (client::status_row& row : rows) {
       row.lag = row.error.empty() ? context_.state.applied() - std::min(row.applied, context_.state.applied()) : 0;
       row.hotstuff = row.id == context_.self() ? std::optional(report()) : std::nullopt;
@@ -169,7 +237,7 @@ std::string hotstuff_cluster::waits() const {
            "start with hotstuff.backup";
   if (driver_.core() == nullptr)
     return "this member waits for a snapshot. The others admit it once a quorum has approved its charter";
-  if (in_force().find(context_.self()) == nullptr) return "the charter in force does not name this member";
+  if (!is_named_in(in_force())) return "the charter in force does not name this member";
   const auto delay = driver_.book().delayed();
   if (!delay) return {};
   std::vector<std::string> names;
@@ -179,6 +247,12 @@ std::string hotstuff_cluster::waits() const {
          " waits for a quorum of its weights. These members are away, or their clocks are behind: " + joined(names);
 }
 
+std::string hotstuff_cluster::approval_of(node_id id) const {
+  const auto approved = driver_.core() != nullptr ? driver_.book().approval_of(id) : std::nullopt;
+  if (!approved || *approved == context_.options.keys->hash(ledger::withdrawal(in_force().serial + 1, id))) return {};
+  return hex_of_bytes(*approved);
+}
+
 client::hotstuff_report hotstuff_cluster::report() const {
   const ledger::charter& c = in_force();
   const hotstuff::core* const core = driver_.core();
@@ -186,17 +260,18 @@ client::hotstuff_report hotstuff_cluster::report() const {
       .serial = c.serial, .charter = hex_of_bytes(context_.options.keys->hash(ledger::encode(c))), .waits = waits()};
   for (const hotstuff::seat& s :
        core != nullptr ? core->members().seats : c.seats_in(c.slot_at(context_.calendar_ms()))) {
-    const auto approved = core != nullptr ? driver_.book().approval_of(s.id) : std::nullopt;
     r.seats.push_back({.id = s.id,
                        .name = c.find(s.id)->name,
                        .weight = s.weight,
                        .connected = s.id == context_.self() || context_.lanes.is_connected(s.id),
                        .accused = accused_.contains(s.id),
                        .refused = context_.lanes.refused(s.id),
-                       .approves = approved ? hex_of_bytes(*approved) : std::string()});
+                       .approves = approval_of(s.id)});
   }
   add_usage(r, c, context_.runner.ledger());
   if (core == nullptr) return r;
+  board_.judge(r.seats, own_row(), context_.now());
+  r.stalled_ms = static_cast<std::uint64_t>(progress_.stall() / std::chrono::milliseconds(1));
   r.epoch = core->members().epoch.value();
   r.view = core->view().value();
   r.height = core->committed().value();
@@ -239,48 +314,47 @@ client::charter_reply hotstuff_cluster::charter_now() const {
 }
 
 std::string hotstuff_cluster::objection_to_approval(std::span<const std::byte> encoded) const {
-  const std::optional<ledger::charter> next = ledger::decode_charter(encoded);
   const ledger::charter& now = in_force();
-  if (!next) return "this member's version cannot read the charter";
   if (driver_.core() == nullptr) return "its approval does not count yet: " + waits();
-  if (now.find(context_.self()) == nullptr)
-    return "the charter in force does not name this member, so its approval does not count";
-  if (next->serial != now.serial + 1)
-    return "charter " + std::to_string(now.serial) + " is in force, so the next one needs the serial " +
-           std::to_string(now.serial + 1) + ". Begin with the output of 'quorumd charter next'";
-  if (next->first != driver_.book().chain()) return "the charter belongs to another cluster";
-  for (const ledger::charter_member& m : next->members)
-    if (const ledger::charter_member* const before = now.find(m.id()); before != nullptr && before->name != m.name)
-      return "a key keeps its name, and " + m.name + " has the key of " + before->name;
-  if (next->name != now.name || next->backup != now.backup || next->level < now.level)
-    return "a charter keeps the cluster's name and backup, and never lowers its level";
-  const hotstuff::committee then{.epoch = {}, .seats = next->seats_in(next->slot_at(context_.calendar_ms()))};
-  hotstuff::seat_set staying;
-  for (std::size_t at = 0; at < then.seats.size(); ++at) staying[at] = now.find(then.seats[at].id) != nullptr;
-  if (!then.is_quorum(staying))
-    return "the members that stay must hold more than two thirds of the new weights. Give new members little or no "
-           "weight first";
-  return objection_to_level(now, *next, context_);
+  if (!is_named_in(now)) return "the charter in force does not name this member, so its approval does not count";
+  if (asks_to_withdraw(encoded))
+    return ledger::serial_in(encoded) == now.serial + 1
+               ? ""
+               : "charter " + std::to_string(now.serial) + " is in force already";
+  const std::optional<ledger::charter> next = ledger::decode_charter(encoded);
+  if (!next) return "this member's version cannot read the charter";
+  const auto is_proven = [this](const ledger::charter_member& m) {
+    return m.id() == context_.self() || context_.lanes.is_connected(m.id());
+  };
+  const std::string why =
+      ledger::objection_to_successor(now, *next, driver_.book().chain(), context_.calendar_ms(), is_proven);
+  return why.empty() ? objection_to_level(now, *next, context_) : why;
 }
 
 void hotstuff_cluster::ask_charter(const client::charter_request& r, const credentials_ref& by,
                                    coro::time_point deadline, charter_receiver done) {
   const auto encoded = std::as_bytes(std::span(r.approves));
   if (encoded.empty() && driver_.core() == nullptr)
-    return done({.error = request_errc::refused, .text = "the charter in force is not known: " + waits()});
+    return done(
+        {.error = request_errc::refused,
+         .text = "the charter in force is not known to this member, and its approval does not count yet: " + waits()});
   if (encoded.empty() || (driver_.core() != nullptr && r.approves == charter_now().charter))
     return done({.reply = charter_now()});
   if (context_.admitted.is_closed())
     return done({.error = request_errc::shutting_down, .text = describe(request_errc::shutting_down)});
   if (std::string why = objection_to_approval(encoded); !why.empty())
     return done({.error = request_errc::refused, .text = std::move(why)});
+  const bool withdraws = asks_to_withdraw(encoded);
   context_.machine.accounts().guard().audit(
-      by, {.action = "charter approve", .object = hex_of_bytes(context_.options.keys->hash(encoded))});
+      by, {.action = withdraws ? "charter withdraw" : "charter approve",
+           .object = withdraws ? approval_of(context_.self()) : hex_of_bytes(context_.options.keys->hash(encoded))});
   auto answer = [this, done = std::move(done)](request_errc why) {
     done(why == request_errc::none ? charter_answer{.reply = charter_now()}
                                    : charter_answer{.error = why, .text = describe(why)});
   };
-  writes_.add_approval({encoded.begin(), encoded.end()}, {deadline, std::move(answer)});
+  writes_.add_approval(withdraws ? ledger::withdrawal(in_force().serial + 1, context_.self())
+                                 : hotstuff::bytes(encoded.begin(), encoded.end()),
+                       {deadline, std::move(answer)});
 }
 
 } // namespace quorumd::node

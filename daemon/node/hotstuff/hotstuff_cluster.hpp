@@ -2,7 +2,9 @@
 
 #include "daemon/node/common/members/cluster_view.hpp"
 #include "daemon/node/group/status_collector.hpp"
+#include "daemon/node/hotstuff/health_board.hpp"
 #include "daemon/node/hotstuff/hotstuff_snapshots.hpp"
+#include "daemon/node/hotstuff/progress_gauge.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -29,9 +31,9 @@ class hotstuff_cluster final : public cluster_view, private charter_service, pri
   [[nodiscard]] bool asked() const { return status_.asked(); }
   void end() { status_.end(); }
   void take(node_id from, const wire::status_query& m) const { status_.asked_by(from, m); }
-  void take(node_id from, const wire::status_answer& m) {
-    status_.answered(context_.now(), from, m.id, client::decode_status(m.row));
-  }
+  void take(node_id from, const wire::status_answer& m);
+  /// Whether an empty batch should show that the members still vote and commit.
+  [[nodiscard]] bool wants_probe() const;
 
  private:
   [[nodiscard]] term current_term() const override { return term(epoch_.value()); }
@@ -42,6 +44,7 @@ class hotstuff_cluster final : public cluster_view, private charter_service, pri
   [[nodiscard]] const std::map<node_id, std::string>& corrupt_members() const override { return accused_; }
   [[nodiscard]] client::links_reply links() const override { return context_.outside.reports.links(); }
   [[nodiscard]] bool has_space() const override { return context_.health.has_space(); }
+  [[nodiscard]] std::string trouble_elsewhere() const override;
   [[nodiscard]] client::members_reply members() const override;
   [[nodiscard]] client::members_reply applied_members() const override { return members(); }
   admin_services administration() override { return {.charter = this}; }
@@ -61,6 +64,10 @@ class hotstuff_cluster final : public cluster_view, private charter_service, pri
   [[nodiscard]] std::string waits() const;
   [[nodiscard]] client::charter_reply charter_now() const;
   [[nodiscard]] std::string objection_to_approval(std::span<const std::byte> encoded) const;
+  /// The hash of the charter that the member approves; empty if there is none.
+  [[nodiscard]] std::string approval_of(node_id id) const;
+  [[nodiscard]] bool is_named_in(const ledger::charter& c) const;
+  void measure();
   void follow_charter();
   void admit(const std::vector<wire::member>& also);
 
@@ -70,6 +77,8 @@ class hotstuff_cluster final : public cluster_view, private charter_service, pri
   hotstuff_snapshots& snapshots_;
   roster roster_;
   status_collector status_;
+  progress_gauge progress_;
+  health_board board_;
   std::map<node_id, std::string> accused_;
   // As they were announced last:
   std::uint64_t serial_ = 0;

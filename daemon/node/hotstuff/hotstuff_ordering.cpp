@@ -150,6 +150,7 @@ coro::time_point hotstuff_ordering::clock_due() const {
   if (!batches_.empty() || context_.admitted.is_closed()) return coro::time_point::max();
   if (book.head_of(context_.self()).sequence == 0) return {};
   if (book.clock_of(context_.self()) > clock_.now_ms() + ledger::setback_ms) return sent_at_ + clock_spacing;
+  if (cluster_.wants_probe()) return {};
   const std::uint64_t due_ms =
       std::min(book.needs_clock_at(context_.self()).value_or(UINT64_MAX),
                runner_.ledger()->held.next_end(book.clock_of(context_.self())).value_or(UINT64_MAX));

@@ -12,6 +12,8 @@ namespace {
 // These keep a status with all groups within its bound.
 constexpr std::size_t posted_marks = 10;
 constexpr std::size_t corruption_text_max = 512;
+/// The comparison of states usually measures the clocks more often.
+constexpr auto compare_clocks_every = std::chrono::seconds(60);
 } // namespace
 
 raft_cluster::raft_cluster(const raft_context& c, timing_service& timing, snapshot_service& snapshots,
@@ -40,6 +42,9 @@ void raft_cluster::maintain() {
   if (tracker_.forget_removed(context_.clock.ticks())) supervisor_->members_changed();
   supervisor_->maintain();
   if (!context_.admitted.is_closed() && !context_.options.raft.witness) consistency_.maintain(now);
+  if (context_.group() == wire::first_group && !context_.admitted.is_closed() &&
+      now - status_.asked_at() >= compare_clocks_every && context_.soft.leader)
+    status_.collect(now, [](const std::vector<client::status_row>&) {});
   if (context_.soft.serving) incarnations_.maintain(context_.clock.ticks());
 }
 
@@ -94,6 +99,7 @@ client::status_row raft_cluster::own_status() const {
   row.leader = soft.leader;
   row.term = soft.term;
   row.commit = context_.core.commit();
+  row.clock_skew_ms = status_.own_skew_ms(row.calendar_ms, context_.loop.now());
   row.timing = timing_.report();
   for (const auto& [id, a] : context_.outside.transport.absent()) {
     if (a.why == wire::absence::cause::split) row.split = a.reason;

@@ -187,6 +187,9 @@ struct Seat {
   approves @6 :Text;  # the hash of the next charter that it approves
   usedBytes @7 :UInt64;
   quotaBytes @8 :UInt64;  # 0: it has none
+  # 0 sound, 1 timed out alone, 2 full disk, 3 slow disk, 4 no state, 5 lagging, 6 silent, 7 partitioned, 8 not voting
+  state @9 :UInt8;
+  cutFrom @10 :UInt64;  # with state 7: a voter to which it has no stream
 }
 
 struct Hotstuff {
@@ -202,6 +205,7 @@ struct Hotstuff {
   level @9 :UInt16 = 8;  # the charter's
   countsUsage @10 :Bool;
   unownedBytes @11 :UInt64;  # the keys that count for no member
+  stalledMs @12 :UInt64;  # how long its writes have not committed; 0: they do
 }
 
 struct SignedText {
@@ -259,6 +263,9 @@ struct StatusRow {
   soleCopy @40 :Bool;  # it leads a group, and has committed entries that no other voter with data holds
   defaultClosure @41 :Text;  # why it closes `default` to unlisted clients; empty if it does not
   logBacklogS @42 :UInt32;  # about how long its writes wait for the disk
+  calendarMs @43 :UInt64;  # its wall clock; 0: it does not say
+  clockSkewMs @44 :Int64;  # how far that is ahead of the members' median, as the answering node measures it
+  votes @45 :UInt8;  # a HotStuff member's measurement of its own votes, as Seat.state
 }
 
 struct Routes {

@@ -1,6 +1,7 @@
 #include "tests/sim/lasting/degradation.hpp"
 
 #include "daemon/cli/framework/hotstuff_status.hpp"
+#include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/cli/framework/troubles.hpp"
 #include "daemon/node/control/control_plane.hpp"
 
@@ -68,6 +69,7 @@ bool degradation::run() {
     host_.complain(situation_,
                    std::to_string(now - before) + " more terms began within " + std::to_string(at_rest.count()) + " s");
   host_.complain(situation_, work.check());
+  if (skewed_) check_skew_is_named();
   if (!plan_.charter && !are_groups_together()) host_.complain(situation_, "no member serves all groups");
   return cluster_.wrong().empty();
 }
@@ -120,6 +122,7 @@ void degradation::begin() {
     break;
   case lasting_fault::wrong_clock:
     set_wrong_clocks(who);
+    skewed_ = who;
     break;
   case lasting_fault::narrow_uplinks: {
     network_options o = cluster_.network().options();
@@ -171,6 +174,8 @@ void degradation::ask_status() {
       verdict& v = verdicts_[id];
       v.last = clock_.now();
       v.text = cli::verdict_of(rows, name_of(id));
+      if (rows.size() > 2 && std::ranges::all_of(rows, [](const auto& r) { return r.error.empty(); }))
+        v.clocks = cli::skewed_clocks(rows);
       for (const node_id voter : voters_)
         if (promises_to_survive(v.text, rows, voter))
           v.spare_since.try_emplace(voter, v.last);
@@ -180,6 +185,12 @@ void degradation::ask_status() {
     if (cluster_.up(id))
       cluster_.the_node(id).call([answered](node::keyspace& k) { k.cluster().collect_status(answered); });
   }
+}
+
+void degradation::check_skew_is_named() {
+  for (const auto& [id, v] : verdicts_)
+    if (v.clocks && v.clocks->find(name_of(skewed_) + " is ") == std::string::npos)
+      host_.complain(situation_, "the status of " + name_of(id) + " does not name that clock: '" + *v.clocks + "'");
 }
 
 bool degradation::await_progress() {

@@ -28,6 +28,7 @@ client::status_row without_store(const client::status_row& whole) {
   row.unreached = whole.unreached;
   row.sole_copy = whole.sole_copy;
   row.log_backlog_s = whole.log_backlog_s;
+  row.clock_skew_ms = whole.clock_skew_ms;
   row.speaks = whole.speaks;
   row.witness = whole.witness;
   row.learner = whole.learner;

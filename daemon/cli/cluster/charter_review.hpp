@@ -1,0 +1,23 @@
+#pragma once
+
+#include "daemon/cli/framework/command_context.hpp"
+#include "daemon/ledger/charter.hpp"
+
+#include <string>
+#include <vector>
+
+/// Shows an operator the effects of a charter before the approval.
+namespace quorumd::cli {
+
+/// One line for each setting that differs, such as `changes members.acme.peer from "a:1" to "b:1"`.
+[[nodiscard]] std::vector<std::string> charter_changes(const ledger::charter& now, const ledger::charter& next);
+
+struct address_findings {
+  std::vector<std::string> notes; ///< one for each dialed member
+  std::string objection;          ///< why the charter looks wrong; empty if it does not
+};
+/// Dials each member whose key or address is new, and compares the key that it proves.
+[[nodiscard]] coro::task<address_findings> check_addresses(command_context* s, ledger::charter now,
+                                                           ledger::charter next);
+
+} // namespace quorumd::cli
