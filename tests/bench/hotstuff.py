@@ -1,7 +1,10 @@
 """HotStuff beside Raft and beside its goals, with four durable members: ./dev bench hotstuff [CASE ...]."""
 
+import concurrent.futures
 import contextlib
+import functools
 import json
+import math
 import pathlib
 import signal
 import sys
@@ -9,11 +12,14 @@ import time
 
 from cluster import QUORUMD, Cluster, eventually, run
 from hotstuff_rig import SMALL, Consortium, Load, Relay, new_address
+from sites_rig import allows_namespaces, enter_namespace
 from tables import print_table
+from uplinks_rig import ORIGINS, behind_uplinks, burst
 
 Row = tuple[str, str, str, str]
 TIMEOUT_MS = 1000  # the default of hotstuff.timeout
 ONE_WAY_S = 0.05
+BURST_TIMEOUT_S = 45
 
 
 def raft() -> contextlib.closing[Cluster]:
@@ -25,11 +31,11 @@ def hotstuff(**how: object) -> contextlib.closing[Consortium]:
     return contextlib.closing(Consortium(**(usual | how)).start())
 
 
-def puts(endpoint: str, clients: int, total: int) -> tuple[float, float]:
+def puts(endpoint: str, clients: int, total: int, warm: bool = True) -> tuple[float, float]:
     """Puts a second, and their median latency in ms."""
     said = json.loads(run([QUORUMD, "--endpoint", endpoint, "bench", "put", "-w", "json", "--value-size", "256",
                            "--clients", str(clients), "--connections", str(min(clients, 4)),
-                           "--total", str(total), "--warmup", str(total // 10)], timeout=300).stdout)
+                           "--total", str(total), "--warmup", str(total // 10 if warm else 0)], timeout=300).stdout)
     if said["errors"]:
         sys.exit(f"hotstuff: {said['errors']} puts failed at {endpoint}")
     return said["ops_per_second"], said["latency_us"]["p50"] / 1000
@@ -44,8 +50,8 @@ def rate() -> list[Row]:
     with raft() as r:
         base, _ = puts(r.client(r.leader()), 256, 200_000)
     with hotstuff() as c:
-        (near, _), (far, _) = at_leader_and_follower(c, 256, 100_000)
-    return [("256 clients, puts a second", "25% of Raft", f"{near:,.0f}, {near / base:.0%} ({far:,.0f})", f"{base:,.0f}")]
+        (near, _), (far, _) = at_leader_and_follower(c, 256, 200_000)
+    return [("256 clients, puts a second", "50% of Raft", f"{near:,.0f}, {near / base:.0%} ({far:,.0f})", f"{base:,.0f}")]
 
 
 def latency() -> list[Row]:
@@ -73,6 +79,38 @@ def apart() -> list[Row]:
     with hotstuff(delay_s=ONE_WAY_S) as c:
         (_, near), (_, far) = at_leader_and_follower(c, 1, 10)
     return [("members 100 ms apart, p50", "500 ms", f"{near:.0f} ms ({far:.0f} ms)", f"{base:.0f} ms")]
+
+
+def large(where: str) -> list[Row]:
+    def seconds(s: float) -> str:
+        return f"{s:.2f} s" if s < math.inf else "failed"
+
+    def ratio(a: float, b: float) -> str:
+        return f", {a / b:.2f} times" if a + b < math.inf else ""
+
+    with behind_uplinks("raft", mbit=5) as hosts:
+        base = burst(hosts, ORIGINS[where], BURST_TIMEOUT_S)
+    with behind_uplinks("hotstuff", mbit=5) as hosts:
+        own = burst(hosts, ORIGINS[where], BURST_TIMEOUT_S)
+    place = {"leader": "all at the leader", "follower": "all at a follower", "each": "one at each member"}[where]
+    return [(f"uplinks of 5 Mbit/s, four puts of 1 MB, {place}", "1.5 times Raft",
+             seconds(own.seconds) + ratio(own.seconds, base.seconds), seconds(base.seconds)),
+            ("… traffic", "1.5 times Raft", f"{own.sent_bytes / 1e6:.1f} MB{ratio(own.sent_bytes, base.sent_bytes)}",
+             f"{base.sent_bytes / 1e6:.1f} MB"),
+            ("… new views or terms", "", str(own.views), str(base.views)),
+            ("… small puts meanwhile, p99", "" if where == "each" else "3 s", seconds(own.small_p99_s), seconds(base.small_p99_s))]
+
+
+def all_write() -> list[Row]:
+    def throughput(protocol: str, each: int) -> float:
+        with behind_uplinks(protocol, mbit=20) as hosts, concurrent.futures.ThreadPoolExecutor(len(hosts)) as pool:
+            began = time.monotonic()
+            list(pool.map(lambda h: puts(h.endpoint, 256, each, warm=False), hosts))
+            return len(hosts) * each / (time.monotonic() - began)
+
+    base, own = throughput("raft", 3000), throughput("hotstuff", 6000)
+    return [("uplinks of 20 Mbit/s, 256 clients at each member, puts a second", "twice Raft",
+             f"{own:,.0f}, {own / base:.2f} times", f"{base:,.0f}")]
 
 
 def longest_pause_ms(load: Load) -> float:
@@ -141,13 +179,21 @@ def idle() -> list[Row]:
 
 
 def main() -> None:
-    cases = {"rate": rate, "latency": latency, "apart": apart, "silent": silent_leader, "epoch": epoch, "idle": idle}
+    shaped = {**{f"large-{where}": functools.partial(large, where) for where in ORIGINS}, "all-write": all_write}
+    cases = {"rate": rate, "latency": latency, "apart": apart, "silent": silent_leader, "epoch": epoch, "idle": idle, **shaped}
     if unknown := set(sys.argv[1:]) - set(cases):
         sys.exit(f"hotstuff: no case {', '.join(unknown)}; the cases are {', '.join(cases)}")
-    rows = [row for name in sys.argv[1:] or cases for row in cases[name]()]
+    names = sys.argv[1:] or list(cases)
+    if not sys.argv[1:] and not allows_namespaces():
+        print(f"hotstuff: skips {', '.join(shaped)}, because this user cannot make a network namespace", file=sys.stderr)
+        names = [name for name in names if name not in shaped]
+    if set(names) & set(shaped):
+        enter_namespace()
+    rows = [row for name in names for row in cases[name]()]
     print_table("hotstuff", "Four durable members, puts of 256 bytes", ("case", "goal", "HotStuff", "Raft"), rows,
                 "Clients use the leader. Figures in brackets are for clients at another member. The messages after a silent "
-                "leader include those that commit the waiting put.")
+                "leader include those that commit the waiting put. The small puts go to another follower, which has a "
+                f"large put only if each member has one. A large put fails after {BURST_TIMEOUT_S} s.")
 
 
 if __name__ == "__main__":

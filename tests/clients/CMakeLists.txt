@@ -6,7 +6,7 @@ foreach(client advisories as_etcd certificates console differential etcd3gw etcd
                backups
                go_clientv3 groups grpcpp guards hotstuff http invitation jwt keyspace_selection keyspaces mirror
                lock long_life
-               leadership
+               leadership hotstuff_uplinks
                mirror_random mirror_switch npm_etcd3 patroni patroni_keyspaces prometheus python_etcd3 range_stream recipes routes
                paused_calls runbooks
                keyspace_routes

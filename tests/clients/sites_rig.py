@@ -27,24 +27,33 @@ def folder():
     return made
 
 
+def allows_namespaces() -> bool:
+    return run(["unshare", "--net", "true"], check=False).returncode == 0
+
+
 def enter_namespace():
     """Starts this program again in a network namespace of its own. Exits with 77 if the machine allows none."""
     if "SITES_OWN_NETWORK" not in os.environ:
-        if run(["unshare", "--net", "true"], check=False).returncode != 0:
+        if not allows_namespaces():
             print("this user cannot make a network namespace")
             sys.exit(77)
         os.execvpe("unshare", ["unshare", "--net", *sys.orig_argv], {**os.environ, "SITES_OWN_NETWORK": "1"})
     run(["ip", "link", "set", "lo", "up"])
 
 
+def new_namespace() -> tuple[subprocess.Popen[bytes], tuple[str, ...]]:
+    """The process that holds a new network namespace, and the words before a command that runs there."""
+    holder = spawn(["unshare", "--net", "cat"], stdin=subprocess.PIPE)
+    eventually(lambda: os.readlink(f"/proc/{holder.pid}/ns/net") != os.readlink("/proc/self/ns/net"), pause=0.01)
+    return holder, ("nsenter", f"--net=/proc/{holder.pid}/ns/net")
+
+
 class Line:
     """This namespace has CENTRE_IP, and a new one has SITE_IP. `far` precedes a command that runs there."""
 
     def __init__(self, delay_ms=0, loss_percent=0, kbit=0):
-        holder = spawn(["unshare", "--net", "cat"], stdin=subprocess.PIPE)
+        holder, self.far = new_namespace()
         self.processes = [holder]
-        eventually(lambda: os.readlink(f"/proc/{holder.pid}/ns/net") != os.readlink("/proc/self/ns/net"), pause=0.01)
-        self.far = ["nsenter", f"--net=/proc/{holder.pid}/ns/net"]
         self.ends = (([], CENTRE_IP, SITE_IP), (self.far, SITE_IP, CENTRE_IP))
         if delay_ms or loss_percent:
             self.join_by_filters(["wirefilter", "-d", f"{delay_ms}+{delay_ms // 10}", "-l", str(loss_percent)])

@@ -1,10 +1,11 @@
-"""Loads three members of a program that records its branches. The compiler optimizes the package for that record.
+"""Loads Raft and HotStuff clusters of a program that records its branches. The compiler optimizes the package for that record.
 
 train.py BUILD_FOLDER
 
 Code that no load reaches is compiled for size. So this also lists, imports and restarts.
 """
 
+import concurrent.futures
 import contextlib
 import json
 import os
@@ -15,6 +16,7 @@ import urllib.request
 
 import clusters
 import everyday
+from hotstuff_rig import Consortium
 from processes import Failure, output_of
 from ways import Load, LoadClient, NativeClient
 
@@ -49,6 +51,25 @@ def shut_down(cluster: clusters.Cluster) -> None:
             raise Failure(f"a member ended with code {process.returncode}")
 
 
+def train_hotstuff(build: pathlib.Path) -> None:
+    """Clients use one member, then all. One member misses writes and catches up."""
+    def bench(endpoint: str, kind: str, clients: int, total: int, value_bytes: int = 256) -> None:
+        output_of([build / "quorumd", "--endpoint", endpoint, "bench", kind, "--clients", clients, "--total", total,
+                   "--connections", min(clients, 4), "--value-size", value_bytes, "--timeout", "60s"])
+
+    with contextlib.closing(Consortium(shared=("bench/",), settings={}, program=str(build / "quorumd"))) as c:
+        leader = c.start().leader()
+        for load in ((1, 500), (256, 200_000), (4, 20, 500_000)):
+            bench(leader.endpoint, "put", *load)
+        with concurrent.futures.ThreadPoolExecutor(len(c.members)) as pool:
+            list(pool.map(lambda m: bench(m.endpoint, "mixed", 64, 20_000), c.members))
+        leader.stop()
+        bench(c.others(leader)[0].endpoint, "put", 256, 20_000)
+        c.start([leader])
+        for m in c.members:
+            m.stop()
+
+
 def train(build: pathlib.Path) -> None:
     for name in [name for name in os.environ if name.startswith("QUORUMD_")]:
         del os.environ[name]  # it is meant for the user's own cluster
@@ -70,10 +91,11 @@ def train(build: pathlib.Path) -> None:
         cluster.restart()
         cluster.leader()
         shut_down(cluster)
+        train_hotstuff(build)
 
 
 if __name__ == "__main__":
     try:
         train(pathlib.Path(sys.argv[1]).resolve())
-    except (Failure, OSError) as why:
+    except (AssertionError, Failure, OSError) as why:
         sys.exit(f"train.py: {why}")
