@@ -23,8 +23,16 @@ class byte_writer {
     return *this;
   }
   /// The bytes alone, without their length.
-  void raw(std::span<const std::byte> b) { out_.insert(out_.end(), b.begin(), b.end()); }
+  void raw(std::span<const std::byte> b) {
+    reserve(b.size());
+    out_.insert(out_.end(), b.begin(), b.end());
+  }
   void count(std::size_t n) { one(static_cast<std::uint32_t>(n)); }
+  /// Prepares for `n` more bytes. The spare capacity keeps the small fields after a large one from moving it again.
+  void reserve(std::size_t n) {
+    constexpr std::size_t spare_bytes = 512;
+    if (n > out_.capacity() - out_.size()) out_.reserve(2 * out_.size() + n + spare_bytes);
+  }
 
   [[nodiscard]] std::span<const std::byte> view() const { return out_; }
   [[nodiscard]] bytes take() { return std::move(out_); }
@@ -32,6 +40,7 @@ class byte_writer {
  private:
   template <std::unsigned_integral T>
   void one(T value) {
+    reserve(sizeof value);
     append_le(out_, value);
   }
   void one(bool value) { out_.push_back(value ? std::byte{1} : std::byte{0}); }

@@ -96,7 +96,10 @@ constexpr bool is_one_of = (std::is_same_v<T, Kinds> || ...);
 } // namespace
 
 bytes encode(const batch_body& b) {
+  std::size_t size = b.approval.size();
+  for (const std::span<const std::byte> command : b.commands) size += sizeof(std::uint64_t) + command.size();
   hotstuff::byte_writer w;
+  w.reserve(size);
   const auto add = [&](std::span<const std::byte> part) {
     static constexpr std::array<std::byte, 8> zeros{};
     w.put(std::uint64_t{part.size()}).raw(part);
