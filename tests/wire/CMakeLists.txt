@@ -13,5 +13,5 @@ pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 quorumd_test(wire/http2 SOURCES http2/hpack_test.cpp http2/request_rules_test.cpp http2/session_abuse_test.cpp http2/session_test.cpp USES quorumd_http2)
 target_link_libraries(test_wire_http2 PRIVATE PkgConfig::NGHTTP2) # the other end
 
-quorumd_test(wire/tls SOURCES tls/context_test.cpp tls/ed25519_test.cpp tls/members_test.cpp tls/secure_stream_test.cpp tls/system_authorities_test.cpp transport_rig.cpp
+quorumd_test(wire/tls SOURCES tls/context_test.cpp tls/members_test.cpp tls/secure_stream_test.cpp tls/system_authorities_test.cpp transport_rig.cpp
   USES quorumd_coro quorumd_wire quorumd_tls quorumd_samples quorumd_named_network LABELS pool)

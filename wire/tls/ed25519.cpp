@@ -37,14 +37,11 @@ ed25519_key::key_bytes ed25519_key::public_key() const {
   return out;
 }
 
-ed25519_key::signature ed25519_key::sign(std::span<const std::byte> text) const {
-  const digest_context c(EVP_MD_CTX_new());
-  signature out{};
+ed25519_key::key_bytes ed25519_key::seed() const {
+  key_bytes out{};
   std::size_t size = out.size();
-  const bool done = EVP_DigestSignInit(c.get(), nullptr, nullptr, nullptr, key_.get()) == 1 &&
-                    EVP_DigestSign(c.get(), reinterpret_cast<unsigned char*>(out.data()), &size, unsigned_bytes(text),
-                                   text.size()) == 1;
-  QUORUMD_INVARIANT(done, "a private key signs");
+  const bool done = EVP_PKEY_get_raw_private_key(key_.get(), reinterpret_cast<unsigned char*>(out.data()), &size) == 1;
+  QUORUMD_INVARIANT(done, "only a private key is asked for its seed");
   return out;
 }
 

@@ -19,7 +19,7 @@ class ed25519_key {
   [[nodiscard]] static ed25519_key from_public(const key_bytes& key);
 
   [[nodiscard]] key_bytes public_key() const;
-  [[nodiscard]] signature sign(std::span<const std::byte> text) const;
+  [[nodiscard]] key_bytes seed() const;
   [[nodiscard]] bool verifies(std::span<const std::byte> text, const signature& s) const;
   [[nodiscard]] evp_pkey_st* native() const { return key_.get(); }
 

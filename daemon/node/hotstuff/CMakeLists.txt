@@ -7,3 +7,7 @@ quorumd_library(node_hotstuff
   USES quorumd_coro quorumd_etcd_files quorumd_hotstuff quorumd_kv quorumd_kv_codec quorumd_ledger quorumd_node_common
        quorumd_node_group quorumd_node_keyspace quorumd_node_state quorumd_protocol quorumd_storage quorumd_tls
        quorumd_types quorumd_wire)
+
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
+target_link_libraries(quorumd_node_hotstuff PRIVATE PkgConfig::SODIUM)

@@ -2,8 +2,11 @@
 
 #include "consensus/storage/data_directory.hpp"
 #include "consensus/types/hex.hpp"
+#include "consensus/types/invariant.hpp"
 #include "consensus/types/little_endian.hpp"
 #include "wire/tls/sha256.hpp"
+
+#include <sodium.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -24,7 +27,49 @@ hotstuff::digest finished(tls::sha256& sum) {
   return out;
 }
 
+const unsigned char* for_sodium(std::span<const std::byte> bytes) {
+  return reinterpret_cast<const unsigned char*>(bytes.data());
+}
+
+bool sodium_accepts(std::span<const std::byte> key, std::span<const std::byte> text, std::span<const std::byte> s) {
+  return crypto_sign_ed25519_verify_detached(for_sodium(s), for_sodium(text), text.size(), for_sodium(key)) == 0;
+}
+
+/// Whether OpenSSL accepts all that this libsodium accepts. Version 1.0.18 checks the same equation, and also refuses
+/// points of small order. Later sources tolerate a part of small order in R, and a build option tolerates a large S.
+bool is_sodium_stricter() {
+  const auto accepts = [](std::string_view signature) {
+    constexpr std::string_view key = "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a";
+    return sodium_accepts(bytes_of_hex<hotstuff::bytes>(key).value(), {},
+                          bytes_of_hex<hotstuff::bytes>(signature).value());
+  };
+  constexpr std::string_view mixed_r = "9599999999999999999999999999999999999999999999999999999999999999"
+                                       "4ffbf43ac9ee88d2ea30ffd0e52e2d88f035f3cafeafde602c1d888d7a966b0a";
+  constexpr std::string_view large_s = "e5564300c360ac729086e2cc806e828a84877f1eb8e5d974d873e06522490155"
+                                       "4c8c7872aa064e049dbb3013fbf29380d25bf5f0595bbe24655141438e7a101b";
+  return std::string_view(sodium_version_string()) == "1.0.18" && !accepts(mixed_r) && !accepts(large_s);
+}
+
 } // namespace
+
+member_crypto::member_crypto(const tls::ed25519_key& own) {
+  static_assert(sizeof secret_ == crypto_sign_ed25519_SECRETKEYBYTES);
+  const bool is_ready = sodium_init() >= 0;
+  QUORUMD_INVARIANT(is_ready, "libsodium starts");
+  std::array<unsigned char, crypto_sign_ed25519_PUBLICKEYBYTES> public_half{};
+  crypto_sign_ed25519_seed_keypair(public_half.data(), secret_.data(), for_sodium(own.seed()));
+}
+
+member_crypto::~member_crypto() {
+  sodium_memzero(secret_.data(), secret_.size());
+}
+
+hotstuff::signature member_crypto::sign(std::span<const std::byte> text) const {
+  hotstuff::signature out{};
+  crypto_sign_ed25519_detached(reinterpret_cast<unsigned char*>(out.data()), nullptr, for_sodium(text), text.size(),
+                               secret_.data());
+  return out;
+}
 
 hotstuff::digest member_crypto::hash(std::span<const std::byte> text) const {
   tls::sha256 sum;
@@ -34,9 +79,8 @@ hotstuff::digest member_crypto::hash(std::span<const std::byte> text) const {
 
 bool member_crypto::verify(const hotstuff::public_key& key, std::span<const std::byte> text,
                            const hotstuff::signature& s) const {
-  auto found = known_.find(key);
-  if (found == known_.end()) found = known_.emplace(key, tls::ed25519_key::from_public(key)).first;
-  return found->second.verifies(text, s);
+  static const bool has_fast_path = is_sodium_stricter();
+  return (has_fast_path && sodium_accepts(key, text, s)) || tls::ed25519_key::from_public(key).verifies(text, s);
 }
 
 storage::result<tls::ed25519_key> read_member_key(storage::file_system& files, const std::string& data_dir) {

@@ -5,28 +5,27 @@
 #include "coro/entropy.hpp"
 #include "wire/tls/ed25519.hpp"
 
+#include <array>
 #include <cstddef>
-#include <map>
 #include <span>
 #include <string>
-#include <utility>
 
 namespace quorumd::node {
 
-/// SHA-256 and Ed25519, with a member's private key. Any thread may hash. One at a time may verify.
+/// SHA-256 and Ed25519, with a member's private key. Any thread may use it.
+/// All members must accept the same signatures: those that OpenSSL accepts. libsodium only makes the usual case faster.
 class member_crypto final : public hotstuff::crypto {
  public:
-  explicit member_crypto(tls::ed25519_key own)
-      : own_(std::move(own)) {}
+  explicit member_crypto(const tls::ed25519_key& own);
+  ~member_crypto() override;
 
   [[nodiscard]] hotstuff::digest hash(std::span<const std::byte> text) const override;
-  [[nodiscard]] hotstuff::signature sign(std::span<const std::byte> text) const override { return own_.sign(text); }
+  [[nodiscard]] hotstuff::signature sign(std::span<const std::byte> text) const override;
   [[nodiscard]] bool verify(const hotstuff::public_key& key, std::span<const std::byte> text,
                             const hotstuff::signature& s) const override;
 
  private:
-  tls::ed25519_key own_;
-  mutable std::map<hotstuff::public_key, tls::ed25519_key> known_; ///< only charters name keys
+  std::array<unsigned char, 64> secret_{}; ///< in libsodium's form
 };
 
 /// The key of a data directory. `not_found`: it has none.

@@ -1,4 +1,4 @@
-#include "wire/tls/ed25519.hpp"
+#include "daemon/node/hotstuff/member_key.hpp"
 
 #include "consensus/types/hex.hpp"
 
@@ -11,8 +11,10 @@
 #include <string_view>
 #include <vector>
 
-namespace quorumd::tls {
+namespace quorumd::node {
 namespace {
+
+using tls::ed25519_key;
 
 struct rfc_vector {
   std::string_view seed;
@@ -46,7 +48,9 @@ std::array<std::byte, n> array_of(std::string_view hex) {
 }
 
 bool signs_empty_text(std::string_view key, std::string_view signature) {
-  return ed25519_key::from_public(array_of<32>(key)).verifies({}, array_of<64>(signature));
+  const bool verdict = member_crypto(ed25519_key::from_seed({})).verify(array_of<32>(key), {}, array_of<64>(signature));
+  CHECK(verdict == ed25519_key::from_public(array_of<32>(key)).verifies({}, array_of<64>(signature)));
+  return verdict;
 }
 
 } // namespace
@@ -54,13 +58,13 @@ bool signs_empty_text(std::string_view key, std::string_view signature) {
 TEST_CASE("Ed25519 keys and signatures are those of RFC 8032") {
   for (const rfc_vector& v : rfc_vectors) {
     const auto own = ed25519_key::from_seed(array_of<32>(v.seed));
+    const member_crypto crypto(own);
     auto text = bytes_of_hex<std::vector<std::byte>>(v.text).value();
     CHECK(hex_of_bytes(own.public_key()) == v.key);
-    CHECK(hex_of_bytes(own.sign(text)) == v.signature);
-    const auto known = ed25519_key::from_public(own.public_key());
-    CHECK(known.verifies(text, array_of<64>(v.signature)));
+    CHECK(hex_of_bytes(crypto.sign(text)) == v.signature);
+    CHECK(crypto.verify(own.public_key(), text, array_of<64>(v.signature)));
     text.push_back({});
-    CHECK_FALSE(known.verifies(text, array_of<64>(v.signature)));
+    CHECK_FALSE(crypto.verify(own.public_key(), text, array_of<64>(v.signature)));
   }
 }
 
@@ -92,4 +96,19 @@ TEST_CASE("unusual Ed25519 signatures have fixed verdicts") {
   }
 }
 
-} // namespace quorumd::tls
+TEST_CASE("OpenSSL accepts a member's signatures, and a member refuses each flipped bit") {
+  ed25519_key::key_bytes seed{};
+  for (std::size_t bit = 0; bit < 8 * sizeof(hotstuff::signature); ++bit) {
+    const auto own = ed25519_key::from_seed(seed);
+    const member_crypto crypto(own);
+    const hotstuff::bytes text(bit, seed.front());
+    hotstuff::signature s = crypto.sign(text);
+    CHECK(own.verifies(text, s));
+    CHECK(crypto.verify(own.public_key(), text, s));
+    s.at(bit / 8) ^= std::byte{1} << (bit % 8);
+    CHECK_FALSE(crypto.verify(own.public_key(), text, s));
+    seed = crypto.hash(s);
+  }
+}
+
+} // namespace quorumd::node
