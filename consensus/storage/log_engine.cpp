@@ -18,8 +18,7 @@ error damaged_entry(const std::string& path, std::uint64_t offset, group_id grou
                     const entry::parsed& found) {
   const std::string what = found.value ? "this is another entry" : describe(found.error);
   return error(error_code::corrupt, path,
-               what + ". It is never served. The next start repairs it with a copy from another member, if the cluster "
-                      "uses Raft")
+               what + ". It is never served. The next start repairs it with a copy from another member")
       .at(offset)
       .of(group, index);
 }

@@ -40,6 +40,9 @@ struct wal_options {
   /// The log may use this many segments more than twice the size of its live entries. Above that, it moves the live
   /// entries of the oldest segment to its end. So an idle group cannot keep the segments that other groups fill.
   std::size_t slack_segments = 4;
+  /// The owner of this group fetches lost data again. So the log opens without the group's snapshot, and with damaged
+  /// payloads in its entries. Reading such an entry fails. 0: none.
+  group_id refetched{};
 };
 
 /// This group needs no snapshot: its owner drops entries once it needs them no more.

@@ -22,7 +22,7 @@ result<void> recovery::align(batch_builder& b, group_logs& groups, std::span<con
   std::map<group_id, snapshot_mark> newest;
   for (const group_snapshot& s : snapshots) newest[s.group] = s.mark;
   for (const auto& [group, log] : groups.by_id) {
-    if (group == journal_group) continue;
+    if (group == journal_group || group == options_.refetched) continue;
     const auto s = newest.find(group);
     if (log.start().index.value() == 0 || (s != newest.end() && s->second.index >= log.start().index)) continue;
     return error(error_code::corrupt, directory_,

@@ -27,6 +27,7 @@ result<void> recovery::check_lost(const group_logs& groups) {
   for (const auto& [segment, e] : lost_) {
     // The last batch is copied unchanged, with its own checksum.
     const bool copied = segment == pending_segment_ && e.offset >= pending_offset_;
+    if (!copied && e.header.group == options_.refetched) continue;
     const auto log = groups.by_id.find(e.header.group);
     if (copied || (log != groups.by_id.end() && log->second.reads_from(e.header.index, segment, e.offset)))
       needed_.push_back(e);

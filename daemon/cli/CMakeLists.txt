@@ -27,7 +27,7 @@ quorumd_library(cli
           framework/link_rows.cpp sites/link.cpp sites/site_accounts.cpp local/cert.cpp cluster/invite.cpp local/reload.cpp
           keyspaces/keyspace.cpp keyspaces/keyspace_load.cpp keyspaces/keyspace_options.cpp
           keys/mirror_command.cpp local/etcd.cpp local/etcd_data_dir.cpp local/etcd_member_folder.cpp
-          framework/streams.cpp cluster/backup_folder.cpp cluster/charter_review.cpp
+          framework/streams.cpp cluster/backup_folder.cpp cluster/survivor_backup.cpp cluster/charter_review.cpp
   HOT ${hot}
   USES quorumd_types quorumd_metrics quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client
        quorumd_wire quorumd_http1 quorumd_tls quorumd_config quorumd_etcd_files quorumd_node_hotstuff quorumd_mirror

@@ -103,7 +103,9 @@ storage::result<void> node::recover_hotstuff(const recovery_progress& progress) 
   group::origin state{
       .state = std::move(recovered->state),
       .member = {.self = g.self.id, .data = recorded_for(g.self.id), .recovered = applied, .trusts_backup = false}};
-  groups_->open(std::move(state), c, std::move(recovered->start));
+  charter_options trusted = c;
+  if (recovered->start.lost) trusted.charter = recovered->start.lost->charter;
+  groups_->open(std::move(state), trusted, std::move(recovered->start));
   return {};
 }
 

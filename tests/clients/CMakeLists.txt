@@ -8,6 +8,7 @@ foreach(client advisories as_etcd certificates console differential etcd3gw etcd
                lock long_life
                leadership hotstuff_uplinks
                mirror_random mirror_switch npm_etcd3 patroni patroni_keyspaces prometheus python_etcd3 range_stream recipes routes
+               hotstuff_recovery
                paused_calls runbooks
                keyspace_routes
                second_year sites sites_history sites_line situations starts strangers system_calls takeover tls users)

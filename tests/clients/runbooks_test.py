@@ -1,9 +1,11 @@
-"""Runs the commands of the tutorial and of three guides as the pages have them, and checks their effect.
+"""Runs the commands of the tutorial and of four guides as the pages have them, and checks their effect.
 
 The upgrade begins with the build that QUORUMD_OLD_PROGRAM names, or else with this one.
 """
 
+import contextlib
 import os
+import re
 import shutil
 import unittest
 
@@ -188,11 +190,59 @@ class Backup(unittest.TestCase):
         self.assertEqual(n1.ask("export"), "greeting\tlast")
 
 
+class HotStuffRecovery(unittest.TestCase):
+    NAMES = ("acme", "bolt", "crux", "dune")
+
+    def found(self, machines: list[Machine], key: str, charter: str, settings: str, start: str) -> None:
+        for n, (name, machine) in enumerate(zip(self.NAMES, machines), 1):
+            own_key, own_settings = (text.replace("acme", name).replace("10.0.0.1", f"10.0.0.{n}") for text in (key, settings))
+            machine.sh(own_key)
+            machine.configure(own_settings)
+            self.send(machine, f"{name}.yaml", machines)
+        machines[0].sh(charter)
+        self.send(machines[0], "charter.yaml", machines)
+        for machine in machines:
+            machine.sh(f"({start}) &")  # the organisations do not wait for each other
+        for machine in machines:
+            machine.sh("wait $!")
+            machine.wait_until_healthy()
+
+    def send(self, source: Machine, name: str, machines: list[Machine], new_name: str = "") -> None:
+        content = (source.home / name).read_bytes()
+        for machine in machines:
+            (machine.home / (new_name or name)).write_bytes(content)
+
+    def test_two_survivors_begin_a_new_cluster(self) -> None:
+        heading = "The quorum is lost"
+        with Page.read("operating/hotstuff-recovery.md") as page, contextlib.ExitStack() as stack:
+            machines = [stack.enter_context(Machine(n)) for n in range(1, 5)]
+            save, move, key, charter, start = (page.take(heading) for _ in range(5))
+            settings = page.take(heading, "yaml")
+            self.found(machines, key, charter.replace("--backup registry.snap", ""), re.sub(r"(?m)^hotstuff:.*\n", "", settings),
+                       "cp charter.yaml /etc/quorumd/; systemctl start quorumd")
+            machines[3].sh("quorumd put dune/last acknowledged --retry --timeout 30s")
+            for lost in machines[2:]:
+                lost.lose()
+            line = r"survivor.snap: [\d,]+ bytes from \w+, rank (\d+)\.(\d+)\.(\d+), revision [\d,]+, hash (\w{16})"
+            self.assertRegex(page.take(heading, "text"), line)
+            saved = {survivor: re.findall(line, survivor.sh(save))[0] for survivor in machines[:2]}
+            best = max(saved, key=lambda survivor: [int(part) for part in saved[survivor][:3]])
+            self.send(best, "survivor.snap", machines, "registry.snap")
+            self.assertEqual(machines[2].json("snapshot status registry.snap")["hash"], saved[best][3])
+            for survivor in saved:
+                survivor.sh(move)
+            self.found(machines, key, charter, settings, start)
+            for name, machine in zip(self.NAMES, machines):
+                machine.sh(f"quorumd put {name}/new 1 --retry --timeout 30s")
+                self.assertEqual(machine.ask("get dune/last"), "acknowledged")
+
+
 class Upgrades(unittest.TestCase):
     def test_the_guide_upgrades_and_goes_back(self):
         old = os.environ.get("QUORUMD_OLD_PROGRAM", QUORUMD)
         with Page.read("operating/upgrades.md") as page, Fleet(program=old) as fleet:
             n1 = fleet.members[0]
+            page.take("A HotStuff cluster")  # upgrade_test.py runs it
             fleet.follow(page.take("Rolling upgrade"))
             self.assertEqual(n1.json("snapshot status before-upgrade.snap")["keys"], 1)
             # The first command does not run, because a test build has no package. packaging/bare_test upgrades one.

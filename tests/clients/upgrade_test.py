@@ -3,10 +3,12 @@
 
 import json
 import os
+import re
 import unittest
 
 from cluster import QUORUMD, STEADY, Cluster, eventually, run
-from hotstuff_rig import Consortium, Load
+from hotstuff_rig import Consortium, Load, Member
+from runbooks_rig import Page
 from tenants_rig import ByPort
 
 OLD = os.environ.pop("QUORUMD_OLD_PROGRAM")  # a daemon would refuse it as an unknown setting
@@ -134,28 +136,47 @@ class Upgrades(unittest.TestCase):
     def test_a_site_before_its_centre(self):
         self.linked(reversed)
 
+    def return_by_snapshot(self, c: Consortium, load: Load, m: Member, program: str) -> None:
+        m.stop()  # the quorum now needs all others, whatever their versions
+        installed = m.log().count("snapshot installed")
+        for other in c.others(m):
+            load.await_more(other.name, 40)
+        m.program = program
+        c.start([m])
+        load.await_more(m.name)
+        self.assertGreater(m.log().count("snapshot installed"), installed, c.log_ends())
+
+    def raise_the_level(self, c: Consortium, load: Load) -> None:
+        """As the manual says. The last member is away meanwhile, so a snapshot takes it to the new level."""
+        write, approve = Page.read("operating/upgrades.md").take("A HotStuff cluster").splitlines()
+        c.members[3].stop()
+        for m, command in ((c.members[0], write), *((m, approve) for m in c.members[:3])):
+            run(["bash", "-ec", f"cd {c.folder}; " + command.replace("quorumd", f"{QUORUMD} --socket {m.data}/admin.sock")])
+        for m in c.members[:3]:
+            load.await_more(m.name, 40)
+        c.start(c.members[3:])
+        eventually(lambda: all(re.search(r"(?m)^level: 9", m.cli("charter", "show").stdout) for m in c.members))
+        self.return_by_snapshot(c, load, c.members[0], QUORUMD)
+
     def test_hotstuff(self):
         c = self.use(Consortium(program=OLD, snapshot_every_bytes="16KiB")).start()
         load = self.use(Load({m.endpoint: f"{m.name}/" for m in c.members}, PAUSE_S))
         for serial, (m, program) in enumerate(steps(c.members), 2):
-            m.stop()  # the quorum now needs all others, whatever their versions
-            installed = m.log().count("snapshot installed")
-            for other in c.others(m):
-                load.await_more(other.name, 40)
-            m.program = program
-            c.start([m])
-            load.await_more(m.name)
-            self.assertGreater(m.log().count("snapshot installed"), installed, c.log_ends())
+            # A lease and a session bring further sections into the snapshots.
+            m.cli("put", f"{m.name}/leased", "1", "--ttl", "1h", "--retry", "--timeout", "30s")
+            self.return_by_snapshot(c, load, m, program)
             charter = c.folder / f"{serial}.yaml"
             charter.write_text(m.cli("charter", "next").stdout)
             for approver in (m, *c.others(m)[:2]):
                 approver.cli("charter", "approve", charter, "--timeout", "30s")
             eventually(lambda: all(each.report()["serial"] == serial for each in c.members))
+        self.raise_the_level(c, load)
         load.close()
         eventually(lambda: len({m.keys() for m in c.members}) == 1)
         for m in c.members:
             self.holds(m.keys(), load.acknowledged)
             self.assertNotIn("corrupt", m.row())
+            self.assertNotRegex(m.log(), "report another state|no correct member sends|not the one that the members report")
             eventually(lambda: "healthy" in m.cli("status").stderr)
 
 

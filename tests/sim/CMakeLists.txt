@@ -20,7 +20,7 @@ quorumd_library(sim_nodes
           plan.cpp axes.cpp surroundings.cpp nemesis.cpp member_changes.cpp client_host.cpp keyspaces/group_checker.cpp
           raft/raft_checker.cpp raft/raft_member.cpp hotstuff/agreement_checker.cpp hotstuff/false_batches.cpp
           hotstuff/false_snapshots.cpp hotstuff/hotstuff_checker.cpp hotstuff/hotstuff_plan.cpp hotstuff/liar.cpp
-          hotstuff/rogue_leader.cpp hotstuff/tapped_network.cpp hotstuff/vote_checker.cpp
+          hotstuff/rogue_leader.cpp hotstuff/survivor_checker.cpp hotstuff/tapped_network.cpp hotstuff/vote_checker.cpp
   USES quorumd_sim_world quorumd_types quorumd_coro quorumd_raft quorumd_storage quorumd_kv quorumd_kv_codec quorumd_client quorumd_api
        quorumd_wire quorumd_node quorumd_memory_files quorumd_link quorumd_hotstuff quorumd_ledger quorumd_node_hotstuff quorumd_server)
 

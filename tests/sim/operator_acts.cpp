@@ -1,7 +1,9 @@
 #include "tests/sim/operator_acts.hpp"
 
+#include "consensus/storage/log_reader.hpp"
 #include "daemon/cli/framework/troubles.hpp"
 #include "daemon/node/state/recovery/offline.hpp"
+#include "tests/sim/hotstuff/hotstuff_plan.hpp"
 #include "tests/sim/keyspaces/keyspace_user.hpp"
 #include "tests/sim/usage/channel.hpp"
 
@@ -12,6 +14,33 @@
 namespace quorumd::sim {
 
 using namespace std::chrono_literals;
+
+namespace {
+
+/// Flips a bit in one of the last committed blocks, unless the damage would look like a torn write.
+void damage_a_block(testing::memory_files& disk, prng& random) {
+  std::vector<std::pair<std::string, std::size_t>> places;
+  auto log = storage::log_reader::open(disk, "/data/wal", {}).value();
+  for (const std::string& path : disk.paths()) {
+    if (!path.starts_with("/data/wal/")) continue;
+    const std::vector<std::byte> bytes = disk.contents(path);
+    for (std::size_t at = 0; at + entry_header_bytes < bytes.size(); at += 8)
+      if (const auto h = read_entry_header(std::span(bytes).subspan(at));
+          h && h->kind == entry_kind::block && h->index + 8 > log.last(h->group))
+        places.emplace_back(path, at + entry_header_bytes);
+  }
+  if (places.empty()) return;
+  const auto& [path, at] = places[random.below(places.size())];
+  const auto trial = disk.copy();
+  trial->flip(path, at);
+  auto damaged = storage::log_reader::open(*trial, "/data/wal", {});
+  const auto count = damaged
+                         ? damaged->visit(node::chain_group, {}, [](const entry&) { return storage::result<void>(); })
+                         : damaged.error();
+  if (count && *count != 0) disk.flip(path, at);
+}
+
+} // namespace
 
 void operator_acts::run() {
   switch (plan_.act) {
@@ -280,7 +309,24 @@ void operator_acts::damage_snapshots() {
   testing::memory_files& disk = cluster_.disk(member).memory();
   for (const std::string& path : disk.paths())
     if (path.ends_with(".snap")) disk.flip(path, random_.below(disk.contents(path).size()), std::byte{1});
-  (void)back_up(member);
+  if (back_up(member) && plan_.charter) restart_damaged(member);
+}
+
+/// A HotStuff member starts with that damage, and then with a damaged block. Each time it must serve again with its
+/// old key, and without a second vote in any round.
+void operator_acts::restart_damaged(node_id member) {
+  const std::string key = plan_.charter->on(member).prefix() + "repaired";
+  const kv::command write = kv::put{.key = key, .value = "1"};
+  for (const bool of_log : {false, true}) {
+    if (!take_down({member})) return;
+    if (of_log) damage_a_block(cluster_.disk(member).memory(), random_);
+    cluster_.come_back(member);
+    if (random_.coin()) {
+      host_.wait(random_.between(coro::duration(), plan_.election_timeout()));
+      cluster_.crash(member, false, 10ms, "during its repair");
+    }
+    for (int n = 0; n != 4; ++n) insist("", write, member);
+  }
 }
 
 void operator_acts::delete_keyspace() {

@@ -25,6 +25,7 @@ class operator_acts final : private cluster::listener, private process::extensio
   void recover();
   void empty_directories();
   void damage_snapshots();
+  void restart_damaged(node_id member);
   void delete_keyspace();
   void remove_leader();
   void rebuild();

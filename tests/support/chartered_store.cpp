@@ -12,11 +12,7 @@ namespace {
 
 storage::result<node::loaded_snapshot> load_newest(const node::snapshot_place& place) {
   const std::string path = storage::newest_snapshot(place.files, place.directory, place.group, {}).value().newest->path;
-  const auto file = storage::snapshot_reader::open(place.files, path);
-  node::snapshot_loader loader(toy_hashes, {});
-  while (loader.read_on(*file.value(), 4096).value()) {
-  }
-  return loader.finish(path);
+  return node::load_common(place.files, path, toy_hashes, {}, {});
 }
 
 } // namespace

@@ -115,7 +115,7 @@ constexpr std::array<own_option, 12> own_options{{{"config", "restore"},
 int run_snapshot(const invocation& in) {
   const std::string& action = in.argument(0);
   for (const own_option& o : own_options)
-    if (in.has(o.name) && o.action != action)
+    if (in.has(o.name) && o.action != action && (o.name != "data-dir" || action != "save"))
       return complain(usage("snapshot " + action + ": --" + std::string(o.name) + " only works with snapshot " +
                             std::string(o.action)));
   if (action == "status") return run_snapshot_status(in);
@@ -158,6 +158,9 @@ command_spec snapshot_command() {
               "FILE may be a pipe, and '-' is standard output or input. gzip and zip files are unpacked. Both need\n"
               "space for a copy in TMPDIR, or in /var/tmp.\n"
               "\n"
+              "With --data-dir, 'save' reads the directory of a stopped HotStuff member, and changes nothing in it.\n"
+              "Use that when the quorum is lost for good, because --stale may lack the last acknowledged writes.\n"
+              "\n"
               "With --keyspace, 'save' writes that keyspace alone, in etcd's format. 'quorumd keyspace create\n"
               "--from FILE' loads it.\n"
               "\n"
@@ -169,6 +172,7 @@ command_spec snapshot_command() {
               "restore with --bump-revision 1000000000 --mark-compacted.",
           .examples = {"quorumd snapshot save backup.snap", "quorumd snapshot save --keep 14 /var/backups/quorumd",
                        "quorumd snapshot save backup.snap --endpoint 10.0.0.2:2379 --stale",
+                       "quorumd snapshot save survivor.snap --data-dir /var/lib/quorumd",
                        "quorumd snapshot status backup.snap",
                        "quorumd snapshot restore backup.snap --config /etc/quorumd/quorumd.yaml",
                        "quorumd snapshot restore backup.snap --data-dir /tmp/look --revision 4711"},

@@ -8,6 +8,7 @@
 #include "coro/entropy.hpp"
 #include "daemon/cli/cluster/backup_download.hpp"
 #include "daemon/cli/cluster/backup_folder.hpp"
+#include "daemon/cli/cluster/survivor_backup.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
@@ -174,9 +175,32 @@ coro::task<int> save(command_context* s, storage::file_system* files, const dest
   co_return config::exit_code::ok;
 }
 
+int save_survivor(const invocation& in, storage::file_system& files, const destination& to) {
+  auto made = back_up_survivor(files, in.text("data-dir"), to.directory());
+  if (!made) return complain(made.error());
+  if (const auto whole = verify(files, *made->file, true); !whole) return complain(whole.error());
+  if (to.for_etcd) {
+    auto converted = in_etcd_format(files, *made->file, to.directory());
+    if (!converted) return complain(converted.error());
+    made->file = std::move(*converted);
+  }
+  if (const auto done = deliver(files, to, *made->file); !done) return complain(done.error());
+  for (const std::string& why : made->damage) remark(why + ". So this backup may lack acknowledged writes");
+  remark("save every survivor, and use the file with the highest rank, compared like a version number. It has all "
+         "acknowledged writes if undamaged survivors hold more than a third of the weight");
+  const std::string text = made->report(to.path, in.json());
+  if (!to.stream || !to.stream->is_standard_output()) return print(text);
+  write_message(text);
+  return config::exit_code::ok;
+}
+
 } // namespace
 
 int run_save(const invocation& in) {
+  for (const std::string other : {"keep", "stale", "keyspace"})
+    if (in.has("data-dir") && in.has(other))
+      return complain(
+          usage("snapshot save: --" + other + " needs a running member, so it does not work with --data-dir"));
   destination to{.path = in.argument(1),
                  .keep = in.count("keep"),
                  .for_etcd = in.text("format") == "etcd",
@@ -197,6 +221,7 @@ int run_save(const invocation& in) {
         usage("snapshot save: " + shown(to.path) +
               " exists already. Choose another name, use --force, or use --keep N for a directory of backups"));
   }
+  if (in.has("data-dir")) return save_survivor(in, files, to);
   return run_client(in, [&](command_context& s) { return save(&s, &files, &to, in.has("stale")); });
 }
 

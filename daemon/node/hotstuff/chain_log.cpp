@@ -108,6 +108,7 @@ void chain_log::install(const snapshot_mark& mark) {
   recent_bytes_ = unwritten_ = unwritten_bytes_ = 0;
   at_.last = hotstuff::block_height(mark.index.value());
   at_.first = at_.last.next();
+  durable_ = std::min(durable_, at_.last);
   submit({.group = chain_group, .hard = hard_state{mark.term, {}}, .install = mark, .commit = mark.index});
 }
 

@@ -48,7 +48,7 @@ class chain_log {
   /// Submits the waiting blocks, and drops the part of the journal that the log has made needless.
   void flush();
   void persisted(group_id group, std::uint64_t number);
-  /// The log begins again after a received snapshot.
+  /// The log begins again after a received snapshot. A damaged log may also go back to one.
   void install(const snapshot_mark& mark);
   /// A durable snapshot covers the mark. The log keeps the blocks from `keep` on.
   void shorten(const snapshot_mark& mark, hotstuff::block_height keep);

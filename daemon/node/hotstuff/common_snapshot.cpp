@@ -5,12 +5,10 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
-#include <vector>
 
 namespace quorumd::node {
 namespace {
 
-constexpr std::size_t folded_bytes = std::size_t{64} * 1024;
 constexpr std::size_t ledger_piece_bytes = std::size_t{256} * 1024;
 constexpr std::uint16_t ledger_version = 1;
 
@@ -22,66 +20,6 @@ snapshot_mark plain_mark(std::uint64_t index, std::uint64_t of_term) {
 
 storage::snapshot_info info_of(const snapshot_place& place, const ledger::book& b, std::uint64_t unix_ms) {
   return {place.cluster, place.group, plain_mark(b.height().value(), b.last_epoch().value()), unix_ms};
-}
-
-bool content_digest::add(const kv::snapshot_section_view& section) {
-  const auto kind = static_cast<std::uint16_t>(section.kind);
-  if (section.kind == kv::snapshot_section::records) {
-    std::vector<kv::record_view> records;
-    if (!kv::decode_snapshot_records(section.body, records)) return false;
-    for (const kv::record_view& r : records) {
-      pending_.put(kind, r.key, r.value, r.create_revision, r.mod_revision, r.sub, r.version, r.lease);
-      fold(false);
-    }
-  } else if (section.kind == kv::snapshot_section::leases) {
-    const auto leases = kv::decode_snapshot_leases(section.body);
-    if (!leases) return false;
-    for (const kv::lease_record& l : *leases)
-      pending_.put(kind, l.id, static_cast<std::uint64_t>(l.ttl_s), l.granted, l.remaining_ms.has_value(),
-                   l.remaining_ms.value_or(0));
-  } else {
-    pending_.put(kind, section.body);
-  }
-  fold(false);
-  return true;
-}
-
-bool content_digest::add(std::span<const std::byte> block) {
-  while (!block.empty()) {
-    const auto section = kv::take_snapshot_section(block);
-    if (!section || !add(*section)) return false;
-  }
-  return true;
-}
-
-/// Chains the hashes of pieces of equal size.
-void content_digest::fold(bool all) {
-  if (!all && pending_.view().size() < folded_bytes) return;
-  const hotstuff::bytes waiting = std::exchange(pending_, {}).take();
-  std::span<const std::byte> rest = waiting;
-  while (rest.size() >= folded_bytes || (all && !rest.empty())) {
-    const auto piece = rest.first(std::min(rest.size(), folded_bytes));
-    sum_ = tools_->hash(hotstuff::byte_writer().put(sum_, tools_->hash(piece)).view());
-    bytes_ += piece.size();
-    rest = rest.subspan(piece.size());
-  }
-  pending_.raw(rest);
-}
-
-storage::result<bool> content_digest::read_on(storage::snapshot_reader& file, std::size_t bytes_max) {
-  std::vector<std::byte> block;
-  for (const std::uint64_t until = file.position() + bytes_max; file.position() < until;) {
-    const storage::result<bool> more = file.next(block);
-    if (!more || !*more) return more;
-    if (!add(block))
-      return storage::error(storage::error_code::corrupt, file.path(), "a block of the snapshot is malformed");
-  }
-  return true;
-}
-
-snapshot_summary content_digest::finish(const snapshot_mark& at) {
-  fold(true);
-  return {hotstuff::block_height(at.index.value()), hotstuff::epoch_number(at.term.value()), bytes_, sum_};
 }
 
 snapshot_source::snapshot_source(applier& state, const ledger_state* ledger)
@@ -133,24 +71,41 @@ storage::result<loaded_snapshot> snapshot_loader::finish(const std::string& path
 }
 
 storage::result<bool> digest_verifier::read_on(storage::snapshot_reader& file, std::size_t bytes_max) {
-  if (second_pass_) return load_on(bytes_max);
-  if (auto more = sum_.read_on(file, bytes_max); !more || *more) return more;
-  if (sum_.finish(file.info().mark) != wanted_)
+  if (matches_) return load_on(bytes_max);
+  if (auto more = sum_.read_on(later_pass_ ? *later_pass_ : file, bytes_max); !more || *more) return more;
+  matches_ = sum_.finish(file.info().mark) == wanted_;
+  if (matches_ && own_ == nullptr) return false;
+  if (!matches_ && level_ == ledger::first_level)
     return storage::error(storage::error_code::not_found, {}, "the file is not the one that the members report");
+  if (!matches_) sum_ = content_digest(tools_, --level_);
   auto again = storage::snapshot_reader::open(files_, file.path());
   if (!again) return again.error();
-  second_pass_ = std::move(*again);
+  later_pass_ = std::move(*again);
   return true;
 }
 
 storage::result<bool> digest_verifier::load_on(std::size_t bytes_max) {
-  if (auto more = loader_.read_on(*second_pass_, bytes_max); !more || *more) return more;
-  auto loaded = loader_.finish(second_pass_->path());
+  if (auto more = loader_.read_on(*later_pass_, bytes_max); !more || *more) return more;
+  auto loaded = loader_.finish(later_pass_->path());
   if (!loaded) return loaded.error();
-  if (!own_.precedes(*loaded))
+  if (!own_->precedes(*loaded))
     return storage::error(storage::error_code::not_found, {}, "its state does not follow this member's state");
   loaded_ = std::move(*loaded);
   return false;
+}
+
+storage::result<loaded_snapshot> load_common(storage::file_system& files, const std::string& path,
+                                             const hotstuff::crypto& tools, const kv::options& store,
+                                             const storage::snapshot_progress& progress) {
+  const auto file = storage::snapshot_reader::open(files, path);
+  if (!file) return file.error();
+  snapshot_loader loader(tools, store);
+  for (storage::result<bool> more = true; *more;) {
+    more = loader.read_on(**file, ledger_piece_bytes);
+    if (!more) return more.error();
+    if (progress) progress((*file)->position(), (*file)->bytes());
+  }
+  return loader.finish(path);
 }
 
 storage::result<kept_snapshot> write_common(const snapshot_place& place, const hotstuff::crypto& tools, applier& state,
@@ -158,7 +113,7 @@ storage::result<kept_snapshot> write_common(const snapshot_place& place, const h
   const storage::snapshot_info info = info_of(place, ledger.book, ledger.book.time_ms());
   auto writer = storage::snapshot_writer::create(place.files, place.directory, info);
   if (!writer) return writer.error();
-  content_digest sum(tools);
+  content_digest sum(tools, ledger.book.in_force()->level);
   wire::byte_buffer block;
   for (snapshot_source source(state, &ledger); !source.done();) {
     source.next(block, ledger_piece_bytes);

@@ -2,6 +2,7 @@
 
 #include "consensus/storage/snapshot_file.hpp"
 #include "daemon/node/hotstuff/block_runner.hpp"
+#include "daemon/node/hotstuff/content_digest.hpp"
 #include "daemon/node/state/snapshots/snapshot_place.hpp"
 #include "daemon/node/state/snapshots/snapshot_transfer.hpp"
 #include "daemon/node/state/snapshots/state_builder.hpp"
@@ -18,16 +19,6 @@
 /// All members take snapshots after the same blocks. The bytes of their files differ, and their content does not.
 namespace quorumd::node {
 
-/// Equal at all correct members.
-struct snapshot_summary {
-  hotstuff::block_height height;
-  hotstuff::epoch_number epoch;
-  std::uint64_t content_bytes = 0;
-  hotstuff::digest digest{};
-
-  friend auto operator<=>(const snapshot_summary&, const snapshot_summary&) = default;
-};
-
 /// A snapshot on a member's disk.
 struct kept_snapshot {
   snapshot_summary summary;
@@ -36,28 +27,6 @@ struct kept_snapshot {
 
 /// Log and snapshot files need a configuration. That of a HotStuff member means nothing.
 [[nodiscard]] snapshot_mark plain_mark(std::uint64_t index, std::uint64_t of_term);
-
-/// The SHA-256 of a snapshot's content, wherever its blocks end. It takes any bytes.
-class content_digest {
- public:
-  explicit content_digest(const hotstuff::crypto& tools)
-      : tools_(&tools) {}
-
-  /// False if the block is malformed.
-  [[nodiscard]] bool add(std::span<const std::byte> block);
-  /// Adds the next blocks of the file, about so many bytes. Whether there are more.
-  [[nodiscard]] storage::result<bool> read_on(storage::snapshot_reader& file, std::size_t bytes_max);
-  [[nodiscard]] snapshot_summary finish(const snapshot_mark& at);
-
- private:
-  [[nodiscard]] bool add(const kv::snapshot_section_view& section);
-  void fold(bool all);
-
-  const hotstuff::crypto* tools_;
-  hotstuff::byte_writer pending_;
-  hotstuff::digest sum_{};
-  std::uint64_t bytes_ = 0;
-};
 
 /// The blocks of a snapshot of this moment, while the state goes on. Must end before the store.
 class snapshot_source {
@@ -113,15 +82,16 @@ class snapshot_loader {
 };
 
 /// Trusts no sender. It compares the content with the summary that the members report, and builds nothing from the file
-/// before that. The state must also follow this member's own.
+/// before that. The state must also follow this member's own. Without `own`, it builds no state.
 class digest_verifier final : public snapshot_verifier {
  public:
   digest_verifier(storage::file_system& files, const hotstuff::crypto& tools, const kv::options& store,
-                  const snapshot_summary& wanted, const member_progress& own)
+                  const snapshot_summary& wanted, const member_progress* own)
       : files_(files)
+      , tools_(tools)
       , wanted_(wanted)
       , own_(own)
-      , sum_(tools)
+      , sum_(tools, level_)
       , loader_(tools, store) {}
 
   [[nodiscard]] storage::result<bool> read_on(storage::snapshot_reader& file, std::size_t bytes_max) override;
@@ -132,10 +102,13 @@ class digest_verifier final : public snapshot_verifier {
   [[nodiscard]] storage::result<bool> load_on(std::size_t bytes_max);
 
   storage::file_system& files_;
+  const hotstuff::crypto& tools_;
   const snapshot_summary wanted_;
-  const member_progress& own_;
+  const member_progress* own_;
+  std::uint16_t level_ = ledger::newest_level; ///< only the untrusted file names its level, so each level is tried
+  bool matches_ = false;
   content_digest sum_;
-  std::unique_ptr<storage::snapshot_reader> second_pass_;
+  std::unique_ptr<storage::snapshot_reader> later_pass_;
   snapshot_loader loader_;
   std::optional<loaded_snapshot> loaded_;
 };
@@ -146,9 +119,15 @@ class snapshot_owner {
   virtual ~snapshot_owner() = default;
   virtual void taken(const kept_snapshot& s) = 0;
   virtual void install(loaded_snapshot loaded, const kept_snapshot& s) = 0;
+  /// Another member's file has replaced the damaged one.
+  virtual void replaced(const kept_snapshot& s) = 0;
 };
 
 [[nodiscard]] storage::snapshot_info info_of(const snapshot_place& place, const ledger::book& b, std::uint64_t unix_ms);
+/// Reads a common snapshot of this member's own disk. Blocking.
+[[nodiscard]] storage::result<loaded_snapshot> load_common(storage::file_system& files, const std::string& path,
+                                                           const hotstuff::crypto& tools, const kv::options& store,
+                                                           const storage::snapshot_progress& progress);
 /// Writes and publishes a common snapshot. Blocking.
 [[nodiscard]] storage::result<kept_snapshot> write_common(const snapshot_place& place, const hotstuff::crypto& tools,
                                                           applier& state, const ledger_state& ledger);

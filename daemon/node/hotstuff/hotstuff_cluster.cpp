@@ -102,7 +102,8 @@ void hotstuff_cluster::follow_charter() {
   const bool is_removed = !is_named_in(c) && !is_named_in(driver_.trusted());
   const std::string how = "charter " + std::to_string(c.serial) +
                           " has removed this member. It serves no clients. Stop it once the others are in that charter";
-  context_.admitted.set_removed(is_removed ? how : driver_.is_outdated() ? waits() : std::string());
+  const bool is_behind = driver_.is_outdated() || snapshots_.repair().is_active();
+  context_.admitted.set_removed(is_removed ? how : is_behind ? waits() : std::string());
   if (!is_removed) return;
   context_.observer.ordering_trouble(how);
   context_.queues.refuse(request_errc::not_leader, how);
@@ -191,7 +192,7 @@ client::status_row hotstuff_cluster::own_row() const {
   for (const ledger::charter_member& m : in_force().members)
     if (m.id() != context_.self() && !context_.lanes.is_connected(m.id())) row.unreached.push_back(m.id());
   if (driver_.core() != nullptr && driver_.core()->has_timed_out()) row.votes = client::voter_state::timed_out;
-  if (progress_.misses_votes()) row.votes = client::voter_state::not_voting;
+  if (progress_.misses_votes() || snapshots_.repair().is_active()) row.votes = client::voter_state::not_voting;
   if (progress_.votes_slowly()) row.votes = client::voter_state::slow_disk;
   return row;
 }
@@ -228,6 +229,7 @@ void hotstuff_cluster::collect_status(status_receiver done) {
 }
 
 std::string hotstuff_cluster::waits() const {
+  if (snapshots_.repair().is_active()) return snapshots_.repair().waits();
   if (snapshots_.is_pulling()) return "this member fetches a snapshot";
   if (driver_.is_outdated())
     return "this member waits for a snapshot of the charter in cluster.charter, and no longer trusts the earlier "

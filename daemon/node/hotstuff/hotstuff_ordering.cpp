@@ -29,7 +29,8 @@ hotstuff_ordering::hotstuff_ordering(hotstuff_options o, hotstuff_resources s, c
     , batches_(context_, clock_)
     , runner_(context_.state, std::move(from.ledger), &batches_)
     , driver_(context_, std::move(from.journal))
-    , snapshots_(context_, driver_, from.snapshot)
+    , repair_(context_, driver_, std::move(from.lost))
+    , snapshots_(context_, driver_, repair_, from.snapshot)
     , cluster_(context_, driver_, writes_, snapshots_) {
   context_.queues.set(waits_for::proposal, writes_);
   context_.queues.set(waits_for::leader, batches_);
@@ -38,7 +39,7 @@ hotstuff_ordering::hotstuff_ordering(hotstuff_options o, hotstuff_resources s, c
 void hotstuff_ordering::start() {
   for (const group_id group : {chain_group, storage::journal_group}) outside_.wal.attach(group, context_.loop, *this);
   context_.leader.lost(context_.now());
-  if (runner_.ledger()) driver_.start_from(runner_.ledger()->book);
+  if (runner_.ledger()) repair_.start_from(runner_.ledger()->book);
   cluster_.follow();
   context_.wake.set();
 }
@@ -66,6 +67,7 @@ void hotstuff_ordering::take(peer_event& e) {
     if (core != nullptr) core->stream_began(from);
   } else if (what == peer_event::kind::down) {
     snapshots_.stream_lost(from);
+    repair_.stream_lost(from);
     if (core != nullptr) core->stream_lost(from);
   }
 }
@@ -89,7 +91,8 @@ void hotstuff_ordering::handle(node_id from, wire::peer_message& m) {
   if (const auto* answer = std::get_if<wire::status_answer>(&m)) return cluster_.take(from, *answer);
   const auto* own = std::get_if<wire::hotstuff_message>(&m);
   if (own == nullptr) return lanes_.refuse(from, "a message of Raft");
-  if (!is_side_message(own->bytes.bytes)) return driver_.take(from, own->bytes.bytes);
+  if (!is_side_message(own->bytes.bytes))
+    return repair_.is_active() ? repair_.take(from, own->bytes.bytes) : driver_.take(from, own->bytes.bytes);
   std::optional<side_message> side = decode_side(own->bytes.bytes);
   if (!side) return lanes_.refuse(from, "a message is malformed");
   if (const auto* clock = std::get_if<clock_message>(&*side)) return take_clock(from, *clock);
@@ -109,6 +112,7 @@ void hotstuff_ordering::confirm_reads(std::uint64_t number) {
 
 void hotstuff_ordering::maintain() {
   log_.flush();
+  repair_.maintain();
   snapshots_.maintain();
   cluster_.maintain();
   // Another member could stop all puts with a false limit, so only this member's counts.
@@ -197,7 +201,7 @@ coro::time_point hotstuff_ordering::writes_due() {
 }
 
 std::uint32_t hotstuff_ordering::idle_ticks() const {
-  const bool is_busy = cluster_.asked() || log_.has_unwritten() || snapshots_.is_pulling();
+  const bool is_busy = cluster_.asked() || log_.has_unwritten() || snapshots_.is_pulling() || repair_.is_active();
   return is_busy ? context_.clock.until_next(turn_clock::maintenance_ticks) : UINT32_MAX;
 }
 

@@ -79,6 +79,7 @@ class hotstuff_ordering final : public ordering, private storage::completion, pr
   own_batches batches_;
   block_runner runner_;
   core_driver driver_;
+  state_repair repair_;
   hotstuff_snapshots snapshots_;
   hotstuff_cluster cluster_;
 

@@ -3,6 +3,8 @@
 #include "consensus/hotstuff/codec.hpp"
 #include "daemon/etcd_files/snapshot_input.hpp"
 #include "daemon/node/hotstuff/member_key.hpp"
+#include "daemon/node/hotstuff/replayer.hpp"
+#include "daemon/node/hotstuff/saved_charter.hpp"
 #include "daemon/node/state/recovery/offline.hpp"
 
 #include <algorithm>
@@ -15,35 +17,10 @@ namespace {
 
 using storage::error_code;
 
-/// Applies blocks without a loop, and without clients.
-class replayer {
- public:
-  replayer(applier::state s, ledger_state l, node::observer& o)
-      : state_(std::move(s), false, pending_, sinks_, o)
-      , runner_(state_, std::move(l)) {
-    state_.audit_after(log_index(number_max));
-  }
-
-  /// Stops where a snapshot is due. False if an entry cannot be applied.
-  [[nodiscard]] bool run() {
-    while (state_.why_stopped().empty() && (runner_.proceed() || !state_.idle())) (void)state_.proceed(SIZE_MAX / 2);
-    while (state_.store().compact_step(SIZE_MAX)) {
-    }
-    return state_.why_stopped().empty();
-  }
-  [[nodiscard]] applier& state() { return state_; }
-  [[nodiscard]] block_runner& runner() { return runner_; }
-  void hand_over(recovered_member& to) {
-    to.start.ledger = runner_.release();
-    to.state = state_.release();
-  }
-
- private:
-  sink_set sinks_;
-  pending_table pending_{sinks_};
-  applier state_;
-  block_runner runner_;
-};
+void take_replayed(replayer& from, recovered_member& to) {
+  to.start.ledger = from.runner().release();
+  to.state = from.state().release();
+}
 
 } // namespace
 
@@ -56,14 +33,37 @@ storage::result<recovered_member> hotstuff_recovery::run(const recovery_progress
   if (done) done = load_snapshot(progress.snapshot);
   if (done) done = begin_cluster(progress.snapshot);
   if (done) done = open_log(progress.log);
+  if (done) done = check_log();
   if (done) done = replay(progress.log);
   if (done) done = read_journal();
   if (!done) return done.error();
-  const bool is_newer = out_.start.ledger && out_.start.ledger->book.in_force()->serial >= charter_.charter.serial;
-  const ledger::charter& newest = is_newer ? *out_.start.ledger->book.in_force() : charter_.charter;
+  hotstuff_start& start = out_.start;
+  const auto promised = start.journal.state ? start.journal.state->signer.high.epoch : hotstuff::epoch_number();
+  const auto reached = start.ledger ? start.ledger->book.anchor().members.epoch : hotstuff::epoch_number();
+  if (!start.lost && promised > reached) start.lost.emplace(); // a restart has interrupted the repair
+  if (start.lost) {
+    start.lost->height = start.log.last;
+    start.lost->epoch = promised;
+  }
+  choose_charter();
+  return std::move(out_);
+}
+
+void hotstuff_recovery::choose_charter() {
+  ledger::charter newest = charter_.charter;
+  if (out_.start.ledger) {
+    const ledger::charter& own = *out_.start.ledger->book.in_force();
+    if (own.serial >= newest.serial) newest = own;
+    if (const auto saved = save_charter(seams_.files, *charter_.keys, options_.data_dir, own); !saved)
+      seams_.observer.snapshot_failed(saved.error().message());
+  }
+  if (out_.start.lost) {
+    const auto saved = read_saved_charter(seams_.files, *charter_.keys, options_.data_dir);
+    if (saved && saved->serial >= newest.serial) newest = *saved;
+    out_.start.lost->charter = newest;
+  }
   out_.self.members = members_of(newest);
   out_.self.members_index = log_index(newest.serial);
-  return std::move(out_);
 }
 
 storage::result<void> hotstuff_recovery::check_charter(const storage::identity& expected) const {
@@ -120,22 +120,16 @@ storage::result<void> hotstuff_recovery::load_snapshot(const storage::recovery_p
   if (!found) return found.error();
   for (const storage::error& d : found->damaged) seams_.observer.snapshot_failed(d.message());
   if (!found->newest) return {};
-  content_digest sum(*charter_.keys);
-  snapshot_loader loader(*charter_.keys, options_.store);
-  const auto read_with = [&](auto& reader) -> storage::result<void> {
-    const auto file = storage::snapshot_reader::open(seams_.files, found->newest->path);
-    if (!file) return file.error();
-    storage::result<bool> more = true;
-    while (more && *more) {
-      more = reader.read_on(**file, options_.slice_bytes);
-      if (progress) progress((*file)->position(), (*file)->bytes());
-    }
-    return more ? storage::result<void>() : more.error();
-  };
-  if (auto read = read_with(loader); !read) return read;
-  if (auto read = read_with(sum); !read) return read;
-  auto loaded = loader.finish(found->newest->path);
+  auto loaded = load_common(seams_.files, found->newest->path, *charter_.keys, options_.store, progress);
   if (!loaded) return loaded.error();
+  const auto file = storage::snapshot_reader::open(seams_.files, found->newest->path);
+  if (!file) return file.error();
+  content_digest sum(*charter_.keys, loaded->ledger.book.in_force()->level);
+  for (storage::result<bool> more = true; *more;) {
+    more = sum.read_on(**file, options_.slice_bytes);
+    if (!more) return more.error();
+    if (progress) progress((*file)->position(), (*file)->bytes());
+  }
   out_.state = std::move(loaded->state);
   out_.start.ledger = std::move(loaded->ledger);
   out_.start.snapshot = {sum.finish(found->newest->info.mark), found->newest->bytes};
@@ -172,7 +166,7 @@ storage::result<void> hotstuff_recovery::begin_cluster(const storage::recovery_p
     if (!written) return written.error();
     out_.start.snapshot = *written;
   }
-  r.hand_over(out_);
+  take_replayed(r, out_);
   return {};
 }
 
@@ -180,11 +174,12 @@ storage::result<void> hotstuff_recovery::open_log(const storage::recovery_progre
   std::vector<storage::group_snapshot> snapshots;
   if (const auto& s = out_.start.snapshot)
     snapshots.push_back({chain_group, plain_mark(s->summary.height.value(), s->summary.epoch.value())});
-  auto opened = storage::wal::open(seams_.files, out_.directory->wal_directory(), options_.wal, seams_.entropy,
-                                   snapshots, progress);
+  storage::wal_options tolerant = options_.wal;
+  tolerant.refetched = chain_group;
+  auto opened =
+      storage::wal::open(seams_.files, out_.directory->wal_directory(), tolerant, seams_.entropy, snapshots, progress);
   if (!opened) return opened.error();
   out_.wal = std::move(*opened);
-  for (const storage::error& d : out_.wal->damage()) seams_.observer.log_damaged(d.message());
   for (const storage::recovered_group& g : out_.wal->recovered()) {
     if (g.group == storage::journal_group) out_.start.log.journal_last = g.last;
     if (g.group != chain_group) continue;
@@ -212,10 +207,34 @@ storage::result<void> hotstuff_recovery::read_group(group_id group, log_index af
   return {};
 }
 
+/// Notices if the log does not continue the state, or has a damaged block.
+storage::result<void> hotstuff_recovery::check_log() {
+  hotstuff_start& start = out_.start;
+  if (start.ledger ? start.log.first > start.ledger->book.height().next() : bool(start.log.last)) {
+    start.ledger.reset();
+    start.snapshot.reset();
+    out_.state = {std::make_unique<kv::store>(options_.store), {}};
+    start.lost.emplace();
+    seams_.observer.ordering_trouble(
+        "the snapshot in " + place().directory +
+        " is damaged or missing. This member keeps its key, and fetches one from the others. Check the disk");
+  }
+  if (out_.wal->damage().empty()) return {};
+  auto read = read_group(chain_group, {}, [](const entry&) { return storage::result<void>(); });
+  if (read)
+    for (const storage::error& d : out_.wal->damage()) seams_.observer.log_damaged(d.message());
+  if (read || read.error().code != error_code::corrupt) return read;
+  start.lost.emplace().has_damaged_log = true;
+  seams_.observer.ordering_trouble(
+      "a committed block in " + read.error().path +
+      " is damaged. This member keeps its key, and fetches the blocks from the others. Check the disk");
+  return {};
+}
+
 /// A snapshot that a crash interrupted is written now, because other members may need this one's word for it.
 storage::result<void> hotstuff_recovery::replay(const storage::recovery_progress& progress) {
   log_positions& log = out_.start.log;
-  if (!out_.start.ledger) return {};
+  if (!out_.start.ledger || out_.start.lost) return {};
   const log_index covered(out_.start.ledger->book.height().value());
   replayer r(std::move(out_.state), std::move(*out_.start.ledger), seams_.observer);
   auto done = read_group(chain_group, covered, [&](const entry& e) -> storage::result<void> {
@@ -233,13 +252,13 @@ storage::result<void> hotstuff_recovery::replay(const storage::recovery_progress
       seams_.observer.snapshot_failed(written.error().message());
     return {};
   });
-  r.hand_over(out_);
+  take_replayed(r, out_);
   return done;
 }
 
 storage::result<void> hotstuff_recovery::read_journal() {
   hotstuff::journaled& kept = out_.start.journal;
-  auto done = read_group(storage::journal_group, {}, [&](const entry& e) -> storage::result<void> {
+  return read_group(storage::journal_group, {}, [&](const entry& e) -> storage::result<void> {
     if (e.kind() == entry_kind::signer) {
       kept.state = hotstuff::decode_saved(e.payload());
       return kept.state ? storage::result<void>() : malformed(e);
@@ -250,13 +269,6 @@ storage::result<void> hotstuff_recovery::read_journal() {
     if (b->height > out_.start.log.last) kept.blocks.push_back(b);
     return {};
   });
-  const hotstuff::epoch_number epoch =
-      out_.start.ledger ? out_.start.ledger->book.anchor().members.epoch : hotstuff::epoch_number();
-  if (done && kept.state && kept.state->signer.high.epoch > epoch)
-    return storage::error(
-        error_code::corrupt, options_.data_dir,
-        "the member has voted in a later epoch than its log reaches. Replace it (docs/operating/hotstuff.md)");
-  return done;
 }
 
 } // namespace quorumd::node

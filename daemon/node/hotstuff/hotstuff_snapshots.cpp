@@ -1,6 +1,7 @@
 #include "daemon/node/hotstuff/hotstuff_snapshots.hpp"
 
 #include "consensus/types/overloaded.hpp"
+#include "daemon/node/hotstuff/saved_charter.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -16,17 +17,19 @@ constexpr auto report_every = std::chrono::seconds(1);
 
 } // namespace
 
-hotstuff_snapshots::hotstuff_snapshots(const hotstuff_context& c, core_driver& driver,
+hotstuff_snapshots::hotstuff_snapshots(const hotstuff_context& c, core_driver& driver, state_repair& repair,
                                        std::optional<kept_snapshot> newest)
     : context_(c)
     , driver_(driver)
+    , repair_(repair)
     , newest_(newest)
     , pace_(c.loop, *this, c.options.snapshot_rate)
     , common_(c, c.outside.snapshots, pace_, *this)
     , backups_(c, c.outside.backups, pace_, *this)
     , copies_(c, c.outside.backups, c.outside.snapshot_worker, c.machine.queues(), pace_, *this)
     , pull_(c, *this)
-    , lender_(c) {}
+    , lender_(c)
+    , scrub_(c) {}
 
 bool hotstuff_snapshots::is_urgent() const {
   return context_.runner.wants_snapshot() || !context_.outside.wal.accepting_puts();
@@ -36,6 +39,7 @@ bool hotstuff_snapshots::is_urgent() const {
 bool hotstuff_snapshots::begin_due() {
   if (!context_.runner.wants_snapshot() || common_.busy()) return false;
   context_.runner.snapshot_begun();
+  context_.tasks.spawn(keep_charter());
   if (!context_.admitted.corrupt().empty()) return true;
   const ledger_state& ledger = *context_.runner.ledger();
   context_.log.flush();
@@ -58,7 +62,8 @@ void hotstuff_snapshots::taken(const kept_snapshot& s) {
 member_progress hotstuff_snapshots::progress() const {
   const auto& ledger = context_.runner.ledger();
   if (!ledger) return {};
-  return {driver_.core() != nullptr ? driver_.book() : ledger->book, context_.runner.last_entry()};
+  return {driver_.core() != nullptr ? driver_.book() : repair_.book().value_or(ledger->book),
+          context_.runner.last_entry()};
 }
 
 void hotstuff_snapshots::install(loaded_snapshot loaded, const kept_snapshot& s) {
@@ -69,14 +74,36 @@ void hotstuff_snapshots::install(loaded_snapshot loaded, const kept_snapshot& s)
     return context_.leftovers().discard(std::make_shared<loaded_snapshot>(std::move(loaded)));
   common_.abandon();
   backups_.abandon();
-  context_.log.install(plain_mark(s.summary.height.value(), s.summary.epoch.value()));
+  if (!repair_.continues_log(s.summary.height))
+    context_.log.install(plain_mark(s.summary.height.value(), s.summary.epoch.value()));
   context_.machine.replace_state([&] {
     context_.leftovers().discard(std::make_shared<applier::state>(context_.state.replace(std::move(loaded.state))));
   });
   context_.runner.replace(std::move(loaded.ledger));
   context_.batches.skipped();
-  driver_.start_from(context_.runner.ledger()->book);
+  repair_.start_from(context_.runner.ledger()->book);
+  context_.tasks.spawn(keep_charter());
   context_.observer.snapshot_installed(log_index(s.summary.height.value()));
+}
+
+void hotstuff_snapshots::replaced(const kept_snapshot& s) {
+  if (!newest_ || newest_->summary != s.summary) return;
+  newest_ = s;
+  scrub_.repaired();
+  context_.observer.ordering_changed("the snapshot of block " + std::to_string(s.summary.height.value()) +
+                                     " is whole again");
+}
+
+/// Each new charter comes with a snapshot. After a failure, the next snapshot or start tries again.
+coro::task<void> hotstuff_snapshots::keep_charter() {
+  const std::shared_ptr<const ledger::charter> c = context_.runner.ledger()->book.in_force();
+  if (c->serial == 1) co_return;
+  const snapshot_place& place = context_.outside.snapshots;
+  auto save = [&] {
+    return save_charter(place.files, *context_.options.keys, storage::parent_of(place.directory), *c);
+  };
+  const auto saved = co_await context_.on_worker(std::move(save));
+  if (!saved) context_.observer.snapshot_failed(saved.error().message());
 }
 
 std::string hotstuff_snapshots::take_backup() {
@@ -105,21 +132,31 @@ void hotstuff_snapshots::take(node_id from, side_message m) {
                           board_.take(from, std::move(r));
                           has_news_ = true;
                         },
-                        [&](const piece_request& r) { lender_.take(from, r); },
+                        [&](const piece_request& r) {
+                          if (r.offset == 0) scrub_.check_soon();
+                          lender_.take(from, r);
+                        },
                         [&](snapshot_piece& p) { pull_.take(from, std::move(p)); }},
              m);
+}
+
+void hotstuff_snapshots::pull_if_needed() {
+  const hotstuff::core* const core = driver_.core();
+  const hotstuff::block_height needed = core != nullptr ? core->committed().next() : hotstuff::block_height();
+  const auto& ledger = context_.runner.ledger();
+  const hotstuff::block_height least = ledger ? ledger->book.height().next() : hotstuff::block_height();
+  if (const auto v = board_.vouched(driver_.trusted(), needed, least))
+    pull_.begin(*v, progress());
+  else if (newest_ && scrub_.is_damaged(newest_->summary.height))
+    pull_.begin(board_.sources_of(newest_->summary), std::nullopt);
 }
 
 void hotstuff_snapshots::maintain() {
   pull_.maintain();
   lender_.maintain();
   copies_.maintain();
-  const hotstuff::core* const core = driver_.core();
-  const hotstuff::block_height needed = core != nullptr ? core->committed().next() : hotstuff::block_height();
-  const auto& ledger = context_.runner.ledger();
-  const hotstuff::block_height least = ledger ? ledger->book.height().next() : hotstuff::block_height();
-  if (const auto v = pull_.busy() ? std::nullopt : board_.vouched(driver_.trusted(), needed, least))
-    pull_.begin(*v, progress());
+  if (newest_) scrub_.maintain(newest_->summary.height);
+  if (!pull_.busy()) pull_if_needed();
   if (context_.now() < reported_at_ + report_every) return;
   hotstuff::bytes now = report();
   const bool changed = now != reported_;

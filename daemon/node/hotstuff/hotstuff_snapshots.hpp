@@ -2,6 +2,8 @@
 
 #include "daemon/node/hotstuff/core_driver.hpp"
 #include "daemon/node/hotstuff/snapshot_pull.hpp"
+#include "daemon/node/hotstuff/snapshot_scrub.hpp"
+#include "daemon/node/hotstuff/state_repair.hpp"
 #include "daemon/node/hotstuff/state_saver.hpp"
 #include "daemon/node/state/snapshots/snapshot_copies.hpp"
 
@@ -14,7 +16,8 @@ namespace quorumd::node {
 /// takes backups for clients. The same reports show whether its state is corrupt. Belongs to the group's loop.
 class hotstuff_snapshots final : private snapshot_owner, private snapshot_producer {
  public:
-  hotstuff_snapshots(const hotstuff_context& c, core_driver& driver, std::optional<kept_snapshot> newest);
+  hotstuff_snapshots(const hotstuff_context& c, core_driver& driver, state_repair& repair,
+                     std::optional<kept_snapshot> newest);
 
   /// Begins the snapshot that the runner waits for. False if there is none, or the last one is still under way.
   [[nodiscard]] bool begin_due();
@@ -27,6 +30,7 @@ class hotstuff_snapshots final : private snapshot_owner, private snapshot_produc
   void end() { copies_.end(); }
 
   [[nodiscard]] snapshot_copies& copies() { return copies_; }
+  [[nodiscard]] const state_repair& repair() const { return repair_; }
   [[nodiscard]] bool is_pulling() const { return pull_.busy(); }
   [[nodiscard]] const std::optional<kept_snapshot>& newest() const { return newest_; }
 
@@ -35,12 +39,16 @@ class hotstuff_snapshots final : private snapshot_owner, private snapshot_produc
   [[nodiscard]] member_progress progress() const;
   void taken(const kept_snapshot& s) override;
   void install(loaded_snapshot loaded, const kept_snapshot& s) override;
+  void replaced(const kept_snapshot& s) override;
   [[nodiscard]] std::string take_backup() override;
   [[nodiscard]] bool is_urgent() const override;
   void judge();
+  void pull_if_needed();
+  [[nodiscard]] coro::task<void> keep_charter();
 
   const hotstuff_context& context_;
   core_driver& driver_;
+  state_repair& repair_;
   std::optional<kept_snapshot> newest_;
   snapshot_pace pace_;
   state_saver common_;
@@ -50,6 +58,7 @@ class hotstuff_snapshots final : private snapshot_owner, private snapshot_produc
   bool has_news_ = false; ///< a report has come since the last look at the board
   snapshot_pull pull_;
   snapshot_lender lender_;
+  snapshot_scrub scrub_;
   hotstuff::bytes reported_;
   coro::time_point reported_at_;
 };

@@ -26,13 +26,18 @@ std::optional<vouched_snapshot> report_board::vouched(const ledger::charter& c, 
       is_vouched = has_correct({.epoch = {}, .seats = c.seats_in(row)},
                                [&](const member_report& r) { return has_it(r) && r.log_begins > needed; });
     if (!is_vouched) continue;
-    best = {s, {}};
-    // A file is hardly larger than its content, so a liar cannot fill the disk.
-    for (const auto& [id, r] : reports_)
-      if (has_it(r) && r.snapshot->file_bytes / 3 <= s.content_bytes + snapshot_piece_bytes)
-        best->sources.emplace_back(id, r.snapshot->file_bytes);
+    best = sources_of(s);
   }
   return best;
+}
+
+/// A file is hardly larger than its content, so a liar cannot fill the disk.
+vouched_snapshot report_board::sources_of(const snapshot_summary& s) const {
+  vouched_snapshot found{s, {}};
+  for (const auto& [id, r] : reports_)
+    if (r.snapshot && r.snapshot->summary == s && r.snapshot->file_bytes / 3 <= s.content_bytes + snapshot_piece_bytes)
+      found.sources.emplace_back(id, r.snapshot->file_bytes);
+  return found;
 }
 
 report_board::verdict report_board::judge(const hotstuff::committee& c, const std::deque<block_mark>& own_marks,

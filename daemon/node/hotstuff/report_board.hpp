@@ -30,6 +30,8 @@ class report_board {
   /// in the other rows. Its height is at least `least`.
   [[nodiscard]] std::optional<vouched_snapshot> vouched(const ledger::charter& c, hotstuff::block_height needed,
                                                         hotstuff::block_height least = {}) const;
+  /// The members that offer a snapshot which is known to be true.
+  [[nodiscard]] vouched_snapshot sources_of(const snapshot_summary& s) const;
   /// Compares this member's hashes and snapshot with those of the others.
   [[nodiscard]] verdict judge(const hotstuff::committee& c, const std::deque<block_mark>& own_marks,
                               const std::optional<kept_snapshot>& own_snapshot) const;

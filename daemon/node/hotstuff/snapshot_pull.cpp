@@ -17,7 +17,7 @@ constexpr auto loan_time = std::chrono::seconds(30);
 
 } // namespace
 
-void snapshot_pull::begin(const vouched_snapshot& v, member_progress own) {
+void snapshot_pull::begin(const vouched_snapshot& v, std::optional<member_progress> own) {
   QUORUMD_INVARIANT(!busy_, "a member pulls one snapshot at a time");
   if (v.sources.empty()) return;
   const auto& [source, file_bytes] =
@@ -79,7 +79,7 @@ coro::task<storage::result<void>> snapshot_pull::verify_and_install(attempt* a) 
   if (!sealed) co_return sealed.error();
   const snapshot_place& place = context_.outside.snapshots;
   const auto verifier = context_.leftovers().shared(std::make_unique<digest_verifier>(
-      place.files, *context_.options.keys, context_.options.store, a->wanted.summary, a->own));
+      place.files, *context_.options.keys, context_.options.store, a->wanted.summary, a->own ? &*a->own : nullptr));
   for (storage::result<bool> more = true; *more;) {
     auto verify = [&] { return a->file->verify_on(*verifier, read_slice_bytes); };
     more = co_await context_.on_worker(std::move(verify));
@@ -91,7 +91,8 @@ coro::task<storage::result<void>> snapshot_pull::verify_and_install(attempt* a) 
     return done;
   };
   auto published = co_await context_.on_worker(std::move(publish));
-  if (published) owner_.install(verifier->take_state(), a->wanted);
+  if (published && a->own) owner_.install(verifier->take_state(), a->wanted);
+  if (published && !a->own) owner_.replaced(a->wanted);
   co_return published;
 }
 
@@ -124,7 +125,7 @@ coro::task<void> snapshot_lender::serve(node_id to, piece_request r) {
   std::unique_ptr<storage::snapshot_reader> opened;
   auto read = [&] {
     const snapshot_place& place = context_.outside.snapshots;
-    if (!is_wanted(earlier.get()))
+    if (r.offset == 0 || !is_wanted(earlier.get())) // the earlier file may have been damaged
       if (auto newest = storage::open_newest_snapshot(place.files, place.directory, place.group))
         opened = std::move(*newest);
     storage::snapshot_reader* const file = opened ? opened.get() : earlier.get();

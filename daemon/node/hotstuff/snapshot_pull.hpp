@@ -21,8 +21,8 @@ class snapshot_pull {
       , came_(c.loop) {}
 
   [[nodiscard]] bool busy() const { return busy_; }
-  /// Tries the next of its sources.
-  void begin(const vouched_snapshot& v, member_progress own);
+  /// Tries the next of its sources. Without `own`, it only replaces this member's damaged file.
+  void begin(const vouched_snapshot& v, std::optional<member_progress> own);
   void take(node_id from, snapshot_piece p);
   /// Notices a source that is late.
   void maintain();
@@ -31,7 +31,7 @@ class snapshot_pull {
   struct attempt {
     node_id source;
     kept_snapshot wanted;
-    member_progress own;
+    std::optional<member_progress> own;
     std::shared_ptr<snapshot_transfer> file{};
   };
   struct awaited {

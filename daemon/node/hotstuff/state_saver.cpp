@@ -12,7 +12,9 @@ void state_saver::begin(storage::snapshot_info info, const ledger_state* ledger)
   busy_ = true;
   abandoned_ = false;
   source_.emplace(context_.state, ledger);
-  context_.tasks.spawn(run(std::move(info), ledger != nullptr));
+  std::optional<content_digest> sum;
+  if (ledger != nullptr) sum.emplace(*context_.options.keys, ledger->book.in_force()->level);
+  context_.tasks.spawn(run(std::move(info), std::move(sum)));
 }
 
 void state_saver::abandon() {
@@ -38,13 +40,13 @@ coro::task<storage::result<void>> state_saver::write(storage::snapshot_writer* t
   co_return storage::result<void>();
 }
 
-coro::task<void> state_saver::run(storage::snapshot_info info, bool is_common) {
+coro::task<void> state_saver::run(storage::snapshot_info info, std::optional<content_digest> sum) {
   auto create = [&] { return storage::snapshot_writer::create(place_.files, place_.directory, info); };
   auto writer = co_await context_.on_worker(std::move(create));
-  content_digest sum(*context_.options.keys);
+  const bool is_common = sum.has_value();
   storage::result<void> written;
   if (writer)
-    written = co_await write(writer->get(), is_common ? &sum : nullptr);
+    written = co_await write(writer->get(), sum ? &*sum : nullptr);
   else
     written = writer.error();
   source_.reset();
@@ -58,7 +60,7 @@ coro::task<void> state_saver::run(storage::snapshot_info info, bool is_common) {
     if (!published) return published.error();
     (void)storage::remove_snapshots_below(place_.files, place_.directory, place_.group,
                                           info.mark.index); // the next one tries again
-    return kept_snapshot{sum.finish(info.mark), published->bytes};
+    return kept_snapshot{sum ? sum->finish(info.mark) : snapshot_summary(), published->bytes};
   };
   const auto kept = co_await context_.on_worker(std::move(finish));
   busy_ = false;

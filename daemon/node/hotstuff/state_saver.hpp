@@ -29,7 +29,7 @@ class state_saver {
   void abandon();
 
  private:
-  [[nodiscard]] coro::task<void> run(storage::snapshot_info info, bool is_common);
+  [[nodiscard]] coro::task<void> run(storage::snapshot_info info, std::optional<content_digest> sum);
   [[nodiscard]] coro::task<storage::result<void>> write(storage::snapshot_writer* to, content_digest* sum);
 
   const hotstuff_context& context_;

@@ -31,7 +31,7 @@ std::optional<false_snapshots::false_file> false_snapshots::forge(const node::sn
   testing::memory_files scratch;
   (void)scratch.make_directory("/forged");
   const auto writer = storage::snapshot_writer::create(scratch, "/forged", info).value();
-  node::content_digest sum(*context_.self.keys);
+  node::content_digest sum(*context_.self.keys, context_.host.proc->the_node().the_hotstuff().driver().trusted().level);
   for (std::vector<std::byte> block; (*file)->next(block).value();) {
     change(block, how != 7);
     (void)sum.add(block);

@@ -85,6 +85,7 @@ void hotstuff_checker::stepped(node_id ran) {
   const node::core_driver* const driver = driver_of(cluster_.machine_of(ran));
   if (driver == nullptr) return;
   states_.look_at(plan_.on(ran), cluster_.the_node(ran).the_hotstuff());
+  survivors_.look_at(ran);
   if (liar_ && cluster_.clock().now() >= ask_again_) ask_status(ran);
   has_next_charter_ = has_next_charter_ || driver->book().in_force()->serial == 2;
   const hotstuff::core& core = *driver->core();

@@ -2,6 +2,7 @@
 
 #include "tests/sim/hotstuff/agreement_checker.hpp"
 #include "tests/sim/hotstuff/liar.hpp"
+#include "tests/sim/hotstuff/survivor_checker.hpp"
 
 #include <memory>
 #include <set>
@@ -38,6 +39,7 @@ class hotstuff_checker final : public protocol_checker {
   const hotstuff_plan& plan_;
   vote_checker votes_{plan_, cluster_};
   agreement_checker states_{plan_, cluster_};
+  survivor_checker survivors_{plan_, cluster_};
   std::vector<std::unique_ptr<events>> observers_;
   std::unique_ptr<liar> liar_;
   std::set<std::uint64_t> liars_values_;

@@ -52,7 +52,7 @@ result<std::unique_ptr<storage::data_directory>> hold(storage::file_system& file
     return error(
         error_code::foreign, data_dir,
         "this is a member of a HotStuff cluster, which no single member can take over. Start a new cluster from "
-        "a backup (docs/operating/hotstuff.md)");
+        "'quorumd snapshot save FILE --data-dir D' (docs/operating/hotstuff-recovery.md)");
   return storage::data_directory::open(files, data_dir, *whose, entropy);
 }
 

@@ -11,7 +11,12 @@
 namespace quorumd::test {
 
 TEST_CASE("the digest verifier accepts only the reported content, and only a later state") {
-  chartered_store sender(toy_charter());
+  ledger::charter first = toy_charter();
+  SUBCASE("at level 8") {
+    first.level = ledger::first_level;
+  }
+  SUBCASE("at the newest level") {}
+  chartered_store sender(first);
   toy_chain chain;
   sender.apply(chain.block({chain.batch(0, 0, body_of({bytes_of(kv::put{.key = "a/1"})}))}));
   testing::memory_files files;
@@ -19,7 +24,7 @@ TEST_CASE("the digest verifier accepts only the reported content, and only a lat
   const node::snapshot_summary reported = sender.save(place);
   const auto objection = [&](const node::snapshot_summary& wanted, const node::member_progress& own) {
     const auto file = storage::open_newest_snapshot(files, place.directory, place.group);
-    node::digest_verifier verifier(files, toy_hashes, {}, wanted, own);
+    node::digest_verifier verifier(files, toy_hashes, {}, wanted, &own);
     storage::result<bool> more = true;
     while (more && *more) more = verifier.read_on(*file.value(), 1);
     if (more) CHECK(verifier.take_state().state.store->keys() == sender.store().keys());

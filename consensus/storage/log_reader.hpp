@@ -1,0 +1,33 @@
+#pragma once
+
+#include "consensus/storage/group_log.hpp"
+
+#include <functional>
+#include <string>
+#include <utility>
+
+namespace quorumd::storage {
+
+/// Reads the entries of a log that no node uses, and writes nothing. Blocking.
+class log_reader {
+ public:
+  [[nodiscard]] static result<log_reader> open(file_system& fs, const std::string& directory,
+                                               const recovery_progress& progress);
+
+  [[nodiscard]] log_index last(group_id group) { return groups_.by_id[group].last(); }
+  /// Visits the group's entries after that index, in order. Skips damaged ones, and returns their number.
+  [[nodiscard]] result<std::size_t> visit(group_id group, log_index after,
+                                          const std::function<result<void>(const entry&)>& take);
+
+ private:
+  log_reader(file_system& fs, std::string directory, group_logs groups)
+      : fs_(&fs)
+      , directory_(std::move(directory))
+      , groups_(std::move(groups)) {}
+
+  file_system* fs_;
+  std::string directory_;
+  group_logs groups_;
+};
+
+} // namespace quorumd::storage

@@ -1,0 +1,29 @@
+#pragma once
+
+#include "daemon/cli/framework/new_file.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace quorumd::cli {
+
+/// A backup from the data directory of a stopped HotStuff member.
+struct survivor_backup {
+  std::unique_ptr<new_file> file;
+  std::string member;
+  std::string rank; ///< EPOCH.VIEW.STEP
+  std::uint64_t index = 0;
+  std::uint64_t revision = 0;
+  std::uint64_t hash = 0;
+  std::vector<std::string> damage;
+
+  [[nodiscard]] std::string report(const std::string& path, bool json) const;
+};
+
+/// Creates the file in `directory`. Only reads `data_dir`, which may be on a read-only volume.
+[[nodiscard]] storage::result<survivor_backup>
+back_up_survivor(storage::file_system& files, const std::string& data_dir, const std::string& directory);
+
+} // namespace quorumd::cli
