@@ -1,4 +1,5 @@
 quorumd_library(hotstuff
-  SOURCES batch_pool.cpp block_tree.cpp chain_state.cpp codec.cpp committee.cpp core.cpp fetch_plan.cpp notary.cpp
-    pacemaker.cpp signer.cpp vote_watch.cpp
+  SOURCES availability.cpp batch_pool.cpp batch_sender.cpp block_outline.cpp block_tree.cpp chain_state.cpp codec.cpp
+    committee.cpp core.cpp fetch_plan.cpp leader_relay.cpp notary.cpp pacemaker.cpp receipt_writer.cpp signer.cpp
+    vote_watch.cpp
   USES quorumd_types)

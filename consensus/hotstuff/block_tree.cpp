@@ -44,6 +44,7 @@ bool block_tree::lacks_certificate(const digest& id) const {
 
 bool block_tree::add(block_ref b, bool journaled) {
   QUORUMD_INVARIANT(fits(*b), "every block of the tree descends from the root, height by height");
+  QUORUMD_INVARIANT(b->is_whole() || holds(b->id), "a member votes for and commits only batches that it holds");
   certify(b->parent);
   const digest id = b->id;
   return nodes_.try_emplace(id, node{std::move(b), std::nullopt, journaled}).second;

@@ -20,7 +20,8 @@ struct batch {
   std::uint64_t clock_ms = 0; ///< the origin's calendar clock
   bytes body;                 ///< the core does not interpret it
   signature signed_by{};
-  digest id{}; ///< covers everything but the signature
+  digest id{};          ///< covers everything but the signature
+  bool is_name = false; ///< it has only the origin, the sequence number, the signature and the id (block_outline.hpp)
 
   [[nodiscard]] std::size_t size() const { return body.size() + 132; }
 };
@@ -89,6 +90,7 @@ struct header {
 struct block : header {
   std::vector<batch_ref> batches; ///< none at step 0
 
+  [[nodiscard]] bool is_whole() const { return std::ranges::none_of(batches, &batch::is_name); }
   [[nodiscard]] std::size_t size() const {
     std::size_t sum = 256 + parent.votes.size() * sizeof(signature);
     for (const batch_ref& b : batches) sum += b->size();

@@ -31,7 +31,10 @@ void write(byte_writer& w, const vote& v) {
 }
 
 void write(byte_writer& w, const batch_ref& b) {
-  w.put(b->origin, b->sequence, b->previous, b->boot, b->clock_ms, b->signed_by, std::span(b->body));
+  if (b->is_name)
+    w.put(node_id(), b->origin, b->sequence, b->id, b->signed_by);
+  else
+    w.put(b->origin, b->sequence, b->previous, b->boot, b->clock_ms, b->signed_by, std::span(b->body));
 }
 
 void write(byte_writer& w, const header& h) {
@@ -44,6 +47,11 @@ void write(byte_writer& w, const evidence& e) {
   write(w, e.second);
 }
 
+void write(byte_writer& w, const digest& id) {
+  w.put(id);
+}
+
+void write(byte_writer& w, const lane_receipt& r);
 void write(byte_writer& w, const block& b);
 void write(byte_writer& w, const chain_proof& p);
 void write(byte_writer& w, const chain& c);
@@ -106,6 +114,22 @@ void write(byte_writer& w, const answer& a) {
   write(w, a.chains);
 }
 
+void write(byte_writer& w, const lane_receipt& r) {
+  write(w.put(r.origin, r.counted, r.unchanged, r.asks), r.ids);
+}
+
+void write(byte_writer& w, const receipt& r) {
+  write(w.put(r.echo), r.lanes);
+}
+
+void write(byte_writer& w, const probe& p) {
+  w.put(p.number);
+}
+
+void write(byte_writer& w, const batch_request& r) {
+  write(w.put(r.block), r.ids);
+}
+
 digest id_of(const crypto& c, const header& h) {
   byte_writer w;
   write(w.put(std::string_view("block")), h);
@@ -149,12 +173,18 @@ class decoder : public byte_reader {
   }
   void read(batch_ref& to) {
     auto b = std::make_shared<batch>();
-    get(b->origin, b->sequence, b->previous, b->boot, b->clock_ms, b->signed_by);
+    to = b;
+    get(b->origin);
+    if (!b->origin) {
+      b->is_name = true;
+      get(b->origin, b->sequence, b->id, b->signed_by);
+      return;
+    }
+    get(b->sequence, b->previous, b->boot, b->clock_ms, b->signed_by);
     require(b->sequence <= number_max && b->clock_ms <= number_max);
     const auto body = blob(batch_bytes_max);
     b->body.assign(body.begin(), body.end());
     if (good()) b->id = hotstuff::id_of(*crypto_, *b);
-    to = std::move(b);
   }
   void read(header& h) {
     read_place(h);
@@ -198,6 +228,21 @@ class decoder : public byte_reader {
     read(f.high);
   }
   void read(answer& a) { read(a.chains, 2, header_bytes_least); }
+  void read(digest& id) { get(id); }
+  void read(lane_receipt& r) {
+    get(r.origin, r.counted, r.unchanged, r.asks);
+    read(r.ids, lane_window, sizeof(digest));
+    require(r.counted <= number_max && r.unchanged + r.ids.size() <= lane_window);
+  }
+  void read(receipt& r) {
+    get(r.echo);
+    read(r.lanes, members_max, sizeof(node_id));
+  }
+  void read(probe& p) { get(p.number); }
+  void read(batch_request& r) {
+    get(r.block);
+    read(r.ids, block_batches_max, sizeof(digest));
+  }
 
   /// The kind is the position in the variant.
   template <std::size_t at = 0>
@@ -278,7 +323,7 @@ block_ref decode_block(const crypto& c, std::span<const std::byte> from) {
   decoder d(&c, from);
   block_ref b;
   d.read(b);
-  return d.whole() ? b : nullptr;
+  return d.whole() && b->is_whole() ? b : nullptr;
 }
 
 std::optional<committed_block> decode_committed(const crypto& c, std::span<const std::byte> from) {
@@ -286,7 +331,7 @@ std::optional<committed_block> decode_committed(const crypto& c, std::span<const
   committed_block b;
   d.read(b.block);
   d.read(b.proof);
-  return d.whole() ? std::optional(std::move(b)) : std::nullopt;
+  return d.whole() && b.block->is_whole() ? std::optional(std::move(b)) : std::nullopt;
 }
 
 std::optional<saved_state> decode_saved(std::span<const std::byte> from) {

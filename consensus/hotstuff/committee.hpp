@@ -27,6 +27,8 @@ struct committee {
   digest begins_after{}; ///< the last block of the previous epoch; the chain's id in the first epoch
   std::vector<seat> seats;
   std::size_t first_leader = 0; ///< view 1 belongs to this seat, or to the next one with a weight
+  /// Origins send their batches to all members, and proposals name them. Otherwise proposals carry them.
+  bool names_batches = false;
 
   [[nodiscard]] std::optional<std::size_t> seat_of(node_id id) const;
   [[nodiscard]] std::size_t leader_seat(view_number v) const;

@@ -3,6 +3,7 @@
 #include "consensus/hotstuff/codec.hpp"
 #include "consensus/types/invariant.hpp"
 
+#include "consensus/hotstuff/block_outline.hpp"
 #include <algorithm>
 #include <variant>
 
@@ -17,6 +18,7 @@ constexpr int batches_a_timeout = 16;
 
 core::core(const options& o, const crypto& c, application& app, anchor from, journaled kept, millis now)
     : self_(o.self)
+    , light_bytes_(o.light_bytes)
     , app_(app)
     , notary_(c, o.chain)
     , now_(now)
@@ -24,10 +26,12 @@ core::core(const options& o, const crypto& c, application& app, anchor from, jou
     , signer_(notary_, kept.state ? kept.state->signer : signer_state())
     , pace_(o.timeout, now)
     , fetches_(o.timeout / 4)
-    , watch_(notary_, kept.state ? kept.state->accusations : std::vector<evidence>()) {
+    , watch_(notary_, kept.state ? kept.state->accusations : std::vector<evidence>())
+    , lent_{self_, o.timeout, now_, members(), pace_, pool_, out_} {
   const bool continues = high().epoch == members().epoch;
   follow_chain();
   if (!continues) return;
+  seat_members();
   enter(standing{high(), kept.state->opener}.view(), kept.state->opener);
   learn(self_, certificate(high()));
   if (has_timed_out()) send_timeout({self_});
@@ -35,13 +39,6 @@ core::core(const options& o, const crypto& c, application& app, anchor from, jou
 
 standing core::shown() const {
   return {high(), high().at.view < view() ? pace_.opener() : std::nullopt};
-}
-
-std::vector<node_id> core::others() const {
-  std::vector<node_id> all;
-  for (const seat& s : members().seats)
-    if (s.id != self_ && pace_.reaches(s.id)) all.push_back(s.id);
-  return all;
 }
 
 bool core::votes() const {
@@ -65,26 +62,30 @@ void core::take(node_id from, const message& m) {
 void core::stream_began(node_id id) {
   pace_.stream_began(id);
   pace_.count_streams(members(), self_, now_);
-  if (!members().seat_of(id)) return;
+  const auto seat = members().seat_of(id);
+  if (!seat) return;
   tell({id});
+  sender_.send_probe({id});
   for (const evidence& e : watch_.accusations()) out_.send({id}, e);
-  if (ballot_) out_.send({id}, ballot_->offered);
+  if (ballot_) {
+    ballot_->supplied.reset(*seat);
+    out_.send({id}, ballot_->offered);
+  }
   if (has_timed_out()) send_timeout({id});
-  if (id != leader()) return;
-  leader_lacks_own_ = true;
-  pool_.pass_again();
+  if (id == leader()) relay_.begin_again();
 }
 
 void core::stream_lost(node_id id) {
   pace_.stream_lost(id, now_);
   pace_.count_streams(members(), self_, now_);
   fetches_.forget(id);
+  known_.forget(id);
   too_early_.erase(id);
 }
 
 void core::submit(batch_ref own) {
   if (!pool_.wants(*own, true)) return;
-  if (!leads()) out_.send({leader()}, own);
+  relay_.submitted(own);
   pool_.add(std::move(own), now_);
 }
 
@@ -147,9 +148,18 @@ core::objection core::receive(std::size_t from, const proposal& p) {
     return nullptr;
   }
   if (b.height != parent_height->next()) return "a block has a wrong height";
-  if (!chain_.tree().holds(b.id)) {
-    if (chain_.tree().has_round(b.at)) return nullptr; // a restart of the leader can cause that too
-    if (const objection why = check_batches(b)) return why;
+  return complete_and_vote(p);
+}
+
+core::objection core::complete_and_vote(proposal p) {
+  if (!chain_.tree().holds(p.block->id)) {
+    if (chain_.tree().has_round(p.block->at)) return nullptr; // a restart of the leader can cause that too
+    p.block = filled_in(p.block, pool_);
+    if (!p.block->is_whole()) {
+      incomplete_ = {std::move(p)};
+      return nullptr;
+    }
+    if (const objection why = check_batches(*p.block)) return why;
   }
   hold_and_vote(p);
   return nullptr;
@@ -229,14 +239,28 @@ core::objection core::receive(std::size_t from, const fetch& f) {
   return nullptr;
 }
 
+/// False if the chain names a batch that this member needs and lacks.
+bool core::fill_in(hotstuff::chain& c) const {
+  return std::ranges::all_of(c.blocks, [this](block_ref& b) {
+    if (b->height <= committed() || chain_.tree().holds(b->id)) return true;
+    b = filled_in(b, pool_);
+    return b->is_whole();
+  });
+}
+
 core::objection core::receive(std::size_t from, const answer& a) {
   const node_id sender = members().seats[from].id;
   if (!fetches_.awaits(sender)) return nullptr;
   const block_height before = committed();
   bool grew = false;
-  for (const hotstuff::chain& c : a.chains) {
+  for (hotstuff::chain c : a.chains) {
     if (c.proof.top.epoch != members().epoch || c.blocks.back()->height <= committed()) continue;
     if (!chain_.is_linked(c) || !is_valid(c.proof.top)) return "fetched blocks are not certified";
+    if (!fill_in(c)) {
+      receipts_.take(sender, probe());
+      suspect(sender);
+      break;
+    }
     grew = chain_.add(c) || grew;
     commit(c.blocks.back()->id, c.proof);
     if (c.proof.top.epoch == members().epoch) learn(sender, c.proof.top);
@@ -248,7 +272,9 @@ core::objection core::receive(std::size_t from, const answer& a) {
 }
 
 core::objection core::receive(std::size_t from, const batch_ref& b) {
-  if (!pool_.wants(*b, members().seats[from].id == b->origin)) return nullptr;
+  if (b->is_name) return "a batch has no content";
+  if (incomplete_) incomplete_->offered.block = filled_in(incomplete_->offered.block, pool_, b);
+  if (!pool_.wants(*b, receipts_.arrived(members().seats[from].id, *b))) return nullptr;
   if (!is_valid(*b)) return "a batch is invalid";
   pool_.add(b, now_);
   return nullptr;
@@ -257,6 +283,24 @@ core::objection core::receive(std::size_t from, const batch_ref& b) {
 core::objection core::receive(std::size_t, const evidence& e) {
   const auto accused = members().seat_of(e.member);
   return !accused || watch_.take(members().seats[*accused], e) ? nullptr : "evidence is invalid";
+}
+
+core::objection core::receive(std::size_t from, const receipt& r) {
+  for (const lane_receipt& each : r.lanes) known_.take(members().seats[from].id, each);
+  sender_.take_echo(members().seats[from].id, r);
+  return nullptr;
+}
+
+core::objection core::receive(std::size_t from, const probe& p) {
+  receipts_.take(members().seats[from].id, p);
+  return nullptr;
+}
+
+core::objection core::receive(std::size_t from, const batch_request& r) {
+  if (!ballot_ || ballot_->whole->id != r.block || ballot_->supplied[from]) return nullptr;
+  ballot_->supplied.set(from);
+  sender_.supply(members().seats[from].id, *ballot_->whole, r);
+  return nullptr;
 }
 
 // --- certificates ---
@@ -301,17 +345,22 @@ void core::follow_chain() {
   moved_ = true;
   committed_at_ = now_;
   announce_at_ = std::min(announce_at_, now_ + announce_every);
-  std::vector<node_id> origins;
-  for (const seat& s : members().seats) {
-    origins.push_back(s.id);
+  for (const seat& s : members().seats)
     pool_.advance(s.id, app_.head_of(s.id), now_, pace_.timeout(now_) / batches_a_timeout);
-  }
   if (high().epoch == members().epoch) return;
   signer_.begin(members());
-  pool_.keep_only(origins);
+  seat_members();
   watch_.keep_only(members());
   pace_.count_streams(members(), self_, now_);
   enter(view_number(1), std::nullopt);
+}
+
+void core::seat_members() {
+  std::vector<node_id> origins;
+  for (const seat& s : members().seats) origins.push_back(s.id);
+  pool_.begin_epoch(origins, members().names_batches ? light_bytes_ / origins.size() : SIZE_MAX, now_);
+  known_.begin_epoch();
+  sender_.send_probe(others());
 }
 
 void core::enter(view_number v, std::optional<timeout_certificate> opener) {
@@ -319,8 +368,8 @@ void core::enter(view_number v, std::optional<timeout_certificate> opener) {
   pace_.enter(v, std::move(opener), now_);
   ballot_.reset();
   has_untold_ = false;
-  leader_lacks_own_ = true;
-  pool_.pass_again();
+  incomplete_.reset();
+  relay_.begin_again();
   pool_.restart_timers(now_);
   announce_at_ = std::min(announce_at_, now_ + announce_every);
 }
@@ -385,40 +434,25 @@ void core::lead() {
   if (!is_needed) return;
   const block_height height = chain_.tree().height_of(high().block)->next();
   const proposal p{make_block(notary_.tools(), at, height, high(), std::move(batches)), shown().opener};
-  ballot_ = {p, {}, {}};
-  out_.send(others(), p);
+  const block_ref outline = outline_of(*p.block, [this](const batch&) { return members().names_batches; });
+  ballot_ = {p.block, {outline, p.opener}, {}, {}, {}};
+  out_.send(others(), ballot_->offered);
   hold_and_vote(p);
 }
 
-/// A batch goes to all members after half a timeout, and then again and again.
-millis core::share_own_at() const {
-  if (pool_.waits_since(self_) == never) return never;
-  const millis since = pool_.unpassed_since(self_);
-  if (since == never) return own_shared_at_ + 2 * pace_.timeout(now_);
-  return leads() || pace_.reaches(leader()) ? since + pace_.timeout(now_) / 2 : since;
-}
-
-void core::send_batches() {
-  if (now_ >= share_own_at()) {
-    own_shared_at_ = now_;
-    std::vector<batch_ref> due = pool_.take_unpassed(self_);
-    if (due.empty()) due = pool_.all_of(self_);
-    for (batch_ref& b : due) out_.send(others(), std::move(b));
-  }
-  const bool repeats = std::exchange(leader_lacks_own_, false);
-  if (leads() || !pace_.reaches(leader())) return;
-  if (repeats)
-    for (batch_ref& b : pool_.all_of(self_)) out_.send({leader()}, std::move(b));
-  for (const seat& s : members().seats)
-    if (s.id != self_)
-      for (batch_ref& b : pool_.take_unpassed(s.id)) out_.send({leader()}, std::move(b));
+answer core::answer_with(const fetch_request& f, std::span<const committed_block> logged) const {
+  answer a = chain_.answer_with(f.after, logged);
+  for (hotstuff::chain& c : a.chains)
+    for (block_ref& b : c.blocks) b = outline_of(*b, [&](const batch& each) { return known_.holds(f.from, each); });
+  return a;
 }
 
 bool core::lacks_high() const {
   return high().at > chain_.tree().root().at && !chain_.tree().holds(high().block);
 }
 
-void core::ask_for_blocks() {
+/// The receipt goes first, because the answers leave out the batches that it lists.
+void core::ask_for_missing() {
   if (!lacks_high()) {
     ask_all_at_ = never;
   } else if (ask_all_at_ == never || now_ >= ask_all_at_) {
@@ -426,14 +460,29 @@ void core::ask_for_blocks() {
       for (const node_id id : others()) suspect(id);
     ask_all_at_ = now_ + pace_.timeout(now_) / 4;
   }
-  if (const node_id source = fetches_.next(now_)) out_.send({source}, fetch{committed(), high()});
+  const node_id source = fetches_.next(now_);
+  receipts_.send(bool(source));
+  if (source) out_.send({source}, fetch{committed(), high()});
+  if (incomplete_ && !std::exchange(incomplete_->is_requested, true))
+    out_.send({leader()}, batch_request{incomplete_->offered.block->id, missing_in(*incomplete_->offered.block)});
+}
+
+void core::retry_early() {
+  if (incomplete_ && incomplete_->offered.block->is_whole()) {
+    take(leader(), std::exchange(incomplete_, std::nullopt)->offered);
+    moved_ = true;
+  }
+  while (std::exchange(moved_, false))
+    for (const auto& [from, m] : std::exchange(too_early_, {})) take(from, m);
+  if (incomplete_ && incomplete_->offered.block->height <= committed()) incomplete_.reset();
 }
 
 ready core::take_output() {
-  keep_time();
   for (bool more = true; std::exchange(more, false);) {
-    while (std::exchange(moved_, false))
-      for (const auto& [from, m] : std::exchange(too_early_, {})) take(from, m);
+    retry_early();
+    known_.rate_lanes();
+    keep_time();
+    sender_.send(); // ahead of a proposal that names them
     lead();
     while (auto o = out_.release()) {
       const bool is_for_self = std::erase(o->to, self_) != 0;
@@ -442,8 +491,8 @@ ready core::take_output() {
       more = more || is_for_self;
     }
   }
-  send_batches();
-  ask_for_blocks();
+  relay_.send();
+  ask_for_missing();
   for (const evidence& e : watch_.take_new()) {
     out_.next().accused.push_back(e);
     out_.send(others(), e);
@@ -455,8 +504,8 @@ ready core::take_output() {
 }
 
 millis core::due() const {
-  return std::min({batch_deadline(), stream_deadline(), pace_.tell_all_at(), announce_at_, share_own_at(), ask_all_at_,
-                   fetches_.due()});
+  return std::min({batch_deadline(), stream_deadline(), pace_.tell_all_at(), announce_at_, ask_all_at_, relay_.due(),
+                   known_.due(), sender_.due(), receipts_.due(), fetches_.due()});
 }
 
 } // namespace quorumd::hotstuff

@@ -8,10 +8,14 @@
 #include "consensus/hotstuff/signer.hpp"
 #include "consensus/hotstuff/vote_watch.hpp"
 
+#include "consensus/hotstuff/batch_sender.hpp"
+#include "consensus/hotstuff/leader_relay.hpp"
+#include "consensus/hotstuff/receipt_writer.hpp"
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -21,6 +25,7 @@ struct options {
   node_id self;
   digest chain{}; ///< the hash of the first charter
   millis timeout{1000};
+  std::size_t light_bytes = usual_light_bytes; ///< the same at all members
 };
 
 /// The journal's content at the start.
@@ -61,6 +66,8 @@ class core {
   /// Whether the next output refuses a member.
   [[nodiscard]] bool has_refused() const { return out_.has_refused(); }
   [[nodiscard]] const chain_state& chain() const { return chain_; }
+  /// The answer to a fetch. `logged` begins after the height that was asked for.
+  [[nodiscard]] answer answer_with(const fetch_request& f, std::span<const committed_block> logged) const;
 
   // --- state ---
   [[nodiscard]] const notary& signatures() const { return notary_; }
@@ -78,13 +85,22 @@ class core {
   [[nodiscard]] const std::vector<evidence>& accusations() const { return watch_.accusations(); }
   /// The id of this member's last batch that a block has brought.
   [[nodiscard]] const digest& own_proposed() const { return own_proposed_; }
+  /// An origin may have so many bytes under way that need no receipts.
+  [[nodiscard]] std::size_t light_bytes() const { return pool_.light_bytes(); }
 
  private:
   /// The leader's block that waits for votes.
   struct ballot {
+    block_ref whole;
     proposal offered;
     std::map<std::uint8_t, signature> votes;
     seat_set voters;
+    seat_set supplied; ///< their batch_request is answered
+  };
+  /// A proposal of this view that waits for batches.
+  struct incomplete {
+    proposal offered;
+    bool is_requested = false;
   };
   /// Why a message is refused; null if it is not.
   using objection = const char*;
@@ -97,36 +113,42 @@ class core {
   objection receive(std::size_t from, const answer& a);
   objection receive(std::size_t from, const batch_ref& b);
   objection receive(std::size_t from, const evidence& e);
+  objection receive(std::size_t from, const receipt& r);
+  objection receive(std::size_t from, const probe& p);
+  objection receive(std::size_t from, const batch_request& r);
 
   [[nodiscard]] bool is_current(node_id from, epoch_number e, const message& m);
   [[nodiscard]] bool is_valid(const certificate& q) const;
   [[nodiscard]] bool is_valid(const batch& b) const;
   [[nodiscard]] objection check_batches(const block& b) const;
+  [[nodiscard]] objection complete_and_vote(proposal p);
+  [[nodiscard]] bool fill_in(hotstuff::chain& c) const;
   [[nodiscard]] objection learn(node_id from, const standing& s);
   void learn(node_id from, const certificate& q);
   void commit(const digest& block, const chain_proof& proof);
   void follow_chain();
+  void seat_members();
   void enter(view_number v, std::optional<timeout_certificate> opener);
   void hold_and_vote(const proposal& p);
   void send_timeout(std::vector<node_id> to);
 
   void keep_time();
   void lead();
-  void send_batches();
-  void ask_for_blocks();
+  void retry_early();
+  void ask_for_missing();
   [[nodiscard]] millis batch_deadline() const;
   [[nodiscard]] millis stream_deadline() const;
-  [[nodiscard]] millis share_own_at() const;
   [[nodiscard]] bool lacks_high() const;
   [[nodiscard]] bool votes() const;
 
   [[nodiscard]] const certificate& high() const { return signer_.state().high; }
   [[nodiscard]] standing shown() const;
-  [[nodiscard]] std::vector<node_id> others() const;
+  [[nodiscard]] std::vector<node_id> others() const { return lent_.others(); }
   void tell(std::vector<node_id> to) { out_.send(std::move(to), news{shown(), committed()}); }
   void suspect(node_id id);
 
   const node_id self_;
+  const std::size_t light_bytes_;
   application& app_;
   const notary notary_;
   millis now_;
@@ -137,15 +159,19 @@ class core {
   fetch_plan fetches_;
   vote_watch watch_;
   outbox out_;
+  const core_view lent_;
+  leader_relay relay_{lent_};
+  availability known_{lent_};
+  batch_sender sender_{lent_, known_};
+  receipt_writer receipts_{lent_, known_};
 
   std::optional<ballot> ballot_;
+  std::optional<incomplete> incomplete_;
   bool has_untold_ = false;              ///< this leader has a certificate that no block has carried yet
   std::map<node_id, message> too_early_; ///< one for each sender: of a later epoch, or without its parent
   bool moved_ = false;                   ///< the chain has grown since those were tried
-  bool leader_lacks_own_ = false;        ///< this member's batches have to be sent again
   digest own_proposed_{};
   millis committed_at_{};
-  millis own_shared_at_{}; ///< when its batches went to all members last
   millis announce_at_ = never;
   millis ask_all_at_{};
 };

@@ -3,6 +3,7 @@
 #include "consensus/hotstuff/blocks.hpp"
 
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 #include <variant>
 #include <vector>
@@ -73,7 +74,33 @@ struct evidence {
   friend bool operator==(const evidence&, const evidence&) = default;
 };
 
-using message = std::variant<proposal, vote, timeout, news, fetch, answer, batch_ref, evidence>;
+/// The batches of one origin that the sender holds, without a gap after the last counted one.
+struct lane_receipt {
+  node_id origin;
+  std::uint64_t counted = 0;  ///< a sequence number
+  std::uint8_t unchanged = 0; ///< so many batches follow it as in the sender's earlier receipts
+  std::vector<digest> ids{};  ///< of the further ones
+  node_id asks{};             ///< this member should send it the next batches; 0: none
+};
+
+struct receipt {
+  std::uint64_t echo = 0; ///< the number of the probe that it answers; 0: none
+  std::vector<lane_receipt> lanes{};
+};
+
+/// Asks for a whole receipt. It arrives after all batches that were sent before it.
+struct probe {
+  std::uint64_t number = 0;
+};
+
+/// Asks the leader for batches that its proposal names.
+struct batch_request {
+  digest block{};
+  std::vector<digest> ids;
+};
+
+using message =
+    std::variant<proposal, vote, timeout, news, fetch, answer, batch_ref, evidence, receipt, probe, batch_request>;
 
 /// The promises of a member in one epoch.
 struct signer_state {

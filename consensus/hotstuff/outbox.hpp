@@ -16,6 +16,7 @@ namespace quorumd::hotstuff {
 struct outgoing {
   std::vector<node_id> to;
   message what;
+  bool is_bulk = false; ///< other messages should overtake it
 };
 
 struct journal_write {
@@ -52,6 +53,9 @@ class outbox {
   [[nodiscard]] ready& next() { return next_; }
   void send(std::vector<node_id> to, message m) {
     if (!to.empty()) next_.messages.push_back({std::move(to), std::move(m)});
+  }
+  void send_bulk(std::vector<node_id> to, message m) {
+    if (!to.empty()) next_.messages.push_back({std::move(to), std::move(m), true});
   }
   /// The state has changed. The next output writes it, with these blocks.
   void save(std::span<const block_ref> blocks = {}) {

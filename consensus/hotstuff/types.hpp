@@ -43,6 +43,10 @@ inline constexpr std::size_t members_max = 16;
 inline constexpr std::size_t batch_bytes_max = std::size_t{2176} * 1024; ///< one command of 2 MiB fits
 inline constexpr std::size_t block_bytes_max = std::size_t{3} * 1024 * 1024;
 inline constexpr std::size_t block_batches_max = 64;
+/// A member holds batches with so many sequence numbers after their origin's last counted one.
+inline constexpr std::uint64_t lane_window = 64;
+/// The light batches of all origins together. A slow network carries them in a fraction of a timeout.
+inline constexpr std::size_t usual_light_bytes = std::size_t{128} * 1024;
 
 /// Hashes and signatures. Signing is deterministic, and uses this member's key.
 class crypto {

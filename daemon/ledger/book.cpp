@@ -19,7 +19,10 @@ book::book(const hotstuff::crypto& tools, const charter& first)
     : tools_(&tools)
     , charter_(std::make_shared<const charter>(first))
     , chain_(chain_of(tools, first))
-    , at_{.members = {.epoch = hotstuff::epoch_number(1), .begins_after = chain_, .seats = first.seats_in(0)},
+    , at_{.members = {.epoch = hotstuff::epoch_number(1),
+                      .begins_after = chain_,
+                      .seats = first.seats_in(0),
+                      .names_batches = first.level >= quota_level},
           .root = {.id = chain_, .height = hotstuff::block_height(first.backup == digest() ? 0 : 1), .at = {}}} {}
 
 hotstuff::epoch_number book::last_epoch() const {
@@ -147,7 +150,8 @@ void book::begin_epoch(std::shared_ptr<const charter> c, const hotstuff::block& 
   }
   charter_ = std::move(c);
   slot_ = charter_->slot_at(time_ms_);
-  at_.members = {at_.members.epoch.next(), last.id, charter_->seats_in(slot_), next_leader % charter_->members.size()};
+  at_.members = {at_.members.epoch.next(), last.id, charter_->seats_in(slot_), next_leader % charter_->members.size(),
+                 charter_->level >= quota_level};
   at_.root.at = {};
   for (auto& [id, o] : origins_)
     if (charter_->find(id) == nullptr) o.clock_ms = 0;
@@ -192,6 +196,7 @@ std::optional<book> book::read(const hotstuff::crypto& tools, hotstuff::byte_rea
            b.at_.root.height, b.at_.root.at, b.slot_, b.time_ms_, b.unsaved_bytes_, since_ms);
   from.require(b.at_.members.epoch && b.at_.members.epoch.value() <= number_max);
   b.at_.members.seats = b.charter_->seats_in(b.slot_);
+  b.at_.members.names_batches = b.charter_->level >= quota_level;
   for (std::size_t n = from.count(UINT32_MAX, sizeof(digest)); n != 0; --n) {
     origin& o = b.origins_[from.next<node_id>()];
     from.get(o.head.sequence, o.head.id, o.clock_ms);

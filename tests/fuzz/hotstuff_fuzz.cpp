@@ -46,8 +46,10 @@ class subject final : private application {
 
   void restart() {
     application& app = *this;
-    core_.emplace(options{.self = self_, .chain = {}, .timeout = model::base_timeout}, tools_, app, at_, journal_,
-                  now_);
+    core_.emplace(
+        options{
+            .self = self_, .chain = {}, .timeout = model::base_timeout, .light_bytes = fuzz::four_seats.light_bytes},
+        tools_, app, at_, journal_, now_);
     for (const seat& s : at_.members.seats)
       if (s.id != self_) core_->stream_began(s.id);
   }
@@ -80,7 +82,7 @@ class subject final : private application {
     }
     for (const fetch_request& f : r.fetches) {
       const auto logged = std::span(log_).subspan(std::min<std::size_t>(f.after.value(), log_.size()));
-      r.messages.push_back({{f.from}, core_->chain().answer_with(f.after, logged)});
+      r.messages.push_back({{f.from}, core_->answer_with(f, logged)});
     }
     for (const outgoing& o : r.messages)
       QUORUMD_INVARIANT(decode_message(tools_, encode(o.what)).has_value(),

@@ -9,7 +9,7 @@
 namespace quorumd::fuzz {
 
 inline constexpr std::size_t seats = 4;
-inline const hotstuff::model::toy_cluster four_seats{{{1, 1, 1, 1}, {2, 3, 3, 2}}};
+inline const hotstuff::model::toy_cluster four_seats{{{1, 1, 1, 1}, {2, 3, 3, 2}}, hotstuff::epoch_number(2), 600};
 inline constexpr hotstuff::millis one_wait{150};
 
 /// A lower byte is the seat that sends a message. The message's length and bytes follow.

@@ -60,6 +60,9 @@ enum class bug : std::uint8_t {
   no_batch_timer,        ///< no timer runs while the leader is connected and silent
   any_commit_resets,     ///< any commit restarts the timers of all batches
   trickle_resets,        ///< each batch that counts restarts the timer of the later ones
+  vote_for_names,        ///< a member votes for a block whose batches it lacks
+  order_before_spread,   ///< a leader proposes a heavy batch as soon as a quorum holds it
+  send_again_by_time,    ///< a batch is sent again although no probe has shown its loss
   foreign_caller,        ///< a batch may name an origin that has not signed it
                          // daemon/node/ledger and daemon/node/hotstuff
   count_batch_twice,     ///< a batch counts again if a leader repeats it

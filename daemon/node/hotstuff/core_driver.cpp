@@ -10,6 +10,16 @@
 #include <variant>
 
 namespace quorumd::node {
+namespace {
+
+constexpr std::size_t urgent_bytes_max = std::size_t{64} * 1024;
+
+template <class... Kinds>
+bool is_one_of(const hotstuff::message& m) {
+  return (std::holds_alternative<Kinds>(m) || ...);
+}
+
+} // namespace
 
 hotstuff::signature core_driver::timed_crypto::sign(std::span<const std::byte> text) const {
   const coro::time_point begun = context_.now();
@@ -48,7 +58,10 @@ void core_driver::start_from(const ledger::book& b) {
                                        "log's charter counts. Compare 'quorumd charter show' with the other members");
   book_ = b;
   if (core_) return core_->jump_to(b.anchor());
-  const hotstuff::options o{.self = context_.self(), .chain = b.chain(), .timeout = context_.options.timeout};
+  const hotstuff::options o{.self = context_.self(),
+                            .chain = b.chain(),
+                            .timeout = context_.options.timeout,
+                            .light_bytes = context_.options.light_bytes};
   hotstuff::application& app = *this;
   core_.emplace(o, crypto_, app, b.anchor(), std::move(kept_), now());
   for (const node_id id : context_.lanes.connected()) core_->stream_began(id);
@@ -90,9 +103,7 @@ void core_driver::take(node_id from, std::span<const std::byte> message) {
   if (!m) return context_.lanes.refuse(from, "a message is malformed");
   core_->take(from, *m);
   // The cost of an answer counts against the sender's lane. The runner's backlog must show fetched blocks.
-  if (std::holds_alternative<hotstuff::fetch>(*m) || std::holds_alternative<hotstuff::answer>(*m) ||
-      core_->has_refused())
-    carry_out();
+  if (is_one_of<hotstuff::fetch, hotstuff::answer>(*m) || core_->has_refused()) carry_out();
 }
 
 void core_driver::journal_persisted(std::uint64_t number) {
@@ -101,12 +112,16 @@ void core_driver::journal_persisted(std::uint64_t number) {
   core_->persisted(number);
 }
 
-/// Votes overtake large messages. Certificates do not, because they would come before their blocks.
-void core_driver::send(std::span<const node_id> to, const hotstuff::message& m) {
-  const bool is_urgent = std::holds_alternative<hotstuff::vote>(m) || std::holds_alternative<hotstuff::timeout>(m);
+/// If proposals carry their batches, only votes and timeouts overtake. Certificates would come before their blocks.
+void core_driver::send(const hotstuff::outgoing& o) {
+  const hotstuff::bytes encoded = hotstuff::encode(o.what);
+  const bool is_urgent = core_->members().names_batches ? !o.is_bulk && encoded.size() <= urgent_bytes_max
+                                                        : is_one_of<hotstuff::vote, hotstuff::timeout>(o.what);
+  const bool disseminates =
+      is_one_of<hotstuff::batch_ref, hotstuff::receipt, hotstuff::probe, hotstuff::batch_request>(o.what);
   group_metrics::hotstuff_stages& counts = context_.stages.metrics().hotstuff;
-  (std::holds_alternative<hotstuff::batch_ref>(m) ? counts.batch_messages : counts.messages) +=
-      context_.lanes.send(to, hotstuff::encode(m), is_urgent ? wire::traffic::control : wire::traffic::log);
+  (disseminates ? counts.batch_messages : counts.messages) +=
+      context_.lanes.send(o.to, encoded, is_urgent ? wire::traffic::control : wire::traffic::log);
 }
 
 void core_driver::carry_out() {
@@ -114,7 +129,7 @@ void core_driver::carry_out() {
   context_.batches.resend_displaced(*core_, head_of(context_.self()));
   hotstuff::ready r = core_->take_output();
   if (stopped_) return;
-  for (const hotstuff::outgoing& o : r.messages) send(o.to, o.what);
+  for (const hotstuff::outgoing& o : r.messages) send(o);
   for (hotstuff::committed_block& b : r.committed) {
     context_.runner.push(b.block);
     context_.log.append(std::move(b));
@@ -137,7 +152,7 @@ void core_driver::carry_out() {
 void core_driver::answer(const hotstuff::fetch_request& f) {
   if (context_.outside.transport.room(f.from) == 0) return;
   if (const auto recent = context_.log.recent_after(f.after))
-    send({&f.from, 1}, core_->chain().answer_with(f.after, *recent));
+    send({{f.from}, core_->answer_with(f, *recent)});
   else if (reading_for_.insert(f.from).second)
     context_.tasks.spawn(answer_from_disk(f));
 }
@@ -145,7 +160,7 @@ void core_driver::answer(const hotstuff::fetch_request& f) {
 coro::task<void> core_driver::answer_from_disk(hotstuff::fetch_request f) {
   const auto blocks = co_await context_.log.read_after(f.after);
   reading_for_.erase(f.from);
-  if (blocks) co_return send({&f.from, 1}, core_->chain().answer_with(f.after, *blocks));
+  if (blocks) co_return send({{f.from}, core_->answer_with(f, *blocks)});
   if (blocks.error().code == storage::error_code::stopped) co_return;
   const bool corrupt = blocks.error().code == storage::error_code::corrupt;
   context_.fatal.fatal(corrupt ? coro::fatal_cause::corruption : coro::fatal_cause::disk, blocks.error().message());

@@ -66,7 +66,7 @@ class core_driver final : private hotstuff::application {
   [[nodiscard]] hotstuff::origin_head head_of(node_id origin) const override { return book_->head_of(origin); }
 
   [[nodiscard]] hotstuff::millis now() const;
-  void send(std::span<const node_id> to, const hotstuff::message& m);
+  void send(const hotstuff::outgoing& o);
   void answer(const hotstuff::fetch_request& f);
   [[nodiscard]] coro::task<void> answer_from_disk(hotstuff::fetch_request f);
 

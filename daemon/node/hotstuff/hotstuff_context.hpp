@@ -33,6 +33,7 @@ struct charter_options {
   std::shared_ptr<const hotstuff::crypto> keys;
   hotstuff::public_key own_key{};
   hotstuff::millis timeout{1000};
+  std::size_t light_bytes = hotstuff::usual_light_bytes; ///< the simulator lowers it
   std::string backup{}; ///< the file with which the charter begins the cluster; empty: the other members bring it
 };
 

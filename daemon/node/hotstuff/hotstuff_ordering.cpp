@@ -173,7 +173,7 @@ coro::time_point hotstuff_ordering::batch_due() {
   read_clock();
   if (const auto until = clock_.waits_until()) return *until;
 
-  return writes_.has_work() ? batches_.next_at(*core, writes_.is_crowded()) : clock_due();
+  return writes_.has_work() ? batches_.next_at(*core, writes_) : clock_due();
 }
 
 bool hotstuff_ordering::send_batch() {

@@ -15,18 +15,21 @@ constexpr std::size_t flying_bytes_max = std::size_t{4} * 1024 * 1024;
 /// On a long line, batches do not wait for a round trip.
 constexpr auto batch_spacing = std::chrono::milliseconds(25);
 
-static_assert(flights_max < hotstuff::batch_pool::window &&
+static_assert(flights_max < hotstuff::lane_window &&
               flying_bytes_max + hotstuff::batch_bytes_max < hotstuff::batch_pool::lane_bytes_max);
 
 } // namespace
 
-coro::time_point own_batches::next_at(const hotstuff::core& core, bool is_crowded) const {
+coro::time_point own_batches::next_at(const hotstuff::core& core, const own_writes& waiting) const {
   std::size_t bytes = 0;
   for (const flight& f : flights_) bytes += f.batch->size();
   if (flights_.size() >= flights_max || bytes >= flying_bytes_max) return coro::time_point::max();
-  if (flights_.empty() || flights_.back().counted || is_crowded) return {};
+  if (flights_.empty() || flights_.back().counted || waiting.is_crowded()) return {};
   const bool is_in_block = core.own_proposed() == flights_.back().batch->id && !core.awaits_votes();
-  return is_in_block ? coro::time_point() : flights_.back().sent + batch_spacing;
+  if (is_in_block) return {};
+  // Small batches in a long queue would seem light to each receiver. The leader would have to supply the slower ones.
+  const bool would_queue = bytes > core.light_bytes() && waiting.bytes() <= core.light_bytes();
+  return would_queue ? coro::time_point::max() : flights_.back().sent + batch_spacing;
 }
 
 hotstuff::batch_ref own_batches::sign(hotstuff::core& core, const hotstuff::origin_head& after,

@@ -21,7 +21,7 @@ class own_batches final : public request_queue, public block_runner::listener {
 
   /// When the next batch may leave. It waits until a block has brought the last one, so that a batch has many commands
   /// and its signature costs each of them little.
-  [[nodiscard]] coro::time_point next_at(const hotstuff::core& core, bool is_crowded) const;
+  [[nodiscard]] coro::time_point next_at(const hotstuff::core& core, const own_writes& waiting) const;
   void send(hotstuff::core& core, const hotstuff::origin_head& head, hotstuff::bytes body, batch_riders riders);
   /// A batch of this member has counted.
   void counted(const hotstuff::batch& b);

@@ -45,6 +45,7 @@ class own_writes final : public request_queue {
   [[nodiscard]] bool has_work();
   /// Whether the waiting commands fill a batch.
   [[nodiscard]] bool is_crowded() const;
+  [[nodiscard]] std::size_t bytes() const { return waiting_bytes_; }
   /// The body of the next batch, which may have nothing.
   [[nodiscard]] std::pair<hotstuff::bytes, batch_riders> take();
 

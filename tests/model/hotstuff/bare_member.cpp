@@ -10,6 +10,7 @@ namespace quorumd::hotstuff::model {
 
 committee toy_cluster::committee_of(epoch_number e, const digest& begins_after) const {
   committee c{.epoch = e, .begins_after = begins_after, .seats = {}, .first_leader = e.prev().value() % size()};
+  c.names_batches = e >= names_from;
   for (const std::uint32_t weight : rows[e.prev().value() % rows.size()])
     c.seats.push_back({node_id(c.seats.size() + 1), test::toy_crypto::key_of(c.seats.size()), weight});
   return c;
@@ -37,7 +38,8 @@ void bare_member::start(millis now) {
     from = {next.value_or(from.members), {b.id, b.height, next ? round() : b.at}};
   }
   application& app = *this;
-  core_.emplace(options{.self = id(), .chain = {}, .timeout = base_timeout}, crypto_, app, from, journal_, now);
+  core_.emplace(options{.self = id(), .chain = {}, .timeout = base_timeout, .light_bytes = cluster_.light_bytes},
+                crypto_, app, from, journal_, now);
   connect_all();
 }
 
@@ -79,14 +81,22 @@ void bare_member::write(const bytes& body) {
   core_->submit(last_);
 }
 
-std::vector<batch_ref> bare_member::write_many(std::size_t count) {
+std::vector<batch_ref> bare_member::write_many(std::size_t count, const bytes& body) {
   std::vector<batch_ref> all;
   for (origin_head head = head_of(id()); all.size() < count; head = {last_->sequence, last_->id}) {
     last_ = core_->signatures().seal(
-        {.origin = id(), .sequence = head.sequence + 1, .previous = head.id, .boot = boot_id(life_), .body = {}});
+        {.origin = id(), .sequence = head.sequence + 1, .previous = head.id, .boot = boot_id(life_), .body = body});
     core_->submit(all.emplace_back(last_));
   }
   return all;
+}
+
+void bare_member::check_durable(const outgoing& o) const {
+  const auto* v = std::get_if<vote>(&o.what);
+  const auto is_it = [&](const block_ref& b) { return b->id == v->block && b->is_whole(); };
+  if (v != nullptr && std::none_of(journal_.blocks.rbegin(), journal_.blocks.rend(), is_it) &&
+      std::ranges::none_of(log_, is_it, &committed_block::block))
+    throw violation("a member votes for batches that are not on its disk");
 }
 
 ready bare_member::flush(millis now, bool sync) {
@@ -94,6 +104,7 @@ ready bare_member::flush(millis now, bool sync) {
   core_->set_time(now);
   for (bool more = true; more;) {
     ready r = core_->take_output();
+    for (const outgoing& o : r.messages) check_durable(o);
     std::ranges::move(r.messages, std::back_inserter(all.messages));
     std::ranges::copy(r.committed, std::back_inserter(all.committed));
     std::ranges::copy(r.refused, std::back_inserter(all.refused));
@@ -101,7 +112,7 @@ ready bare_member::flush(millis now, bool sync) {
     std::ranges::move(r.committed, std::back_inserter(log_));
     for (const fetch_request& f : r.fetches) {
       const auto logged = std::span(log_).subspan(std::min<std::size_t>(f.after.value(), log_.size()));
-      all.messages.push_back({{f.from}, core_->chain().answer_with(f.after, logged)});
+      all.messages.push_back({{f.from}, core_->answer_with(f, logged)});
     }
     if (r.write) cached_.push_back(std::move(*r.write));
     more = sync && !cached_.empty();

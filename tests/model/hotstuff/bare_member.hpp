@@ -23,6 +23,8 @@ inline constexpr millis base_timeout{1000};
 /// Seat i has the id i + 1. The epochs take the rows of weights in turn.
 struct toy_cluster {
   std::vector<std::vector<std::uint32_t>> rows;
+  epoch_number names_from{number_max}; ///< from this epoch on, proposals name their batches
+  std::size_t light_bytes = usual_light_bytes;
 
   [[nodiscard]] std::size_t size() const { return rows.front().size(); }
   [[nodiscard]] committee committee_of(epoch_number e, const digest& begins_after) const;
@@ -50,7 +52,7 @@ class bare_member final : private application {
   /// Signs a batch, unless the last one may still count.
   void write(const bytes& body);
   /// Signs batches that follow each other, and returns them.
-  std::vector<batch_ref> write_many(std::size_t count);
+  std::vector<batch_ref> write_many(std::size_t count, const bytes& body = {});
   [[nodiscard]] bool is_waiting() const { return last_ && head_of(id()).sequence < last_->sequence; }
 
   [[nodiscard]] const std::vector<committed_block>& log() const { return log_; }
@@ -61,6 +63,7 @@ class bare_member final : private application {
   [[nodiscard]] std::optional<committee> commit(const block& b) override;
   [[nodiscard]] origin_head head_of(node_id origin) const override;
   void start(millis now);
+  void check_durable(const outgoing& o) const;
 
   const toy_cluster& cluster_;
   std::size_t seat_;

@@ -3,6 +3,7 @@
 #include "tests/support/bug_names.hpp"
 #include "tests/support/planted_bug.hpp"
 
+#include "tests/model/hotstuff/uplinks.hpp"
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -22,6 +23,7 @@ constexpr const char* usage = R"(usage: quorumd_bare_cores COMMAND [--mutant NAM
   twins-all PHASES              every Twins scenario of four members with so many phases
   twins FIRST LAST              drawn Twins scenarios of four to seven members
   games FIRST LAST              random games of a member that sends anything
+  uplinks FIRST LAST            large batches behind narrow uplinks, with a member that withholds them
   explore EPOCHS VIEWS STEPS [restarts] [pairs]
                                 every game within these bounds
   mutants SEEDS                 each planted bug of the core must be found within so many seeds
@@ -63,6 +65,7 @@ int find_mutants(std::uint64_t seeds) {
     for (std::uint64_t first = 1; first <= seeds && found.empty(); first += stride) {
       found = search("twins", twins, first, first + stride - 1);
       if (found.empty()) found = search("games", play_at_random, first, first + stride - 1);
+      if (found.empty() && first == 1) found = search("uplinks", play_behind_uplinks, first, stride);
     }
     std::cout << test::name_of(bug(b)) << ": " << (found.empty() ? "NOT FOUND" : found) << '\n';
     missed += found.empty() ? 1 : 0;
@@ -76,6 +79,7 @@ int carry_out(const std::vector<std::string>& words) {
   const std::string& command = words.at(0);
   if (command == "twins") return sweep("twins", twins, number(1), number(2));
   if (command == "games") return sweep("games", play_at_random, number(1), number(2));
+  if (command == "uplinks") return sweep("uplinks", play_behind_uplinks, number(1), number(2));
   if (command == "mutants") return find_mutants(number(1));
   if (command == "twins-all")
     return sweep(

@@ -3,6 +3,7 @@
 #include "tests/sim/prng.hpp"
 
 #include <algorithm>
+#include <array>
 #include <deque>
 #include <set>
 #include <string>
@@ -11,6 +12,9 @@
 
 namespace quorumd::hotstuff::model {
 namespace {
+
+/// Where it applies, one batch without a body is light.
+constexpr std::size_t lane_light_bytes = 200;
 
 bool has(node_set s, std::size_t node) {
   return (s >> node & 1U) != 0;
@@ -26,7 +30,7 @@ class twins_run {
 
   void play(const phase& p) {
     for (std::size_t n = 0; n < nodes_.size(); ++n) {
-      nodes_[n].write(p.ends_epoch ? last_words : bytes());
+      nodes_[n].write(p.ends_epoch ? last_words : bytes(has(p.heavy, n) ? lane_light_bytes : 0));
       if (has(p.time_out, n)) nodes_[n].engine().time_out();
     }
     const auto passes = [&](std::size_t from, std::size_t to, const message&) {
@@ -54,7 +58,7 @@ class twins_run {
     }
     settle();
     for (int again = 0; again < 2; ++again) await_batches();
-    if (scenario_.then == aftermath::censoring) trickle();
+    if (scenario_.then == aftermath::censoring && scenario_.cluster.light_bytes == usual_light_bytes) trickle();
   }
 
  private:
@@ -91,7 +95,10 @@ class twins_run {
   void settle() {
     const auto passes = [&](std::size_t from, std::size_t to, const message& m) {
       if (is_correct(nodes_[from].id()) && is_correct(nodes_[to].id())) return true;
-      return scenario_.then == aftermath::censoring && !std::holds_alternative<batch_ref>(m);
+      const auto* b = std::get_if<batch_ref>(&m);
+      if (scenario_.then == aftermath::censoring) return b == nullptr || !is_correct((*b)->origin);
+      if (scenario_.then != aftermath::withholding) return false;
+      return is_correct(nodes_[from].id()) || (b != nullptr ? to % 3 != 0 : !std::holds_alternative<vote>(m));
     };
     for (int hops = 0; deliver(0, passes); ++hops)
       if (hops == 1000) throw violation("the members never stop talking");
@@ -167,10 +174,10 @@ std::uint64_t enumerated_count(std::size_t phases) {
 
 /// A calm phase comes first, so that the others begin with a block under way. That block ends the first epoch.
 scenario enumerated(std::size_t phases, std::uint64_t number) {
-  scenario s{.cluster = {{{1, 1, 1, 1}, {3, 2, 3, 3}}},
+  scenario s{.cluster = {{{1, 1, 1, 1}, {3, 2, 3, 3}}, epoch_number(1 + sim::mix(number) / 4 % 3)},
              .twins = {number % 4},
              .phases = {phase{.ends_epoch = true}},
-             .then = static_cast<aftermath>(sim::mix(number) % 3)};
+             .then = static_cast<aftermath>(sim::mix(number) % 4)};
   for (number /= 4; phases != 0; --phases, number /= choices)
     s.phases.push_back({.side = static_cast<node_set>(number % 16), .time_out = number % choices >= 16 ? ~0U : 0U});
   return s;
@@ -192,7 +199,9 @@ scenario drawn(std::uint64_t seed) {
     if (3 * std::max<std::uint64_t>(c.weight_of(faulty), std::ranges::max(one.rows[0])) < c.total())
       s.cluster.rows.push_back(one.rows[0]);
   }
-  s.then = static_cast<aftermath>(dice.below(3));
+  s.then = static_cast<aftermath>(dice.below(4));
+  s.cluster.names_from = epoch_number(dice.pick(std::array<std::uint64_t, 4>{1, 1, 2, number_max}));
+  s.cluster.light_bytes = dice.pick(std::array<std::size_t, 3>{0, n * lane_light_bytes, usual_light_bytes});
   const auto some = [&] { return static_cast<node_set>(dice.next()); };
   const auto all_or_some = [&](std::uint64_t chance) {
     return !dice.per_mille(chance) ? 0 : dice.coin() ? ~0U : some();
@@ -205,6 +214,7 @@ scenario drawn(std::uint64_t seed) {
                         .muted = dice.per_mille(200) ? 1U << dice.below(n) : 0,
                         .time_out = all_or_some(300),
                         .power_cut = all_or_some(cuts),
+                        .heavy = some(),
                         .ends_epoch = dice.per_mille(80)});
   }
   return s;

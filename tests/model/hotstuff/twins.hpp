@@ -19,11 +19,12 @@ struct phase {
   node_set muted = 0;      ///< these nodes hear, and are not heard
   node_set time_out = 0;   ///< their timers end at its beginning
   node_set power_cut = 0;  ///< they sync nothing, and restart at its end
+  node_set heavy = 0;      ///< they sign larger batches
   bool ends_epoch = false; ///< the batches that are signed in it do that
 };
 
 /// The behaviour of the faulty members after the network has healed.
-enum class aftermath : std::uint8_t { dead, silent, censoring };
+enum class aftermath : std::uint8_t { dead, silent, censoring, withholding };
 
 struct scenario {
   toy_cluster cluster;

@@ -76,7 +76,7 @@ void hotstuff_checker::starting(node_id id) {
   const member_plan& m = plan_.on(id);
   const machine& host = cluster_.machine_of(id);
   host.proc->follow_charter({host.charter != nullptr ? *host.charter : plan_.first, votes_.keys_for(m, host.starts),
-                             m.listed.key, plan_.timeout},
+                             m.listed.key, plan_.timeout, plan_.light_bytes},
                             m.lies ? &liar_->network() : nullptr);
 }
 

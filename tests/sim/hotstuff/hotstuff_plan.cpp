@@ -53,7 +53,8 @@ hotstuff_plan::hotstuff_plan(prng p, const kv::settings& settings, bool has_liar
     : signs_really(p.below(16) == 0)
     , timeout(p.pick(std::array{200ms, 400ms, 1000ms}))
     , calendar(std::chrono::years(55) + std::chrono::milliseconds(p.below(60'000)))
-    , skew(p.pick(std::array{0ms, 50ms, 700ms})) {
+    , skew(p.pick(std::array{0ms, 50ms, 700ms}))
+    , light_bytes(p.fork(1).pick(std::array<std::size_t, 3>{2048, 8192, hotstuff::usual_light_bytes})) {
   const std::uint64_t count = p.pick(std::array<std::uint64_t, 6>{4, 4, 4, 5, 6, 7});
   while (members.size() < count) members.push_back(draw_member(members.size() + 1, signs_really, p));
   member_plan& lying = members[p.below(count)];
@@ -116,9 +117,9 @@ std::string hotstuff_plan::describe() const {
     }
     text += " for " + std::to_string(c->period_ms) + " ms, ";
   }
-  return text + "timeout " + std::to_string(timeout.count()) + " ms, skew " + std::to_string(skew.count()) +
-         " ms, a snapshot every " + std::to_string(first.snapshot_every_bytes) + " bytes" +
-         (signs_really ? ", Ed25519" : "");
+  return text + "timeout " + std::to_string(timeout.count()) + " ms, skew " + std::to_string(skew.count()) + " ms, " +
+         std::to_string(light_bytes) + " light bytes, a snapshot every " + std::to_string(first.snapshot_every_bytes) +
+         " bytes" + (signs_really ? ", Ed25519" : "");
 }
 
 } // namespace quorumd::sim

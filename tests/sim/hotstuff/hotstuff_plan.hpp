@@ -48,6 +48,7 @@ struct hotstuff_plan {
   hotstuff::millis timeout{};
   std::chrono::milliseconds calendar{}; ///< the earliest calendar, at the start
   std::chrono::milliseconds skew{};     ///< every calendar is at most this far ahead of that one
+  std::size_t light_bytes = 0;
 };
 
 } // namespace quorumd::sim

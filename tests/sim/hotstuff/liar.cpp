@@ -43,9 +43,27 @@ void liar::says(node_id to, const wire::peer_message& m) {
     const std::span<const std::byte> bytes = own->bytes.bytes;
     remember(bytes);
     if (node::is_side_message(bytes)) return say_aside(to, node::decode_side(bytes).value());
-    if (leader_.suppresses(hotstuff::decode_message(*context_.self.keys, bytes).value())) return;
+    const hotstuff::message said = hotstuff::decode_message(*context_.self.keys, bytes).value();
+    if (leader_.suppresses(said)) return;
+    if (std::holds_alternative<hotstuff::batch_ref>(said) && to.value() % 3 == 0 &&
+        context_.tells(lie::withhold_batches))
+      return;
+    if (const auto* r = std::get_if<hotstuff::receipt>(&said); r != nullptr && context_.tells(lie::false_receipt, 500))
+      return say_receipt(to, *r);
   }
   network_.send(to, m);
+}
+
+void liar::say_receipt(node_id to, hotstuff::receipt r) {
+  prng& random = context_.random;
+  for (hotstuff::lane_receipt& l : r.lanes) {
+    l.counted = random.pick(std::array<std::uint64_t, 4>{0, l.counted, l.counted + 1, number_max});
+    l.unchanged = static_cast<std::uint8_t>(random.below(2));
+    l.ids.resize(random.below(4));
+    l.asks = random.coin() ? to : node_id();
+  }
+  r.echo += random.below(3);
+  context_.send(to, hotstuff::encode(r));
 }
 
 void liar::say_aside(node_id to, node::side_message m) {
@@ -87,6 +105,7 @@ void liar::hears(node_id from, const wire::peer_message& m) {
   }
   const hotstuff::message heard = hotstuff::decode_message(*context_.self.keys, bytes).value();
   if (const auto* b = std::get_if<hotstuff::batch_ref>(&heard)) leader_.take(*b);
+  if (const auto* r = std::get_if<hotstuff::batch_request>(&heard)) leader_.take(from, *r);
   if (const auto* v = std::get_if<hotstuff::vote>(&heard)) {
     context_.votes.seen(from, driver->core()->signatures().vote_text(v->epoch, v->at, v->block));
     leader_.take(from, *v);

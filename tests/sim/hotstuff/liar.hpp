@@ -23,6 +23,7 @@ class liar final : tapped_network::tap {
   void says(node_id to, const wire::peer_message& m) override;
   void hears(node_id from, const wire::peer_message& m) override;
 
+  void say_receipt(node_id to, hotstuff::receipt r);
   void say_aside(node_id to, node::side_message m);
   void say_status(node_id to, const wire::status_answer& a);
   void remember(std::span<const std::byte> message);

@@ -25,12 +25,13 @@ enum class lie : std::uint8_t {
   false_greeting,
   raft_message,
   garbage,
+  withhold_batches, ///< some members get none of its batches
+  false_receipt,
 };
-inline constexpr std::array<std::string_view, 13> lie_names{
-    "equivocate",     "censor",         "withhold",          "replay",
-    "false-clock",    "foreign-origin", "forbidden-command", "trespass",
-    "false-snapshot", "false-state",    "false-greeting",    "raft-message",
-    "garbage"};
+inline constexpr std::array<std::string_view, 15> lie_names{
+    "equivocate",        "censor",           "withhold",       "replay",      "false-clock",    "foreign-origin",
+    "forbidden-command", "trespass",         "false-snapshot", "false-state", "false-greeting", "raft-message",
+    "garbage",           "withhold-batches", "false-receipt"};
 
 /// No put with this value may take effect.
 inline constexpr std::string_view forged_value = "forged";

@@ -3,6 +3,7 @@
 #include "consensus/hotstuff/codec.hpp"
 #include "tests/sim/hotstuff/false_batches.hpp"
 
+#include "consensus/hotstuff/block_outline.hpp"
 #include <algorithm>
 #include <variant>
 
@@ -32,7 +33,8 @@ void rogue_leader::consider(const hotstuff::proposal& p) {
   view_ = p.block->at.view;
   censored_ = censors ? context_.victim().id() : node_id();
   blocks_left_ = censors ? UINT64_MAX : context_.random.between(2, 30);
-  waiting_ = p.block->batches;
+  const std::vector<hotstuff::block_ref> whole = driver->core()->chain().tree().path_to(p.block->id);
+  waiting_ = (whole.empty() ? p.block : whole.back())->batches;
   context_.host.note(censors ? "censors " + context_.plan.find(censored_)->name() : "the liar makes its own blocks");
   propose(p.block->at, p.block->height, p.block->parent, p.opener);
 }
@@ -66,11 +68,13 @@ void rogue_leader::propose(hotstuff::round at, hotstuff::block_height height, co
     batches.pop_back();
     ballots_.push_back({hotstuff::make_block(notary.tools(), at, height, parent, batches)});
   }
+  const auto is_named = [this](const hotstuff::batch&) { return members_.names_batches && context_.random.coin(); };
   for (const hotstuff::seat& s : members_.seats) {
     const std::size_t first = context_.random.below(ballots_.size());
     const std::size_t count = context_.random.between(1, ballots_.size());
     for (std::size_t n = first; n != first + count; ++n)
-      context_.send(s.id, hotstuff::encode(hotstuff::proposal{ballots_[n % ballots_.size()].block, opener}));
+      context_.send(s.id, hotstuff::encode(
+                              hotstuff::proposal{outline_of(*ballots_[n % ballots_.size()].block, is_named), opener}));
   }
   const auto own_seat = static_cast<std::uint8_t>(*members_.seat_of(context_.self.id()));
   for (ballot& b : ballots_) {
@@ -95,6 +99,12 @@ void rogue_leader::take(node_id from, const hotstuff::vote& v) {
   ballots_.clear();
   high_ = q;
   proceed();
+}
+
+void rogue_leader::take(node_id from, const hotstuff::batch_request& r) {
+  if (ballots_.empty() || context_.tells(lie::withhold_batches, 300)) return;
+  for (const hotstuff::batch_ref& b : ballots_.front().block->batches)
+    if (std::ranges::count(r.ids, b->id) != 0) context_.send(from, hotstuff::encode(b));
 }
 
 void rogue_leader::take(const hotstuff::batch_ref& b) {

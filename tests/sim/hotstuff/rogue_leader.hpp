@@ -18,6 +18,7 @@ class rogue_leader {
   /// Whether the node's message must not leave, because this leader has taken over its view.
   [[nodiscard]] bool suppresses(const hotstuff::message& m);
   void take(node_id from, const hotstuff::vote& v);
+  void take(node_id from, const hotstuff::batch_request& r);
   void take(const hotstuff::batch_ref& b);
 
  private:

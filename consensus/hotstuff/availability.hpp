@@ -1,0 +1,81 @@
+#pragma once
+
+#include "consensus/hotstuff/core_view.hpp"
+
+#include <cstdint>
+#include <map>
+#include <vector>
+
+namespace quorumd::hotstuff {
+
+/// Knows from receipts which members hold which batches, and decides when a heavy batch is ready for a block. A receipt
+/// is only its sender's word. So it changes when a batch is ordered, and never whether a member may vote.
+class availability {
+ public:
+  /// The first batch of a lane that this member should get from others than its origin.
+  struct gap {
+    std::uint64_t sequence = 0; ///< 0: none
+    std::vector<node_id> holders{};
+  };
+
+  explicit availability(const core_view& v)
+      : view_(v) {}
+
+  void take(node_id from, const lane_receipt& r);
+  /// The member's stream has ended.
+  void forget(node_id member);
+  /// Forgets the members that have left.
+  void begin_epoch();
+  /// Tells the pool how far each lane has spread. Call it again at due().
+  void rate_lanes();
+  [[nodiscard]] millis due() const { return due_; }
+
+  [[nodiscard]] bool holds(node_id member, const batch& b) const;
+  /// Whether the member neither holds the batch, nor has passed its sequence number.
+  [[nodiscard]] bool lacks(node_id member, const batch& b) const;
+  /// The members that ask this one for batches of the origin.
+  [[nodiscard]] std::vector<node_id> askers(node_id origin) const;
+  [[nodiscard]] gap gap_in(const batch_pool::run& r) const;
+
+ private:
+  /// One member's part of a lane.
+  struct stock {
+    std::uint64_t counted = 0;
+    std::map<std::uint64_t, digest> ids; ///< by sequence number
+    node_id asks;
+    millis heard{};
+    bool keeps_up = false; ///< only then do batches wait for this member
+
+    [[nodiscard]] bool has(std::uint64_t sequence, const digest& id) const {
+      const auto found = ids.find(sequence);
+      return found != ids.end() && found->second == id;
+    }
+  };
+  /// A batch that a quorum holds.
+  struct quorum_held {
+    digest id{};
+    millis since{};
+    millis grace{}; ///< for the other members to get it too
+  };
+  struct lane {
+    std::map<node_id, stock> stocks;
+    std::map<std::uint64_t, quorum_held> spread; ///< by sequence number
+  };
+
+  [[nodiscard]] const stock* stock_of(node_id member, node_id origin) const;
+  /// Without this member and the origin.
+  [[nodiscard]] seat_set holders_of(node_id origin, std::uint64_t sequence, const digest& id) const;
+  [[nodiscard]] bool has_quorum(const batch& b) const;
+  [[nodiscard]] bool is_worth_pulling(const batch_pool::run& r, std::uint64_t sequence, const digest& id) const;
+  [[nodiscard]] batch_pool::rating rate(lane& l, const batch_pool::run& r);
+  /// Whether the batch still waits for a member. One whose time is up no longer keeps up.
+  [[nodiscard]] bool awaits_member(lane& l, const batch& b, const quorum_held& q);
+  /// A correct member asks for a missing batch after one timeout.
+  [[nodiscard]] millis time_to_ask() const { return view_.timeout * 3 / 2; }
+
+  const core_view& view_;
+  std::map<node_id, lane> lanes_; ///< by origin
+  millis due_ = never;
+};
+
+} // namespace quorumd::hotstuff
