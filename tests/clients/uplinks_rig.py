@@ -51,9 +51,9 @@ class Host:
                              "--peer", self.peer, "--writes", "bench/"]).stdout)
         return str(file)
 
-    def start(self, cluster: dict[str, object]) -> None:
+    def start(self, sections: dict[str, object]) -> None:
         file = self.folder / "quorumd.yaml"
-        file.write_text(json.dumps({"node": {"name": self.name, "data_dir": str(self.folder / "data")}, "cluster": cluster,
+        file.write_text(json.dumps({"node": {"name": self.name, "data_dir": str(self.folder / "data")}, **sections,
                                     "listen": {"peer": self.peer, "client": self.endpoint, "admin": str(self.folder / "sock")}}))
         with open(self.folder / "log", "ab") as log:
             process = spawn([*self.at, QUORUMD, "serve", "--config", file], stderr=log)
@@ -88,20 +88,22 @@ class Host:
 
 @contextlib.contextmanager
 def behind_uplinks(protocol: str, mbit: int) -> Iterator[list[Host]]:
-    """Yields the healthy members, the leader first. They have the default settings."""
+    """Yields the healthy members, the leader first."""
     with contextlib.ExitStack() as cleanup:
         for network in NETWORKS:
             ip(f"link add {network} up type bridge")
             cleanup.callback(ip, f"link delete {network}")
         ip(f"address add {NETWORKS['lan']}.254/24 dev lan")
         hosts = [Host(n + 1, mbit, cleanup) for n in range(MEMBERS)]
-        cluster: dict[str, object] = {"name": "uplinks", "members": {h.name: h.peer for h in hosts}}
+        # With its default timeout, Raft may lose its leader when the uplink's queue fills. That would flatter HotStuff.
+        sections: dict[str, object] = {"cluster": {"name": "uplinks", "members": {h.name: h.peer for h in hosts}},
+                                       "raft": {"election_timeout": "2s"}}
         if protocol == "hotstuff":
             charter, files = hosts[0].folder / "charter.yaml", [word for h in hosts for word in ("--member", h.draw_key())]
             charter.write_text(run([QUORUMD, "charter", "new", "uplinks", *files]).stdout)
-            cluster = {"protocol": protocol, "charter": str(charter)}
+            sections = {"cluster": {"protocol": protocol, "charter": str(charter)}}
         for h in hosts:
-            h.start(cluster)
+            h.start(sections)
         eventually(lambda: all(h.cli("put", "bench/ready", "yes") for h in hosts))
         leader = hosts.index(eventually(lambda: next(h for h in hosts if h.row()["role"] == "leader")))
         yield hosts[leader:] + hosts[:leader]
