@@ -1,5 +1,6 @@
 #include "daemon/kv/copies.hpp"
 
+#include "daemon/kv/change_log.hpp"
 #include "daemon/kv/key_ranges.hpp"
 
 #include <algorithm>
@@ -22,14 +23,30 @@ std::span<const bool> each_change(const txn& t, std::span<const bool> decided, c
   return decided;
 }
 
+std::uint64_t copied_bytes(const record& r) {
+  return r.live() ? r.key().size() + r.newest().value().size() + record_overhead : 0;
+}
+
 } // namespace
 
-void copies::note_mark(const record& r) {
+void copies::note_mark(const record& r, const key_tree& keys) {
   const std::string_view prefix = r.key().substr(mark_keys.size());
-  if (r.live() && can_be_copied(prefix))
-    marks_.insert_or_assign(prefix, &r);
-  else
+  if (!r.live() || !can_be_copied(prefix)) {
     marks_.erase(prefix);
+    return;
+  }
+  const auto [made, is_new] = marks_.try_emplace(prefix, copy{&r});
+  if (!is_new) return;
+  for (auto at = keys.lower_bound(prefix); at != keys.end() && at->key().starts_with(prefix); ++at)
+    made->second.bytes += copied_bytes(*at);
+}
+
+void copies::count(const record& r, bool adds) {
+  const auto after = marks_.upper_bound(r.key());
+  if (after == marks_.begin()) return;
+  auto& [prefix, c] = *std::prev(after);
+  if (r.key().starts_with(prefix))
+    c.bytes = adds ? c.bytes + copied_bytes(r) : c.bytes - std::min(c.bytes, copied_bytes(r));
 }
 
 copies::marks::const_iterator copies::from(std::string_view key) const {
@@ -41,9 +58,9 @@ result<void> copies::check_change(std::string_view key, std::string_view range_e
                                   std::span<const std::string_view> marked) const {
   if (!range_end.empty() && !below(key, range_end)) return {};
   for (auto at = from(key); at != marks_.end(); ++at) {
-    const auto& [prefix, mark] = *at;
+    const auto& [prefix, c] = *at;
     if (!key.starts_with(prefix) && (range_end.empty() || !below(prefix, range_end))) break;
-    if (!std::ranges::binary_search(marked, prefix)) return error(errc::is_copy, mark->newest().create());
+    if (!std::ranges::binary_search(marked, prefix)) return error(errc::is_copy, c.mark->newest().create());
   }
   return {};
 }

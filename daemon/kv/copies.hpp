@@ -1,11 +1,13 @@
 #pragma once
 
 #include "daemon/kv/command.hpp"
+#include "daemon/kv/key_tree.hpp"
 #include "daemon/kv/record.hpp"
 #include "daemon/kv/result.hpp"
 
 #include <absl/container/btree_map.h>
 
+#include <cstdint>
 #include <span>
 #include <string_view>
 
@@ -16,13 +18,24 @@ namespace quorumd::kv {
 /// copy.
 class copies {
  public:
-  /// The records of the marks, by their prefixes.
-  using marks = absl::btree_map<std::string_view, const record*>;
+  struct copy {
+    const record* mark = nullptr;
+    std::uint64_t bytes = 0; ///< of its keys without their history, as the quota counts them
+  };
+  /// The copies by their prefixes.
+  using marks = absl::btree_map<std::string_view, copy>;
 
-  /// Call it whenever a key begins or ceases to exist.
-  void note(const record& r) {
+  /// Call it whenever a key begins or ceases to exist. A new mark visits the keys that its prefix has already.
+  void note(const record& r, const key_tree& keys) {
     if (r.key().starts_with(mark_keys)) [[unlikely]]
-      note_mark(r);
+      note_mark(r, keys);
+  }
+  /// Call subtract() before a record's newest version changes, and add() after it.
+  void subtract(const record& r) {
+    if (!marks_.empty()) count(r, false);
+  }
+  void add(const record& r) {
+    if (!marks_.empty()) count(r, true);
   }
   [[nodiscard]] const marks& all() const { return marks_; }
 
@@ -37,7 +50,8 @@ class copies {
  private:
   /// Checks that one command may set the marks of these prefixes, which are sorted.
   [[nodiscard]] result<void> check_marks(std::span<const std::string_view> marked) const;
-  void note_mark(const record& r);
+  void note_mark(const record& r, const key_tree& keys);
+  void count(const record& r, bool adds);
   /// The mark of the copy that contains the key, or else the first mark after the key.
   [[nodiscard]] marks::const_iterator from(std::string_view key) const;
 

@@ -200,7 +200,8 @@ result<void> store_builder::close_record() {
     ++store_->now_.attached;
   }
   store_->tree_.became_live(place_);
-  store_->copies_.note(*last_);
+  store_->copies_.note(*last_, store_->tree_);
+  store_->copies_.add(*last_);
   ++store_->now_.keys;
   store_->now_.bytes += last_->key().size() + last_->newest().value().size();
   return {};

@@ -363,14 +363,16 @@ void store::write(record& r, version_parts parts, change& c, std::optional<key_t
     ++changed_.keys;
     changed_.bytes += r.key().size() + parts.value.size();
   }
+  copies_.subtract(r);
   r.push(std::move(next));
+  copies_.add(r);
   if (from != to) {
     if (to) ++changed_.attached;
     if (from) --changed_.attached;
     leases_.move(r, from, to, c.main);
   }
   if (was_live == lives) return;
-  copies_.note(r);
+  copies_.note(r, tree_);
   if (lives) {
     tree_.became_live(at ? *at : tree_.lower_bound(r.key()));
   } else {

@@ -121,11 +121,13 @@ sliced<bool> store::undo(run_state& s) {
     held_bytes_ -= r.newest().value().size();
     const bool was_live = r.live();
     const lease_id was_of = r.newest().lease();
+    copies_.subtract(r);
     r.pop_newest();
+    copies_.add(r);
     if (was_of != r.newest().lease()) leases_.take_back(r, r.newest().lease(), was_of);
     if (was_live && !r.live()) tree_.became_dead(tree_.lower_bound(r.key()));
     if (!was_live && r.live()) tree_.became_live(tree_.lower_bound(r.key()));
-    copies_.note(r);
+    copies_.note(r, tree_);
     if (r.size() == 0) remove(r);
   }
   changed_ = now_;

@@ -25,6 +25,12 @@ std::string advice_for(const client::call_error& e) {
   return ". 'quorumd link allow' gives the rights there, to the user in link.cert";
 }
 
+/// All sites have the same list. With an order of its own, each also turns to another member when one fails.
+std::vector<client::client_endpoint> shuffled(std::vector<client::client_endpoint> all, coro::entropy& e) {
+  for (std::size_t n = all.size(); n > 1; --n) std::swap(all[n - 1], all[e.next() % n]);
+  return all;
+}
+
 } // namespace
 
 cluster_end::cluster_end(const seams& s, const line_options& o, bool is_centre)
@@ -33,7 +39,9 @@ cluster_end::cluster_end(const seams& s, const line_options& o, bool is_centre)
     , fault_((is_centre ? o.centre : o.own).fault)
     , small_limit_(std::max<coro::duration>(o.check_every, answer_limit_least))
     , client_(s.loop, *(is_centre ? o.centre : o.own).network, s.entropy,
-              {.endpoints = (is_centre ? o.centre : o.own).endpoints, .far = true, .connect_timeout = dial_limit})
+              {.endpoints = shuffled((is_centre ? o.centre : o.own).endpoints, s.entropy),
+               .far = true,
+               .connect_timeout = dial_limit})
     , pace_(is_centre ? first_call_bytes : o.bytes_max, o.bytes_max, small_limit_) {}
 
 coro::task<void> cluster_end::connect() {
@@ -94,6 +102,11 @@ coro::task<client::call_result> cluster_end::wait_for(client::client_body body, 
   client::call_result r = co_await call(std::move(body), held + answer_limit_least + 2 * round_trip());
   expect_answer(r);
   co_return r;
+}
+
+coro::task<bool> cluster_end::notify(client::client_body body) {
+  const client::call_result r = co_await call(std::move(body), pace_.limit());
+  co_return r || r.error().is_refusal();
 }
 
 coro::task<page> cluster_end::get(std::string key) {

@@ -52,6 +52,9 @@ class cluster_end {
   [[nodiscard]] coro::task<client::call_result> move(client::client_body body);
   /// For a request that the server holds for that time. Returns a refusal.
   [[nodiscard]] coro::task<client::call_result> wait_for(client::client_body body, coro::duration held);
+  /// May run beside another call while is_connected(), and never throws. False: there is no answer.
+  [[nodiscard]] coro::task<bool> notify(client::client_body body);
+  [[nodiscard]] bool is_connected() const { return client_.connected(); }
   /// Reads one key. The page is empty if the key does not exist.
   [[nodiscard]] coro::task<page> get(std::string key);
   /// Reads a page of a range, or its digest. Nothing: a revision is compacted.

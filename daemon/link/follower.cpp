@@ -17,10 +17,11 @@ constexpr unsigned pause_doublings_max = 6;
 
 } // namespace
 
-follower::follower(const seams& s, const line_options& o, std::string prefix, bool is_read)
+follower::follower(const seams& s, const line_options& o, std::string prefix, bool is_read, reporter& reports)
     : loop_(s.loop)
     , entropy_(s.entropy)
     , observer_(s.observer)
+    , reports_(reports)
     , check_every_(o.check_every)
     , is_read_(is_read)
     , keys_(std::move(prefix))
@@ -60,6 +61,19 @@ void follower::describe(client::link_row& row) const {
   row.bytes = copy_.mark()->bytes;
 }
 
+bool follower::carry(const client::site_row& report) {
+  if (!centre_.is_connected()) return false;
+  if (!std::exchange(is_delivering_, true)) tasks_.spawn(deliver(report));
+  return true;
+}
+
+coro::task<void> follower::deliver(client::site_row report) {
+  client::client_body body = client::site_report{report};
+  const bool was_answered = co_await centre_.notify(std::move(body));
+  if (was_answered) reports_.delivered(std::move(report), loop_.now());
+  is_delivering_ = false;
+}
+
 coro::task<void> follower::run() {
   for (;;) {
     std::optional<trouble> failed;
@@ -71,6 +85,7 @@ coro::task<void> follower::run() {
     } catch (trouble& t) {
       failed = std::move(t);
     } catch (const start_over&) {
+      if (copy_.take_written()) rule_.wrote();
       forget();
     }
     next_check_ = loop_.now() + breath;
@@ -93,6 +108,7 @@ coro::task<void> follower::bear(trouble t) {
   const cluster_end* const home = is_read_ ? &centre_ : &own_;
   if (t.silent != home) forget(); // otherwise the mark is as it was, and the pages that have crossed the line count
   if (copy_.take_written()) rule_.wrote();
+  reports_.failed(keys_.prefix, t.what, loop_.now());
   if (t.is_refusal)
     rule_.refused(loop_.now(), std::move(t.what));
   else

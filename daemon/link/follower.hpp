@@ -5,6 +5,7 @@
 #include "daemon/link/lineage.hpp"
 #include "daemon/link/mode_key.hpp"
 #include "daemon/link/mode_rule.hpp"
+#include "daemon/link/reporter.hpp"
 #include "daemon/link/transfer.hpp"
 #include "daemon/replication/engine.hpp"
 
@@ -20,10 +21,13 @@ namespace quorumd::link {
 class follower {
  public:
   /// `is_read`: the centre is the home.
-  follower(const seams& s, const line_options& o, std::string prefix, bool is_read);
+  follower(const seams& s, const line_options& o, std::string prefix, bool is_read, reporter& reports);
 
   /// Adds its knowledge to the row of its prefix. The row of a copy in this cluster has the mark's already.
   void describe(client::link_row& row) const;
+  [[nodiscard]] bool works() const { return rule_.mode() != client::link_mode::cut_off; }
+  /// Sends the site's report over this link's connection. False: there is none.
+  [[nodiscard]] bool carry(const client::site_row& report);
   [[nodiscard]] coro::task<void> stop();
 
  private:
@@ -35,6 +39,7 @@ class follower {
 
   [[nodiscard]] coro::task<void> run();
   [[nodiscard]] coro::task<void> bear(trouble t);
+  [[nodiscard]] coro::task<void> deliver(client::site_row report);
   void forget();
   void tell();
   /// The age of the copy by this member's clock. Unknown if the mark has another link's time.
@@ -54,6 +59,8 @@ class follower {
   coro::loop& loop_;
   coro::entropy& entropy_;
   observer& observer_;
+  reporter& reports_;
+  bool is_delivering_ = false;
   const coro::duration check_every_;
   const bool is_read_;
   const key_span keys_;

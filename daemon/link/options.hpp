@@ -36,8 +36,9 @@ struct line_options {
 
 struct options {
   line_options line;
-  std::vector<std::string> reads;  ///< prefixes whose home is the centre
-  std::vector<std::string> writes; ///< prefixes whose home is this site
+  std::vector<std::string> reads;         ///< prefixes whose home is the centre
+  std::vector<std::string> writes;        ///< prefixes whose home is this site
+  std::uint64_t certificate_expiry_s = 0; ///< see client::site_row
 };
 
 /// Called on the loop of the links.

@@ -17,7 +17,8 @@ replica::replica(cluster_end& target, const cluster_end& line, const key_span& k
 coro::task<moment> replica::time() {
   const client::client_answer answer = co_await target_.ask(client::health_request{}, "tell its time");
   const auto& health = target_.expect<client::health_reply>(answer.reply.body);
-  co_return moment{.unix_ms = health.unix_ms, .boot = target_.server().boot, .boot_ms = health.boot_ms};
+  const std::uint64_t unix_ms = health.unix_ms == 0 && mark_ ? mark_->as_of.unix_ms : health.unix_ms;
+  co_return moment{.unix_ms = unix_ms, .boot = target_.server().boot, .boot_ms = health.boot_ms};
 }
 
 void replica::take_mark(const kv::range_reply& r) {
@@ -117,6 +118,7 @@ coro::task<void> replica::write(replication::delta changes, link::mark next) {
   const auto& reply = target_.expect<kv::reply>(answer->reply.body);
   const auto& ran = target_.expect<kv::txn_reply>(reply.body);
   marked_at_ = reply.revision;
+  written_ = true;
   if (!ran.succeeded) {
     if (ran.responses.empty()) throw target_.nonsense("an answer of the wrong kind");
     take_mark(target_.expect<kv::range_reply>(ran.responses.front().what));
@@ -126,7 +128,6 @@ coro::task<void> replica::write(replication::delta changes, link::mark next) {
   mark_ = std::move(next);
   is_rebased_ = false;
   counted_ = moved;
-  written_ = true;
 }
 
 coro::task<page> replica::read(client::range_read r) {

@@ -39,7 +39,7 @@ class replica {
   [[nodiscard]] coro::task<void> write_part(replication::delta changes, pass so_far);
   /// Stores that mark, as diverged.
   [[nodiscard]] coro::task<void> write_diverged(link::mark next);
-  /// Whether something was written since the last call.
+  /// Whether the cluster has admitted a write since the last call, even if another link was faster.
   [[nodiscard]] bool take_written() { return std::exchange(written_, false); }
   /// Reads the copy as it is now. See cluster_end::read().
   [[nodiscard]] coro::task<page> read(client::range_read r);

@@ -28,6 +28,8 @@ transfer::transfer(source& home, replica& copy, const key_span& keys, revision p
     , floats_(was_refused || !copy.mark() || !copy.mark()->pass)
     , is_new_(floats_ && pass_.doing != pass::step::sweep) {
   if (!pass_.next.starts_with(keys_.prefix)) pass_.next = keys_.prefix;
+  if (was_refused && copy.mark()) refused_ = copy.mark()->pass;
+  if (refused_ && (refused_->doing == pass::step::sweep || !refused_->next.starts_with(keys_.prefix))) refused_.reset();
 }
 
 /// The usual delta has one page. Pins for those would use up the home's.
@@ -64,6 +66,11 @@ coro::task<bool> transfer::copy_page() {
   client::range_read r = next_page();
   if (pass_.since) r.request.min_mod_revision = pass_.since.next();
   if (pass_.doing == pass::step::changes) r.request.kind = kv::range_kind::changes;
+  const bool repeats = refused_ && pass_.next < refused_->next;
+  if (repeats) {
+    r.request.range_end = refused_->next;
+    r.request.min_mod_revision = std::max(pass_.since, refused_->first).next();
+  }
   const std::optional<page> found = co_await read(r);
   if (!found) co_return false;
   for (const kv::key_value_view& one : found->keys().kvs) {
@@ -71,6 +78,9 @@ coro::task<bool> transfer::copy_page() {
     staged_.add(std::string(one.key), replication::change::of_key(one.version == 0, std::string(one.value)));
   }
   pass_.next = found->next();
+  if (!repeats || !pass_.next.empty()) co_return true;
+  pass_.next = std::exchange(refused_, std::nullopt)->next;
+  if (copy_.mark()->pass && copy_.mark()->pass->next != pass_.next) co_await write_part(pass_.next);
   co_return true;
 }
 

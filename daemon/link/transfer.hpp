@@ -41,6 +41,8 @@ class transfer {
   pass pass_;
   bool floats_; ///< the next page is read at the home's present revision, which becomes pass_.at
   bool is_new_; ///< no page of this pass was read
+  /// The refused pass. The keys that it has copied need not cross the line again unless they have changed.
+  std::optional<pass> refused_;
   replication::delta staged_;
 };
 

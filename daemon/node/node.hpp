@@ -59,6 +59,7 @@ class node {
   [[nodiscard]] coro::task<void> stop(coro::duration grace);
   /// Replaces node_options::memory_bytes. From any thread.
   void set_memory_limit(std::uint64_t bytes) { options_.group.memory->set_own_limit(bytes); }
+  [[nodiscard]] const memory_budget& memory() const { return *options_.group.memory; }
 
   // --- from any loop ---
   /// The first group, which is the way to `default`.

@@ -62,6 +62,9 @@ void fill(schema::KeyspacesReply::Builder to, const keyspaces_reply& k);
 [[nodiscard]] std::size_t words_behind(const links_reply& l);
 void fill(schema::LinksReply::Builder to, const links_reply& l);
 [[nodiscard]] links_reply read(schema::LinksReply::Reader from);
+[[nodiscard]] std::size_t words_behind(const site_row& s);
+void fill(schema::SiteRow::Builder to, const site_row& s);
+[[nodiscard]] site_row read(schema::SiteRow::Reader from);
 
 [[nodiscard]] std::size_t words_behind(const member_change& c);
 [[nodiscard]] std::size_t words_behind(const join_request& j);

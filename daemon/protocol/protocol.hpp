@@ -160,7 +160,7 @@ struct client_request {
   std::variant<client_hello, kv::command, range_read, status_request, health_request, metrics_request, profile_request,
                members_request, member_change, leader_transfer, join_request, snapshot_request, watch_request,
                password_request, watchers_request, invitation_request, member_question, links_request, charter_request,
-               keyspace_request>
+               keyspace_request, site_report>
       body;
 };
 
@@ -180,8 +180,8 @@ struct status_reply {
 struct health_reply {
   bool serving = false;
   std::string_view reason;   ///< why it does not serve
-  std::uint64_t unix_ms = 0; ///< coro::clock::calendar_ms() at the server
-  std::uint64_t boot_ms = 0; ///< coro::clock::boot_us() there, in milliseconds
+  std::uint64_t unix_ms = 0; ///< the cluster's calendar has reached this time; 0: unknown
+  std::uint64_t boot_ms = 0; ///< coro::clock::boot_us() at the server, in milliseconds
 };
 
 struct profile_reply {
@@ -240,6 +240,7 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const range_read& r);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const status_request& s);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const health_request& h);
+void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const site_report& r);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const metrics_request& m);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const profile_request& p);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const members_request& m);

@@ -114,6 +114,8 @@ decltype(client_request::body) read_body(schema::Request::Reader from) {
     return charter_request{std::string(view(from.getCharter()))};
   case schema::Request::KEYSPACE:
     return read(from.getKeyspace());
+  case schema::Request::SITE_REPORT:
+    return site_report{read(from.getSiteReport())};
   case schema::Request::LINKS:
     return links_request{};
   case schema::Request::WATCHERS:
@@ -269,6 +271,11 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const keyspace_request& k) {
   append_request(out, id, limits, struct_words<schema::KeyspaceRequest> + words_behind(k),
                  [&](schema::Request::Builder to) { fill(to.initKeyspace(), k); });
+}
+
+void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const site_report& r) {
+  append_request(out, id, limits, struct_words<schema::SiteRow> + words_behind(r.site),
+                 [&](schema::Request::Builder to) { fill(to.initSiteReport(), r.site); });
 }
 
 void encode_request(byte_buffer& out, const client_request& r) {

@@ -182,8 +182,11 @@ class server final : private node::process_reports {
     return collector_->report(l, done);
   }
   [[nodiscard]] client::links_reply links() const override {
-    return site_.links().report(node_->the_keyspace().store(), link::moment_of(clock_, node_->self().boot),
-                                node_->the_group().leader().missed(clock_.now()));
+    const node::keyspace& space = node_->the_keyspace();
+    link::moment now = link::moment_of(clock_, node_->self().boot);
+    now.unix_ms = space.cluster().calendar(now.unix_ms).latest_ms;
+    return site_.links().report(space.store(), now, node_->the_group().leader().missed(clock_.now()),
+                                node_->memory().free_bytes());
   }
 
   storage::result<void> meet_cluster(const config::settings& s, node::node_options& options) {

@@ -57,6 +57,9 @@ void site::hand_over(const std::string& fault) {
                            .check_every = settings_.check_every},
                   .reads = settings_.reads,
                   .writes = settings_.writes};
+  if (context_ && !settings_.cert.empty())
+    o.certificate_expiry_s = static_cast<std::uint64_t>(
+        std::chrono::floor<std::chrono::seconds>(context_->current()->expires().time_since_epoch()).count());
   for (const std::string& item : settings_.endpoints) {
     const coro::endpoint at = endpoint_of(item);
     o.line.centre.endpoints.push_back({.tcp = {at.host, at.port}, .socket_path = {}});

@@ -10,6 +10,7 @@
 #include <cstring>
 #include <ctime>
 #include <dirent.h>
+#include <map>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -129,17 +130,32 @@ void name_timing(namer& n, const client::timing_report& t) {
   n.now("raft.false_elections", t.false_elections);
 }
 
+void name_age(namer& n, const char* name, std::optional<std::chrono::milliseconds> age, const std::string& of) {
+  const auto age_max = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::nanoseconds::max());
+  if (age) n.now(name, static_cast<std::uint64_t>(std::min(*age, age_max).count()) * 1'000'000, of);
+}
+
 /// These readings come last, because a reply omits those beyond client::readings_max.
 void name_links(namer& n, const client::links_reply& links) {
   for (const client::link_row& l : links.rows) {
-    if (!l.is_copy && !links.runs) continue; // only the leader knows them
+    if (!l.is_copy && !links.runs_link(l)) continue;
     n.now("link.mode", static_cast<std::uint64_t>(l.mode), l.prefix);
     n.now("link.whole", l.whole ? 1 : 0, l.prefix);
     n.now("link.bytes", l.bytes, l.prefix);
-    const auto age_max = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::nanoseconds::max());
-    if (l.age)
-      n.now("link.age_ns", static_cast<std::uint64_t>(std::min(*l.age, age_max).count()) * 1'000'000, l.prefix);
+    name_age(n, "link.age_ns", l.age, l.prefix);
+    if (l.is_copy) n.now("link.size_bytes", l.size_bytes, l.prefix);
+    if (l.limit_bytes) n.now("link.limit_bytes", *l.limit_bytes, l.prefix);
   }
+  std::map<std::string, std::uint64_t> versions;
+  for (const client::site_row& s : links.sites) {
+    ++versions[s.version.empty() ? "unknown" : s.version];
+    if (s.version.empty()) continue;
+    n.now("site.mode", static_cast<std::uint64_t>(s.mode), s.name);
+    name_age(n, "site.report_age_ns", s.report_age, s.name);
+    name_age(n, "site.read_age_ns", s.read_age, s.name);
+    if (s.certificate_expiry_s != 0) n.now("site.certificate_expiry_time_seconds", s.certificate_expiry_s, s.name);
+  }
+  for (const auto& [version, sites] : versions) n.now("site.versions", sites, version);
 }
 
 /// Sums over the keyspaces besides `default`. Series for each of thousands would overload a monitoring system.

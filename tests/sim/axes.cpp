@@ -95,7 +95,7 @@ void have_charter(plan& o, prng p) {
   if (o.lasting == lasting_fault::moving_leader) o.lasting = lasting_fault::none; // its leader always moves
   if (o.lasting == lasting_fault::none && p.fork(77).below(6) == 0) o.act = operator_act::damage_snapshots;
   auto charter = std::make_shared<hotstuff_plan>(p, o.group.initial, o.lasting == lasting_fault::none, o.spares != 0);
-  if (o.links) charter->skew = 0ms; // see links with a lasting-wrong-clock
+  if (o.links) charter->skew = 0ms; // the age of a copy needs a majority of right clocks
   o.load.large_per_mille = std::min<std::uint64_t>(o.load.large_per_mille, 30);
   o.nodes = charter->first.members.size();
   o.spares = charter->members.size() - o.nodes;
@@ -170,6 +170,7 @@ void draw_axes(plan& o, const seeds::of_plan& root) {
   o.learners = o.spares != 0 && root.fork(134).coin();
   if (takes_megabytes && root.fork(135).below(8) == 0) have_small_quota(o);
   if (root.fork(136).below(10) == 0) have_links(o);
+  if (prng p = root.fork(1360); o.links && p.below(3) == 0) o.copy_limit_bytes = p.between(1000, 12'000);
   if (root.fork(137).below(8) == 0) return have_charter(o, root.fork(138));
   o.load.users = root.fork(139).below(8) == 0;
   if (root.fork(130).below(4) == 0) have_keyspaces(o, root.fork(131));

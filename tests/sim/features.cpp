@@ -16,6 +16,7 @@ struct feature {
 constexpr std::array paired_features{
     feature{"hotstuff", [](const plan& p) { return p.charter != nullptr; }},
     feature{"links", [](const plan& p) { return p.links; }},
+    feature{"copy-limits", [](const plan& p) { return p.copy_limit_bytes != 0; }},
     feature{"quota", [](const plan& p) { return p.small_quota; }},
     feature{"learners", [](const plan& p) { return p.learners; }},
     feature{"keyspaces", [](const plan& p) { return p.load.keyspaces != 0; }},

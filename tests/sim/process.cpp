@@ -124,28 +124,35 @@ storage::result<void> process::open() {
                                                 .snapshot_worker = snapshot_worker_,
                                                 .observer = seams_.observer,
                                                 .peer_observer = seams_.peers,
-                                                .further_loops = {network_loop_.get()}});
+                                                .further_loops = {network_loop_.get()},
+                                                .reports = this});
   if (!opened) return opened.error();
   node_ = std::move(*opened);
   if (routes_) routes_file_.emplace(seams_.disk.files(), "/data", *routes_).load();
   return {};
 }
 
-void process::have_links(link::options o, link::observer& observer) {
+void process::have_links(link::options o, link::observer& observer, bool run) {
   link_options_ = std::move(o);
   link_options_.line.centre.network = network_.get();
   link_options_.line.own = {.network = network_.get(), .endpoints = {{admin_endpoint_of(id_), {}}}};
   links_ =
       std::make_unique<link::links>(link::seams{.loop = *network_loop_, .entropy = entropy_, .observer = observer});
+  if (run) links_->configure(link_options_);
 }
 
-void process::run_links(bool yes) {
-  network_loop_->post([this, yes] { links_->set_leading(yes); });
+void process::run_links(bool yes, bool leads) {
+  network_loop_->post([this, yes, leads] {
+    links_->configure(yes ? link_options_ : link::options());
+    links_->set_leading(leads);
+  });
 }
 
-client::links_reply process::report_links() const {
-  return links_->report(node_->the_keyspace().store(),
-                        link::moment_of(seams_.clock.clock_of(id_.value()), node_->self().boot));
+client::links_reply process::links() const {
+  if (!links_) return {};
+  link::moment now = link::moment_of(seams_.clock.clock_of(id_.value()), node_->self().boot);
+  now.unix_ms = node_->the_keyspace().cluster().calendar(now.unix_ms).latest_ms;
+  return links_->report(node_->the_keyspace().store(), now);
 }
 
 void process::start() {
@@ -159,10 +166,7 @@ coro::task<void> process::live(process* p) {
   const auto listening = co_await p->node_->start();
   QUORUMD_INVARIANT(!listening.has_error(), "a simulated node can always listen");
   p->serve_clients();
-  if (p->links_) {
-    p->links_->configure(p->link_options_);
-    p->links_->start();
-  }
+  if (p->links_) p->links_->start();
   coro::task_group saving(*p->network_loop_);
   if (p->routes_file_) saving.spawn(p->routes_file_->run_saving(p->network_loop_.get(), &p->snapshot_worker_));
   co_await p->stop_->wait();

@@ -3,6 +3,7 @@
 #include "coro/task_group.hpp"
 #include "daemon/api/client_port.hpp"
 #include "daemon/link/links.hpp"
+#include "daemon/node/common/members/process_reports.hpp"
 #include "daemon/node/node.hpp"
 #include "daemon/server/routes_file.hpp"
 #include "tests/sim/edited_file.hpp"
@@ -21,7 +22,7 @@ namespace quorumd::sim {
 
 /// One start of one node: the real node with its client port and everything that they need, from recovery to
 /// destruction.
-class process {
+class process final : node::process_reports {
  public:
   struct seams {
     scheduler& clock;
@@ -49,7 +50,7 @@ class process {
   process(const process&) = delete;
   process& operator=(const process&) = delete;
   /// The process was never started, or it has ended and was drained.
-  ~process();
+  ~process() override;
 
   /// Before open(): it ends as the daemon does if another member knows an earlier directory of this founder.
   void stop_if_started_before() { heeds_earlier_start_ = true; }
@@ -59,9 +60,9 @@ class process {
     peers_ = peers;
   }
   /// Before start(): it is a member of a centre or a site. It sets the networks in the options.
-  void have_links(link::options o, link::observer& observer);
-  void run_links(bool yes);
-  [[nodiscard]] client::links_reply report_links() const;
+  void have_links(link::options o, link::observer& observer, bool run);
+  void run_links(bool yes, bool leads);
+  [[nodiscard]] client::links_reply links() const override;
   /// The node exchanges routes with the other members. Call it before open().
   void share_routes(const client::member_routes& own = {}) {
     routes_ = std::make_shared<node::route_table>(own, "", false);

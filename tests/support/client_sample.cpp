@@ -52,7 +52,11 @@ client_request sampler::request() {
   client_request r;
   r.id = random_();
   r.limits = {std::chrono::milliseconds(below(UINT32_MAX)), std::chrono::milliseconds(below(UINT32_MAX))};
-  switch (below(21)) {
+  switch (below(22)) {
+  case 21:
+    r.body = site_report{
+        {.name = text(20), .version = text(9), .error = text(90), .certificate_expiry_s = below(UINT32_MAX)}};
+    break;
   case 0:
     r.body = client_hello{.version_min = static_cast<std::uint16_t>(below(65536)),
                           .version_max = static_cast<std::uint16_t>(below(65536)),
@@ -223,7 +227,10 @@ client_reply sampler::reply() {
     for (std::size_t n = below(4); n > 0; --n)
       l.rows.push_back({text(20), coin(), text(20), static_cast<link_mode>(below(3)), coin(), revision(number()),
                         coin() ? std::optional(std::chrono::milliseconds(below(UINT32_MAX))) : std::nullopt, coin(),
-                        random_(), text(60)});
+                        random_(), text(60), coin(), random_(), coin() ? std::optional(number()) : std::nullopt});
+    const auto ms = [this] { return std::chrono::milliseconds(below(UINT32_MAX)); };
+    if (coin())
+      l.sites.push_back({text(20), text(9), link_mode::good, coin(), ms(), text(90), ms(), below(99), ms(), ms()});
     r.body = std::move(l);
     break;
   }

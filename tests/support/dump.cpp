@@ -270,9 +270,16 @@ class out {
   out& operator<<(const links_request&) { return *this << "links"; }
   out& operator<<(const link_row& r) {
     return *this << r.prefix << r.is_copy << r.other << r.mode << r.whole << r.revision << (r.age ? r.age->count() : -1)
-                 << r.by_calendar << r.bytes << r.note;
+                 << r.by_calendar << r.bytes << r.note << r.standby << r.size_bytes
+                 << r.limit_bytes.value_or(UINT64_MAX);
   }
-  out& operator<<(const links_reply& l) { return *this << "links_reply" << l.rows << l.more << l.runs; }
+  out& operator<<(const site_row& s) {
+    return *this << s.name << s.version << s.mode << s.reads << (s.read_age ? s.read_age->count() : -1) << s.error
+                 << s.error_age.count() << s.certificate_expiry_s << s.reports_every.count()
+                 << (s.report_age ? s.report_age->count() : -1);
+  }
+  out& operator<<(const site_report& r) { return *this << "site_report" << r.site; }
+  out& operator<<(const links_reply& l) { return *this << "links_reply" << l.rows << l.more << l.runs << l.sites; }
   out& operator<<(const member_question& q) {
     return std::visit([&](const auto& what) -> out& { return *this << "ask" << q.member << what; }, q.what);
   }

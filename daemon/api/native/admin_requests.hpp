@@ -35,6 +35,7 @@ class admin_requests {
   void take(const request_head& h, const client::snapshot_request& r);
   void take(const request_head& h, const client::watchers_request& r);
   void take(const request_head& h, const client::links_request& r);
+  void take(const request_head& h, const client::site_report& r);
   void take(const request_head& h, const client::charter_request& r);
   void take(const request_head& h, const client::member_question& r);
   void take(const request_head& h, const client::keyspace_request& r);

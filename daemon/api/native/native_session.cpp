@@ -210,8 +210,9 @@ void native_session::encode(wire::byte_buffer& out, const node::reply_to& to, co
 
 void native_session::encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r) {
   if (to.slot != native_health_slot) return client::encode_reply(out, to.id, r);
+  const node::calendar_bounds time = the_service().node().the_keyspace().cluster().calendar(clock_.calendar_ms());
   const client::health_reply healthy{
-      .serving = true, .reason = {}, .unix_ms = clock_.calendar_ms(), .boot_ms = clock_.boot_us() / 1000};
+      .serving = true, .reason = {}, .unix_ms = time.earliest_ms, .boot_ms = clock_.boot_us() / 1000};
   client::encode_reply(out, to.id, healthy);
 }
 

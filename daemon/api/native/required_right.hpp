@@ -48,6 +48,10 @@ namespace quorumd::api {
 [[nodiscard]] constexpr kv::action required_right(const client::watchers_request&) {
   return kv::action::inspect;
 }
+/// The caller must also be a site: see link::reporting_site().
+[[nodiscard]] constexpr kv::action required_right(const client::site_report&) {
+  return kv::action::see_cluster;
+}
 /// The answer names all sites, and addresses.
 [[nodiscard]] constexpr kv::action required_right(const client::links_request&) {
   return kv::action::inspect;

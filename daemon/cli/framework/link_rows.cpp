@@ -1,29 +1,35 @@
 #include "daemon/cli/framework/link_rows.hpp"
 
+#include "coro/utc.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/json_output.hpp"
+#include "daemon/link/marks/copy_report.hpp"
 
-#include <algorithm>
-#include <tuple>
+#include <optional>
 #include <vector>
 
 namespace quorumd::cli {
 
-client::links_reply merged(std::span<const client::links_reply> all) {
-  const auto knowledge = [](const client::links_reply& l) {
-    const auto is_linked = [](const client::link_row& r) { return r.mode != client::link_mode::cut_off; };
-    return std::tuple(l.runs, l.rows.size(), std::ranges::count_if(l.rows, is_linked));
-  };
-  client::links_reply out = *std::ranges::max_element(all, {}, knowledge);
-  for (client::link_row& row : out.rows) {
-    for (const client::links_reply& other : all) {
-      const auto its = std::ranges::lower_bound(other.rows, row.prefix, {}, &client::link_row::prefix);
-      if (its == other.rows.end() || its->prefix != row.prefix || !its->age || its->by_calendar) continue;
-      if (!row.age || row.by_calendar || *its->age < *row.age) row.age = its->age;
-      row.by_calendar = false;
-    }
-  }
-  return out;
+namespace {
+
+void write_age(json_writer& w, const char* name, std::optional<std::chrono::milliseconds> age) {
+  w.key(name);
+  age ? w.number(static_cast<std::uint64_t>(age->count())) : w.null();
+}
+
+void write_site(json_writer& w, const client::site_row& s) {
+  w.begin_object().text("name", s.name).text("version", s.version).text("mode", mode_text(s)).boolean("reads", s.reads);
+  write_age(w, "report_age_ms", s.report_age);
+  write_age(w, "read_age_ms", s.read_age);
+  write_age(w.text("error", s.error), "error_age_ms", s.error.empty() ? std::nullopt : std::optional(s.error_age));
+  w.key("certificate_expires");
+  (s.certificate_expiry_s != 0 ? w.text(coro::utc_text(s.certificate_expiry_s * 1000)) : w.null()).end_object();
+}
+
+} // namespace
+
+const char* mode_text(const client::site_row& s) {
+  return s.version.empty() ? "unknown" : client::name_of(s.mode);
 }
 
 coro::task<boost::system::result<client::links_reply, client::call_error>> ask_links(fleet* f) {
@@ -36,7 +42,7 @@ coro::task<boost::system::result<client::links_reply, client::call_error>> ask_l
     if (const auto* l = body_of<client::links_reply>(m.answer)) all.push_back(*l);
   }
   if (all.empty()) co_return failure;
-  co_return merged(all);
+  co_return link::merged(all);
 }
 
 std::string links_json(const client::links_reply& l) {
@@ -45,10 +51,13 @@ std::string links_json(const client::links_reply& l) {
   for (const client::link_row& r : l.rows) {
     w.begin_object().bytes("prefix", r.prefix).text("here", r.is_copy ? "copy" : "home").text("other", r.other);
     w.text("mode", client::name_of(r.mode)).boolean("whole", r.whole).number("revision", r.revision.value());
-    w.key("age_ms");
-    (r.age ? w.number(static_cast<std::uint64_t>(r.age->count())) : w.null()).boolean("by_calendar", r.by_calendar);
-    w.number("bytes", r.bytes).text("note", r.note).end_object();
+    write_age(w, "age_ms", r.age);
+    w.boolean("by_calendar", r.by_calendar).number("bytes", r.bytes).text("note", r.note);
+    w.number("size_bytes", r.size_bytes).key("limit_bytes");
+    (r.limit_bytes ? w.number(*r.limit_bytes) : w.null()).end_object();
   }
+  w.end_array().key("sites").begin_array();
+  for (const client::site_row& s : l.sites) write_site(w, s);
   return w.end_array().end_object().take();
 }
 

@@ -1,6 +1,7 @@
 #include "config/exit_codes.hpp"
 #include "config/validate.hpp"
 #include "config/values.hpp"
+#include "coro/utc.hpp"
 #include "daemon/cli/framework/args.hpp"
 #include "daemon/cli/framework/ca_folder.hpp"
 #include "daemon/cli/framework/command_context.hpp"
@@ -12,6 +13,7 @@
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/cli/sites/site_accounts.hpp"
 #include "daemon/kv/copies.hpp"
+#include "daemon/kv/copy_limits.hpp"
 #include "daemon/link/marks/mark.hpp"
 
 #include <algorithm>
@@ -24,11 +26,22 @@ namespace {
 using config::exit_code::ok;
 
 /// Rounds up, so that an age is never understated.
-std::string age_text(const client::link_row& r) {
-  if (!r.age) return "unknown";
-  const std::int64_t s = std::chrono::ceil<std::chrono::seconds>(*r.age).count();
+std::string age_text(std::optional<std::chrono::milliseconds> age, bool by_calendar = false) {
+  if (!age) return "unknown";
+  const std::int64_t s = std::chrono::ceil<std::chrono::seconds>(*age).count();
   const auto in = [s](std::int64_t unit, const char* name) { return std::to_string((s + unit - 1) / unit) + name; };
-  return (r.by_calendar ? "~" : "") + (s < 300 ? in(1, "s") : s < 18'000 ? in(60, "m") : in(3600, "h"));
+  return (by_calendar ? "~" : "") + (s < 300 ? in(1, "s") : s < 18'000 ? in(60, "m") : in(3600, "h"));
+}
+
+std::string sites_table(const std::vector<client::site_row>& sites) {
+  std::vector<std::vector<std::string>> lines{
+      {"SITE", "MODE", "REPORTED", "READ AGE", "VERSION", "CERTIFICATE", "LAST ERROR"}};
+  for (const client::site_row& s : sites)
+    lines.push_back({s.name, mode_text(s), s.version.empty() ? "never" : age_text(s.report_age),
+                     s.reads ? age_text(s.read_age) : "-", s.version.empty() ? "-" : s.version,
+                     s.certificate_expiry_s == 0 ? "-" : coro::utc_text(s.certificate_expiry_s * 1000).substr(0, 10),
+                     s.error.empty() ? "-" : age_text(s.error_age) + " ago, " + s.error});
+  return in_columns(lines);
 }
 
 coro::task<int> show_links(command_context* s) {
@@ -37,16 +50,19 @@ coro::task<int> show_links(command_context* s) {
   co_await members.stop();
   if (links.has_error()) co_return complain(links.error());
   if (s->json) co_return print(links_json(*links) + "\n");
-  if (links->rows.empty()) remark("this cluster has no link and no copy");
-  if (links->more) remark("only the first " + grouped(client::link_rows_max) + " copies are shown");
-  std::vector<std::vector<std::string>> lines{{"PREFIX", "HERE", "OTHER", "MODE", "AGE", "WHOLE", "REVISION", "BYTES"}};
+  if (links->rows.empty() && links->sites.empty()) remark("this cluster has no link and no copy");
+  if (links->more) remark("only the first " + grouped(client::link_rows_max) + " copies and sites are shown");
+  std::vector<std::vector<std::string>> lines{
+      {"PREFIX", "HERE", "OTHER", "MODE", "AGE", "WHOLE", "REVISION", "BYTES", "SIZE", "LIMIT"}};
   for (const client::link_row& r : links->rows) {
     lines.push_back({r.prefix, r.is_copy ? "copy" : "home", r.other.empty() ? "-" : r.other, client::name_of(r.mode),
-                     age_text(r), r.whole ? "yes" : "no", std::to_string(r.revision.value()),
-                     short_bytes(static_cast<double>(r.bytes))});
+                     age_text(r.age, r.by_calendar), r.whole ? "yes" : "no", std::to_string(r.revision.value()),
+                     short_bytes(static_cast<double>(r.bytes)),
+                     r.is_copy ? short_bytes(static_cast<double>(r.size_bytes)) : "-",
+                     r.limit_bytes ? short_bytes(static_cast<double>(*r.limit_bytes)) : "-"});
     if (!r.note.empty()) lines.back().push_back(r.note);
   }
-  co_return print(in_columns(lines));
+  co_return print(in_columns(lines) + (links->sites.empty() ? "" : "\n" + sites_table(links->sites)));
 }
 
 /// JSON's texts and lists are YAML too.
@@ -210,6 +226,32 @@ int run_accept(const invocation& in) {
   return run_client(in, [&](command_context& s) { return accept_losses(&s, prefix); });
 }
 
+coro::task<int> limit_copy(command_context* s, std::string prefix, std::optional<std::uint64_t> bytes) {
+  const auto found = co_await look_at_prefix(s, prefix);
+  if (found.has_error()) co_return complain(found.error());
+  const std::string key = kv::limit_key_of(prefix);
+  const std::string value = std::to_string(bytes.value_or(0));
+  kv::command change = kv::delete_range{.key = key, .range_end = {}};
+  if (bytes) change = kv::put{.key = key, .value = value, .lease = {}};
+  const client::call_result answer = co_await send(s, std::move(change), again::yes);
+  if (answer.has_error()) co_return complain(answer.error());
+  if (!found->second)
+    remark(shown(prefix) + " is no copy in this cluster yet. A limit counts only in the copy's cluster");
+  co_return say_done(*s, "The copy of " + shown(prefix) +
+                             (bytes ? " has a limit of " + config::format_size(*bytes) : " has the default limit"));
+}
+
+int run_limit(const invocation& in) {
+  if (in.argument_count() < 3) return complain(usage("link limit: expected a PREFIX, and a SIZE or 'default'"));
+  if (!can_be_copied(in.argument(1)))
+    return complain(usage(std::string("link limit: ") + kv::describe(kv::errc::mark_invalid)));
+  const auto bytes = config::parse_size(in.argument(2));
+  if (bytes.value_or(0) == 0 && in.argument(2) != "default")
+    return complain(
+        usage("link limit: expected a size above 0, such as 64MiB, or 'default', got " + shown(in.argument(2))));
+  return run_client(in, [&](command_context& s) { return limit_copy(&s, in.argument(1), bytes); });
+}
+
 int run_link(const invocation& in) {
   const auto whole = with_context(in, remarks::none);
   if (const auto keyspace = selected_keyspace(whole ? *whole : in); keyspace && !keyspace->empty())
@@ -217,16 +259,16 @@ int run_link(const invocation& in) {
                           "and use a context without a keyspace"));
   const std::string& action = in.argument(0);
   const bool of_site = action == "allow" || action == "deny";
-  if (!of_site && action != "status" && action != "release" && action != "reset" && action != "accept")
+  if (!of_site && action != "status" && action != "release" && action != "reset" && action != "accept" &&
+      action != "limit")
     return complain(no_such_action(in.command(), action));
   for (const char* option : {"reads", "writes", "dir", "force"})
     if (in.has(option) && action != (option == std::string_view("force") ? "reset" : "allow"))
       return complain(usage("link " + action + " has no --" + option));
-  if (action == "status") {
-    if (in.argument_count() > 1)
-      return complain(usage("link status: " + shown(in.argument(1)) + " is one argument too many"));
-    return run_client(in, [](command_context& s) { return show_links(&s); });
-  }
+  if (action == "limit") return run_limit(in);
+  if (const std::size_t most = action == "status" ? 1 : 2; in.argument_count() > most)
+    return complain(usage("link " + action + ": " + shown(in.argument(most)) + " is one argument too many"));
+  if (action == "status") return run_client(in, [](command_context& s) { return show_links(&s); });
   if (action == "accept") return run_accept(in);
   if (in.argument_count() < 2)
     return complain(usage("link " + action + (of_site ? ": SITE" : ": PREFIX") + " is missing"));
@@ -244,7 +286,9 @@ command_spec link_command() {
   return {
       .name = "link",
       .summary = "show the copies between sites and their centre, and admit sites",
-      .arguments = {{.name = "status|allow|deny|release|reset|accept"}, {.name = "SITE|PREFIX", .optional = true}},
+      .arguments = {{.name = "status|allow|deny|release|reset|accept|limit"},
+                    {.name = "SITE|PREFIX", .optional = true},
+                    {.name = "SIZE", .optional = true}},
       .options = {{"reads", "PREFIX", option_kind::text,
                    "allow: keys of the centre that the site copies; may be repeated", true},
                   {"writes", "PREFIX", option_kind::text, "allow: keys whose source is the site; may be repeated",
@@ -255,9 +299,11 @@ command_spec link_command() {
                  "the calendar clocks. allow, at the centre, gives a site exactly these rights and prints its\n"
                  "configuration. deny shuts it out. In the cluster that has a copy, release makes the keys writable,\n"
                  "and reset lets the link replace them, after the source was wiped or restored. accept, at a\n"
-                 "source that has lost writes, does that for all its copies, or for those under PREFIX.",
+                 "source that has lost writes, does that for all its copies, or for those under PREFIX.\n"
+                 "limit, in the cluster that has a copy, sets the SIZE to which it may grow, or 'default'.",
       .examples = {"quorumd link allow s17 --reads config/ --writes site/s17/ --dir tls", "quorumd link status",
-                   "quorumd link deny s17", "quorumd link reset config/", "quorumd link accept"},
+                   "quorumd link deny s17", "quorumd link reset config/", "quorumd link accept",
+                   "quorumd link limit site/s17/ 64MiB"},
       .run = run_link};
 }
 

@@ -6,6 +6,7 @@
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 #include "daemon/kv/copies.hpp"
+#include "daemon/link/marks/fleet.hpp"
 #include "daemon/link/marks/mark.hpp"
 
 #include <algorithm>
@@ -14,7 +15,7 @@
 namespace quorumd::cli {
 namespace {
 
-constexpr std::string_view site_roles = "link:";
+using link::site_roles;
 
 struct site_right {
   kv::permission_type type;
@@ -212,9 +213,12 @@ coro::task<int> shut_out_site(command_context* s, std::string name) {
   const std::string role = std::string(site_roles) + name;
   const facts_result known = co_await ask_account(s, kv::auth_question::kind::role, role);
   if (known.has_error()) co_return complain(known.error());
+  const std::string report = link::report_key_of(name);
   if (!known->exists)
     co_return refuse_site("there is no site " + shown(name) + ". 'quorumd role list' shows sites as link:NAME");
-  std::vector<kv::command> all{kv::auth_command{kv::delete_user{name}}, kv::auth_command{kv::delete_role{role}}};
+  std::vector<kv::command> all{kv::auth_command{kv::delete_user{name}},
+                               kv::delete_range{.key = report, .range_end = {}},
+                               kv::auth_command{kv::delete_role{role}}};
   const int changed = co_await change_all(s, std::move(all));
   co_return changed;
 }

@@ -17,7 +17,7 @@ struct site_terms {
 /// Gives the site exactly these rights. It can be repeated. It refuses terms under which a key would have two homes,
 /// before it changes anything. Returns the exit code, after it has printed an error.
 [[nodiscard]] coro::task<int> admit_site(command_context* s, site_terms terms);
-/// Deletes the site's user and role. Likewise.
+/// Deletes the site's user, role and report. Likewise.
 [[nodiscard]] coro::task<int> shut_out_site(command_context* s, std::string name);
 [[nodiscard]] coro::task<boost::system::result<bool, client::call_error>> needs_users(command_context* s);
 /// Whether the prefix has keys, and whether it has a mark.

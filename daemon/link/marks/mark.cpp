@@ -1,6 +1,7 @@
 #include "daemon/link/marks/mark.hpp"
 
 #include "consensus/types/hex.hpp"
+#include "daemon/link/marks/fields.hpp"
 
 #include <absl/strings/ascii.h>
 #include <absl/time/time.h>
@@ -8,7 +9,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 namespace quorumd::link {
 namespace {
@@ -16,9 +16,6 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::array<std::string_view, 4> step_names{"changes", "fill", "values", "sweep"};
-/// Every time has the same length, so that a transaction can compare marks as texts.
-constexpr const char* time_format = "%Y-%m-%dT%H:%M:%E3SZ";
-constexpr std::uint64_t unix_ms_max = 253'402'300'799'999; // the end of the year 9999
 constexpr std::size_t next_bytes_max = 1024;
 
 std::string time_text(std::uint64_t unix_ms) {
@@ -26,52 +23,6 @@ std::string time_text(std::uint64_t unix_ms) {
   const absl::Time t = absl::FromUnixMillis(static_cast<std::int64_t>(std::min(unix_ms, unix_ms_max)));
   return absl::FormatTime(time_format, t, absl::UTCTimeZone());
 }
-
-/// Reads the fields of an object, and notes if one is missing or wrong.
-class fields {
- public:
-  fields(const json::value* v, bool& sound)
-      : object_(v == nullptr ? nullptr : v->if_object())
-      , sound_(sound) {}
-
-  [[nodiscard]] const json::value* find(const char* name) const {
-    return object_ == nullptr ? nullptr : object_->if_contains(name);
-  }
-  [[nodiscard]] std::string text(const char* name) const {
-    const json::value* v = find(name);
-    return expect(v != nullptr && v->is_string()) ? std::string(v->get_string()) : std::string();
-  }
-  [[nodiscard]] bool flag(const char* name) const {
-    const json::value* v = find(name);
-    return v != nullptr && expect(v->is_bool()) && v->get_bool();
-  }
-  /// The bound leaves room to count on.
-  [[nodiscard]] std::uint64_t number(const char* name) const {
-    const json::value* v = find(name);
-    if (v == nullptr || !expect(v->is_int64() && v->get_int64() >= 0 && v->get_int64() < INT64_MAX / 2)) return 0;
-    return static_cast<std::uint64_t>(v->get_int64());
-  }
-  [[nodiscard]] std::uint64_t hex(const char* name) const {
-    const std::string digits = find(name) == nullptr ? "" : text(name);
-    std::uint64_t value = 0;
-    std::from_chars(digits.data(), digits.data() + digits.size(), value, 16);
-    return value;
-  }
-  [[nodiscard]] std::uint64_t unix_ms(const char* name) const {
-    const std::string shown = text(name);
-    absl::Time t;
-    if (shown.empty() || !expect(absl::ParseTime(time_format, shown, &t, nullptr))) return 0;
-    return std::min(static_cast<std::uint64_t>(std::max<std::int64_t>(absl::ToUnixMillis(t), 0)), unix_ms_max);
-  }
-  bool expect(bool holds) const { // NOLINT(modernize-use-nodiscard): it also notes the result
-    sound_ = sound_ && holds;
-    return holds;
-  }
-
- private:
-  const json::object* object_;
-  bool& sound_;
-};
 
 pass read_pass(const fields& f) {
   const auto* const named = std::ranges::find(step_names, f.text("step"));

@@ -69,6 +69,7 @@ void status_collector::begin(coro::time_point now) {
     }
     c.rows.push_back(std::move(row));
   }
+  calendar_.begin_round(c.calendar_ms, now);
   std::sort(c.rows.begin(), c.rows.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
   if (c.missing == 0) finish(now);
 }
@@ -78,6 +79,7 @@ void status_collector::answered(coro::time_point now, node_id from, std::uint64_
   if (open_.id == 0 || open_.id != question) return;
   // Over a long distance, every answer comes after its round.
   if (answer.has_value() && answer->calendar_ms != 0) clocks_.measured(from, answer->calendar_ms, open_.began, now);
+  if (answer.has_value()) calendar_.answered(from, answer->calendar_ms, now);
   if (!is_open_) return;
   const auto row = std::find_if(open_.rows.begin(), open_.rows.end(), [&](const auto& r) { return r.id == from; });
   if (row == open_.rows.end() || row->error.empty()) return;
@@ -90,6 +92,15 @@ void status_collector::answered(coro::time_point now, node_id from, std::uint64_
   }
   row->id = from;
   if (--open_.missing == 0) finish(now);
+}
+
+calendar_bounds status_collector::calendar(std::uint64_t own_ms, coro::time_point now) const {
+  const roster& all = seams_.source.listed();
+  const auto is_other_voter = [&](const auto& m) {
+    return m.first != seams_.self && raft::is_voter(all.members, m.first);
+  };
+  return std::ranges::any_of(all.records, is_other_voter) ? calendar_.bounds(own_ms, now)
+                                                          : calendar_bounds{own_ms, own_ms};
 }
 
 void status_collector::expire(coro::time_point now) {
@@ -105,6 +116,7 @@ void status_collector::end() {
 
 void status_collector::finish(coro::time_point now) {
   std::vector<client::status_row> rows = std::move(open_.rows);
+  calendar_.end_round();
   is_open_ = false;
   log_index commit;
   for (const client::status_row& r : rows) commit = std::max(commit, r.commit);

@@ -4,6 +4,7 @@
 #include "daemon/node/common/members/cluster_view.hpp"
 #include "daemon/node/common/members/roster.hpp"
 #include "daemon/node/group/clock_offsets.hpp"
+#include "daemon/node/group/cluster_calendar.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 #include "wire/handshake.hpp"
 #include "wire/peer_sender.hpp"
@@ -54,6 +55,7 @@ class status_collector {
   [[nodiscard]] std::int64_t own_skew_ms(std::uint64_t calendar_ms, coro::time_point now) const {
     return clocks_.from_median(seams_.self, calendar_ms, now).at(seams_.self);
   }
+  [[nodiscard]] calendar_bounds calendar(std::uint64_t own_ms, coro::time_point now) const;
 
  private:
   struct collection {
@@ -70,6 +72,7 @@ class status_collector {
 
   const seams seams_;
   clock_offsets clocks_;
+  cluster_calendar calendar_;
   collection open_;
   bool is_open_ = false;
   std::vector<status_receiver> asking_;  ///< for the open round

@@ -42,6 +42,9 @@ class hotstuff_cluster final : public cluster_view, private charter_service, pri
   [[nodiscard]] client::status_row own_status() const override;
   void collect_status(status_receiver done) override;
   [[nodiscard]] const std::map<node_id, std::string>& corrupt_members() const override { return accused_; }
+  [[nodiscard]] calendar_bounds calendar(std::uint64_t own_ms) const override {
+    return status_.calendar(own_ms, context_.now());
+  }
   [[nodiscard]] client::links_reply links() const override { return context_.outside.reports.links(); }
   [[nodiscard]] bool has_space() const override { return context_.health.has_space(); }
   [[nodiscard]] std::string trouble_elsewhere() const override;

@@ -4,6 +4,7 @@
 #include "daemon/kv/validate_command.hpp"
 #include "daemon/ledger/batch_body.hpp"
 #include "daemon/node/common/requests/reply_estimate.hpp"
+#include "daemon/node/state/store_quota.hpp"
 
 #include <algorithm>
 #include <span>
@@ -31,8 +32,11 @@ void own_writes::add(write_request r) {
                                        "a HotStuff cluster takes at most 1.5 MiB and 128 operations in a request");
   if (r.grows && !context_.outside.wal.accepting_puts())
     return context_.sinks.write_failed(r.to, request_errc::no_space, context_.outside.wal.space().message);
-  if (const memory_budget& memory = context_.machine.queues().memory(); r.grows && memory.is_full())
-    return context_.sinks.write_failed(r.to, request_errc::no_space, memory.objection());
+  const memory_budget& memory = context_.machine.queues().memory();
+  if (r.grows && memory.is_full()) return context_.sinks.write_failed(r.to, request_errc::no_space, memory.objection());
+  if (const std::string why = copy_objection(context_.state.store(), r, memory.free_bytes(), waiting_bytes_);
+      !why.empty())
+    return context_.sinks.write_failed(r.to, request_errc::no_space, why);
   if (waiting_.size() >= context_.options.waiting_max)
     return context_.sinks.write_failed(r.to, request_errc::overloaded);
   if (c->by) r.command = kv::encode_command(arena_, c->what, c->call);

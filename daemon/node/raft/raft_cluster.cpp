@@ -36,14 +36,24 @@ void raft_cluster::follow_members() {
   supervisor_->members_changed();
 }
 
+/// The ages of copies need the cluster's time. It is uncertain after a start, and after this member's clock was set.
+bool raft_cluster::are_clocks_due(coro::time_point now) const {
+  const coro::duration waited = now - status_.asked_at();
+  if (waited >= compare_clocks_every) return true;
+  const kv::copies* const copies = context_.state.store().copies();
+  if (waited < std::chrono::seconds(2) || copies == nullptr || copies->all().empty()) return false;
+  const calendar_bounds time = calendar(context_.loop.timers().the_clock().calendar_ms());
+  return time.latest_ms - time.earliest_ms > 1000;
+}
+
 void raft_cluster::maintain() {
   const coro::time_point now = context_.loop.now();
   status_.expire(now);
   if (tracker_.forget_removed(context_.clock.ticks())) supervisor_->members_changed();
   supervisor_->maintain();
   if (!context_.admitted.is_closed() && !context_.options.raft.witness) consistency_.maintain(now);
-  if (context_.group() == wire::first_group && !context_.admitted.is_closed() &&
-      now - status_.asked_at() >= compare_clocks_every && context_.soft.leader)
+  if (context_.group() == wire::first_group && !context_.admitted.is_closed() && are_clocks_due(now) &&
+      context_.soft.leader)
     status_.collect(now, [](const std::vector<client::status_row>&) {});
   if (context_.soft.serving) incarnations_.maintain(context_.clock.ticks());
 }

@@ -58,6 +58,7 @@ class raft_cluster final : public cluster_view, public status_source {
   [[nodiscard]] client::status_row own_row() const override { return own_status(); }
 
  private:
+  [[nodiscard]] bool are_clocks_due(coro::time_point now) const;
   // cluster_view
   [[nodiscard]] term current_term() const override { return context_.core.hard().term; }
   [[nodiscard]] bool leads() const override { return context_.leads(); }
@@ -66,6 +67,9 @@ class raft_cluster final : public cluster_view, public status_source {
   void collect_status(status_receiver done) override;
   [[nodiscard]] const std::map<node_id, std::string>& corrupt_members() const override {
     return consistency_.corrupt_in_any_group();
+  }
+  [[nodiscard]] calendar_bounds calendar(std::uint64_t own_ms) const override {
+    return status_.calendar(own_ms, context_.loop.now());
   }
   [[nodiscard]] client::links_reply links() const override { return context_.outside.reports.links(); }
   [[nodiscard]] bool has_space() const override { return context_.health.has_space(); }

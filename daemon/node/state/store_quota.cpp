@@ -1,5 +1,7 @@
 #include "daemon/node/state/store_quota.hpp"
 
+#include "daemon/kv/codec/command_codec.hpp"
+#include "daemon/kv/copy_limits.hpp"
 #include "daemon/kv/quota.hpp"
 
 #include <utility>
@@ -27,6 +29,13 @@ std::string quota_objection(const kv::store& s, std::uint64_t request_bytes, kv:
   if (use.quota_bytes == 0 || request_bytes <= use.quota_bytes) return {};
   return "the request alone has more than the " + std::to_string(use.quota_bytes) + " bytes that " + limit +
          " allows; " + raise;
+}
+
+std::string copy_objection(const kv::store& s, const write_request& r, std::uint64_t free_bytes,
+                           std::uint64_t pending_bytes) {
+  if (r.level != kv::link_level) return {};
+  const auto c = kv::decode_command(r.command.payload());
+  return c ? kv::copy_limits(s, free_bytes, pending_bytes).objection_to(c->what) : "";
 }
 
 bool may_fill_up(const kv::store& s, std::uint64_t growth_bytes) {

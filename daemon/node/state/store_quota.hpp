@@ -2,6 +2,7 @@
 
 #include "daemon/kv/store.hpp"
 #include "daemon/node/common/members/node_observer.hpp"
+#include "daemon/node/common/requests/request.hpp"
 #include "daemon/node/state/applier.hpp"
 
 #include <cstdint>
@@ -12,6 +13,9 @@ namespace quorumd::node {
 /// Why the store takes no request of that size; empty if it does. A full store takes none, and any other store takes
 /// all that are smaller than the whole quota. So puts are refused exactly while the alarm stands.
 [[nodiscard]] std::string quota_objection(const kv::store& s, std::uint64_t request_bytes, kv::keyspace_id of = {});
+/// Why a link's write is refused; empty for all other writes. See kv::copy_limits.
+[[nodiscard]] std::string copy_objection(const kv::store& s, const write_request& r, std::uint64_t free_bytes,
+                                         std::uint64_t pending_bytes);
 /// Whether the store has room now, but would be full after it grew by that much.
 [[nodiscard]] bool may_fill_up(const kv::store& s, std::uint64_t growth_bytes);
 

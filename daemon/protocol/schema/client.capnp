@@ -146,6 +146,7 @@ struct Request {
     links @20 :Void;
     charter @21 :Data;  # the charter to approve, on the admin socket; empty: only ask
     keyspace @22 :KeyspaceRequest;
+    siteReport @23 :SiteRow;
   }
   leaderWaitMs @9 :UInt32;
 }
@@ -320,12 +321,29 @@ struct LinkRow {
   byCalendar @7 :Bool;
   bytes @8 :UInt64;
   note @9 :Text;
+  standby @10 :Bool;  # this member leaves the link to another one
+  sizeBytes @11 :UInt64;
+  limitBytes @12 :UInt64 = 0xffffffffffffffff;  # the default: none
+}
+
+struct SiteRow {
+  name @0 :Text;
+  version @1 :Text;  # empty: the site has never reported
+  mode @2 :UInt8;  # the worst of its links
+  reads @3 :Bool;
+  readAgeMs @4 :Int64;  # negative: unknown
+  error @5 :Text;
+  errorAgeMs @6 :Int64;
+  certificateExpiry @7 :UInt64;  # Unix time in seconds; 0: none
+  reportsEveryMs @8 :Int64;
+  reportAgeMs @9 :Int64;  # negative: unknown
 }
 
 struct LinksReply {
   rows @0 :List(LinkRow);
   more @1 :Bool;
   runs @2 :Bool;  # this member runs links
+  sites @3 :List(SiteRow);
 }
 
 struct Distribution {

@@ -37,6 +37,7 @@ std::vector<native_row> native_rows() {
       {client::status_request{}, user, read},
       {client::members_request{}, user, read},
       {client::charter_request{}, user, read},
+      {client::site_report{{.name = "s1"}}, user, all}, // a user who is no site gets another refusal
       {command(kv::open_session{.idle_ms_max = 60'000}), user, all},
       {command(kv::grant_lease{.ttl_s = 60}), user, all},
       {command(kv::revoke_lease{lease_id(9)}), user, all},

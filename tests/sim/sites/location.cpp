@@ -1,5 +1,7 @@
 #include "tests/sim/sites/location.hpp"
 
+#include "daemon/kv/copy_limits.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -33,7 +35,7 @@ void location::move_calendar(std::chrono::milliseconds by) {
 
 void location::starting(node_id id, process& p) {
   leads_[id] = false;
-  p.have_links(links_, *this);
+  p.have_links(links_, *this, runs_links_);
 }
 
 void location::run_links(bool yes) {
@@ -42,7 +44,7 @@ void location::run_links(bool yes) {
 }
 
 void location::update_links(node_id id) {
-  if (nodes.up(id)) nodes.the_process(id).run_links(runs_links_ && leads_[id]);
+  if (nodes.up(id)) nodes.the_process(id).run_links(runs_links_, leads_[id]);
 }
 
 void location::role_changed(node_id id, raft::role now) {
@@ -59,14 +61,32 @@ void location::applied(node_id id, const kv::store& store) {
   for (copied_prefix& c : copies_) {
     if (&c.home == this) c.checker.home_is(store, clock_.now());
     if (&c.target == this) nodes.complain(c.checker.copy_is(store));
+    if (&c.target == this) check_size(c.checker.prefix(), store);
   }
   check_ages(id);
+}
+
+/// One write may have been admitted before the limit was applied.
+void location::check_size(const std::string& copied, const kv::store& store) {
+  if (store.copies() == nullptr || !store.copies()->all().contains(copied)) return;
+  const std::string end = kv::prefix_end(copied);
+  const auto keys = store.range({.key = copied, .range_end = end});
+  std::uint64_t bytes = 0;
+  for (const kv::key_value_view& one : keys->kvs) bytes += one.key.size() + one.value.size() + kv::record_overhead;
+  if (bytes != store.copies()->all().at(copied).bytes) nodes.complain("the store has miscounted the copy of " + copied);
+  const std::string key = kv::limit_key_of(copied);
+  const auto limit = store.range({.key = key, .range_end = {}});
+  copy_size& size = sizes_[copied];
+  if (std::exchange(size.bytes, bytes) >= bytes || nodes.has_forgotten()) return;
+  const bool is_beyond = !limit->kvs.empty() && bytes > std::stoull(std::string(limit->kvs.front().value));
+  if (std::exchange(size.grew_beyond_limit, is_beyond) && is_beyond)
+    nodes.complain("the copy of " + copied + " grows beyond its limit");
 }
 
 /// An age by the calendar is right only while nobody sets the calendar back.
 void location::check_ages(node_id id) {
   if (!nodes.machine_of(id).runs() || !runs_links_) return;
-  for (const client::link_row& row : nodes.the_process(id).report_links().rows) {
+  for (const client::link_row& row : nodes.the_process(id).links().rows) {
     if (row.by_calendar && calendar_fell_) continue;
     if (row.by_calendar && !row.age) nodes.complain("the mark of " + row.prefix + " has a time in the future");
     if (!row.age) continue;
@@ -96,8 +116,7 @@ void location::mode_changed(const std::string& copied, client::link_mode now, co
 }
 
 std::size_t location::good_links() const {
-  const client::links_reply said =
-      nodes.leader() ? nodes.the_process(nodes.leader()).report_links() : client::links_reply();
+  const client::links_reply said = nodes.leader() ? nodes.the_process(nodes.leader()).links() : client::links_reply();
   return said.runs
              ? static_cast<std::size_t>(std::ranges::count(said.rows, client::link_mode::good, &client::link_row::mode))
              : 0;

@@ -44,6 +44,7 @@ class location final : cluster::listener, link::observer {
   void applied(node_id id, const kv::store& store) override;
   void mode_changed(const std::string& copied, client::link_mode now, const std::string& why) override;
   void check_ages(node_id id);
+  void check_size(const std::string& copied, const kv::store& store);
   void update_links(node_id id);
 
   const link::options links_;
@@ -51,6 +52,11 @@ class location final : cluster::listener, link::observer {
   scheduler& clock_ = nodes.clock();
   prng random_ = clock_.random().fork(1600 + nodes.the_plan().first_host);
   std::map<node_id, bool> leads_;
+  struct copy_size {
+    std::uint64_t bytes = 0;
+    bool grew_beyond_limit = false;
+  };
+  std::map<std::string, copy_size> sizes_;
   std::chrono::milliseconds calendar_{};
   bool calendar_fell_ = false;
   bool runs_links_ = true;

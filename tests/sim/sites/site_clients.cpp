@@ -1,5 +1,7 @@
 #include "tests/sim/sites/site_clients.hpp"
 
+#include "daemon/kv/copy_limits.hpp"
+
 #include <array>
 #include <map>
 
@@ -97,6 +99,19 @@ coro::task<void> site_clients::accept_losses() {
     const std::string text = link::acceptance{known, now_ms}.text();
     const client::call_result answer = co_await send(kv::put{.key = link::acceptance_keys, .value = text, .lease = {}});
     is_done = answer.has_value() && client_->server().cluster == known;
+  }
+}
+
+coro::task<void> site_clients::limit_copies(std::uint64_t bytes) {
+  const std::string value = std::to_string(bytes);
+  for (const copied_prefix& c : copies_) {
+    const std::string key = kv::limit_key_of(c.checker.prefix());
+    kv::command change = kv::delete_range{.key = key, .range_end = {}};
+    if (bytes != 0) change = kv::put{.key = key, .value = value, .lease = {}};
+    for (bool is_done = &c.target != &at_; !is_done;) {
+      const client::call_result answer = co_await send(change);
+      is_done = answer.has_value() || (bytes != 0 && answer.error().is_refusal());
+    }
   }
 }
 

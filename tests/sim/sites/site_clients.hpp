@@ -17,6 +17,8 @@ class site_clients {
   [[nodiscard]] coro::task<void> reset(std::string prefix);
   /// Lets all copies drop the writes that this cluster has lost, as an operator does.
   [[nodiscard]] coro::task<void> accept_losses();
+  /// Sets the limits of all copies here. 0 restores the default.
+  [[nodiscard]] coro::task<void> limit_copies(std::uint64_t bytes);
 
  private:
   [[nodiscard]] coro::task<void> change_own(std::uint64_t changes);

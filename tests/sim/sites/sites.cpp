@@ -82,6 +82,7 @@ void sites::start(coro::time_point until) {
     c.nodes.boot_all();
     c.faults.start();
   }
+  limit_copies(main_.the_plan().copy_limit_bytes);
   start_clients(until);
   strike();
   clock_.at(until, [this] { heal(); });
@@ -89,6 +90,11 @@ void sites::start(coro::time_point until) {
 
 void sites::start_clients(coro::time_point until) {
   for (site_clients& c : clients_) host_.spawn([&] { return c.work(until); });
+}
+
+void sites::limit_copies(std::uint64_t bytes) {
+  if (main_.the_plan().copy_limit_bytes == 0) return;
+  for (site_clients& c : clients_) host_.spawn([&] { return c.limit_copies(bytes); });
 }
 
 void sites::after_step() {
@@ -158,6 +164,7 @@ void sites::heal() {
 }
 
 void sites::finish() {
+  limit_copies(0);
   for (const copied_prefix& c : copies_) {
     if (!c.checker.may_stop()) continue;
     host_.wait(8 * check_every_); // the link gets its chance to follow the wrong source
@@ -177,14 +184,34 @@ void sites::finish() {
   if (check_every_ <= 3s && !host_.until(are_good, 120 * check_every_))
     main_.complain("the links are not good long after they converged");
   expect_rest();
+  expect_reports();
   for (location& l : locations_) l.run_links(false);
 }
 
+/// A lasting cut may also leave the site's leader without the centre. Then another member must run the links.
 void sites::resume() {
+  const node_id leader = main_.leader();
+  const bool cuts = main_.the_plan().lasting == lasting_fault::cut_link && &locations_.back().nodes == &main_ &&
+                    leader && main_.with_data().size() >= 3;
+  if (cuts) {
+    host_.note("from now on, " + name_of(leader) + " cannot reach the centre");
+    for (const node_id other : locations_.front().nodes.ids()) main_.network().block(leader.value(), other.value());
+  }
   for (location& l : locations_) l.run_links(true);
   start_clients(clock_.now() + 3s);
   host_.wait(3s);
   expect_convergence();
+}
+
+void sites::expect_reports() {
+  cluster& centre = locations_.front().nodes;
+  const auto is_linked = [](const client::site_row& s) { return s.mode != client::link_mode::cut_off && s.read_age; };
+  const auto knows_all = [&](node_id id) {
+    return centre.up(id) &&
+           std::ranges::count_if(centre.the_process(id).links().sites, is_linked) == std::ssize(locations_) - 1;
+  };
+  if (!host_.until([&] { return std::ranges::any_of(centre.trusted(), knows_all); }, 60 * check_every_))
+    main_.complain("the centre lacks the report of a site");
 }
 
 /// A link may copy only three keys with each commit, and a commit needs up to two syncs.

@@ -41,6 +41,8 @@ class sites final : public workload {
   void heal();
   void expect_convergence();
   void expect_rest();
+  void expect_reports();
+  void limit_copies(std::uint64_t bytes);
 
   client_host& host_;
   scheduler& clock_ = host_.clock();

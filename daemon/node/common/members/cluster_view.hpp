@@ -18,6 +18,12 @@ namespace quorumd::node {
 /// empty while the total is 0.
 enum class snapshot_format : std::uint8_t { own, etcd };
 
+/// Bounds of the present Unix time that hold although a minority of the members' clocks is wrong.
+struct calendar_bounds {
+  std::uint64_t earliest_ms = 0; ///< 0: unknown
+  std::uint64_t latest_ms = 0;
+};
+
 using status_receiver = std::function<void(const std::vector<client::status_row>&)>;
 
 /// The cluster's status as clients see it, whatever orders the commands. Belongs to the group's loop.
@@ -35,6 +41,8 @@ class cluster_view {
   virtual void collect_status(status_receiver done) = 0;
   /// The members whose states are known to be corrupt, and why.
   [[nodiscard]] virtual const std::map<node_id, std::string>& corrupt_members() const = 0;
+  /// The cluster's time, given this member's.
+  [[nodiscard]] virtual calendar_bounds calendar(std::uint64_t own_ms) const { return {own_ms, own_ms}; }
   /// The copies in this cluster, and the links of this member.
   [[nodiscard]] virtual client::links_reply links() const { return {}; }
   /// Whether this member's volume and the members' memory have room for puts.

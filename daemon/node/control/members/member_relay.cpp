@@ -44,6 +44,9 @@ wire::relay_reply relayed_answer(std::uint64_t id, const relayed_reply& r) {
   wire::byte_buffer frame;
   std::visit([&](const auto& body) { client::encode_reply(frame, id, body); }, r);
   if (fits_relay(frame)) return {.id = id, .reply = content(frame)};
+  // The asking member has the sites in its own store.
+  if (const auto* l = std::get_if<client::links_reply>(&r); l != nullptr && !l->sites.empty())
+    return relayed_answer(id, client::links_reply{l->rows, l->more, l->runs});
   return relayed_answer(id, relay_error(request_errc::too_large, "the answer is too large for the members' stream"));
 }
 

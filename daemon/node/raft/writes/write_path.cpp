@@ -152,14 +152,18 @@ void write_path::send_on(write_request r) {
   batch_.push_back(std::move(r));
 }
 
-/// Refuses the writes of the batch that the disk, the memory or the quota has no room for.
+/// Refuses the writes of the batch that the disk, the memory, the quota or a copy's limit has no room for.
 void write_path::refuse_growth() {
   const std::string full =
       context_.outside.wal.accepting_puts() ? stores_.memory().objection() : context_.outside.wal.space().message;
+  const std::uint64_t free_bytes = stores_.memory().free_bytes();
+  std::uint64_t pending_bytes = proposed_bytes_.all;
   std::erase_if(batch_, [&](const write_request& r) {
     const applier* const state = stores_.find(r.keyspace);
     if (!r.grows || state == nullptr) return false;
-    const std::string why = full.empty() ? quota_objection(state->store(), payload_bytes(r), r.keyspace) : full;
+    std::string why = full.empty() ? quota_objection(state->store(), payload_bytes(r), r.keyspace) : full;
+    if (why.empty()) why = copy_objection(state->store(), r, free_bytes, pending_bytes);
+    pending_bytes += why.empty() ? payload_bytes(r) : 0;
     if (why.empty()) return false;
     context_.sinks.failed(r.to, request_errc::no_space, why);
     return true;

@@ -1,0 +1,45 @@
+#pragma once
+
+#include "daemon/kv/command.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace quorumd::kv {
+
+class store;
+
+/// The value of this key is the copy's limit, as a decimal number of bytes.
+[[nodiscard]] inline std::string limit_key_of(std::string_view prefix) {
+  return std::string("quorumd-link/limit/").append(prefix);
+}
+
+/// The sizes to which the copies in a store may grow. They decide which commands are proposed, never how they are
+/// applied.
+///
+/// A copy without a limit key may use half of the capacity that all other keys leave. So the default needs no count of
+/// the sites, and a copy that reaches it leaves as much to the others. No copy grows into the last tenth.
+class copy_limits {
+ public:
+  /// `free_bytes`: the memory that the cluster has left for stores, or UINT64_MAX. `pending_bytes`: commands that are
+  /// proposed and not applied.
+  copy_limits(const store& s, std::uint64_t free_bytes, std::uint64_t pending_bytes = 0);
+
+  /// Empty: the copy has no limit.
+  [[nodiscard]] std::optional<std::uint64_t> of(std::string_view prefix) const;
+  /// Why the command is refused; empty unless it makes a copy grow beyond its limit.
+  [[nodiscard]] std::string objection_to(const command& c) const;
+
+ private:
+  [[nodiscard]] std::uint64_t size_of(std::string_view prefix) const;
+  [[nodiscard]] std::optional<std::uint64_t> configured(std::string_view prefix) const;
+
+  const store& store_;
+  const std::uint64_t live_bytes_;
+  const std::uint64_t pending_bytes_;
+  std::optional<std::uint64_t> capacity_; ///< for keys, without their history
+};
+
+} // namespace quorumd::kv
