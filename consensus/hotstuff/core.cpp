@@ -394,8 +394,10 @@ void core::send_timeout(std::vector<node_id> to) {
 }
 
 /// Any commit restarts the timer of this member's own batch, because the member may only be catching up. The other
-/// correct members hold more than a third of the weight, so their timers suffice.
+/// correct members hold more than a third of the weight, so their timers suffice. Certified blocks that this member
+/// still fetches may have any of its batches.
 millis core::batch_deadline() const {
+  if (lacks_high()) return never;
   if (has_timed_out() || !votes()) return never;
   const millis own = std::max(pool_.waits_since(self_), committed_at_);
   return pace_.batch_deadline(std::min(own, pool_.others_wait_since(self_)), now_);

@@ -7,6 +7,8 @@ namespace quorumd::hotstuff {
 namespace {
 
 constexpr millis light_receipts_every{1000};
+/// After so many timeouts without the batch, another holder is asked.
+constexpr int source_timeouts = 4;
 
 } // namespace
 
@@ -28,12 +30,11 @@ node_id receipt_writer::choose_source(const batch_pool::run& r) {
   const bool has_origin = view_.pace.reaches(r.origin);
   if (std::exchange(p.sequence, g.sequence) != g.sequence) {
     if (!std::exchange(p.is_relayed, false)) p.source = {};
-    p.next_at = view_.now + (p.source ? 2 : 1) * view_.timeout;
+    p.next_at = view_.now + (p.source ? source_timeouts : 1) * view_.timeout;
   }
   if (view_.now >= p.next_at || (p.source ? std::ranges::count(g.holders, p.source) == 0 : !has_origin)) {
-    const auto next = std::ranges::upper_bound(g.holders, p.source ? p.source : view_.self);
-    p.source = next == g.holders.end() ? g.holders.front() : *next;
-    p.next_at = view_.now + 2 * view_.timeout;
+    p.source = g.holders[(view_.members.seat_of(view_.self).value_or(0) + p.attempts++) % g.holders.size()];
+    p.next_at = view_.now + source_timeouts * view_.timeout;
   }
   return p.source;
 }

@@ -27,6 +27,7 @@ class receipt_writer {
   struct pull {
     std::uint64_t sequence = 0;
     node_id source;
+    std::uint64_t attempts = 0;
     millis next_at = never;  ///< then the next holder is asked
     bool is_relayed = false; ///< the lane's last batch came from the source
   };

@@ -122,8 +122,17 @@ class uplinks_run {
   }
 
   void write_large() {
-    for (const batch_ref& b : of(origin_).write_many(dice_.between(1, 4), bytes(dice_.between(200'000, 1'000'000))))
-      written_ += b->size();
+    large_ = of(origin_).write_many(dice_.between(1, 4), bytes(dice_.between(200'000, 1'000'000)));
+    for (const batch_ref& b : large_) written_ += b->size();
+  }
+
+  /// Whether a rival of the first large batch has counted.
+  [[nodiscard]] bool is_displaced(const ready& r) const {
+    return !large_.empty() && std::ranges::any_of(r.committed, [&first = *large_.front()](const committed_block& c) {
+      return std::ranges::any_of(c.block->batches, [&](const batch_ref& b) {
+        return b->origin == first.origin && b->sequence == first.sequence && b->id != first.id;
+      });
+    });
   }
 
   void reset(node_id a, node_id b) {
@@ -166,6 +175,16 @@ class uplinks_run {
     if (dice_.per_mille(50)) m.write({});
   }
 
+  void carry_out(bare_member& m) {
+    const ready r = m.flush(now_);
+    oracle_.saw(m.id(), r);
+    require(r.refused.empty(), "a member is refused");
+    if (m.id() == origin_ && is_displaced(r)) write_large();
+    for (const outgoing& o : r.messages)
+      for (const node_id to : o.to)
+        m.id() == faulty_&& is_troubled_ ? lie(to, o) : uplink_of(m.id()).push(to, o.what, o.is_bulk);
+  }
+
   void step() {
     const bool changes_view = trouble_ == trouble::view_changes && now_ % (2 * base_timeout) == millis();
     now_ += tick;
@@ -173,13 +192,10 @@ class uplinks_run {
       m.engine().set_time(now_);
       if (changes_view) m.engine().time_out();
       if (m.id() != origin_ && m.id() != faulty_) write_small(m);
-      const ready r = m.flush(now_);
-      oracle_.saw(m.id(), r);
-      require(r.refused.empty(), "a member is refused");
-      require(m.engine().due() > now_, "a core asks for a turn in the past");
-      for (const outgoing& o : r.messages)
-        for (const node_id to : o.to)
-          m.id() == faulty_&& is_troubled_ ? lie(to, o) : uplink_of(m.id()).push(to, o.what, o.is_bulk);
+      for (std::size_t turns = 0; turns == 0 || m.engine().due() <= now_; ++turns) {
+        require(turns <= cluster_.size(), "a core never rests");
+        carry_out(m);
+      }
     }
     for (const bare_member& m : members_)
       uplink_of(m.id()).carry([&](node_id to, const message& what) { of(to).engine().take(m.id(), what); });
@@ -195,6 +211,7 @@ class uplinks_run {
   std::deque<uplink> uplinks_;
   safety_oracle oracle_;
   std::map<node_id, millis> small_since_;
+  std::vector<batch_ref> large_;
   std::size_t written_ = 0;
   bool is_troubled_ = false;
   millis now_{};
