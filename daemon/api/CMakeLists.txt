@@ -35,7 +35,7 @@ quorumd_library(api
           cluster_admin.cpp keyspace_route.cpp opening.cpp
           auth/early_writes.cpp auth/keyspace_door.cpp auth/keyspace_pass.cpp tenant_shares.cpp
           auth/catalog_check.cpp auth/route_rules.cpp
-          native/admin_requests.cpp native/diagnostic_requests.cpp native/native_session.cpp
+          native/admin_requests.cpp native/site_reports.cpp native/diagnostic_requests.cpp native/native_session.cpp
           native/watch_requests.cpp
           http/call_transport.cpp http/etcd_metrics.cpp http/health_endpoint.cpp http/http_connection.cpp
           http/http_router.cpp http/metrics_endpoint.cpp http/pprof_endpoint.cpp
@@ -51,6 +51,6 @@ quorumd_library(api
           etcd/staging.cpp etcd/watch_stream.cpp etcd/plain_streams.cpp http_response.cpp
           early_probe.cpp
   USES quorumd_types quorumd_storage quorumd_metrics quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client
-       quorumd_wire quorumd_http1 quorumd_http2 quorumd_node_keyspace quorumd_link_marks quorumd_tls quorumd_node_state
+       quorumd_wire quorumd_http1 quorumd_http2 quorumd_node_keyspace quorumd_link_marks quorumd_ledger quorumd_tls quorumd_node_state
        quorumd_node_common quorumd_protocol)
 target_link_libraries(quorumd_api PRIVATE quorumd_etcd_messages PkgConfig::CRYPTO PkgConfig::CRYPT Boost::json absl::strings)

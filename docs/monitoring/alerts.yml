@@ -214,6 +214,42 @@ groups:
           summary: "{{ $labels.instance }}: the copy of {{ $labels.of }} is stale"
           description: "'quorumd link status' at the site says why. For a site that is often cut off, raise the bound."
 
+      - alert: QuorumdCopyNearLimit
+        expr: quorumd_link_size_bytes{job="quorumd"} > 0.8 * quorumd_link_limit_bytes{job="quorumd"}
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }}: the copy of {{ $labels.of }} is near its limit"
+          description: "At its limit the link stops. Delete keys at the source, or run 'quorumd link limit' here."
+
+      - alert: QuorumdSiteCutOff
+        expr: quorumd_site_mode{job="quorumd"} == 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }}: the site {{ $labels.of }} is silent, or one of its links has stopped"
+          description: "'quorumd link status' at the centre shows its last report and error."
+
+      - alert: QuorumdSiteReadsStale
+        expr: quorumd_site_read_age_seconds{job="quorumd"} > 300 and quorumd_site_mode{job="quorumd"} > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }}: the site {{ $labels.of }} is connected, but reads stale keys"
+          description: "Its link is too slow for the changes. With a long link.check_every, raise the bound."
+
+      - alert: QuorumdSiteCertificateExpires
+        expr: quorumd_site_certificate_expiry_time_seconds{job="quorumd"} - time() < 30 * 86400
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }}: the certificate of the site {{ $labels.of }} expires within 30 days"
+          description: "Run 'quorumd cert renew' with the sites' CA, and copy the result to each member of the site."
+
       - alert: QuorumdCertificateExpires
         expr: quorumd_tls_certificate_days_left{job="quorumd"} <= 30
         for: 10m

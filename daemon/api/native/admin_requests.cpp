@@ -2,9 +2,8 @@
 
 #include "daemon/api/cluster_admin.hpp"
 #include "daemon/api/native/required_right.hpp"
-#include "daemon/kv/codec/command_codec.hpp"
+#include "daemon/api/native/site_reports.hpp"
 #include "daemon/link/marks/copy_report.hpp"
-#include "daemon/link/marks/fleet.hpp"
 #include "wire/peer_message.hpp"
 #include "wire/tls/invitation.hpp"
 
@@ -83,23 +82,6 @@ void send_snapshot_piece(const cluster_admin& admin, const group_reply& reply, c
   });
 }
 
-/// The member writes the report under its own name. So a site needs no right to the key, and cannot choose its size.
-void store_report(node::keyspace& space, const node::reply_to& to, coro::time_point deadline,
-                  const client::site_row& site, link::moment now) {
-  if (const std::uint64_t agreed = space.cluster().calendar(now.unix_ms).earliest_ms; agreed != 0) now.unix_ms = agreed;
-  const std::string key = link::report_key_of(site.name);
-  const std::string text = link::report_text(site, now);
-  const kv::command put = kv::put{.key = key, .value = text, .lease = {}};
-  const node::credentials_ref by = space.store().accounts().enabled() ? node::of_the_member() : nullptr;
-  chunk_arena arena(kv::mark_bytes_max);
-  space.admit(node::write_request{.to = to,
-                                  .deadline = deadline,
-                                  .command = kv::encode_command(arena, put, {}, node::caller_of(by)),
-                                  .grows = !link::has_report(space.store(), site.name),
-                                  .level = kv::needed_level(put, {}, node::caller_of(by)),
-                                  .by = by});
-}
-
 } // namespace
 
 template <class Ask>
@@ -172,9 +154,7 @@ void admin_requests::take(const request_head& h, const client::site_report& r) {
   service_.call(h.id, 0, kv::mark_bytes_max, false, {h.by, required_right(r)},
                 [out = &service_.outbox(), by = h.by, until = h.deadline, r, now](node::keyspace& space,
                                                                                   const node::reply_to& to) {
-                  client::site_row site = r.site;
-                  site.name = link::reporting_site(space.store().accounts(), node::caller_of(by), site.name);
-                  if (!site.name.empty() && !space.id()) return store_report(space, to, until, site, now);
+                  if (take_site_report(space, to, by, until, r.site, now)) return;
                   send_error(group_reply(*out, space, to), wire::request_errc::refused,
                              "the caller is no site: see 'quorumd link allow'");
                 });

@@ -11,6 +11,7 @@ namespace quorumd::link {
 namespace {
 
 constexpr std::size_t error_bytes_max = 512;
+constexpr std::size_t name_bytes_max = 256;
 constexpr std::size_t version_bytes_max = 64;
 
 std::string printable(std::string_view text, std::size_t bytes_max) {
@@ -81,10 +82,10 @@ void add_sites(client::links_reply& to, const kv::store& s, const moment& now) {
   std::map<std::string, client::site_row> sites;
   if (const auto found = s.range(all))
     for (const kv::key_value_view& one : found->kvs)
-      sites[plain_name(one.key.substr(report_keys.size()))] = read_report(one.value, now);
+      sites[printable(one.key.substr(report_keys.size()), name_bytes_max)] = read_report(one.value, now);
   const kv::auth_answer roles = s.accounts().answer({.what = kv::auth_question::kind::roles, .name = {}});
   for (const std::string_view role : roles.names)
-    if (role.starts_with(site_roles)) sites.try_emplace(plain_name(role.substr(site_roles.size())));
+    if (role.starts_with(site_roles)) sites.try_emplace(printable(role.substr(site_roles.size()), name_bytes_max));
   to.more = to.more || sites.size() > client::link_rows_max;
   for (auto& [name, site] : sites)
     if (to.sites.size() != client::link_rows_max) to.sites.emplace_back(std::move(site)).name = name;

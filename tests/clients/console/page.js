@@ -240,6 +240,7 @@ async function links(page) {
   const rows = page.locator('#links tr');
   assert.strictEqual(await rows.count(), 101);
   assert.match(await rows.last().textContent(), /^a<b>\/good\d+.scopy from shop/);
+  assert.match(await page.locator('#sites tr').textContent(), /^shop.*\d+\.\d+\.\d+$/);
   await page.setViewportSize({ width: 375, height: 700 });
   assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= 375));
   await page.fill('#links-filter', 'SHOP');
