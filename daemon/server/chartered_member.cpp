@@ -13,8 +13,11 @@ std::string chartered_member::open(const config::settings& s, storage::file_syst
   if (!charter) return charter.error().list().front().text();
   const auto key = node::read_member_key(files, s.node.data_dir.string());
   if (!key) return key.error().message();
-  options_ = {*charter, std::make_shared<node::member_crypto>(*key), key->public_key(), s.hotstuff.timeout,
-              s.hotstuff.backup.string()};
+  options_ = {.charter = *charter,
+              .keys = std::make_shared<node::member_crypto>(*key),
+              .own_key = key->public_key(),
+              .timeout = s.hotstuff.timeout,
+              .backup = s.hotstuff.backup.string()};
 
   port_worker_ = std::make_unique<tls::handshake_workers>(1, "tls-members");
   dial_worker_ = std::make_unique<tls::handshake_workers>(1, "tls-dial", coro::thread_worker::priority::normal);
