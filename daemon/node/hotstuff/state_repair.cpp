@@ -107,8 +107,7 @@ void state_repair::take(node_id from, std::span<const std::byte> message) {
 bool state_repair::add(const hotstuff::chain& c) {
   const hotstuff::anchor from = book_->anchor();
   if (stopped_ || c.proof.top.epoch != from.members.epoch || c.blocks.back()->height <= from.root.height) return true;
-  for (const hotstuff::block_ref& b : c.blocks)
-    if (std::ranges::any_of(b->batches, [](const auto& each) { return each->body.empty(); })) return true;
+  if (!std::ranges::all_of(c.blocks, &hotstuff::block::is_whole)) return true;
   hotstuff::chain_state chain(*this, from, {});
   if (!chain.is_linked(c) ||
       !hotstuff::notary(*context_.options.keys, book_->chain()).verify(from.members, c.proof.top))
