@@ -146,9 +146,9 @@ std::uint64_t execution_hash(std::uint16_t level, std::uint16_t next_level) {
 
 TEST_CASE("the rules of execution of each level never change") {
   static_assert(ledger::newest_level == 9, "pin the new level, and the step to it");
-  CHECK(execution_hash(8, 8) == 1U);
-  CHECK(execution_hash(8, 9) == 2U);
-  CHECK(execution_hash(9, 9) == 3U);
+  CHECK(execution_hash(8, 8) == 17051166038334414398U);
+  CHECK(execution_hash(8, 9) == 13872841398353972901U);
+  CHECK(execution_hash(9, 9) == 13246495108303555406U);
 }
 
 TEST_CASE("the limits that the fixed workload does not reach never change") {
