@@ -138,7 +138,7 @@ void process::have_links(link::options o, link::observer& observer, bool run) {
   link_options_.line.own = {.network = network_.get(), .endpoints = {{admin_endpoint_of(id_), {}}}};
   links_ =
       std::make_unique<link::links>(link::seams{.loop = *network_loop_, .entropy = entropy_, .observer = observer});
-  if (run) links_->configure(link_options_);
+  run_links(run, false);
 }
 
 void process::run_links(bool yes, bool leads) {
