@@ -440,6 +440,8 @@ class Operators(Case):
             converge(centre, site, "config/", 30)
             converge(site, centre, "m1/s1/", 30)
             self.assertEqual(site.keys("config/") + other.keys("m1/"), f"config/a\t{value}\nm1/s1/a\t{value}\n")
+        self.assertIn('"timeline"', site.cli("get", "quorumd-link/mark/config/").stdout)
+        centre.cli("link", "accept", "config/")
         for words in ("put quorumd-link/id other", "del quorumd-link/id", "del quorumd-link/mark/m1/s1/"):
             self.refused(other.cli, words, "permission denied")
 

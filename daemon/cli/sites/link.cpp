@@ -213,7 +213,7 @@ coro::task<int> accept_losses(command_context* s, std::string prefix) {
   const std::string text = link::acceptance{s->client.server().cluster, now_ms}.text();
   const client::call_result answer = co_await send(s, kv::put{.key = key, .value = text, .lease = {}}, again::yes);
   if (answer.has_error()) co_return complain(answer.error());
-  remark("a site that is cut off follows when it returns. A site of version 0.6 or earlier needs 'quorumd link reset' "
+  remark("a site that is cut off follows when it returns. A site of an earlier version needs 'quorumd link reset' "
          "there");
   co_return say_done(*s, "All copies of this cluster's keys" + (prefix.empty() ? "" : " under " + shown(prefix)) +
                              " will drop the writes that it has lost so far");
