@@ -4,6 +4,8 @@
 #include "daemon/kv/store.hpp"
 #include "daemon/ledger/charter.hpp"
 
+#include <absl/container/btree_map.h>
+
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -44,8 +46,8 @@ class usage {
   [[nodiscard]] node_id payer_of(const kv::key_value_view& k, const charter& rights) const;
   void release(const kv::key_value_view& k, const charter& rights);
 
-  std::map<node_id, std::uint64_t> bytes_;  ///< 0 stands for nobody
-  std::map<revision, shared_write> shared_; ///< the revisions whose keys do not show their writer
+  std::map<node_id, std::uint64_t> bytes_;         ///< 0 stands for nobody
+  absl::btree_map<revision, shared_write> shared_; ///< the revisions whose keys do not show their writer
 };
 
 } // namespace quorumd::ledger
