@@ -59,7 +59,8 @@ coro::task<void> probes::write_once(probe* p, node_id at, std::size_t bytes, cor
     const client::call_result written = co_await c.call(large, host_.clock().now() + timeout);
     co_await host_.close(&c);
     if (written) break;
-    co_await host_.loop().timers().sleep_for(500ms);
+    // With equal pauses, every attempt could meet the end of an epoch.
+    co_await host_.loop().timers().sleep_for(500ms + 300ms * static_cast<int>(turn % 3));
   }
   p->written_at = coro::time_point::max();
 }
