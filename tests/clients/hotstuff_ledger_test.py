@@ -36,7 +36,7 @@ class Quotas(unittest.TestCase):
         self.assertIn("m1 uses 300447 bytes of its quota", put_large(m1, "locks/b").stderr)
         put_large(m2, "locks/b").check_returncode()
         self.assertEqual(m2.seats("used_bytes"), {"m1": 300_447, "m2": 100_151, "m3": 0, "m4": 0})
-        self.assertEqual(m2.metrics()['used_bytes{peer="m1"}'], 300_447)
+        self.assertEqual(m2.metrics()['used_bytes{of="m1"}'], 300_447)
         status = m2.cli("status")
         self.assertRegex(status.stdout + status.stderr, r"usage: m1 293.*of 300KiB, m2 9")
         m2.cli("del", "locks/a")

@@ -88,12 +88,14 @@ void add_row_troubles(std::vector<trouble>& all, const client::status_row& r) {
                    .title = name + " has no memory left",
                    .text = source + "It refuses puts: " + escaped_text(r.memory_alarm) + "."});
   else if (const auto why = no_space(r); why && (r.hotstuff || !r.accepting))
-    all.push_back(
-        {.how = r.hotstuff ? trouble::severity::stops : trouble::severity::threatens,
-         .member = r.name,
-         .title = name + " has no space",
-         .text = source + (r.accepting ? "The store has reached the charter's quota." : "Its disk is full."),
-         .advice = r.accepting ? "Delete keys, or approve a charter with a larger quota." : "Free disk space."});
+    all.push_back({.how = r.hotstuff ? trouble::severity::stops : trouble::severity::threatens,
+                   .member = r.name,
+                   .title = name + " has no space",
+                   .text = source + (r.accepting ? "The store has reached the charter's quota." : "Its disk is full."),
+                   .advice = !r.accepting               ? "Free disk space."
+                             : r.hotstuff->counts_usage ? "Delete keys, or approve a charter with a larger quota."
+                                                        : "Approve a charter with a larger quota, or with level 9, at "
+                                                          "which deleted keys free their space at once."});
 }
 
 std::string usage_of(const client::seat_row& s) {
