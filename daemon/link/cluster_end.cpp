@@ -77,7 +77,8 @@ coro::task<client::client_answer> cluster_end::ask(client::client_body body, std
   if (!r) throw refusal(doing, r.error());
   slowest_ = std::max(slowest_, loop_.now() - began);
   pace_.answered(loop_.now() - began);
-  if (const auto* health = std::get_if<client::health_reply>(&r->reply.body); health != nullptr && !health->serving)
+  if (const auto* health = std::get_if<client::health_reply>(&r->reply.body);
+      health != nullptr && !health->serving && health->boot_ms == 0)
     expect_answer(client::call_error(request_errc::no_quorum, client_.endpoint(), std::string(health->reason)));
   co_return std::move(*r);
 }

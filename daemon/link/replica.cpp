@@ -18,7 +18,9 @@ coro::task<moment> replica::time() {
   const client::client_answer answer = co_await target_.ask(client::health_request{}, "tell its time");
   const auto& health = target_.expect<client::health_reply>(answer.reply.body);
   const std::uint64_t unix_ms = health.unix_ms == 0 && mark_ ? mark_->as_of.unix_ms : health.unix_ms;
-  co_return moment{.unix_ms = unix_ms, .boot = target_.server().boot, .boot_ms = health.boot_ms};
+  const moment now{.unix_ms = unix_ms, .boot = target_.server().boot, .boot_ms = health.boot_ms};
+  if (!health.serving) co_await target_.get(mark_key_); // a link needs only the quorum of its own group
+  co_return now;
 }
 
 void replica::take_mark(const kv::range_reply& r) {

@@ -1,5 +1,7 @@
 #include "daemon/link/survey.hpp"
 
+#include "daemon/link/marks/mark.hpp"
+
 #include <algorithm>
 #include <optional>
 
@@ -19,7 +21,7 @@ coro::task<std::optional<client::links_reply>> links_of(cluster_end* own, node_i
 } // namespace
 
 coro::task<survey> survey::take(cluster_end* own) {
-  co_await own->ask(client::health_request{}, "tell its health");
+  co_await own->get(std::string(id_key)); // a health check would also need the other groups
   const client::client_answer listed = co_await own->ask(client::members_request{}, "list its members");
   std::vector<client::member_row> rows = own->expect<client::members_reply>(listed.reply.body).rows;
   std::ranges::sort(rows, {}, [](const client::member_row& r) { return std::pair(!r.leader, r.id); });

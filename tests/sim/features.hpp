@@ -23,8 +23,6 @@ struct open_pair {
 inline constexpr std::array open_pairs{
     open_pair{"hotstuff", "lasting-narrow", "has waited for a commit"},
     open_pair{"links", "liar", "are not good"}, // a HotStuff centre stalls for seconds, again and again
-    open_pair{"links", "lasting-cut", "does not converge"},
-    open_pair{"links", "lasting-wrong-clock", "in the future"},
 };
 [[nodiscard]] bool has_open_pair(const plan& p);
 /// Their names, for people.

@@ -39,6 +39,14 @@ std::size_t request_frame_max(const session_options& o) {
                   o.request_bytes_max + operation_bytes * std::max<std::size_t>(o.txn_operations_max, 1024));
 }
 
+/// Links take the time of their checkpoints from it. On the group's loop.
+client::health_reply with_time(client::health_reply r, node::keyspace_host& host, const coro::clock& c) {
+  r.unix_ms =
+      host.keyspace_id() ? c.calendar_ms() : host.the_keyspace().cluster().calendar(c.calendar_ms()).earliest_ms;
+  r.boot_ms = c.boot_us() / 1000;
+  return r;
+}
+
 } // namespace
 
 native_session::native_session(const session_resources& p, std::unique_ptr<coro::stream> s, const session_options& o,
@@ -210,15 +218,14 @@ void native_session::encode(wire::byte_buffer& out, const node::reply_to& to, co
 
 void native_session::encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::range_reply>& r) {
   if (to.slot != native_health_slot) return client::encode_reply(out, to.id, r);
-  const node::calendar_bounds time = the_service().node().the_keyspace().cluster().calendar(clock_.calendar_ms());
-  const client::health_reply healthy{
-      .serving = true, .reason = {}, .unix_ms = time.earliest_ms, .boot_ms = clock_.boot_us() / 1000};
-  client::encode_reply(out, to.id, healthy);
+  client::encode_reply(out, to.id, with_time({.serving = true, .reason = {}}, the_service().node(), clock_));
 }
 
 void native_session::encode(wire::byte_buffer& out, const node::reply_to& to, node::request_errc why,
                             std::string_view text, std::string_view leader) {
-  if (to.slot == native_health_slot)
+  if (to.slot == native_health_slot && why == node::request_errc::no_quorum) // perhaps only in another group
+    client::encode_reply(out, to.id, with_time({.serving = false, .reason = text}, the_service().node(), clock_));
+  else if (to.slot == native_health_slot)
     client::encode_reply(out, to.id, client::health_reply{.serving = false, .reason = text});
   else
     client::encode_reply(out, to.id, client::client_error{.code = why, .text = text, .leader = leader, .store = {}});
