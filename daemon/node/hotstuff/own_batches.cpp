@@ -20,11 +20,24 @@ static_assert(flights_max < hotstuff::lane_window &&
 
 } // namespace
 
-coro::time_point own_batches::next_at(const hotstuff::core& core, const own_writes& waiting) const {
+own_batches::own_batches(const hotstuff_context& c)
+    : context_(c)
+    , merger_(batch_spacing) {}
+
+std::size_t own_batches::flying_writes() const {
+  std::size_t count = 0;
+  for (const flight& f : flights_) count += f.riders.writes.size();
+  return count;
+}
+
+coro::time_point own_batches::next_at(const hotstuff::core& core, const own_writes& waiting) {
   std::size_t bytes = 0;
   for (const flight& f : flights_) bytes += f.batch->size();
   if (flights_.size() >= flights_max || bytes >= flying_bytes_max) return coro::time_point::max();
-  if (flights_.empty() || flights_.back().counted || waiting.is_crowded()) return {};
+  merger_.look(context_.now(), waiting.size(), flying_writes());
+  if (waiting.is_crowded()) return {};
+  if (const coro::time_point until = merger_.until(waiting.size()); until > context_.now()) return until;
+  if (flights_.empty() || flights_.back().counted) return {};
   const bool is_in_block = core.own_proposed() == flights_.back().batch->id && !core.awaits_votes();
   if (is_in_block) return {};
   // Small batches in a long queue would seem light to each receiver. The leader would have to supply the slower ones.
@@ -60,6 +73,8 @@ void own_batches::send(hotstuff::core& core, const hotstuff::origin_head& head, 
   if (!riders.writes.empty()) stages.batch.record(riders.writes.size());
   waiting_ += riders.approver.done ? 1 : 0;
   flights_.push_back({std::move(b), std::move(riders), now, std::nullopt});
+  if (const std::size_t count = flights_.back().riders.writes.size(); count != 0)
+    merger_.proposed(count, flying_writes());
 }
 
 void own_batches::counted(const hotstuff::batch& b) {
@@ -105,6 +120,7 @@ void own_batches::batch_applied(const hotstuff::batch& b) {
   if (!done.riders.writes.empty()) stages.apply.record(now - *done.counted, done.riders.writes.size());
   for (const batch_riders::write& w : done.riders.writes)
     if (w.received != coro::time_point()) stages.whole.record(now - w.received);
+  merger_.took(now - done.sent);
   answer_reads(done.riders, context_.state.applied());
   if (!done.riders.approver.done) return;
   --waiting_;

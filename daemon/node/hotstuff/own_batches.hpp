@@ -5,6 +5,7 @@
 #include "daemon/node/hotstuff/cluster_clock.hpp"
 #include "daemon/node/hotstuff/own_writes.hpp"
 
+#include "daemon/node/group/batch_merger.hpp"
 #include <cstddef>
 #include <deque>
 #include <optional>
@@ -21,7 +22,7 @@ class own_batches final : public request_queue, public block_runner::listener {
 
   /// When the next batch may leave. It waits until a block has brought the last one, so that a batch has many commands
   /// and its signature costs each of them little.
-  [[nodiscard]] coro::time_point next_at(const hotstuff::core& core, const own_writes& waiting) const;
+  [[nodiscard]] coro::time_point next_at(const hotstuff::core& core, const own_writes& waiting);
   void send(hotstuff::core& core, const hotstuff::origin_head& head, hotstuff::bytes body, batch_riders riders);
   /// A batch of this member has counted.
   void counted(const hotstuff::batch& b);
@@ -48,12 +49,15 @@ class own_batches final : public request_queue, public block_runner::listener {
   void batch_applied(const hotstuff::batch& b) override;
   [[nodiscard]] hotstuff::batch_ref sign(hotstuff::core& core, const hotstuff::origin_head& after,
                                          hotstuff::bytes body) const;
+  [[nodiscard]] std::size_t flying_writes() const;
   void answer_reads(const batch_riders& r, std::optional<log_index> index) const;
 
   const hotstuff_context& context_;
   const cluster_clock& clock_;
   std::deque<flight> flights_;
+  batch_merger merger_;
   std::size_t waiting_ = 0; ///< writes and approvals that pending_table does not have
+  bool has_moved_ = false;  ///< a batch has counted since the last resend_displaced()
   bool displaced_ = false;
 };
 

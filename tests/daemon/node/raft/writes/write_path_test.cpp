@@ -102,7 +102,7 @@ TEST_CASE("write path: writes wait for the clients of the last batch, and leave 
   r.settle();
   put(2);
   CHECK(r.turn() == 0);
-  REQUIRE(r.writes.due() <= r.time.now() + batch_merger::wait_max);
+  REQUIRE(r.writes.due() <= r.time.now() + batch_merger::usual_wait_max);
   r.time.advance(r.writes.due() - r.time.now());
   CHECK(r.turn() == 2);
 }
@@ -121,7 +121,7 @@ TEST_CASE("write path: a turn is due for a blocked lane if the wait for other cl
   r.time.advance(10ms);
   r.settle();
   REQUIRE(r.turn() == 0);
-  r.time.advance(batch_merger::wait_max);
+  r.time.advance(batch_merger::usual_wait_max);
   CHECK(r.writes.due() == coro::time_point());
   CHECK(r.turn() == 2);
 }

@@ -1,4 +1,4 @@
-#include "daemon/node/raft/writes/batch_merger.hpp"
+#include "daemon/node/group/batch_merger.hpp"
 
 #include "daemon/node/raft/writes/batch_rhythm.hpp"
 
@@ -37,7 +37,7 @@ TEST_CASE("batch merger: the first writes wait for the others, for two batch tim
 }
 
 TEST_CASE("batch merger: a slow disk or line does not make the wait longer than its limit") {
-  CHECK(merging_leader(16, 80ms).wait_of(1) == batch_merger::wait_max);
+  CHECK(merging_leader(16, 80ms).wait_of(1) == batch_merger::usual_wait_max);
 }
 
 TEST_CASE("batch merger: few clients never wait") {

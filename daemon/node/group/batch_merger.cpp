@@ -1,4 +1,4 @@
-#include "daemon/node/raft/writes/batch_merger.hpp"
+#include "daemon/node/group/batch_merger.hpp"
 
 #include <algorithm>
 
@@ -19,7 +19,7 @@ void batch_merger::look(coro::time_point now, std::size_t waiting, std::uint64_t
 coro::time_point batch_merger::until(std::size_t waiting) const {
   if (!waits() || !since_ || waiting >= crowd_) return {};
   // The others may be in a batch that has just left. They come back after its time and their own round trip.
-  return *since_ + std::min(2 * usual_, wait_max);
+  return *since_ + std::min(2 * usual_, wait_max_);
 }
 
 void batch_merger::proposed(std::size_t batch, std::uint64_t under_way) {
@@ -36,7 +36,7 @@ void batch_merger::proposed(std::size_t batch, std::uint64_t under_way) {
 }
 
 void batch_merger::took(coro::duration d) {
-  usual_ += (std::min(d, wait_max) - usual_) / 8;
+  usual_ += (std::min(d, wait_max_) - usual_) / 8;
 }
 
 } // namespace quorumd::node

@@ -19,8 +19,11 @@ class batch_merger {
  public:
   /// Writes under way at a time. Fewer often meet by chance, so a wait would delay steady loads.
   static constexpr std::uint64_t crowd_least = 4;
-  static constexpr coro::duration wait_max = std::chrono::microseconds(1500);
+  static constexpr coro::duration usual_wait_max = std::chrono::microseconds(1500);
   static constexpr std::uint32_t rest_max = 256; ///< batches between two waits in vain
+
+  explicit batch_merger(coro::duration wait_max = usual_wait_max)
+      : wait_max_(wait_max) {}
 
   /// A turn begins, with so many waiting writes and uncommitted entries.
   void look(coro::time_point now, std::size_t waiting, std::uint64_t under_way);
@@ -34,6 +37,7 @@ class batch_merger {
  private:
   [[nodiscard]] bool waits() const;
 
+  coro::duration wait_max_;
   std::optional<coro::time_point> since_; ///< when the oldest waiting write came
   coro::duration usual_{};                ///< the time of a batch, lately
   std::uint64_t crowd_ = 0;               ///< writes that waited or were under way at a time, lately
