@@ -35,18 +35,27 @@ void copies::note_mark(const record& r, const key_tree& keys) {
     marks_.erase(prefix);
     return;
   }
-  const auto [made, is_new] = marks_.try_emplace(prefix, copy{&r});
-  if (!is_new) return;
-  for (auto at = keys.lower_bound(prefix); at != keys.end() && at->key().starts_with(prefix); ++at)
-    made->second.bytes += copied_bytes(*at);
+  keys_ = &keys;
+  marks_.try_emplace(prefix, copy{&r});
+}
+
+std::uint64_t copies::bytes_of(std::string_view prefix) const {
+  const auto found = marks_.find(prefix);
+  if (found == marks_.end()) return 0;
+  std::optional<std::uint64_t>& bytes = found->second.bytes;
+  if (bytes) return *bytes;
+  bytes = 0;
+  for (auto at = keys_->lower_bound(prefix); at != keys_->end() && at->key().starts_with(prefix); ++at)
+    *bytes += copied_bytes(*at);
+  return *bytes;
 }
 
 void copies::count(const record& r, bool adds) {
   const auto after = marks_.upper_bound(r.key());
   if (after == marks_.begin()) return;
   auto& [prefix, c] = *std::prev(after);
-  if (r.key().starts_with(prefix))
-    c.bytes = adds ? c.bytes + copied_bytes(r) : c.bytes - std::min(c.bytes, copied_bytes(r));
+  if (c.bytes && r.key().starts_with(prefix))
+    c.bytes = adds ? *c.bytes + copied_bytes(r) : *c.bytes - std::min(*c.bytes, copied_bytes(r));
 }
 
 copies::marks::const_iterator copies::from(std::string_view key) const {

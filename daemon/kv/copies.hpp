@@ -8,6 +8,7 @@
 #include <absl/container/btree_map.h>
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string_view>
 
@@ -20,12 +21,12 @@ class copies {
  public:
   struct copy {
     const record* mark = nullptr;
-    std::uint64_t bytes = 0; ///< of its keys without their history, as the quota counts them
+    mutable std::optional<std::uint64_t> bytes{}; ///< from the first bytes_of() on
   };
   /// The copies by their prefixes.
   using marks = absl::btree_map<std::string_view, copy>;
 
-  /// Call it whenever a key begins or ceases to exist. A new mark visits the keys that its prefix has already.
+  /// Call it whenever a key begins or ceases to exist.
   void note(const record& r, const key_tree& keys) {
     if (r.key().starts_with(mark_keys)) [[unlikely]]
       note_mark(r, keys);
@@ -38,6 +39,9 @@ class copies {
     if (!marks_.empty()) count(r, true);
   }
   [[nodiscard]] const marks& all() const { return marks_; }
+  /// The size of a copy's keys without their history, as the quota counts them. The first call visits them. A new mark
+  /// does not, because a faulty HotStuff member could make all others repeat that.
+  [[nodiscard]] std::uint64_t bytes_of(std::string_view prefix) const;
 
   /// Checks a change of the range by a command that sets the marks of these sorted prefixes. Error: is_copy.
   [[nodiscard]] result<void> check_change(std::string_view key, std::string_view range_end,
@@ -56,6 +60,7 @@ class copies {
   [[nodiscard]] marks::const_iterator from(std::string_view key) const;
 
   marks marks_;
+  const key_tree* keys_ = nullptr; ///< once there is a mark
 };
 
 } // namespace quorumd::kv

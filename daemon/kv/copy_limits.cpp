@@ -45,9 +45,7 @@ copy_limits::copy_limits(const store& s, std::uint64_t free_bytes, std::uint64_t
 }
 
 std::uint64_t copy_limits::size_of(std::string_view prefix) const {
-  if (store_.copies() == nullptr) return 0;
-  const auto found = store_.copies()->all().find(prefix);
-  return found == store_.copies()->all().end() ? 0 : found->second.bytes;
+  return store_.copies() == nullptr ? 0 : store_.copies()->bytes_of(prefix);
 }
 
 std::optional<std::uint64_t> copy_limits::configured(std::string_view prefix) const {

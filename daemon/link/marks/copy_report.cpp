@@ -80,7 +80,7 @@ client::links_reply report_copies(const kv::store& s, const moment& now, std::ui
     client::link_row& row = out.rows.emplace_back(client::link_row{.prefix = std::string(prefix)});
     row.mode = mode_in(s, prefix);
     row.standby = true;
-    row.size_bytes = copy.bytes;
+    row.size_bytes = s.copies()->bytes_of(prefix);
     row.limit_bytes = limits.of(prefix);
     const std::optional<mark> m = mark::parse(committed->value());
     if (!m) {

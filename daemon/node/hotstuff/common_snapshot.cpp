@@ -74,7 +74,6 @@ storage::result<bool> digest_verifier::read_on(storage::snapshot_reader& file, s
   if (matches_) return load_on(bytes_max);
   if (auto more = sum_.read_on(later_pass_ ? *later_pass_ : file, bytes_max); !more || *more) return more;
   matches_ = sum_.finish(file.info().mark) == wanted_;
-  if (matches_ && own_ == nullptr) return false;
   if (!matches_ && level_ == ledger::first_level)
     return storage::error(storage::error_code::not_found, {}, "the file is not the one that the members report");
   if (!matches_) sum_ = content_digest(tools_, --level_);
@@ -88,7 +87,7 @@ storage::result<bool> digest_verifier::load_on(std::size_t bytes_max) {
   if (auto more = loader_.read_on(*later_pass_, bytes_max); !more || *more) return more;
   auto loaded = loader_.finish(later_pass_->path());
   if (!loaded) return loaded.error();
-  if (!own_->precedes(*loaded))
+  if (own_ != nullptr && !own_->precedes(*loaded))
     return storage::error(storage::error_code::not_found, {}, "its state does not follow this member's state");
   loaded_ = std::move(*loaded);
   return false;

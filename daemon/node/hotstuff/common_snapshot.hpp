@@ -82,7 +82,7 @@ class snapshot_loader {
 };
 
 /// Trusts no sender. It compares the content with the summary that the members report, and builds nothing from the file
-/// before that. The state must also follow this member's own. Without `own`, it builds no state.
+/// before that. The state must also load, because the digest leaves the layout open, and follow `own` if there is one.
 class digest_verifier final : public snapshot_verifier {
  public:
   digest_verifier(storage::file_system& files, const hotstuff::crypto& tools, const kv::options& store,

@@ -73,7 +73,7 @@ void location::check_size(const std::string& copied, const kv::store& store) {
   const auto keys = store.range({.key = copied, .range_end = end});
   std::uint64_t bytes = 0;
   for (const kv::key_value_view& one : keys->kvs) bytes += one.key.size() + one.value.size() + kv::record_overhead;
-  if (bytes != store.copies()->all().at(copied).bytes) nodes.complain("the store has miscounted the copy of " + copied);
+  if (bytes != store.copies()->bytes_of(copied)) nodes.complain("the store has miscounted the copy of " + copied);
   const std::string key = kv::limit_key_of(copied);
   const auto limit = store.range({.key = key, .range_end = {}});
   copy_size& size = sizes_[copied];
