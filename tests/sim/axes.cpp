@@ -94,7 +94,9 @@ void have_charter(plan& o, prng p) {
   o.group.initial.keep_for_ms = 0;
   if (o.lasting == lasting_fault::moving_leader) o.lasting = lasting_fault::none; // its leader always moves
   if (o.lasting == lasting_fault::none && p.fork(77).below(6) == 0) o.act = operator_act::damage_snapshots;
-  auto charter = std::make_shared<hotstuff_plan>(p, o.group.initial, o.lasting == lasting_fault::none, o.spares != 0);
+  const bool needs_level_9 = o.lasting == lasting_fault::narrow_uplinks; // before it, each view sends all batches again
+  auto charter = std::make_shared<hotstuff_plan>(p, o.group.initial, o.lasting == lasting_fault::none, o.spares != 0,
+                                                 needs_level_9);
   if (o.links) charter->skew = 0ms; // the age of a copy needs a majority of right clocks
   o.load.large_per_mille = std::min<std::uint64_t>(o.load.large_per_mille, 30);
   o.nodes = charter->first.members.size();

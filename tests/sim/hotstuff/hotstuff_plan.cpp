@@ -49,12 +49,12 @@ void draw_quotas(ledger::charter& c, prng p) {
 
 } // namespace
 
-hotstuff_plan::hotstuff_plan(prng p, const kv::settings& settings, bool has_liar, bool changes)
+hotstuff_plan::hotstuff_plan(prng p, const kv::settings& settings, bool has_liar, bool changes, bool is_newest)
     : signs_really(p.below(16) == 0)
     , timeout(p.pick(std::array{200ms, 400ms, 1000ms}))
     , calendar(std::chrono::years(55) + std::chrono::milliseconds(p.below(60'000)))
     , skew(p.pick(std::array{0ms, 50ms, 700ms}))
-    , light_bytes(p.fork(1).pick(std::array<std::size_t, 3>{2048, 8192, hotstuff::usual_light_bytes})) {
+    , light_bytes(p.fork(9).pick(std::array<std::size_t, 3>{2048, 8192, hotstuff::usual_light_bytes})) {
   const std::uint64_t count = p.pick(std::array<std::uint64_t, 6>{4, 4, 4, 5, 6, 7});
   while (members.size() < count) members.push_back(draw_member(members.size() + 1, signs_really, p));
   member_plan& lying = members[p.below(count)];
@@ -65,7 +65,7 @@ hotstuff_plan::hotstuff_plan(prng p, const kv::settings& settings, bool has_liar
   first.snapshot_every_bytes = p.pick(std::array<std::uint64_t, 4>{16, 64, 256, 1024}) * 1024;
   for (const member_plan& m : members) first.members.push_back(m.listed);
   draw_timetable(first, p);
-  const std::uint64_t levels = p.fork(1).below(5);
+  const std::uint64_t levels = is_newest ? 2 : p.fork(1).below(5);
   const bool raises = levels == 0;
   first.level = levels < 2 ? ledger::first_level : ledger::newest_level;
   draw_quotas(first, p.fork(2));

@@ -28,7 +28,7 @@ struct member_plan {
 
 /// The members and charters of a run with HotStuff.
 struct hotstuff_plan {
-  hotstuff_plan(prng p, const kv::settings& settings, bool has_liar, bool changes);
+  hotstuff_plan(prng p, const kv::settings& settings, bool has_liar, bool changes, bool is_newest);
 
   [[nodiscard]] const member_plan& on(node_id machine) const { return members[machine.value() - 1]; }
   [[nodiscard]] const ledger::charter& last() const { return next ? *next : first; }
