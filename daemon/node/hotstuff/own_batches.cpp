@@ -20,8 +20,9 @@ static_assert(flights_max < hotstuff::lane_window &&
 
 } // namespace
 
-own_batches::own_batches(const hotstuff_context& c)
+own_batches::own_batches(const hotstuff_context& c, const cluster_clock& clock)
     : context_(c)
+    , clock_(clock)
     , merger_(batch_spacing) {}
 
 std::size_t own_batches::flying_writes() const {

@@ -16,9 +16,7 @@ namespace quorumd::node {
 /// under way. Belongs to the group's loop.
 class own_batches final : public request_queue, public block_runner::listener {
  public:
-  own_batches(const hotstuff_context& c, const cluster_clock& clock)
-      : context_(c)
-      , clock_(clock) {}
+  own_batches(const hotstuff_context& c, const cluster_clock& clock);
 
   /// When the next batch may leave. It waits until a block has brought the last one, so that a batch has many commands
   /// and its signature costs each of them little.
