@@ -47,6 +47,7 @@ std::optional<digest> book::approval_of(node_id id) const {
 book::outcome book::take(const hotstuff::block& b) {
   QUORUMD_INVARIANT(b.height == height().next(), "the book takes each committed block once, in order");
   outcome out;
+  if (charter_->level >= quota_level) note_deposed(b.at.view);
   at_.root = {b.id, b.height, b.at};
   for (const hotstuff::batch_ref& each : b.batches) {
     if (!head_of(each->origin).precedes(*each)) continue;
@@ -140,6 +141,18 @@ bool book::is_ready(const charter& c, std::uint64_t moment_ms) const {
   return next.is_quorum(reached(next.seats, moment_ms));
 }
 
+/// Of several views in a row, the first counts as the newest, because its leader may have spoiled the others.
+void book::note_deposed(hotstuff::view_number now) {
+  const std::size_t most = (at_.members.seats.size() - 1) / 3;
+  const hotstuff::view_number first = std::max(at_.root.at.view, hotstuff::view_number(1));
+  for (hotstuff::view_number after = std::min(now, first + most); after > first; after = after.prev()) {
+    const node_id leader = at_.members.leader_of(after.prev());
+    std::erase(deposed_, leader);
+    deposed_.insert(deposed_.begin(), leader);
+  }
+  deposed_.resize(std::min(deposed_.size(), most));
+}
+
 void book::begin_epoch(std::shared_ptr<const charter> c, const hotstuff::block& last) {
   const std::size_t next_leader = at_.members.leader_seat(last.at.view) + 1;
   if (c != charter_) {
@@ -152,6 +165,10 @@ void book::begin_epoch(std::shared_ptr<const charter> c, const hotstuff::block& 
   slot_ = charter_->slot_at(time_ms_);
   at_.members = {at_.members.epoch.next(), last.id, charter_->seats_in(slot_), next_leader % charter_->members.size(),
                  charter_->level >= quota_level};
+  constexpr hotstuff::view_number first(1);
+  for (std::size_t left = deposed_.size(); left != 0 && std::ranges::count(deposed_, at_.members.leader_of(first)) != 0;
+       --left)
+    at_.members.first_leader = at_.members.leader_seat(first.next());
   at_.root.at = {};
   for (auto& [id, o] : origins_)
     if (charter_->find(id) == nullptr) o.clock_ms = 0;
@@ -184,6 +201,9 @@ void book::write(hotstuff::byte_writer& to) const {
   for (const auto& [id, o] : origins_) to.put(id, o.head.sequence, o.head.id, o.clock_ms);
   to.count(approvals_.size());
   for (const auto& [id, a] : approvals_) to.put(id, std::span(a.encoded));
+  if (charter_->level < quota_level) return;
+  to.count(deposed_.size());
+  for (const node_id id : deposed_) to.put(id);
 }
 
 std::optional<book> book::read(const hotstuff::crypto& tools, hotstuff::byte_reader& from) {
@@ -207,6 +227,8 @@ std::optional<book> book::read(const hotstuff::crypto& tools, hotstuff::byte_rea
     from.require(serial_in(encoded) == b.charter_->serial + 1);
     b.approvals_[id] = {{encoded.begin(), encoded.end()}, tools.hash(encoded)};
   }
+  if (b.charter_->level >= quota_level) b.deposed_.resize(from.count(hotstuff::members_max));
+  for (node_id& id : b.deposed_) from.get(id);
   if (!from.good() || !b.tally_approvals()) return std::nullopt;
   if (b.successor_) b.successor_->since_ms = since_ms;
   return b;

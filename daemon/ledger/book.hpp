@@ -87,6 +87,7 @@ class book {
   [[nodiscard]] bool tally_approvals();
   [[nodiscard]] hotstuff::seat_set reached(const std::vector<hotstuff::seat>& seats, std::uint64_t moment_ms) const;
   [[nodiscard]] bool is_ready(const charter& c, std::uint64_t moment_ms) const;
+  void note_deposed(hotstuff::view_number now);
   void begin_epoch(std::shared_ptr<const charter> c, const hotstuff::block& last);
 
   const hotstuff::crypto* tools_;
@@ -100,6 +101,8 @@ class book {
   std::map<node_id, origin> origins_;
   std::map<node_id, approval> approvals_;
   std::optional<successor> successor_;
+  /// The latest leaders whose views have failed, newest first: fewer than a third of the members. They begin no epoch.
+  std::vector<node_id> deposed_;
 };
 
 } // namespace quorumd::ledger

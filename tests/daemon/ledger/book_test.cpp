@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <span>
 #include <vector>
 
@@ -56,6 +57,29 @@ TEST_CASE("the log's time needs more than a third of the weight, and ignores sma
   CHECK(r.kept.time_ms() == 700);
   for (std::size_t seat = 0; seat < 4; ++seat) r.clock(seat, 10);
   CHECK(r.kept.time_ms() == 700);
+}
+
+TEST_CASE("from level 9 on, a deposed leader begins no epoch, also after a snapshot") {
+  for (const std::uint16_t level : {first_level, quota_level}) {
+    charter c = test::toy_charter();
+    c.level = level;
+    c.weights.push_back(c.weights.front());
+    c.period_ms = 1000;
+    book_rig r(c);
+    hotstuff::block second_view = *r.chain.block({});
+    second_view.at = {hotstuff::view_number(2), 0};
+    (void)r.kept.take(second_view);
+    const bytes saved = written(r.kept);
+    hotstuff::byte_reader from(saved);
+    r.kept = book::read(test::toy_hashes, from).value();
+    std::set<node_id> leaders;
+    for (std::uint64_t ms = 1000; ms <= 8000; ms += 1000) {
+      for (std::size_t seat = 0; seat < 4; ++seat) r.clock(seat, ms);
+      leaders.insert(r.kept.anchor().members.leader_of(hotstuff::view_number(1)));
+    }
+    CHECK(leaders.erase(toy_member(0).id()) == (level == first_level ? 1 : 0));
+    CHECK(leaders.size() == 3);
+  }
 }
 
 TEST_CASE("exactly a third of the weight does not move the log's time") {
