@@ -16,10 +16,10 @@ struct named_task {
   bool has_value;
 };
 constexpr std::array tasks{
-    named_task{"--seed", task::one, true},           named_task{"--explain", task::explain, true},
-    named_task{"--shrink", task::shrink, true},      named_task{"--seeds", task::seeds, true},
-    named_task{"--minutes", task::minutes, true},    named_task{"--mutants", task::mutants, false},
-    named_task{"--list-mutants", task::list, false}, named_task{"--open-pairs", task::open_pairs, false}};
+    named_task{"--seed", task::one, true},          named_task{"--explain", task::explain, true},
+    named_task{"--shrink", task::shrink, true},     named_task{"--seeds", task::seeds, true},
+    named_task{"--minutes", task::minutes, true},   named_task{"--mutants", task::mutants, false},
+    named_task{"--list-mutants", task::list, false}};
 
 bool take_range(std::string_view text, std::pair<std::uint64_t, std::uint64_t>& into) {
   const std::size_t dots = text.find("..");

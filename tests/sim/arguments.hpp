@@ -12,7 +12,7 @@ namespace quorumd::sim {
 
 /// The parsed command line.
 struct arguments {
-  enum class task : std::uint8_t { none, one, report, explain, shrink, seeds, minutes, mutants, list, open_pairs };
+  enum class task : std::uint8_t { none, one, report, explain, shrink, seeds, minutes, mutants, list };
 
   task what = task::none;
   run_spec spec; ///< the run; for a sweep only its deliberate bug

@@ -79,14 +79,6 @@ std::string_view fault_name(std::size_t bit) {
   return bit < fault_names.size() ? fault_names[bit] : lasting_names[bit - fault_names.size() + 1];
 }
 
-bool is_in(const plan& p, const open_pair& o) {
-  return has_feature(p, o.feature) && has_feature(p, o.fault);
-}
-
-bool is_open(std::string_view feature, std::string_view fault) {
-  return std::ranges::any_of(open_pairs, [&](const open_pair& o) { return o.feature == feature && o.fault == fault; });
-}
-
 bool can_meet(std::string_view feature, std::string_view fault) {
   if (feature == "hotstuff" && (fault.ends_with("candidate") || fault == "split" || fault == "lasting-elections"))
     return false; // these aim at Raft's steps
@@ -94,9 +86,8 @@ bool can_meet(std::string_view feature, std::string_view fault) {
   if (feature == "narrow" && (fault == "lasting-unread" || fault == "lasting-settings")) return false;
   if (feature == "hotstuff" && std::ranges::count(act_names, fault) != 0 && fault != "damaged-snapshots")
     return false; // the product refuses them, or they need a new key
-  if ((fault == "emptied" || fault == "rebuild") && (feature == "members" || feature == "learners"))
-    return false; // see draw_act()
-  return !is_open(feature, fault);
+  // See draw_act().
+  return (fault != "emptied" && fault != "rebuild") || (feature != "members" && feature != "learners");
 }
 
 std::string right_aligned(std::string_view text, std::size_t width) {
@@ -120,10 +111,6 @@ std::optional<std::uint64_t> seed_with(std::string_view list, std::uint64_t from
   const std::vector<std::string_view> names = list.empty() ? std::vector<std::string_view>() : split(list);
   for (std::uint64_t seed = from; seed - from != tries; ++seed) {
     const plan p = draw_plan(seed);
-    const auto is_left_out = [&](const open_pair& o) {
-      return is_in(p, o) && (std::ranges::count(names, o.feature) == 0 || std::ranges::count(names, o.fault) == 0);
-    };
-    if (std::ranges::any_of(open_pairs, is_left_out)) continue;
     if (std::ranges::all_of(names, [&](std::string_view name) { return has_feature(p, name); })) return seed;
   }
   return std::nullopt;
@@ -138,10 +125,6 @@ bool implies(std::string_view needs, std::string_view list) {
     if (!std::ranges::all_of(split(list), [&](std::string_view name) { return has_feature(p, name); })) return false;
   }
   return true;
-}
-
-bool has_open_pair(const plan& p) {
-  return std::ranges::any_of(open_pairs, [&](const open_pair& o) { return is_in(p, o); });
 }
 
 std::string features_of(const plan& p) {
@@ -172,10 +155,7 @@ std::string pair_table::text() const {
     table += "\n" + right_aligned(fault_name(bit), name_width);
     for (std::size_t f = 0; f != paired_features.size(); ++f) {
       const std::string_view name = paired_features[f].name;
-      table += " " + right_aligned(can_meet(name, fault_name(bit))  ? std::to_string(runs(f, bit))
-                                   : is_open(name, fault_name(bit)) ? "open"
-                                                                    : "-",
-                                   name.size());
+      table += " " + right_aligned(can_meet(name, fault_name(bit)) ? std::to_string(runs(f, bit)) : "-", name.size());
     }
   }
   return table;

@@ -14,18 +14,7 @@
 
 namespace quorumd::sim {
 
-/// A feature that is known to fail with a fault. Sweeps leave the pair out, unless they ask for both names.
-struct open_pair {
-  std::string_view feature;
-  std::string_view fault;
-  std::string_view complaint; ///< --open-pairs must still find it, so that a fix removes the pair
-};
-inline constexpr std::array open_pairs{
-    open_pair{"hotstuff", "lasting-narrow", "has waited for a commit"},
-    open_pair{"links", "liar", "are not good"}, // a HotStuff centre stalls for seconds, again and again
-};
-[[nodiscard]] bool has_open_pair(const plan& p);
-/// Their names, for people.
+/// The names of a plan's features, for people.
 [[nodiscard]] std::string features_of(const plan& p);
 
 /// Names a word of the list that is no feature; empty if all are. Commas separate them.

@@ -111,7 +111,6 @@ class guide {
     result_.counts.add(r.counts);
     result_.hashes.push_back(r.hash);
     if (!what.seed.varied()) ++result_.fresh;
-    if (has_open_pair(draw_plan(what.seed))) return;
     if (!r.complaint.empty()) return fail(what, r.complaint);
     if (!corpus_.add(what.seed, l.reached, l.firsts)) return;
     ++result_.kept;

@@ -37,7 +37,6 @@ constexpr const char* usage =
       [--mutant NAME]                        needs, and the seed that catches it must pass without it.
                                              --with: the bugs of one feature
   --list-mutants
-  --open-pairs [--within N] [--jobs J]       each pair of feature and fault that sweeps leave out must still fail
 
 One run (--seed, --explain, --shrink) can differ from its seed's. Its faults are then those of the seed's own run, at
 the same moments, and what is left out moves no other:
@@ -161,31 +160,6 @@ int run_minutes(const arguments& a) {
                        .twice = a.twice});
 }
 
-int run_open_pairs(const arguments& a) {
-  std::size_t searches = 0;
-  bool good = true;
-  for (const open_pair& o : open_pairs) {
-    const std::string with = std::string(o.feature) + "," + std::string(o.fault);
-    if (!implies(with, a.with)) continue;
-    ++searches;
-    const sweep_result r = sweep({.last = UINT64_MAX,
-                                  .jobs = a.jobs,
-                                  .quiet = true,
-                                  .stop_at_first = true,
-                                  .with = with,
-                                  .runs_max = a.within,
-                                  .wanted = o.complaint});
-    good = good && !r.failures.empty();
-    if (r.failures.empty())
-      std::printf("%s NO LONGER FAILS as known: remove it from open_pairs\n", with.c_str());
-    else
-      std::printf("%s fails within %" PRIu64 " runs, in seed %" PRIu64 ": %s\n", with.c_str(), r.runs,
-                  r.failures.front().seed, r.failures.front().why.c_str());
-  }
-  if (searches == 0) std::puts("FAILED: nothing was searched, because these options select no open pair");
-  return good && searches != 0 ? 0 : 1;
-}
-
 int run_mutants(const arguments& a) {
   std::set<std::uint64_t> found_by;
   std::size_t searches = 0;
@@ -267,8 +241,6 @@ int main(int argc, char** argv) {
     return run_minutes(a);
   case arguments::task::mutants:
     return run_mutants(a);
-  case arguments::task::open_pairs:
-    return run_open_pairs(a);
   case arguments::task::list:
     return run_list();
   default:

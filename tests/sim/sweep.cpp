@@ -84,7 +84,7 @@ class sweeper {
     result_.steps += r.steps;
     result_.counts.add(r.counts);
     result_.pairs.add(draw_plan(seed), r.faults);
-    if (!r.complaint.empty() && r.complaint.find(options_.wanted) != std::string::npos) {
+    if (!r.complaint.empty()) {
       if (!options_.quiet) {
         std::printf("seed %" PRIu64 " FAILED: %s\n  with: %s\n  replay: %s\n", seed, r.complaint.c_str(),
                     features_of(draw_plan(seed)).c_str(),

@@ -23,7 +23,6 @@ struct sweep_options {
   bool twice = false;      ///< runs every seed a second time
   std::string_view with{}; ///< it skips the seeds that lack one of these features
   std::uint64_t runs_max = UINT64_MAX;
-  std::string_view wanted{}; ///< only the complaints with these words count
 };
 
 struct sweep_failure {

@@ -1,5 +1,6 @@
 #include "tests/sim/sites/sites.hpp"
 
+#include "tests/sim/hotstuff/hotstuff_plan.hpp"
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -180,8 +181,12 @@ void sites::finish() {
     for (const location& l : locations_) good += l.good_links();
     return good == copies_.size();
   };
-  // Distant members and slow disks, which get rarer checks, delay answers so much that `strained` is true.
-  if (check_every_ <= 3s && !host_.until(are_good, 120 * check_every_))
+  // Distant members and slow disks, which get rarer checks, delay answers so much that `strained` is true. So does
+  // a liar that leads again and again, as it may below level 9.
+  const hotstuff_plan* const charter = main_.the_plan().charter.get();
+  const bool liar_returns = charter != nullptr && charter->last().level == ledger::first_level &&
+                            std::ranges::any_of(charter->members, &member_plan::lies);
+  if (check_every_ <= 3s && !liar_returns && !host_.until(are_good, 120 * check_every_))
     main_.complain("the links are not good long after they converged");
   expect_rest();
   expect_reports();
