@@ -30,6 +30,14 @@ void lost_history::strike() {
   }
 }
 
+void lost_history::aim() {
+  const auto is_newer = [this](const copied_prefix& c) {
+    const std::optional<link::mark>& m = c.checker.mark();
+    return &c.home == &at && m && (backup_.empty() || (!c.checker.may_stop() && m->changed.at > backup_at_));
+  };
+  if (std::ranges::any_of(copies_, is_newer) && random_.below(20) == 0) strike();
+}
+
 void lost_history::back_up() {
   // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): the cursor only pins the store, until this function returns
   auto& store = const_cast<kv::store&>(at.nodes.the_node(at.nodes.leader()).the_keyspace().store());

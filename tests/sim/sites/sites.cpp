@@ -107,6 +107,8 @@ void sites::after_step() {
     if (l.after_step() && !is_healed_) after_loss(l.at);
   if (clock_.now() < look_again_) return;
   look_again_ = clock_.now() + 100ms;
+  for (lost_history& l : losses_)
+    if (!is_healed_) l.aim();
   for (location& l : locations_) l.check_ages();
 }
 
@@ -119,7 +121,7 @@ void sites::strike() {
   if (drawn < 5) return cut_off(site, 0s);
   if (drawn < 9) {
     for (lost_history& l : losses_)
-      if (random_.below(3) != 0) l.strike();
+      if (random_.below(4) == 0) l.strike();
     return;
   }
   locations_[random_.below(locations_.size())].move_calendar(std::chrono::milliseconds(random_.below(180'000)) - 60s);
