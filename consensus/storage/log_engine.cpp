@@ -152,7 +152,12 @@ result<log_engine::outcome> log_engine::write(std::span<const storage::write> wr
   if (moving) encode(*moving);
   for (const storage::write& w : writes) encode(w);
   if (builder_.empty() && !opening) return outcome::nothing;
-  return commit(opening);
+  result<outcome> done = commit(opening);
+  if (!may_move_ && done && !writes.empty()) {
+    const std::lock_guard lock(mutex_);
+    may_move_ = true;
+  }
+  return done;
 }
 
 /// Writes and syncs the builder's content, and then updates the positions in memory.
@@ -251,7 +256,7 @@ bool log_engine::roll_would_free() const {
 
 bool log_engine::oldest_should_move() const {
   const std::optional<std::uint64_t> oldest = groups_.uses.oldest();
-  if (!oldest) return false;
+  if (!oldest || !may_move_) return false;
   if (const std::uint64_t clean = pool_.erases_below(); *oldest < clean) return segments_.back()->sequence >= clean;
   const std::uint64_t segments = segments_.back()->sequence - *oldest + 1;
   return segments > 1 && segments * options_.segment_bytes >

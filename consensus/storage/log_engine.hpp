@@ -120,6 +120,8 @@ class log_engine {
   std::deque<std::shared_ptr<segment>> segments_; ///< ascending; the last one is being written
   std::size_t freeable_ = 0;
   std::size_t last_batch_bytes_ = 0;
+  /// The refetched group may have damaged entries, which cannot move. Its owner drops them with the first write.
+  bool may_move_ = !options_.refetched;
   std::optional<piece> piece_; ///< read, but not written yet
   wal_stats counters_;
   log_metrics metrics_; ///< write, sync and batch_bytes
