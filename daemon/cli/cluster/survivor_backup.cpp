@@ -84,7 +84,7 @@ storage::result<survivor_backup> back_up_survivor(storage::file_system& files, c
     bar.update(-1, done, clock.now());
   };
   const node::member_crypto hashes(tls::ed25519_key::from_seed({}));
-  auto found = node::read_survivor(files, hashes, data_dir, progress);
+  auto found = node::read_survivor(files, hashes, data_dir, {}, progress);
   if (!found) return found.error();
   if (auto written = write_survivor(files, *found, directory, **file, progress); !written) return written.error();
   const auto& [epoch, at] = found->rank;

@@ -17,10 +17,11 @@ namespace {
 class survivor_reader {
  public:
   survivor_reader(storage::file_system& files, const hotstuff::crypto& tools, const std::string& data_dir,
-                  const storage::snapshot_progress& progress)
+                  const kv::options& store, const storage::snapshot_progress& progress)
       : files_(files)
       , tools_(tools)
       , data_dir_(data_dir)
+      , store_(store)
       , progress_(progress) {}
 
   [[nodiscard]] storage::result<survivor_state> run(const storage::identity& whose, const ledger::charter& first) {
@@ -60,7 +61,7 @@ class survivor_reader {
     const auto found = storage::newest_snapshot(files_, storage::join(data_dir_, "snapshots"), chain_group, progress_);
     if (!found) return found.error();
     if (found->newest) {
-      auto loaded = load_common(files_, found->newest->path, tools_, {}, progress_);
+      auto loaded = load_common(files_, found->newest->path, tools_, store_, progress_);
       if (!loaded) return loaded.error();
       if (loaded->ledger.book.chain() != ledger::chain_of(tools_, first))
         return storage::error(storage::error_code::foreign, found->newest->path, "the snapshot is of another cluster");
@@ -68,7 +69,7 @@ class survivor_reader {
       return {};
     }
     if (first.serial != 1 || first.backup != hotstuff::digest()) return without_state();
-    replayer_.emplace(applier::state{std::make_unique<kv::store>(kv::options()), {}},
+    replayer_.emplace(applier::state{std::make_unique<kv::store>(store_), {}},
                       ledger_state{ledger::book(tools_, first), {}}, silent_);
     replayer_->runner().begin_cluster();
     return replayer_->run() ? storage::result<void>() : unreadable();
@@ -125,6 +126,7 @@ class survivor_reader {
   storage::file_system& files_;
   const hotstuff::crypto& tools_;
   const std::string& data_dir_;
+  const kv::options store_;
   const storage::snapshot_progress& progress_;
   observer silent_;
   std::optional<replayer> replayer_;
@@ -134,13 +136,14 @@ class survivor_reader {
 } // namespace
 
 storage::result<survivor_state> read_survivor(storage::file_system& files, const hotstuff::crypto& tools,
-                                              const std::string& data_dir, const storage::snapshot_progress& progress) {
+                                              const std::string& data_dir, const kv::options& store,
+                                              const storage::snapshot_progress& progress) {
   const auto whose = storage::read_identity(files, data_dir);
   if (!whose && whose.error().code == storage::error_code::not_found)
     return storage::error(storage::error_code::not_found, data_dir, "there is no data directory of a member here");
   if (!whose) return whose.error();
   if (const auto first = ledger::decode_charter(whose->beginning))
-    return survivor_reader(files, tools, data_dir, progress).run(*whose, *first);
+    return survivor_reader(files, tools, data_dir, store, progress).run(*whose, *first);
   if (storage::has_member_key(files, data_dir))
     return storage::error(storage::error_code::version, data_dir,
                           "this version cannot read the directory's first charter");

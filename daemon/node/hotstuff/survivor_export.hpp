@@ -28,7 +28,7 @@ struct survivor_state {
 /// Builds the state of a stopped HotStuff member from its snapshot, its log, and the certified blocks of its journal.
 /// Writes nothing, and needs only the hashes of `tools`. Blocking.
 [[nodiscard]] storage::result<survivor_state> read_survivor(storage::file_system& files, const hotstuff::crypto& tools,
-                                                            const std::string& data_dir,
+                                                            const std::string& data_dir, const kv::options& store,
                                                             const storage::snapshot_progress& progress = {});
 
 } // namespace quorumd::node

@@ -46,7 +46,7 @@ void survivor_checker::check(const kv::store& acknowledged, const hotstuff::comm
     machine& host = cluster_.machine_of(m.machine_id());
     if (m.lies || host.is_damaged || host.disk.failed_syncs() != 0) continue;
     const auto disk = host.disk.memory().crashed_copy(random_.next());
-    const auto found = node::read_survivor(*disk, *m.keys, "/data");
+    const auto found = node::read_survivor(*disk, *m.keys, "/data", cluster_.the_plan().group.store);
     if (!found && !m.joins && driver_of(host) != nullptr)
       return host.blame("gives no export: " + found.error().message());
     if (found && !found->damage.empty()) return host.blame("gives a damaged export: " + found->damage.front());

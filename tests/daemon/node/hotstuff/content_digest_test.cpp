@@ -102,8 +102,10 @@ hotstuff::bytes encoded_again(std::span<const std::byte> block) {
 
 // Members of other versions compute these too. A change needs a new level.
 TEST_CASE("the digest of each charter level never changes") {
-  CHECK(digest_at(8, digested_sections(100)) == "GOLD8");
-  CHECK(digest_at(9, digested_sections(100)) == "GOLD9");
+  CHECK(digest_at(8, digested_sections(100)) ==
+        "1417 896d9e78e064d51ac7764f1ff4d2db97be3730c88140eff6c4462c107f1666a1");
+  CHECK(digest_at(9, digested_sections(100)) ==
+        "1024 4e5568be0931fec39a46c618e13ec6e34af2e54c18b54045483b3fe6032e8472");
 }
 
 TEST_CASE("the digest of level 9 does not depend on the slices") {
