@@ -1,7 +1,6 @@
 #include "tests/sim/lasting/degradation.hpp"
 
 #include "daemon/cli/framework/hotstuff_status.hpp"
-#include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/cli/framework/troubles.hpp"
 #include "daemon/node/control/control_plane.hpp"
 
@@ -69,7 +68,8 @@ bool degradation::run() {
     host_.complain(situation_,
                    std::to_string(now - before) + " more terms began within " + std::to_string(at_rest.count()) + " s");
   host_.complain(situation_, work.check());
-  if (skewed_) check_skew_is_named();
+  if (plan_.lasting == lasting_fault::wrong_clock)
+    for (const auto& [id, v] : verdicts_) host_.complain(situation_, v.wrong_skew);
   if (!plan_.charter && !are_groups_together()) host_.complain(situation_, "no member serves all groups");
   return cluster_.wrong().empty();
 }
@@ -122,7 +122,6 @@ void degradation::begin() {
     break;
   case lasting_fault::wrong_clock:
     set_wrong_clocks(who);
-    skewed_ = who;
     break;
   case lasting_fault::narrow_uplinks: {
     network_options o = cluster_.network().options();
@@ -174,8 +173,7 @@ void degradation::ask_status() {
       verdict& v = verdicts_[id];
       v.last = clock_.now();
       v.text = cli::verdict_of(rows, name_of(id));
-      if (rows.size() > 2 && std::ranges::all_of(rows, [](const auto& r) { return r.error.empty(); }))
-        v.clocks = cli::skewed_clocks(rows);
+      v.wrong_skew = wrong_skew(rows, id);
       for (const node_id voter : voters_)
         if (promises_to_survive(v.text, rows, voter))
           v.spare_since.try_emplace(voter, v.last);
@@ -187,10 +185,15 @@ void degradation::ask_status() {
   }
 }
 
-void degradation::check_skew_is_named() {
-  for (const auto& [id, v] : verdicts_)
-    if (v.clocks && v.clocks->find(name_of(skewed_) + " is ") == std::string::npos)
-      host_.complain(situation_, "the status of " + name_of(id) + " does not name that clock: '" + *v.clocks + "'");
+std::string degradation::wrong_skew(const std::vector<client::status_row>& rows, node_id asked) const {
+  std::vector<std::int64_t> medians; // each row implies one
+  for (const node_id id : voters_)
+    if (const auto r = std::ranges::find(rows, name_of(id), &client::status_row::name);
+        r != rows.end() && r->error.empty())
+      medians.push_back(static_cast<std::int64_t>(clock_.clock_of(id.value()).calendar_ms()) - r->clock_skew_ms);
+  const std::int64_t error_ms = medians.empty() ? 0 : std::ranges::max(medians) - std::ranges::min(medians);
+  if (error_ms < 2000) return {};
+  return "the status of " + name_of(asked) + " misjudges a clock by " + std::to_string(error_ms) + " ms";
 }
 
 bool degradation::await_progress() {

@@ -33,7 +33,8 @@ class degradation {
   /// Checks the progress once a second. False after a complaint.
   bool watch(coro::duration length);
   void ask_status();
-  void check_skew_is_named();
+  /// Empty if the skews in the rows match the true calendars.
+  [[nodiscard]] std::string wrong_skew(const std::vector<client::status_row>& rows, node_id asked) const;
   /// Watches until every probe has written again.
   bool await_progress();
   void set_wrong_clocks(node_id last);
@@ -54,12 +55,11 @@ class degradation {
   std::optional<other_settings> settings_;
   std::uint64_t transfers_ = 0; ///< leadership transfers since the count of terms began
   const std::uint64_t full_disks_before_ = counters_[counter::full_disks];
-  node_id skewed_; ///< its calendar stays wrong
   bool can_commit_ = true;
   std::string situation_;
   struct verdict {
     std::string text;
-    std::optional<std::string> clocks;               ///< the note about them, when all members last answered
+    std::string wrong_skew;
     std::map<node_id, coro::time_point> spare_since; ///< the voters whose loss it promises to survive
     coro::time_point last;
   };

@@ -56,11 +56,13 @@ coro::task<void> probes::write_once(probe* p, node_id at, std::size_t bytes, cor
   for (std::size_t turn = 0;; at = members_[turn++ % members_.size()]) {
     bytes_ += bytes;
     client::client& c = host_.open("", admin_endpoint_of(at));
-    const client::call_result written = co_await c.call(large, host_.clock().now() + timeout);
+    // On a long link, a new connection takes a third of the timeout. So a retry connects first.
+    client::call_result written = client::call_error();
+    if (turn != 0) written = co_await c.call(client::status_request{.all = false}, host_.clock().now() + timeout);
+    if (turn == 0 || written) written = co_await c.call(large, host_.clock().now() + timeout);
     co_await host_.close(&c);
     if (written) break;
-    // With equal pauses, every attempt could meet the end of an epoch.
-    co_await host_.loop().timers().sleep_for(500ms + 300ms * static_cast<int>(turn % 3));
+    co_await host_.loop().timers().sleep_for(500ms);
   }
   p->written_at = coro::time_point::max();
 }
