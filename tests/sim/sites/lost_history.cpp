@@ -30,14 +30,6 @@ void lost_history::strike() {
   }
 }
 
-void lost_history::aim() {
-  const auto is_newer = [this](const copied_prefix& c) {
-    const std::optional<link::mark>& m = c.checker.mark();
-    return &c.home == &at && m && (backup_.empty() || (!c.checker.may_stop() && m->changed.at > backup_at_));
-  };
-  if (std::ranges::any_of(copies_, is_newer) && random_.below(20) == 0) strike();
-}
-
 void lost_history::back_up() {
   // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): the cursor only pins the store, until this function returns
   auto& store = const_cast<kv::store&>(at.nodes.the_node(at.nodes.leader()).the_keyspace().store());
@@ -108,10 +100,7 @@ void lost_history::go_back(act how) {
   ++at.nodes.counts()[counter::lost_sites];
   at.latest = how == act::put_back ? disks_at_ : revision();
   if (how == act::restore) restore();
-  if (how == act::wipe) {
-    backup_.clear();
-    disks_.clear();
-  }
+  if (how == act::wipe) discard();
   for (copied_prefix& c : copies_) {
     if (&c.home == &at) c.checker.home_lost(at.latest);
     if (&c.target == &at) c.checker.copy_lost();

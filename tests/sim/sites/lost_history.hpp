@@ -21,8 +21,11 @@ class lost_history {
 
   /// Chooses the next act, if the cluster is ready for one.
   void strike();
-  /// Call it ten times a second. It strikes soon if nothing is saved yet, or if a copy has newer keys than were saved.
-  void aim();
+  /// The next act saves the cluster again.
+  void discard() {
+    backup_.clear();
+    disks_.clear();
+  }
   /// Call it after every step of the scheduler. True: the cluster has just gone back.
   [[nodiscard]] bool after_step();
 

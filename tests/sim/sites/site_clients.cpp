@@ -83,6 +83,15 @@ coro::task<void> site_clients::work(coro::time_point until) {
   }
 }
 
+coro::task<void> site_clients::write_past(revision passed) {
+  co_await change_own(4);
+  for (int n = 0; n != 40 && at_.latest <= passed.next(); ++n)
+    co_await send(kv::put{.key = "other", .value = "noise", .lease = {}});
+  if (!compacts_) co_return;
+  at_.nodes.changes().compaction_asked(at_.latest);
+  co_await send(kv::compact{at_.latest});
+}
+
 coro::task<void> site_clients::reset(std::string prefix) {
   const std::string key = link::mark_key_of(prefix);
   const std::string blank = link::mark().text();

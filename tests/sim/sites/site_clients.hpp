@@ -13,6 +13,8 @@ class site_clients {
   site_clients(client_host& h, location& l, const std::deque<copied_prefix>& copies, prng p);
 
   [[nodiscard]] coro::task<void> work(coro::time_point until);
+  /// Changes some keys, and tries to pass that revision. It may compact afterwards.
+  [[nodiscard]] coro::task<void> write_past(revision passed);
   /// Replaces the copy's mark, as an operator does.
   [[nodiscard]] coro::task<void> reset(std::string prefix);
   /// Lets all copies drop the writes that this cluster has lost, as an operator does.

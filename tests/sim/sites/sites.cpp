@@ -107,8 +107,6 @@ void sites::after_step() {
     if (l.after_step() && !is_healed_) after_loss(l.at);
   if (clock_.now() < look_again_) return;
   look_again_ = clock_.now() + 100ms;
-  for (lost_history& l : losses_)
-    if (!is_healed_) l.aim();
   for (location& l : locations_) l.check_ages();
 }
 
@@ -121,7 +119,7 @@ void sites::strike() {
   if (drawn < 5) return cut_off(site, 0s);
   if (drawn < 9) {
     for (lost_history& l : losses_)
-      if (random_.below(4) == 0) l.strike();
+      if (random_.below(2) == 0) l.strike();
     return;
   }
   locations_[random_.below(locations_.size())].move_calendar(std::chrono::milliseconds(random_.below(180'000)) - 60s);
@@ -166,8 +164,7 @@ void sites::heal() {
   }
 }
 
-void sites::finish() {
-  limit_copies(0);
+void sites::settle() {
   for (const copied_prefix& c : copies_) {
     if (!c.checker.may_stop()) continue;
     host_.wait(8 * check_every_); // the link gets its chance to follow the wrong source
@@ -178,6 +175,34 @@ void sites::finish() {
   }
   host_.finish("the reset of a copy");
   expect_convergence();
+}
+
+/// During the faults, links rarely copy anything between a backup and its restore. Here they do, twice, because the
+/// second restore of a file keeps the cluster's id.
+void sites::lose_copied_writes(lost_history& l) {
+  const auto write_past = [&](revision passed) {
+    host_.wait(2s);
+    host_.spawn([&] { return clients_of(l.at).write_past(passed); });
+    host_.finish("writes at a source");
+  };
+  l.discard();
+  l.strike();
+  for (int round = 0; round != 2 && main_.wrong().empty(); ++round) {
+    write_past({});
+    expect_convergence();
+    const revision reached = l.at.latest;
+    l.strike();
+    host_.wait(100ms);
+    after_loss(l.at);
+    write_past(reached);
+    settle();
+  }
+}
+
+void sites::finish() {
+  limit_copies(0);
+  settle();
+  if (!losses_.empty() && random_.below(3) == 0) lose_copied_writes(losses_[random_.below(losses_.size())]);
   const auto are_good = [this] {
     std::size_t good = 0;
     for (const location& l : locations_) good += l.good_links();

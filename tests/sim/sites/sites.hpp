@@ -39,6 +39,8 @@ class sites final : public workload {
   void after_loss(const location& l);
   [[nodiscard]] site_clients& clients_of(const location& l);
   void heal();
+  void settle();
+  void lose_copied_writes(lost_history& l);
   void expect_convergence();
   void expect_rest();
   void expect_reports();
