@@ -34,7 +34,7 @@ struct link_row {
   std::uint64_t bytes = 0;      ///< that have crossed the line, without those of TLS and TCP
   std::string note{};           ///< why the mode is not good, if this member knows it
   bool standby = false;         ///< this member leaves the link to another one
-  std::uint64_t size_bytes = 0; ///< of a copy in this cluster, as the quota counts it
+  std::uint64_t size_bytes = 0; ///< only for a copy, as the quota counts it
   std::optional<std::uint64_t> limit_bytes{}; ///< the size to which that copy may grow; empty: any
 };
 
@@ -44,7 +44,7 @@ struct site_row {
   std::string version{};                               ///< empty: the site has never reported
   link_mode mode = link_mode::cut_off;                 ///< the worst of its links
   bool reads = false;                                  ///< it copies keys of the centre
-  std::optional<std::chrono::milliseconds> read_age{}; ///< of its oldest copy; empty: unknown
+  std::optional<std::chrono::milliseconds> read_age{}; ///< for its oldest copy; empty: unknown
   std::string error{};                                 ///< the last one
   std::chrono::milliseconds error_age{};
   std::uint64_t certificate_expiry_s = 0; ///< Unix time; 0: it has no certificate
@@ -61,7 +61,7 @@ struct links_reply {
   std::vector<link_row> rows;    ///< sorted by prefix
   bool more = false;             ///< some copies or sites are left out
   bool runs = false;             ///< this member runs links, so it knows most about them
-  std::vector<site_row> sites{}; ///< of this centre, sorted by name
+  std::vector<site_row> sites{}; ///< sorted by name
 
   /// Whether the member runs the link of this one of its rows.
   [[nodiscard]] bool runs_link(const link_row& r) const { return runs && !r.standby; }

@@ -186,7 +186,7 @@ struct plan {
   lasting_fault lasting = lasting_fault::none;
   std::shared_ptr<const hotstuff_plan> charter{}; ///< null: the cluster uses Raft
   bool links = false;                             ///< it is a centre or a site
-  std::uint64_t copy_limit_bytes = 0;             ///< of each copy during the faults; 0: the default
+  std::uint64_t copy_limit_bytes = 0;             ///< for each copy during the faults; 0: the default
   bool learners = false;                          ///< most new members do not become voters by themselves
   bool small_quota = false;
   operator_act act = operator_act::none;
