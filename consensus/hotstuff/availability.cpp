@@ -67,7 +67,7 @@ seat_set availability::holders_of(node_id origin, std::uint64_t sequence, const 
   return some;
 }
 
-/// Of two rivals, the one with more holders spreads.
+/// The rival with more holders spreads.
 bool availability::is_worth_pulling(const batch_pool::run& r, std::uint64_t sequence, const digest& id) const {
   const committee& c = view_.members;
   const std::size_t at = sequence - r.counted - 1;

@@ -79,7 +79,7 @@ struct lane_receipt {
   node_id origin;
   std::uint64_t counted = 0;  ///< a sequence number
   std::uint8_t unchanged = 0; ///< so many batches follow it as in the sender's earlier receipts
-  std::vector<digest> ids{};  ///< of the further ones
+  std::vector<digest> ids{};  ///< the further batches
   node_id asks{};             ///< this member should send it the next batches; 0: none
 };
 

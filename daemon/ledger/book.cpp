@@ -141,7 +141,7 @@ bool book::is_ready(const charter& c, std::uint64_t moment_ms) const {
   return next.is_quorum(reached(next.seats, moment_ms));
 }
 
-/// Of several views in a row, the first counts as the newest, because its leader may have spoiled the others.
+/// The first of several views in a row counts as the newest, because its leader may have spoiled the others.
 void book::note_deposed(hotstuff::view_number now) {
   const std::size_t most = (at_.members.seats.size() - 1) / 3;
   const hotstuff::view_number first = std::max(at_.root.at.view, hotstuff::view_number(1));

@@ -205,7 +205,7 @@ class uplinks_run {
   const trouble trouble_;
   const toy_cluster cluster_;
   const node_id faulty_; ///< 0: none
-  const node_id origin_; ///< of the large batches
+  const node_id origin_; ///< writes the large batches
   const node_id victim_;
   std::deque<bare_member> members_;
   std::deque<uplink> uplinks_;
