@@ -99,8 +99,11 @@ calendar_bounds status_collector::calendar(std::uint64_t own_ms, coro::time_poin
   const auto is_other_voter = [&](const auto& m) {
     return m.first != seams_.self && raft::is_voter(all.members, m.first);
   };
-  return std::ranges::any_of(all.records, is_other_voter) ? calendar_.bounds(own_ms, now)
-                                                          : calendar_bounds{own_ms, own_ms};
+  const calendar_bounds found = calendar_.bounds(own_ms, now);
+  // A single voter works without its learners, so it does not wait for their clocks.
+  const bool is_alone =
+      all.records.size() == 1 || (found.earliest_ms == 0 && std::ranges::none_of(all.records, is_other_voter));
+  return is_alone ? calendar_bounds{own_ms, own_ms} : found;
 }
 
 void status_collector::expire(coro::time_point now) {
