@@ -52,7 +52,8 @@ bool lineage::continues(const mark& m, const source::sighting& seen) const {
 /// and the fork shows those within it.
 bool lineage::is_accepted(const mark& m, const source::sighting& seen) const {
   if (accepted_.cluster != seen.cluster || accepted_.unix_ms <= m.accepted_ms) return false;
-  if (m.diverged || m.home_id != seen.id) return true;
+  if (m.home_id != seen.id) return true;
+  if (m.diverged) return m.accepted_ms != 0; // an earlier version has noted no acceptance with its verdict
   return seen.past.is == verdict::foreign || (seen.past.is == verdict::forked && accepted_.written > seen.past.fork);
 }
 
@@ -134,7 +135,7 @@ coro::task<std::optional<bool>> lineage::compare(std::string end, revision of_ho
 /// The mark keeps the verdict for its readers, and for versions without timelines. If another link has moved the copy
 /// meanwhile, the write fails, and there is no verdict.
 coro::task<void> lineage::give_up(mark m) {
-  m.accepted_ms = std::max(m.accepted_ms, accepted_.unix_ms);
+  m.accepted_ms = std::max({m.accepted_ms, accepted_.unix_ms, std::uint64_t{1}});
   if (!m.diverged || m != copy_.mark()) co_await copy_.write_diverged(std::move(m));
   (void)copy_.take_written();
   throw trouble{diverged_text};
