@@ -85,6 +85,7 @@ coro::task<void> links::run() {
   }
 }
 
+/// Polls, because no event tells this member that the link of another member has failed.
 coro::task<void> links::watch(cluster_end* own) {
   for (;;) {
     co_await seams_.loop.timers().sleep_for(std::min(running_with_.check_every, line_options().check_every));
