@@ -36,9 +36,9 @@ void copy_checker::home_is(const kv::store& home, coro::time_point now) {
   for (const history& h : histories_) release(h.rbegin()->second.held, held);
 }
 
-void copy_checker::home_lost(revision after) {
+void copy_checker::home_lost(std::size_t losses, revision after) {
   earlier_timelines_.merge(std::exchange(timelines_, {}));
-  const history& before = histories_.back();
+  const history& before = histories_.at(losses);
   histories_.push_back(history(before.begin(), before.upper_bound(after)));
 }
 

@@ -4,6 +4,7 @@
 #include "daemon/kv/store.hpp"
 #include "daemon/link/marks/mark.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -22,8 +23,8 @@ class copy_checker {
   [[nodiscard]] const std::string& prefix() const { return prefix_; }
   /// The home has applied a new revision.
   void home_is(const kv::store& home, coro::time_point now);
-  /// The home has lost all revisions after that one.
-  void home_lost(revision after);
+  /// The home is back at that revision of the history that it had after so many losses.
+  void home_lost(std::size_t losses, revision after);
   /// The copy's cluster has lost its latest marks.
   void copy_lost() {
     mark_.reset();

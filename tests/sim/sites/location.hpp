@@ -29,6 +29,7 @@ class location final : cluster::listener, link::observer {
   [[nodiscard]] std::vector<client::client_endpoint> endpoints() const;
   void run_links(bool yes);
   void move_calendar(std::chrono::milliseconds by);
+  [[nodiscard]] bool has_calendar_fallen() const { return calendar_fell_ || nodes.the_plan().charter; }
   /// Checks the ages that every member reports now.
   void check_ages();
   /// The links that the leader calls good.

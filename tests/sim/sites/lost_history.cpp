@@ -30,6 +30,18 @@ void lost_history::strike() {
   }
 }
 
+void lost_history::swap() {
+  if (backup_.empty() || awaited_ != act::none) return strike();
+  awaited_ = disks_.empty() || random_.below(3) == 0 ? act::restore : act::put_back;
+  sets_aside_ = random_.below(4) != 0;
+}
+
+lost_history::disks lost_history::copy_disks() const {
+  disks all;
+  for (const node_id id : at.nodes.ids()) all.push_back(at.nodes.disk(id).memory().copy());
+  return all;
+}
+
 void lost_history::back_up() {
   // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): the cursor only pins the store, until this function returns
   auto& store = const_cast<kv::store&>(at.nodes.the_node(at.nodes.leader()).the_keyspace().store());
@@ -43,7 +55,7 @@ void lost_history::back_up() {
     if (!block.bytes().empty()) file->append(block.bytes()).value();
   }
   backup_ = shelf.contents(file->finish().value().path);
-  backup_at_ = store.current();
+  backup_at_ = {losses_, store.current()};
 }
 
 bool lost_history::after_step() {
@@ -52,13 +64,14 @@ bool lost_history::after_step() {
   for (const node_id id : ids) at.nodes.crash(id, false, 500ms, "an operator takes its disk");
   if (!std::ranges::all_of(ids, [this](node_id id) { return at.nodes.down(id); })) return false;
   const act how = std::exchange(awaited_, act::none);
-  if (how != act::save) {
-    go_back(how);
-    return true;
+  const place left{losses_, at.latest};
+  disks aside = std::exchange(sets_aside_, false) || how == act::save ? copy_disks() : disks();
+  if (how != act::save) go_back(how);
+  if (!aside.empty()) {
+    disks_ = std::move(aside);
+    disks_at_ = left;
   }
-  for (const node_id id : ids) disks_.push_back(at.nodes.disk(id).memory().copy());
-  disks_at_ = at.latest;
-  return false;
+  return how != act::save;
 }
 
 /// The same plan gives the same cluster id again.
@@ -77,7 +90,6 @@ void lost_history::restore() {
     if (const auto made = node::restore_snapshot(disk, entropy_, "/saved/backup", to, {}); !made)
       at.nodes.complain(made.error().message());
   }
-  at.latest = backup_at_;
 }
 
 void lost_history::go_back(act how) {
@@ -98,11 +110,13 @@ void lost_history::go_back(act how) {
     return;
   }
   ++at.nodes.counts()[counter::lost_sites];
-  at.latest = how == act::put_back ? disks_at_ : revision();
+  const place back = how == act::put_back ? disks_at_ : how == act::restore ? backup_at_ : place();
+  ++losses_;
+  at.latest = back.at;
   if (how == act::restore) restore();
   if (how == act::wipe) discard();
   for (copied_prefix& c : copies_) {
-    if (&c.home == &at) c.checker.home_lost(at.latest);
+    if (&c.home == &at) c.checker.home_lost(back.losses, back.at);
     if (&c.target == &at) c.checker.copy_lost();
   }
 }

@@ -11,7 +11,8 @@
 namespace quorumd::sim {
 
 /// Saves the disks and a backup of a centre or a site once. Later it takes the cluster back there, several times: it
-/// puts the disks back, or restores the backup. A cluster of one is also recovered, or wiped.
+/// puts the disks back, or restores the backup. A cluster of one is also recovered, or wiped. The disks that
+/// it takes out may be the next ones that it puts back, so a history that was left can return.
 class lost_history {
  public:
   lost_history(location& l, std::deque<copied_prefix>& copies, prng p)
@@ -21,6 +22,8 @@ class lost_history {
 
   /// Chooses the next act, if the cluster is ready for one.
   void strike();
+  /// Restores the backup or puts disks back, and mostly sets the present disks aside.
+  void swap();
   /// The next act saves the cluster again.
   void discard() {
     backup_.clear();
@@ -34,6 +37,13 @@ class lost_history {
  private:
   enum class act : std::uint8_t { none, save, put_back, restore, recover, wipe };
 
+  struct place {
+    std::size_t losses = 0; ///< names a history
+    revision at;
+  };
+  using disks = std::vector<std::unique_ptr<testing::memory_files>>;
+
+  [[nodiscard]] disks copy_disks() const;
   void back_up();
   void restore();
   void go_back(act how);
@@ -42,10 +52,12 @@ class lost_history {
   prng random_;
   sim_entropy entropy_{random_.fork(1)};
   act awaited_ = act::none;
-  std::vector<std::unique_ptr<testing::memory_files>> disks_;
-  revision disks_at_;
+  bool sets_aside_ = false;
+  std::size_t losses_ = 0;
+  disks disks_;
+  place disks_at_;
   std::vector<std::byte> backup_;
-  revision backup_at_;
+  place backup_at_;
 };
 
 } // namespace quorumd::sim

@@ -19,8 +19,12 @@ site_clients::site_clients(client_host& h, location& l, const std::deque<copied_
     , think_most_(random_.pick(std::array<coro::duration, 3>{100ms, 500ms, 4s})) {}
 
 coro::task<client::call_result> site_clients::send(kv::command c) {
+  return call(std::move(c));
+}
+
+coro::task<client::call_result> site_clients::call(client::client_body body) {
   if (client_ == nullptr) client_ = &host_.open({.endpoints = at_.endpoints(), .patient = true});
-  return client_->call(std::move(c), host_.clock().now() + 3s + 10 * at_.nodes.the_plan().log_worker.most,
+  return client_->call(std::move(body), host_.clock().now() + 3s + 10 * at_.nodes.the_plan().log_worker.most,
                        client::client::repeat::idempotent);
 }
 
@@ -103,11 +107,13 @@ coro::task<void> site_clients::reset(std::string prefix) {
 
 coro::task<void> site_clients::accept_losses() {
   for (bool is_done = false; !is_done;) {
-    const cluster_id known = client_ == nullptr ? cluster_id() : client_->server().cluster;
-    const auto now_ms = static_cast<std::uint64_t>(host_.clock().now().time_since_epoch() / 1ms);
+    const client::call_result told = co_await call(client::health_request{});
+    if (!told) continue;
+    const cluster_id known = client_->server().cluster;
+    const std::uint64_t now_ms = std::get<client::health_reply>(told->reply.body).unix_ms;
     const std::string text = link::acceptance{known, now_ms}.text();
     const client::call_result answer = co_await send(kv::put{.key = link::acceptance_keys, .value = text, .lease = {}});
-    is_done = answer.has_value() && client_->server().cluster == known;
+    is_done = answer.has_value() && client_->server().cluster == known && now_ms != 0;
   }
 }
 

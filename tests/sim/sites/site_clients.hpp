@@ -26,6 +26,7 @@ class site_clients {
   [[nodiscard]] coro::task<void> change_own(std::uint64_t changes);
   [[nodiscard]] coro::task<void> attack_copy();
   [[nodiscard]] coro::task<client::call_result> send(kv::command c);
+  [[nodiscard]] coro::task<client::call_result> call(client::client_body body);
 
   client_host& host_;
   location& at_;

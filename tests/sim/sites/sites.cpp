@@ -170,6 +170,9 @@ void sites::settle() {
     host_.wait(8 * check_every_); // the link gets its chance to follow the wrong source
     if (!c.checker.needs_operator()) continue;
     const bool at_home = random_.coin();
+    // After a clock was set back, a link trusts only an acceptance that it sees arrive. So the cuts must end first.
+    if (at_home && (c.home.has_calendar_fallen() || c.target.has_calendar_fallen()))
+      host_.wait(10s + 20 * check_every_);
     host_.spawn(
         [&] { return at_home ? clients_of(c.home).accept_losses() : clients_of(c.target).reset(c.checker.prefix()); });
   }
@@ -199,10 +202,32 @@ void sites::lose_copied_writes(lost_history& l) {
   }
 }
 
+/// A random walk between the histories of a cluster, with acceptances that links may never see.
+void sites::wander(lost_history& l) {
+  for (int round = 0; round != 5 && main_.wrong().empty(); ++round) {
+    host_.wait(2s);
+    host_.spawn([&] { return clients_of(l.at).write_past({}); });
+    host_.finish("writes at a source");
+    host_.wait(2 * check_every_);
+    if (random_.coin()) host_.spawn([&] { return clients_of(l.at).accept_losses(); });
+    host_.finish("an acceptance");
+    if (random_.below(8) == 0) l.discard();
+    if (random_.below(4) == 0)
+      l.strike();
+    else
+      l.swap();
+    host_.wait(100ms);
+    after_loss(l.at);
+    if (random_.below(4) != 0) settle();
+  }
+  settle();
+}
+
 void sites::finish() {
   limit_copies(0);
   settle();
   if (!losses_.empty() && random_.below(3) == 0) lose_copied_writes(losses_[random_.below(losses_.size())]);
+  if (!losses_.empty() && random_.below(3) == 0) wander(losses_[random_.below(losses_.size())]);
   const auto are_good = [this] {
     std::size_t good = 0;
     for (const location& l : locations_) good += l.good_links();

@@ -41,6 +41,7 @@ class sites final : public workload {
   void heal();
   void settle();
   void lose_copied_writes(lost_history& l);
+  void wander(lost_history& l);
   void expect_convergence();
   void expect_rest();
   void expect_reports();
