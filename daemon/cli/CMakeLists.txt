@@ -24,7 +24,7 @@ quorumd_library(cli
           measuring/bench.cpp measuring/latency.cpp measuring/latency_table.cpp measuring/profile.cpp measuring/timing.cpp measuring/timing_table.cpp measuring/top.cpp measuring/top_frame.cpp
           local/check_config.cpp local/init.cpp local/inspect_command.cpp local/member_files.cpp local/recover.cpp local/serve.cpp local/srv_discovery.cpp
           console/cluster_view.cpp console/console.cpp console/console_service.cpp console/gate.cpp console/http_server.cpp console/key_details.cpp console/key_tree_view.cpp console/list_views.cpp framework/troubles.cpp console/url_text.cpp ${page_source}
-          framework/link_rows.cpp sites/link.cpp sites/site_accounts.cpp local/cert.cpp cluster/invite.cpp local/reload.cpp
+          framework/link_rows.cpp sites/link.cpp sites/link_accept.cpp sites/site_accounts.cpp local/cert.cpp cluster/invite.cpp local/reload.cpp
           keyspaces/keyspace.cpp keyspaces/keyspace_load.cpp keyspaces/keyspace_options.cpp
           keys/mirror_command.cpp local/etcd.cpp local/etcd_data_dir.cpp local/etcd_member_folder.cpp
           framework/streams.cpp cluster/backup_folder.cpp cluster/survivor_backup.cpp cluster/charter_review.cpp

@@ -11,6 +11,7 @@
 #include "daemon/cli/framework/link_rows.hpp"
 #include "daemon/cli/framework/target.hpp"
 #include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/sites/link_accept.hpp"
 #include "daemon/cli/sites/site_accounts.hpp"
 #include "daemon/kv/copies.hpp"
 #include "daemon/kv/copy_limits.hpp"
@@ -186,44 +187,11 @@ coro::task<int> change_mark(command_context* s, std::string prefix, bool release
               (releases ? " are writable" : " will be replaced by those of the source, when the link reaches both"));
 }
 
-coro::task<int> accept_losses(command_context* s, std::string prefix) {
-  if (!prefix.empty()) {
-    const auto found = co_await look_at_prefix(s, prefix);
-    if (found.has_error()) co_return complain(found.error());
-    if (found->second)
-      co_return complain(
-          error(config::exit_code::unavailable,
-                shown(prefix) + " is a copy in this cluster. Run this at its source, or 'quorumd link reset' here"));
-  }
-  const auto guarded = co_await needs_users(s);
-  // A HotStuff cluster has no users, and refuses the question.
-  if (guarded.has_error() && guarded.error().code() != wire::request_errc::refused) co_return complain(guarded.error());
-  if (guarded.has_value() && *guarded) {
-    const int granted = co_await show_acceptances_to_sites(s);
-    if (granted != ok) co_return granted;
-  }
-  const std::string end = kv::prefix_end(link::acceptance_keys);
-  client::client_body read = client::range_read{.request = {.key = link::acceptance_keys, .range_end = end}};
-  const client::call_result listed = co_await s->call(std::move(read));
-  const auto* earlier = body_of<kv::range_reply>(listed);
-  if (earlier == nullptr) co_return complain(failure_of(*s, listed));
-  const std::uint64_t now_ms =
-      std::max(s->loop.timers().the_clock().calendar_ms(), link::acceptance::newest_of(*earlier).unix_ms + 1);
-  const std::string key = link::acceptance_key_of(prefix);
-  const std::string text = link::acceptance{s->client.server().cluster, now_ms}.text();
-  const client::call_result answer = co_await send(s, kv::put{.key = key, .value = text, .lease = {}}, again::yes);
-  if (answer.has_error()) co_return complain(answer.error());
-  remark("a site that is cut off follows when it returns. A site of an earlier version needs 'quorumd link reset' "
-         "there");
-  co_return say_done(*s, "All copies of this cluster's keys" + (prefix.empty() ? "" : " under " + shown(prefix)) +
-                             " will drop the writes that it has lost so far");
-}
-
 int run_accept(const invocation& in) {
   const std::string prefix = in.argument_count() > 1 ? in.argument(1) : "";
   if (in.argument_count() > 1 && !can_be_copied(prefix))
     return complain(usage(std::string("link accept: ") + kv::describe(kv::errc::mark_invalid)));
-  return run_client(in, [&](command_context& s) { return accept_losses(&s, prefix); });
+  return run_client(in, [&](command_context& s) { return accept_losses(&s, prefix, in.has("force")); });
 }
 
 coro::task<int> limit_copy(command_context* s, std::string prefix, std::optional<std::uint64_t> bytes) {
@@ -253,18 +221,20 @@ int run_limit(const invocation& in) {
 }
 
 int run_link(const invocation& in) {
+  const std::string& action = in.argument(0);
   const auto whole = with_context(in, remarks::none);
-  if (const auto keyspace = selected_keyspace(whole ? *whole : in); keyspace && !keyspace->empty())
+  if (const auto keyspace = selected_keyspace(whole ? *whole : in);
+      keyspace && !keyspace->empty() && action != "accept")
     return complain(usage("link: links copy only the keyspace 'default'. Leave out --keyspace and QUORUMD_KEYSPACE, "
                           "and use a context without a keyspace"));
-  const std::string& action = in.argument(0);
   const bool of_site = action == "allow" || action == "deny";
   if (!of_site && action != "status" && action != "release" && action != "reset" && action != "accept" &&
       action != "limit")
     return complain(no_such_action(in.command(), action));
-  for (const char* option : {"reads", "writes", "dir", "force"})
-    if (in.has(option) && action != (option == std::string_view("force") ? "reset" : "allow"))
-      return complain(usage("link " + action + " has no --" + option));
+  for (const char* option : {"reads", "writes", "dir"})
+    if (in.has(option) && action != "allow") return complain(usage("link " + action + " has no --" + option));
+  if (in.has("force") && action != "reset" && action != "accept")
+    return complain(usage("link " + action + " has no --force"));
   if (action == "limit") return run_limit(in);
   if (const std::size_t most = action == "status" ? 1 : 2; in.argument_count() > most)
     return complain(usage("link " + action + ": " + shown(in.argument(most)) + " is one argument too many"));
@@ -294,7 +264,8 @@ command_spec link_command() {
                   {"writes", "PREFIX", option_kind::text, "allow: keys whose source is the site; may be repeated",
                    true},
                   {"dir", "DIR", option_kind::text, "allow: the folder of a CA, which issues the site's certificate"},
-                  {"force", "", option_kind::flag, "reset: also replace keys that are no copy yet"}},
+                  {"force", "", option_kind::flag,
+                   "reset: also replace keys that are no copy yet; accept: allow an unknown prefix"}},
       .details = "status shows each prefix with its mode and age, at a site or at the centre. An age with ~ rests on\n"
                  "the calendar clocks. allow, at the centre, gives a site exactly these rights and prints its\n"
                  "configuration. deny shuts it out. In the cluster that has a copy, release makes the keys writable,\n"

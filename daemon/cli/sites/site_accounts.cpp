@@ -193,6 +193,20 @@ coro::task<int> admit_site(command_context* s, site_terms terms) {
   co_return changed;
 }
 
+coro::task<std::vector<std::string>> prefixes_read_by_sites(command_context* s) {
+  std::vector<std::string> all;
+  const facts_result roles = co_await ask_account(s, kv::auth_question::kind::roles);
+  if (roles.has_error()) co_return all;
+  for (const std::string& role : roles->names) {
+    if (!role.starts_with(site_roles)) continue;
+    const facts_result its = co_await ask_account(s, kv::auth_question::kind::role, role);
+    if (its.has_error()) continue;
+    for (const site_right& r : its->rights)
+      if (r.type == kv::permission_type::read && can_be_copied(r.key)) all.push_back(r.key);
+  }
+  co_return all;
+}
+
 coro::task<int> show_acceptances_to_sites(command_context* s) {
   const facts_result roles = co_await ask_account(s, kv::auth_question::kind::roles);
   if (roles.has_error()) co_return complain(roles.error());

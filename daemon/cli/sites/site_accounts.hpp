@@ -23,6 +23,8 @@ struct site_terms {
 /// Whether the prefix has keys, and whether it has a mark.
 [[nodiscard]] coro::task<boost::system::result<std::pair<bool, bool>, client::call_error>>
 look_at_prefix(command_context* s, std::string prefix);
+/// The prefixes of this cluster that the roles of sites may read. It leaves out the roles that it cannot get.
+[[nodiscard]] coro::task<std::vector<std::string>> prefixes_read_by_sites(command_context* s);
 /// Gives the right to read link::acceptance_keys to the sites that an earlier version has admitted.
 [[nodiscard]] coro::task<int> show_acceptances_to_sites(command_context* s);
 
