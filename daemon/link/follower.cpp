@@ -28,8 +28,9 @@ follower::follower(const seams& s, const line_options& o, std::string prefix, bo
     , centre_(s, o, true)
     , own_(s, o, false)
     , home_(is_read ? centre_ : own_, keys_, s.entropy)
-    , copy_(is_read ? own_ : centre_, centre_, keys_, o)
-    , lineage_(home_, copy_, keys_, is_read)
+    , calendar_(s.loop.timers().the_clock())
+    , copy_(is_read ? own_ : centre_, centre_, calendar_, keys_, o)
+    , lineage_(home_, copy_, calendar_, keys_, is_read)
     , mode_key_(is_read ? own_ : centre_, centre_, keys_.prefix, o.check_every)
     , rule_(o.check_every)
     , tasks_(s.loop) {
@@ -166,7 +167,7 @@ coro::task<void> follower::check() {
     engine_.forget_sightings();
     resume();
   }
-  const bool has_rebased = co_await lineage_.judge(seen);
+  const bool has_rebased = co_await lineage_.judge(seen, as_of, began);
   if (has_rebased) resume();
   rule_.checked(loop_.now(), std::max(centre_.take_slowest(), own_.take_slowest()), standing());
   tell();

@@ -67,6 +67,7 @@ class follower {
   cluster_end centre_;
   cluster_end own_;
   source home_;
+  home_calendar calendar_;
   replica copy_;
   lineage lineage_;
   mode_key mode_key_;

@@ -14,12 +14,16 @@ using verdict = kv::ancestry::verdict;
 
 /// A comparison hashes the whole prefix, and all sites may have stopped. So they compare only once in so many checks.
 constexpr std::uint64_t checks_a_search = 12;
+/// A link that follows its home saves two round trips in the other checks.
+constexpr std::uint64_t checks_a_refresh = 12;
+/// Two members of a home may tell times that differ so much.
+constexpr std::uint64_t skew_ms_max = 2000;
 
 } // namespace
 
-coro::task<bool> lineage::judge(source::sighting seen) {
+coro::task<bool> lineage::judge(source::sighting seen, moment copy_time, coro::boot_point asked) {
   if (seen.is_new) {
-    knows_accepted_ = false;
+    checks_to_refresh_ = 0;
     failed_searches_ = 0;
     if (seen.past.is == verdict::unknown) doubt();
     if (copy_.is_rebased()) throw start_over{};
@@ -27,15 +31,28 @@ coro::task<bool> lineage::judge(source::sighting seen) {
   const mark m = copy_.mark().value_or(mark());
   const bool is_bound = !m.home_id.empty();
   const bool has_parted = is_bound && !continues(m, seen);
-  if (!knows_accepted_ || has_parted) accepted_ = co_await home_.accepted();
-  knows_accepted_ = true;
+  if (first_look_.boot != seen.boot || first_look_.id != seen.id || first_look_.followed_ms != m.followed_ms ||
+      first_look_.reached != m.reached().at)
+    first_look_ = {seen.boot, seen.id, m.followed_ms, m.reached().at, seen.latest};
+  copy_age_ = age_of(m.as_of, copy_time);
+  aged_at_ = asked;
+  if (checks_to_refresh_ == 0 || has_parted) co_await refresh();
+  --checks_to_refresh_;
   if (m.diverged) doubt();
   if (has_parted) co_await rebase(m, seen);
   needs_proof_ = needs_proof_ && is_bound;
-  if (needs_proof_ && !has_parted) co_await prove(m);
+  if (needs_proof_ && !has_parted) co_await prove(m, seen.past.is == verdict::own);
   failed_searches_ = 0;
   copy_.set_home(seen.name, seen.id, seen.past.present, accepted_.unix_ms);
   co_return has_parted;
+}
+
+coro::task<void> lineage::refresh() {
+  accepted_ = co_await home_.accepted();
+  const coro::boot_point asked = calendar_.now();
+  const std::uint64_t unix_ms = co_await home_.time();
+  calendar_.set(unix_ms, asked);
+  checks_to_refresh_ = unix_ms == 0 ? 1 : checks_a_refresh;
 }
 
 /// A site has chosen its centre. But another site must not take a prefix over, even if it began with the same backup.
@@ -48,13 +65,20 @@ bool lineage::continues(const mark& m, const source::sighting& seen) const {
   return seen.past.is == verdict::own || (seen.past.is == verdict::unknown && m.home_id == seen.id && !m.diverged);
 }
 
-/// An acceptance in the mark's own past concerns an earlier loss. The mark has noted those from before its timeline,
-/// and the fork shows those within it.
+bool lineage::is_postdated() const {
+  return calendar_.unix_ms() != 0 && accepted_.unix_ms > calendar_.unix_ms() + skew_ms_max;
+}
+
+/// An acceptance covers a copy only if it was given after the copy last followed its home. Revisions decide that where
+/// they can. They cannot order two histories, so there the clocks of both clusters must agree on it.
 bool lineage::is_accepted(const mark& m, const source::sighting& seen) const {
-  if (accepted_.cluster != seen.cluster || accepted_.unix_ms <= m.accepted_ms) return false;
-  if (m.home_id != seen.id) return true;
-  if (m.diverged) return m.accepted_ms != 0; // an earlier version has noted no acceptance with its verdict
-  return seen.past.is == verdict::foreign || (seen.past.is == verdict::forked && accepted_.written > seen.past.fork);
+  if (accepted_.written > first_look_.latest) return true;
+  if (seen.past.is == verdict::forked && accepted_.written <= seen.past.fork) return false;
+  const std::uint64_t now_ms = calendar_.unix_ms();
+  if (m.followed_ms == 0 || now_ms == 0 || is_postdated()) return false;
+  const std::chrono::milliseconds age(now_ms - std::min(now_ms, accepted_.unix_ms));
+  const auto waited = std::chrono::ceil<std::chrono::milliseconds>(calendar_.now() - aged_at_);
+  return accepted_.unix_ms > std::max(m.followed_ms, m.accepted_ms) && (!copy_age_ || age - waited < *copy_age_);
 }
 
 coro::task<void> lineage::rebase(mark m, source::sighting seen) {
@@ -65,7 +89,9 @@ coro::task<void> lineage::rebase(mark m, source::sighting seen) {
   const kv::history_point equal = co_await find_equal(m, seen);
   if (!equal.at && !is_accepted(m, seen)) {
     ++failed_searches_;
-    if (m.home_id == seen.id) co_await give_up(m);
+    const bool would_ripen = is_postdated() && accepted_.unix_ms > m.accepted_ms;
+    if (would_ripen) m.accepted_ms = accepted_.unix_ms; // it must not count when its time comes
+    if (m.home_id == seen.id || would_ripen) co_await give_up(m);
     throw trouble{"the source of " + keys_.prefix +
                   " was wiped or restored and has lost writes, or two clusters claim the prefix. The copy is kept. To "
                   "replace it, run 'quorumd link accept' at the source, or 'quorumd link reset' in the copy's cluster"};
@@ -101,7 +127,7 @@ coro::task<kv::history_point> lineage::find_equal(mark m, source::sighting seen)
 }
 
 /// A copy that is not whole is compared as far as it can be, and again when it is whole.
-coro::task<void> lineage::prove(mark m) {
+coro::task<void> lineage::prove(mark m, bool is_own_past) {
   std::optional<bool> is_equal;
   if (m.whole) {
     is_equal = co_await compare(keys_.end, m.revision, keys_.end);
@@ -116,6 +142,7 @@ coro::task<void> lineage::prove(mark m) {
   if (is_equal != false) co_return;
   m.timeline = {}; // the copy shows no state of the home
   m.changed = {};
+  if (is_own_past) m.followed_ms = calendar_.unix_ms(); // somebody has changed the copy, perhaps just now
   co_await give_up(std::move(m));
 }
 
@@ -135,7 +162,6 @@ coro::task<std::optional<bool>> lineage::compare(std::string end, revision of_ho
 /// The mark keeps the verdict for its readers, and for versions without timelines. If another link has moved the copy
 /// meanwhile, the write fails, and there is no verdict.
 coro::task<void> lineage::give_up(mark m) {
-  m.accepted_ms = std::max({m.accepted_ms, accepted_.unix_ms, std::uint64_t{1}});
   if (!m.diverged || m != copy_.mark()) co_await copy_.write_diverged(std::move(m));
   (void)copy_.take_written();
   throw trouble{diverged_text};

@@ -1,8 +1,10 @@
 #pragma once
 
+#include "daemon/link/home_calendar.hpp"
 #include "daemon/link/replica.hpp"
 #include "daemon/link/source.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -15,19 +17,33 @@ namespace quorumd::link {
 class lineage {
  public:
   /// `is_read`: the centre is the home.
-  lineage(source& home, replica& copy, const key_span& keys, bool is_read)
+  lineage(source& home, replica& copy, home_calendar& calendar, const key_span& keys, bool is_read)
       : home_(home)
       , copy_(copy)
+      , calendar_(calendar)
       , keys_(keys)
       , is_read_(is_read) {}
 
   /// Call it with each look at mark::reached(), before anything is written to the copy. Throws `trouble` if the link
-  /// must stop. True: it has rebased the mark, so resume from there.
-  [[nodiscard]] coro::task<bool> judge(source::sighting seen);
+  /// must stop. True: it has rebased the mark, so resume from there. The copy's cluster was asked for its
+  /// time at `asked`, and told `copy_time`.
+  [[nodiscard]] coro::task<bool> judge(source::sighting seen, moment copy_time, coro::boot_point asked);
   /// The copy's cluster is another one than before, so the copy may have been changed.
   void doubt() { needs_proof_ = doubts_parts_ = true; }
 
  private:
+  /// The first look at one process of the home since the copy was last written.
+  struct first_look {
+    boot_id boot;
+    std::string id;                ///< a keyspace is restored while its process runs
+    std::uint64_t followed_ms = 0; ///< the mark's
+    revision reached;              ///< likewise
+    revision latest;               ///< the home's later revisions are younger than the copy
+  };
+
+  /// Reads the home's acceptance and time.
+  [[nodiscard]] coro::task<void> refresh();
+  [[nodiscard]] bool is_postdated() const;
   [[nodiscard]] bool may_succeed(const mark& m, const source::sighting& seen) const;
   [[nodiscard]] bool continues(const mark& m, const source::sighting& seen) const;
   [[nodiscard]] bool is_accepted(const mark& m, const source::sighting& seen) const;
@@ -36,7 +52,7 @@ class lineage {
   /// A point of the home's history at which it had the keys of the copy. Its revision is 0 if none is found.
   [[nodiscard]] coro::task<kv::history_point> find_equal(mark m, source::sighting seen);
   /// Stops the link if the copy is not what its mark says.
-  [[nodiscard]] coro::task<void> prove(mark m);
+  [[nodiscard]] coro::task<void> prove(mark m, bool is_own_past);
   /// Whether the home's keys below `end` equal the copy's below `copy_end`. Nothing: a revision is compacted.
   [[nodiscard]] coro::task<std::optional<bool>> compare(std::string end, revision of_home, std::string copy_end,
                                                         revision of_copy = {});
@@ -44,10 +60,14 @@ class lineage {
 
   source& home_;
   replica& copy_;
+  home_calendar& calendar_;
   const key_span& keys_;
   const bool is_read_;
   acceptance accepted_;
-  bool knows_accepted_ = false; ///< it was read in the home's present timeline
+  std::uint64_t checks_to_refresh_ = 0;
+  first_look first_look_;
+  std::optional<std::chrono::milliseconds> copy_age_; ///< by the clocks of its own cluster, at `aged_at_`
+  coro::boot_point aged_at_;
   bool needs_proof_ = false;
   bool doubts_parts_ = false;
   std::uint64_t failed_searches_ = 0; ///< in a row

@@ -7,9 +7,11 @@
 
 namespace quorumd::link {
 
-replica::replica(cluster_end& target, const cluster_end& line, const key_span& keys, const line_options& o)
+replica::replica(cluster_end& target, const cluster_end& line, const home_calendar& calendar, const key_span& keys,
+                 const line_options& o)
     : target_(target)
     , line_(line)
+    , calendar_(calendar)
     , keys_(keys)
     , mark_key_(mark_key_of(keys.prefix))
     , limits_{.changes_max = o.changes_max, .bytes_max = o.bytes_max, .change_bytes = 96} {}
@@ -59,6 +61,7 @@ mark replica::next_mark(const replication::delta& changes, revision at) const {
   next.home_id = home_id_;
   next.timeline = timeline_;
   next.accepted_ms = std::max(next.accepted_ms, accepted_ms_);
+  next.followed_ms = calendar_.unix_ms();
   next.diverged = false;
   if (changes.size() != 0 || !next.whole || (timeline_ && !next.changed.timeline)) next.changed = {timeline_, at};
   return next;

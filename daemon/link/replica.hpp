@@ -1,6 +1,7 @@
 #pragma once
 
 #include "daemon/link/cluster_end.hpp"
+#include "daemon/link/home_calendar.hpp"
 #include "daemon/link/marks/mark.hpp"
 #include "daemon/replication/delta.hpp"
 
@@ -14,7 +15,8 @@ namespace quorumd::link {
 class replica {
  public:
   /// The marks count the bytes that `line` moves.
-  replica(cluster_end& target, const cluster_end& line, const key_span& keys, const line_options& o);
+  replica(cluster_end& target, const cluster_end& line, const home_calendar& calendar, const key_span& keys,
+          const line_options& o);
 
   /// The time of the copy's cluster, which must have a majority.
   [[nodiscard]] coro::task<moment> time();
@@ -58,6 +60,7 @@ class replica {
 
   cluster_end& target_;
   const cluster_end& line_;
+  const home_calendar& calendar_;
   const key_span& keys_;
   const std::string mark_key_;
   std::string home_;

@@ -37,8 +37,7 @@ coro::task<source::sighting> source::probe(kv::history_point asked) {
   const client::client_answer probed = co_await home_.ask(std::move(body), "read " + keys_.prefix);
   const auto& found = home_.expect<kv::range_reply>(probed.reply.body);
   if (!is_possible(found.revision)) throw home_.nonsense("an impossible revision");
-  co_return sighting{found.revision, plain_name(home_.server().cluster_name), home_.server().cluster,
-                     ancestry_in(found)};
+  co_return sighting{found.revision, plain_name(home_.server().cluster_name), home_.server().boot, ancestry_in(found)};
 }
 
 coro::task<bool> source::has(kv::history_point asked) {
@@ -60,6 +59,12 @@ coro::task<acceptance> source::accepted() {
   const auto& found = home_.expect<kv::range_reply>(answer->reply.body);
   expect_timeline(ancestry_in(found).present);
   co_return acceptance::newest_of(found, keys_.prefix);
+}
+
+coro::task<std::uint64_t> source::time() {
+  const client::client_answer answer = co_await home_.ask(client::health_request{}, "tell its time");
+  expect_known();
+  co_return home_.expect<client::health_reply>(answer.reply.body).unix_ms;
 }
 
 coro::task<source::sighting> source::look(kv::history_point asked) {

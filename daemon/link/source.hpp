@@ -3,6 +3,7 @@
 #include "daemon/link/cluster_end.hpp"
 #include "daemon/link/marks/mark.hpp"
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,7 +17,7 @@ class source {
   struct sighting {
     revision latest; ///< includes every write that the home acknowledged before the look
     std::string name;
-    cluster_id cluster;
+    boot_id boot;      ///< the process that answered
     kv::ancestry past; ///< the verdict on the point that was asked about
     std::string id{};
     bool is_new = false; ///< this process or timeline of the home has not answered before
@@ -35,6 +36,8 @@ class source {
   [[nodiscard]] coro::task<bool> has(kv::history_point asked);
   /// The newest one for the prefix.
   [[nodiscard]] coro::task<acceptance> accepted();
+  /// The Unix time by its calendar, in milliseconds; 0: unknown.
+  [[nodiscard]] coro::task<std::uint64_t> time();
   /// See cluster_end::read().
   [[nodiscard]] coro::task<std::optional<page>> read(client::range_read r);
   /// The changes after that revision, in the prefix and in order, as a client::watch_reply. Nothing: they are

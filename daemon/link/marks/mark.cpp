@@ -70,6 +70,7 @@ std::string mark::text() const {
   if (changed.at) o["changed"] = changed.at.value();
   if (changed.timeline) o["changed_in"] = hex64(changed.timeline.value());
   if (accepted_ms != 0) o["accepted_ms"] = accepted_ms;
+  if (followed_ms != 0) o["followed_ms"] = followed_ms;
   if (!whole) o["whole_at"] = whole_at.value();
   if (diverged) o["diverged"] = true;
   if (pass)
@@ -98,7 +99,8 @@ std::optional<mark> mark::parse(std::string_view text) {
          .pass = {},
          .timeline = kv::timeline_id(f.hex("timeline")),
          .changed = {kv::timeline_id(f.hex("changed_in")), quorumd::revision(f.number("changed"))},
-         .accepted_ms = f.number("accepted_ms")};
+         .accepted_ms = f.number("accepted_ms"),
+         .followed_ms = f.number("followed_ms")};
   if (const json::value* p = f.find("pass")) m.pass = read_pass(fields(p, sound));
   f.expect(!m.whole || (m.revision && !m.pass));
   return sound ? std::optional(std::move(m)) : std::nullopt;
@@ -108,16 +110,16 @@ std::string acceptance::text() const {
   return json::serialize(json::object{{"cluster", hex64(cluster.value())}, {"unix_ms", unix_ms}});
 }
 
-acceptance acceptance::newest_of(const kv::range_reply& keys, std::optional<std::string_view> prefix) {
+acceptance acceptance::newest_of(const kv::range_reply& keys, std::string_view prefix) {
   acceptance newest;
   for (const kv::key_value_view& one : keys.kvs) {
-    if (one.value.size() > kv::mark_bytes_max || (prefix && !acceptance_key_of(*prefix).starts_with(one.key))) continue;
+    if (one.value.size() > kv::mark_bytes_max || !acceptance_key_of(prefix).starts_with(one.key)) continue;
     boost::system::error_code unread;
     const json::value all = json::parse(one.value, unread);
     bool sound = !unread;
     const fields f(&all, sound);
     const acceptance its{cluster_id(f.hex("cluster")), f.number("unix_ms"), one.mod_revision};
-    if (sound && its.unix_ms > newest.unix_ms) newest = its;
+    if (sound && its.written > newest.written) newest = its;
   }
   return newest;
 }

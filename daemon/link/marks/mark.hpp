@@ -63,6 +63,7 @@ struct mark {
   kv::timeline_id timeline{};    ///< the home's, for all revisions above; 0: unknown
   kv::history_point changed{};   ///< the keys of the copy have not changed since
   std::uint64_t accepted_ms = 0; ///< the home's acceptances up to this time concern earlier losses
+  std::uint64_t followed_ms = 0; ///< the home's time when a link last wrote the copy; 0: unknown
 
   /// The newest state of the home that the copy has anything from.
   [[nodiscard]] kv::history_point reached() const;
@@ -80,13 +81,13 @@ inline constexpr std::string_view acceptance_keys = "quorumd-link/accept/";
 
 /// An operator's decision, stored at a home: the copies under a prefix give up what the home has lost so far.
 struct acceptance {
-  cluster_id cluster;        ///< a restored cluster keeps the key, but needs a decision of its own
-  std::uint64_t unix_ms = 0; ///< orders decisions across restores; 0: there is none
+  cluster_id cluster;        ///< where it was given
+  std::uint64_t unix_ms = 0; ///< by the home's calendar; 0: there is none
   revision written{};        ///< its key's revision
 
   [[nodiscard]] std::string text() const;
-  /// The newest of those keys. With a prefix, the newest that covers it.
-  [[nodiscard]] static acceptance newest_of(const kv::range_reply& keys, std::optional<std::string_view> prefix = {});
+  /// The last written of those keys that covers the prefix.
+  [[nodiscard]] static acceptance newest_of(const kv::range_reply& keys, std::string_view prefix);
 };
 
 /// A name from another machine as a mark may hold it.

@@ -23,6 +23,7 @@ TEST_CASE("a mark keeps its text, which sorts by its time") {
   m.timeline = kv::timeline_id(UINT64_MAX);
   m.changed = {kv::timeline_id(7), revision(30)};
   m.accepted_ms = 5;
+  m.followed_ms = 6;
   CHECK(mark::parse(m.text()) == m);
   std::string before;
   for (const std::uint64_t ms : {0UL, 1UL, 999UL, 1000UL, 1'798'363'322'459UL, UINT64_MAX}) {
