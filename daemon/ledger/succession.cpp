@@ -15,7 +15,8 @@ std::string objection_to_keys(const charter& now, const charter& next,
     for (const charter_member& before : now.members) {
       if (m.id() == before.id() && m.name != before.name)
         return "a key keeps its name, and " + m.name + " has the key of " + before.name;
-      if (resembles(m.key, before.key) && is_proven(before))
+      // A member that chose a key like that of another must not block the charter that removes it.
+      if (holder_of(now, m.key) == nullptr && resembles(m.key, before.key) && is_proven(before))
         return "the key of " + m.name + " is mistyped: " + before.name + " holds " + hex_of_bytes(before.key);
     }
   return {};

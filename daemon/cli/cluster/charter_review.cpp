@@ -80,7 +80,7 @@ std::string finding_of(const dialed_member& m, const ledger::charter& now) {
 /// A new member may start after the approval, and its predecessor may run at its address until then.
 std::string objection_to_unchecked(const dialed_member& m, const ledger::charter& now, const ledger::charter& next) {
   for (const ledger::charter_member& before : now.members)
-    if (ledger::resembles(m.listed.key, before.key))
+    if (ledger::holder_of(now, m.listed.key) == nullptr && ledger::resembles(m.listed.key, before.key))
       return "the key of " + m.listed.name + " looks mistyped: " + before.name + " has " + hex_of_bytes(before.key);
   if (!m.proved || (ledger::holder_of(now, *m.proved) != nullptr && ledger::holder_of(next, *m.proved) == nullptr))
     return {};

@@ -25,6 +25,18 @@ TEST_CASE("a wrong digit in a proven key is refused, and an unproven key can be 
   }
 }
 
+TEST_CASE("similar keys in the charter in force block no successor") {
+  charter now = test::toy_charter();
+  now.members[1].key = now.members[0].key;
+  now.members[1].key[0] ^= std::byte{1};
+  charter next = test::successor_of(now);
+  SUBCASE("both stay") {}
+  SUBCASE("one is replaced") {
+    next.members[1] = test::toy_member(4);
+  }
+  CHECK(objection_to_successor(now, next, next.first, 0, [](const charter_member&) { return true; }).empty());
+}
+
 TEST_CASE("withdrawals stop an approved charter at every level, and never form a quorum") {
   for (std::uint16_t level = first_level; level <= newest_level; ++level) {
     charter now = test::toy_charter();

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <array>
+#include <cstddef>
+#include <span>
 
 namespace quorumd::sim {
 namespace {
@@ -24,6 +26,8 @@ member_plan draw_member(host_id host, bool signs_really, prng& p) {
     m.listed.key = key.public_key();
     m.keys = std::make_shared<node::member_crypto>(key);
   } else {
+    // A toy key repeats its id. Two such keys often share eight bytes, and then one passes for a mistyped copy.
+    std::ranges::fill(std::span(m.listed.key).subspan(sizeof(std::uint64_t)), static_cast<std::byte>(host));
     m.keys = std::make_shared<test::toy_crypto>(m.listed.key);
   }
   return m;
