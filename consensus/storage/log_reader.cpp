@@ -16,7 +16,12 @@ result<log_reader> log_reader::open(file_system& fs, const std::string& director
   if (const result<void> replayed = r.replay(); !replayed) return replayed.error();
   result<group_logs> groups = r.replayed();
   if (!groups) return groups.error();
-  return log_reader(fs, directory, std::move(*groups));
+  log_reader reader(fs, directory, std::move(*groups));
+  for (const auto& [group, log] : reader.groups_.by_id) {
+    recovered_group& found = reader.recovered_[group] = log.recovered(group);
+    std::erase_if(found.configurations, [&](const entry& e) { return r.is_lost(found.group, e); });
+  }
+  return reader;
 }
 
 result<std::size_t> log_reader::visit(group_id group, log_index after,

@@ -3,18 +3,22 @@
 #include "consensus/storage/group_log.hpp"
 
 #include <functional>
+#include <map>
 #include <string>
 #include <utility>
 
 namespace quorumd::storage {
 
-/// Reads the entries of a log that no node uses, and writes nothing. Blocking.
+/// Reads the entries of a log that no node uses, and writes nothing. The log may need a repair, or lack its snapshot.
+/// Blocking.
 class log_reader {
  public:
   [[nodiscard]] static result<log_reader> open(file_system& fs, const std::string& directory,
                                                const recovery_progress& progress);
 
   [[nodiscard]] log_index last(group_id group) { return groups_.by_id[group].last(); }
+  /// Damaged entries are missing among the configurations.
+  [[nodiscard]] const recovered_group& recovered(group_id group) { return recovered_[group]; }
   /// Visits the group's entries after that index, in order. Skips damaged ones, and returns their number.
   [[nodiscard]] result<std::size_t> visit(group_id group, log_index after,
                                           const std::function<result<void>(const entry&)>& take);
@@ -28,6 +32,7 @@ class log_reader {
   file_system* fs_;
   std::string directory_;
   group_logs groups_;
+  std::map<group_id, recovered_group> recovered_;
 };
 
 } // namespace quorumd::storage

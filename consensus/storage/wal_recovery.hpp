@@ -47,10 +47,6 @@ struct opened_log {
 /// Returns the result of recover_log() without writing anything. For tools.
 [[nodiscard]] result<std::vector<recovered_group>> read_log(file_system& fs, const std::string& directory,
                                                             std::span<const group_snapshot> snapshots);
-/// Reads one group of a log that may need a repair, or lack its snapshot. Writes nothing. Damaged entries are missing
-/// among the configurations.
-[[nodiscard]] result<recovered_group> read_damaged_log(file_system& fs, const std::string& directory, group_id group,
-                                                       const recovery_progress& progress);
 /// Recovers the log and durably appends one batch of writes. For tools, while no node runs. Blocks. Returns `no_space`
 /// if the volume is full.
 [[nodiscard]] result<void> append_to_log(file_system& fs, const std::string& directory, const wal_options& options,

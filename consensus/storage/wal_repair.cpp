@@ -49,20 +49,6 @@ bool recovery::is_lost(group_id group, const entry& e) const {
   });
 }
 
-result<recovered_group> read_damaged_log(file_system& fs, const std::string& directory, group_id group,
-                                         const recovery_progress& progress) {
-  const wal_options options;
-  coro::system_entropy random;
-  recovery r(fs, directory, options, random, progress);
-  if (const result<void> scanned = r.scan(); !scanned) return scanned.error();
-  if (const result<void> replayed = r.replay(); !replayed) return replayed.error();
-  result<group_logs> groups = r.replayed();
-  if (!groups) return groups.error();
-  recovered_group found = groups->by_id[group].recovered(group);
-  std::erase_if(found.configurations, [&](const entry& e) { return r.is_lost(group, e); });
-  return found;
-}
-
 result<bool> restore_entry(file_system& fs, const lost_entry& lost, const entry& found) {
   const bool same = read_entry_header(found.encoded()) == lost.header;
   if (!same || crc32c(found.payload()) != lost.header.payload_crc) return false;

@@ -1,6 +1,6 @@
 #include "daemon/node/state/recovery/node_recovery.hpp"
 
-#include "consensus/storage/wal_recovery.hpp"
+#include "consensus/storage/log_reader.hpp"
 #include "consensus/types/invariant.hpp"
 #include "daemon/node/common/members/beginning.hpp"
 #include "daemon/node/state/recovery/repair_sources.hpp"
@@ -168,9 +168,8 @@ node_recovery::reaching_others(const storage::recovery_progress& progress) const
   repair_sources sources(out_.first);
   sources.take(out_.state.members.roster());
   for (const roster& r : damaged_rosters_) sources.take(r);
-  if (const auto log =
-          storage::read_damaged_log(seams_.files, out_.directory->wal_directory(), options_.group, progress))
-    sources.take_log(*log);
+  if (auto log = storage::log_reader::open(seams_.files, out_.directory->wal_directory(), progress))
+    sources.take_log(log->recovered(options_.group));
   if (!sources.any()) return std::nullopt;
   wire::transport_options o = options_.transport;
   o.self = out_.self;
