@@ -158,6 +158,38 @@ class Upgrades(unittest.TestCase):
         eventually(lambda: all(re.search(r"(?m)^level: 9", m.cli("charter", "show").stdout) for m in c.members))
         self.return_by_snapshot(c, load, c.members[0], QUORUMD)
 
+    def test_a_level_that_one_member_lacks(self) -> None:
+        c = self.use(Consortium(program=OLD))
+        if "level: 9" in c.charter.read_text():
+            self.skipTest("the earlier build knows every level")
+        old, *new = c.members
+        for m in new:
+            m.program = QUORUMD
+        c.start()
+        file = c.folder / "next.yaml"
+        file.write_text(new[0].cli("charter", "next").stdout.replace("level: 8", "level: 9"))
+        eventually(lambda: new[0].seats("connected")[old.name])
+        self.assertIn("would stop: m1", new[0].cli("charter", "approve", file, check=False).stderr)
+        old.stop()
+        new[0].cli("charter", "approve", file, "--timeout", "30s")
+        c.start([old])  # one approval is harmless
+        old.put("m1/before", "v")
+        old.stop()
+        for m in new[1:]:
+            m.cli("charter", "approve", file, "--timeout", "30s")
+        eventually(lambda: all(m.report()["serial"] == 2 for m in new))
+        old.start()
+        eventually(lambda: all("upgrade m1 to 0.7.0" in m.log() for m in c.members))
+        new[0].put("m2/after", "v")
+        old.stop()
+        self.assertNotIn("no correct member sends", old.log())
+        old.program = QUORUMD
+        c.start([old])
+        new[1].stop()
+        old.put("m1/after", "v")
+        self.assertEqual(old.keys(), new[0].keys())
+        self.assertFalse(any(new[0].seats("accused").values()))
+
     def test_hotstuff(self):
         c = self.use(Consortium(program=OLD, snapshot_every_bytes="16KiB")).start()
         load = self.use(Load({m.endpoint: f"{m.name}/" for m in c.members}, PAUSE_S))
