@@ -98,6 +98,8 @@ void have_charter(plan& o, prng p) {
   auto charter = std::make_shared<hotstuff_plan>(p, o.group.initial, o.lasting == lasting_fault::none, o.spares != 0,
                                                  needs_level_9);
   if (o.links) charter->skew = 0ms; // the age of a copy needs a majority of right clocks
+  // Execution waits for snapshots. With dozens of disk jobs for each, a link would be right to stay strained.
+  if (o.links) o.group.snapshots.slice_bytes = std::max<std::size_t>(o.group.snapshots.slice_bytes, 65536);
   o.load.large_per_mille = std::min<std::uint64_t>(o.load.large_per_mille, 30);
   o.nodes = charter->first.members.size();
   o.spares = charter->members.size() - o.nodes;
