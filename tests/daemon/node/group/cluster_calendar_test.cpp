@@ -1,5 +1,8 @@
 #include "daemon/node/group/cluster_calendar.hpp"
 
+#include "daemon/node/group/status_collector.hpp"
+#include "tests/daemon/node/node_world.hpp"
+
 #include <doctest/doctest.h>
 
 namespace quorumd::node {
@@ -26,6 +29,36 @@ TEST_CASE("the cluster's calendar includes the true time, whichever clock is wro
       c.answered(node_id(3), clock_of(3), now);
       CHECK(width(clock_of(1)) < 10);
     }
+}
+
+TEST_CASE("learners outvote the wrong clock of a single voter, which does not wait for them") {
+  constexpr std::uint64_t right = 10'000'000;
+  constexpr std::uint64_t wrong = right + 3'600'000;
+  struct single_voter final : status_source {
+    roster all = roster_of({{.id = node_id(1), .name = "n1", .address = "n1:2380"}});
+    [[nodiscard]] const roster& listed() const override { return all; }
+    [[nodiscard]] client::status_row own_row() const override { return row_at(wrong); }
+    static client::status_row row_at(std::uint64_t calendar_ms) {
+      client::status_row row;
+      row.calendar_ms = calendar_ms;
+      return row;
+    }
+  } voter;
+  test::fake_transport peers;
+  voter.all.members.learners = {node_id(2), node_id(3)};
+  for (const node_id id : voter.all.members.learners) {
+    voter.all.records[id] = {};
+    peers.up.insert(id);
+  }
+  status_collector status({.self = node_id(1), .group = group_id(1), .transport = peers, .source = voter});
+  const coro::time_point now;
+  status.collect(now, [](const auto&) {});
+  CHECK(status.calendar(wrong, now).earliest_ms == wrong);
+
+  const std::uint64_t question = peers.take<wire::status_query>().at(0).id;
+  for (const node_id id : peers.up) status.answered(now, id, question, single_voter::row_at(right));
+  CHECK(status.calendar(wrong, now).earliest_ms <= right);
+  CHECK(status.calendar(wrong, now).latest_ms - right < 10);
 }
 
 } // namespace quorumd::node
