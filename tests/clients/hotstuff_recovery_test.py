@@ -152,6 +152,32 @@ class Damage(Case):
             self.votes_again(c, m)
             self.shorten_logs(c)
 
+    def test_a_restart_during_the_repair_serves_no_older_state(self) -> None:
+        c = self.consortium()
+        m1, lagging, m3, m4 = c.members
+        m1.put("m1/k", "decays")
+        self.assertIn("decays", lagging.keys())
+        lagging.stop()
+        for _ in range(3):
+            m1.put("m1/k", "served")
+        for m in (m1, m3, m4):
+            m.stop()
+        c.start([m1, m3, m4])  # damage in the last write of a log would look like a torn write
+        for m in (m1, m3, m4):
+            m.stop()
+        flip(*copies_in_log(m1, b"decays")[-1])
+        lagging.start()
+        m1.start()
+        eventually(lambda: m1.revision() == lagging.revision())
+        m1.stop()
+        m1.start()
+        eventually(m1.revision)
+        for words in (("get", "m1/k"), ("snapshot", "save", c.folder / "stale.snap")):
+            self.assertIn("has lost committed data", m1.cli(*words, "--stale", "--timeout", "1s", check=False).stderr)
+        c.start([m3, m4])
+        self.votes_again(c, m1)
+        self.assertFalse((m1.data / "repair.height").exists())
+
     def test_a_damaged_journal_stops_the_start(self) -> None:
         m = self.consortium().leader()
         for value in ("decays", "later"):

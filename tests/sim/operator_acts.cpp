@@ -319,12 +319,18 @@ void operator_acts::restart_damaged(node_id member) {
   const kv::command write = kv::put{.key = key, .value = "1"};
   for (const bool of_log : {false, true}) {
     if (!take_down({member})) return;
+    const log_index reached =
+        storage::log_reader::open(cluster_.disk(member).memory(), "/data/wal", {}).value().last(node::chain_group);
     if (of_log) damage_a_block(cluster_.disk(member).memory(), random_);
     cluster_.come_back(member);
     if (random_.coin()) {
       host_.wait(random_.between(coro::duration(), plan_.election_timeout()));
       cluster_.crash(member, false, 10ms, "during its repair");
     }
+    const auto driver = [&] { return driver_of(cluster_.machine_of(member)); };
+    if (host_.until([&] { return driver() != nullptr; }, wait_most_) &&
+        driver()->book().height().value() < reached.value())
+      complain(name_of(member) + " ends its repair with an older state");
     for (int n = 0; n != 4; ++n) insist("", write, member);
   }
 }

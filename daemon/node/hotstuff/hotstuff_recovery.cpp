@@ -3,8 +3,8 @@
 #include "consensus/hotstuff/codec.hpp"
 #include "daemon/etcd_files/snapshot_input.hpp"
 #include "daemon/node/hotstuff/member_key.hpp"
+#include "daemon/node/hotstuff/repair_files.hpp"
 #include "daemon/node/hotstuff/replayer.hpp"
-#include "daemon/node/hotstuff/saved_charter.hpp"
 #include "daemon/node/state/recovery/offline.hpp"
 
 #include <algorithm>
@@ -22,6 +22,23 @@ void take_replayed(replayer& from, recovered_member& to) {
   to.state = from.state().release();
 }
 
+/// The goal is durable before the repair touches the log. Otherwise a restart would end the repair early, and the
+/// member would serve a state older than it has served.
+storage::result<void> set_repair_goal(hotstuff_start& start, storage::file_system& files, const hotstuff::crypto& tools,
+                                      const std::string& data_dir) {
+  const auto promised = start.journal.state ? start.journal.state->signer.high.epoch : hotstuff::epoch_number();
+  const auto reached = start.ledger ? start.ledger->book.anchor().members.epoch : hotstuff::epoch_number();
+  const hotstuff::block_height saved = read_repair_height(files, tools, data_dir);
+  const bool was_interrupted = promised > reached || saved > start.log.last;
+  if (!start.lost && was_interrupted) start.lost.emplace();
+  const auto goal = start.lost ? std::max(saved, start.log.last) : hotstuff::block_height();
+  if (start.lost) {
+    start.lost->height = goal;
+    start.lost->epoch = promised;
+  }
+  return goal == saved ? storage::result<void>() : save_repair_height(files, tools, data_dir, goal);
+}
+
 } // namespace
 
 snapshot_place hotstuff_recovery::place() const {
@@ -36,15 +53,8 @@ storage::result<recovered_member> hotstuff_recovery::run(const recovery_progress
   if (done) done = check_log();
   if (done) done = replay(progress.log);
   if (done) done = read_journal();
+  if (done) done = set_repair_goal(out_.start, seams_.files, *charter_.keys, options_.data_dir);
   if (!done) return done.error();
-  hotstuff_start& start = out_.start;
-  const auto promised = start.journal.state ? start.journal.state->signer.high.epoch : hotstuff::epoch_number();
-  const auto reached = start.ledger ? start.ledger->book.anchor().members.epoch : hotstuff::epoch_number();
-  if (!start.lost && promised > reached) start.lost.emplace(); // a restart has interrupted the repair
-  if (start.lost) {
-    start.lost->height = start.log.last;
-    start.lost->epoch = promised;
-  }
   choose_charter();
   return std::move(out_);
 }

@@ -1,7 +1,7 @@
 #include "daemon/node/hotstuff/hotstuff_snapshots.hpp"
 
 #include "consensus/types/overloaded.hpp"
-#include "daemon/node/hotstuff/saved_charter.hpp"
+#include "daemon/node/hotstuff/repair_files.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -4,6 +4,7 @@
 #include "consensus/hotstuff/codec.hpp"
 #include "consensus/storage/data_directory.hpp"
 #include "consensus/storage/log_reader.hpp"
+#include "daemon/node/hotstuff/repair_files.hpp"
 #include "daemon/node/hotstuff/replayer.hpp"
 
 #include <algorithm>
@@ -36,6 +37,8 @@ class survivor_reader {
       out_.damage.push_back("the log reaches block " + std::to_string(last.value()) + ", but block " +
                             std::to_string(book().height().next().value()) + " is damaged or missing");
     }
+    if (const auto goal = read_repair_height(files_, tools_, data_dir_); goal > book().height())
+      out_.damage.push_back("the member has not finished its repair up to block " + std::to_string(goal.value()));
     if (const auto marker = storage::read_corruption_marker(files_, data_dir_); marker && !marker->empty())
       out_.damage.emplace_back("the member's state differed from that of the others when it last ran");
     out_.member = whose.node_name;
