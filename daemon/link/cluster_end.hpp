@@ -76,6 +76,8 @@ class cluster_end {
   [[nodiscard]] std::size_t bytes_a_call() const { return pace_.bytes(); }
   [[nodiscard]] coro::duration round_trip() const { return pace_.round_trip(); }
   [[nodiscard]] std::uint64_t bytes_moved() const { return client_.counters().bytes; }
+  /// Changes with each new connection.
+  [[nodiscard]] std::uint64_t connection() const { return client_.counters().connections; }
   /// The longest ask() since the last call of this function.
   [[nodiscard]] coro::duration take_slowest() { return std::exchange(slowest_, {}); }
   [[nodiscard]] coro::task<void> stop() { return client_.stop(); }

@@ -31,9 +31,9 @@ coro::task<bool> lineage::judge(source::sighting seen, moment copy_time, coro::b
   const mark m = copy_.mark().value_or(mark());
   const bool is_bound = !m.home_id.empty();
   const bool has_parted = is_bound && !continues(m, seen);
-  if (first_look_.boot != seen.boot || first_look_.id != seen.id || first_look_.followed_ms != m.followed_ms ||
+  if (first_look_.connection != seen.connection || first_look_.followed_ms != m.followed_ms ||
       first_look_.reached != m.reached().at)
-    first_look_ = {seen.boot, seen.id, m.followed_ms, m.reached().at, seen.latest};
+    first_look_ = {seen.connection, m.followed_ms, m.reached().at, seen.latest};
   copy_age_ = age_of(m.as_of, copy_time);
   aged_at_ = asked;
   if (checks_to_refresh_ == 0 || has_parted) co_await refresh();
@@ -72,7 +72,7 @@ bool lineage::is_postdated() const {
 /// An acceptance covers a copy only if it was given after the copy last followed its home. Revisions decide that where
 /// they can. They cannot order two histories, so there the clocks of both clusters must agree on it.
 bool lineage::is_accepted(const mark& m, const source::sighting& seen) const {
-  if (accepted_.written > first_look_.latest) return true;
+  if (accepted_.written > first_look_.latest && accepted_.written <= seen.latest) return true;
   if (seen.past.is == verdict::forked && accepted_.written <= seen.past.fork) return false;
   const std::uint64_t now_ms = calendar_.unix_ms();
   if (m.followed_ms == 0 || now_ms == 0 || is_postdated()) return false;

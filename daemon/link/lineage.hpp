@@ -32,10 +32,9 @@ class lineage {
   void doubt() { needs_proof_ = doubts_parts_ = true; }
 
  private:
-  /// The first look at one process of the home since the copy was last written.
+  /// The first look over one connection since the copy was last written.
   struct first_look {
-    boot_id boot;
-    std::string id;                ///< a keyspace is restored while its process runs
+    std::uint64_t connection = 0;
     std::uint64_t followed_ms = 0; ///< the mark's
     revision reached;              ///< likewise
     revision latest;               ///< the home's later revisions are younger than the copy

@@ -37,7 +37,7 @@ coro::task<source::sighting> source::probe(kv::history_point asked) {
   const client::client_answer probed = co_await home_.ask(std::move(body), "read " + keys_.prefix);
   const auto& found = home_.expect<kv::range_reply>(probed.reply.body);
   if (!is_possible(found.revision)) throw home_.nonsense("an impossible revision");
-  co_return sighting{found.revision, plain_name(home_.server().cluster_name), home_.server().boot, ancestry_in(found)};
+  co_return sighting{found.revision, plain_name(home_.server().cluster_name), home_.connection(), ancestry_in(found)};
 }
 
 coro::task<bool> source::has(kv::history_point asked) {

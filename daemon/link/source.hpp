@@ -17,8 +17,8 @@ class source {
   struct sighting {
     revision latest; ///< includes every write that the home acknowledged before the look
     std::string name;
-    boot_id boot;      ///< the process that answered
-    kv::ancestry past; ///< the verdict on the point that was asked about
+    std::uint64_t connection = 0; ///< a home cannot go back while one lasts
+    kv::ancestry past;            ///< the verdict on the point that was asked about
     std::string id{};
     bool is_new = false; ///< this process or timeline of the home has not answered before
   };
