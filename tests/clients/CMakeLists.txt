@@ -10,7 +10,7 @@ foreach(client advisories as_etcd certificates console differential etcd3gw etcd
                mirror_random mirror_switch npm_etcd3 patroni patroni_keyspaces prometheus python_etcd3 range_stream recipes routes
                hotstuff_recovery
                paused_calls runbooks
-               keyspace_routes
+               keyspace_routes sites_accept
                second_year sites sites_fleet sites_history sites_line situations starts strangers system_calls takeover tls users)
   add_test(NAME clients/${client} COMMAND /usr/bin/python3 -W ignore -B ${CMAKE_CURRENT_SOURCE_DIR}/${client}_test.py)
   set_tests_properties(clients/${client} PROPERTIES
@@ -24,7 +24,7 @@ set_tests_properties(clients/as_etcd clients/backups clients/console clients/hot
   PROPERTIES TIMEOUT 900)
 set_tests_properties(clients/leadership PROPERTIES TIMEOUT 900)
 if(NOT QUORUMD_SANITIZE)
-  set_property(TEST clients/health clients/hotstuff_ledger clients/sites_fleet APPEND PROPERTY ENVIRONMENT "CLOCK_SHIM=$<TARGET_FILE:quorumd_clock_shim>")
+  set_property(TEST clients/health clients/hotstuff_ledger clients/sites_accept clients/sites_fleet APPEND PROPERTY ENVIRONMENT "CLOCK_SHIM=$<TARGET_FILE:quorumd_clock_shim>")
 endif()
 # Its members have several loops, so it also runs under ThreadSanitizer.
 if(QUORUMD_SANITIZE STREQUAL "tsan")
