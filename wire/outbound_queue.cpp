@@ -100,10 +100,12 @@ void outbound_queue::choose() {
   encode_heartbeats_waiting();
   if (queued_bytes_ == 0) return;
   byte_buffer& control = lane(traffic::control);
+  if (data_block_ == 0 && control.empty()) return;
   byte_buffer& log = lane(traffic::log);
   byte_buffer& bulk = lane(traffic::bulk);
   const bool several = !control.empty() + !log.empty() + !bulk.empty() > 1;
-  if (pieces_.empty() && several && queued_bytes_ <= std::min(options_.coalesce_bytes, ahead_)) {
+  if (pieces_.empty() && several && queued_bytes_ <= std::min({options_.coalesce_bytes, ahead_, data_block_})) {
+    data_sent_ += log.size() + bulk.size();
     control.append(log.bytes()); // copying so little is cheaper than another write
     log.clear();
     control.append(bulk.bytes());
@@ -113,14 +115,14 @@ void outbound_queue::choose() {
   } else if (!control.empty()) {
     choose_frames(control, options_.block_bytes);
   } else if (!pieces_.empty()) {
-    choose_frames(pieces_, options_.block_bytes);
+    choose_frames(pieces_, data_block_);
   } else if (!bulk.empty() && (log.empty() || log_bytes_since_bulk_ >= options_.bulk_credit_bytes)) {
     log_bytes_since_bulk_ = 0;
     cut(traffic::bulk);
     choose_frames(pieces_.empty() ? bulk : pieces_, 1);
   } else {
     cut(traffic::log);
-    choose_frames(pieces_.empty() ? log : pieces_, options_.block_bytes);
+    choose_frames(pieces_.empty() ? log : pieces_, data_block_);
     log_bytes_since_bulk_ += block_left_;
   }
 }
@@ -139,6 +141,7 @@ void outbound_queue::written(std::size_t n) {
   QUORUMD_INVARIANT(n <= block_left_, "a write takes at most the offered bytes");
   block_left_ -= n;
   queued_bytes_ -= n;
+  if (current_ != lanes_.data()) data_sent_ += n;
   while (n != 0) {
     if (frame_left_ == 0) frame_left_ = frame_bytes(current_->bytes());
     const std::size_t part = std::min(n, frame_left_);

@@ -3,6 +3,7 @@
 #include "wire/byte_buffer.hpp"
 #include "wire/peer_codec.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -51,6 +52,10 @@ class outbound_queue {
 
   /// Limits the bytes that a control frame waits for. A frame that cannot be split may exceed the limit.
   void set_ahead(std::size_t bytes) { ahead_ = bytes; }
+  /// Limits the data, which is log and bulk, of each further block. A single frame may exceed it. 0: data waits.
+  void limit_data(std::size_t bytes) { data_block_ = std::min(bytes, options_.block_bytes); }
+  /// The sum of the data that is ahead of a control frame which is queued now.
+  [[nodiscard]] std::uint64_t data_sent() const { return data_sent_; }
 
   /// The next bytes to write; empty if there are none. They start at the same byte until written() is called.
   [[nodiscard]] std::span<const std::byte> next();
@@ -82,6 +87,8 @@ class outbound_queue {
   std::vector<group_heartbeat_response> heartbeat_responses_;
   std::size_t queued_bytes_ = 0; ///< bytes in the lanes and in pieces
   std::size_t ahead_ = SIZE_MAX;
+  std::size_t data_block_ = options_.block_bytes;
+  std::uint64_t data_sent_ = 0;
 
   byte_buffer* current_ = lanes_.data(); ///< the buffer that is being written
   std::size_t block_left_ = 0;

@@ -54,6 +54,7 @@ peer_stream::~peer_stream() {
 
 void peer_stream::start() {
   since_ = heard_ = begun_ = loop_.now();
+  if (options_.bounds_delay) in_flight_.emplace();
   heed_pace();
   tasks_.spawn(run_reader());
   tasks_.spawn(run_writer());
@@ -166,6 +167,9 @@ std::string peer_stream::take_frame(std::span<const std::byte> frame, frame_read
     note_queueing();
     queue_.push(traffic::control, encode_probe_reply);
     queued();
+  } else if (std::get<peer_signal>(*is) == peer_signal::probe_reply && in_flight_) {
+    in_flight_->replied(loop_.now());
+    if (!queue_.empty()) wake_.set();
   }
   return {};
 }
@@ -192,6 +196,7 @@ std::string peer_stream::take_piece(std::span<const std::byte> bytes) {
 coro::task<void> peer_stream::run_writer() {
   bool full = false;
   while (!ended_) {
+    if (in_flight_) heed_window();
     const std::span<const std::byte> block = queue_.next();
     if (block.empty()) {
       pace_.idle();
@@ -238,6 +243,12 @@ void peer_stream::heed_pace() {
   if (unsent == unsent_max_) return;
   unsent_max_ = unsent;
   stream_->limit_unsent(unsent);
+}
+
+void peer_stream::heed_window() {
+  if (in_flight_->wants_probe(queue_.data_sent(), loop_.now())) queue_probe();
+  queue_.set_ahead(std::min(pace_.bytes(), in_flight_->step()));
+  queue_.limit_data(in_flight_->is_open(queue_.data_sent()) ? in_flight_->step() : 0);
 }
 
 void peer_stream::send(const peer_message& m) {
@@ -287,9 +298,14 @@ void peer_stream::probe() {
   if (ended_ || probed_) return;
   probed_ = true;
   probed_at_ = loop_.now();
+  queue_probe();
+  queued();
+}
+
+void peer_stream::queue_probe() {
   note_queueing();
   queue_.push(traffic::control, encode_probe);
-  queued();
+  if (in_flight_) in_flight_->probed(queue_.data_sent(), loop_.now());
 }
 
 coro::time_point peer_stream::watch(coro::duration probe_after, coro::duration patience) {

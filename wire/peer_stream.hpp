@@ -10,6 +10,7 @@
 #include "wire/line_pace.hpp"
 #include "wire/outbound_queue.hpp"
 #include "wire/peer_message.hpp"
+#include "wire/send_window.hpp"
 #include "wire/transport.hpp"
 
 #include <memory>
@@ -79,6 +80,8 @@ class peer_stream {
   [[nodiscard]] std::string take_frame(std::span<const std::byte> frame, frame_reader& source);
   [[nodiscard]] std::string take_piece(std::span<const std::byte> bytes);
   void heed_pace();
+  void heed_window();
+  void queue_probe();
   void deliver();
   void note_queueing();
   void fail_io(const char* doing, const boost::system::error_code& error);
@@ -97,6 +100,7 @@ class peer_stream {
   // Only for the loop:
   outbound_queue queue_;
   line_pace pace_;
+  std::optional<send_window> in_flight_;
   std::size_t unsent_max_;             ///< in the kernel
   coro::time_point queued_since_;      ///< when the oldest waiting bytes were queued
   std::optional<frame_reader> pieces_; ///< the reader for a frame that arrives in pieces

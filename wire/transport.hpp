@@ -103,6 +103,7 @@ struct transport_options {
   std::size_t inbound_bytes_max = std::size_t{16} * 1024 * 1024; ///< received from one stream and not finished yet
   std::size_t handshakes_max = 64;                               ///< accepted streams that have sent no greeting yet
   std::size_t strangers_max = 64; ///< connected nodes that are no members by this node's configuration
+  bool bounds_delay = false;      ///< log and bulk pass a send_window
 };
 
 /// Counters for metrics and status.

@@ -1,6 +1,6 @@
 quorumd_test(wire
   SOURCES chunk_packing_test.cpp frame_test.cpp greeting_test.cpp handshake_test.cpp host_names_test.cpp inbound_window_test.cpp line_pace_test.cpp member_certificate_test.cpp outbound_queue_test.cpp peer_codec_test.cpp
-          split_test.cpp
+          send_window_test.cpp split_test.cpp
   USES quorumd_wire quorumd_samples)
 quorumd_test(wire/transport
   SOURCES transport_members_test.cpp transport_patience_test.cpp transport_rig.cpp transport_test.cpp

@@ -1,5 +1,6 @@
 #include "tests/wire/transport_rig.hpp"
 #include "wire/line_pace.hpp"
+#include "wire/send_window.hpp"
 
 #include <doctest/doctest.h>
 
@@ -336,6 +337,35 @@ TEST_CASE("a large message arrives in pieces") {
   }
   REQUIRE(b.seen.received(sent.size()));
   CHECK(b.seen.messages() == sent);
+}
+
+TEST_CASE("data waits for the send window, and control does not") {
+  world w;
+  transport_options o = options_for(1);
+  o.self.features = feature_pieces;
+  o.bounds_delay = true;
+  o.heartbeat = 10s;
+  rig_node a(w.loop, w.net, o);
+  raw_peer other(a.port());
+  hello h = greeting_of(2, 1, 1);
+  h.features = feature_pieces;
+  other.say_hello(h);
+  REQUIRE(other.hear_hello().has_value());
+  REQUIRE(a.seen.saw("up n2"));
+  const std::size_t large = std::size_t{300} * 1024;
+  a.wire->send(n2, append_numbered(1, large));
+  std::size_t heard = 0;
+  const auto say_and_hear = [&](void (*encode)(byte_buffer&)) {
+    byte_buffer frame;
+    encode(frame);
+    other.say(frame);
+    const std::size_t size = other.hear().size();
+    REQUIRE(size != 0);
+    heard += size;
+  };
+  for (int i = 0; i < 100; ++i) say_and_hear(encode_probe);
+  CHECK(heard < 2 * send_window::least_bytes);
+  while (heard < large) say_and_hear(encode_probe_reply);
 }
 
 // Pieces of an invalid frame close the stream.

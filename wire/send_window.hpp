@@ -1,0 +1,52 @@
+#pragma once
+
+#include "coro/clock.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+
+namespace quorumd::wire {
+
+/// Bounds the data of a stream that is in flight, by the delay that it causes, like FAST TCP. Control frames cannot
+/// overtake data in a router's queue, and TCP alone fills that queue until it drops packets. With this window each
+/// stream keeps the same few bytes there. So the streams behind one uplink also share it equally.
+///
+/// The reply to a probe acknowledges the data before it. `sent` is the sum of all data that was written. The class does
+/// no I/O.
+class send_window {
+ public:
+  /// Each stream's share of the queue, and the smallest window.
+  static constexpr std::size_t least_bytes = std::size_t{24} * 1024;
+
+  [[nodiscard]] bool is_open(std::uint64_t sent) const { return sent - acknowledged_ < bytes_; }
+  /// The data between two probes.
+  [[nodiscard]] std::size_t step() const { return bytes_ / 3; }
+  [[nodiscard]] bool wants_probe(std::uint64_t sent, coro::time_point now) const;
+  /// Report every probe and every reply, because replies are matched by their order.
+  void probed(std::uint64_t sent, coro::time_point now);
+  void replied(coro::time_point now);
+
+ private:
+  struct probe {
+    std::uint64_t number = 0;
+    std::uint64_t sent = 0;
+    std::size_t in_flight = 0;
+    coro::time_point at{};
+  };
+
+  /// The round trip without queues: the shortest one of this period and the one before.
+  [[nodiscard]] coro::duration update_base(coro::duration round_trip, coro::time_point now);
+
+  std::size_t bytes_ = least_bytes;
+  std::uint64_t acknowledged_ = 0;
+  std::uint64_t probes_ = 0;
+  std::uint64_t replies_ = 0;
+  std::deque<probe> awaited_;
+  coro::time_point idle_probe_at_;
+  coro::duration shortest_ = coro::duration::max();
+  coro::duration shortest_before_ = coro::duration::max();
+  coro::time_point period_ends_;
+};
+
+} // namespace quorumd::wire
