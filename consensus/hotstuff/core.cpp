@@ -1,9 +1,9 @@
 #include "consensus/hotstuff/core.hpp"
 
+#include "consensus/hotstuff/block_outline.hpp"
 #include "consensus/hotstuff/codec.hpp"
 #include "consensus/types/invariant.hpp"
 
-#include "consensus/hotstuff/block_outline.hpp"
 #include <algorithm>
 #include <variant>
 
@@ -84,9 +84,22 @@ void core::stream_lost(node_id id) {
 }
 
 void core::submit(batch_ref own) {
-  if (!pool_.wants(*own, true)) return;
-  relay_.submitted(own);
-  pool_.add(std::move(own), now_);
+  std::erase_if(own_, [&](const batch_ref& b) { return b->sequence >= own->sequence; });
+  own_.push_back(std::move(own));
+  offer_own();
+}
+
+/// A rival from before a restart keeps batches out of the pool, and the rival may still lose.
+void core::offer_own() {
+  const origin_head head = app_.head_of(self_);
+  std::erase_if(own_, [&](const batch_ref& b) { return b->sequence <= head.sequence; });
+  if (!own_.empty() && (!head.precedes(*own_.front()) || !members().seat_of(self_))) own_.clear();
+  for (const batch_ref& b : own_) {
+    if (pool_.holds(*b)) continue;
+    if (!pool_.wants(*b, true)) return;
+    relay_.submitted(b);
+    pool_.add(b, now_);
+  }
 }
 
 void core::jump_to(anchor a) {
@@ -347,6 +360,7 @@ void core::follow_chain() {
   announce_at_ = std::min(announce_at_, now_ + announce_every);
   for (const seat& s : members().seats)
     pool_.advance(s.id, app_.head_of(s.id), now_, pace_.timeout(now_) / batches_a_timeout);
+  offer_own();
   if (high().epoch == members().epoch) return;
   signer_.begin(members());
   seat_members();

@@ -127,6 +127,7 @@ class core {
   void learn(node_id from, const certificate& q);
   void commit(const digest& block, const chain_proof& proof);
   void follow_chain();
+  void offer_own();
   void seat_members();
   void enter(view_number v, std::optional<timeout_certificate> opener);
   void hold_and_vote(const proposal& p);
@@ -165,6 +166,7 @@ class core {
   batch_sender sender_{lent_, known_};
   receipt_writer receipts_{lent_, known_};
 
+  std::vector<batch_ref> own_; ///< the submitted batches that may still count
   std::optional<ballot> ballot_;
   std::optional<incomplete> incomplete_;
   bool has_untold_ = false;              ///< this leader has a certificate that no block has carried yet

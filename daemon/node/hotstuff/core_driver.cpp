@@ -126,7 +126,7 @@ void core_driver::send(const hotstuff::outgoing& o) {
 
 void core_driver::carry_out() {
   if (!core_) return;
-  context_.batches.resend(*core_, head_of(context_.self()));
+  context_.batches.resend_displaced(*core_, head_of(context_.self()));
   hotstuff::ready r = core_->take_output();
   if (stopped_) return;
   for (const hotstuff::outgoing& o : r.messages) send(o);
@@ -146,7 +146,7 @@ void core_driver::carry_out() {
                             "it. 'quorumd charter evidence' prints both votes. Approve a charter without it");
   // The core has dropped the batches of a removed member. If it is added again, its next batch must not follow them.
   if (!context_.batches.empty() && !core_->members().seat_of(context_.self())) context_.batches.skipped();
-  if (context_.batches.must_resend()) context_.wake.set();
+  if (context_.batches.is_displaced()) context_.wake.set();
 }
 
 void core_driver::answer(const hotstuff::fetch_request& f) {

@@ -184,7 +184,7 @@ coro::time_point hotstuff_ordering::batch_due() {
 bool hotstuff_ordering::send_batch() {
   if (batch_due() > context_.now() || clock_.waits_until()) return false;
   const hotstuff::origin_head head = driver_.book().head_of(context_.self());
-  batches_.resend(*driver_.core(), head);
+  batches_.resend_displaced(*driver_.core(), head);
   auto [body, riders] = writes_.take();
   batches_.send(*driver_.core(), head, std::move(body), std::move(riders));
   sent_at_ = context_.now();

@@ -86,15 +86,11 @@ void own_batches::counted(const hotstuff::batch& b) {
     return;
   }
   next->counted = context_.now();
-  has_moved_ = has_moved_ || next + 1 != flights_.end();
   if (!next->riders.writes.empty())
     context_.stages.metrics().put.commit.record(*next->counted - next->sent, next->riders.writes.size());
 }
 
-void own_batches::resend(hotstuff::core& core, const hotstuff::origin_head& head) {
-  // The core drops the batches after one that has a rival from before a restart, and the rival may lose.
-  if (std::exchange(has_moved_, false))
-    for (const flight& f : flights_) core.submit(f.batch);
+void own_batches::resend_displaced(hotstuff::core& core, const hotstuff::origin_head& head) {
   if (!std::exchange(displaced_, false)) return;
   hotstuff::origin_head after = head;
   for (flight& f : flights_) {

@@ -25,8 +25,8 @@ class own_batches final : public request_queue, public block_runner::listener {
   /// A batch of this member has counted.
   void counted(const hotstuff::batch& b);
   /// If that was a batch from before a restart, those under way can never count. Signs them again.
-  void resend(hotstuff::core& core, const hotstuff::origin_head& head);
-  [[nodiscard]] bool must_resend() const { return displaced_ || has_moved_; }
+  void resend_displaced(hotstuff::core& core, const hotstuff::origin_head& head);
+  [[nodiscard]] bool is_displaced() const { return displaced_; }
   /// A snapshot has skipped blocks, which may have had these batches.
   void skipped();
   [[nodiscard]] bool empty() const { return flights_.empty(); }
@@ -55,7 +55,7 @@ class own_batches final : public request_queue, public block_runner::listener {
   std::deque<flight> flights_;
   batch_merger merger_;
   std::size_t waiting_ = 0; ///< writes and approvals that pending_table does not have
-  bool has_moved_ = false;  ///< a batch with successors has counted since the last resend()
+  bool has_moved_ = false;  ///< a batch has counted since the last resend_displaced()
   bool displaced_ = false;
 };
 
