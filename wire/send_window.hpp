@@ -2,6 +2,7 @@
 
 #include "coro/clock.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -10,7 +11,7 @@ namespace quorumd::wire {
 
 /// Bounds the data of a stream that is in flight, by the delay that it causes, like FAST TCP. Control frames cannot
 /// overtake data in a router's queue, and TCP alone fills that queue until it drops packets. With this window each
-/// stream keeps the same few bytes there. So the streams behind one uplink also share it equally.
+/// stream keeps the same few bytes there. So the streams behind one uplink also share it about equally.
 ///
 /// The reply to a probe acknowledges the data before it. `sent` is the sum of all data that was written. The class does
 /// no I/O.
@@ -19,9 +20,9 @@ class send_window {
   /// Each stream's share of the queue, and the smallest window.
   static constexpr std::size_t least_bytes = std::size_t{24} * 1024;
 
-  [[nodiscard]] bool is_open(std::uint64_t sent) const { return sent - acknowledged_ < bytes_; }
+  [[nodiscard]] bool is_open(std::uint64_t sent) const { return !drains_ && sent - acknowledged_ < bytes_; }
   /// The data between two probes.
-  [[nodiscard]] std::size_t step() const { return bytes_ / 3; }
+  [[nodiscard]] std::size_t step() const { return std::max(least_bytes / 3, bytes_ / 12); }
   [[nodiscard]] bool wants_probe(std::uint64_t sent, coro::time_point now) const;
   /// Report every probe and every reply, because replies are matched by their order.
   void probed(std::uint64_t sent, coro::time_point now);
@@ -46,7 +47,8 @@ class send_window {
   coro::time_point idle_probe_at_;
   coro::duration shortest_ = coro::duration::max();
   coro::duration shortest_before_ = coro::duration::max();
-  coro::time_point period_ends_;
+  std::int64_t period_ = 0;
+  bool drains_ = false; ///< no data leaves until a probe has crossed the empty line
 };
 
 } // namespace quorumd::wire

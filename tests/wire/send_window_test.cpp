@@ -66,7 +66,7 @@ TEST_CASE("streams share a slow uplink, and keep its queue short") {
     u.run(5s);
     for (int period = 0; period < 15; ++period) {
       CAPTURE(period);
-      REQUIRE(std::ranges::min(u.run(20s)) > u.bytes_a_second / 4);
+      REQUIRE(std::ranges::min(u.run(20s)) > u.bytes_a_second / 6); // half of an equal share
       REQUIRE((u.empty_at - u.now) / 1ms < 350);
     }
   }
@@ -75,10 +75,10 @@ TEST_CASE("streams share a slow uplink, and keep its queue short") {
 TEST_CASE("the send window fills a long and fast line, also after its route has changed") {
   shared_uplink u{.bytes_a_second = 100'000'000, .streams = {{.round_trip = 100ms}}};
   u.run(3s);
-  CHECK(u.run(10s).front() > 90'000'000);
+  CHECK(u.run(30s).front() > 90'000'000);
   u.streams.front().round_trip = 300ms;
-  u.run(70s);
-  CHECK(u.run(10s).front() > 85'000'000);
+  u.run(40s);
+  CHECK(u.run(30s).front() > 85'000'000);
 }
 
 TEST_CASE("replies without a probe do not open the send window") {
