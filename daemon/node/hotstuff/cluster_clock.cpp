@@ -32,7 +32,8 @@ void cluster_clock::read(coro::time_point now, std::uint64_t calendar_ms) {
   calendar_ms_ = signed_ms(calendar_ms);
   // The calendar may have become wrong or right, or the machine has slept.
   if (std::abs(calendar_ms_ - began_ms_ - (now_ - began_) / std::chrono::milliseconds(1)) > clock_tolerance_ms) {
-    usable_from_ = coro::time_point::max();
+    is_compared_ = false;
+    spacing_ = {};
     correction_ms_ = 0;
     answers_.clear();
   }
@@ -40,14 +41,22 @@ void cluster_clock::read(coro::time_point now, std::uint64_t calendar_ms) {
 }
 
 bool cluster_clock::wants_round() const {
-  return usable_from_ == coro::time_point::max() || now_ >= began_ + clock_round_spacing;
+  return now_ >= began_ + spacing_;
 }
 
-std::uint64_t cluster_clock::begin_round(const hotstuff::committee& members, std::span<const node_id> asked) {
+std::optional<coro::time_point> cluster_clock::waits_until() const {
+  if (is_compared_) return std::nullopt;
+  return now_ < began_ + clock_answer_timeout ? began_ + clock_answer_timeout : began_ + spacing_;
+}
+
+std::uint64_t cluster_clock::begin_round(const hotstuff::committee& members, std::span<const node_id> asked,
+                                         std::span<const node_id> older) {
   began_ = now_;
   began_ms_ = calendar_ms_;
-  usable_from_ = std::min(usable_from_, now_ + clock_answer_timeout);
+  spacing_ = std::clamp<coro::duration>(spacing_ * 3 / 2, clock_answer_timeout, clock_round_spacing);
   members_ = members;
+  older_weight_ = 0;
+  for (const hotstuff::seat& s : members.seats) older_weight_ += std::ranges::count(older, s.id) != 0 ? s.weight : 0;
   answers_ = {{self_, offset()}};
   for (const node_id id : asked) answers_.try_emplace(id);
   settle();
@@ -63,18 +72,23 @@ void cluster_clock::answered(node_id from, std::uint64_t round, std::uint64_t ca
   settle();
 }
 
+bool cluster_clock::has_heard_enough() const {
+  return members_.is_quorum(older_weight_ + weight_where([](const offset&) { return true; })) &&
+         (now_ >= began_ + clock_answer_timeout ||
+          std::ranges::all_of(answers_, [](const auto& a) { return a.second.has_value(); }));
+}
+
 void cluster_clock::settle() {
-  const auto counts = [this](const offset& o) {
-    return now_ >= began_ + clock_answer_timeout ||
-           (o.least_ms <= clock_tolerance_ms && o.most_ms >= -clock_tolerance_ms);
+  const auto agrees = [](const offset& o) {
+    return o.least_ms <= clock_tolerance_ms && o.most_ms >= -clock_tolerance_ms;
   };
-  if (!answers_.empty() && (members_.is_quorum(weight_where(counts)) ||
-                            std::ranges::all_of(answers_, [](const auto& a) { return a.second.has_value(); }))) {
+  if (!answers_.empty() && (members_.is_quorum(weight_where(agrees)) || has_heard_enough())) {
     correction_ms_ = correction();
-    usable_from_ = {};
+    is_compared_ = true;
+    spacing_ = clock_round_spacing;
     answers_.clear();
   }
-  if (now_ >= usable_from_)
+  if (is_compared_)
     time_ms_ = static_cast<std::uint64_t>(
         std::clamp<std::int64_t>(calendar_ms_ + correction_ms_, 0, signed_ms(calendar_ms_max)));
 }

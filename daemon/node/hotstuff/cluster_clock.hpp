@@ -22,15 +22,15 @@ class cluster_clock {
   /// Takes a reading of the machine's two clocks. The other functions refer to the last one.
   void read(coro::time_point now, std::uint64_t calendar_ms);
   [[nodiscard]] bool wants_round() const;
-  /// The caller asks these members for their calendars. Returns the number that their answers must have.
-  [[nodiscard]] std::uint64_t begin_round(const hotstuff::committee& members, std::span<const node_id> asked);
+  /// The caller asks these members for their calendars. `older` are connected, but their version cannot answer.
+  /// Returns the number that the answers must have.
+  [[nodiscard]] std::uint64_t begin_round(const hotstuff::committee& members, std::span<const node_id> asked,
+                                          std::span<const node_id> older);
   void answered(node_id from, std::uint64_t round, std::uint64_t calendar_ms);
 
-  /// Batches wait for the comparison until then.
-  [[nodiscard]] std::optional<coro::time_point> waits_until() const {
-    return now_ < usable_from_ ? std::optional(usable_from_) : std::nullopt;
-  }
-  /// The corrected time of the last reading that was usable.
+  /// Batches wait until a quorum has answered. Returns when to read the clocks again, if they wait.
+  [[nodiscard]] std::optional<coro::time_point> waits_until() const;
+  /// The corrected time of the last reading for which no batch had to wait.
   [[nodiscard]] std::uint64_t now_ms() const { return time_ms_; }
 
  private:
@@ -41,6 +41,7 @@ class cluster_clock {
   };
 
   void settle();
+  [[nodiscard]] bool has_heard_enough() const;
   [[nodiscard]] std::uint64_t weight_where(const auto& holds) const;
   [[nodiscard]] std::int64_t correction() const;
 
@@ -49,13 +50,15 @@ class cluster_clock {
   std::int64_t calendar_ms_ = 0;
   std::int64_t correction_ms_ = 0;
   std::uint64_t time_ms_ = 0;
-  coro::time_point usable_from_ = coro::time_point::max();
+  bool is_compared_ = false; ///< since the start or the last jump
+  coro::duration spacing_{}; ///< from the last round to the next
 
   // The last round:
   std::uint64_t round_ = 0;
   coro::time_point began_;
   std::int64_t began_ms_ = 0; ///< by the calendar
   hotstuff::committee members_;
+  std::uint64_t older_weight_ = 0;
   std::map<node_id, std::optional<offset>> answers_; ///< with this member's own; empty: the round is over
 };
 

@@ -1,5 +1,6 @@
 #include "daemon/node/hotstuff/cluster_clock.hpp"
 
+#include "tests/sim/prng.hpp"
 #include "tests/support/toy_charter.hpp"
 
 #include <doctest/doctest.h>
@@ -7,6 +8,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <vector>
 
 namespace quorumd::test {
@@ -20,9 +22,14 @@ struct clock_rig {
   void jump_to(std::uint64_t ms) {
     calendar_ms = ms;
     wait(0);
+    ask(3);
+  }
+  /// The other members have an earlier version.
+  void ask(std::size_t count) {
     REQUIRE(clock.wants_round());
-    round = clock.begin_round({.epoch = {}, .seats = toy_charter().seats_in(0)},
-                              std::vector{toy_member(1).id(), toy_member(2).id(), toy_member(3).id()});
+    const std::vector all{toy_member(1).id(), toy_member(2).id(), toy_member(3).id()};
+    round = clock.begin_round({.epoch = {}, .seats = toy_charter().seats_in(0)}, std::span(all).first(count),
+                              std::span(all).subspan(count));
   }
   void wait(std::uint64_t ms) { clock.read(now += std::chrono::milliseconds(ms), calendar_ms += ms); }
   void hear(const std::vector<std::uint64_t>& all) {
@@ -54,6 +61,27 @@ TEST_CASE("a member whose calendar jumps signs the time of the others, also if o
   CHECK(r.clock.now_ms() == right_ms + 2001);
 }
 
+TEST_CASE("one wrong calendar is never signed, whichever answers are lost") {
+  sim::prng dice(1);
+  clock_rig r(right_ms);
+  std::uint64_t true_ms = right_ms;
+  int corrected = 0;
+  for (int step = 0; step < 5000; ++step) {
+    if (dice.per_mille(100)) r.calendar_ms = true_ms + dice.below(2) * day_ms;
+    const std::uint64_t ms = dice.below(1500);
+    r.wait(ms);
+    true_ms += ms;
+    if (r.clock.wants_round()) {
+      r.ask(3);
+      r.hear(std::vector(dice.below(4), true_ms));
+    }
+    if (r.waits()) continue;
+    REQUIRE(r.clock.now_ms() - true_ms <= 1);
+    corrected += r.calendar_ms != true_ms ? 1 : 0;
+  }
+  CHECK(corrected > 500);
+}
+
 TEST_CASE("a right calendar stays") {
   clock_rig r(right_ms);
   SUBCASE("against Byzantine answers") {
@@ -73,6 +101,12 @@ TEST_CASE("a right calendar stays") {
   SUBCASE("against answers of an earlier round") {
     --r.round;
     r.hear({1, 1, 1});
+    ++r.round;
+    r.hear({right_ms, right_ms});
+  }
+  SUBCASE("among earlier versions and a silent member") {
+    r.wait(2000);
+    r.ask(1);
     r.wait(2000);
   }
   CHECK_FALSE(r.waits());
