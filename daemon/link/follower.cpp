@@ -14,6 +14,8 @@ using client::link_mode;
 constexpr std::chrono::milliseconds breath{50};
 /// A refused delta has crossed the line in vain. So the pause before the next one doubles, up to 64 checks.
 constexpr unsigned pause_doublings_max = 6;
+/// A watch that lags gets its changes in pieces. After an answer of this size, more are likely to wait.
+constexpr std::size_t backlog_bytes = std::size_t{8} * 1024;
 
 } // namespace
 
@@ -218,19 +220,36 @@ coro::task<void> follower::follow_changes() {
   // A watch of a quiet prefix says only at its end how far the home is.
   const auto left = std::max(std::chrono::ceil<std::chrono::milliseconds>(next_check_ - loop_.now()), 1ms);
   const bool is_brief = engine_.awaited() != nullptr;
-  const auto answer = co_await home_.watch(engine_.position(), is_brief ? std::min(left, breath) : left);
-  if (!answer) {
-    engine_.request_resync();
-    co_await loop_.timers().sleep_for(breath);
-    co_return;
+  auto answer = co_await home_.watch(engine_.position(), is_brief ? std::min(left, breath) : left);
+  // Each write waits for a disk, so the pieces of a backlog share one.
+  const coro::time_point until = loop_.now() + breath - (is_read_ ? centre_ : own_).round_trip();
+  std::size_t changes = 0;
+  std::size_t bytes = 0;
+  while (answer) {
+    const auto& news = std::get<client::watch_reply>(answer->reply.body);
+    const revision through = news.next.at.prev();
+    const std::size_t piece_bytes = take_changes(news);
+    changes += news.events.size();
+    bytes += piece_bytes;
+    if (piece_bytes < backlog_bytes || engine_.needs_resync() || loop_.now() >= until ||
+        !copy_.limits().fits(changes + news.events.size(), bytes + piece_bytes))
+      co_return;
+    answer = co_await home_.watch(through, 2ms);
   }
-  const auto& news = std::get<client::watch_reply>(answer->reply.body);
+  engine_.request_resync();
+  co_await loop_.timers().sleep_for(breath);
+}
+
+std::size_t follower::take_changes(const client::watch_reply& news) {
+  std::size_t bytes = 0;
   for (const kv::event& e : news.events) {
     engine_.changes_of(e.kv.mod_revision)
         .add(std::string(e.kv.key), replication::change::of_key(e.deletion(), std::string(e.kv.value)));
     if (e.kv.mod_revision == news.next.at) engine_.request_resync(); // the answer ends within this revision
+    bytes += kv::item_bytes(e.kv);
   }
   engine_.received(news.next.at.prev());
+  return bytes;
 }
 
 coro::task<void> follower::write() {

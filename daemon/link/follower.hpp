@@ -54,6 +54,8 @@ class follower {
   [[nodiscard]] coro::task<void> advance();
   [[nodiscard]] coro::task<void> step_transfer();
   [[nodiscard]] coro::task<void> follow_changes();
+  /// Hands them to the engine, and returns their size.
+  [[nodiscard]] std::size_t take_changes(const client::watch_reply& news);
   [[nodiscard]] coro::task<void> write();
 
   coro::loop& loop_;
