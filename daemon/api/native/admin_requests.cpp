@@ -160,6 +160,14 @@ void admin_requests::take(const request_head& h, const client::site_report& r) {
                 });
 }
 
+void admin_requests::meet_old_link(const node::credentials_ref& by) {
+  if (!by || service_.loop().now() < ignores_old_link_until_) return;
+  ignores_old_link_until_ = service_.loop().now() + std::chrono::seconds(5);
+  const link::moment now = link::moment_of(service_.loop().timers().the_clock(), service_.node().self().boot);
+  service_.node().call(
+      [by, until = ignores_old_link_until_, now](node::keyspace& space) { drop_stale_report(space, by, until, now); });
+}
+
 void admin_requests::take(const request_head& h, const client::charter_request& r) {
   if (!r.approves.empty() && !service_.options().admin)
     return replies_.refuse(h.id, wire::request_errc::refused,

@@ -39,6 +39,8 @@ class admin_requests {
   void take(const request_head& h, const client::charter_request& r);
   void take(const request_head& h, const client::member_question& r);
   void take(const request_head& h, const client::keyspace_request& r);
+  /// The client is a link of a version before 0.7.0.
+  void meet_old_link(const node::credentials_ref& by);
 
  private:
   /// The answer has a row of `row_bytes` for each member.
@@ -53,6 +55,7 @@ class admin_requests {
   service& service_;
   direct_replies& replies_;
   invitations& invited_;
+  coro::time_point ignores_old_link_until_;
 };
 
 } // namespace quorumd::api

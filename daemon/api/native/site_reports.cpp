@@ -20,26 +20,36 @@ std::string prefix_for_sites(const client::charter_reply& r, std::string_view me
   const auto self = std::ranges::find(charter->members, member, &ledger::charter_member::name);
   if (self == charter->members.end() || self->prefixes.empty() || std::ranges::count(self->prefixes, "") != 0)
     return {};
-  return *std::ranges::min_element(self->prefixes, {}, [&](const std::string& prefix) {
+  const std::string& own = *std::ranges::min_element(self->prefixes, {}, [&](const std::string& prefix) {
     return std::ranges::count_if(charter->members,
                                  [&](const auto& m) { return std::ranges::count(m.prefixes, prefix) != 0; });
   });
+  return own.ends_with('/') ? own : own + '/';
 }
 
-void store_report(node::keyspace& space, const node::reply_to& to, coro::time_point deadline,
-                  const client::site_row& site, link::moment now) {
-  if (const std::uint64_t agreed = space.cluster().calendar(now.unix_ms).earliest_ms; agreed != 0) now.unix_ms = agreed;
-  const std::string key = link::report_key_of(site.name);
-  const std::string text = link::report_text(site, now);
-  const kv::command put = kv::put{.key = key, .value = text, .lease = {}};
+void write_as_member(node::keyspace& space, const node::reply_to& to, coro::time_point deadline, const kv::command& c,
+                     bool grows) {
   const node::credentials_ref by = space.store().accounts().enabled() ? node::of_the_member() : nullptr;
   chunk_arena arena(kv::mark_bytes_max);
   space.admit(node::write_request{.to = to,
                                   .deadline = deadline,
-                                  .command = kv::encode_command(arena, put, {}, node::caller_of(by)),
-                                  .grows = !link::has_report(space.store(), site.name),
-                                  .level = kv::needed_level(put, {}, node::caller_of(by)),
+                                  .command = kv::encode_command(arena, c, {}, node::caller_of(by)),
+                                  .grows = grows,
+                                  .level = kv::needed_level(c, {}, node::caller_of(by)),
                                   .by = by});
+}
+
+link::moment agreed_moment(node::keyspace& space, link::moment now) {
+  if (const std::uint64_t agreed = space.cluster().calendar(now.unix_ms).earliest_ms; agreed != 0) now.unix_ms = agreed;
+  return now;
+}
+
+void store_report(node::keyspace& space, const node::reply_to& to, coro::time_point deadline,
+                  const client::site_row& site, const link::moment& now) {
+  const std::string key = link::report_key_of(site.name);
+  const std::string text = link::report_text(site, agreed_moment(space, now));
+  write_as_member(space, to, deadline, kv::put{.key = key, .value = text, .lease = {}},
+                  !link::has_report(space.store(), site.name));
 }
 
 } // namespace
@@ -55,6 +65,14 @@ bool take_site_report(node::keyspace& space, const node::reply_to& to, const nod
         store_report(space, to, deadline, site, now);
       });
   return true;
+}
+
+void drop_stale_report(node::keyspace& space, const node::credentials_ref& by, coro::time_point deadline,
+                       const link::moment& now) {
+  const std::string site = link::reporting_site(space.store().accounts(), node::caller_of(by), "");
+  if (site.empty() || space.id() || !link::has_stale_report(space.store(), site, agreed_moment(space, now))) return;
+  const std::string key = link::report_key_of(site);
+  write_as_member(space, {}, deadline, kv::delete_range{.key = key, .range_end = {}}, false);
 }
 
 } // namespace quorumd::api
