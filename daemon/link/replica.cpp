@@ -26,6 +26,7 @@ coro::task<moment> replica::time() {
 }
 
 void replica::take_mark(const kv::range_reply& r) {
+  if (r.kvs.empty() || text_ != r.kvs.front().value) shortened_ = {};
   text_ = r.kvs.empty() ? std::nullopt : std::optional<std::string>(r.kvs.front().value);
   mark_ = text_ ? mark::parse(*text_) : std::nullopt;
   is_rebased_ = false;
@@ -49,6 +50,7 @@ coro::task<void> replica::load() {
 }
 
 void replica::set_home(std::string name, std::string id, kv::timeline_id timeline, std::uint64_t accepted_ms) {
+  if (id != home_id_ || timeline != timeline_ || !timeline) shortened_ = {};
   home_ = std::move(name);
   home_id_ = std::move(id);
   timeline_ = timeline;
@@ -116,6 +118,7 @@ void replica::learn_limits(const client::call_error& e, const replication::delta
 coro::task<void> replica::write(replication::delta changes, link::mark next) {
   const std::uint64_t moved = line_.bytes_moved();
   next.bytes += moved - counted_;
+  shortened_ = std::min(shortened(), next.pass ? next.pass->at : next.revision);
   const std::string text = next.text();
   client::client_body body = kv::command(transaction(changes, text));
   const client::call_result answer = co_await target_.move(std::move(body));

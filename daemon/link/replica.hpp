@@ -33,6 +33,11 @@ class replica {
   }
   [[nodiscard]] bool is_rebased() const { return is_rebased_; }
 
+  /// The copy has all shorter values that the home has written up to this revision. It saves a link at
+  /// its limit from reading the same values for each attempt.
+  [[nodiscard]] revision shortened() const { return is_rebased_ ? revision() : shortened_; }
+  void set_shortened(revision at) { shortened_ = at; }
+
   /// The limits of the next transaction.
   [[nodiscard]] replication::delta_limits limits() const { return limits_.within(target_.bytes_a_call()); }
   /// After these changes the copy shows that revision of the home. `as_of` replaces the mark's, if it is given.
@@ -72,6 +77,7 @@ class replica {
   std::optional<link::mark> mark_;
   revision marked_at_;        ///< the copy's revision of the mark
   std::uint64_t counted_ = 0; ///< the line's bytes that a mark includes
+  revision shortened_;
   bool written_ = false;
   bool is_rebased_ = false;
 

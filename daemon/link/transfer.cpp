@@ -28,7 +28,9 @@ transfer::transfer(source& home, replica& copy, const key_span& keys, revision p
     , floats_(was_refused || !copy.mark() || !copy.mark()->pass)
     , is_new_(floats_ && pass_.doing != pass::step::sweep) {
   if (!pass_.next.starts_with(keys_.prefix)) pass_.next = keys_.prefix;
-  if (was_refused && copy.mark()) refused_ = copy.mark()->pass;
+  if (!was_refused || !copy.mark()) return;
+  shorter_.emplace();
+  refused_ = copy.mark()->pass;
   if (refused_ && (refused_->doing == pass::step::sweep || !refused_->next.starts_with(keys_.prefix))) refused_.reset();
 }
 
@@ -89,6 +91,7 @@ coro::task<bool> transfer::sweep_page() {
   r.request.keys_only = true;
   const std::optional<page> wanted = co_await read(r);
   if (!wanted) co_return false;
+  if (!swept_from_) swept_from_ = pass_.at;
   const std::string end = wanted->next();
   if (!end.empty()) r.request.range_end = end;
   r.request.revision = {};
@@ -96,7 +99,11 @@ coro::task<bool> transfer::sweep_page() {
   r.keep = {};
   const page held = co_await copy_.read(r);
   for (const kv::key_value_view& one : held.keys().kvs) {
-    if (std::ranges::binary_search(wanted->keys().kvs, one.key, {}, &kv::key_value_view::key)) continue;
+    const auto at_home = std::ranges::equal_range(wanted->keys().kvs, one.key, {}, &kv::key_value_view::key);
+    if (!at_home.empty()) {
+      if (shorter_ && may_be_shorter(at_home.front())) shorter_->suspect(at_home.front());
+      continue;
+    }
     if (!has_room(one.key.size())) co_await write_part(std::string(one.key));
     staged_.add(std::string(one.key), {.what = replication::change::kind::erase});
   }
@@ -104,7 +111,36 @@ coro::task<bool> transfer::sweep_page() {
   co_return true;
 }
 
+bool transfer::may_be_shorter(const kv::key_value_view& at_home) const {
+  const revision copied = refused_ && at_home.key < refused_->next ? refused_->first : revision();
+  return at_home.mod_revision > std::max({pass_.since, copied, copy_.shortened()});
+}
+
+/// The marks show a pass of values that has not begun, so any link can continue.
+coro::task<void> transfer::shorten_page() {
+  if (shorter_->needs_page()) {
+    client::range_read r = next_page();
+    shorter_->narrow(r.request);
+    const std::optional<page> found = co_await read(r);
+    if (!found) co_return;
+    shorter_->take(*found);
+  }
+  std::vector<shorter_values::pair> shorter = co_await shorter_->compare(&copy_);
+  for (shorter_values::pair& one : shorter) {
+    if (!has_room(one.first.size() + one.second.size())) co_await write_part(keys_.prefix);
+    staged_.add(std::move(one.first), replication::change::of_key(false, std::move(one.second)));
+  }
+  if (!shorter_->is_done()) co_return;
+  if (staged_.size() != 0) co_await write_part(keys_.prefix);
+  copy_.set_shortened(swept_from_);
+  shorter_.reset();
+}
+
 coro::task<bool> transfer::step() {
+  if (shorter_ && pass_.doing == pass::step::values) {
+    co_await shorten_page();
+    co_return false;
+  }
   auto reading = pass_.doing == pass::step::sweep ? sweep_page() : copy_page();
   const bool was_read = co_await std::move(reading);
   if (!was_read) co_return false;

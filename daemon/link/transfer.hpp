@@ -1,6 +1,7 @@
 #pragma once
 
 #include "daemon/link/replica.hpp"
+#include "daemon/link/shorter_values.hpp"
 #include "daemon/link/source.hpp"
 
 #include <optional>
@@ -14,7 +15,7 @@ namespace quorumd::link {
 class transfer {
  public:
   /// Continues the pass in the copy's mark, or begins one to the home's present revision. The copy shows `position`, if
-  /// it is whole. After a refused write it begins anew, and first deletes the keys that the home lacks, to make room.
+  /// it is whole. After a refused write it begins anew, with the deletions and the shorter values.
   transfer(source& home, replica& copy, const key_span& keys, revision position, bool was_refused);
 
   /// Reads one page. True: it is done, so write take_rest() as whole. After `trouble` at the home it can be called
@@ -27,6 +28,9 @@ class transfer {
   // Both return false if a revision is compacted. They leave pass_.next empty after the last page.
   [[nodiscard]] coro::task<bool> copy_page();
   [[nodiscard]] coro::task<bool> sweep_page();
+  [[nodiscard]] coro::task<void> shorten_page();
+  /// Whether the copy may have a longer value for that key of the home.
+  [[nodiscard]] bool may_be_shorter(const kv::key_value_view& at_home) const;
   [[nodiscard]] client::range_read next_page() const;
   [[nodiscard]] coro::task<std::optional<page>> read(client::range_read r);
   [[nodiscard]] bool has_room(std::size_t bytes) const {
@@ -43,6 +47,9 @@ class transfer {
   bool is_new_; ///< no page of this pass was read
   /// The refused pass. The keys that it has copied need not cross the line again unless they have changed.
   std::optional<pass> refused_;
+  /// After a refusal, the sweep fills it, and the values wait for it.
+  std::optional<shorter_values> shorter_;
+  revision swept_from_; ///< the revision of the first page that was swept
   replication::delta staged_;
 };
 
