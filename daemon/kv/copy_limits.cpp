@@ -4,41 +4,95 @@
 
 #include <algorithm>
 #include <charconv>
-#include <map>
+#include <set>
+#include <utility>
 
 namespace quorumd::kv {
 namespace {
 
-/// The largest size that a transaction may give to each key that it names.
-using planned_sizes = std::map<std::string_view, std::uint64_t>;
+constexpr const char* member_quota_advice =
+    "this member's quota; delete keys at the source, or approve a charter with a larger quota";
 
-void plan_sizes(const txn& t, planned_sizes& sizes) {
-  for (const auto* list : {&t.success, &t.failure})
-    for (const operation& o : *list) {
-      if (const auto* p = std::get_if<put>(&o.what); p != nullptr && !p->ignore_value)
-        sizes[p->key] = std::max<std::uint64_t>(sizes[p->key], p->key.size() + p->value.size() + record_overhead);
-      if (const auto* d = std::get_if<delete_range>(&o.what)) sizes.try_emplace(d->key, 0);
-      if (const auto* nested = std::get_if<txn>(&o.what)) plan_sizes(*nested, sizes);
+std::uint64_t remainder_of(std::uint64_t all, std::uint64_t used) {
+  return all - std::min(all, used);
+}
+
+/// The changes that one branch of a transaction may make.
+class planned_changes {
+ public:
+  struct cost {
+    std::int64_t growth = 0;
+    std::uint64_t charged = 0; ///< to the writer's quota
+  };
+
+  explicit planned_changes(const std::vector<operation>& branch) { add(branch, true); }
+
+  [[nodiscard]] const std::set<std::string_view>& marked() const { return marked_; }
+  /// An upper bound of the growth that needs no look at the store.
+  [[nodiscard]] std::uint64_t put_bytes() const { return put_bytes_; }
+
+  /// The most that the changes under the prefix cost. Only a change that is certain to run frees anything.
+  [[nodiscard]] cost cost_under(std::string_view prefix, const store& s, const std::optional<writer_quota>& writer) {
+    if (!std::exchange(is_sorted_, true)) std::ranges::sort(changes_, {}, &change::key);
+    cost sum;
+    auto at = std::ranges::lower_bound(changes_, prefix, {}, &change::key);
+    while (at != changes_.end() && at->key.starts_with(prefix)) {
+      const std::string_view key = at->key;
+      const auto found = s.range({.key = key, .range_end = {}});
+      const std::uint64_t before = found && !found->kvs.empty() ? size_of(key, found->kvs.front().value) : 0;
+      std::uint64_t after = 0;
+      bool is_certain = false;
+      for (; at != changes_.end() && at->key == key; ++at) {
+        is_certain = is_certain || at->is_certain;
+        if (at->sets == nullptr) continue;
+        after = std::max(after, at->sets->ignore_value ? before : size_of(key, at->sets->value));
+        if (writer) sum.charged += writer->charge(*at->sets);
+      }
+      if (is_certain || after > before) sum.growth += static_cast<std::int64_t>(after - before);
     }
-}
-
-std::uint64_t planned_growth(const store& s, const planned_sizes& sizes, std::string_view prefix) {
-  std::uint64_t before = 0;
-  std::uint64_t after = 0;
-  for (auto at = sizes.lower_bound(prefix); at != sizes.end() && at->first.starts_with(prefix); ++at) {
-    after += at->second;
-    if (const auto found = s.range({.key = at->first, .range_end = {}}); found && !found->kvs.empty())
-      before += at->first.size() + found->kvs.front().value.size() + record_overhead;
+    return sum;
   }
-  return after - std::min(before, after);
-}
+
+ private:
+  struct change {
+    std::string_view key;
+    const put* sets; ///< null: a deletion
+    bool is_certain;
+  };
+
+  static std::uint64_t size_of(std::string_view key, std::string_view value) {
+    return key.size() + value.size() + record_overhead;
+  }
+
+  void add(const std::vector<operation>& list, bool is_certain) {
+    for (const operation& o : list) {
+      if (const auto* p = std::get_if<put>(&o.what)) {
+        if (p->key.starts_with(mark_keys)) marked_.insert(p->key.substr(mark_keys.size()));
+        changes_.push_back({p->key, p, is_certain});
+        put_bytes_ += size_of(p->key, p->value);
+      } else if (const auto* d = std::get_if<delete_range>(&o.what); d != nullptr && d->range_end.empty()) {
+        changes_.push_back({d->key, nullptr, is_certain});
+      } else if (const auto* nested = std::get_if<txn>(&o.what)) {
+        add(nested->success, is_certain && nested->compares.empty());
+        add(nested->failure, false);
+      }
+    }
+  }
+
+  std::vector<change> changes_;
+  bool is_sorted_ = false;
+  std::set<std::string_view> marked_;
+  std::uint64_t put_bytes_ = 0;
+};
 
 } // namespace
 
-copy_limits::copy_limits(const store& s, std::uint64_t free_bytes, std::uint64_t pending_bytes)
+copy_limits::copy_limits(const store& s, std::uint64_t free_bytes, std::uint64_t pending_bytes,
+                         std::optional<writer_quota> writer)
     : store_(s)
     , live_bytes_(s.stored_bytes() - s.history_bytes())
-    , pending_bytes_(pending_bytes) {
+    , pending_bytes_(pending_bytes)
+    , writer_(std::move(writer)) {
   if (free_bytes != UINT64_MAX) capacity_ = s.stored_bytes() + free_bytes; // in memory, history yields to keys
   if (const auto& set = s.settings(); set && set->quota_bytes > set->history_bytes_max)
     capacity_ = std::min(capacity_.value_or(UINT64_MAX), set->quota_bytes - set->history_bytes_max);
@@ -58,32 +112,54 @@ std::optional<std::uint64_t> copy_limits::configured(std::string_view prefix) co
   return wrong == std::errc() && end == digits.data() + digits.size() ? std::optional(bytes) : std::nullopt;
 }
 
-std::optional<std::uint64_t> copy_limits::of(std::string_view prefix) const {
+std::uint64_t copy_limits::share(std::string_view prefix, std::uint64_t left, std::uint64_t capacity) const {
+  return std::min(configured(prefix).value_or(left / 2), remainder_of(left, capacity / 10 + pending_bytes_));
+}
+
+std::optional<std::uint64_t> copy_limits::in_store(std::string_view prefix) const {
   if (!capacity_) return configured(prefix);
-  const auto less = [](std::uint64_t a, std::uint64_t b) { return a - std::min(a, b); };
-  const std::uint64_t left = less(*capacity_, less(live_bytes_, size_of(prefix)));
-  return std::min(configured(prefix).value_or(left / 2), less(left, *capacity_ / 10 + pending_bytes_));
+  return share(prefix, remainder_of(*capacity_, remainder_of(live_bytes_, size_of(prefix))), *capacity_);
+}
+
+std::optional<std::uint64_t> copy_limits::of(std::string_view prefix) const {
+  if (!writer_) return in_store(prefix);
+  const std::uint64_t left = remainder_of(writer_->bytes + size_of(prefix), writer_->used_bytes);
+  return std::min(in_store(prefix).value_or(UINT64_MAX), share(prefix, left, writer_->bytes));
+}
+
+std::string copy_limits::refusal(std::string_view prefix, std::uint64_t limit) const {
+  const std::string what = "the copy would exceed its limit of " + std::to_string(limit) + " bytes";
+  const bool is_capped = configured(prefix) > limit;
+  if (limit != in_store(prefix))
+    return what + ", its share of " + member_quota_advice + (is_capped ? "" : ", or run 'quorumd link limit'") +
+           " in the copy's cluster";
+  return what + (limit == configured(prefix) ? "" : ", its share of storage.quota_bytes and of the memory") +
+         "; delete keys at the source, or " + (is_capped ? "raise those" : "run 'quorumd link limit'") +
+         " in the copy's cluster";
+}
+
+std::string copy_limits::objection_to(const std::vector<operation>& branch) const {
+  planned_changes plan(branch);
+  std::string_view outer;
+  for (const std::string_view prefix : plan.marked()) {
+    const auto limit = can_be_copied(prefix) ? of(prefix) : std::nullopt;
+    if (!limit || size_of(prefix) + plan.put_bytes() <= *limit) continue;
+    // This bounds the work: each key is looked up once.
+    if (!outer.empty() && prefix.starts_with(outer)) return describe(errc::mark_invalid);
+    outer = prefix;
+    const auto [growth, charged] = plan.cost_under(prefix, store_, writer_);
+    if (growth > 0 && size_of(prefix) + static_cast<std::uint64_t>(growth) > *limit) return refusal(prefix, *limit);
+    if (charged != 0 && writer_->used_bytes + charged > writer_->bytes - writer_->bytes / 10)
+      return std::string("the copy would exceed its limit, and use the last tenth of ") + member_quota_advice;
+  }
+  return {};
 }
 
 std::string copy_limits::objection_to(const command& c) const {
   const auto* t = std::get_if<txn>(&c);
   if (t == nullptr) return {};
-  planned_sizes sizes;
-  plan_sizes(*t, sizes);
-  std::string_view prefix;
-  for (auto at = sizes.lower_bound(mark_keys); at != sizes.end() && at->first.starts_with(mark_keys); ++at) {
-    const std::string_view next = at->first.substr(mark_keys.size());
-    if (!can_be_copied(next) || (!prefix.empty() && next.starts_with(prefix))) continue; // the store refuses it
-    prefix = next;
-    const std::uint64_t growth = planned_growth(store_, sizes, prefix);
-    const auto limit = of(prefix);
-    if (growth == 0 || !limit || size_of(prefix) + growth <= *limit) continue;
-    return "the copy would exceed its limit of " + std::to_string(*limit) + " bytes" +
-           (limit == configured(prefix) ? "" : ", its share of storage.quota_bytes and of the memory") +
-           "; delete keys at the source, or " +
-           (configured(prefix) > limit ? "raise those" : "run 'quorumd link limit'") + " in the copy's cluster";
-  }
-  return {};
+  const std::string why = objection_to(t->success);
+  return why.empty() ? objection_to(t->failure) : why;
 }
 
 } // namespace quorumd::kv

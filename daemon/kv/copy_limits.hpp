@@ -3,9 +3,11 @@
 #include "daemon/kv/command.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace quorumd::kv {
 
@@ -16,16 +18,26 @@ class store;
   return std::string("quorumd-link/limit/").append(prefix);
 }
 
+/// The quota of the HotStuff member that writes a copy.
+struct writer_quota {
+  std::uint64_t bytes = 0;
+  std::uint64_t used_bytes = 0;
+  /// The bytes that a put adds to used_bytes. It pays in full for a key that another member has written.
+  std::function<std::uint64_t(const put&)> charge;
+};
+
 /// The sizes to which the copies in a store may grow. They decide which commands are proposed, never how they are
 /// applied.
 ///
 /// A copy without a limit key may use half of the capacity that all other keys leave. So the default needs no count of
 /// the sites, and a copy that reaches it leaves as much to the others. No copy grows into the last tenth.
+/// Both rules hold for the store, and for the writer's quota.
 class copy_limits {
  public:
   /// `free_bytes`: the memory that the cluster has left for stores, or UINT64_MAX. `pending_bytes`: commands that are
   /// proposed and not applied.
-  copy_limits(const store& s, std::uint64_t free_bytes, std::uint64_t pending_bytes = 0);
+  copy_limits(const store& s, std::uint64_t free_bytes, std::uint64_t pending_bytes = 0,
+              std::optional<writer_quota> writer = {});
 
   /// Empty: the copy has no limit.
   [[nodiscard]] std::optional<std::uint64_t> of(std::string_view prefix) const;
@@ -35,10 +47,16 @@ class copy_limits {
  private:
   [[nodiscard]] std::uint64_t size_of(std::string_view prefix) const;
   [[nodiscard]] std::optional<std::uint64_t> configured(std::string_view prefix) const;
+  /// The limit of a copy to which all other keys leave so much of that capacity.
+  [[nodiscard]] std::uint64_t share(std::string_view prefix, std::uint64_t left, std::uint64_t capacity) const;
+  [[nodiscard]] std::optional<std::uint64_t> in_store(std::string_view prefix) const;
+  [[nodiscard]] std::string objection_to(const std::vector<operation>& branch) const;
+  [[nodiscard]] std::string refusal(std::string_view prefix, std::uint64_t limit) const;
 
   const store& store_;
   const std::uint64_t live_bytes_;
   const std::uint64_t pending_bytes_;
+  const std::optional<writer_quota> writer_;
   std::optional<std::uint64_t> capacity_; ///< for keys, without their history
 };
 

@@ -2,6 +2,7 @@
 
 #include "consensus/types/hex.hpp"
 #include "daemon/ledger/succession.hpp"
+#include "daemon/node/hotstuff/own_quota.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -280,6 +281,19 @@ client::hotstuff_report hotstuff_cluster::report() const {
   r.timeout_ms = static_cast<std::uint64_t>(core->current_timeout().count());
   r.next_row_ms = driver_.book().next_row_ms();
   return r;
+}
+
+/// This member's quota limits the copies that it may write.
+client::links_reply hotstuff_cluster::links() const {
+  client::links_reply all = context_.outside.reports.links();
+  const ledger::charter_member* const self = in_force().find(context_.self());
+  if (self == nullptr) return all;
+  const kv::copy_limits limits(context_.state.store(), context_.machine.queues().memory().free_bytes(), 0,
+                               own_quota(context_));
+  for (client::link_row& row : all.rows)
+    if (row.is_copy && std::ranges::any_of(self->prefixes, [&](const auto& p) { return row.prefix.starts_with(p); }))
+      row.limit_bytes = limits.of(row.prefix);
+  return all;
 }
 
 client::members_reply hotstuff_cluster::members() const {

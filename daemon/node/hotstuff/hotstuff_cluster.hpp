@@ -45,7 +45,7 @@ class hotstuff_cluster final : public cluster_view, private charter_service, pri
   [[nodiscard]] calendar_bounds calendar(std::uint64_t own_ms) const override {
     return status_.calendar(own_ms, context_.now());
   }
-  [[nodiscard]] client::links_reply links() const override { return context_.outside.reports.links(); }
+  [[nodiscard]] client::links_reply links() const override;
   [[nodiscard]] bool has_space() const override { return context_.health.has_space(); }
   [[nodiscard]] std::string trouble_elsewhere() const override;
   [[nodiscard]] client::members_reply members() const override;

@@ -4,7 +4,7 @@
 #include "daemon/kv/validate_command.hpp"
 #include "daemon/ledger/batch_body.hpp"
 #include "daemon/node/common/requests/reply_estimate.hpp"
-#include "daemon/node/state/store_quota.hpp"
+#include "daemon/node/hotstuff/own_quota.hpp"
 
 #include <algorithm>
 #include <span>
@@ -34,9 +34,11 @@ void own_writes::add(write_request r) {
     return context_.sinks.write_failed(r.to, request_errc::no_space, context_.outside.wal.space().message);
   const memory_budget& memory = context_.machine.queues().memory();
   if (r.grows && memory.is_full()) return context_.sinks.write_failed(r.to, request_errc::no_space, memory.objection());
-  if (const std::string why = copy_objection(context_.state.store(), r, memory.free_bytes(), waiting_bytes_);
-      !why.empty())
-    return context_.sinks.write_failed(r.to, request_errc::no_space, why);
+  if (r.level == kv::link_level) {
+    const kv::copy_limits limits(context_.state.store(), memory.free_bytes(), waiting_bytes_, own_quota(context_));
+    if (const std::string why = limits.objection_to(c->what); !why.empty())
+      return context_.sinks.write_failed(r.to, request_errc::no_space, why);
+  }
   if (waiting_.size() >= context_.options.waiting_max)
     return context_.sinks.write_failed(r.to, request_errc::overloaded);
   if (c->by) r.command = kv::encode_command(arena_, c->what, c->call);
