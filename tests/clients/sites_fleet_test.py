@@ -103,7 +103,7 @@ class Fleet(unittest.TestCase):
                           for user in ("s1", "ann"))
         eventually(lambda: sites(centre.admin)["s1"]["mode"] == "good" and "denied" in stranger.link("config/")["note"])
         self.assertEqual(list(sites(centre.admin)), ["s1"])
-        self.assertRegex(centre.admin("link", "status", node=2).stdout, r"\ns1 +\w+ +\d+s +\d+s +\d+\.\d+\.\d+ +\d{4}-\d\d-\d\d ")
+        self.assertRegex(centre.admin("link", "status", "--all", node=2).stdout, r"\ns1 +\w+ +\d+s +\d+s +\d+\.\d+\.\d+ +\d{4}-\d\d-\d\d ")
         page = run(["curl", "--silent", "--cacert", centre.ca, f"https://{centre.client(0)}/metrics"]).stdout
         for name in ("mode", "report_age_seconds", "read_age_seconds", "certificate_expiry_time_seconds"):
             self.assertIn(f'\nquorumd_site_{name}{{of="s1"}} ', page)

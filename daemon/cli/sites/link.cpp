@@ -45,25 +45,35 @@ std::string sites_table(const std::vector<client::site_row>& sites) {
   return in_columns(lines);
 }
 
-coro::task<int> show_links(command_context* s) {
+/// Scripts take each line after the first for a link, and the words after BYTES for its note. So sizes and sites need
+/// `shows_all`.
+std::string links_table(const std::vector<client::link_row>& rows, bool shows_all) {
+  const auto size = [](std::uint64_t bytes) { return short_bytes(static_cast<double>(bytes)); };
+  std::vector<std::vector<std::string>> lines{{"PREFIX", "HERE", "OTHER", "MODE", "AGE", "WHOLE", "REVISION", "BYTES"}};
+  if (shows_all) lines.back().insert(lines.back().end(), {"SIZE", "LIMIT"});
+  for (const client::link_row& r : rows) {
+    lines.push_back({r.prefix, r.is_copy ? "copy" : "home", r.other.empty() ? "-" : r.other, client::name_of(r.mode),
+                     age_text(r.age, r.by_calendar), r.whole ? "yes" : "no", std::to_string(r.revision.value()),
+                     size(r.bytes)});
+    if (shows_all) {
+      lines.back().push_back(r.limit_bytes || r.size_bytes != 0 ? size(r.size_bytes) : "-");
+      lines.back().push_back(r.limit_bytes ? size(*r.limit_bytes) : "-");
+    }
+    if (!r.note.empty()) lines.back().push_back(r.note);
+  }
+  return in_columns(lines);
+}
+
+coro::task<int> show_links(command_context* s, bool shows_all) {
   fleet members(*s, "");
   const auto links = co_await ask_links(&members);
   co_await members.stop();
   if (links.has_error()) co_return complain(links.error());
   if (s->json) co_return print(links_json(*links) + "\n");
-  if (links->rows.empty() && links->sites.empty()) remark("this cluster has no link and no copy");
+  const bool shows_sites = shows_all && !links->sites.empty();
+  if (links->rows.empty() && !shows_sites) remark("this cluster has no link and no copy");
   if (links->more) remark("only the first " + grouped(client::link_rows_max) + " copies and sites are shown");
-  std::vector<std::vector<std::string>> lines{
-      {"PREFIX", "HERE", "OTHER", "MODE", "AGE", "WHOLE", "REVISION", "BYTES", "SIZE", "LIMIT"}};
-  for (const client::link_row& r : links->rows) {
-    lines.push_back({r.prefix, r.is_copy ? "copy" : "home", r.other.empty() ? "-" : r.other, client::name_of(r.mode),
-                     age_text(r.age, r.by_calendar), r.whole ? "yes" : "no", std::to_string(r.revision.value()),
-                     short_bytes(static_cast<double>(r.bytes)),
-                     r.is_copy ? short_bytes(static_cast<double>(r.size_bytes)) : "-",
-                     r.limit_bytes ? short_bytes(static_cast<double>(*r.limit_bytes)) : "-"});
-    if (!r.note.empty()) lines.back().push_back(r.note);
-  }
-  co_return print(in_columns(lines) + (links->sites.empty() ? "" : "\n" + sites_table(links->sites)));
+  co_return print(links_table(links->rows, shows_all) + (shows_sites ? "\n" + sites_table(links->sites) : ""));
 }
 
 /// JSON's texts and lists are YAML too.
@@ -194,7 +204,25 @@ int run_accept(const invocation& in) {
   return run_client(in, [&](command_context& s) { return accept_losses(&s, prefix, in.has("force")); });
 }
 
+/// The members that would ignore a limit. Any Raft member may lead, but a HotStuff member checks its own writes.
+std::string without_limits(const std::vector<client::status_row>& rows) {
+  const bool is_hotstuff = std::ranges::any_of(rows, [](const auto& r) { return r.hotstuff.has_value(); });
+  std::string names;
+  for (const client::status_row& r : rows) {
+    const std::string_view v = r.version;
+    const bool is_earlier = v.size() > 3 && v[3] == '.' && v < "0.7";
+    if (is_earlier && !r.witness && (!is_hotstuff || r.hotstuff)) names += (names.empty() ? "" : ", ") + shown(r.name);
+  }
+  return names;
+}
+
 coro::task<int> limit_copy(command_context* s, std::string prefix, std::optional<std::uint64_t> bytes) {
+  const auto rows = co_await ask_members(s);
+  if (rows.has_error()) co_return complain(rows.error());
+  if (const std::string earlier = without_limits(*rows); !earlier.empty())
+    co_return complain(error(config::exit_code::unavailable,
+                             "these members run a version before 0.7.0, which has no limits: " + earlier +
+                                 ". Upgrade them first. Nothing was changed"));
   const auto found = co_await look_at_prefix(s, prefix);
   if (found.has_error()) co_return complain(found.error());
   const std::string key = kv::limit_key_of(prefix);
@@ -235,10 +263,12 @@ int run_link(const invocation& in) {
     if (in.has(option) && action != "allow") return complain(usage("link " + action + " has no --" + option));
   if (in.has("force") && action != "reset" && action != "accept")
     return complain(usage("link " + action + " has no --force"));
+  if (in.has("all") && action != "status") return complain(usage("link " + action + " has no --all"));
   if (action == "limit") return run_limit(in);
   if (const std::size_t most = action == "status" ? 1 : 2; in.argument_count() > most)
     return complain(usage("link " + action + ": " + shown(in.argument(most)) + " is one argument too many"));
-  if (action == "status") return run_client(in, [](command_context& s) { return show_links(&s); });
+  if (action == "status")
+    return run_client(in, [&](command_context& s) { return show_links(&s, in.has("all") || output_columns()); });
   if (action == "accept") return run_accept(in);
   if (in.argument_count() < 2)
     return complain(usage("link " + action + (of_site ? ": SITE" : ": PREFIX") + " is missing"));
@@ -259,7 +289,8 @@ command_spec link_command() {
       .arguments = {{.name = "status|allow|deny|release|reset|accept|limit"},
                     {.name = "SITE|PREFIX", .optional = true},
                     {.name = "SIZE", .optional = true}},
-      .options = {{"reads", "PREFIX", option_kind::text,
+      .options = {{"all", "", option_kind::flag, "status: show sizes, limits and sites also without a terminal"},
+                  {"reads", "PREFIX", option_kind::text,
                    "allow: keys of the centre that the site copies; may be repeated", true},
                   {"writes", "PREFIX", option_kind::text, "allow: keys whose source is the site; may be repeated",
                    true},
