@@ -1,0 +1,141 @@
+"""Copies at their limits, sites of a HotStuff centre, backlogs, and the output of `link status` for scripts.
+
+QUORUMD_OLD_PROGRAM may name a build before 0.7.0, for the tests of mixed versions. SEED repeats a random search."""
+
+import os
+import random
+import re
+import signal
+import unittest
+import unittest.mock
+from typing import Any
+
+from cluster import STEADY, GuardedCluster, eventually, run
+from hotstuff_rig import Consortium
+from sites_fleet_test import QUICK, sites
+from sites_rig import Single, converge, site_of
+
+OLD = os.environ.pop("QUORUMD_OLD_PROGRAM", "")  # a daemon would refuse it as an unknown setting
+HAS_OLD = bool(OLD and re.match(r"quorumd 0\.[3-6]\.", run([OLD, "version"]).stdout))
+LIMIT = 600_000
+RECORD_OVERHEAD = 144
+
+
+def old_program() -> Any:
+    return unittest.mock.patch("sites_rig.QUORUMD", OLD)
+
+
+def rewrite(home: Single, prefix: str, size: int, draw: random.Random) -> None:
+    """Gives the prefix random keys with exactly that size."""
+    keys = [f"{prefix}{n:02}" for n in range(12)]
+    draw.shuffle(keys)
+    home.cli("del", keys.pop())
+    size -= sum(len(key) + RECORD_OVERHEAD for key in keys)
+    cuts = [0, *sorted(draw.sample(range(size), len(keys) - 1)), size]
+    home.load((key, "v" * (end - start)) for key, start, end in zip(keys, cuts, cuts[1:]))
+
+
+class Limits(unittest.TestCase):
+    def use(self, thing: Any) -> Any:
+        self.addCleanup(thing.close)
+        return thing
+
+    def test_a_copy_follows_whenever_its_source_fits_the_limit(self) -> None:
+        seed = int(os.environ.get("SEED", random.getrandbits(32)))
+        print(f"SEED={seed}")
+        draw = random.Random(seed)
+        centre = self.use(Single("centre"))
+        site = self.use(site_of(centre, link_reads="a/,b/,c/", link_writes="d/,e/,f/", **QUICK))
+        ways = [(centre, site, p + "/") for p in "abc"] + [(site, centre, p + "/") for p in "def"]
+        for _, copy, prefix in ways:
+            copy.cli("link", "limit", prefix, str(LIMIT))
+        for _ in range(5):
+            for home, _, prefix in ways:
+                rewrite(home, prefix, draw.randrange(LIMIT + 1, 2 * LIMIT), draw)
+            eventually(lambda: all("exceed its limit" in site.link(prefix)["note"] for _, _, prefix in ways))
+            for home, _, prefix in ways:
+                rewrite(home, prefix, LIMIT, draw)
+                if draw.random() < 0.2:
+                    home.cli("compact", str(home.revision()))
+            if draw.random() < 0.3:
+                with draw.choice((centre, site)).stopped():
+                    pass
+            for home, copy, prefix in ways:
+                converge(home, copy, prefix)
+                self.assertEqual(copy.link(prefix)["size_bytes"], LIMIT)
+        eventually(lambda: sites(centre.cli)["s1"]["mode"] == "good", 60)
+
+    def test_a_copy_leaves_a_hotstuff_member_some_of_its_quota(self) -> None:
+        centre = self.use(Consortium())
+        centre.charter.write_text(centre.charter.read_text().replace("  m1:\n", "  m1:\n    quota_bytes: 300KiB\n"))
+        m1 = centre.start().members[0]
+        site = self.use(Single("s1", link_endpoints=m1.endpoint, link_writes="m1/s1/", **QUICK))
+        site.load((f"m1/s1/{n:02}", "v" * 10_000) for n in range(40))
+        eventually(lambda: "quota" in site.link("m1/s1/")["note"] and m1.link("m1/s1/")["size_bytes"] > 140_000, 60)
+        self.assertLess(m1.link("m1/s1/")["limit_bytes"], 150 << 10)
+        m1.cli("link", "limit", "m1/s1/", "1GiB")
+        eventually(lambda: m1.link("m1/s1/")["size_bytes"] > 260_000, 90)
+        m1.cli("put", "m1/own", "v" * 25_000)
+
+    def test_a_site_has_one_row_whichever_hotstuff_member_it_uses(self) -> None:
+        members = self.use(Consortium()).start().members
+        site = self.use(Single("s2", link_reads="m1/", link_endpoints=members[2].endpoint, **QUICK))
+        eventually(lambda: sites(members[0].cli)["m3/s2"])
+        with site.stopped():
+            site.settings["link.endpoints"] = members[1].endpoint
+            eventually(lambda: sites(members[0].cli)["m3/s2"]["mode"] == "cut off")
+        eventually(lambda: {name: row["mode"] for name, row in sites(members[0].cli).items()} == {"m3/s2": "good"})
+
+    def test_a_backlog_takes_few_writes(self) -> None:
+        centre = self.use(Single("centre"))
+        site = self.use(site_of(centre, link_writes="", link_check_every="2s"))
+        eventually(lambda: site.link("config/")["mode"] == "good", 90, 0.5)
+        before = site.revision()
+        site.process.send_signal(signal.SIGSTOP)
+        centre.load((f"config/{n:04}", "v" * 500) for n in range(2000))
+        site.process.send_signal(signal.SIGCONT)
+        converge(centre, site, "config/")
+        self.assertLess(site.revision() - before, 35)  # the watch sends 70 pieces
+
+    def test_scripts_get_one_table_with_eight_columns(self) -> None:
+        centre = self.use(Single("centre"))
+        self.use(site_of(centre, **QUICK))
+        eventually(lambda: sites(centre.cli)["s1"]["mode"] == "good")
+        self.assertRegex(centre.cli("link", "status").stdout,
+                         r"\APREFIX +HERE +OTHER +MODE +AGE +WHOLE +REVISION +BYTES\nsite/s1/( +\S+){7}\n\Z")
+        self.assertRegex(centre.cli("link", "status", "--all").stdout, r"(?s)SIZE +LIMIT\n.*\nSITE .*\ns1 ")
+
+    @unittest.skipUnless(HAS_OLD, "needs a build before 0.7.0")
+    def test_an_earlier_centre_gets_no_limit(self) -> None:
+        with old_program():
+            centre = self.use(Single("centre"))
+        refused = centre.cli("link", "limit", "site/s1/", "1MiB", check=False)
+        self.assertEqual((refused.returncode, centre.keys("quorumd-link/")), (2, ""))
+        self.assertIn("before 0.7.0", refused.stderr)
+
+    def roll_back(self, site: Single, at_centre: Any) -> None:
+        eventually(lambda: sites(at_centre)["s1"]["mode"] == "good")
+        site.stop()
+        eventually(lambda: sites(at_centre)["s1"]["mode"] == "cut off")
+        with old_program():
+            site.start()
+        eventually(lambda: sites(at_centre)["s1"]["mode"] == "unknown")
+        with site.stopped():
+            pass
+        eventually(lambda: sites(at_centre)["s1"]["mode"] == "good")
+
+    @unittest.skipUnless(HAS_OLD, "needs a build before 0.7.0")
+    def test_a_site_that_is_rolled_back_is_not_cut_off(self) -> None:
+        centre = self.use(Single("centre"))
+        self.roll_back(self.use(site_of(centre, **QUICK)), centre.cli)
+
+    @unittest.skipUnless(HAS_OLD, "needs a build before 0.7.0")
+    def test_a_reading_site_that_is_rolled_back_is_not_cut_off(self) -> None:
+        centre = self.use(GuardedCluster("centre", settings=STEADY))
+        centre.admin("link", "allow", "s1", "--reads", "config/", "--dir", centre.folder)
+        self.roll_back(self.use(Single("s1", link_endpoints=centre.endpoints(), link_reads="config/", link_ca=centre.ca,
+                                       link_cert=centre.file("s1.crt"), link_key=centre.file("s1.key"), **QUICK)), centre.admin)
+
+
+if __name__ == "__main__":
+    unittest.main()
