@@ -45,7 +45,7 @@ event history::event_of(const record& r, std::size_t version) const {
   e.kv =
       v.tombstone() ? key_value_view{.key = r.key(), .value = {}, .mod_revision = v.mod, .lease = {}} : view_of(r, v);
   e.sub = v.sub;
-  if (version != 0 && v.mod > store_.compacted() && !r[version - 1].tombstone()) e.prev = view_of(r, r[version - 1]);
+  if (version != 0 && v.mod > store_.retained() && !r[version - 1].tombstone()) e.prev = view_of(r, r[version - 1]);
   return e;
 }
 

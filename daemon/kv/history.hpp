@@ -3,6 +3,7 @@
 #include "daemon/kv/key_event.hpp"
 #include "daemon/kv/store.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -22,7 +23,7 @@ class history {
  public:
   explicit history(const store& s);
 
-  [[nodiscard]] revision floor() const { return store_.history_floor(); }
+  [[nodiscard]] revision floor() const { return std::max(store_.retained(), store_.history_from_); }
   [[nodiscard]] revision current() const { return store_.current(); }
   [[nodiscard]] std::size_t size() const { return size_; }
   /// The first change at or after the place.

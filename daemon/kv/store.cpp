@@ -160,6 +160,7 @@ void store::start(const compact& c) {
     compacted_ = c.revision;
     forget_up_to(c.revision);
   }
+  retained_from_ = std::max(retained_from_, compacted_by_clients_);
   outcome_ = reply{current_, compact_reply{}};
 }
 
@@ -386,10 +387,15 @@ void store::forget_up_to(revision floor) {
   now_.versions_hash -= sum.hash - forgotten_sum_.hash;
   changed_ = now_;
   forgotten_sum_ = sum;
+  if (retained() == compacted_) return;
+  const superseded released = changes_.total_before(changes_.first_from(retained_from_.next()));
+  if (forgotten_sum_.bytes - released.bytes > retained_bytes_max_)
+    retained_from_ = changes_.at(changes_.reaching(forgotten_sum_.bytes - retained_bytes_max_));
 }
 
-revision store::physical_floor() const {
-  return pinned_floors_.empty() ? compacted_ : std::min(compacted_, *pinned_floors_.begin());
+void store::retain_history(revision from, std::uint64_t bytes_max) {
+  retained_from_ = bytes_max == 0 ? revision(UINT64_MAX) : std::max(from, retained());
+  retained_bytes_max_ = bytes_max;
 }
 
 bool store::can_free(revision floor) const {
@@ -398,7 +404,7 @@ bool store::can_free(revision floor) const {
 }
 
 bool store::compact_step(std::size_t changes_max) {
-  const revision floor = physical_floor();
+  const revision floor = pinned_floors_.empty() ? retained() : std::min(retained(), *pinned_floors_.begin());
   for (; changes_max != 0 && can_free(floor); --changes_max) {
     prefetch_for_freeing(changes_, freed_);
     const revision oldest = changes_.at(0);

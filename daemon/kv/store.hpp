@@ -18,6 +18,7 @@
 
 #include <boost/container/small_vector.hpp>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -102,6 +103,12 @@ class store {
   /// The lowest revision from which on `history` knows all changes. Usually compacted(). If the store was built
   /// from a snapshot without the deletions of that revision, it is the next one until the next compaction.
   [[nodiscard]] revision history_floor() const { return compacted_ < history_from_ ? history_from_ : compacted_; }
+  /// Keeps the changes after the revision in `history` on this node, although the cluster compacts them automatically.
+  /// A client's compaction still removes them. So does one that would leave more than `bytes_max` retained. With 0
+  /// bytes, it retains nothing.
+  void retain_history(revision from, std::uint64_t bytes_max);
+  /// `history` behaves as if this were the compacted revision. It is at most compacted(), and never goes down.
+  [[nodiscard]] revision retained() const { return std::min(compacted_, retained_from_); }
   /// The number of keys that exist now.
   [[nodiscard]] std::uint64_t keys() const { return now_.keys; }
   /// The size of the existing keys and their values.
@@ -321,8 +328,6 @@ class store {
   void remove(record& r);
   /// The lowest revision that a read at r needs to be readable.
   [[nodiscard]] revision floor_for(revision r) const { return kept_.contains(r) ? r : compacted_; }
-  /// The revision up to which nobody needs superseded versions.
-  [[nodiscard]] revision physical_floor() const;
 
   options options_;
   key_tree tree_; ///< owns the records
@@ -335,6 +340,8 @@ class store {
   superseded forgotten_sum_;              ///< over the changes at or below compacted_
   std::multiset<revision> pinned_floors_; ///< the lowest revisions that cursors, readings and pins need
   std::multiset<revision> kept_;          ///< the part of pinned_floors_ that comes from pin()
+  revision retained_from_{UINT64_MAX};
+  std::uint64_t retained_bytes_max_ = 0;
 
   log_index applied_;
   revision current_{1};

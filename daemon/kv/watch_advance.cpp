@@ -21,7 +21,7 @@ bool watch_hub::advance(std::size_t visits_max, bool others_wait) {
 
 sliced<bool> watch_hub::deliver_new() {
   while (delivered_ != store_->current()) {
-    if (delivered_.next() < store_->history_floor()) {
+    if (delivered_.next() < history(*store_).floor()) {
       co_await cancel_lost();
       continue;
     }
@@ -97,7 +97,7 @@ void watch_hub::find_groups(const event& e) {
 sliced<bool> watch_hub::flush(group& g, revision r, change_place then) {
   const change_place first{r, g.pending.front()};
   delivery d{.events = {}, .more = then.at == r, .through = then.at.prev(), .number = ++deliveries_};
-  revision compacted = store_->compacted();
+  revision compacted = store_->retained();
   flushing_ = &g;
   flushed_ = 0;
   for (bool slice_begins = true; flushed_ != g.in_step.size();) {
@@ -113,8 +113,8 @@ sliced<bool> watch_hub::flush(group& g, revision r, change_place then) {
       d.events = events_;
       // If the revision becomes the compacted one, its previous versions are no longer known. So the delivery differs
       // and needs another number.
-      if (compacted != store_->compacted()) d.number = ++deliveries_;
-      compacted = store_->compacted();
+      if (compacted != store_->retained()) d.number = ++deliveries_;
+      compacted = store_->retained();
       slice_begins = false;
     }
     bool spent = false;
@@ -164,7 +164,7 @@ void watch_hub::settle_groups() {
 
 /// Cancels the watchers in step whose next changes were compacted.
 sliced<bool> watch_hub::cancel_lost() {
-  const revision floor = store_->history_floor();
+  const revision floor = history(*store_).floor();
   std::vector<watch_id> lost;
   for (const auto& [id, w] : watchers_)
     if (w->catching == nullptr && !w->stalled && w->next.at < floor) lost.push_back(id);

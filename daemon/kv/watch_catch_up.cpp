@@ -47,7 +47,7 @@ std::size_t watch_hub::take_turn(pursuit& p, std::size_t visits_max) {
   const history h(*store_);
   const std::size_t watchers = p.members.size();
   if (p.next.at < h.floor()) {
-    cancel_all(p, h.floor());
+    cancel_all(p, store_->history_floor());
     return watchers;
   }
   ask_for_room(p, 0);

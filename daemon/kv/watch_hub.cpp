@@ -20,7 +20,7 @@ result<watch_id> watch_hub::add(const watch_options& o, watch_sink& to, std::uin
   if (!o.range_end.empty() && !below(key, o.range_end)) return error(errc::range_empty);
   const revision current = store_->current();
   const bool from_history = o.start && o.start <= current;
-  if (from_history && o.start < store_->history_floor()) return error(errc::compacted, store_->history_floor());
+  if (from_history && o.start < history(*store_).floor()) return error(errc::compacted, store_->history_floor());
 
   group& g = group_of(key, o);
   ++g.size;

@@ -35,8 +35,8 @@ struct watch_hub_options {
 ///
 /// - in step: it has everything up to `delivered_`, and advance() delivers the next revision to it and all others in
 ///   step;
-/// - catching up: catch_up() delivers history to it in turns, until it is in step. Nothing keeps history for it: if the
-///   next changes that it needs are compacted, it is cancelled;
+/// - catching up: catch_up() delivers history to it in turns, until it is in step. If the next changes that it needs
+///   are compacted, and the store does not retain them, it is cancelled;
 /// - stalled: its sink had no room. It catches up after resume(). The hub remembers only the position where it
 ///   continues.
 ///

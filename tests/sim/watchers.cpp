@@ -83,7 +83,7 @@ class watchers::seat final : public node::watch_client {
     if (d.more) ++all_.counters_[counter::watched_parts];
     if (tags.size() != 1 || tags.front() != of_.number) complain("it is another one's delivery");
     complain(of_.sees.delivered(all_.cluster_.changes().history(), got, d.more, d.through.value(),
-                                store().compacted().value()));
+                                store().retained().value()));
     if (of_.reads_within == coro::duration::zero() || all_.settled_)
       unread_ = 0;
     else if (!std::exchange(reading_, true))

@@ -111,8 +111,10 @@ void keyspace::retry_reads() {
 }
 
 void keyspace::serve(coro::duration budget) {
+  const coro::time_point began = now();
+  history_.retain_recent(began, watches_.count(began) != 0);
   unfinished_ = history_.free_some(budget / compaction_share);
-  if (!watches_.serve(context_.loop, context_.leader.missed(now()), budget / watches_share)) unfinished_ = true;
+  if (!watches_.serve(context_.loop, context_.leader.missed(began), budget / watches_share)) unfinished_ = true;
   if (unfinished_) context_.wake.set();
   const bool has_writes = pending_.size() != 0 || context_.queues[waits_for::proposal].size() != 0;
   reads_.serve(budget / (has_writes ? reads_share_beside_writes : reads_share));
@@ -193,7 +195,8 @@ void keyspace::maintain(coro::duration every) {
 
 bool keyspace::needs_upkeep() const {
   const kv::store& s = store();
-  if (reads_.has_pins() || (s.settings() && s.settings()->keep_for_ms != 0 && s.current() > s.compacted())) return true;
+  if (reads_.has_pins() || s.retained() != s.compacted()) return true;
+  if (s.settings() && s.settings()->keep_for_ms != 0 && s.current() > s.compacted()) return true;
   return context_.log.serving_term() && s.leases().size() + s.sessions().size() + s.accounts().tokens() != 0;
 }
 

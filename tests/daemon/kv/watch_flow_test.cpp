@@ -30,6 +30,31 @@ lines short_forms(const lines& all) {
 
 } // namespace
 
+TEST_CASE("retained history serves watchers after an automatic compaction, within its limit") {
+  watched m;
+  m.s.retain_history(m.s.current(), 2 * (version_overhead + 1));
+  for (const char* value : {"1", "2", "3", "4"}) m(put{.key = "a", .value = value});
+  m(compact{.revision = revision(5), .automatic = true});
+  CHECK_FALSE(m.s.compact_step(no_bound));
+  CHECK(m.s.content_hash() == m.s.recompute_content_hash());
+  CHECK_FALSE(m.s.readable(revision(4)));
+  CHECK(m.refused({.key = "a", .start = revision(2)}) != "added");
+  m.add({.key = "a", .start = revision(4), .prev_kv = true});
+  lines expected{"cancelled 5"};
+  SUBCASE("it has the previous versions") {
+    expected = {"a=3 c2 m4 v3 was [a=2 c2 m3 v2]; a=4 c2 m5 v4 was [a=3 c2 m4 v3] | 5"};
+  }
+  SUBCASE("a client's compaction removes it") {
+    m(compact{.revision = revision(5)});
+  }
+  SUBCASE("released history does not return") {
+    m.s.retain_history({}, 0);
+    m.s.retain_history(revision(3), no_bound);
+  }
+  m.catch_up();
+  CHECK(m.sink.take() == expected);
+}
+
 // A watcher whose sink has no room gets nothing until resume(). Then it gets everything that it missed.
 TEST_CASE("a slow watcher falls out of step and catches up") {
   watched m;

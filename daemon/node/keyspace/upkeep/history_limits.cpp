@@ -2,11 +2,15 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
+#include <utility>
 
 namespace quorumd::node {
 namespace {
 constexpr std::size_t freed_max = 512; // changes in one turn
 constexpr std::size_t slice = 16;      // changes between two looks at the clock: a value may be large
+constexpr auto retention = std::chrono::seconds(2);
+constexpr std::uint64_t retained_bytes_max = std::uint64_t{16} << 20;
 } // namespace
 
 void history_limits::note_age() {
@@ -31,6 +35,19 @@ void history_limits::compact() {
   }
   if (!due || (proposed_ && *proposed_ >= *due)) return;
   if (log_.propose(kv::command(kv::compact{.revision = *due, .automatic = true}))) proposed_ = *due;
+}
+
+void history_limits::retain_recent(coro::time_point now, bool has_watchers) {
+  kv::store& store = state_.store();
+  if (has_watchers) watched_until_ = now + retention;
+  if (now >= watched_until_) {
+    sampled_ = {};
+    store.retain_history({}, 0);
+  } else if (!sampled_ || now >= sample_at_) {
+    sample_at_ = now + retention;
+    store.retain_history(std::exchange(sampled_, store.current()),
+                         std::min(retained_bytes_max, memory_->history_bytes_max()));
+  }
 }
 
 bool history_limits::free_some(coro::duration at_most) {

@@ -32,6 +32,9 @@ class history_limits {
   void note_age();
   /// As leader: proposes a compaction if one is due.
   void compact();
+  /// A store that is short of space compacts even its newest revisions. A watcher may need a round trip or a turn to
+  /// get them. So this member retains each revision for some seconds while it has watchers.
+  void retain_recent(coro::time_point now, bool has_watchers);
   /// Frees some of what was compacted, for that long at most. Whether more remains.
   [[nodiscard]] bool free_some(coro::duration at_most);
   /// This node no longer leads.
@@ -45,6 +48,9 @@ class history_limits {
   const coro::duration count_every_;
   coro::time_point count_at_;
   revision_ages ages_;
+  coro::time_point watched_until_;
+  coro::time_point sample_at_;
+  revision sampled_;                 ///< the store's revision at the last sample; 0: nothing is retained
   std::optional<revision> proposed_; ///< while this node leads
 };
 
