@@ -113,10 +113,13 @@ groups:
           summary: "{{ $labels.instance }}: the store uses four fifths of its quota"
           description: >-
             Its log says the same. Puts are refused once storage.quota_bytes is used up: see what grows, delete keys, or
-            raise it with 'quorumd settings storage.quota_bytes=…'.
+            raise it with 'quorumd settings storage.quota_bytes=…', or with a HotStuff charter.
 
       - alert: QuorumdQuotaNearlyUsed
-        expr: quorumd_store_bytes{job="quorumd"} / (quorumd_store_quota_bytes{job="quorumd"} > 0) > 0.9
+        # From level 9 on, a HotStuff cluster gives up its history before it refuses a put.
+        expr: >-
+          (quorumd_store_bytes{job="quorumd"} - quorumd_store_history_bytes and quorumd_hotstuff_level >= 9
+          or quorumd_store_bytes{job="quorumd"}) / (quorumd_store_quota_bytes{job="quorumd"} > 0) > 0.9
         for: 10m
         labels:
           severity: warning
@@ -124,7 +127,7 @@ groups:
           summary: "{{ $labels.instance }}: the store holds {{ $value | humanizePercentage }} of its quota"
           description: >-
             When it is reached puts are refused. Delete keys, or raise it with 'quorumd settings storage.quota_bytes=…'
-            if the machines have the memory.
+            or a HotStuff charter, if the machines have the memory.
 
       - alert: QuorumdNoSpace
         expr: quorumd_store_full{job="quorumd"} == 1

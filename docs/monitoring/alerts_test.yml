@@ -150,6 +150,14 @@ tests:
         values: "100x40"
       - series: 'quorumd_store_bytes{job="quorumd", instance="unbounded"}'
         values: "95x40"
+      - series: 'quorumd_store_bytes{job="quorumd", instance="compacts"}'
+        values: "98x40"
+      - series: 'quorumd_store_history_bytes{job="quorumd", instance="compacts"}'
+        values: "50x40"
+      - series: 'quorumd_store_quota_bytes{job="quorumd", instance="compacts"}'
+        values: "100x40"
+      - series: 'quorumd_hotstuff_level{job="quorumd", instance="compacts"}'
+        values: "9x40"
       - series: 'quorumd_store_quota_bytes{job="quorumd", instance="unbounded"}'
         values: "0x40"
       - series: 'quorumd_log_sync_seconds_bucket{job="quorumd", instance="slow", le="0.1"}'

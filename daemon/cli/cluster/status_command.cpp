@@ -91,7 +91,7 @@ void append_rows(json_writer& w, std::span<const client::status_row> rows) {
     w.text("version", r.version).number("lag", r.lag);
     w.number_or_null("quota_bytes", r.has_store(), quota_of(r));
     if (r.has_store())
-      w.boolean("nearly_full", is_nearly_full(r));
+      w.boolean("nearly_full", is_nearly_full(r, rows));
     else
       w.key("nearly_full").null();
     w.number("speaks", std::uint64_t{r.speaks});

@@ -78,9 +78,12 @@ std::uint64_t quota_of(const client::status_row& r) {
   return r.settings ? r.settings->quota_bytes : 0;
 }
 
-bool is_nearly_full(const client::status_row& r) {
+bool is_nearly_full(const client::status_row& r, std::span<const client::status_row> rows) {
   const std::uint64_t quota = quota_of(r);
-  return r.error.empty() && quota != 0 && r.store_bytes >= kv::nearly_used_from(quota);
+  const client::hotstuff_report* const h = hotstuff_in(rows);
+  // Such a store gives up its history before it refuses a put.
+  const std::uint64_t reclaimable = h != nullptr && h->counts_usage ? std::min(r.history_bytes, r.store_bytes) : 0;
+  return r.error.empty() && quota != 0 && r.store_bytes - reclaimable >= kv::nearly_used_from(quota);
 }
 
 bool has_reached_quota(const client::status_row& r) {
@@ -107,7 +110,7 @@ std::string nearly_full(std::span<const client::status_row> rows) {
   std::string members;
   std::uint64_t quota = 0;
   for (const client::status_row& r : rows) {
-    if (!is_nearly_full(r)) continue;
+    if (!is_nearly_full(r, rows)) continue;
     quota = quota_of(r);
     members += (members.empty() ? "" : ", ") + escaped_text(r.name);
     members += " uses " + std::to_string(r.store_bytes * 100 / quota) + " % of it";
@@ -120,8 +123,7 @@ std::string nearly_full(std::span<const client::status_row> rows) {
     return "the keyspace's quota of " + config::format_size(quota) + " is nearly used: " + members +
            ". Above it, puts are refused. Delete keys, or have it raised with '" + quota_command(rows.front()) + "'";
   return "storage.quota_bytes=" + config::format_size(quota) + " is nearly used: " + members +
-         ". Above it, puts are refused. Delete keys, or raise it with " +
-         (hotstuff_in(rows) != nullptr ? "a new charter" : "'quorumd settings storage.quota_bytes=…'");
+         ". Above it, puts are refused. Delete keys, or raise it with 'quorumd settings storage.quota_bytes=…'";
 }
 
 std::string scarce_memory(std::span<const client::status_row> rows) {

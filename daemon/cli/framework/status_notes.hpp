@@ -20,7 +20,7 @@ namespace quorumd::cli {
 /// storage.quota_bytes as the member reports it; 0: there is none.
 [[nodiscard]] std::uint64_t quota_of(const client::status_row& r);
 /// Whether the member's store uses four fifths of its quota.
-[[nodiscard]] bool is_nearly_full(const client::status_row& r);
+[[nodiscard]] bool is_nearly_full(const client::status_row& r, std::span<const client::status_row> rows);
 /// Whether the member's store is full by storage.quota_bytes.
 [[nodiscard]] bool has_reached_quota(const client::status_row& r);
 /// Why the member would refuse puts as the leader for lack of space: the alarm NOSPACE. Empty if it would accept them.

@@ -53,6 +53,7 @@ class member_rules final : public command_rules {
 
   [[nodiscard]] std::optional<ruling> before(log_index at, kv::logged_command& c, bool awaited) override;
   void after(const kv::logged_command& c, const kv::result<kv::reply>& r) override;
+  [[nodiscard]] bool compacts_when_full() const override { return ledger_ && ledger_->has_quotas(); }
 
   [[nodiscard]] std::optional<kv::errc> objection_to(const kv::command& c);
   [[nodiscard]] std::optional<refusal> charge(const kv::command& c);

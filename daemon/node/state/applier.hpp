@@ -90,8 +90,9 @@ class applier {
 
   /// The clients hear of each command that took rights from users, before they get the changes of the next command.
   void report_lost_rights(quorumd::node::watches& to) { watch_clients_ = &to; }
-  /// Asks the rules about every further command. They must outlive the last call of proceed().
+  /// Asks the rules about every further command. They must outlive the last call that asks them.
   void obey(command_rules& rules) { rules_ = &rules; }
+  [[nodiscard]] bool compacts_when_full() const { return rules_ != nullptr && rules_->compacts_when_full(); }
   /// Gives the state away. Nothing but the destructor may follow.
   [[nodiscard]] state release() { return std::move(state_); }
 

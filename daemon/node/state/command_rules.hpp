@@ -26,6 +26,8 @@ class command_rules {
   [[nodiscard]] virtual std::optional<ruling> before(log_index at, kv::logged_command& c, bool awaited) = 0;
   /// The store has applied it.
   virtual void after(const kv::logged_command& c, const kv::result<kv::reply>& r) = 0;
+  /// Whether a full store gives up its history before it refuses a put.
+  [[nodiscard]] virtual bool compacts_when_full() const = 0;
 };
 
 } // namespace quorumd::node

@@ -52,8 +52,9 @@ void store_quota::maintain() {
   const kv::store& store = state_.store();
   const std::uint64_t quota = store.settings() ? store.settings()->quota_bytes : 0;
   const std::uint64_t bound = nearly_used_ ? kv::nearly_used_until(quota) : kv::nearly_used_from(quota);
-  const bool is = quota != 0 && store.stored_bytes() >= bound;
-  if (std::exchange(nearly_used_, is) != is) observer_.quota_nearly_used(is, store.stored_bytes(), quota);
+  const std::uint64_t used = store.stored_bytes() - (state_.compacts_when_full() ? store.history_bytes() : 0);
+  const bool is = quota != 0 && used >= bound;
+  if (std::exchange(nearly_used_, is) != is) observer_.quota_nearly_used(is, used, quota);
 }
 
 } // namespace quorumd::node
