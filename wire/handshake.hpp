@@ -161,4 +161,16 @@ struct peer_info {
 /// The part of a checked greeting that the stream's owner keeps.
 [[nodiscard]] peer_info make_peer_info(const local_identity& self, const hello& other);
 
+/// The features without which a node cannot take part.
+struct required_features {
+  std::uint64_t bits = 0;
+  std::string reason;
+  std::string version; ///< the first one that has them
+
+  [[nodiscard]] bool are_in(std::uint64_t features) const { return (features & bits) == bits; }
+  [[nodiscard]] std::string refusal_of(const std::string& name) const {
+    return reason + ": upgrade " + name + " to " + version + " or later";
+  }
+};
+
 } // namespace quorumd::wire

@@ -83,6 +83,7 @@ std::optional<goodbye> transport::impl::objection(const coro::stream& s, const h
   if (known != self.members.end() && knows_earlier_start(self, other)) handler_.on_started_before(known->address);
   std::optional<std::string> reason = check_hello(self, other, dialed);
   if (!reason) reason = objection_to_stranger(s, other);
+  if (!reason && !required.are_in(other.features)) reason = required.refusal_of(other.name);
   if (!reason) reason = handler_.check_incarnation(other.id, other.incarnation, other.members_index);
   if (!reason) return std::nullopt;
   return goodbye{refused, std::move(*reason), dialed ? log_index() : removed_by(self, other)};

@@ -60,6 +60,20 @@ trouble voter_trouble(const client::hotstuff_report& h, const client::seat_row& 
           .advice = words.advice};
 }
 
+trouble absent_seat(const client::seat_row& s, std::span<const client::status_row> rows) {
+  const auto row = std::ranges::find(rows, s.id, &client::status_row::id);
+  if (row != rows.end() && row->refused)
+    return {.how = trouble::severity::threatens,
+            .member = s.name,
+            .title = escaped_text(s.name) + " is unreachable",
+            .text = "It is " + escaped_text(row->error) + "."};
+  return {.how = trouble::severity::threatens,
+          .member = s.name,
+          .title = escaped_text(s.name) + " is unreachable",
+          .text = "This member has no stream to it.",
+          .advice = "Ask its organisation. If its data is lost, approve a charter with a new key for it."};
+}
+
 trouble stalled_writes(const client::hotstuff_report& h) {
   return {.how = trouble::severity::stops,
           .title = "Writes do not commit",
@@ -207,12 +221,7 @@ std::vector<trouble> hotstuff_troubles(const client::hotstuff_report& h, std::sp
                      .advice = "Show the evidence to the other organisations, and approve a charter without that key.",
                      .commands = {"quorumd charter evidence", "quorumd charter next"}});
   for (const client::seat_row& s : h.seats) {
-    if (!s.connected)
-      all.push_back({.how = threatens,
-                     .member = s.name,
-                     .title = escaped_text(s.name) + " is unreachable",
-                     .text = "This member has no stream to it.",
-                     .advice = "Ask its organisation. If its data is lost, approve a charter with a new key for it."});
+    if (!s.connected) all.push_back(absent_seat(s, rows));
     if (s.refused != 0)
       all.push_back({.how = note,
                      .member = s.name,

@@ -93,6 +93,10 @@ void peer_streams::refuse(node_id id, const std::string& reason) {
   outside_.network_loop.post([this, id, reason] { transport_.disconnect(id, reason); });
 }
 
+void peer_streams::require(const wire::required_features& r) {
+  outside_.network_loop.post([this, r] { transport_.require(r); });
+}
+
 std::vector<wire::member> peer_streams::reachable() const {
   const std::lock_guard lock(members_mutex_);
   return reachable_;

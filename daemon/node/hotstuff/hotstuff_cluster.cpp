@@ -100,6 +100,9 @@ void hotstuff_cluster::follow_charter() {
   }
   roster_ = roster_of(members_of(c));
   admit(std::vector(admitted_));
+  // An earlier version would take this level's messages for malformed, and blame every correct member.
+  if (c.level >= ledger::quota_level)
+    context_.outside.peers.require({wire::feature_charter_level_9, "the charter has level 9", "0.7.0"});
   const bool is_removed = !is_named_in(c) && !is_named_in(driver_.trusted());
   const std::string how = "charter " + std::to_string(c.serial) +
                           " has removed this member. It serves no clients. Stop it once the others are in that charter";

@@ -61,11 +61,6 @@ void hotstuff_ordering::take(peer_event& e) {
   const node_id from = e.from;
   const peer_event::kind what = e.what;
   hotstuff::core* const core = driver_.core();
-  // That version would take this level's messages for malformed, and blame every correct member.
-  if (what == peer_event::kind::up && core != nullptr && driver_.book().in_force()->level >= ledger::quota_level &&
-      (e.features & wire::feature_charter_level_9) == 0)
-    return outside_.peers.refuse(from,
-                                 "the charter has level 9: upgrade " + driver_.name_of(from) + " to 0.7.0 or later");
   lanes_.take(e);
   if (what == peer_event::kind::up) {
     snapshots_.stream_began(from);
