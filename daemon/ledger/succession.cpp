@@ -65,4 +65,15 @@ bytes withdrawal(std::uint64_t serial, node_id member) {
   return hotstuff::byte_writer().put(serial, member).take();
 }
 
+bytes dry_run_of(const charter& next) {
+  bytes request = encode(next);
+  request.insert(request.begin(), sizeof next.serial, std::byte());
+  return request;
+}
+
+std::span<const std::byte> dry_run_in(std::span<const std::byte> request) {
+  if (request.size() < sizeof(charter::serial) || serial_in(request) != 0) return {};
+  return request.subspan(sizeof(charter::serial));
+}
+
 } // namespace quorumd::ledger

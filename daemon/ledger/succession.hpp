@@ -2,9 +2,12 @@
 
 #include "daemon/ledger/charter.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <span>
 #include <string>
+#include <string_view>
 
 /// The checks before a member approves a charter. They are not replicated, so they need no level.
 namespace quorumd::ledger {
@@ -26,5 +29,12 @@ namespace quorumd::ledger {
 /// A member withdraws its approval by approving these bytes. No other correct member approves them, so they never get a
 /// quorum. A client asks for that with the member 0.
 [[nodiscard]] bytes withdrawal(std::uint64_t serial, node_id member);
+
+/// A client asks for a dry run by approving these bytes. They have the serial 0, so earlier versions refuse them.
+[[nodiscard]] bytes dry_run_of(const charter& next);
+/// The encoded charter in such bytes; empty if they ask for something else.
+[[nodiscard]] std::span<const std::byte> dry_run_in(std::span<const std::byte> request);
+/// Begins a member's objection in a dry run. Any other refusal means that the member has made none.
+inline constexpr std::string_view dry_run_objection = "the dry run fails: ";
 
 } // namespace quorumd::ledger

@@ -169,7 +169,8 @@ class Upgrades(unittest.TestCase):
         file = c.folder / "next.yaml"
         file.write_text(new[0].cli("charter", "next").stdout.replace("level: 8", "level: 9"))
         eventually(lambda: new[0].seats("connected")[old.name])
-        self.assertIn("would stop: m1", new[0].cli("charter", "approve", file, check=False).stderr)
+        for flag in ("--dry-run", "--force"):
+            self.assertIn("would stop: m1", new[0].cli("charter", "approve", file, flag, check=False).stderr)
         old.stop()
         new[0].cli("charter", "approve", file, "--timeout", "30s")
         c.start([old])  # one approval is harmless

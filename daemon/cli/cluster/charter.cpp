@@ -162,6 +162,20 @@ coro::task<int> use_charter(command_context* s, std::string action) {
   co_return print(daemon::charter_text(*c));
 }
 
+/// Only the member knows the keys and the versions of the connected members. Empty: it has no objection.
+coro::task<std::string> ask_for_objection(command_context* s, ledger::charter next, bool raises_level) {
+  const client::call_result answer = co_await ask_charter(s, ledger::dry_run_of(next));
+  if (answer) co_return std::string();
+  const std::string why = answer.error().message();
+  if (const std::size_t at = why.find(ledger::dry_run_objection); at != std::string::npos)
+    co_return why.substr(at + ledger::dry_run_objection.size());
+  const std::string unchecked =
+      "the member has not checked the charter. That needs its admin socket, and version 0.7.0 or later";
+  if (raises_level) co_return unchecked + " (" + why + ")";
+  remark(unchecked);
+  co_return std::string();
+}
+
 /// Prints the changes and the findings. Returns why the charter should not be approved; empty if it may be.
 coro::task<std::string> review_charter(command_context* s, ledger::charter now, ledger::charter next, bool forced) {
   for (const std::string& line : charter_changes(now, next))
@@ -169,6 +183,7 @@ coro::task<std::string> review_charter(command_context* s, ledger::charter now, 
   std::string why = ledger::objection_to_successor(
       now, next, now.serial == 1 ? hash_of_charter(now) : now.first, s->loop.timers().the_clock().calendar_ms(),
       [s](const ledger::charter_member& m) { return m.name == s->client.node_name(); });
+  if (why.empty()) why = co_await ask_for_objection(s, next, next.level > now.level);
   if (!why.empty()) co_return why;
   const address_findings found = co_await check_addresses(s, now, next);
   for (const std::string& note : found.notes) remark(note);
@@ -232,7 +247,7 @@ command_spec charter_command() {
                   {"writes", "PREFIX", option_kind::text, "key: keys that it may write; may be repeated", true},
                   {"member", "FILE", option_kind::text, "new: the output of 'charter key'; once for each member", true},
                   {"backup", "FILE", option_kind::text, "new: the cluster begins with this snapshot"},
-                  {"dry-run", "", option_kind::flag, "approve: only print the changes, and check the addresses"},
+                  {"dry-run", "", option_kind::flag, "approve: only print the changes, and run the checks"},
                   {"force", "", option_kind::flag, "approve: even if the check of the addresses fails"}},
       .details = "key draws a member's key in its data directory, and prints the member's lines for the charter.\n"
                  "The private key never leaves the directory. new prints the first charter, with equal weights.\n"

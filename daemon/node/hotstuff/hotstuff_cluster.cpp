@@ -361,6 +361,11 @@ void hotstuff_cluster::ask_charter(const client::charter_request& r, const crede
     return done({.reply = charter_now()});
   if (context_.admitted.is_closed())
     return done({.error = request_errc::shutting_down, .text = describe(request_errc::shutting_down)});
+  if (const auto tried = ledger::dry_run_in(encoded); !tried.empty()) {
+    const std::string why = objection_to_approval(tried);
+    if (why.empty()) return done({.reply = charter_now()});
+    return done({.error = request_errc::refused, .text = std::string(ledger::dry_run_objection) + why});
+  }
   if (std::string why = objection_to_approval(encoded); !why.empty())
     return done({.error = request_errc::refused, .text = std::move(why)});
   const bool withdraws = asks_to_withdraw(encoded);
