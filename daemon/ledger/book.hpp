@@ -52,6 +52,8 @@ class book {
   /// The highest time that the latest clocks of more than a third of the weight have reached. It follows them back if
   /// they were wrong. Below quota_level, only a new charter sets it back.
   [[nodiscard]] std::uint64_t time_ms() const { return time_ms_; }
+  /// Unlike time_ms(), it follows every step back.
+  [[nodiscard]] std::uint64_t time_by_clocks() const;
   [[nodiscard]] std::uint64_t clock_of(node_id id) const;
   /// When the timetable's next row is due; 0: never.
   [[nodiscard]] std::uint64_t next_row_ms() const { return (slot_ + 1) * charter_->period_ms; }
@@ -79,8 +81,6 @@ class book {
   explicit book(const hotstuff::crypto& tools)
       : tools_(&tools) {}
   void count(const hotstuff::batch& b);
-  /// Unlike time_ms(), it follows every step back.
-  [[nodiscard]] std::uint64_t time_by_clocks() const;
   /// Whether the log's time went back.
   [[nodiscard]] bool follow_clocks();
   [[nodiscard]] bool is_setback(std::uint64_t from_ms, std::uint64_t to_ms) const;

@@ -81,6 +81,9 @@ struct hotstuff_report {
   friend bool operator==(const hotstuff_report&, const hotstuff_report&) = default;
 };
 
+/// Begins hotstuff_report::waits while wrong clocks have left the log's time in the future.
+inline constexpr const char* time_is_ahead = "the cluster's time is ahead";
+
 /// Asks for the charter in force. With `approves`, the member first approves that encoded charter, which only the admin
 /// socket allows. ledger::withdrawal() in its place withdraws the approval.
 struct charter_request {

@@ -201,7 +201,9 @@ std::vector<trouble> hotstuff_troubles(const client::hotstuff_report& h, std::sp
                           });
   if (!h.waits.empty())
     all.push_back({.how = is_outside ? stops : threatens,
-                   .title = is_outside ? "This member serves no clients" : "A change waits",
+                   .title = is_outside                                   ? "This member serves no clients"
+                            : h.waits.starts_with(client::time_is_ahead) ? "Leases do not expire"
+                                                                         : "A change waits",
                    .text = "Reason: " + escaped_text(h.waits) + "."});
   if (3 * reached <= 2 * h.total())
     all.push_back({.how = stops,

@@ -39,6 +39,16 @@ void add_usage(client::hotstuff_report& r, const ledger::charter& c, const std::
   }
 }
 
+/// Below quota_level, the log's time stays ahead when the clocks that moved it are fixed. Empty if it is not ahead.
+std::string stuck_time(const ledger::book& book, std::uint64_t calendar_ms) {
+  const auto is_earlier = [&](std::uint64_t ms) { return ms + ledger::setback_ms < book.time_ms(); };
+  if (book.in_force()->level >= ledger::quota_level || !is_earlier(calendar_ms) || !is_earlier(book.time_by_clocks()))
+    return {};
+  return std::string(client::time_is_ahead) + " by " + std::to_string((book.time_ms() - calendar_ms) / 1000) +
+         " s, because clocks were wrong. Leases, sessions and the timetable wait for that long. Any new charter sets "
+         "the time back: a quorum approves the output of 'quorumd charter next'";
+}
+
 /// A member stops when a quorum approves a level that its version lacks.
 std::string objection_to_level(const ledger::charter& now, const ledger::charter& next, const hotstuff_context& c) {
   static_assert(ledger::newest_level == 9, "each level needs a feature");
@@ -245,7 +255,8 @@ std::string hotstuff_cluster::waits() const {
     return "this member waits for a snapshot. The others admit it once a quorum has approved its charter";
   if (!is_named_in(in_force())) return "the charter in force does not name this member";
   const auto delay = driver_.book().delayed();
-  if (!delay) return {};
+  std::string stuck = stuck_time(driver_.book(), context_.calendar_ms());
+  if (!delay || (!delay->of_charter && !stuck.empty())) return stuck;
   std::vector<std::string> names;
   for (const node_id id : delay->silent)
     if (in_force().find(id) != nullptr) names.push_back(driver_.name_of(id));
