@@ -30,20 +30,37 @@ std::string user_name(uid_t id) {
   return std::to_string(id);
 }
 
-/// Names the owner of the file, and the command that gives this process access. The command covers the highest
-/// directory above the file with the same owner, because other files there probably have the same problem.
-std::string repair_of_access(const std::string& path) {
+/// Quotes a path for a shell. Otherwise its part before a space would name another directory.
+std::string as_argument(const std::string& path) {
+  if (path.find_first_of(" \t\n\"#$&'()*;<>?[\\`{|~!") == std::string::npos) return path;
+  std::string out = "'";
+  for (const char c : path) out += c == '\'' ? "'\\''" : std::string(1, c);
+  return out + "'";
+}
+
+bool is_own_data_directory(const std::string& path) {
   struct stat s {};
+  return ::stat((path + "/LOCK").c_str(), &s) == 0 && ::stat((path + "/wal").c_str(), &s) == 0 &&
+         ::stat(path.c_str(), &s) == 0 && s.st_uid == ::geteuid();
+}
+
+/// Names the owner of the file, and says how this process gets access. A command changes only a new directory or this
+/// user's data directory, because any other may hold the files of other programs.
+std::string repair_of_access(const std::string& path, bool makes_directory) {
+  struct stat s {};
+  const bool is_missing = ::stat(path.c_str(), &s) != 0 && errno == ENOENT;
   std::string existing = path;
   while (::stat(existing.c_str(), &s) != 0 && existing != "/" && existing != ".") existing = parent_of(existing);
-  const uid_t self = ::geteuid();
-  std::string repaired = existing;
-  for (std::string above = parent_of(existing); above != "/" && above != "."; above = parent_of(above)) {
-    struct stat of_above {};
-    if (::stat(above.c_str(), &of_above) == 0 && of_above.st_uid == self) repaired = above;
-  }
-  return ". " + existing + " belongs to " + user_name(s.st_uid) + ", and this process runs as " + user_name(self) +
-         ". As root, run: chown -R " + user_name(self) + ": " + repaired;
+  const std::string self = user_name(::geteuid());
+  if (s.st_uid == ::geteuid()) return ". The mode of " + existing + " denies this to its owner, " + self;
+  const std::string facts =
+      ". " + existing + " belongs to " + user_name(s.st_uid) + ", and this process runs as " + self;
+  for (std::string above = existing; above != "/" && above != "."; above = parent_of(above))
+    if (is_own_data_directory(above)) return facts + ". As root, run: chown -R " + self + ": " + as_argument(above);
+  if (makes_directory && is_missing)
+    return facts + ". As root, run: install -d -m 700 -o " + self + " " + as_argument(path);
+  return facts +
+         ". Run quorumd as the daemon's user, which must own the data directory and its files, or choose another path";
 }
 
 /// Converts errno of the call into an error.
@@ -54,7 +71,7 @@ error failed(const char* call, const std::string& path, int number) {
   if (number == ENOENT) code = error_code::not_found;
   if (number == EEXIST) code = error_code::exists;
   std::string detail = std::string(call) + ": " + std::strerror(number);
-  if (number == EACCES && ::geteuid() != 0) detail += repair_of_access(path);
+  if (number == EACCES && ::geteuid() != 0) detail += repair_of_access(path, std::string_view(call) == "mkdir");
   return {code, path, std::move(detail)};
 }
 
