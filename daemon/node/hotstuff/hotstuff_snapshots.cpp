@@ -107,6 +107,7 @@ coro::task<void> hotstuff_snapshots::keep_charter() {
 }
 
 std::string hotstuff_snapshots::take_backup() {
+  if (repair_.is_active()) return repair_.waits();
   if (backups_.busy() || !context_.runner.ledger()) return backups_.last_failure();
   const snapshot_place& place = context_.outside.backups;
   const snapshot_mark mark =
