@@ -165,6 +165,7 @@ void sites::heal() {
 }
 
 void sites::settle() {
+  limit_copies(0); // each time, because an old disk brings its limits back
   for (const copied_prefix& c : copies_) {
     if (!c.checker.may_stop()) continue;
     host_.wait(8 * check_every_); // the link gets its chance to follow the wrong source
@@ -224,7 +225,6 @@ void sites::wander(lost_history& l) {
 }
 
 void sites::finish() {
-  limit_copies(0);
   settle();
   if (!losses_.empty() && random_.below(3) == 0) lose_copied_writes(losses_[random_.below(losses_.size())]);
   if (!losses_.empty() && random_.below(3) == 0) wander(losses_[random_.below(losses_.size())]);
