@@ -47,6 +47,7 @@ cluster_end::cluster_end(const seams& s, const line_options& o, bool is_centre)
 coro::task<void> cluster_end::connect() {
   if (!fault_.empty()) throw trouble{fault_};
   const auto made = co_await client_.connect(loop_.now() + small_limit_);
+  if (!made && made.error().is_refusal()) throw refusal("admit the link", made.error());
   if (!made) expect_answer(made.error());
 }
 

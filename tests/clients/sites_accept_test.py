@@ -197,7 +197,10 @@ class Centres(Case):
         def blue(*words: str) -> None:
             centre.cli("--keyspace", "blue", *words)
 
-        centre.cli("keyspace", "create", "blue")
+        early = Single("s0", link_endpoints=endpoint, link_reads="config/", **QUICK)
+        self.addCleanup(early.close)
+        eventually(lambda: "blue" in early.link("config/")["note"], 10)
+        centre.cli("keyspace", "create", "blue", "--open")
         self.site = self.reader_of(endpoint)
         for name in ("first", "second"):
             blue("snapshot", "save", str(centre.folder / name))
@@ -206,7 +209,7 @@ class Centres(Case):
         self.copies()
         for name in ("first", "second"):
             centre.cli("keyspace", "delete", "blue", "--yes")
-            centre.cli("keyspace", "create", "blue", "--from", str(centre.folder / name))
+            centre.cli("keyspace", "create", "blue", "--open", "--from", str(centre.folder / name))
             self.keeps(1.5)
         with self.site.stopped():
             for _ in range(6):
