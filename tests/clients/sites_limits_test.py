@@ -29,7 +29,7 @@ def rewrite(home: Single, prefix: str, size: int, draw: random.Random) -> None:
     """Gives the prefix random keys with exactly that size."""
     keys = [f"{prefix}{n:02}" for n in range(12)]
     draw.shuffle(keys)
-    home.cli("del", keys.pop())
+    home.cli("del", keys.pop(), check=False)  # it may be absent
     size -= sum(len(key) + RECORD_OVERHEAD for key in keys)
     cuts = [0, *sorted(draw.sample(range(size), len(keys) - 1)), size]
     home.load((key, "v" * (end - start)) for key, start, end in zip(keys, cuts, cuts[1:]))
