@@ -1,6 +1,6 @@
 # Tests of real etcd clients with real clusters. Each is a Python program. If its client is missing on this machine, it
 # is skipped (exit code 77). './dev setup clients' installs all clients.
-foreach(client advisories as_etcd certificates console differential etcd3gw etcd_answers etcd_snapshot etcdctl
+foreach(client advice advisories as_etcd certificates console differential etcd3gw etcd_answers etcd_snapshot etcdctl
                health host
                hotstuff_ledger
                backups
@@ -24,7 +24,7 @@ set_tests_properties(clients/as_etcd clients/backups clients/console clients/hot
   PROPERTIES TIMEOUT 900)
 set_tests_properties(clients/leadership PROPERTIES TIMEOUT 900)
 if(NOT QUORUMD_SANITIZE)
-  set_property(TEST clients/health clients/hotstuff_ledger clients/sites_accept clients/sites_fleet APPEND PROPERTY ENVIRONMENT "CLOCK_SHIM=$<TARGET_FILE:quorumd_clock_shim>")
+  set_property(TEST clients/advice clients/health clients/hotstuff_ledger clients/sites_accept clients/sites_fleet APPEND PROPERTY ENVIRONMENT "CLOCK_SHIM=$<TARGET_FILE:quorumd_clock_shim>")
 endif()
 # Its members have several loops, so it also runs under ThreadSanitizer.
 if(QUORUMD_SANITIZE STREQUAL "tsan")

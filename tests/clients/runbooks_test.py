@@ -230,7 +230,7 @@ class HotStuffRecovery(unittest.TestCase):
             self.send(best, "survivor.snap", machines, "registry.snap")
             self.assertEqual(machines[2].json("snapshot status registry.snap")["hash"], saved[best][3])
             for survivor in saved:
-                survivor.sh(move)
+                survivor.sh(move + "test -d /var/lib/quorumd")  # the daemon's user cannot create it
             self.found(machines, key, charter, settings, start)
             for name, machine in zip(self.NAMES, machines):
                 machine.sh(f"quorumd put {name}/new 1 --retry --timeout 30s")

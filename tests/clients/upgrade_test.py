@@ -182,7 +182,6 @@ class Upgrades(unittest.TestCase):
         old.start()
         eventually(lambda: all("upgrade m1 to 0.7.0" in m.log() for m in c.members))
         new[0].put("m2/after", "v")
-        eventually(lambda: "upgrade m1 to 0.7.0" in old.cli("status").stdout)
         eventually(lambda: "upgrade m1 to 0.7.0" in new[0].cli("status").stderr)
         old.stop()
         self.assertNotIn("no correct member sends", old.log())

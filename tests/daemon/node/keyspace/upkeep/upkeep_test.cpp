@@ -78,6 +78,20 @@ TEST_CASE("session time: a term that is shorter than the interval counts too") {
   CHECK(counted <= 8s);
 }
 
+TEST_CASE("history limits: watchers keep compacted revisions only for some seconds") {
+  state_world w;
+  fake_log log(w);
+  history_limits history(w.loop, w.state, log);
+  const kv::store& store = w.state.store();
+  history.retain_recent(w.time.now(), true);
+  for (const char* value : {"1", "2", "3"}) w.apply(kv::put{.key = "k", .value = value});
+  w.apply(kv::compact{.revision = store.current(), .automatic = true});
+  history.retain_recent(w.time.now() + 2s, true);
+  CHECK(store.retained() == revision(1));
+  history.retain_recent(w.time.now() + 4s, true);
+  CHECK(store.retained() == store.compacted());
+}
+
 TEST_CASE("history limits: the leader compacts what is beyond them, and every member frees it in slices") {
   state_world w;
   fake_log log(w);
