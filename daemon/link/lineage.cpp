@@ -31,9 +31,9 @@ coro::task<bool> lineage::judge(source::sighting seen, moment copy_time, coro::b
   const mark m = copy_.mark().value_or(mark());
   const bool is_bound = !m.home_id.empty();
   const bool has_parted = is_bound && !continues(m, seen);
-  if (first_look_.connection != seen.connection || first_look_.followed_ms != m.followed_ms ||
-      first_look_.reached != m.reached().at)
-    first_look_ = {seen.connection, m.followed_ms, m.reached().at, seen.latest};
+  const kv::history_point changed = m.changed.at ? m.changed : m.reached();
+  if (first_look_.connection != seen.connection || first_look_.changed != changed)
+    first_look_ = {seen.connection, changed, seen.latest};
   copy_age_ = age_of(m.as_of, copy_time);
   aged_at_ = asked;
   if (checks_to_refresh_ == 0 || has_parted) co_await refresh();

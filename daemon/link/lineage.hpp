@@ -32,12 +32,11 @@ class lineage {
   void doubt() { needs_proof_ = doubts_parts_ = true; }
 
  private:
-  /// The first look over one connection since the copy was last written.
+  /// The first look over one connection since the copy's keys last changed.
   struct first_look {
     std::uint64_t connection = 0;
-    std::uint64_t followed_ms = 0; ///< the mark's
-    revision reached;              ///< likewise
-    revision latest;               ///< the home's later revisions are younger than the copy
+    kv::history_point changed; ///< the mark's
+    revision latest;           ///< the home's later revisions are younger than the copy
   };
 
   /// Reads the home's acceptance and time.

@@ -65,7 +65,7 @@ class Pair(Case):
 
     def needs_a_new_acceptance(self) -> None:
         self.keeps()
-        eventually(lambda: "link accept" in self.centre.cli("link", "status").stdout, 20)
+        eventually(lambda: "link accept" in self.centre.cli("link", "status", "--all").stdout, 20)
         self.centre.cli("link", "accept")
         self.drops()
 
@@ -107,7 +107,7 @@ class Histories(Pair):
     def test_a_part_of_a_prefix_is_refused(self) -> None:
         self.put()
         self.restore()
-        eventually(lambda: "link accept" in self.centre.cli("link", "status").stdout, 20)
+        eventually(lambda: "link accept" in self.centre.cli("link", "status", "--all").stdout, 20)
         refused = self.centre.cli("link", "accept", "config/b", check=False)
         self.assertEqual((refused.returncode, refused.stdout), (2, ""))
         self.assertIn("only a part of the link", refused.stderr)

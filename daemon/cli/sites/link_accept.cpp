@@ -86,18 +86,17 @@ coro::task<int> accept_losses(command_context* s, std::string prefix, bool force
     if (!why.empty()) co_return complain(error(config::exit_code::unavailable, why));
   }
   const auto guarded = co_await needs_users(s);
-  std::vector<std::string> prefixes(1, prefix);
-  if (guarded.has_error()) { // a HotStuff cluster has no users, and refuses the question
-    if (guarded.error().code() != wire::request_errc::refused) co_return complain(guarded.error());
-    const client::call_result answer = co_await s->call(client::charter_request{});
-    const auto* reply = body_of<client::charter_reply>(answer);
-    if (reply == nullptr) co_return complain(failure_of(*s, answer));
-    if (const auto charter = ledger::decode_charter(std::as_bytes(std::span(reply->charter))))
-      prefixes = prefixes_to_accept(*charter, s->client.server().node_name, prefix);
-  } else if (*guarded) {
+  // A HotStuff cluster has no users, and may refuse the question.
+  if (guarded.has_error() && guarded.error().code() != wire::request_errc::refused) co_return complain(guarded.error());
+  if (guarded.has_value() && *guarded) {
     const int granted = co_await show_acceptances_to_sites(s);
     if (granted != config::exit_code::ok) co_return granted;
   }
+  std::vector<std::string> prefixes(1, prefix);
+  const client::call_result answer = co_await s->call(client::charter_request{});
+  if (const auto* reply = body_of<client::charter_reply>(answer))
+    if (const auto charter = ledger::decode_charter(std::as_bytes(std::span(reply->charter))))
+      prefixes = prefixes_to_accept(*charter, s->client.server().node_name, prefix);
   const int written = co_await write_acceptances(s, std::move(prefixes));
   co_return written;
 }
