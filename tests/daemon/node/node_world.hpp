@@ -127,6 +127,7 @@ struct fake_registry final : peer_registry {
   void admit(const membership&, const std::vector<wire::member>&) override {}
   void admit(log_index, const std::vector<wire::member>&) override {}
   void refuse(node_id, const std::string& why) override { refused.push_back(why); }
+  void require(const wire::required_features&) override {}
   [[nodiscard]] std::vector<wire::member> reachable() const override { return {}; }
 };
 
