@@ -32,7 +32,7 @@ coro::task<bool> lineage::judge(source::sighting seen, moment copy_time, coro::b
   const bool is_bound = !m.home_id.empty();
   const bool has_parted = is_bound && !continues(m, seen);
   const kv::history_point changed = m.changed.at ? m.changed : m.reached();
-  if (first_look_.connection != seen.connection || first_look_.changed != changed)
+  if (first_look_.connection != seen.connection || (first_look_.changed != changed && !copy_.is_rebased()))
     first_look_ = {seen.connection, changed, seen.latest};
   copy_age_ = age_of(m.as_of, copy_time);
   aged_at_ = asked;

@@ -141,9 +141,10 @@ class Histories(Pair):
                 trial.restore(real.folder / "backup")
             arrives(trial, "site/s2/trial")
         stops(real, "site/s2/trial")
-        real.cli("link", "accept")
-        arrives(real, "site/s2/real")
-        real.stop()
+        with trial.stopped():
+            real.cli("link", "accept")
+            arrives(real, "site/s2/real")
+            real.stop()
         stops(trial, "site/s2/real")
         with trial.stopped():
             trial.restore(real.folder / "backup")
