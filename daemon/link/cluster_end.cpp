@@ -73,7 +73,12 @@ trouble cluster_end::refusal(const std::string& doing, const client::call_error&
 coro::task<client::client_answer> cluster_end::ask(client::client_body body, std::string doing) {
   co_await connect();
   const coro::time_point began = loop_.now();
-  client::call_result r = co_await call(std::move(body), small_limit_ + 2 * round_trip());
+  // A small write waits for the same disks as a delta. With less time, the mode key would stop a link that can copy.
+  const auto* const c = std::get_if<kv::command>(&body);
+  const bool writes = c != nullptr && !std::holds_alternative<kv::lease_question>(*c);
+  const coro::duration limit = writes ? pace_.limit() : small_limit_ + 2 * round_trip();
+  client::call_result r = co_await call(std::move(body), limit);
+  if (writes && !r && loop_.now() - began >= limit) pace_.timed_out();
   expect_answer(r);
   if (!r) throw refusal(doing, r.error());
   slowest_ = std::max(slowest_, loop_.now() - began);
