@@ -13,6 +13,9 @@ namespace quorumd::wire {
 /// overtake data in a router's queue, and TCP alone fills that queue until it drops packets. With this window each
 /// stream keeps the same few bytes there. So the streams behind one uplink also share it about equally.
 ///
+/// A longer route and other traffic cause delay too. So the stream first lets its data drain, and the window shrinks
+/// only if that helps.
+///
 /// The reply to a probe acknowledges the data before it. `sent` is the sum of all data that was written. The class does
 /// no I/O.
 class send_window {
@@ -36,8 +39,7 @@ class send_window {
     coro::time_point at{};
   };
 
-  /// The round trip without queues: the shortest one of this period and the one before.
-  [[nodiscard]] coro::duration update_base(coro::duration round_trip, coro::time_point now);
+  void adapt(std::size_t in_flight, coro::duration round_trip);
 
   std::size_t bytes_ = least_bytes;
   std::uint64_t acknowledged_ = 0;
@@ -45,10 +47,12 @@ class send_window {
   std::uint64_t replies_ = 0;
   std::deque<probe> awaited_;
   coro::time_point idle_probe_at_;
-  coro::duration shortest_ = coro::duration::max();
-  coro::duration shortest_before_ = coro::duration::max();
+  coro::duration base_ = coro::duration::max(); ///< the shortest round trip since the last drain
   std::int64_t period_ = 0;
-  bool drains_ = false; ///< no data leaves until a probe has crossed the empty line
+  bool drains_ = false;        ///< no data leaves until a probe has crossed the empty line
+  coro::duration delayed_{};   ///< the round trip that began the drain
+  std::size_t peak_bytes_ = 0; ///< the largest window since the last drain
+  bool causes_delay_ = false;  ///< a drain of this period has shortened the round trip
 };
 
 } // namespace quorumd::wire

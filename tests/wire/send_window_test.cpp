@@ -77,8 +77,20 @@ TEST_CASE("the send window fills a long and fast line, also after its route has 
   u.run(3s);
   CHECK(u.run(30s).front() > 90'000'000);
   u.streams.front().round_trip = 300ms;
-  u.run(40s);
+  u.run(20s);
   CHECK(u.run(30s).front() > 85'000'000);
+}
+
+TEST_CASE("delay that the stream does not cause keeps the send window open") {
+  sim::prng dice(1);
+  shared_uplink u{.bytes_a_second = 10'000'000, .streams = {{}}};
+  for (int period = 0; period < 50; ++period) {
+    CAPTURE(period);
+    u.streams.front().round_trip = 20ms;
+    u.run(1s, dice.coin());
+    u.streams.front().round_trip = std::chrono::milliseconds(dice.between(100, 300));
+    CHECK(u.run(std::chrono::seconds(dice.between(5, 12))).front() > 1'000'000);
+  }
 }
 
 TEST_CASE("replies without a probe do not open the send window") {
