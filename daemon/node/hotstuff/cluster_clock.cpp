@@ -14,6 +14,10 @@ constexpr auto clock_answer_timeout = std::chrono::seconds(2);
 /// Sums of such times do not overflow.
 constexpr std::uint64_t calendar_ms_max = number_max / 2;
 
+constexpr auto agrees_with_own = [](const auto& o) {
+  return o.least_ms <= clock_tolerance_ms && o.most_ms >= -clock_tolerance_ms;
+};
+
 std::int64_t signed_ms(std::uint64_t calendar_ms) {
   return static_cast<std::int64_t>(std::min(calendar_ms, calendar_ms_max));
 }
@@ -72,17 +76,17 @@ void cluster_clock::answered(node_id from, std::uint64_t round, std::uint64_t ca
   settle();
 }
 
+/// Earlier versions cannot break a tie. So a member that is contradicted waits some rounds for further members.
 bool cluster_clock::has_heard_enough() const {
-  return members_.is_quorum(older_weight_ + weight_where([](const offset&) { return true; })) &&
+  const std::uint64_t heard = weight_where([](const offset&) { return true; });
+  const bool can_wait = heard != weight_where(agrees_with_own) && spacing_ < 2 * clock_answer_timeout;
+  return members_.is_quorum(can_wait ? heard : heard + older_weight_) &&
          (now_ >= began_ + clock_answer_timeout ||
           std::ranges::all_of(answers_, [](const auto& a) { return a.second.has_value(); }));
 }
 
 void cluster_clock::settle() {
-  const auto agrees = [](const offset& o) {
-    return o.least_ms <= clock_tolerance_ms && o.most_ms >= -clock_tolerance_ms;
-  };
-  if (!answers_.empty() && (members_.is_quorum(weight_where(agrees)) || has_heard_enough())) {
+  if (!answers_.empty() && (members_.is_quorum(weight_where(agrees_with_own)) || has_heard_enough())) {
     correction_ms_ = correction();
     is_compared_ = true;
     spacing_ = clock_round_spacing;

@@ -82,6 +82,16 @@ TEST_CASE("one wrong calendar is never signed, whichever answers are lost") {
   CHECK(corrected > 500);
 }
 
+TEST_CASE("among earlier versions, a contradicted member waits for a second answer, but not for ever") {
+  clock_rig r(right_ms + day_ms);
+  for (const bool waits : {true, false}) {
+    r.wait(3000);
+    r.ask(1);
+    r.hear({r.calendar_ms - day_ms});
+    CHECK(r.waits() == waits);
+  }
+}
+
 TEST_CASE("a right calendar stays") {
   clock_rig r(right_ms);
   SUBCASE("against Byzantine answers") {
