@@ -25,7 +25,8 @@ std::string quota_objection(const kv::store& s, std::uint64_t request_bytes, kv:
                                : "raise it with 'quorumd settings storage.quota_bytes=…'";
   if (use.is_full())
     return "the store holds " + std::to_string(use.stored_bytes) + " bytes of the " + std::to_string(use.quota_bytes) +
-           " that " + limit + " allows; delete keys, or " + raise;
+           " that " + limit + " allows; delete keys, or " + raise +
+           (use.history_bytes == 0 ? "" : ". Deleted keys stay in the history until 'quorumd compact'");
   if (use.quota_bytes == 0 || request_bytes <= use.quota_bytes) return {};
   return "the request alone has more than the " + std::to_string(use.quota_bytes) + " bytes that " + limit +
          " allows; " + raise;
