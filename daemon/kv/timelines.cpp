@@ -33,8 +33,7 @@ timeline timelines::naming(revision r) const {
 
 ancestry timelines::trace(history_point p, revision current) const {
   using enum ancestry::verdict;
-  const timeline present = naming(current);
-  ancestry found{.is = unknown, .fork = present.id ? present.first.prev() : revision(), .present = present.id};
+  ancestry found{.is = unknown, .fork = newest() ? list_.back().first.prev() : revision(), .present = of(current)};
   if (!p.timeline) return found;
   if (const auto its = std::ranges::find(list_.rbegin(), list_.rend(), p.timeline, &timeline::id);
       its != list_.rend()) {

@@ -62,7 +62,9 @@ bool lineage::may_succeed(const mark& m, const source::sighting& seen) const {
 
 bool lineage::continues(const mark& m, const source::sighting& seen) const {
   if (seen.latest < m.reached().at || !may_succeed(m, seen)) return false;
-  return seen.past.is == verdict::own || (seen.past.is == verdict::unknown && m.home_id == seen.id && !m.diverged);
+  const bool lacks_timelines = !m.timeline || !seen.past.present;
+  return seen.past.is == verdict::own ||
+         (seen.past.is == verdict::unknown && lacks_timelines && m.home_id == seen.id && !m.diverged);
 }
 
 bool lineage::is_postdated() const {
@@ -109,15 +111,19 @@ coro::task<void> lineage::rebase(mark m, source::sighting seen) {
   copy_.rebase(std::move(m));
 }
 
+/// The link will replay all changes after the point, so these must be newer than the copy. Equal keys do not prove
+/// that: a history that returns may have had them long ago. Only its newest timeline has surely begun after its return.
 coro::task<kv::history_point> lineage::find_equal(mark m, source::sighting seen) {
-  if (m.whole && m.changed.timeline) {
-    const bool has_last_change = co_await home_.has(m.changed);
-    if (has_last_change) co_return m.changed;
-  }
+  const kv::ancestry last_change = co_await home_.trace(m.changed);
+  if (m.whole && last_change.is == verdict::own) co_return m.changed;
   if (failed_searches_ % checks_a_search != 0) co_return kv::history_point();
   const bool fills = m.pass && m.pass->doing == pass::step::fill && m.pass->next.starts_with(keys_.prefix);
   const std::string end = fills ? m.pass->next : keys_.end;
-  const std::set<revision, std::greater<>> candidates{seen.latest, seen.past.fork, m.changed.at, m.reached().at};
+  const kv::ancestry newest = co_await home_.trace({});
+  std::set<revision, std::greater<>> candidates{seen.latest, newest.fork};
+  if (last_change.is == verdict::own || last_change.is == verdict::unknown)
+    candidates.insert({m.changed.at, m.reached().at});
+  if (last_change.is == verdict::unknown) candidates.insert(seen.past.fork);
   for (const revision at : candidates) {
     if (!at || at > seen.latest) continue;
     const std::optional<bool> is_equal = co_await compare(end, at, keys_.end);

@@ -40,11 +40,13 @@ coro::task<source::sighting> source::probe(kv::history_point asked) {
   co_return sighting{found.revision, plain_name(home_.server().cluster_name), home_.connection(), ancestry_in(found)};
 }
 
-coro::task<bool> source::has(kv::history_point asked) {
+coro::task<kv::ancestry> source::trace(kv::history_point asked) {
   const sighting seen = co_await probe(asked);
   expect_known();
   expect_timeline(seen.past.present);
-  co_return seen.past.is == kv::ancestry::verdict::own&& asked.at <= seen.latest;
+  if (seen.past.is == kv::ancestry::verdict::own && asked.at > seen.latest)
+    throw home_.nonsense("an impossible revision");
+  co_return seen.past;
 }
 
 coro::task<acceptance> source::accepted() {

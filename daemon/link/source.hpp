@@ -32,8 +32,8 @@ class source {
   [[nodiscard]] coro::task<sighting> probe(kv::history_point asked = {});
   /// Begins with probe(). It gives the home an id if it has none.
   [[nodiscard]] coro::task<sighting> look(kv::history_point asked);
-  /// Whether the point is in the home's past.
-  [[nodiscard]] coro::task<bool> has(kv::history_point asked);
+  /// Says whether the point is in the home's past.
+  [[nodiscard]] coro::task<kv::ancestry> trace(kv::history_point asked);
   /// The newest one for the prefix.
   [[nodiscard]] coro::task<acceptance> accepted();
   /// The Unix time by its calendar, in milliseconds; 0: unknown.

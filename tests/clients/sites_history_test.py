@@ -52,7 +52,7 @@ class SitesHistory(unittest.TestCase):
                 self.centre.restore(self.backup)
             pass_and_compact(self.centre)
         self.expect_stop()
-        eventually(lambda: "link accept" in self.centre.cli("link", "status").stdout, 20)
+        eventually(lambda: "link accept" in self.centre.cli("link", "status", "--all").stdout, 20)
         self.centre.cli("import", "-", stdin=saved)  # now nothing is lost
         eventually(lambda: self.site.link("config/")["mode"] != "cut off", 20)
         follows(self.centre, self.site, "config/")
@@ -76,6 +76,36 @@ class SitesHistory(unittest.TestCase):
                     source.cli("del", prefix + "old")
                     pass_and_compact(source)
                 follows(source, copy, prefix)
+
+    def test_equal_keys_in_the_past_of_another_history_prove_nothing(self) -> None:
+        later = self.centre.folder / "later"
+        self.centre.cli("snapshot", "save", str(self.backup))
+        self.centre.cli("put", "config/b", "the only copy")
+        self.centre.cli("bench", "put", "--total", "500", "--value-size", "8")
+        self.centre.cli("del", "config/b")
+        converge(self.centre, self.site, "config/")
+        self.centre.cli("snapshot", "save", str(later))
+        with self.centre.stopped():
+            self.centre.restore(self.backup)
+        self.centre.cli("put", "config/b", "the only copy")
+        eventually(lambda: self.site.cli("get", "config/b"), 20)
+        with self.centre.stopped():
+            self.centre.restore(later)
+        self.expect_stop()
+
+    def test_a_backup_from_before_a_site_caught_up_has_lost_nothing(self) -> None:
+        with self.site.stopped():
+            self.centre.cli("put", "config/b", "v")
+            self.centre.cli("del", "config/a")
+            self.centre.cli("snapshot", "save", str(self.backup))
+            self.centre.cli("put", "other", "lost")
+        converge(self.centre, self.site, "config/")
+        with self.site.stopped():
+            with self.centre.stopped():
+                self.centre.restore(self.backup)
+            self.centre.cli("del", "config/b")
+            pass_and_compact(self.centre)
+        follows(self.centre, self.site, "config/")
 
     def test_one_command_decides_for_all_sites_but_not_for_the_next_loss(self) -> None:
         away = self.add_site("s2")

@@ -5,6 +5,7 @@ QUORUMD_OLD_PROGRAM may name a build before 0.7.0, for the tests of mixed versio
 import os
 import random
 import re
+import shutil
 import signal
 import unittest
 import unittest.mock
@@ -13,6 +14,7 @@ from typing import Any
 from cluster import STEADY, GuardedCluster, eventually, run
 from hotstuff_rig import Consortium
 from sites_fleet_test import QUICK, sites
+from sites_history_test import pass_and_compact
 from sites_rig import Single, converge, site_of
 
 OLD = os.environ.pop("QUORUMD_OLD_PROGRAM", "")  # a daemon would refuse it as an unknown setting
@@ -135,6 +137,26 @@ class Limits(unittest.TestCase):
         centre.admin("link", "allow", "s1", "--reads", "config/", "--dir", centre.folder)
         self.roll_back(self.use(Single("s1", link_endpoints=centre.endpoints(), link_reads="config/", link_ca=centre.ca,
                                        link_cert=centre.file("s1.crt"), link_key=centre.file("s1.key"), **QUICK)), centre.admin)
+
+    @unittest.skipUnless(HAS_OLD, "needs a build before 0.7.0")
+    def test_a_centre_that_was_rolled_back_with_its_disk_deletes_no_key(self) -> None:
+        with old_program():
+            centre = self.use(Single("centre"))
+        site = self.use(site_of(centre, **QUICK))
+        converge(centre, site, "config/")
+        with centre.stopped():
+            shutil.copytree(centre.data, centre.folder / "old")
+        centre.cli("put", "config/b", "the only copy")
+        converge(centre, site, "config/")
+        with site.stopped():
+            with old_program(), centre.stopped():
+                shutil.rmtree(centre.data)
+                (centre.folder / "old").rename(centre.data)
+            pass_and_compact(centre)
+            centre.stop()
+            centre.start()
+        eventually(lambda: "link accept" in site.link("config/")["note"], 20)
+        self.assertEqual(site.cli("get", "config/b").stdout, "the only copy\n")
 
 
 if __name__ == "__main__":

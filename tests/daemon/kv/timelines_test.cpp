@@ -20,6 +20,7 @@ TEST_CASE("a history that went back knows where it has left its timeline") {
   t.cut_after(revision(7));
   CHECK(verdict_of(t, 1, 8, 7) == forked);
   t.begin(timeline_id(3), revision(7));
+  CHECK(t.trace({}, revision(7)).fork == revision(7));
   CHECK(verdict_of(t, 1, 7, 99) == own);
   CHECK(verdict_of(t, 1, 8, 99) == forked);
   CHECK(verdict_of(t, 2, 15, 99) == foreign);
