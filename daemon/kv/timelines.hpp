@@ -38,7 +38,7 @@ struct ancestry {
     foreign = 3, ///< the store never had the point's timeline, or has dropped it from a full table
   };
   verdict is = verdict::unknown;
-  /// The store's last revision of the point's timeline. If it lacks that one: the last before its newest timeline.
+  /// The store's last revision of the point's timeline. If that is absent: the last one before its last timeline.
   revision fork{};
   timeline_id present{}; ///< it names the store's current revision
 };
