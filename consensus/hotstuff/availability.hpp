@@ -70,8 +70,8 @@ class availability {
   [[nodiscard]] batch_pool::rating rate(lane& l, const batch_pool::run& r);
   /// Whether the batch still waits for a member. One whose time is up no longer keeps up.
   [[nodiscard]] bool awaits_member(lane& l, const batch& b, const quorum_held& q);
-  /// A correct member asks for a missing batch after one timeout.
-  [[nodiscard]] millis time_to_ask() const { return view_.timeout * 3 / 2; }
+  /// A correct member asks for a missing batch after two timeouts.
+  [[nodiscard]] millis time_to_ask() const { return view_.timeout * 5 / 2; }
 
   const core_view& view_;
   std::map<node_id, lane> lanes_; ///< by origin

@@ -19,7 +19,7 @@ bool receipt_writer::arrived(node_id from, const batch& b) {
   return true;
 }
 
-/// The origin has one timeout for each batch that the others hold.
+/// The origin has two timeouts for each batch that the others hold, because its streams drift apart.
 node_id receipt_writer::choose_source(const batch_pool::run& r) {
   const availability::gap g = known_.gap_in(r);
   if (g.holders.empty()) {
@@ -30,7 +30,7 @@ node_id receipt_writer::choose_source(const batch_pool::run& r) {
   const bool has_origin = view_.pace.reaches(r.origin);
   if (std::exchange(p.sequence, g.sequence) != g.sequence) {
     if (!std::exchange(p.is_relayed, false)) p.source = {};
-    p.next_at = view_.now + (p.source ? source_timeouts : 1) * view_.timeout;
+    p.next_at = view_.now + (p.source ? source_timeouts : 2) * view_.timeout;
   }
   if (view_.now >= p.next_at || (p.source ? std::ranges::count(g.holders, p.source) == 0 : !has_origin)) {
     p.source = g.holders[(view_.members.seat_of(view_.self).value_or(0) + p.attempts++) % g.holders.size()];
