@@ -97,9 +97,10 @@ class uplinks_run {
       if (now_ == trouble_at) disturb();
     }
     for (const millis end = now_ + 2 * small_wait_max; now_ < end;) step();
-    std::size_t sent = 0;
-    for (const uplink& u : uplinks_) sent += u.large_bytes();
     const std::size_t needed = written_ * (cluster_.size() - 1);
+    std::size_t sent = 0;
+    for (const bare_member& m : members_) // no rule keeps a faulty origin from repeating its rival
+      sent += std::min(uplink_of(m.id()).large_bytes(), m.id() == faulty_ ? needed : SIZE_MAX);
     // A faulty member gets what it asks for. The bytes of a reset stream count, although they never leave.
     const std::size_t allowed = trouble_ == trouble::resets || trouble_ == trouble::forks ? 2 * needed : needed * 3 / 2;
     require(trouble_ == trouble::asks_for_ever || sent <= allowed,
