@@ -211,7 +211,6 @@ coro::task<void> follower::step_transfer() {
   if (!transfer_) transfer_.emplace(home_, copy_, keys_, engine_.position(), std::exchange(begins_anew_, false));
   const bool is_done = co_await transfer_->step();
   if (!is_done) co_return;
-  copy_.note_last_change(transfer_->last_change(), transfer_->at());
   engine_.resynced(transfer_->take_rest(), transfer_->at());
   transfer_.reset();
   co_await write();

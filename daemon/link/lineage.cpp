@@ -18,6 +18,9 @@ constexpr std::uint64_t checks_a_search = 12;
 constexpr std::uint64_t checks_a_refresh = 12;
 /// Two members of a home may tell times that differ so much.
 constexpr std::uint64_t skew_ms_max = 2000;
+/// In mark::changed: the copy equals a home that has made no revision since its return. Other histories may continue
+/// from that state too, so the next revision needs another comparison.
+constexpr kv::timeline_id unnamed_timeline(UINT64_MAX);
 
 } // namespace
 
@@ -62,6 +65,7 @@ bool lineage::may_succeed(const mark& m, const source::sighting& seen) const {
 
 bool lineage::continues(const mark& m, const source::sighting& seen) const {
   if (seen.latest < m.reached().at || !may_succeed(m, seen)) return false;
+  if (m.changed.timeline == unnamed_timeline && seen.latest != m.changed.at) return false;
   const bool lacks_timelines = !m.timeline || !seen.past.present;
   return seen.past.is == verdict::own ||
          (seen.past.is == verdict::unknown && lacks_timelines && m.home_id == seen.id && !m.diverged);
@@ -106,7 +110,7 @@ coro::task<void> lineage::rebase(mark m, source::sighting seen) {
   m.whole_at = {};
   m.diverged = false;
   m.pass.reset();
-  m.timeline = equal.timeline;
+  m.timeline = equal.timeline == unnamed_timeline ? seen.past.present : equal.timeline;
   m.changed = equal;
   copy_.rebase(std::move(m));
 }
@@ -121,13 +125,13 @@ coro::task<kv::history_point> lineage::find_equal(mark m, source::sighting seen)
   const std::string end = fills ? m.pass->next : keys_.end;
   const kv::ancestry newest = co_await home_.trace({});
   std::set<revision, std::greater<>> candidates{seen.latest, newest.fork};
-  if (last_change.is == verdict::own || last_change.is == verdict::unknown)
-    candidates.insert({m.changed.at, m.reached().at});
-  if (last_change.is == verdict::unknown) candidates.insert(seen.past.fork);
+  if (last_change.is == verdict::own || (last_change.is == verdict::unknown && m.home_id == seen.id))
+    candidates.insert(m.reached().at);
+  const kv::timeline_id timeline = newest.fork == seen.latest ? unnamed_timeline : seen.past.present;
   for (const revision at : candidates) {
     if (!at || at > seen.latest) continue;
     const std::optional<bool> is_equal = co_await compare(end, at, keys_.end);
-    if (is_equal == true) co_return kv::history_point{seen.past.present, at};
+    if (is_equal == true) co_return kv::history_point{timeline, at};
   }
   co_return kv::history_point();
 }

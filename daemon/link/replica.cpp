@@ -70,8 +70,7 @@ mark replica::next_mark(const replication::delta& changes, revision at) const {
 }
 
 coro::task<void> replica::write_whole(replication::delta changes, revision at, std::optional<moment> as_of) {
-  const auto [last_change, until] = std::exchange(unchanged_, {});
-  link::mark next = next_mark(changes, last_change && until == at ? last_change : at);
+  link::mark next = next_mark(changes, at);
   QUORUMD_INVARIANT(at && (!next.whole || at >= next.revision), "a whole copy shows a revision, and never goes back");
   next.as_of = as_of.value_or(next.as_of);
   next.revision = at;

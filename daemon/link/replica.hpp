@@ -7,7 +7,6 @@
 
 #include <optional>
 #include <string>
-#include <utility>
 
 namespace quorumd::link {
 
@@ -38,10 +37,6 @@ class replica {
   /// its limit from reading the same values for each attempt.
   [[nodiscard]] revision shortened() const { return is_rebased_ ? revision() : shortened_; }
   void set_shortened(revision at) { shortened_ = at; }
-
-  /// The prefix has not changed after `last_change`, up to `at`. It holds for the next write_whole(). So the mark also
-  /// fits a backup from that time.
-  void note_last_change(revision last_change, revision at) { unchanged_ = {last_change, at}; }
 
   /// The limits of the next transaction.
   [[nodiscard]] replication::delta_limits limits() const { return limits_.within(target_.bytes_a_call()); }
@@ -83,7 +78,6 @@ class replica {
   revision marked_at_;        ///< the copy's revision of the mark
   std::uint64_t counted_ = 0; ///< the line's bytes that a mark includes
   revision shortened_;
-  std::pair<revision, revision> unchanged_;
   bool written_ = false;
   bool is_rebased_ = false;
 

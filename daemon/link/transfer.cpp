@@ -28,7 +28,6 @@ transfer::transfer(source& home, replica& copy, const key_span& keys, revision p
     , floats_(was_refused || !copy.mark() || !copy.mark()->pass)
     , is_new_(floats_ && pass_.doing != pass::step::sweep) {
   if (!pass_.next.starts_with(keys_.prefix)) pass_.next = keys_.prefix;
-  if (!is_new_) last_change_ = pass_.at; // another transfer has seen the first pages
   if (!was_refused || !copy.mark()) return;
   shorter_.emplace();
   refused_ = copy.mark()->pass;
@@ -79,7 +78,6 @@ coro::task<bool> transfer::copy_page() {
   for (const kv::key_value_view& one : found->keys().kvs) {
     if (!has_room(one.key.size() + one.value.size())) co_await write_part(std::string(one.key));
     staged_.add(std::string(one.key), replication::change::of_key(one.version == 0, std::string(one.value)));
-    last_change_ = std::max(last_change_, std::min(one.mod_revision, pass_.at));
   }
   pass_.next = found->next();
   if (!repeats || !pass_.next.empty()) co_return true;

@@ -22,8 +22,6 @@ class transfer {
   /// again.
   [[nodiscard]] coro::task<bool> step();
   [[nodiscard]] revision at() const { return pass_.at; }
-  /// The prefix has not changed from this revision up to at(). 0: unknown.
-  [[nodiscard]] revision last_change() const { return pass_.doing == pass::step::changes ? last_change_ : revision(); }
   [[nodiscard]] replication::delta take_rest() { return std::exchange(staged_, {}); }
 
  private:
@@ -52,7 +50,6 @@ class transfer {
   /// After a refusal, the sweep fills it, and the values wait for it.
   std::optional<shorter_values> shorter_;
   revision swept_from_; ///< the revision of the first page that was swept
-  revision last_change_;
   replication::delta staged_;
 };
 

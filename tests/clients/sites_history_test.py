@@ -85,27 +85,43 @@ class SitesHistory(unittest.TestCase):
         self.centre.cli("del", "config/b")
         converge(self.centre, self.site, "config/")
         self.centre.cli("snapshot", "save", str(later))
+        self.centre.cli("snapshot", "save", f"{later}.db", "--format", "etcd")
         with self.centre.stopped():
             self.centre.restore(self.backup)
         self.centre.cli("put", "config/b", "the only copy")
         eventually(lambda: self.site.cli("get", "config/b"), 20)
-        with self.centre.stopped():
-            self.centre.restore(later)
-        self.expect_stop()
+        for file in (later, f"{later}.db"):
+            with self.site.stopped(), self.centre.stopped():
+                self.centre.restore(file)
+            self.expect_stop()
 
-    def test_a_backup_from_before_a_site_caught_up_has_lost_nothing(self) -> None:
+    def test_two_restores_without_a_write_between_them_delete_no_key(self) -> None:
+        prefix, later = "site/s1/", self.site.folder / "later"
+        self.site.cli("put", prefix + "b", "v")
+        self.site.cli("snapshot", "save", str(self.backup))
+        self.site.cli("del", prefix + "b")
+        self.site.cli("snapshot", "save", str(later))
+        self.site.cli("put", prefix + "b", "v")
+        converge(self.site, self.centre, prefix)
+        del self.site.settings["link.reads"]  # its checkpoints would be writes
         with self.site.stopped():
-            self.centre.cli("put", "config/b", "v")
-            self.centre.cli("del", "config/a")
+            self.site.restore(self.backup)
+        eventually(lambda: self.centre.link(prefix)["revision"] <= self.site.revision(), 20)
+        with self.site.stopped():
+            self.site.restore(later)
+        eventually(lambda: "link accept" in self.site.link(prefix)["note"], 20)
+        self.assertEqual(self.centre.cli("get", prefix + "b").stdout, "v\n")
+
+    def test_a_backup_from_within_a_delta_is_not_taken_for_the_copy(self) -> None:
+        with self.site.stopped():
+            self.centre.cli("put", "config/brief", "v")
+            self.centre.cli("put", "config/b", "the only copy")
             self.centre.cli("snapshot", "save", str(self.backup))
-            self.centre.cli("put", "other", "lost")
+            self.centre.cli("del", "config/brief")
         converge(self.centre, self.site, "config/")
-        with self.site.stopped():
-            with self.centre.stopped():
-                self.centre.restore(self.backup)
-            self.centre.cli("del", "config/b")
-            pass_and_compact(self.centre)
-        follows(self.centre, self.site, "config/")
+        with self.centre.stopped():
+            self.centre.restore(self.backup)
+        self.expect_stop()
 
     def test_one_command_decides_for_all_sites_but_not_for_the_next_loss(self) -> None:
         away = self.add_site("s2")
