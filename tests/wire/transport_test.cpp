@@ -344,7 +344,7 @@ TEST_CASE("data waits for the send window, and control does not") {
   transport_options o = options_for(1);
   o.self.features = feature_pieces;
   o.bounds_delay = true;
-  o.heartbeat = 10s;
+  o.heartbeat = std::chrono::seconds(10);
   rig_node a(w.loop, w.net, o);
   raw_peer other(a.port());
   hello h = greeting_of(2, 1, 1);
