@@ -112,6 +112,28 @@ class SitesHistory(unittest.TestCase):
         eventually(lambda: "link accept" in self.site.link(prefix)["note"], 20)
         self.assertEqual(self.centre.cli("get", prefix + "b").stdout, "v\n")
 
+    def test_a_disk_that_began_with_the_same_etcd_backup_deletes_no_key(self) -> None:
+        prefix, disk = "site/s1/", self.site.folder / "disk"
+        self.site.cli("snapshot", "save", str(self.backup), "--format", "etcd")
+        value = self.site.cli("get", prefix + "a").stdout.strip()
+        del self.site.settings["link.reads"]  # its checkpoints would be writes
+        with self.site.stopped():
+            self.site.restore(self.backup)
+        self.site.cli("del", prefix + "a")
+        eventually(lambda: not self.centre.keys(prefix), 20)
+        with self.site.stopped():
+            shutil.copytree(self.site.data, disk)
+        self.site.cli("put", prefix + "a", value)
+        converge(self.site, self.centre, prefix)
+        with self.site.stopped():
+            self.site.restore(self.backup)
+        eventually(lambda: self.centre.link(prefix)["revision"] <= self.site.revision(), 20)
+        with self.site.stopped():
+            shutil.rmtree(self.site.data)
+            disk.rename(self.site.data)
+        eventually(lambda: "link accept" in self.site.link(prefix)["note"], 20)
+        self.assertEqual(self.centre.cli("get", prefix + "a").stdout.strip(), value)
+
     def test_a_backup_from_within_a_delta_is_not_taken_for_the_copy(self) -> None:
         with self.site.stopped():
             self.centre.cli("put", "config/brief", "v")
