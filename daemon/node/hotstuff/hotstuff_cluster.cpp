@@ -374,7 +374,8 @@ void hotstuff_cluster::ask_charter(const client::charter_request& r, const crede
     return done({.error = request_errc::shutting_down, .text = describe(request_errc::shutting_down)});
   if (const auto tried = ledger::dry_run_in(encoded); !tried.empty()) {
     const std::string why = objection_to_approval(tried);
-    if (why.empty()) return done({.reply = charter_now()});
+    // The others may have put the charter in force since the command looked.
+    if (why.empty() || as_text(tried) == charter_now().charter) return done({.reply = charter_now()});
     return done({.error = request_errc::refused, .text = std::string(ledger::dry_run_objection) + why});
   }
   if (std::string why = objection_to_approval(encoded); !why.empty())
