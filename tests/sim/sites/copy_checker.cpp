@@ -36,10 +36,12 @@ void copy_checker::home_is(const kv::store& home, coro::time_point now) {
   for (const history& h : histories_) release(h.rbegin()->second.held, held);
 }
 
-void copy_checker::home_lost(std::size_t losses, revision after) {
+void copy_checker::home_lost(std::size_t losses, revision after, coro::time_point now) {
   earlier_timelines_.merge(std::exchange(timelines_, {}));
   const history& before = histories_.at(losses);
   histories_.push_back(history(before.begin(), before.upper_bound(after)));
+  if (losses + 2 == histories_.size()) return;
+  for (auto& [at, s] : histories_.back()) s.since = now; // no link could read this history while it was set aside
 }
 
 bool copy_checker::is_known(revision at, const content& held) const {

@@ -24,7 +24,7 @@ class copy_checker {
   /// The home has applied a new revision.
   void home_is(const kv::store& home, coro::time_point now);
   /// The home is back at that revision of the history that it had after so many losses.
-  void home_lost(std::size_t losses, revision after);
+  void home_lost(std::size_t losses, revision after, coro::time_point now);
   /// The copy's cluster has lost its latest marks.
   void copy_lost() {
     mark_.reset();

@@ -116,7 +116,7 @@ void lost_history::go_back(act how) {
   if (how == act::restore) restore();
   if (how == act::wipe) discard();
   for (copied_prefix& c : copies_) {
-    if (&c.home == &at) c.checker.home_lost(back.losses, back.at);
+    if (&c.home == &at) c.checker.home_lost(back.losses, back.at, at.nodes.clock().now());
     if (&c.target == &at) c.checker.copy_lost();
   }
 }
