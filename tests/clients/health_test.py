@@ -61,6 +61,7 @@ class Health(Case):
         observer, first, second = c.others(c.leader())
         tracers = [self.hang_disk(first)]
         eventually(lambda: observer.metrics()[f'faulty{{of="{first.name}"}}'] == 1, 60)
+        self.assertEqual(observer.metrics()["level"], observer.report()["level"])
         self.refused(observer.cli, "status --check", f"degraded: {first.name} has a disk .* survives no further")
         eventually(lambda: "for its disk" in first.cli("health", check=False).stderr)
         with self.assertRaises(urllib.error.HTTPError):

@@ -93,6 +93,8 @@ TEST_CASE("the dashboard and the alerts only use metrics that exist") {
   there.insert({"quorumd_backup_last_time_seconds", "quorumd_tls_certificate_days_left"}); // after a backup, with TLS
   // With sites: tests/clients/sites_fleet_test.py reads them.
   there.insert({"quorumd_site_mode", "quorumd_site_read_age_seconds", "quorumd_site_certificate_expiry_time_seconds"});
+  // With HotStuff: tests/clients/health_test.py reads them.
+  there.insert({"quorumd_hotstuff_faulty", "quorumd_hotstuff_level", "quorumd_hotstuff_stalled_seconds"});
   // With keyspaces: tests/clients/leadership_test.py reads them.
   there.insert({"quorumd_group_leader_changes_total", "quorumd_keyspaces_full", "quorumd_keyspaces_groups_unready"});
   const std::regex name("quorumd_[a-z0-9_]+");
