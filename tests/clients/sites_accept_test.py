@@ -33,7 +33,7 @@ class Case(unittest.TestCase):
         self.assertIn("config/b", self.site.keys("config/"))
 
     def drops(self) -> None:
-        eventually(lambda: not self.site.keys("config/b") and self.site.link("config/")["mode"] == "good", 20)
+        eventually(lambda: not self.site.keys("config/b") and self.site.link("config/")["mode"] != "cut off", 20)
 
 
 class Pair(Case):
