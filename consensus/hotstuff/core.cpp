@@ -476,6 +476,12 @@ void core::ask_for_missing() {
       for (const node_id id : others()) suspect(id);
     ask_all_at_ = now_ + pace_.timeout(now_) / 4;
   }
+  // No leader waits for an origin that has lost its heavy batch in a restart. Each member that it asks would send that.
+  const auto is_lost = [this](const batch_ref& b) { return b->is_name && b->origin == self_; };
+  if (incomplete_ && std::ranges::any_of(incomplete_->offered.block->batches, is_lost))
+    fetches_.set_patience(2 * lent_.timeout);
+  else if (!lacks_high())
+    fetches_.set_patience(lent_.timeout / 4);
   const node_id source = fetches_.next(now_);
   receipts_.send(bool(source));
   if (source) out_.send({source}, fetch{committed(), high()});

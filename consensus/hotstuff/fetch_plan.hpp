@@ -16,6 +16,7 @@ class fetch_plan {
   explicit fetch_plan(millis patience)
       : patience_(patience) {}
 
+  void set_patience(millis patience) { patience_ = patience; }
   /// The member may have blocks that this one lacks.
   void suspect(node_id id) { sources_[id].promising = true; }
   /// The member to ask now; 0: none.
