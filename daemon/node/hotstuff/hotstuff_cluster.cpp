@@ -149,6 +149,8 @@ void hotstuff_cluster::follow() {
 void hotstuff_cluster::maintain() {
   status_.expire(context_.now());
   measure();
+  // Otherwise a round trip above the configured timeout would close idle streams again and again.
+  if (driver_.core() != nullptr) context_.outside.transport.set_patience({}, driver_.core()->current_timeout());
   if (!farewell_ || context_.now() < *farewell_) return;
   farewell_.reset();
   admit({});
@@ -159,7 +161,7 @@ void hotstuff_cluster::maintain() {
 void hotstuff_cluster::measure() {
   const coro::time_point now = context_.now();
   board_.applied(context_.state.applied(), now);
-  board_.forget_if([this](node_id id) { return !context_.lanes.is_connected(id); });
+  board_.forget_if([this](node_id id) { return !roster_.records.contains(id); });
   if (now - status_.asked_at() >= poll_every && !context_.admitted.is_closed())
     collect_status([](const std::vector<client::status_row>&) {});
   const hotstuff::core* const core = driver_.core();
