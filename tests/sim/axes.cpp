@@ -168,7 +168,8 @@ void draw_axes(plan& o, const seeds::of_plan& root) {
   }
   o.group.answers_held_max = 1h; // so a client always reads its own write at the same member
   o.load.backups = root.fork(132).below(5) == 0;
-  if (root.fork(162).below(3) == 0) o.wal.start_room_bytes = 8192; // its disks behave like XFS
+  o.wal.start_room_bytes = 8192;
+  o.xfs = root.fork(162).below(3) == 0;
   o.locks = root.fork(160).below(5) == 0;
   o.maintenance = root.fork(161).below(4) == 0;
   o.learners = o.spares != 0 && root.fork(134).coin();

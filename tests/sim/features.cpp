@@ -51,7 +51,7 @@ constexpr std::array conditions{
     feature{"member-quotas", [](const plan& p) { return p.small_quota && p.charter && p.charter->has_quotas(); }},
     feature{"closed-default", [](const plan& p) { return p.closes_default; }},
     feature{"crashing-candidates", [](const plan& p) { return p.crash_candidates_per_mille != 0; }},
-    feature{"xfs", [](const plan& p) { return p.wal.start_room_bytes != 0; }},
+    feature{"xfs", [](const plan& p) { return p.xfs; }},
     feature{"three", [](const plan& p) { return p.nodes == 3; }},
     feature{"drills", [](const plan& p) { return p.load.drills; }},
     feature{"timing-drills", [](const plan& p) { return p.load.timing_drills; }},

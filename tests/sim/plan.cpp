@@ -435,6 +435,8 @@ plan draw_plan(const seeds& s) {
   prng versions = root.fork(54);
   const bool whole_frames_pass = o.network.bytes_a_second == 0 && o.load.large_per_mille == 0; // and delay no heartbeat
   if (whole_frames_pass && versions.below(4) == 0) o.earlier_starts = versions.between(1, 3);
+  // The reply to a forwarded write is one such frame, and may have all keys.
+  if (o.earlier_starts != 0) o.load.value_bytes_max = std::min(o.load.value_bytes_max, 65536 / o.load.keys);
   prng files = root.fork(80);
   if (files.below(3) == 0) o.edits_per_mille = files.pick(std::array<std::uint64_t, 3>{200, 500, 1000});
   if (root.fork(92).below(4) == 0) speak_etcd(o, root.fork(93));

@@ -192,6 +192,7 @@ struct plan {
   operator_act act = operator_act::none;
   bool locks = false;
   bool maintenance = false; ///< etcd's maintenance and cluster calls
+  bool xfs = false;         ///< a new file needs some free space
   bool routes = false;      ///< tenants arrive by port, server name and certificate
   bool closes_default = false;
   host_id first_host = 1; ///< a node's id is its host

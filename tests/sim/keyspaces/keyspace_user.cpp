@@ -24,6 +24,7 @@ std::uint64_t draw_keyspace(prng& p, std::uint64_t count) {
 
 void keyspace_user::enter(std::string keyspace, node_id member) {
   keyspace_ = std::move(keyspace);
+  member_ = member;
   client_ = &host_.open(keyspace_, client_endpoint_of(member));
   connections_ = 0;
 }
@@ -108,6 +109,8 @@ coro::task<void> keyspace_user::write(bool compares) {
       {.key = key, .target = kv::compare_target::mod, .number = static_cast<std::int64_t>(expected.value())});
   t.success.push_back({put});
   const kv::command command = compares ? kv::command(t) : kv::command(put);
+  const auto member_time = [this] { return host_.clock().clock_of(member_.value()).now(); };
+  const coro::time_point sent = member_time();
   const client::call_result answer = co_await send(command);
   if (!answer) co_return;
   const auto& r = std::get<kv::reply>(answer->reply.body);
@@ -116,8 +119,8 @@ coro::task<void> keyspace_user::write(bool compares) {
   if (!wrote) co_return;
   complain(history().shown(key, r.revision, value));
   if (compares) history().read(key, expected, r.revision - 1);
-  // A member that lags holds the answer only until its deadline, which the client rounds down to a millisecond.
-  if (now() - began_ < request_time - 101ms) own_write_ = r.revision;
+  // A member that lags holds the answer only until its deadline, by its own clock. The client rounds that down.
+  if (member_time() - sent < request_time - 101ms) own_write_ = r.revision;
 }
 
 void keyspace_user::check(const kv::key_value_view& v) {

@@ -46,6 +46,7 @@ class keyspace_user {
 
   // The current visit.
   std::string keyspace_;
+  node_id member_;
   client::client* client_ = nullptr;
   coro::time_point began_;        ///< the last request
   std::uint64_t connections_ = 0; ///< the three below hold only for one connection

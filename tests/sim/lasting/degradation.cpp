@@ -174,6 +174,7 @@ void degradation::ask_status() {
       v.last = clock_.now();
       v.text = cli::verdict_of(rows, name_of(id));
       v.wrong_skew = wrong_skew(rows, id);
+      check_silence(v, rows);
       for (const node_id voter : voters_)
         if (promises_to_survive(v.text, rows, voter))
           v.spare_since.try_emplace(voter, v.last);
@@ -183,6 +184,18 @@ void degradation::ask_status() {
     if (cluster_.up(id))
       cluster_.the_node(id).call([answered](node::keyspace& k) { k.cluster().collect_status(answered); });
   }
+}
+
+/// On a long or narrow link, a sound member answers late too.
+void degradation::check_silence(verdict& v, const std::vector<client::status_row>& rows) {
+  if (plan_.lasting != lasting_fault::full_disk || plan_.network.delay_most > 50ms || plan_.network.bytes_a_second != 0)
+    return;
+  for (const client::status_row& r : rows)
+    if (r.error.empty())
+      v.silent_since.erase(r.id);
+    else if (v.last - v.silent_since.try_emplace(r.id, v.last).first->second > 2 * verdict_age &&
+             v.text.starts_with("healthy"))
+      host_.complain(situation_, r.name + " has long stopped answering, but a member says " + v.text);
 }
 
 std::string degradation::wrong_skew(const std::vector<client::status_row>& rows, node_id asked) const {

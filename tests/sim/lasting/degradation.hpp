@@ -61,8 +61,11 @@ class degradation {
     std::string text;
     std::string wrong_skew;
     std::map<node_id, coro::time_point> spare_since; ///< the voters whose loss it promises to survive
+    std::map<node_id, coro::time_point> silent_since;
     coro::time_point last;
   };
+  void check_silence(verdict& v, const std::vector<client::status_row>& rows);
+
   std::map<node_id, verdict> verdicts_; ///< by the member that was asked
 };
 

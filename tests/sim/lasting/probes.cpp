@@ -23,6 +23,8 @@ coro::task<void> probes::write(probe* p) {
   coro::time_point granted_at;
   for (std::size_t turn = 0;; ++turn) {
     client::client& c = host_.open(p->name, admin_endpoint_of(members_[turn % members_.size()]));
+    // On a long link, a new connection takes a third of the timeout. So a retry connects first.
+    if (turn != 0) (void)co_await c.call(client::status_request{.all = false}, clock.now() + timeout);
     for (;;) {
       requests_ += 2;
       if (!lease) {
