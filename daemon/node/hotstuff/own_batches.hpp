@@ -55,7 +55,6 @@ class own_batches final : public request_queue, public block_runner::listener {
   std::deque<flight> flights_;
   batch_merger merger_;
   std::size_t waiting_ = 0; ///< writes and approvals that pending_table does not have
-  bool has_moved_ = false;  ///< a batch has counted since the last resend_displaced()
   bool displaced_ = false;
 };
 
