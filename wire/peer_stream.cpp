@@ -309,7 +309,7 @@ void peer_stream::queue_probe() {
 }
 
 coro::time_point peer_stream::watch(coro::duration probe_after, coro::duration patience) {
-  const coro::duration half = patience / 2;
+  const coro::duration reply_time = std::max(patience / 2, in_flight_ ? in_flight_->reply_time() : coro::duration());
   const coro::time_point now = loop_.now();
   if (paused_) heard_ = begun_ = now; // this node itself has stopped reading
   // A frame with a damaged length would swallow all following ones.
@@ -320,7 +320,7 @@ coro::time_point peer_stream::watch(coro::duration probe_after, coro::duration p
   }
   if (const coro::secured* const tls = coro::as_secured(*stream_); tls != nullptr && tls->revoked())
     end(goodbye::cause::error, "the certificate of the other end was revoked, or a CA above it was");
-  const coro::time_point due = probed_ ? std::max(probed_at_ + half, heard_ + patience) : heard_ + probe_after;
+  const coro::time_point due = probed_ ? std::max(probed_at_ + reply_time, heard_ + patience) : heard_ + probe_after;
   if (ended_ || now < due) return due;
   if (probed_) {
     const auto silent = std::chrono::duration_cast<std::chrono::milliseconds>(now - heard_);

@@ -12,6 +12,7 @@ constexpr auto harmless_delay = std::chrono::milliseconds(50);
 /// The streams of a node share the periods, so they drain together.
 constexpr auto base_period = std::chrono::seconds(15);
 constexpr auto idle_probe_every = std::chrono::seconds(5);
+constexpr auto first_reply_time = std::chrono::seconds(1);
 constexpr std::size_t awaited_probes_max = 16;
 constexpr std::size_t window_bytes_max = std::size_t{64} * 1024 * 1024;
 
@@ -38,6 +39,7 @@ void send_window::replied(coro::time_point now) {
   const std::int64_t period = now.time_since_epoch() / base_period;
   if (std::exchange(period_, period) != period || round_trip + 2 * harmless_delay < base_) causes_delay_ = false;
   base_ = std::min(base_, round_trip);
+  shortest_ = std::min(shortest_, round_trip);
   if (!drains_) return adapt(p.in_flight, round_trip);
   if (p.in_flight != 0) return;
   drains_ = false;
@@ -45,6 +47,10 @@ void send_window::replied(coro::time_point now) {
   peak_bytes_ = bytes_;
   causes_delay_ = round_trip + harmless_delay / 2 < delayed_;
   idle_probe_at_ = now; // the other streams have had time to drain too
+}
+
+coro::duration send_window::reply_time() const {
+  return shortest_ == coro::duration::max() ? first_reply_time : 2 * shortest_;
 }
 
 void send_window::adapt(std::size_t in_flight, coro::duration round_trip) {

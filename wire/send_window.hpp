@@ -30,6 +30,8 @@ class send_window {
   /// Report every probe and every reply, because replies are matched by their order.
   void probed(std::uint64_t sent, coro::time_point now);
   void replied(coro::time_point now);
+  /// A probe's reply may take this long on a sound stream, by the distance alone.
+  [[nodiscard]] coro::duration reply_time() const;
 
  private:
   struct probe {
@@ -47,7 +49,8 @@ class send_window {
   std::uint64_t replies_ = 0;
   std::deque<probe> awaited_;
   coro::time_point idle_probe_at_;
-  coro::duration base_ = coro::duration::max(); ///< the shortest round trip since the last drain
+  coro::duration base_ = coro::duration::max();     ///< the shortest round trip since the last drain
+  coro::duration shortest_ = coro::duration::max(); ///< since the stream began
   std::int64_t period_ = 0;
   bool drains_ = false;        ///< no data leaves until a probe has crossed the empty line
   coro::duration delayed_{};   ///< the round trip that began the drain

@@ -56,6 +56,17 @@ struct shared_uplink {
 
 } // namespace
 
+TEST_CASE("send window: the time for a reply follows the distance, and not a slow spell") {
+  send_window w;
+  coro::time_point now;
+  CHECK(w.reply_time() / 1ms == 1000);
+  for (const auto round_trip : {400ms, 3000ms, 3000ms}) {
+    w.probed(0, now);
+    w.replied(now += round_trip);
+    CHECK(w.reply_time() / 1ms == 800);
+  }
+}
+
 TEST_CASE("streams share a slow uplink, and keep its queue short") {
   for (std::uint64_t seed = 0; seed < 30; ++seed) {
     CAPTURE(seed);

@@ -38,6 +38,10 @@ void health_board::missed(node_id id, coro::time_point now) {
   if (word& w = words_[id]; !w.missed_since) w.missed_since = now;
 }
 
+void health_board::was_in_time(node_id id) {
+  if (const auto found = words_.find(id); found != words_.end()) found->second.was_prompt = true;
+}
+
 void health_board::judge(std::span<client::seat_row> seats, const client::status_row& own, coro::time_point now) const {
   for (client::seat_row& s : seats) {
     if (s.id == own.id) s.state = state_in(own, {});

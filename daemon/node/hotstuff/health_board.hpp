@@ -25,6 +25,8 @@ class health_board {
   void heard(node_id from, const client::status_row& row);
   /// A round of questions has ended without this member's answer.
   void missed(node_id id, coro::time_point now);
+  /// A round has ended with it.
+  void was_in_time(node_id id);
   /// Only for members that have left. A new stream proves nothing: a member that reads no message still connects.
   void forget_if(const auto& is_gone) {
     std::erase_if(words_, [&](const auto& w) { return is_gone(w.first); });

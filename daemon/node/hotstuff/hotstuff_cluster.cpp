@@ -149,8 +149,6 @@ void hotstuff_cluster::follow() {
 void hotstuff_cluster::maintain() {
   status_.expire(context_.now());
   measure();
-  // Otherwise a round trip above the configured timeout would close idle streams again and again.
-  if (driver_.core() != nullptr) context_.outside.transport.set_patience({}, driver_.core()->current_timeout());
   if (!farewell_ || context_.now() < *farewell_) return;
   farewell_.reset();
   admit({});
@@ -226,7 +224,7 @@ void hotstuff_cluster::collect_status(status_receiver done) {
     std::erase_if(rows, [this](const client::status_row& row) { return !roster_.records.contains(row.id); });
     if (std::ranges::count(rows, context_.self(), &client::status_row::id) == 0) rows.push_back(own_row());
     for (const client::status_row& row : rows)
-      if (!row.error.empty()) board_.missed(row.id, context_.now());
+      row.error.empty() ? board_.was_in_time(row.id) : board_.missed(row.id, context_.now());
     for (client::status_row& row : rows) {
       row.lag = row.error.empty() ? context_.state.applied() - std::min(row.applied, context_.state.applied()) : 0;
       row.hotstuff = row.id == context_.self() ? std::optional(report()) : std::nullopt;

@@ -74,6 +74,15 @@ TEST_CASE("health: a distant member is not silent just because it answers after 
   CHECK(judged(board, 5s).faulty() == 1);
 }
 
+TEST_CASE("health: a near member that has just returned is silent at its first missed round") {
+  health_board board(5s);
+  board.missed(node_id(2), health_start);
+  board.heard(node_id(2), sound_row());
+  board.was_in_time(node_id(2));
+  board.missed(node_id(2), health_start);
+  CHECK(judged(board).seats[1].state == voter_state::silent);
+}
+
 TEST_CASE("health: an idle member probes, and the commits of others do not hide that its probe waits") {
   progress_gauge gauge(5s, health_start);
   gauge.observe({}, health_start + 10s);
