@@ -34,7 +34,7 @@ record_view view_of_record(const record& r, const version& v) {
 
 } // namespace
 
-snapshot_cursor::snapshot_cursor(store& s, snapshot_scope scope)
+snapshot_cursor::snapshot_cursor(store& s, snapshot_scope scope, spared_meter* meter)
     : store_(s)
     , header_{.applied = s.applied_,
               .current = s.current_,
@@ -49,12 +49,13 @@ snapshot_cursor::snapshot_cursor(store& s, snapshot_scope scope)
               .timelines = s.timelines_.all()}
     , sessions_(s.sessions_.capture())
     , leases_(s.leases_, s.applied_)
-    , accounts_(s.accounts_.capture()) {
-  store_.pinned_floors_.insert(header_.compacted);
+    , accounts_(s.accounts_.capture())
+    , spared_(meter) {
+  store_.cursors_.push_back(this);
 }
 
 snapshot_cursor::~snapshot_cursor() {
-  store_.pinned_floors_.erase(store_.pinned_floors_.find(header_.compacted));
+  std::erase(store_.cursors_, this);
 }
 
 std::size_t snapshot_cursor::first_version(const record& r) const {
@@ -62,43 +63,68 @@ std::size_t snapshot_cursor::first_version(const record& r) const {
   return n != 0 && !header_.lacks_floor_deletions && r[n - 1].mod == header_.compacted ? n - 1 : n;
 }
 
+void snapshot_cursor::spare_oldest(const record& r) {
+  const version& v = r[0];
+  if (done_ || v.mod > header_.current || first_version(r) != 0) return;
+  if (r.key() > key_ || (r.key() == key_ && v.mod > after_)) spared_.add(r.key(), v);
+}
+
+struct snapshot_cursor::slice_state {
+  std::size_t bytes_max;
+  std::string_view key; ///< the last visited one
+  std::size_t visited_bytes = 0;
+  std::size_t yielded_bytes = 0;
+  bool ended = false;
+
+  [[nodiscard]] bool is_full() const { return ended || (visited_bytes != 0 && visited_bytes >= bytes_max); }
+};
+
+/// Adds the record's remaining versions to the slice. False: the slice ends before the last of them.
+bool snapshot_cursor::yield(const record& r, slice_state& s) {
+  const bool is_next_key = std::exchange(s.key, r.key()) != r.key();
+  if (is_next_key) after_ = {};
+  if (s.is_full()) return false;
+  r.prefetch_oldest(prefetched_versions);
+  const std::size_t first = std::max(first_version(r), r.up_to(after_));
+  const std::size_t last = r.up_to(header_.current);
+  for (std::size_t i = first; i < last; ++i) {
+    if (s.is_full()) return false;
+    if (i + prefetched_versions < last) r[i + prefetched_versions].prefetch();
+    r[i].prefetch_value(); // for the encoder
+    slice_.push_back(view_of_record(r, r[i]));
+    after_ = r[i].mod;
+    const std::size_t bytes = visit_bytes + r.key().size() + r[i].value().size();
+    s.visited_bytes += bytes;
+    s.yielded_bytes += bytes;
+    s.ended = s.yielded_bytes >= s.bytes_max / 8 && ends_slice(r, r[i], bytes, s.bytes_max / 4);
+    ++visits_;
+  }
+  if (first >= last && is_next_key) {
+    s.visited_bytes += visit_bytes;
+    ++visits_;
+  }
+  return true;
+}
+
+/// Merges the spared versions with the store's. Those of a key are older than the store's versions of that key.
 std::span<const record_view> snapshot_cursor::next(std::size_t bytes_max) {
   slice_.clear();
   visits_ = 0;
   if (done_) return slice_;
-  std::size_t visited = 0;
-  std::size_t yielded_bytes = 0;
-  bool ended = false;
-  const auto stop = [&](const record& r, revision after) {
-    if (visited == 0 || (visited < bytes_max && !ended)) return false;
+  spared_.drop_below(key_);
+  slice_state s{.bytes_max = bytes_max, .key = key_};
+  const key_tree::iterator end = store_.tree_.end();
+  key_tree::iterator held = store_.tree_.lower_bound(key_);
+  for (auto spared = spared_.all().begin(); held != end || spared != spared_.all().end();) {
+    const bool is_spared = spared != spared_.all().end() && (held == end || spared->first <= held->key());
+    const record& r = is_spared ? *spared->second : *held;
+    if (is_spared)
+      ++spared;
+    else if (++held != end)
+      held->prefetch_versions();
+    if (yield(r, s)) continue;
     key_ = r.key();
-    after_ = after;
-    return true;
-  };
-  // The key was not completed, so its remaining versions are pinned, and it still exists.
-  auto at = store_.tree_.lower_bound(key_);
-  for (; at != store_.tree_.end(); ++at, after_ = {}) {
-    const record& r = *at;
-    if (stop(r, after_)) return slice_;
-    if (auto next = at; ++next != store_.tree_.end()) next->prefetch_versions();
-    r.prefetch_oldest(prefetched_versions);
-    const std::size_t yielded = slice_.size();
-    const std::size_t last = r.up_to(header_.current);
-    for (std::size_t i = std::max(first_version(r), r.up_to(after_)); i < last; ++i) {
-      if (stop(r, after_)) return slice_;
-      if (i + prefetched_versions < last) r[i + prefetched_versions].prefetch();
-      r[i].prefetch_value(); // for the encoder
-      slice_.push_back(view_of_record(r, r[i]));
-      after_ = r[i].mod;
-      const std::size_t bytes = visit_bytes + r.key().size() + r[i].value().size();
-      visited += bytes;
-      yielded_bytes += bytes;
-      ended = yielded_bytes >= bytes_max / 8 && ends_slice(r, r[i], bytes, bytes_max / 4);
-      ++visits_;
-    }
-    if (slice_.size() != yielded) continue;
-    visited += visit_bytes;
-    ++visits_;
+    return slice_;
   }
   done_ = true;
   return slice_;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "daemon/kv/result.hpp"
+#include "daemon/kv/spared_versions.hpp"
 #include "daemon/kv/store.hpp"
 
 #include <cstddef>
@@ -55,12 +56,12 @@ enum class snapshot_scope : std::uint8_t {
   comparable,
 };
 
-/// Takes a snapshot of the store as it is when the cursor is made. Meanwhile the store can be written and compacted:
-/// physical compaction spares what the cursor has yet to yield. Several cursors may run at once. Belongs to the store's
-/// loop; must be destroyed before the store.
+/// Takes a snapshot of the store as it is when the cursor is made. Meanwhile the store can be written and compacted.
+/// The cursor copies a version that it has yet to yield when compaction frees it, so later versions cost it nothing.
+/// Several cursors may run at once. Belongs to the store's loop; must be destroyed before the store.
 class snapshot_cursor {
  public:
-  explicit snapshot_cursor(store& s, snapshot_scope scope = snapshot_scope::all);
+  explicit snapshot_cursor(store& s, snapshot_scope scope = snapshot_scope::all, spared_meter* meter = nullptr);
   snapshot_cursor(const snapshot_cursor&) = delete;
   snapshot_cursor& operator=(const snapshot_cursor&) = delete;
   ~snapshot_cursor();
@@ -77,13 +78,20 @@ class snapshot_cursor {
   /// The next records, ordered by key and then by revision: everything that can be read at the revisions from
   /// header().compacted to header().current, and their tombstones. A slice visits at most about bytes_max. It
   /// usually ends earlier, but not below an eighth of that, at a place that the records themselves determine. It may be
-  /// empty before done() if the store has gained many keys since. The views are valid until the store's next apply or
-  /// compact_step, the span until the next call.
+  /// empty before done() if the store has gained many keys since. The views are valid until the next call, or the
+  /// store's next apply or compact_step.
   [[nodiscard]] std::span<const record_view> next(std::size_t bytes_max);
   /// The keys and versions that the last call of next() visited.
   [[nodiscard]] std::size_t visits() const { return visits_; }
+  /// The memory of the versions that only this cursor still holds.
+  [[nodiscard]] std::uint64_t spared_bytes() const { return spared_.bytes(); }
 
  private:
+  friend class store;
+  struct slice_state;
+
+  void spare_oldest(const record& r);
+  [[nodiscard]] bool yield(const record& r, slice_state& s);
   [[nodiscard]] std::size_t first_version(const record& r) const;
 
   store& store_;
@@ -96,6 +104,7 @@ class snapshot_cursor {
   bool done_ = false;
   std::size_t visits_ = 0;
   std::vector<record_view> slice_;
+  spared_versions spared_;
 };
 
 /// How the restored state differs from the snapshot's.

@@ -1,6 +1,7 @@
 #include "daemon/kv/store.hpp"
 
 #include "consensus/types/invariant.hpp"
+#include "daemon/kv/snapshot.hpp"
 #include "daemon/kv/store_walk.hpp"
 #include "daemon/kv/validate_command.hpp"
 
@@ -17,7 +18,7 @@ store::store(const options& o)
     : options_(o) {}
 
 store::~store() {
-  QUORUMD_INVARIANT(pinned_floors_.empty(), "no snapshot cursor, reading or pin outlives its store");
+  QUORUMD_INVARIANT(!is_pinned(), "no snapshot cursor, reading or pin outlives its store");
   running_.reset();
   for (key_tree::iterator at = tree_.begin(); at != tree_.end(); ++at) record::destroyer()(&*at);
 }
@@ -420,11 +421,17 @@ bool store::compact_step(std::size_t changes_max) {
   return can_free(floor);
 }
 
+/// Call it before the record's oldest version is freed.
+void store::offer_oldest(const record& r) const {
+  for (snapshot_cursor* const c : cursors_) c->spare_oldest(r);
+}
+
 /// Frees what a change superseded. All earlier changes were freed, so the key's oldest version is the superseded one,
 /// or the change's own.
 void store::free_superseded(record& r, revision at) {
   if (r[0].mod == at) return;
   QUORUMD_INVARIANT(r.size() >= 2 && r[0].mod < at && r[1].mod == at, "a change follows what it superseded");
+  offer_oldest(r);
   held_bytes_ -= r[0].value().size();
   r.pop_oldest();
 }
@@ -432,6 +439,7 @@ void store::free_superseded(record& r, revision at) {
 void store::free_tombstone(record& r, revision at) {
   QUORUMD_INVARIANT(r[0].mod == at, "a change that is forgotten made its key's oldest version");
   if (!r[0].tombstone()) return;
+  offer_oldest(r);
   if (r.size() == 1)
     remove(r);
   else

@@ -43,6 +43,8 @@ struct operation_counts {
   std::uint64_t transactions = 0;
 };
 
+class snapshot_cursor;
+
 /// The state machine: etcd v3's data model in memory. A pure function of the applied commands: no clock, no I/O, no
 /// randomness. Belongs to one loop. An empty store is at revision 1. Each command that changes something creates the
 /// next revision, which all of its operations share. A key's versions are kept until they are compacted.
@@ -94,7 +96,7 @@ class store {
   [[nodiscard]] bool readable(revision r) const { return r >= floor_for(r) && r <= current_; }
   void unpin(revision r);
   /// Whether a pin, a reading or a snapshot_cursor refers to the store.
-  [[nodiscard]] bool is_pinned() const { return !pinned_floors_.empty(); }
+  [[nodiscard]] bool is_pinned() const { return !pinned_floors_.empty() || !cursors_.empty(); }
 
   [[nodiscard]] log_index applied() const { return applied_; }
   [[nodiscard]] revision current() const { return current_; }
@@ -138,8 +140,8 @@ class store {
 
   /// Frees versions that the last compact command made unreachable, for at most changes_max changes, oldest first.
   /// Returns whether another call would free more. Keys that were deleted at compacted() itself stay until the next
-  /// compaction, without their values. Versions that a snapshot_cursor still needs stay too: call this again after the
-  /// cursor is gone, as after each compact command.
+  /// compaction, without their values. Versions that a pin or a reading needs stay too: call this again after it is
+  /// gone, as after each compact command.
   bool compact_step(std::size_t changes_max);
 
   /// The compact command to propose so that history stays within the settings. Empty if history is small enough, or
@@ -323,6 +325,7 @@ class store {
   [[nodiscard]] const superseded& left_behind() const { return making_.main ? making_.sum_before : changes_.total(); }
   void forget_up_to(revision floor);
   [[nodiscard]] bool can_free(revision floor) const;
+  void offer_oldest(const record& r) const;
   void free_superseded(record& r, revision at);
   void free_tombstone(record& r, revision at);
   void remove(record& r);
@@ -338,8 +341,9 @@ class store {
   std::size_t freed_ = 0;                 ///< the first changes whose superseded versions are freed
   revision history_from_;                 ///< the snapshot that this store was built from has no earlier changes
   superseded forgotten_sum_;              ///< over the changes at or below compacted_
-  std::multiset<revision> pinned_floors_; ///< the lowest revisions that cursors, readings and pins need
+  std::multiset<revision> pinned_floors_; ///< the lowest revisions that readings and pins need
   std::multiset<revision> kept_;          ///< the part of pinned_floors_ that comes from pin()
+  std::vector<snapshot_cursor*> cursors_;
   revision retained_from_{UINT64_MAX};
   std::uint64_t retained_bytes_max_ = 0;
 

@@ -22,9 +22,9 @@ storage::snapshot_info info_of(const snapshot_place& place, const ledger::book& 
   return {place.cluster, place.group, plain_mark(b.height().value(), b.last_epoch().value()), unix_ms};
 }
 
-snapshot_source::snapshot_source(applier& state, const ledger_state* ledger)
+snapshot_source::snapshot_source(applier& state, const ledger_state* ledger, kv::spared_meter* meter)
     : store_(state.store(), state.members(),
-             ledger != nullptr ? kv::snapshot_scope::comparable : kv::snapshot_scope::all) {
+             ledger != nullptr ? kv::snapshot_scope::comparable : kv::snapshot_scope::all, meter) {
   if (ledger == nullptr) return;
   hotstuff::byte_writer w;
   ledger->book.write(w.put(ledger_version));

@@ -32,12 +32,13 @@ struct kept_snapshot {
 class snapshot_source {
  public:
   /// Without a ledger it is a backup, which any cluster can begin with.
-  snapshot_source(applier& state, const ledger_state* ledger);
+  snapshot_source(applier& state, const ledger_state* ledger, kv::spared_meter* meter = nullptr);
 
   [[nodiscard]] bool done() const { return store_.done() && given_ == ledger_.size(); }
   /// The block may be empty.
   void next(wire::byte_buffer& out, std::size_t bytes_max);
   [[nodiscard]] std::size_t visits() const { return store_.visits(); }
+  [[nodiscard]] std::uint64_t spared_bytes() const { return store_.spared_bytes(); }
 
  private:
   state_blocks store_;

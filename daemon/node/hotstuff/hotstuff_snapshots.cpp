@@ -32,7 +32,8 @@ hotstuff_snapshots::hotstuff_snapshots(const hotstuff_context& c, core_driver& d
     , scrub_(c) {}
 
 bool hotstuff_snapshots::is_urgent() const {
-  return context_.runner.wants_snapshot() || !context_.outside.wal.accepting_puts();
+  return context_.runner.wants_snapshot() || !context_.outside.wal.accepting_puts() ||
+         context_.machine.queues().memory().hurries_snapshots();
 }
 
 /// The log must have the block before the snapshot counts. It has the proof of the commit, which others may need.
@@ -153,6 +154,8 @@ void hotstuff_snapshots::pull_if_needed() {
 }
 
 void hotstuff_snapshots::maintain() {
+  common_.guard_memory();
+  backups_.guard_memory();
   pull_.maintain();
   lender_.maintain();
   copies_.maintain();

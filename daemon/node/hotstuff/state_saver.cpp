@@ -11,7 +11,7 @@ void state_saver::begin(storage::snapshot_info info, const ledger_state* ledger)
   QUORUMD_INVARIANT(!busy_, "a saver writes one snapshot at a time");
   busy_ = true;
   abandoned_ = false;
-  source_.emplace(context_.state, ledger);
+  source_.emplace(context_.state, ledger, &context_.machine.queues().memory().spared());
   std::optional<content_digest> sum;
   if (ledger != nullptr) sum.emplace(*context_.options.keys, ledger->book.in_force()->level);
   context_.tasks.spawn(run(std::move(info), std::move(sum)));
@@ -21,6 +21,13 @@ void state_saver::abandon() {
   abandoned_ = true;
   source_.reset();
   changed_.set();
+}
+
+void state_saver::guard_memory() {
+  if (!source_ || source_->spared_bytes() == 0 || !context_.machine.queues().memory().is_overdrawn()) return;
+  abandon();
+  last_failure_ = snapshot_lacks_memory;
+  context_.observer.snapshot_failed(last_failure_);
 }
 
 coro::task<storage::result<void>> state_saver::write(storage::snapshot_writer* to, content_digest* sum) {

@@ -27,6 +27,8 @@ class state_saver {
   void log_persisted() { changed_.set(); }
   /// The store is about to go, or is corrupt. The snapshot ends without a word.
   void abandon();
+  /// Abandons a snapshot that holds too much memory, and reports that.
+  void guard_memory();
 
  private:
   [[nodiscard]] coro::task<void> run(storage::snapshot_info info, std::optional<content_digest> sum);

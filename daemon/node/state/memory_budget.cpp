@@ -28,6 +28,14 @@ std::uint64_t memory_budget::history_bytes_max() const {
   return std::max(free_bytes(), kv::history_bytes_least);
 }
 
+/// Spared versions may take the free capacity, and a third of the memory beyond the capacity.
+std::uint64_t memory_budget::spared_bytes_max() const {
+  const std::uint64_t limit = own_limit_;
+  if (limit == 0) return UINT64_MAX;
+  const std::uint64_t capacity = kv::capacity_of(limit);
+  return capacity - std::min(capacity, stored_bytes()) + (limit - capacity) / 3;
+}
+
 std::string memory_budget::objection() const {
   if (!is_full()) return {};
   const std::lock_guard lock(mutex_);

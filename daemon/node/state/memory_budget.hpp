@@ -5,7 +5,14 @@
 #include <mutex>
 #include <string>
 
+#include "daemon/kv/spared_versions.hpp"
+
 namespace quorumd::node {
+
+/// Why a snapshot was abandoned; see memory_budget::is_overdrawn().
+inline constexpr const char* snapshot_lacks_memory =
+    "keys change faster than the disk writes the snapshot, and their old values exceed the memory limit. If this "
+    "repeats, raise that limit or use a faster disk";
 
 /// The memory for the stores of all groups and keyspaces. Every member holds the same stores, so the voter with the
 /// least memory sets the capacity. It decides only which commands are proposed, never how they are applied. One for a
@@ -32,10 +39,20 @@ class memory_budget {
   /// Why puts are refused; empty if they are not.
   [[nodiscard]] std::string objection() const;
 
+  /// Counts the old versions that snapshots in progress hold beside the stores.
+  [[nodiscard]] kv::spared_meter& spared() { return spared_; }
+  /// Whether those versions have grown so far that snapshots should be written without pauses.
+  [[nodiscard]] bool hurries_snapshots() const { return spared_ > spared_bytes_max() / 8; }
+  /// Whether they would soon exhaust this process's memory. Snapshots that hold any must begin again.
+  [[nodiscard]] bool is_overdrawn() const { return spared_ > spared_bytes_max(); }
+
  private:
+  [[nodiscard]] std::uint64_t spared_bytes_max() const;
+
   std::atomic<std::uint64_t> own_limit_ = 0;
   std::atomic<std::uint64_t> least_limit_ = 0;
   std::atomic<std::uint64_t> stored_ = 0;
+  kv::spared_meter spared_ = 0;
   mutable std::mutex mutex_;
   std::string smallest_member_; ///< under the mutex
 };

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <random>
 #include <set>
 #include <string>
 #include <utility>
@@ -102,26 +103,56 @@ TEST_CASE("a snapshot while writing") {
   CHECK(got == history_records);
 }
 
-// Physical compaction spares what the oldest running snapshot needs, and continues when it has ended. Versions that
-// were compacted before the snapshot are freed meanwhile.
-TEST_CASE("pins hold physical compaction") {
+TEST_CASE("each cursor copies the versions that it still needs, and compaction continues") {
   machine m;
+  spared_meter meter = 0;
   for (int i = 0; i < 5; ++i) m(put{.key = "a", .value = "x"});
   m(compact{.revision = revision(3)});
-  auto first = std::make_unique<snapshot_cursor>(m.s);
+  auto first = std::make_unique<snapshot_cursor>(m.s, snapshot_scope::all, &meter);
   m(compact{.revision = revision(5)});
-  auto second = std::make_unique<snapshot_cursor>(m.s);
-  m(compact{.revision = revision(6)});
-  CHECK_FALSE(m.s.compact_step(100));
-  CHECK(m.s.held_bytes() == 1 + 4);
+  auto second = std::make_unique<snapshot_cursor>(m.s, snapshot_scope::all, &meter);
+  for (int i = 0; i < 100; ++i) m(put{.key = "a", .value = "x"});
+  m(compact{.revision = m.s.current()});
+  m.finish_compaction();
+  CHECK(m.s.held_bytes() == 1 + 1);
+  CHECK(meter == (4 + 2) * (2 + version_overhead));
   CHECK(drain(*second).size() == 2);
   second.reset();
-  CHECK_FALSE(m.s.compact_step(100));
-  CHECK(m.s.held_bytes() == 1 + 4);
   CHECK(drain(*first).size() == 4);
   first.reset();
-  CHECK_FALSE(m.s.compact_step(100));
-  CHECK(m.s.held_bytes() == 1 + 1);
+  CHECK(meter == 0);
+}
+
+TEST_CASE("a snapshot is the same whatever is written and freed between its slices") {
+  std::uint64_t spared_bytes = 0;
+  for (unsigned seed = 0; seed < 500; ++seed) {
+    CAPTURE(seed);
+    std::minstd_rand random(seed);
+    machine m;
+    const auto change = [&](std::size_t times) {
+      while (times-- != 0) {
+        const std::string key = std::to_string(random() % 8);
+        if (const auto what = random() % 10; what < 6)
+          m(put{.key = key, .value = std::to_string(random())});
+        else if (what < 9)
+          m(delete_range{.key = key});
+        else
+          m(compact{.revision = revision(1 + random() % m.s.current().value())});
+        (void)m.s.compact_step(random() % 4);
+      }
+    };
+    change(40);
+    const snapshot_scope scope = seed % 2 == 0 ? snapshot_scope::all : snapshot_scope::comparable;
+    snapshot_cursor at_once(m.s, scope);
+    const std::vector<std::string> expected = drain(at_once);
+    std::vector<std::string> got;
+    for (snapshot_cursor c(m.s, scope); !c.done(); spared_bytes += c.spared_bytes()) {
+      change(random() % 20);
+      for (const record_view& r : c.next(1 + random() % 200)) got.push_back(text_of(r));
+    }
+    REQUIRE(got == expected);
+  }
+  CHECK(spared_bytes != 0);
 }
 
 // Slices stay small even if the store has gained many keys that the snapshot does not contain.

@@ -10,7 +10,13 @@ namespace {
 constexpr auto stuck_limit = std::chrono::seconds(1);
 } // namespace
 
+void snapshot_taker::guard_memory() {
+  if (blocks_ && context_.machine.queues().memory().is_overdrawn() && blocks_->spared_bytes() != 0)
+    give_up(snapshot_lacks_memory);
+}
+
 void snapshot_taker::applied() {
+  guard_memory();
   if (taking_ || too_early() || !context_.admitted.corrupt().empty()) return;
   const log_index applied = context_.machine.queues().reached();
   if (applied <= last_taken_) return;
@@ -21,6 +27,7 @@ void snapshot_taker::applied() {
 }
 
 void snapshot_taker::maintain() {
+  guard_memory();
   const bool full = !context_.outside.wal.accepting_puts();
   const bool stuck = context_.outside.wal.waits_for_room();
   if (!stuck || !waits_for_log_)
@@ -42,7 +49,7 @@ void snapshot_taker::maintain() {
 }
 
 bool snapshot_taker::is_urgent() const {
-  if (!context_.outside.wal.accepting_puts()) return true;
+  if (!context_.outside.wal.accepting_puts() || context_.machine.queues().memory().hurries_snapshots()) return true;
   return taking_ && context_.outside.wal.logged_since(context_.group(), last_taken_) > 3 * interval_bytes();
 }
 
@@ -180,7 +187,7 @@ coro::task<storage::result<storage::snapshot_file>> snapshot_taker::take() {
   const storage::error why_not =
       given_up_.empty() ? storage::error(storage::error_code::no_space, context_.outside.snapshots.directory,
                                          "given up: the log needs its disk space")
-                        : storage::error(storage::error_code::corrupt, context_.outside.snapshots.directory,
+                        : storage::error(storage::error_code::stopped, context_.outside.snapshots.directory,
                                          "given up: " + given_up_);
   // The worker publishes or removes the file.
   auto finish = [w = std::move(*writer), publish, why_not]() mutable -> storage::result<storage::snapshot_file> {

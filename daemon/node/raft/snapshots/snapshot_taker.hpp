@@ -25,7 +25,7 @@ class snapshot_holders {
   virtual void renewed() = 0;
 };
 
-/// Takes snapshots of the state machine while it continues to change: a cursor yields bounded slices of a pinned
+/// Takes snapshots of the state machine while it continues to change: a cursor yields bounded slices of one
 /// revision, and a worker writes them. A snapshot is published only when everything up to its index is durable in the
 /// local log. Then the log may begin later. Belongs to the group's loop.
 class snapshot_taker final : public snapshot_producer {
@@ -43,7 +43,7 @@ class snapshot_taker final : public snapshot_producer {
   /// Endless: takes a snapshot whenever one is due. Cancelled to end.
   [[nodiscard]] coro::task<void> run();
 
-  /// Whether the volume is full, or a snapshot is taking so long that the log has grown by three intervals.
+  /// Whether the volume is full, the memory is scarce, or the snapshot in progress is overdue.
   [[nodiscard]] bool is_urgent() const override;
   std::string take_backup() override {
     take_now();
@@ -61,7 +61,7 @@ class snapshot_taker final : public snapshot_producer {
   }
   /// A snapshot of that index replaces the state: gives up the one that is being taken.
   void forget(log_index installed);
-  /// The state is corrupt: gives up the snapshot that is being taken. The log keeps its entries.
+  /// Gives up the snapshot that is being taken. The log keeps its entries.
   void give_up(std::string why);
   /// Takes another snapshot, even if nothing was applied since the last one. Call this again until there is one.
   void take_now();
@@ -76,6 +76,7 @@ class snapshot_taker final : public snapshot_producer {
  private:
   [[nodiscard]] coro::task<storage::result<storage::snapshot_file>> take();
   [[nodiscard]] coro::task<storage::result<void>> write_blocks(storage::snapshot_writer& writer);
+  void guard_memory();
   void shorten_log();
   /// How much earlier than after `whole` this member takes its next snapshot.
   [[nodiscard]] std::uint64_t earlier(std::uint64_t whole) const;

@@ -12,12 +12,13 @@ constexpr std::size_t lease_bytes = 32;                                  // an e
 constexpr std::size_t account_bytes = 3 * kv::auth_text_bytes_max + 128; // the largest item, a permission
 } // namespace
 
-state_blocks::state_blocks(kv::store& store, const membership& members, kv::snapshot_scope scope)
-    : cursor_(store, scope)
+state_blocks::state_blocks(kv::store& store, const membership& members, kv::snapshot_scope scope,
+                           kv::spared_meter* meter)
+    : cursor_(store, scope, meter)
     , members_(members.encode()) {}
 
-state_blocks::state_blocks(kv::store& store, const kv::snapshot_keyspace& head)
-    : cursor_(store)
+state_blocks::state_blocks(kv::store& store, const kv::snapshot_keyspace& head, kv::spared_meter* meter)
+    : cursor_(store, kv::snapshot_scope::all, meter)
     , head_(head) {}
 
 /// Once the cluster's level allows leases, every snapshot has a section for them, so that versions without leases
@@ -75,12 +76,13 @@ void state_blocks::next(wire::byte_buffer& out, std::size_t bytes_max) {
 }
 
 group_blocks::group_blocks(apply_queues& state, coro::event& arrived) {
-  count_ = state.visit_all([all = std::weak_ptr(parts_), &arrived](std::size_t place, kv::keyspace_id id, applier& its,
-                                                                   std::shared_ptr<void> holder) {
+  kv::spared_meter* const meter = &state.memory().spared();
+  count_ = state.visit_all([all = std::weak_ptr(parts_), &arrived, meter](std::size_t place, kv::keyspace_id id,
+                                                                          applier& its, std::shared_ptr<void> holder) {
     const auto wanted = all.lock();
     if (!wanted) return;
-    auto blocks = id ? std::make_unique<state_blocks>(its.store(), kv::snapshot_keyspace{id, its.index_offset()})
-                     : std::make_unique<state_blocks>(its.store(), its.members());
+    auto blocks = id ? std::make_unique<state_blocks>(its.store(), kv::snapshot_keyspace{id, its.index_offset()}, meter)
+                     : std::make_unique<state_blocks>(its.store(), its.members(), kv::snapshot_scope::all, meter);
     wanted->emplace(place, part{std::move(holder), std::move(blocks)});
     arrived.set();
   });
@@ -90,6 +92,12 @@ group_blocks::group_blocks(applier::state& state) {
   (*parts_)[count_++].blocks = std::make_unique<state_blocks>(*state.store, state.members);
   for (applier::tenant_store& t : state.tenants)
     (*parts_)[count_++].blocks = std::make_unique<state_blocks>(*t.store, kv::snapshot_keyspace{t.id, t.index_offset});
+}
+
+std::uint64_t group_blocks::spared_bytes() const {
+  std::uint64_t sum = 0;
+  for (const auto& [place, p] : *parts_) sum += p.blocks->spared_bytes();
+  return sum;
 }
 
 void group_blocks::advance(wire::byte_buffer& out, std::size_t bytes_max) {

@@ -19,9 +19,10 @@ namespace quorumd::node {
 /// Belongs to the store's loop, and must end before the store.
 class state_blocks {
  public:
-  state_blocks(kv::store& store, const membership& members, kv::snapshot_scope scope = kv::snapshot_scope::all);
+  state_blocks(kv::store& store, const membership& members, kv::snapshot_scope scope = kv::snapshot_scope::all,
+               kv::spared_meter* meter = nullptr);
   /// For a keyspace other than `default`.
-  state_blocks(kv::store& store, const kv::snapshot_keyspace& head);
+  state_blocks(kv::store& store, const kv::snapshot_keyspace& head, kv::spared_meter* meter = nullptr);
 
   [[nodiscard]] const kv::snapshot_header& header() const { return cursor_.header(); }
   [[nodiscard]] bool done() const { return begun_ && cursor_.done(); }
@@ -30,6 +31,7 @@ class state_blocks {
   void next(wire::byte_buffer& out, std::size_t bytes_max);
   /// Keys, versions, leases and sessions that the last call of next() visited.
   [[nodiscard]] std::size_t visits() const { return visits_; }
+  [[nodiscard]] std::uint64_t spared_bytes() const { return cursor_.spared_bytes(); }
 
  private:
   [[nodiscard]] bool has_leases();
@@ -62,6 +64,8 @@ class group_blocks {
   /// See state_blocks.
   void next(wire::byte_buffer& out, std::size_t bytes_max);
   [[nodiscard]] std::size_t visits() const { return visits_; }
+  /// Visits all keyspaces that are not written yet.
+  [[nodiscard]] std::uint64_t spared_bytes() const;
 
  private:
   struct part {
