@@ -7,10 +7,10 @@
 
 namespace quorumd::kv {
 
-superseded superseded::by(std::string_view key, const version& before, const version& next) {
+superseded superseded::by(std::string_view key, const version& before, const version& next, std::uint64_t next_hash) {
   if (before.tombstone()) return {0, change_overhead};
   const superseded replaced{before.hash(key), before.value().size() + version_overhead};
-  return next.tombstone() ? replaced + superseded{next.hash(key), key.size() + record_overhead} : replaced;
+  return next.tombstone() ? replaced + superseded{next_hash, key.size() + record_overhead} : replaced;
 }
 
 revision change_log::at(std::size_t i) const {
@@ -42,7 +42,8 @@ superseded change_log::own(std::size_t i) const {
   const std::size_t n = r.up_to(at(i));
   QUORUMD_INVARIANT(n != 0 && r[n - 1].mod == at(i), "a change that is summed made a version that is held");
   QUORUMD_INVARIANT(n >= 2 || r[0].number() == 1, "a change that is summed follows what it superseded");
-  return superseded::by(r.key(), n >= 2 ? r[n - 2] : version::none, r[n - 1]);
+  const version& made = r[n - 1];
+  return superseded::by(r.key(), n >= 2 ? r[n - 2] : version::none, made, made.tombstone() ? made.hash(r.key()) : 0);
 }
 
 std::size_t change_log::end_of(std::size_t number) const {

@@ -25,8 +25,9 @@ struct superseded {
   std::uint64_t hash = 0;
   std::uint64_t bytes = 0;
 
-  /// For one change of the key, from `before` to `next`.
-  [[nodiscard]] static superseded by(std::string_view key, const version& before, const version& next);
+  /// For one change of the key, from `before` to `next`. The hash of `next` matters only if it is a tombstone.
+  [[nodiscard]] static superseded by(std::string_view key, const version& before, const version& next,
+                                     std::uint64_t next_hash);
   friend superseded operator+(superseded a, superseded b) { return {a.hash + b.hash, a.bytes + b.bytes}; }
   friend superseded operator-(superseded a, superseded b) { return {a.hash - b.hash, a.bytes - b.bytes}; }
   friend bool operator==(const superseded&, const superseded&) = default;
@@ -55,6 +56,8 @@ class change_log {
 
   /// Notes a change of the record, which wrote a version with that hash. Its revision must not be below the last one's.
   void push_back(revision when, record& r, superseded s, std::uint64_t hash);
+  /// Adds a change to the total only. The log must be empty.
+  void count(superseded s) { total_ = total_ + s; }
   /// Call it before the record loses the change's version.
   void pop_back();
   void pop_front();

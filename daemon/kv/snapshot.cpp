@@ -1,5 +1,6 @@
 #include "daemon/kv/snapshot.hpp"
 
+#include "consensus/types/copy_prefix.hpp"
 #include "consensus/types/invariant.hpp"
 
 #include <boost/sort/pdqsort/pdqsort.hpp>
@@ -51,6 +52,7 @@ snapshot_cursor::snapshot_cursor(store& s, snapshot_scope scope, spared_meter* m
     , leases_(s.leases_, s.applied_)
     , accounts_(s.accounts_.capture())
     , spared_(meter) {
+  QUORUMD_INVARIANT(!s.is_outline(), "an outline has no snapshot");
   store_.cursors_.push_back(this);
 }
 
@@ -130,6 +132,19 @@ std::span<const record_view> snapshot_cursor::next(std::size_t bytes_max) {
   return slice_;
 }
 
+prepared_record::prepared_record(const record_view& r)
+    : view(r) {
+  if (r.value.size() > version::value_bytes_max) return;
+  const version_parts parts{.value = r.value,
+                            .create = r.create_revision,
+                            .mod = r.mod_revision,
+                            .sub = r.sub,
+                            .number = r.version,
+                            .lease = r.lease};
+  hash = version_hash(r.key, parts);
+  made = version::make(parts, hash);
+}
+
 store_builder::store_builder(const options& o, const snapshot_header& header, const restoration& how)
     : header_(header)
     , how_(how)
@@ -139,6 +154,7 @@ store_builder::store_builder(const options& o, const snapshot_header& header, co
   store_->compacted_ = header.compacted;
   store_->compacted_by_clients_ = header.compacted - std::min(header.compacted_unasked, header.compacted.value());
   store_->is_lenient_ = header.is_lenient;
+  store_->is_outline_ = how.outline;
   store_->settings_ = header.settings;
   store_->level_ = header.level;
   store_->sessions_.restore_time(header.time_ms);
@@ -182,7 +198,8 @@ result<void> store_builder::add(const lease_record& l) {
   return store_->leases_.restore(l, header_.applied);
 }
 
-result<void> store_builder::add(const record_view& r) {
+result<void> store_builder::add(prepared_record p) {
+  const record_view& r = p.view;
   if (!sound(r)) return error(errc::snapshot_record);
   if (how_.as_of && r.mod_revision > how_.as_of) return {};
   const bool same_key = last_ != nullptr && last_->key() == r.key;
@@ -191,26 +208,31 @@ result<void> store_builder::add(const record_view& r) {
   if (same_key ? !follows(last_->newest(), r) : !opens(r)) return error(errc::snapshot_record);
   if (!same_key) {
     if (const result<void> closed = close_record(); !closed) return closed;
-    last_ = record::make(r.key).release();
-    place_ = store_->tree_.insert(*last_);
-    store_->held_bytes_ += r.key.size();
+    open_record(r.key);
   }
-  const version_parts parts{.value = r.value,
-                            .create = r.create_revision,
-                            .mod = r.mod_revision,
-                            .sub = r.sub,
-                            .number = r.version,
-                            .lease = r.lease};
-  const std::uint64_t hash = version_hash(r.key, parts);
-  version::owner v = version::make(parts, hash);
-  if (parts.mod > header_.compacted || !r.tombstone()) store_->now_.versions_hash += hash;
+  if (r.mod_revision > header_.compacted || !r.tombstone()) store_->now_.versions_hash += p.hash;
   store_->held_bytes_ += r.value.size();
-  if (parts.mod > header_.compacted)
-    changes_.push_back({parts.mod, parts.sub, last_, superseded::by(r.key, last_->newest(), *v), hash});
-  else if (parts.mod == header_.compacted)
-    changes_.push_back({parts.mod, parts.sub, last_, {}, hash});
-  last_->push(std::move(v));
+  if (r.mod_revision >= header_.compacted) note_change(*p.made, p.hash);
+  if (how_.outline && same_key) last_->pop_newest();
+  last_->push(std::move(p.made));
   return {};
+}
+
+void store_builder::open_record(std::string_view key) {
+  store_->held_bytes_ += key.size();
+  omitted_ = record::make(key);
+  last_ = omitted_.get();
+  if (!how_.outline || key.starts_with(link_keys)) place_ = store_->tree_.insert(*omitted_.release());
+}
+
+/// Call it before last_ gets the version.
+void store_builder::note_change(const version& v, std::uint64_t hash) {
+  const superseded left =
+      v.mod == header_.compacted ? superseded() : superseded::by(last_->key(), last_->newest(), v, hash);
+  if (how_.outline)
+    store_->changes_.count(left);
+  else
+    changes_.push_back({v.mod, v.sub, last_, left, hash});
 }
 
 result<void> store_builder::close_record() {
@@ -222,14 +244,15 @@ result<void> store_builder::close_record() {
       if (const result<void> added = add(lease_record{of, lease_ttl_least_s, header_.applied, {}}); !added)
         return added;
     }
-    store_->leases_.attach(*last_, of);
+    if (!omitted_) store_->leases_.attach(*last_, of);
     ++store_->now_.attached;
   }
+  ++store_->now_.keys;
+  store_->now_.bytes += last_->key().size() + last_->newest().value().size();
+  if (omitted_) return {};
   store_->tree_.became_live(place_);
   store_->copies_.note(*last_, store_->tree_);
   store_->copies_.add(*last_);
-  ++store_->now_.keys;
-  store_->now_.bytes += last_->key().size() + last_->newest().value().size();
   return {};
 }
 

@@ -116,6 +116,17 @@ struct restoration {
   bool without_sessions = false;
   /// Do not compare the content hash, because an earlier version computed it in another way.
   bool other_hash = false;
+  /// Check everything, but build only an outline; see store::is_outline().
+  bool outline = false;
+};
+
+/// A record with its hash and a copy of its value. That is most of the work of loading it, and any thread can do it.
+struct prepared_record {
+  explicit prepared_record(const record_view& r);
+
+  record_view view;
+  std::uint64_t hash = 0;
+  version::owner made; ///< null if the value is too large
 };
 
 /// Builds a store from a snapshot's header, leases and records, in the order in which a cursor yields them. The input
@@ -133,7 +144,8 @@ class store_builder {
   /// Add all leases before the first record.
   [[nodiscard]] result<void> add(const lease_record& l);
   /// Copies the record's bytes.
-  [[nodiscard]] result<void> add(const record_view& r);
+  [[nodiscard]] result<void> add(const record_view& r) { return add(prepared_record(r)); }
+  [[nodiscard]] result<void> add(prepared_record p);
   /// Returns the store. Its content_hash() equals the header's. Call it once, after the last record.
   [[nodiscard]] result<std::unique_ptr<store>> finish();
 
@@ -149,12 +161,15 @@ class store_builder {
   [[nodiscard]] bool opens(const record_view& r) const;
   [[nodiscard]] bool follows(const version& before, const record_view& r) const;
   [[nodiscard]] bool has_floor_changes() const;
+  void open_record(std::string_view key);
+  void note_change(const version& v, std::uint64_t hash);
   [[nodiscard]] result<void> close_record();
 
   snapshot_header header_;
   restoration how_;
   std::unique_ptr<store> store_;
   record* last_ = nullptr;
+  record::owner omitted_;    ///< owns last_ if the outline omits that key
   key_tree::iterator place_; ///< the position of last_
   std::deque<read_change> changes_;
 };

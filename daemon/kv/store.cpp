@@ -32,6 +32,7 @@ void store::skip(log_index index) {
 
 void store::begin(log_index index, const command& c, bool answered, const session_call& call, const caller& by) {
   QUORUMD_INVARIANT(index > applied_ && !busy(), "log entries are applied in order, each once");
+  QUORUMD_INVARIANT(!is_outline_, "an outline takes no command");
   beginning_ = index;
   call_ = call;
   leases_.tidy();
@@ -356,7 +357,7 @@ void store::write(record& r, version_parts parts, change& c, std::optional<key_t
   const bool lives = !next->tombstone();
   const lease_id from = before.lease();
   const lease_id to = parts.lease;
-  changes_.push_back(parts.mod, r, superseded::by(r.key(), before, *next), hash);
+  changes_.push_back(parts.mod, r, superseded::by(r.key(), before, *next, hash), hash);
   if (was_live) {
     --changed_.keys;
     changed_.bytes -= r.key().size() + before.value().size();
@@ -446,6 +447,16 @@ void store::free_tombstone(record& r, revision at) {
     r.pop_oldest();
 }
 
+void store::discard_value(std::string_view key) {
+  record* const r = index_.find(key);
+  if (r == nullptr || r->size() != 1) return;
+  offer_oldest(*r);
+  version_parts parts = r->newest().parts();
+  held_bytes_ -= std::exchange(parts.value, {}).size();
+  r->pop_newest();
+  r->push(version::make(parts, 0));
+}
+
 /// Removes the record from the store.
 void store::remove(record& r) {
   held_bytes_ -= r.key().size();
@@ -455,7 +466,7 @@ void store::remove(record& r) {
 }
 
 std::optional<revision> store::due_compaction(bool counts_revisions, std::uint64_t bytes_max) const {
-  if (!settings_) return std::nullopt;
+  if (!settings_ || is_outline_) return std::nullopt;
   revision due = compacted_;
   const std::uint64_t keep = counts_revisions ? settings_->keep_revisions : 0;
   const std::uint64_t kept = current_ - compacted_;

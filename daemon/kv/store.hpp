@@ -98,6 +98,12 @@ class store {
   /// Whether a pin, a reading or a snapshot_cursor refers to the store.
   [[nodiscard]] bool is_pinned() const { return !pinned_floors_.empty() || !cursors_.empty(); }
 
+  /// An outline has the figures, hashes, accounts, leases and sessions of a state, but no history, and only the keys of
+  /// links. It takes no command, and no client may read its keys.
+  [[nodiscard]] bool is_outline() const { return is_outline_; }
+  /// Frees the value of a key without history. The figures stay. Only for a store that takes no further command.
+  void discard_value(std::string_view key);
+
   [[nodiscard]] log_index applied() const { return applied_; }
   [[nodiscard]] revision current() const { return current_; }
   /// The lowest revision that can be read; 0 before the first compaction.
@@ -356,6 +362,7 @@ class store {
   std::optional<kv::settings> settings_;
   std::uint16_t level_ = 0;
   bool is_lenient_ = false;
+  bool is_outline_ = false;
   kv::sessions sessions_;
   kv::leases leases_;
   kv::accounts accounts_;

@@ -6,6 +6,7 @@
 namespace quorumd::kv {
 
 bool watch_hub::advance(std::size_t visits_max, bool others_wait) {
+  if (store_->is_outline()) return true;
   others_wait_ = others_wait;
   if (!running_) {
     if (in_step_ == 0) delivered_ = store_->current();

@@ -7,6 +7,7 @@
 namespace quorumd::kv {
 
 bool watch_hub::catch_up(std::size_t visits_max) {
+  if (store_->is_outline()) return true;
   while (visits_max != 0 && !pursuits_.empty()) {
     const std::size_t visits = take_turn(pursuits_.front(), std::min(visits_max, options_.turn_visits));
     visits_max -= std::min(visits, visits_max);

@@ -59,7 +59,7 @@ class watch_hub {
   /// Lets the sink's stalled watchers continue, because it may have room.
   void resume(watch_sink& s);
   /// Continues with another store, which a snapshot brought, at the same revision or a later one. Without watchers,
-  /// any store will do.
+  /// any store will do. The watchers wait while the store is an outline.
   void replace(const store& s);
 
   /// Delivers new changes to the watchers in step, and visits at most visits_max changes and watchers. Returns whether

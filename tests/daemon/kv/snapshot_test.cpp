@@ -311,4 +311,26 @@ TEST_CASE("a builder compares the hash") {
   CHECK(build({log_index(1), revision(2), revision(3), {}, 0}, {}).error().code() == errc::snapshot_record);
 }
 
+TEST_CASE("an outline has the figures of its store, but not its keys") {
+  with_history m;
+  snapshot_cursor c(m.s);
+  store_builder b(options{}, c.header(), {.as_of = {}, .outline = true});
+  for (const record_view& r : c.next(1 << 20)) REQUIRE(b.add(r).has_value());
+  const std::unique_ptr<store> outline = b.finish().value();
+  const auto figures = [](const store& s) {
+    return std::vector{s.keys(), s.bytes(), s.stored_bytes(), s.history_bytes(), s.content_hash(), s.keys_hash()};
+  };
+  CHECK(outline->is_outline());
+  CHECK(figures(*outline) == figures(m.s));
+  CHECK(outline->range({.key = "c"})->kvs.empty());
+}
+
+TEST_CASE("a snapshot in progress still has a discarded value") {
+  with_history m;
+  snapshot_cursor c(m.s);
+  m.s.discard_value("c");
+  CHECK(m.s.range({.key = "c"})->kvs.at(0).value.empty());
+  CHECK(drain(c) == history_records);
+}
+
 } // namespace quorumd::kv::test

@@ -48,20 +48,25 @@ std::string part_key(std::uint32_t part) {
   return std::to_string(part);
 }
 
-bool part_reader::read_on(const kv::store& parts) {
+bool part_reader::read_on(kv::store& parts) {
   const std::string key = part_key(next_++);
   const auto found = parts.range({.key = key});
-  if (!found || found->kvs.empty()) return false;
-  const auto bytes = std::as_bytes(std::span(found->kvs.front().value));
-  const std::vector<std::byte> aligned(bytes.begin(), bytes.end());
-  damaged_ = !builder_.take(aligned);
-  return !damaged_;
+  if (found && !found->kvs.empty()) {
+    if (!(is_whole_ ? builder_ : check_).take(std::as_bytes(std::span(found->kvs.front().value)))) return false;
+    if (is_whole_) parts.discard_value(key);
+    return true;
+  }
+  if (is_whole_) return false;
+  const auto outline = check_.finish();
+  is_whole_ = outline && outline->store->applied() <= loaded_index_max;
+  next_ = 0;
+  return is_whole_;
 }
 
 std::unique_ptr<kv::store> part_reader::finish() {
-  if (damaged_) return nullptr;
+  if (!is_whole_) return nullptr;
   auto built = builder_.finish();
-  if (!built || built->store->applied() > loaded_index_max) return nullptr;
+  QUORUMD_INVARIANT(built.has_value(), "parts that make an outline make a store");
   kv::store& s = *built->store;
   raise_level(s);
   s.become_tenant();

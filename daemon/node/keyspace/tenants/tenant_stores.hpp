@@ -19,23 +19,26 @@ void set_quota(kv::store& s, log_index index, std::uint64_t quota_bytes);
 /// The key of a part in the store of a keyspace that is loaded.
 [[nodiscard]] std::string part_key(std::uint32_t part);
 
-/// Turns those parts into the keyspace's store, one at a time.
+/// Turns those parts into the keyspace's store, one at a time. Damaged parts must stay, so a first pass checks
+/// them. The second pass builds the store, and frees each part that it has read.
 class part_reader {
  public:
   part_reader(const kv::options& o, std::uint64_t quota_bytes)
-      : builder_({.as_of = {}, .without_sessions = true}, o)
+      : check_(as_outline, o)
+      , builder_({.as_of = {}, .without_sessions = true}, o)
       , quota_bytes_(quota_bytes) {}
 
   /// Reads the next part. False: there are no more.
-  [[nodiscard]] bool read_on(const kv::store& parts);
+  [[nodiscard]] bool read_on(kv::store& parts);
   /// Call it once, after the last part. Null if the parts are no whole snapshot. The store's applied() is not 0.
   [[nodiscard]] std::unique_ptr<kv::store> finish();
 
  private:
+  state_builder check_;
   state_builder builder_;
   const std::uint64_t quota_bytes_;
   std::uint32_t next_ = 0;
-  bool damaged_ = false;
+  bool is_whole_ = false; ///< the first pass has ended well
 };
 
 } // namespace quorumd::node

@@ -27,8 +27,6 @@ using storage::error;
 using storage::error_code;
 using storage::result;
 
-constexpr std::size_t offline_slice_bytes = std::size_t{4} * 1024 * 1024;
-
 group_id the_group() {
   return raft::options{}.group;
 }
@@ -192,18 +190,6 @@ result<built_state> build_from_etcd(storage::file& file, const kv::restoration& 
   return b;
 }
 
-result<applier::state> build_part(storage::snapshot_reader& reader, const kv::restoration& how,
-                                  const storage::snapshot_progress& progress) {
-  state_builder builder(how);
-  for (bool more = true; more;) {
-    auto read = builder.read_on(reader, offline_slice_bytes);
-    if (!read) return read.error();
-    more = *read;
-    if (progress) progress(reader.position(), reader.bytes());
-  }
-  return builder.finish();
-}
-
 bool has_etcd_format(storage::file_system& files, const std::string& path) {
   const auto file = files.open(path, storage::file_system::mode::read);
   return file && etcd_files::is_bolt(**file);
@@ -216,7 +202,7 @@ result<built_state> build(storage::file_system& files, const std::string& path, 
     return build_from_etcd(**file, how, progress);
   const auto parts = storage::open_backup(files, path);
   if (!parts) return parts.error();
-  auto state = build_part(*parts->front(), how, progress);
+  auto state = state_builder(how).read_all(*parts->front(), progress);
   if (!state) return state.error();
   snapshot_contents contents = contents_of(*state, parts->front()->info(), parts->front()->bytes());
   add_keyspaces(contents.keyspaces, *state);
@@ -232,7 +218,7 @@ result<void> each_further(storage::file_system& files, const std::string& path, 
   if (!parts) return parts.error();
   how.as_of = {}; // a revision of `default`
   for (const auto& part : std::span(*parts).subspan(1)) {
-    auto state = build_part(*part, how, progress);
+    auto state = state_builder(how).read_all(*part, progress);
     if (!state) return state.error();
     if (auto visited = visit(*part, *state); !visited) return visited;
   }
@@ -348,7 +334,7 @@ result<directory_contents> force_new_cluster(storage::file_system& files, coro::
 
 result<snapshot_contents> examine_snapshot(storage::file_system& files, const std::string& path,
                                            const storage::snapshot_progress& progress) {
-  auto built = build(files, path, {}, progress);
+  auto built = build(files, path, as_outline, progress);
   if (!built) return built.error();
   snapshot_contents c = std::move(built->contents);
   built->state = {};
@@ -359,7 +345,7 @@ result<snapshot_contents> examine_snapshot(storage::file_system& files, const st
         kv::hash_of(std::array{c.keyspaces.ends, part.info().mark.index.value(), part.info().mark.term.value()});
     return result<void>();
   };
-  if (auto rest = each_further(files, path, {}, progress, add); !rest) return rest.error();
+  if (auto rest = each_further(files, path, as_outline, progress, add); !rest) return rest.error();
   return c;
 }
 
@@ -399,7 +385,7 @@ result<void> each_group(storage::file_system& files, const std::string& path, co
   const auto parts = storage::open_backup(files, path);
   if (!parts) return parts.error();
   for (const auto& part : *parts) {
-    auto state = build_part(*part, how, {});
+    auto state = state_builder(how).read_all(*part, {});
     if (!state) return state.error();
     visit(*state);
   }

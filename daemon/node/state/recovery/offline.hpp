@@ -76,7 +76,7 @@ struct snapshot_contents {
   std::uint64_t leases = 0;
   std::uint64_t returned_leases = 0; ///< after a restore to an earlier revision: those that had ended since
 };
-/// Reads the whole file, quorumd's or etcd's, and builds its state in memory, so that every checksum is compared.
+/// Reads the whole file, quorumd's or etcd's, and compares every checksum and hash. It keeps no values in memory.
 [[nodiscard]] storage::result<snapshot_contents> examine_snapshot(storage::file_system& files, const std::string& path,
                                                                   const storage::snapshot_progress& progress);
 

@@ -1,4 +1,5 @@
 #include "daemon/node/state/snapshots/state_builder.hpp"
+#include "coro/pipeline.hpp"
 #include "daemon/node/state/catalog.hpp"
 
 #include <algorithm>
@@ -17,29 +18,54 @@ storage::error damaged(const std::string& path, const std::string& what) {
 
 storage::result<bool> state_builder::read_on(storage::snapshot_reader& reader, std::size_t bytes_max) {
   path_ = reader.path();
-  for (const std::uint64_t until = reader.position() + bytes_max; reader.position() < until;) {
-    storage::result<bool> more = reader.next(block_);
-    if (!more || !*more) return more;
-    const storage::result<void> taken = take(block_);
-    if (!taken) return taken.error();
+  const std::uint64_t until = reader.position() + bytes_max;
+  storage::result<bool> more = true;
+  storage::result<void> taken;
+  const auto read = [&](decoded_blocks& blocks) {
+    if (!more || !*more || reader.position() >= until) return false;
+    more = blocks.read(reader, until);
+    return true;
+  };
+  const auto decode = [](decoded_blocks& blocks) { blocks.decode(); };
+  const auto build = [&](decoded_blocks& blocks) {
+    taken = take(blocks);
+    return taken.has_value();
+  };
+  coro::run_pipeline(std::span(slots_), read, decode, build);
+  if (!taken) return taken.error();
+  return more;
+}
+
+storage::result<applier::state> state_builder::read_all(storage::snapshot_reader& reader,
+                                                        const storage::snapshot_progress& progress) {
+  constexpr std::size_t bytes_a_thread = std::size_t{8} * 1024 * 1024; // between two reports
+  for (storage::result<bool> more = true; *more;) {
+    more = read_on(reader, bytes_a_thread * slots_.size());
+    if (!more) return more.error();
+    if (progress) progress(reader.position(), reader.bytes());
   }
-  return true;
+  return finish();
 }
 
 storage::result<void> state_builder::take(std::span<const std::byte> block) {
-  while (!block.empty()) {
-    const auto section = kv::take_snapshot_section(block);
-    if (!section && section.error().code() == wire::codec_errc::unknown_kind)
-      return storage::error(storage::error_code::version, path_,
-                            "the snapshot has " + section.error().what() +
-                                ": start the version that wrote it, or a later one");
-    if (!section) return damaged(path_, section.error().what());
-    if (auto taken = take(*section); !taken) return taken;
-  }
-  return {};
+  decoded_blocks& one = slots_.front();
+  one.assign(block);
+  one.decode();
+  return take(one);
 }
 
-storage::result<void> state_builder::take(const kv::snapshot_section_view& section) {
+storage::result<void> state_builder::take(decoded_blocks& blocks) {
+  for (decoded_blocks::section& s : blocks.sections())
+    if (auto taken = take(s.view, s.records); !taken) return taken;
+  if (blocks.outcome()) return {};
+  const auto why = blocks.outcome().error();
+  if (why.code() != wire::codec_errc::unknown_kind) return damaged(path_, why.what());
+  return storage::error(storage::error_code::version, path_,
+                        "the snapshot has " + why.what() + ": start the version that wrote it, or a later one");
+}
+
+storage::result<void> state_builder::take(const kv::snapshot_section_view& section,
+                                          std::span<kv::prepared_record> records) {
   if (section.kind != kv::snapshot_section::state && !store_)
     return damaged(path_, "the snapshot has no state in front");
   switch (section.kind) {
@@ -90,16 +116,10 @@ storage::result<void> state_builder::take(const kv::snapshot_section_view& secti
   case kv::snapshot_section::keyspace:
     return begin_keyspace(section.body);
   case kv::snapshot_section::records:
-    return take_records(section.body);
+    for (kv::prepared_record& r : records)
+      if (const auto added = store_->add(std::move(r)); !added) return damaged(path_, added.error().message());
+    return {};
   }
-  return {};
-}
-
-storage::result<void> state_builder::take_records(std::span<const std::byte> body) {
-  const auto decoded = kv::decode_snapshot_records(body, records_);
-  if (!decoded) return damaged(path_, decoded.error().what());
-  for (const kv::record_view& r : records_)
-    if (const auto added = store_->add(r); !added) return damaged(path_, added.error().message());
   return {};
 }
 
@@ -107,7 +127,10 @@ storage::result<void> state_builder::take_records(std::span<const std::byte> bod
 kv::restoration state_builder::restoration_now() const {
   if (state_.tenants.empty()) return how_;
   const bool is_catalog = state_.tenants.back().id == kv::catalog_keyspace;
-  return {.as_of = {}, .raise = is_catalog ? 0 : how_.raise, .without_sessions = how_.without_sessions};
+  return {.as_of = {},
+          .raise = is_catalog ? 0 : how_.raise,
+          .without_sessions = how_.without_sessions,
+          .outline = how_.outline && !is_catalog};
 }
 
 storage::result<void> state_builder::begin_keyspace(std::span<const std::byte> body) {

@@ -4,6 +4,7 @@
 #include "daemon/kv/codec/snapshot_codec.hpp"
 #include "daemon/kv/snapshot.hpp"
 #include "daemon/node/state/applier.hpp"
+#include "daemon/node/state/snapshots/decoded_blocks.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -14,17 +15,25 @@
 
 namespace quorumd::node {
 
+/// Checks a snapshot in little memory. Only the catalog keeps its keys.
+inline constexpr kv::restoration as_outline{.as_of = {}, .outline = true};
+
 /// Builds the state of a snapshot, a slice of its blocks at a time, so that others can use the worker in between.
 /// Blocking. Discard it after an error. `corrupt` and `version` (written by a later version) name the file.
 class state_builder {
  public:
-  explicit state_builder(const kv::restoration& how = {}, const kv::options& store = {})
+  /// So many threads decode the blocks of a file, including the caller's.
+  explicit state_builder(const kv::restoration& how = {}, const kv::options& store = {}, std::size_t threads = 1)
       : how_(how)
-      , options_(store) {}
+      , options_(store)
+      , slots_(threads) {}
 
   /// Reads the next blocks, about so many bytes. Whether there are more.
   [[nodiscard]] storage::result<bool> read_on(storage::snapshot_reader& reader, std::size_t bytes_max);
-  /// Takes the next block, which is 8-byte aligned.
+  /// Reads all remaining blocks, and finishes.
+  [[nodiscard]] storage::result<applier::state> read_all(storage::snapshot_reader& reader,
+                                                         const storage::snapshot_progress& progress);
+  /// Takes the next block.
   [[nodiscard]] storage::result<void> take(std::span<const std::byte> block);
   /// Collects the ledger of a common snapshot there. Without this call, such a snapshot is refused.
   void keep_ledger(std::vector<std::byte>& into) { ledger_ = &into; }
@@ -40,14 +49,14 @@ class state_builder {
   [[nodiscard]] storage::result<void> finish_store();
   [[nodiscard]] kv::restoration restoration_now() const;
   [[nodiscard]] bool fits_catalog() const;
-  [[nodiscard]] storage::result<void> take(const kv::snapshot_section_view& section);
-  [[nodiscard]] storage::result<void> take_records(std::span<const std::byte> body);
+  [[nodiscard]] storage::result<void> take(const kv::snapshot_section_view& section,
+                                           std::span<kv::prepared_record> records);
+  [[nodiscard]] storage::result<void> take(decoded_blocks& blocks);
 
   const kv::restoration how_;
   const kv::options options_;
   std::string path_;
-  std::vector<std::byte> block_;
-  std::vector<kv::record_view> records_;
+  std::vector<decoded_blocks> slots_;      ///< one for each thread
   std::optional<kv::store_builder> store_; ///< from the first section on
   bool has_members_ = false;
   std::uint16_t level_ = 0;
