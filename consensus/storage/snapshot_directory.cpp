@@ -88,12 +88,17 @@ result<void> check_whole(snapshot_reader& reader, const snapshot_progress& progr
 
 result<newest_snapshot_result> newest_snapshot(file_system& fs, const std::string& directory, group_id group,
                                                const snapshot_progress& progress) {
+  return read_newest_snapshot(fs, directory, group, [&](snapshot_reader& r) { return check_whole(r, progress); });
+}
+
+result<newest_snapshot_result> read_newest_snapshot(file_system& fs, const std::string& directory, group_id group,
+                                                    const snapshot_check& check) {
   const result<std::vector<snapshot_file>> all = list_snapshots(fs, directory, group);
   if (!all) return all.error();
   newest_snapshot_result r;
   for (const snapshot_file& f : *all) {
     const result<std::unique_ptr<snapshot_reader>> reader = open_listed(fs, f);
-    const result<void> whole = reader ? check_whole(**reader, progress) : result<void>(reader.error());
+    const result<void> whole = reader ? check(**reader) : result<void>(reader.error());
     if (whole) {
       r.newest = snapshot_file{f.path, (*reader)->info(), f.bytes};
       return r;

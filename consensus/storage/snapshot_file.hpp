@@ -157,6 +157,12 @@ using snapshot_progress = std::function<void(std::uint64_t done, std::uint64_t t
 /// Returns the newest whole snapshot of the group.
 [[nodiscard]] result<newest_snapshot_result> newest_snapshot(file_system& fs, const std::string& directory,
                                                              group_id group, const snapshot_progress& progress = {});
+/// Reads a file to its end. `corrupt` means that the file is damaged.
+using snapshot_check = std::function<result<void>(snapshot_reader&)>;
+/// Like newest_snapshot(), for a caller that reads the blocks anyway.
+[[nodiscard]] result<newest_snapshot_result> read_newest_snapshot(file_system& fs, const std::string& directory,
+                                                                  group_id group, const snapshot_check& check);
+
 /// Opens the group's newest snapshot with a whole header and footer. Reads nothing else of it.
 [[nodiscard]] result<std::unique_ptr<snapshot_reader>>
 open_newest_snapshot(file_system& fs, const std::string& directory, group_id group);

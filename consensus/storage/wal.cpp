@@ -10,6 +10,13 @@ namespace quorumd::storage {
 result<std::unique_ptr<wal>> wal::open(file_system& fs, std::string directory, wal_options options,
                                        coro::entropy& random, std::span<const group_snapshot> snapshots,
                                        const recovery_progress& progress, const entry_repair& repair) {
+  return open_beside(
+      fs, std::move(directory), options, random, [snapshots] { return snapshots; }, progress, repair);
+}
+
+result<std::unique_ptr<wal>> wal::open_beside(file_system& fs, std::string directory, wal_options options,
+                                              coro::entropy& random, const snapshot_lookup& snapshots,
+                                              const recovery_progress& progress, const entry_repair& repair) {
   QUORUMD_INVARIANT(options.segment_bytes % block_bytes == 0 && options.segment_bytes >= 4 * block_bytes,
                     "segments are whole blocks, at least 16 KiB");
   result<opened_log> opened = recover_log(fs, directory, options, random, snapshots, progress, repair);
@@ -104,7 +111,7 @@ log_metrics wal::metrics() const {
 result<void> append_to_log(file_system& fs, const std::string& directory, const wal_options& options,
                            coro::entropy& random, std::span<const group_snapshot> snapshots,
                            std::span<const write> last) {
-  result<opened_log> opened = recover_log(fs, directory, options, random, snapshots, {}, {});
+  result<opened_log> opened = recover_log(fs, directory, options, random, [snapshots] { return snapshots; }, {}, {});
   if (!opened) return opened.error();
   segment_pool pool(fs, directory, options);
   log_engine engine(std::move(*opened), options, random, pool);

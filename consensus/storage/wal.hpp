@@ -145,6 +145,9 @@ struct space_status {
   std::string message;            ///< explains the state to the operator; empty while puts are accepted
 };
 
+/// Returns the newest snapshot of each group, and may wait for them. It may be called several times.
+using snapshot_lookup = std::function<result<std::span<const group_snapshot>>()>;
+
 /// The durable log of a node, shared by all groups. All writes that arrive during a sync form the next batch (group
 /// commit). Batch N+1 is written only after batch N is synced. docs/disk-format.md describes the files.
 ///
@@ -164,6 +167,11 @@ class wal {
                                                          std::span<const group_snapshot> snapshots = {},
                                                          const recovery_progress& progress = {},
                                                          const entry_repair& repair = {});
+  /// Likewise, while another thread loads the snapshots. It asks for them after it has read the log, and before it
+  /// writes.
+  [[nodiscard]] static result<std::unique_ptr<wal>>
+  open_beside(file_system& fs, std::string directory, wal_options options, coro::entropy& random,
+              const snapshot_lookup& snapshots, const recovery_progress& progress, const entry_repair& repair);
   wal(const wal&) = delete;
   wal& operator=(const wal&) = delete;
   /// No worker may still have a job: either stop() has ended, or the simulator ran or dropped all jobs.

@@ -291,7 +291,7 @@ result<void> clear_beginning(file& f) {
 }
 
 result<opened_log> recover_log(file_system& fs, const std::string& directory, const wal_options& options,
-                               coro::entropy& random, std::span<const group_snapshot> snapshots,
+                               coro::entropy& random, const snapshot_lookup& snapshots,
                                const recovery_progress& progress, const entry_repair& repair) {
   const result<void> made = fs.make_directory(directory);
   if (!made) return made.error();
@@ -301,7 +301,9 @@ result<opened_log> recover_log(file_system& fs, const std::string& directory, co
     if (!scanned) return scanned.error();
     const result<void> replayed = r.replay();
     if (!replayed) return replayed.error();
-    result<opened_log> opened = r.open_fresh(snapshots);
+    const auto newest = snapshots();
+    if (!newest) return newest.error();
+    result<opened_log> opened = r.open_fresh(*newest);
     if (opened || r.needed().empty() || !repair || repaired) return opened;
     const result<void> restored = repair(r.needed(), opened.error());
     if (!restored) {

@@ -41,7 +41,7 @@ struct opened_log {
 /// Reads the log in the directory, copies its last batch into a new segment, and syncs that. Blocks. Survives a crash
 /// at any of its steps. If the log needs damaged entries, it calls `repair` once.
 [[nodiscard]] result<opened_log> recover_log(file_system& fs, const std::string& directory, const wal_options& options,
-                                             coro::entropy& random, std::span<const group_snapshot> snapshots,
+                                             coro::entropy& random, const snapshot_lookup& snapshots,
                                              const recovery_progress& progress, const entry_repair& repair);
 
 /// Returns the result of recover_log() without writing anything. For tools.

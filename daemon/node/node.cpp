@@ -36,6 +36,7 @@ recovery_options node::recovery() const {
                      .group = options_.group.raft.group,
                      .store = options_.group.store,
                      .slice_bytes = options_.group.transfers.slice_bytes,
+                     .threads = options_.recovery_threads,
                      .promise_us = options_.group.raft.lease_ticks * options_.group.raft.tick_us};
   o.transport.self = options_.self;
   return o;

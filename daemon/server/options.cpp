@@ -112,6 +112,7 @@ node::node_options node_options_of(const config::settings& s) {
   o.group.enforces_settings = s.cluster.enforce_settings;
   o.group.derived = {.quota = s.runtime.derived_quota, .history = s.runtime.derived_history};
   o.memory_bytes = s.runtime.memory_limit();
+  o.recovery_threads = std::clamp<std::size_t>(config::this_host().processors, 1, 4); // one thread reads for all
   o.group.compact_every = s.history.compact_every;
   o.group.pins.history_bytes_max = s.history.pinned_bytes_max;
   o.group.waiting_max = s.limits.inflight_requests_max;

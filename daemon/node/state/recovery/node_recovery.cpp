@@ -7,6 +7,8 @@
 #include "daemon/node/state/snapshots/state_builder.hpp"
 
 #include <algorithm>
+#include <future>
+#include <mutex>
 #include <utility>
 
 namespace quorumd::node {
@@ -196,6 +198,29 @@ storage::entry_repair node_recovery::repair_with(peer_repair* repair, const stor
 }
 
 node_recovery::start node_recovery::recover_data(const recovery_progress& progress, peer_repair* repair) {
+  std::mutex reporting;
+  const auto in_turn = [&reporting](const storage::recovery_progress& report) -> storage::recovery_progress {
+    return [&reporting, &report](std::uint64_t done, std::uint64_t total) {
+      const std::lock_guard lock(reporting);
+      if (report) report(done, total);
+    };
+  };
+  const auto how = options_.threads > 1 ? std::launch::async : std::launch::deferred;
+  const auto loading = std::async(how, [&] { return recover_snapshots(in_turn(progress.snapshot)); }).share();
+  const auto await_snapshots = [&loading]() -> storage::result<std::span<const storage::group_snapshot>> {
+    if (!loading.get()) return loading.get().error();
+    return std::span(*loading.get());
+  };
+  auto log = storage::wal::open_beside(seams_.files, out_.directory->wal_directory(), options_.wal, seams_.entropy,
+                                       await_snapshots, in_turn(progress.log), repair_with(repair, progress.log));
+  const auto snapshots = await_snapshots();
+  if (!snapshots) return snapshots.error();
+  if (!log) return with_damaged(log.error(), damaged_snapshots_);
+  return take_log(std::move(*log), *snapshots);
+}
+
+storage::result<std::vector<storage::group_snapshot>>
+node_recovery::recover_snapshots(const storage::recovery_progress& progress) {
   const std::string place = out_.directory->snapshot_directory();
   if (auto cleaned = storage::remove_unfinished_snapshots(seams_.files, place); !cleaned) return cleaned.error();
   auto groups = storage::snapshot_groups(seams_.files, place);
@@ -205,8 +230,7 @@ node_recovery::start node_recovery::recover_data(const recovery_progress& progre
   out_.state.store = std::make_unique<kv::store>(options_.store);
   std::vector<storage::group_snapshot> snapshots;
   for (const group_id group : *groups) {
-    auto snapshot =
-        recover_snapshot(group, group == options_.group ? out_.state : out_.further[group].state, progress.snapshot);
+    auto snapshot = recover_snapshot(group, group == options_.group ? out_.state : out_.further[group].state, progress);
     if (!snapshot) return snapshot.error();
     if (*snapshot) snapshots.push_back(std::move(**snapshot));
   }
@@ -216,12 +240,17 @@ node_recovery::start node_recovery::recover_data(const recovery_progress& progre
       return with_damaged(storage::error(storage::error_code::corrupt, place,
                                          "the snapshot of group " + std::to_string(n) + " is damaged or missing"),
                           damaged_snapshots_);
-  return recover_log(snapshots, progress.log, repair_with(repair, progress.log));
+  return snapshots;
 }
 
 storage::result<std::optional<storage::group_snapshot>>
 node_recovery::recover_snapshot(group_id group, applier::state& into, const storage::recovery_progress& progress) {
-  auto found = storage::newest_snapshot(seams_.files, out_.directory->snapshot_directory(), group, progress);
+  storage::result<applier::state> built;
+  const auto build = [&](storage::snapshot_reader& file) {
+    built = state_builder({}, options_.store, options_.threads).read_all(file, progress);
+    return built ? storage::result<void>() : file.verify(); // only a damaged file is passed over
+  };
+  auto found = storage::read_newest_snapshot(seams_.files, out_.directory->snapshot_directory(), group, build);
   if (!found) return found.error();
   damaged_snapshots_.insert(damaged_snapshots_.end(), found->damaged.begin(), found->damaged.end());
   if (group == options_.group)
@@ -229,29 +258,14 @@ node_recovery::recover_snapshot(group_id group, applier::state& into, const stor
       if (const auto members = members_in(seams_.files, d.path)) damaged_rosters_.push_back(members->roster());
   if (found->damaged_index) damaged_[group] = found->damaged_index;
   if (!found->newest) return std::nullopt;
-  auto reader = storage::snapshot_reader::open(seams_.files, found->newest->path);
-  if (!reader) return reader.error();
-  state_builder builder({}, options_.store);
-  for (bool more = true; more;) {
-    auto read = builder.read_on(**reader, options_.slice_bytes);
-    if (!read) return read.error();
-    more = *read;
-    if (progress) progress((*reader)->position(), (*reader)->bytes());
-  }
-  auto built = builder.finish();
   if (!built) return built.error();
   into = std::move(*built);
   return storage::group_snapshot{.group = group, .mark = found->newest->info.mark};
 }
 
-node_recovery::start node_recovery::recover_log(const std::vector<storage::group_snapshot>& snapshots,
-                                                const storage::recovery_progress& progress,
-                                                const storage::entry_repair& repair) {
-
-  auto opened = storage::wal::open(seams_.files, out_.directory->wal_directory(), options_.wal, seams_.entropy,
-                                   snapshots, progress, repair);
-  if (!opened) return with_damaged(opened.error(), damaged_snapshots_);
-  out_.wal = std::move(*opened);
+raft::initial_state node_recovery::take_log(std::unique_ptr<storage::wal> log,
+                                            std::span<const storage::group_snapshot> snapshots) {
+  out_.wal = std::move(log);
   for (const storage::error& d : damaged_snapshots_)
     seams_.observer.snapshot_failed(d.message() + ". It was passed over and nothing is missing, since the log reaches "
                                                   "back behind it. The next snapshot takes its place");

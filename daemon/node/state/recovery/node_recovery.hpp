@@ -24,7 +24,8 @@
 
 namespace quorumd::node {
 
-/// Called during a recovery, with the bytes that are done and their total.
+/// Called during a recovery, with the bytes that are done and their total. Calls may come from different threads,
+/// but never at the same time.
 struct recovery_progress {
   storage::recovery_progress snapshot;
   storage::recovery_progress log;
@@ -54,6 +55,7 @@ struct recovery_options {
   group_id group;
   kv::options store;
   std::size_t slice_bytes = 0;  ///< read from a snapshot at a time
+  std::size_t threads = 1;      ///< for a snapshot. With more than one, the log is read meanwhile
   std::uint32_t promise_us = 0; ///< how long this node will promise not to vote: see storage::data_directory::promise
 };
 
@@ -106,8 +108,10 @@ class node_recovery {
   [[nodiscard]] start recover_with_snapshot(storage::error why, const recovery_progress& progress, peer_repair* repair);
   [[nodiscard]] storage::result<std::optional<storage::group_snapshot>>
   recover_snapshot(group_id group, applier::state& into, const storage::recovery_progress& progress);
-  [[nodiscard]] start recover_log(const std::vector<storage::group_snapshot>& snapshots,
-                                  const storage::recovery_progress& progress, const storage::entry_repair& repair);
+  [[nodiscard]] storage::result<std::vector<storage::group_snapshot>>
+  recover_snapshots(const storage::recovery_progress& progress);
+  [[nodiscard]] raft::initial_state take_log(std::unique_ptr<storage::wal> log,
+                                             std::span<const storage::group_snapshot> snapshots);
   [[nodiscard]] storage::result<void> settle_further();
   [[nodiscard]] std::optional<wire::transport_options>
   reaching_others(const storage::recovery_progress& progress) const;
