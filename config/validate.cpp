@@ -2,6 +2,7 @@
 
 #include "config/identity.hpp"
 #include "config/values.hpp"
+#include "consensus/types/capacity.hpp"
 #include "consensus/types/copy_prefix.hpp"
 
 #include <algorithm>
@@ -498,8 +499,8 @@ void fit_to_memory(settings& s, const provenance& from) {
   };
   if (!s.cluster.by_charter()) {
     s.runtime.derived_history = lower("history.bytes_max", s.history.bytes_max, share(16));
-    // A member that installs a snapshot holds two stores.
-    s.runtime.derived_quota = lower("storage.quota_bytes", s.storage.quota_bytes, share(4), 2 * s.history.bytes_max);
+    const std::uint64_t quota = std::min(memory / 3 * 2, capacity_of(memory)) / mib * mib;
+    s.runtime.derived_quota = lower("storage.quota_bytes", s.storage.quota_bytes, quota, 2 * s.history.bytes_max);
   }
   limits_settings& l = s.limits;
   const std::uint64_t request = l.request_bytes_max;

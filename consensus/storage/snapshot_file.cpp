@@ -268,15 +268,15 @@ result<bool> snapshot_reader::next(std::vector<std::byte>& block) {
   return true;
 }
 
+void snapshot_reader::rewind() {
+  state_->at = state_->first_block;
+  state_->seen = {};
+  state_->ended = false;
+}
+
 result<void> snapshot_reader::verify() {
-  state& s = *state_;
-  const auto rewind = [&s] {
-    s.at = s.first_block;
-    s.seen = {};
-    s.ended = false;
-  };
   rewind();
-  const result<bool> more = check_on(s.size);
+  const result<bool> more = check_on(bytes());
   if (!more) return more.error();
   rewind();
   return {};

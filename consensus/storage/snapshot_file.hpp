@@ -81,6 +81,8 @@ class snapshot_reader {
   [[nodiscard]] std::uint64_t position() const;
   /// Reads the whole file and checks every checksum and count. After that, next() starts at the first block.
   [[nodiscard]] result<void> verify();
+  /// Lets next() start at the first block.
+  void rewind();
   /// Reads the next block. Returns false after the last one, when the footer's count and checksum are right too. A
   /// damaged or missing block returns `corrupt` with path and offset.
   [[nodiscard]] result<bool> next(std::vector<std::byte>& block);

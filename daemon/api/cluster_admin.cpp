@@ -150,6 +150,10 @@ std::optional<cluster_admin::state_hashes> cluster_admin::hashes(std::optional<r
                       .compacted = s.compacted()};
 }
 
+bool cluster_admin::is_loading() const {
+  return keyspace_.state().is_loading();
+}
+
 client::watchers_reply cluster_admin::watchers(std::string_view key) const {
   return {.ranges = keyspace_.watchers_of(key, client::watchers_named_max)};
 }

@@ -65,6 +65,8 @@ class cluster_admin {
   [[nodiscard]] std::vector<alarm> alarms() const;
   /// Nothing: this member is a witness. The keys are hashed at the readable revision that is nearest to `at`.
   [[nodiscard]] std::optional<state_hashes> hashes(std::optional<revision> at = {}) const;
+  /// While this holds, only the hashes of the current revision are right.
+  [[nodiscard]] bool is_loading() const;
   [[nodiscard]] client::watchers_reply watchers(std::string_view key) const;
   [[nodiscard]] client::links_reply links() const { return keyspace_.cluster().links(); }
 

@@ -183,6 +183,7 @@ void fill(schema::StatusRow::Builder to, const status_row& r) {
   }
   copy_text(r.default_closure, [&](unsigned n) { return to.initDefaultClosure(n); });
   to.setSoleCopy(r.sole_copy);
+  to.setLoading(r.loading);
   to.setLogBacklogS(r.log_backlog_s);
   to.setCalendarMs(r.calendar_ms);
   to.setClockSkewMs(r.clock_skew_ms);
@@ -261,7 +262,8 @@ status_row read(schema::StatusRow::Reader from) {
           .log_backlog_s = from.getLogBacklogS(),
           .calendar_ms = from.getCalendarMs(),
           .clock_skew_ms = std::max(from.getClockSkewMs(), -INT64_MAX),
-          .votes = voter_state_of(from.getVotes())};
+          .votes = voter_state_of(from.getVotes()),
+          .loading = from.getLoading()};
 }
 
 } // namespace quorumd::client::detail

@@ -2,6 +2,7 @@
 
 #include "config/address.hpp"
 #include "config/values.hpp"
+#include "consensus/types/capacity.hpp"
 #include "daemon/kv/quota.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 #include "daemon/telemetry/plain_line.hpp"
@@ -165,10 +166,10 @@ void log_observer::settings_changed(const kv::settings& s) {
   const std::uint64_t memory = machine_memory_bytes();
   const std::uint64_t limit = runtime_.memory_limit();
   const std::uint64_t quota = s.quota_bytes == 0 ? UINT64_MAX : s.quota_bytes;
-  if (limit != 0 && limit <= memory && quota > kv::capacity_of(limit))
+  if (limit != 0 && limit <= memory && quota > capacity_of(limit))
     spdlog::warn("storage.quota_bytes={} is too much for this member's memory limit of {} MiB. The setting stays, but "
                  "history is compacted earlier, and puts are refused from {} MiB on",
-                 config::format_size(s.quota_bytes), limit / config::mib, kv::capacity_of(limit) / config::mib);
+                 config::format_size(s.quota_bytes), limit / config::mib, capacity_of(limit) / config::mib);
   else if (quota > memory / 4 * 3)
     spdlog::warn("storage.quota_bytes={} is too much for this machine's memory of {} MiB: the system may kill members. "
                  "Lower it with 'quorumd settings storage.quota_bytes=…'",

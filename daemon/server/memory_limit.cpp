@@ -1,5 +1,6 @@
 #include "daemon/server/memory_limit.hpp"
 
+#include "consensus/types/capacity.hpp"
 #include "daemon/kv/quota.hpp"
 
 #include <spdlog/spdlog.h>
@@ -22,7 +23,7 @@ void memory_limit::take(std::uint64_t bytes) {
   if (std::exchange(bytes_, bytes) == bytes) return;
   if (bytes == 0) return spdlog::info("this member has no memory limit any more");
   spdlog::info("the memory limit of {} MiB ({}) allows {} MiB of keys and history", bytes / config::mib,
-               is_configured_ ? "runtime.memory_bytes" : "cgroup", kv::capacity_of(bytes) / config::mib);
+               is_configured_ ? "runtime.memory_bytes" : "cgroup", capacity_of(bytes) / config::mib);
 }
 
 } // namespace quorumd::daemon

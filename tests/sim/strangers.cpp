@@ -177,7 +177,7 @@ void strangers::look_at_members() {
 
 void strangers::look_at_secret(node_id at) {
   kv::store& s = const_cast<kv::store&>(cluster_.the_node(at).the_keyspace().store());
-  if (!s.accounts().enabled() || s.busy()) return;
+  if (!s.accounts().enabled() || s.busy() || s.is_outline()) return;
   const auto found = s.range({.key = secret_key});
   if (!found || found->kvs.size() != 1 || found->kvs[0].version != 1)
     cluster_.complain("the secret key has changed at " + name_of(at));

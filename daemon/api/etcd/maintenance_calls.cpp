@@ -124,6 +124,8 @@ void report_hash(const cluster_admin& admin, const group_reply& reply) {
 /// hash.
 void report_keys_hash(const cluster_admin& admin, const group_reply& reply, std::int64_t at) {
   const auto wanted = at > 0 ? std::optional(revision(static_cast<std::uint64_t>(at))) : std::nullopt;
+  if (admin.is_loading())
+    return send_status(reply, {grpc_code::unavailable, "etcdserver: this member loads a snapshot: ask again"});
   const auto hashes = admin.hashes(wanted);
   if (!hashes) return send_status(reply, witness_has_no_hash());
   const auto now = static_cast<std::int64_t>(hashes->current.value());

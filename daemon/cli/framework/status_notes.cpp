@@ -2,6 +2,7 @@
 
 #include "config/address.hpp"
 #include "config/values.hpp"
+#include "consensus/types/capacity.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/kv/quota.hpp"
@@ -130,12 +131,11 @@ std::string scarce_memory(std::span<const client::status_row> rows) {
   std::string out;
   for (const client::status_row& r : rows) {
     if (r.memory_bytes == 0 || r.witness || !r.memory_alarm.empty()) continue;
-    const std::uint64_t capacity = kv::capacity_of(r.memory_bytes);
-    const bool fits_twice = r.stores_bytes <= r.memory_bytes / 5 * 2;
-    if (fits_twice && r.stores_bytes < kv::nearly_used_from(capacity)) continue;
+    const std::uint64_t capacity = capacity_of(r.memory_bytes);
+    if (r.stores_bytes < kv::nearly_used_from(capacity)) continue;
     out += escaped_text(r.name) + " holds " + std::to_string(r.stores_bytes >> 20) + " MiB of the " +
            std::to_string(capacity >> 20) + " MiB that its memory limit of " + std::to_string(r.memory_bytes >> 20) +
-           " MiB allows" + (fits_twice ? ". " : ", and may lack the memory to install a snapshot. ");
+           " MiB allows. ";
   }
   return out.empty() ? out : out + "Delete keys, or raise the limit";
 }

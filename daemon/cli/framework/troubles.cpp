@@ -49,7 +49,7 @@ quorum quorum_of(std::span<const client::status_row> rows) {
     if (!r.error.empty()) continue;
     ++q.answer;
     q.has_sole_copy = q.has_sole_copy || r.sole_copy;
-    if (!r.accepting || has_backlog(r)) continue;
+    if (!r.accepting || has_backlog(r) || r.loading) continue;
     if (!r.corrupt.empty() || !serves_all_groups(r, rows) || partitioned_from(r, rows) != nullptr) continue;
     ++q.sound;
     if (!r.witness) ++q.with_data;
@@ -129,6 +129,12 @@ void add_member(std::vector<trouble>& all, const client::status_row& r, const qu
                    .text = r.corrupt + ". It serves nothing.",
                    .advice = "Stop it. Keep its data directory to find the cause, and replace it with an empty one.",
                    .commands = {"quorumd member replace " + shell_word(r.name)}});
+  if (r.loading)
+    all.push_back({.how = r.learner ? trouble::severity::note : trouble::severity::threatens,
+                   .member = r.name,
+                   .title = escaped_text(r.name) + " loads a snapshot",
+                   .text = "Its reads wait until it has loaded all keys.",
+                   .advice = "Let it finish before you stop another member."});
   if (r.certificate_days == 0)
     all.push_back({.how = trouble::severity::threatens,
                    .member = r.name,

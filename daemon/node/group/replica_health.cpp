@@ -72,6 +72,7 @@ client::status_row replica_health::row() const {
   r.calendar_ms = turn_.loop.timers().the_clock().calendar_ms();
   r.memory_bytes = memory().own_limit();
   r.stores_bytes = memory().stored_bytes();
+  r.loading = memory().is_loading();
   r.memory_alarm = memory().objection();
   r.certificate_days = resources_.reports.certificate_days();
   r.corrupt = turn_.admitted.corrupt();

@@ -139,7 +139,7 @@ bool block_runner::add_ends() {
 }
 
 bool block_runner::proceed() {
-  if (blocks_.empty() || wants_snapshot_ || !state_.idle()) return false;
+  if (blocks_.empty() || wants_snapshot_ || !state_.idle() || state_.is_loading()) return false;
   if (const hotstuff::batch_ref done = std::exchange(running_, nullptr); done && listener_ != nullptr)
     listener_->batch_applied(*done);
   rules_.end_batch();

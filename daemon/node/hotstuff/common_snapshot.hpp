@@ -63,9 +63,9 @@ struct member_progress {
 /// Builds the state of a common snapshot in slices. Blocking.
 class snapshot_loader {
  public:
-  snapshot_loader(const hotstuff::crypto& tools, const kv::options& store)
+  snapshot_loader(const hotstuff::crypto& tools, const kv::options& store, const kv::restoration& how = {})
       : tools_(tools)
-      , builder_({}, store) {
+      , builder_(how, store) {
     builder_.keep_ledger(ledger_);
   }
 
@@ -93,10 +93,10 @@ class digest_verifier final : public snapshot_verifier {
       , wanted_(wanted)
       , own_(own)
       , sum_(tools, level_)
-      , loader_(tools, store) {}
+      , loader_(tools, store, as_outline) {}
 
   [[nodiscard]] storage::result<bool> read_on(storage::snapshot_reader& file, std::size_t bytes_max) override;
-  /// The state of the accepted file.
+  /// The outline of the accepted file.
   [[nodiscard]] loaded_snapshot take_state() { return std::move(*loaded_); }
 
  private:
@@ -119,7 +119,9 @@ class snapshot_owner {
  public:
   virtual ~snapshot_owner() = default;
   virtual void taken(const kept_snapshot& s) = 0;
+  /// Gets the outline. If that replaces the state, complete() follows.
   virtual void install(loaded_snapshot loaded, const kept_snapshot& s) = 0;
+  virtual void complete(applier::state whole) = 0;
   /// Another member's file has replaced the damaged one.
   virtual void replaced(const kept_snapshot& s) = 0;
 };

@@ -15,7 +15,7 @@ client::voter_state state_in(const client::status_row& row, log_index expected) 
   if (!row.accepting) return full_disk;
   if (row.votes == slow_disk || std::chrono::seconds(row.log_backlog_s) >= progress_gauge::slow_vote) return slow_disk;
   if (!row.term) return no_state;
-  if (row.applied < expected) return lagging;
+  if (row.applied < expected || row.loading) return lagging;
   if (row.votes == not_voting || (!row.leader && row.calendar_ms == 0)) return not_voting;
   return row.votes == timed_out ? timed_out : sound;
 }

@@ -77,14 +77,22 @@ void hotstuff_snapshots::install(loaded_snapshot loaded, const kept_snapshot& s)
   backups_.abandon();
   if (!repair_.continues_log(s.summary.height))
     context_.log.install(plain_mark(s.summary.height.value(), s.summary.epoch.value()));
-  context_.machine.replace_state([&] {
-    context_.leftovers().discard(std::make_shared<applier::state>(context_.state.replace(std::move(loaded.state))));
-  });
+  replace_state(std::move(loaded.state));
   context_.runner.replace(std::move(loaded.ledger));
   context_.batches.skipped();
   repair_.start_from(context_.runner.ledger()->book);
   context_.tasks.spawn(keep_charter());
-  context_.observer.snapshot_installed(log_index(s.summary.height.value()));
+}
+
+void hotstuff_snapshots::complete(applier::state whole) {
+  replace_state(std::move(whole));
+  context_.observer.snapshot_installed(log_index(context_.runner.ledger()->book.height().value()));
+}
+
+void hotstuff_snapshots::replace_state(applier::state with) {
+  context_.machine.replace_state([&] {
+    context_.leftovers().discard(std::make_shared<applier::state>(context_.machine.queues().replace(std::move(with))));
+  });
 }
 
 void hotstuff_snapshots::replaced(const kept_snapshot& s) {
@@ -109,7 +117,7 @@ coro::task<void> hotstuff_snapshots::keep_charter() {
 
 std::string hotstuff_snapshots::take_backup() {
   if (repair_.is_active()) return repair_.waits();
-  if (backups_.busy() || !context_.runner.ledger()) return backups_.last_failure();
+  if (backups_.busy() || !context_.runner.ledger() || context_.state.is_loading()) return backups_.last_failure();
   const snapshot_place& place = context_.outside.backups;
   const snapshot_mark mark =
       plain_mark(context_.state.applied().value(), context_.runner.ledger()->book.last_epoch().value());

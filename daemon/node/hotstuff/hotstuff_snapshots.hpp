@@ -39,6 +39,8 @@ class hotstuff_snapshots final : private snapshot_owner, private snapshot_produc
   [[nodiscard]] member_progress progress() const;
   void taken(const kept_snapshot& s) override;
   void install(loaded_snapshot loaded, const kept_snapshot& s) override;
+  void complete(applier::state whole) override;
+  void replace_state(applier::state with);
   void replaced(const kept_snapshot& s) override;
   [[nodiscard]] std::string take_backup() override;
   [[nodiscard]] bool is_urgent() const override;

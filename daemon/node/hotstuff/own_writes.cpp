@@ -35,6 +35,8 @@ void own_writes::add(write_request r) {
   const memory_budget& memory = context_.machine.queues().memory();
   if (r.grows && memory.is_full()) return context_.sinks.write_failed(r.to, request_errc::no_space, memory.objection());
   if (r.level == kv::link_level) {
+    // The limits of a copy depend on its keys.
+    if (context_.state.is_loading()) return context_.sinks.write_failed(r.to, request_errc::overloaded);
     const kv::copy_limits limits(context_.state.store(), memory.free_bytes(), waiting_bytes_, own_quota(context_));
     if (const std::string why = limits.objection_to(c->what); !why.empty())
       return context_.sinks.write_failed(r.to, request_errc::no_space, why);

@@ -1,6 +1,7 @@
 #include "daemon/node/hotstuff/snapshot_pull.hpp"
 
 #include "consensus/types/invariant.hpp"
+#include "daemon/node/state/snapshots/state_load.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -93,6 +94,11 @@ coro::task<storage::result<void>> snapshot_pull::verify_and_install(attempt* a) 
   auto published = co_await context_.on_worker(std::move(publish));
   if (published && a->own) owner_.install(verifier->take_state(), a->wanted);
   if (published && !a->own) owner_.replaced(a->wanted);
+  if (!published || !context_.state.is_loading()) co_return published;
+  context_.wake.set();
+  auto whole =
+      co_await load_state(*a->file, context_.options.store, read_slice_bytes, context_.leftovers(), context_.fatal);
+  if (whole) owner_.complete(std::move(*whole));
   co_return published;
 }
 

@@ -56,6 +56,11 @@ void log_driver::time_write() {
   if (!timed_write_) context_.core.save_commit();
 }
 
+void log_driver::restart_timers() {
+  if (timed_write_) timed_write_->submitted = context_.loop.now() - last_write_;
+  for (held_back& h : held_back_) h.taken.reset();
+}
+
 void log_driver::persisted(raft::write_number up_to) {
   context_.core.persisted(up_to);
   if (saving_ && saving_->number && saving_->number <= up_to) {
@@ -79,10 +84,11 @@ void log_driver::persisted(raft::write_number up_to) {
 
 /// The leader subtracts this node's disk from the round trip.
 void log_driver::note_hold(held_back& h) {
+  if (!h.taken) return;
   for (raft::outgoing& m : h.messages)
     if (auto* r = std::get_if<raft::append_response>(&m.message))
       r->held_us =
-          static_cast<std::uint32_t>(std::min<std::int64_t>(context_.stages.held(h.taken).count(), UINT32_MAX));
+          static_cast<std::uint32_t>(std::min<std::int64_t>(context_.stages.held(*h.taken).count(), UINT32_MAX));
 }
 
 coro::task<void> log_driver::read(raft::load_request r) {

@@ -30,6 +30,8 @@ class log_driver {
   void persist(raft::ready& r);
   /// Every write up to that number is durable.
   void persisted(raft::write_number up_to);
+  /// The writes in flight have waited for something other than the disk, so their time says nothing about it.
+  void restart_timers();
   /// Makes the current commit index durable, unless such a write is under way.
   void save_commit();
   /// The commit index of the last save_commit() that is complete. A restart applies the log at least so far.
@@ -48,7 +50,7 @@ class log_driver {
   struct held_back {
     raft::write_number number;
     std::vector<raft::outgoing> messages;
-    coro::time_point taken; ///< the turn that made them began
+    std::optional<coro::time_point> taken; ///< the turn that made them began; empty: not only the disk delays them
   };
   struct timed_write {
     raft::write_number number;

@@ -50,6 +50,7 @@ std::uint32_t raft_ordering::begin_turn() {
 }
 
 void raft_ordering::end_input(bool asked) {
+  if (state_.is_loading() && !context_.tasks.cancelled()) follow_log();
   if (asked) timing_.asked();
   timing_.apply();
   for (; ticks_owed_ != 0; --ticks_owed_) core_.tick();
@@ -107,7 +108,7 @@ void raft_ordering::carry_out(raft::ready& r) {
   if (!r.committed.empty()) stages.committed(r.committed.back().index());
   apply_queues& queues = context_.machine.queues();
   queues.take(r.committed);
-  if (queues.is_shared()) core_.applied(queues.released());
+  if (queues.is_shared() && !state_.is_loading()) core_.applied(queues.released());
   for (const raft::read_state& answer : r.reads) {
     if (answer.context.boot != options_.self.boot) continue; // an earlier life of this node asked
     stages.reads_answered(answer.context.sequence, answer.ok, answer.index, state_.applied());
@@ -149,11 +150,21 @@ void raft_ordering::follow(const raft::soft_state& s) {
 
 void raft_ordering::wal_persisted(group_id, raft::write_number up_to) {
   context_.loop.assert_here();
-  log_.persisted(up_to);
-  state_.commit_saved(log_.saved_commit());
-  while (auto received = snapshots_.installer().take_installed(up_to.value())) replace_state(std::move(*received));
-  snapshots_.taker().log_persisted();
+  durable_ = up_to;
+  follow_log();
   context_.wake.set();
+}
+
+/// For the core, the write that installs a snapshot lasts until the keys are loaded. So this member acknowledges
+/// nothing meanwhile, is not promoted, and cannot become leader.
+void raft_ordering::follow_log() {
+  const bool was_loading = state_.is_loading();
+  if (auto received = snapshots_.installer().take_installed(durable_.value())) replace_state(std::move(*received));
+  if (state_.is_loading()) return;
+  if (was_loading) log_.restart_timers();
+  log_.persisted(durable_);
+  state_.commit_saved(log_.saved_commit());
+  snapshots_.taker().log_persisted();
 }
 
 void raft_ordering::applied() {
@@ -175,7 +186,7 @@ void raft_ordering::replace_state(applier::state received) {
 }
 
 void raft_ordering::follow_state() {
-  core_.applied(context_.machine.queues().released());
+  if (!state_.is_loading()) core_.applied(context_.machine.queues().released());
   writes_.applied();
 }
 

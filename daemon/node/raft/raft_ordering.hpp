@@ -72,6 +72,7 @@ class raft_ordering final : public ordering, private storage::completion {
 
   void carry_out(raft::ready& r);
   void follow(const raft::soft_state& s);
+  void follow_log();
   void follow_state();
   void replace_state(applier::state received);
   [[nodiscard]] bool hands_over();
@@ -98,6 +99,7 @@ class raft_ordering final : public ordering, private storage::completion {
   peer_dispatcher dispatcher_;
 
   raft::ready ready_;              ///< the output that is carried out now
+  raft::write_number durable_;     ///< the log's last durable write
   std::uint32_t ticks_owed_ = 0;   ///< the core counts these after this turn's messages
   hand_over successors_;           ///< while this member departs
   coro::time_point election_ends_; ///< likewise

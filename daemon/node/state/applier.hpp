@@ -114,6 +114,8 @@ class applier {
   [[nodiscard]] kv::watch_hub& watches() { return watches_; }
   [[nodiscard]] const kv::watch_hub& watches() const { return watches_; }
   [[nodiscard]] const membership& members() const { return state_.members; }
+  /// Whether the store is the outline of a snapshot whose keys are being loaded. It takes no entry meanwhile.
+  [[nodiscard]] bool is_loading() const { return store().is_outline(); }
   [[nodiscard]] bool is_witness() const { return witness_; }
   /// The hashes of the state at the last multiples of mark_interval, ascending, and now. Members that apply entries at
   /// different times still have one index in common, unless one lags far.

@@ -59,6 +59,7 @@ const applier* apply_queues::find(kv::keyspace_id id) const {
 }
 
 applier::state apply_queues::replace(applier::state s) {
+  if (s.store->is_outline() != root_.state->is_loading()) memory_->count_loading(s.store->is_outline());
   reached_ = s.store->applied();
   marks_.clear();
   timeline_.reset();

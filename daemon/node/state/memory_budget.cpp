@@ -1,5 +1,6 @@
 #include "daemon/node/state/memory_budget.hpp"
 
+#include "consensus/types/capacity.hpp"
 #include "daemon/kv/quota.hpp"
 
 #include <algorithm>
@@ -15,7 +16,7 @@ void memory_budget::fit_to(const std::string& member, std::uint64_t limit_bytes)
 std::uint64_t memory_budget::free_bytes() const {
   const std::uint64_t limit = least_limit_;
   if (limit == 0) return UINT64_MAX;
-  const std::uint64_t capacity = kv::capacity_of(limit);
+  const std::uint64_t capacity = capacity_of(limit);
   return capacity - std::min(capacity, stored_bytes());
 }
 
@@ -32,7 +33,7 @@ std::uint64_t memory_budget::history_bytes_max() const {
 std::uint64_t memory_budget::spared_bytes_max() const {
   const std::uint64_t limit = own_limit_;
   if (limit == 0) return UINT64_MAX;
-  const std::uint64_t capacity = kv::capacity_of(limit);
+  const std::uint64_t capacity = capacity_of(limit);
   return capacity - std::min(capacity, stored_bytes()) + (limit - capacity) / 3;
 }
 
@@ -40,7 +41,7 @@ std::string memory_budget::objection() const {
   if (!is_full()) return {};
   const std::lock_guard lock(mutex_);
   const std::uint64_t limit = least_limit_;
-  return "the cluster's data has reached the " + std::to_string(kv::capacity_of(limit) >> 20) + " MiB that " +
+  return "the cluster's data has reached the " + std::to_string(capacity_of(limit) >> 20) + " MiB that " +
          smallest_member_ + " can hold within its memory limit of " + std::to_string(limit >> 20) +
          " MiB; delete keys, or raise that limit";
 }

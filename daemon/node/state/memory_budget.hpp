@@ -29,6 +29,9 @@ class memory_budget {
   void resized(std::uint64_t from_bytes, std::uint64_t to_bytes) { stored_ += to_bytes - from_bytes; }
   [[nodiscard]] std::uint64_t stored_bytes() const { return stored_; }
 
+  /// A group begins or ceases to load the keys of a snapshot. They count as stored from the beginning.
+  void count_loading(bool begins) { loading_groups_ += begins ? 1 : -1; }
+  [[nodiscard]] bool is_loading() const { return loading_groups_ != 0; }
   /// UINT64_MAX without a limit.
   [[nodiscard]] std::uint64_t free_bytes() const;
   [[nodiscard]] bool is_full() const { return free_bytes() == 0; }
@@ -52,6 +55,7 @@ class memory_budget {
   std::atomic<std::uint64_t> own_limit_ = 0;
   std::atomic<std::uint64_t> least_limit_ = 0;
   std::atomic<std::uint64_t> stored_ = 0;
+  std::atomic<int> loading_groups_ = 0;
   kv::spared_meter spared_ = 0;
   mutable std::mutex mutex_;
   std::string smallest_member_; ///< under the mutex

@@ -267,6 +267,7 @@ struct StatusRow {
   calendarMs @43 :UInt64;  # its wall clock; 0: it does not say
   clockSkewMs @44 :Int64;  # how far that is ahead of the members' median, as the answering node measures it
   votes @45 :UInt8;  # a HotStuff member's measurement of its own votes, as Seat.state
+  loading @46 :Bool;  # it loads the keys of a received snapshot, and serves no reads meanwhile
 }
 
 struct Routes {

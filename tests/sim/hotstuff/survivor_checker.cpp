@@ -29,7 +29,7 @@ bool has_writes_of(const kv::store& exported, const kv::store& acknowledged) {
 /// A check replays all logs, so checks become rare.
 void survivor_checker::look_at(node_id ran) {
   const kv::store& store = cluster_.the_node(ran).the_keyspace().store();
-  if (store.current() <= newest_) return;
+  if (store.current() <= newest_ || store.is_outline()) return;
   newest_ = store.current();
   const ledger::book& book = cluster_.the_node(ran).the_hotstuff().runner().ledger()->book;
   if (book.anchor().members.epoch == book.last_epoch()) voters_ = book.anchor().members;

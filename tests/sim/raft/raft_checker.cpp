@@ -128,6 +128,7 @@ std::string raft_checker::why_not_settled() const {
         return name_of(id) + what + " in group " + std::to_string(r.id.value());
       };
       const std::pair end(r.core.last_index(), r.core.term_at(r.core.last_index()));
+      if (r.group.the_keyspace().state().is_loading()) return it(" still loads a snapshot");
       if (r.group.queues().applied() != end.first) return it(" has not applied its log");
       if (ends.try_emplace(r.id, end).first->second != end) return it(" has another log than the others");
       const std::uint64_t kept = end.first - r.core.first_index().prev();

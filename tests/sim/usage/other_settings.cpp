@@ -2,6 +2,7 @@
 
 #include "daemon/kv/quota.hpp"
 
+#include "consensus/types/capacity.hpp"
 #include "rpc.pb.h"
 
 #include <algorithm>
@@ -69,7 +70,7 @@ std::uint64_t other_settings::stored_bytes() const {
 }
 
 void other_settings::fill_memory() {
-  const std::uint64_t capacity = kv::capacity_of(memory_bytes_);
+  const std::uint64_t capacity = capacity_of(memory_bytes_);
   const auto fits = [&] { return cluster_.up(member_) && stored_bytes() <= capacity + 4 * ballast_bytes; };
   const std::uint64_t last = cluster_.changes().history().last();
   const auto has_shrunk = [&] {

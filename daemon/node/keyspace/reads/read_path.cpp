@@ -90,6 +90,8 @@ void read_path::serve(coro::duration at_most) {
 }
 
 read_server::slice read_path::serve(read_request& r) {
+  // Only a liveness probe is answered without the keys. begin_anew() lets the others continue.
+  if (context_.state.is_loading() && (r.needs_data || !r.stale)) return waits_for_room;
   if ((r.question || r.about_auth) && must_wait(r, kv::reply_bytes_max)) return waits_for_room;
   if (r.question) {
     if (const auto denied = accounts_.objection_to_question(r)) return refuse(r, *denied);

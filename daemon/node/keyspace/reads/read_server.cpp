@@ -35,6 +35,7 @@ void read_server::begin_anew() {
     r.under_way.reset();
   });
   begun_ = 0;
+  queue_.unblock();
 }
 
 void read_server::expire(coro::time_point now) {

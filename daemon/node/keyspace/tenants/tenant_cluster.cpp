@@ -27,6 +27,7 @@ client::status_row without_store(const client::status_row& whole) {
   row.memory_alarm = whole.memory_alarm;
   row.unreached = whole.unreached;
   row.sole_copy = whole.sole_copy;
+  row.loading = whole.loading;
   row.log_backlog_s = whole.log_backlog_s;
   row.clock_skew_ms = whole.clock_skew_ms;
   row.speaks = whole.speaks;

@@ -2,6 +2,7 @@
 
 #include "consensus/types/invariant.hpp"
 #include "consensus/types/little_endian.hpp"
+#include "daemon/node/state/snapshots/state_load.hpp"
 
 #include <algorithm>
 #include <span>
@@ -209,8 +210,21 @@ coro::task<storage::result<void>> snapshot_installer::finish(quorumd::term term,
   unfinished_ = log_index();
   prepared_ = prepared_state{.mark = file.mark(), .state = verifier->take_state()};
   context_.core.step(leader, raft::install_snapshot{.term = term, .mark = file.mark()});
-  context_.wake.set();
+  co_await hand_over();
+  if (!context_.state.is_loading()) co_return storage::result<void>();
+
+  auto whole = co_await load_state(file, context_.options.store, context_.options.transfers.slice_bytes,
+                                   context_.leftovers(), context_.fatal);
+  if (!whole) co_return storage::error(storage::error_code::stopped, {}, "this member stops");
+  prepared_ = prepared_state{.mark = file.mark(), .state = std::move(*whole), .write_number = 0};
+  co_await hand_over();
   co_return storage::result<void>();
+}
+
+/// Waits until the prepared state was taken or dropped.
+coro::task<void> snapshot_installer::hand_over() {
+  context_.wake.set();
+  while (prepared_) co_await taken_.wait();
 }
 
 /// Removes snapshots and unfinished transfers that the log has passed. A file that cannot be removed now goes with the
@@ -239,20 +253,19 @@ void snapshot_installer::installed(log_index index) {
 void snapshot_installer::install(std::uint64_t write_number, const snapshot_mark& mark) {
   QUORUMD_INVARIANT(prepared_ && prepared_->mark == mark, "the core installs only the snapshot that was received");
   prepared_->write_number = write_number;
-  installing_.push_back(*std::exchange(prepared_, std::nullopt));
 }
 
 std::optional<applier::state> snapshot_installer::take_installed(std::uint64_t persisted_number) {
-  if (installing_.empty() || installing_.front().write_number > persisted_number) return std::nullopt;
-  applier::state received = std::move(installing_.front().state);
-  installing_.pop_front();
-  return received;
+  if (!prepared_ || !prepared_->write_number || *prepared_->write_number > persisted_number) return std::nullopt;
+  taken_.set();
+  return std::move(std::exchange(prepared_, std::nullopt)->state);
 }
 
 void snapshot_installer::drop_unwanted() {
-  if (!prepared_) return;
+  if (!prepared_ || prepared_->write_number) return;
   context_.leftovers().discard(std::make_shared<applier::state>(std::move(prepared_->state)));
   prepared_.reset();
+  taken_.set();
 }
 
 void snapshot_installer::refuse(node_id from, std::uint64_t number, const storage::error& e) {

@@ -14,15 +14,16 @@
 
 namespace quorumd::node {
 
-/// Receives a snapshot into a file, checks all of it while it builds the state, and publishes it. Then the core decides
-/// whether to install it. The state takes over when the log's record of the snapshot is durable. Belongs to the group's
-/// loop.
+/// Receives a snapshot into a file, checks all of it while it builds its outline, and publishes it. Then the core
+/// decides whether to install it. The outline replaces the state when the log's record of the snapshot is durable. The
+/// whole state is loaded only then, and replaces the outline. Belongs to the group's loop.
 class snapshot_installer {
  public:
   snapshot_installer(const raft_context& context, snapshot_pace& pace)
       : context_(context)
       , pace_(pace)
-      , came_(context.loop) {}
+      , came_(context.loop)
+      , taken_(context.loop) {}
 
   /// Endless: takes chunks as they come. Cancelled to end.
   [[nodiscard]] coro::task<void> run();
@@ -34,7 +35,7 @@ class snapshot_installer {
 
   /// The core installs the prepared snapshot. Its state takes over once the write of that number is durable.
   void install(std::uint64_t write_number, const snapshot_mark& mark);
-  /// The next received state that takes over, if its write is durable.
+  /// The outline once its write is durable, and later the whole state. Each must replace the state at once.
   [[nodiscard]] std::optional<applier::state> take_installed(std::uint64_t persisted_number);
   /// Drops a prepared state that the core did not install. Call this when all of the core's output was carried out.
   void drop_unwanted();
@@ -49,7 +50,7 @@ class snapshot_installer {
   struct prepared_state {
     snapshot_mark mark;
     applier::state state;
-    std::uint64_t write_number = 0;
+    std::optional<std::uint64_t> write_number{}; ///< once the core installs it
   };
   struct transfer {
     node_id from;
@@ -66,6 +67,7 @@ class snapshot_installer {
   [[nodiscard]] coro::task<void> receive(arrived a);
   [[nodiscard]] coro::task<storage::result<void>> begin(node_id from, wire::snapshot_chunk c);
   [[nodiscard]] coro::task<storage::result<void>> finish(quorumd::term term, node_id leader);
+  [[nodiscard]] coro::task<void> hand_over();
   [[nodiscard]] coro::task<void> offer_stock();
   // References: the caller awaits in the same statement.
   [[nodiscard]] coro::task<storage::result<void>> copy_known(const wire::snapshot_chunk& c);
@@ -80,6 +82,7 @@ class snapshot_installer {
   const raft_context& context_;
   snapshot_pace& pace_;
   coro::event came_;
+  coro::event taken_; ///< prepared_ is gone
   std::deque<arrived> arrived_;
   std::optional<transfer> transfer_;
   /// Blocks of this node's other snapshots, for the current transfer.
@@ -87,7 +90,6 @@ class snapshot_installer {
   node_id stock_for_;      ///< the sender; 0: the transfer has ended
   bool distrusts_ = false; ///< the last transfer was refused, maybe because of the stock
   std::optional<prepared_state> prepared_;
-  std::deque<prepared_state> installing_; ///< until their writes are durable
   std::optional<sign_of_life> life_;
   log_index unfinished_; ///< the index of an unfinished transfer's file; 0: none
   log_index installed_;  ///< snapshots below it are to be removed; 0: none

@@ -28,6 +28,7 @@ void snapshot_service::replace(applier::state received) {
 }
 
 void snapshot_service::replaced() {
+  if (context_.state.is_loading()) return;
   sender_.renewed();
   installer_.installed(context_.state.applied());
   context_.observer.snapshot_installed(context_.state.applied());

@@ -131,7 +131,7 @@ coro::task<void> snapshot_taker::run() {
   for (;;) {
     co_await due_.wait();
     due_.consume(); // it may have been set twice
-    if (!context_.admitted.corrupt().empty()) continue;
+    if (!context_.admitted.corrupt().empty() || context_.state.is_loading()) continue;
     taking_ = true;
     forgotten_ = hopeless_ = false;
     given_up_.clear();
@@ -223,9 +223,10 @@ coro::task<storage::result<void>> snapshot_taker::write_blocks(storage::snapshot
   co_return storage::result<void>();
 }
 
-/// Whether the members are unknown yet, or the last one failed a moment ago. If the state has shrunk to half since,
-/// there may be room now.
+/// Whether the keys or the members are unknown yet, or the last one failed a moment ago. If the state has shrunk to
+/// half since, there may be room now.
 bool snapshot_taker::too_early() const {
+  if (context_.state.is_loading()) return true;
   // A node that joined knows the members only from that index on.
   if (context_.machine.queues().reached() < context_.options.raft.joined_at) return true;
   return context_.loop.now() < not_before_ && context_.machine.queues().stored_bytes() >= found_no_room_ / 2;

@@ -27,12 +27,12 @@ class snapshot_verifier {
 class checksum_verifier final : public snapshot_verifier {
  public:
   checksum_verifier() = default;
-  /// Builds the state in the same pass.
+  /// Also checks the content, and builds its outline.
   explicit checksum_verifier(const kv::options& store)
-      : builder_(std::in_place, kv::restoration(), store) {}
+      : builder_(std::in_place, as_outline, store) {}
 
   [[nodiscard]] storage::result<bool> read_on(storage::snapshot_reader& file, std::size_t bytes_max) override;
-  /// The state of the accepted file.
+  /// The outline of the accepted file.
   [[nodiscard]] applier::state take_state() { return std::move(state_); }
 
  private:
@@ -65,6 +65,11 @@ class snapshot_transfer {
   /// Call this until it returns false.
   [[nodiscard]] storage::result<bool> verify_on(snapshot_verifier& verifier, std::size_t bytes_max);
   [[nodiscard]] storage::result<void> publish();
+  /// Reads the published file from its beginning.
+  [[nodiscard]] storage::snapshot_reader& reread() {
+    sealed_->rewind();
+    return *sealed_;
+  }
   /// Removes the file, and returns the reason.
   [[nodiscard]] storage::error fail(storage::error why);
 

@@ -127,14 +127,13 @@ TEST_CASE("snapshots: a member gets the leader's, and its state takes over") {
   follower.world.peers[n1] = {.up = true};
   leader.world.peers[n2] = {.up = true};
   leader.send();
-  for (int i = 0; i < 100 && leader.is_sending(); ++i) {
+  const auto exchange = [&] {
     for (wire::snapshot_chunk& c : leader.world.transport.take<wire::snapshot_chunk>())
       follower.on_loop([&] { follower.snapshots->installer().take(n1, std::move(c)); });
     for (const wire::snapshot_credit& c : follower.world.transport.take<wire::snapshot_credit>())
       leader.on_loop([&] { leader.snapshots->sender().take(n2, c); });
-  }
-  CHECK_FALSE(leader.is_sending());
-  CHECK(leader.learner().next == log_index(101));
+  };
+  for (int i = 0; i < 100; ++i) exchange();
   raft::ready output;
   follower.world.core.take(output);
   REQUIRE(output.install);
@@ -150,7 +149,20 @@ TEST_CASE("snapshots: a member gets the leader's, and its state takes over") {
     follower.snapshots->replaced();
   });
   CHECK(follower.world.state.applied() == log_index(100));
-  CHECK(follower.world.state.store().keys() == 99);
+  CHECK(follower.world.state.is_loading());
+  CHECK(follower.world.queues.memory().is_loading());
+  exchange();
+  CHECK(leader.is_sending());
+
+  follower.on_loop([&] {
+    follower.snapshots->replace(follower.snapshots->installer().take_installed(5).value());
+    follower.snapshots->replaced();
+  });
+  exchange();
+  CHECK_FALSE(follower.world.queues.memory().is_loading());
+  CHECK(follower.world.state.store().range({.key = "k", .range_end = "l"})->kvs.size() == 99);
+  CHECK_FALSE(leader.is_sending());
+  CHECK(leader.learner().next == log_index(101));
 }
 
 TEST_CASE("snapshots: a corrupt state is neither taken nor sent") {
