@@ -125,8 +125,9 @@ segment_pool::work segment_pool::choose() const {
       if (wanted_ && *reserve_ >= options_.segment_bytes) return work::use_reserve;
     }
   }
+  const std::size_t kept_max = options_.recycle_keep + growth_.granted_bytes() / options_.segment_bytes;
   const bool removable = std::any_of(freed_.begin(), freed_.end(), [&](const auto& s) {
-    return s.use_count() == 1 && (freed_.size() > options_.recycle_keep || full_ || !is_reusable(*s));
+    return s.use_count() == 1 && (freed_.size() > kept_max || full_ || !is_reusable(*s));
   });
   if (removable) return work::remove;
   const auto is_clean = [&](const auto& s) { return s->sequence >= clean_from_; };
@@ -419,6 +420,8 @@ result<void> segment_pool::look() {
   const std::lock_guard lock(mutex_);
   look_ = spare_blocked_ = false;
   free_ = *free;
+  growth_.measured(free_);
+  if (!full_ && !blocked_) return {};
   // Try again to prepare a segment if one fits beside the reserve, which is for snapshots. A log that waits has
   // priority over the reserve.
   const bool last_resort = wanted_ && *reserve_ < options_.segment_bytes;
@@ -441,7 +444,13 @@ void segment_pool::report_no_space(const error& why, std::uint64_t needed) {
 
 void segment_pool::look_again() {
   const std::lock_guard lock(mutex_);
-  if (full_) look_ = true;
+  if (full_ || !growth_.empty()) look_ = true;
+}
+
+bool segment_pool::plan_growth(group_id group, std::uint64_t bytes) {
+  const std::lock_guard lock(mutex_);
+  growth_.set(group, bytes);
+  return growth_.fits();
 }
 
 bool segment_pool::accepting_puts() const {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "consensus/storage/file.hpp"
+#include "consensus/storage/growth_plan.hpp"
 #include "consensus/storage/log_extent.hpp"
 #include "consensus/storage/wal.hpp"
 #include "consensus/storage/wal_recovery.hpp"
@@ -61,8 +62,10 @@ class segment_pool {
 
   /// A caller other than step() met a full volume and needs `needed` bytes.
   void report_no_space(const error& why, std::uint64_t needed);
-  /// Makes the next step check again for free space.
+  /// Makes the next step check again for free space, if the volume is full or a group plans to grow.
   void look_again();
+  /// See wal::plan_growth().
+  [[nodiscard]] bool plan_growth(group_id group, std::uint64_t bytes);
   [[nodiscard]] bool accepting_puts() const;
   [[nodiscard]] space_status space() const;
   /// Adds the pool's own figures.
@@ -134,6 +137,7 @@ class segment_pool {
   bool shrink_reserve_ = false;
   std::uint64_t needed_ = 0;
   std::uint64_t free_ = 0;
+  growth_plan growth_;
   std::string why_;
   wal_stats counters_;
 };

@@ -88,6 +88,10 @@ std::uint64_t wal::erasure_bytes() const {
 bool wal::accepting_puts() const {
   return impl_->accepting_puts();
 }
+bool wal::plan_growth(group_id group, std::uint64_t bytes) {
+  return impl_->plan_growth(group, bytes);
+}
+
 space_status wal::space() const {
   return impl_->space();
 }

@@ -237,6 +237,9 @@ class wal {
   // --- space ------------------------------------------------------------------------------------------------------
   /// False while the volume is full. The daemon then refuses puts and continues with everything else.
   [[nodiscard]] bool accepting_puts() const;
+  /// The group wants to log so many bytes between two snapshots. Returns whether the volume has the space for the plans
+  /// of all groups, with a margin for their snapshots. While it has, freed segments of that size are kept for reuse.
+  [[nodiscard]] bool plan_growth(group_id group, std::uint64_t bytes);
   [[nodiscard]] space_status space() const;
   /// Whether the log waits for free space. Until then, no later write becomes durable.
   [[nodiscard]] bool waits_for_room() const;

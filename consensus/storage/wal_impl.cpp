@@ -41,7 +41,6 @@ coro::task<void> wal::impl::run_space_watch() {
     }
     if (try_again) wake_log();
     continue_erasure();
-    if (accepting_puts()) continue;
     pool_.look_again();
     wake_prepare();
   }

@@ -55,6 +55,7 @@ class wal::impl {
   [[nodiscard]] std::uint64_t erase_dropped();
   [[nodiscard]] bool has_erased(std::uint64_t pass) const;
   [[nodiscard]] std::uint64_t erasure_bytes() const { return engine_.erasure_bytes(); }
+  [[nodiscard]] bool plan_growth(group_id group, std::uint64_t bytes) { return pool_.plan_growth(group, bytes); }
   [[nodiscard]] bool accepting_puts() const { return pool_.accepting_puts(); }
   [[nodiscard]] space_status space() const { return pool_.space(); }
   [[nodiscard]] bool waits_for_room() const;

@@ -22,6 +22,7 @@ group_options share_of(group_options o, group_id id, std::size_t groups) {
     bytes = std::max<number>(bytes / parts, std::min<number>(bytes, 2 * 1024 * 1024));
   };
   divide(o.snapshots.every_bytes);
+  divide(o.snapshots.large_state_bytes);
   divide(o.snapshots.trailing_bytes);
   divide(o.raft.cache_bytes_max);
   divide(o.raft.inflight_bytes_max);

@@ -37,12 +37,12 @@ struct write_limits {
 };
 
 /// When a snapshot is due: after so many bytes of log or so many entries, whichever comes first, and when the volume is
-/// full. A large state also waits until the log has a third of its size. Otherwise the cost of snapshots for each write
-/// would grow with the state.
+/// full. A large state also waits until the log has twice its size, or a third if disk space is scarce. Otherwise the
+/// cost of snapshots for each write would grow with the state.
 struct snapshot_policy {
   std::uint64_t every_bytes = std::uint64_t{256} * 1024 * 1024; ///< several times that is kept during transfers
   std::uint64_t every_entries = 1'000'000;
-  std::uint64_t large_state_bytes = std::uint64_t{256} * 1024 * 1024;
+  std::uint64_t large_state_bytes = std::uint64_t{128} * 1024 * 1024;
   std::uint64_t trailing_entries = 10'000; ///< kept in the log for followers that were briefly absent
   std::uint64_t trailing_bytes = std::uint64_t{64} * 1024 * 1024; ///< likewise, on the disk
   std::size_t slice_bytes = std::size_t{256} * 1024;              ///< taken from the store at a time

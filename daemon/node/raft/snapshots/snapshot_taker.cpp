@@ -18,16 +18,15 @@ void snapshot_taker::guard_memory() {
 void snapshot_taker::applied() {
   guard_memory();
   if (taking_ || too_early() || !context_.admitted.corrupt().empty()) return;
-  const log_index applied = context_.machine.queues().reached();
-  if (applied <= last_taken_) return;
+  if (context_.machine.queues().reached() <= schedule_.last()) return;
   // At once while there is room, because the next entries may use it.
   const bool fits_now = found_no_room_ != 0 && context_.machine.queues().stored_bytes() < found_no_room_ / 2;
-  const bool many = applied - last_taken_ >= policy_.every_entries - earlier(policy_.every_entries);
-  if (fits_now || (many && has_logged(bytes_for_state()))) due_.set();
+  if (fits_now || schedule_.is_due_by_entries()) due_.set();
 }
 
 void snapshot_taker::maintain() {
   guard_memory();
+  schedule_.maintain();
   const bool full = !context_.outside.wal.accepting_puts();
   const bool stuck = context_.outside.wal.waits_for_room();
   if (!stuck || !waits_for_log_)
@@ -43,34 +42,14 @@ void snapshot_taker::maintain() {
   if ((full || released) && newest_.index && keep_from() > shortened_to_) shorten_log();
   if (stuck || too_early() || !context_.admitted.corrupt().empty()) return;
   // If none was taken since the start, the log may still hold entries that the recovered snapshot covers.
-  const bool trails = !newest_.index && context_.core.first_index() <= last_taken_;
-  const bool worth = context_.machine.queues().reached() > last_taken_ || (full && trails);
-  if (worth && (full || has_logged(interval_bytes()))) due_.set();
+  const bool trails = !newest_.index && context_.core.first_index() <= schedule_.last();
+  const bool worth = context_.machine.queues().reached() > schedule_.last() || (full && trails);
+  if (worth && (full || schedule_.is_due_by_bytes())) due_.set();
 }
 
 bool snapshot_taker::is_urgent() const {
   if (!context_.outside.wal.accepting_puts() || context_.machine.queues().memory().hurries_snapshots()) return true;
-  return taking_ && context_.outside.wal.logged_since(context_.group(), last_taken_) > 3 * interval_bytes();
-}
-
-std::uint64_t snapshot_taker::interval_bytes() const {
-  return std::max(policy_.every_bytes, bytes_for_state());
-}
-
-std::uint64_t snapshot_taker::bytes_for_state() const {
-  const std::uint64_t state = context_.machine.queues().stored_bytes();
-  return state > policy_.large_state_bytes ? state / 3 : 0;
-}
-
-bool snapshot_taker::has_logged(std::uint64_t bytes) const {
-  return context_.outside.wal.logged_since(context_.group(), last_taken_) >= bytes - earlier(bytes);
-}
-
-std::uint64_t snapshot_taker::earlier(std::uint64_t whole) const {
-  if (policy_.stagger == 0) return 0;
-  constexpr std::uint64_t steps = 64; // in a quarter
-  const std::uint64_t drawn = kv::hash_of(std::array{policy_.stagger, last_taken_.value()}) % steps;
-  return whole * drawn / (4 * steps);
+  return taking_ && schedule_.is_overdue();
 }
 
 /// The first entry that has to be kept. While the volume is full, no entry that the newest snapshot covers is kept.
@@ -83,7 +62,7 @@ log_index snapshot_taker::keep_from() const {
   log_index from =
       std::min(after, std::max({by_entries, context_.outside.wal.first_within(group, policy_.trailing_bytes + since),
                                 unwanted_.next()}));
-  const log_index floor = context_.outside.wal.first_within(group, holders_.intervals() * interval_bytes()).prev();
+  const log_index floor = context_.outside.wal.first_within(group, schedule_.bytes_of(holders_.intervals())).prev();
   if (const std::optional<log_index> pinned = holders_.pinned(floor)) from = std::min(from, pinned->next());
   return from;
 }
@@ -114,7 +93,7 @@ void snapshot_taker::forget(log_index installed) {
   forgotten_ = true;
   blocks_.reset();
   ready_.set();
-  last_taken_ = installed;
+  schedule_.restart_at(installed);
   newest_ = {};
   if (waits_for_log_) persisted_.set();
 }
@@ -128,6 +107,7 @@ void snapshot_taker::give_up(std::string why) {
 }
 
 coro::task<void> snapshot_taker::run() {
+  schedule_.restart_at(schedule_.last()); // the tenants exist by now
   for (;;) {
     co_await due_.wait();
     due_.consume(); // it may have been set twice
@@ -142,7 +122,7 @@ coro::task<void> snapshot_taker::run() {
       failed(taken.error());
       continue;
     }
-    last_taken_ = mark_.index;
+    schedule_.restart_at(mark_.index);
     newest_ = mark_;
     found_no_room_ = 0;
     last_failure_.clear();

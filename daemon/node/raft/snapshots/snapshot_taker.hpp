@@ -3,6 +3,7 @@
 #include "coro/event.hpp"
 #include "coro/task.hpp"
 #include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/raft/snapshots/snapshot_schedule.hpp"
 #include "daemon/node/state/snapshots/snapshot_pace.hpp"
 #include "daemon/node/state/snapshots/state_writer.hpp"
 
@@ -38,7 +39,7 @@ class snapshot_taker final : public snapshot_producer {
       , due_(context.loop)
       , persisted_(context.loop)
       , ready_(context.loop)
-      , last_taken_(context.state.applied()) {}
+      , schedule_(context) {}
 
   /// Endless: takes a snapshot whenever one is due. Cancelled to end.
   [[nodiscard]] coro::task<void> run();
@@ -78,12 +79,6 @@ class snapshot_taker final : public snapshot_producer {
   [[nodiscard]] coro::task<storage::result<void>> write_blocks(storage::snapshot_writer& writer);
   void guard_memory();
   void shorten_log();
-  /// How much earlier than after `whole` this member takes its next snapshot.
-  [[nodiscard]] std::uint64_t earlier(std::uint64_t whole) const;
-  /// The log that a large state needs before its next snapshot; 0 for a small state.
-  [[nodiscard]] std::uint64_t bytes_for_state() const;
-  [[nodiscard]] std::uint64_t interval_bytes() const;
-  [[nodiscard]] bool has_logged(std::uint64_t bytes) const;
   [[nodiscard]] log_index keep_from() const;
   void failed(const storage::error& e);
   [[nodiscard]] bool too_early() const;
@@ -102,7 +97,7 @@ class snapshot_taker final : public snapshot_producer {
   log_index shortened_to_;          ///< the last new beginning of the log
   bool kept_for_transfers_ = false; ///< the log may be shortened when the transfers end
   log_index unwanted_;              ///< the entries up to here do not trail a snapshot
-  log_index last_taken_;
+  snapshot_schedule schedule_;
   coro::time_point not_before_;
   std::uint64_t found_no_room_ = 0; ///< size of the state when the disk was too full for it; 0: it was not
   std::string last_failure_;

@@ -84,7 +84,7 @@ struct member {
 } // namespace
 
 // With a fixed interval, filling a store would cost the square of its size.
-TEST_CASE("snapshots: a large state waits for a third of its size in the log") {
+TEST_CASE("snapshots: a large state waits for twice its size in the log") {
   const auto entries_between_snapshots = [](std::uint64_t large_state_bytes) {
     member m(
         {.every_entries = 100, .large_state_bytes = large_state_bytes, .trailing_entries = 0, .trailing_bytes = 0});
@@ -98,7 +98,7 @@ TEST_CASE("snapshots: a large state waits for a third of its size in the log") {
     return until_next();
   };
   CHECK(entries_between_snapshots(1'000'000) == 100); // the state has about 470,000 bytes
-  CHECK(entries_between_snapshots(100'000) > 1000);
+  CHECK(entries_between_snapshots(100'000) > 10'000);
 }
 
 TEST_CASE("snapshots: one is taken after enough entries, and the log may begin after it") {
