@@ -83,11 +83,12 @@ void change_log::push_back(revision when, record& r, superseded s, std::uint64_t
   const std::size_t slot = (removed_ + size()) % run_changes;
   if (slot == 0) {
     runs_.push_back({.first = when, .before = total_, .written_before = written_, .gaps = {}});
-  } else if (const revision last = at(size() - 1); when != last) {
-    QUORUMD_INVARIANT(last < when, "changes come in the order of their revisions");
+  } else if (when != newest_) {
+    QUORUMD_INVARIANT(newest_ < when, "changes come in the order of their revisions");
     runs_.back().steps |= std::uint64_t{1} << slot;
-    if (when != last.next()) runs_.back().gaps.push_back({slot, when - last - 1});
+    if (when != newest_.next()) runs_.back().gaps.push_back({slot, when - newest_ - 1});
   }
+  newest_ = when;
   records_.push_back(&r);
   total_ = total_ + s;
   written_ += hash;
@@ -102,7 +103,10 @@ void change_log::pop_back() {
   r.steps &= ~(std::uint64_t{1} << slot);
   if (!r.gaps.empty() && r.gaps.back().slot == slot) r.gaps.pop_back();
   if (slot == 0 || empty()) runs_.pop_back();
-  if (empty()) removed_ = 0;
+  if (empty())
+    removed_ = 0;
+  else
+    newest_ = at(size() - 1);
 }
 
 void change_log::pop_front() {

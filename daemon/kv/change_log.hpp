@@ -87,6 +87,7 @@ class change_log {
   std::deque<record*> records_;
   std::deque<run> runs_;
   std::size_t removed_ = 0; ///< slots at the beginning of the first run
+  revision newest_;         ///< the last change's
   superseded total_;
   std::uint64_t written_ = 0; ///< the sum of the hashes of all versions that were written
 };

@@ -68,7 +68,7 @@ class log_and_list {
     version_parts parts{value, r.live() ? before.create() : now_, now_, 0, before.number() + 1, {}};
     if (r.live() && random_.below(4) == 0) parts = {.mod = now_};
     version::owner next = version::make(parts, version_hash(r.key(), parts));
-    const superseded own = superseded::by(r.key(), before, *next);
+    const superseded own = superseded::by(r.key(), before, *next, next->hash(r.key()));
     log_.push_back(now_, r, own, next->hash(r.key()));
     list_.push_back({now_, &r, total() + own});
     r.push(std::move(next));
