@@ -120,6 +120,7 @@ raft::append_request read_append(schema::AppendRequest::Reader from, frame_reade
   m.prev_term = number<term>(from.getPrevTerm());
   m.commit = number<log_index>(from.getCommit());
   m.round = from.getRound();
+  m.is_notice = from.getNotice();
   const std::span<const std::byte> bytes = bytes_of(from.getEntries());
   const std::size_t count = from.getCount();
   if (count != 0)

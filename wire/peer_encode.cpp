@@ -90,6 +90,7 @@ struct raft_encoder {
       to.setPrevTerm(m.prev_term.value());
       to.setCommit(m.commit.value());
       to.setRound(m.round);
+      to.setNotice(m.is_notice);
       to.setCount(static_cast<std::uint32_t>(m.entries.size()));
       if (bytes == 0) return;
       blob_writer blob(to.initEntries(static_cast<unsigned>(bytes)));

@@ -72,7 +72,7 @@ void core::state::accept(node_id from, append_request& m) {
   }
   const bool matches = prev <= log.last_index() && log.term_at(prev) == prev_term;
   if (!matches) {
-    refuse(from, m);
+    if (!m.is_notice) refuse(from, m);
     return;
   }
   const auto here_already = [&](const entry& e) { return log.term_at(e.index()) == e.term(); };
@@ -97,7 +97,7 @@ void core::state::accept(node_id from, append_request& m) {
   }
   if (changed) configuration_changed();
   commit_to(std::min(m.commit, last_new));
-  acknowledge(from, last_new, m.round);
+  if (!m.is_notice) acknowledge(from, last_new, m.round);
 }
 
 void core::state::refuse(node_id from, const append_request& m) {

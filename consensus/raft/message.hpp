@@ -36,6 +36,7 @@ struct append_request {
   log_index commit;
   std::uint64_t round = 0;
   std::vector<entry> entries;
+  bool is_notice = false; ///< it only tells of a commit, and needs no acknowledgement
 };
 
 /// If accepted, the follower's log equals the leader's up to `match` and is durable there. If refused, the entry at

@@ -175,7 +175,7 @@ void core::state::lead(ready& out) {
   for (follower_progress& p : peers) {
     if (std::exchange(p.heartbeat_due, false)) send_heartbeat(p, out, false);
     replicate(p, out);
-    if (notice_due(p)) send_heartbeat(p, out, true);
+    if (notice_due(p)) send_notice(p, out);
   }
 }
 
@@ -190,10 +190,30 @@ void core::state::send_heartbeat(follower_progress& p, ready& out, bool is_notic
   p.commit_told = std::max(p.commit_told, known);
 }
 
-// Appends carry the commit index. An idle follower gets it at once in a heartbeat that it does not answer.
+// The highest commit index that a notice can tell the follower.
+log_index core::state::noticeable(const follower_progress& p) const {
+  const bool can_append = p.writable && p.next() > log.start_index();
+  return std::min(commit, can_append ? p.next().prev() : p.match());
+}
+
+// A heartbeat names only acknowledged entries. An empty append can name later ones, because the follower checks its
+// log. So a follower that the quorum did not need applies an entry before its own write ends.
+void core::state::send_notice(follower_progress& p, ready& out) {
+  const log_index known = noticeable(p);
+  if (known <= p.match()) return send_heartbeat(p, out, true);
+  p.commit_told = known;
+  out.messages.push_back({p.id(), append_request{.term = current_term,
+                                                 .prev_index = known,
+                                                 .prev_term = log.term_at(known),
+                                                 .commit = known,
+                                                 .round = leading()->round,
+                                                 .entries = {},
+                                                 .is_notice = true}});
+}
+
+// Appends carry the commit index. An idle follower gets it at once in a notice that it does not answer.
 bool core::state::notice_due(const follower_progress& p) const {
-  return !notices_held && p.state() == follower_progress::state_type::replicate &&
-         std::min(commit, p.match()) > p.commit_told;
+  return !notices_held && p.state() == follower_progress::state_type::replicate && noticeable(p) > p.commit_told;
 }
 
 // A witness gets only entries that a continuing voter with data holds durably. Otherwise the witness could hold the

@@ -106,6 +106,8 @@ struct core::state {
   bool send_append(follower_progress& p, ready& out);
   void send_heartbeat(follower_progress& p, ready& out, bool is_notice);
   [[nodiscard]] log_index sendable(const follower_progress& to) const;
+  void send_notice(follower_progress& p, ready& out);
+  [[nodiscard]] log_index noticeable(const follower_progress& p) const;
   [[nodiscard]] bool notice_due(const follower_progress& p) const;
   [[nodiscard]] bool work_due(const follower_progress& p) const;
 

@@ -24,6 +24,7 @@ struct body {
     k.add(m.prev_term);
     k.add(m.commit);
     k.add(m.round);
+    k.add(std::uint64_t{m.is_notice});
     k.add(m.entries.size());
     for (const entry& e : m.entries) k.add(e);
   }

@@ -79,7 +79,8 @@ class out {
     return *this << "vote_response" << m.term << m.pre_vote << m.granted;
   }
   out& operator<<(const raft::append_request& m) {
-    return *this << "append" << m.term << m.prev_index << m.prev_term << m.commit << m.round << m.entries;
+    return *this << "append" << m.term << m.prev_index << m.prev_term << m.commit << m.round << m.entries
+                 << m.is_notice;
   }
   out& operator<<(const raft::append_response& m) {
     return *this << "append_response" << m.term << m.accepted << m.match << m.rejected << m.conflict_term

@@ -95,6 +95,7 @@ struct AppendRequest {
   round @5 :UInt64;
   count @6 :UInt32;
   entries @7 :Data;  # portable entries, in order
+  notice @8 :Bool;  # it only tells of a commit, and needs no acknowledgement
 }
 
 struct AppendResponse {
