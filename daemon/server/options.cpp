@@ -104,6 +104,7 @@ node::node_options node_options_of(const config::settings& s) {
   o.group.raft = raft_options_of(s.raft);
   o.group.timing = timing_options_of(s.raft);
   o.group.passwords.token_idle_max = s.auth.token_lifetime;
+  o.group.gather_max = std::min<coro::duration>(s.raft.heartbeat / 2, std::chrono::milliseconds(25));
   o.group.tick = s.raft.tick;
   o.group.initial = {.keep_revisions = s.history.keep_revisions,
                      .history_bytes_max = s.history.bytes_max,

@@ -82,6 +82,7 @@ node::group_options draw_group(prng p) {
   o.consistency.every = p.fork(7).between(coro::duration(200ms), coro::duration(3s));
   o.leases.checkpoint_interval = p.fork(4).pick(std::array<coro::duration, 3>{100ms, 300ms, 60s});
   o.watches.batch_bytes_max = p.fork(5).pick(std::array<std::size_t, 3>{1, 300, kv::reply_bytes_max});
+  o.gather_max = p.fork(8).pick(std::array<coro::duration, 3>{0ms, 25ms, 50ms});
   o.watches.turn_visits = p.fork(6).pick(std::array<std::size_t, 3>{1, 7, 1024});
   return o;
 }
@@ -292,6 +293,7 @@ std::string describe(const plan& p) {
   number("cache bytes", p.group.raft.cache_bytes_max);
   number("committed bytes", p.group.raft.committed_bytes_max);
   number("waiting", p.group.waiting_max);
+  number("gathering ms", static_cast<std::uint64_t>(p.group.gather_max / 1ms));
   number("ahead bytes", p.group.ahead_bytes_max);
   number("bulk ahead bytes", p.group.bulk_ahead_bytes_max);
   number("leases: ticks", p.lease_ticks);

@@ -1,6 +1,7 @@
 #include "daemon/node/raft/log_driver.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 #include <variant>
 
@@ -23,24 +24,66 @@ void withhold(group_id group, std::vector<raft::outgoing>& messages, const std::
   }
 }
 
+// Gathered appends leave most of the leader's window free.
+log_driver::log_driver(const raft_context& c, const std::vector<node_id>& witnesses, snapshot_pace& pace)
+    : context_(c)
+    , witnesses_(witnesses)
+    , pace_(pace)
+    , spare_({.time = c.options.gather_max,
+              .writes = c.options.raft.inflight_appends_max / 4,
+              .bytes = c.options.raft.inflight_bytes_max / 16}) {}
+
 void log_driver::send(std::vector<raft::outgoing>& messages) {
   if (messages.empty()) return;
   withhold(context_.group(), messages, witnesses_);
   context_.outside.transport.send(context_.group(), messages);
 }
 
+/// Whether the write only continues the log with a leader's entries.
+bool log_driver::only_appends(const raft::ready& r) const {
+  return context_.core.soft().role == raft::role::follower && !r.hard && !r.install && !r.entries.empty() &&
+         r.entries.front().index() == last_entry_.next();
+}
+
 void log_driver::persist(raft::ready& r) {
-  if (!r.after_persist.empty()) held_back_.push_back({r.number, std::move(r.after_persist), context_.stages.turn()});
-  storage::write w{.group = context_.group(),
-                   .number = r.number,
-                   .hard = r.hard,
-                   .install = std::move(r.install),
-                   .entries = std::move(r.entries),
-                   .commit = r.commit};
-  if (!timed_write_) timed_write_ = {r.number, context_.loop.now()};
+  bool gathers = false;
+  if (only_appends(r)) {
+    std::size_t bytes = 0;
+    for (const entry& e : r.entries) bytes += e.encoded().size();
+    gathers = spare_.gathers(r.entries.back().index(), bytes, context_.stages.turn()) && !saving_;
+  } else {
+    flush();
+    spare_.reset();
+  }
+  if (!r.after_persist.empty())
+    held_back_.push_back(
+        {r.number, std::move(r.after_persist), gathers ? std::nullopt : std::optional(context_.stages.turn())});
   if (saving_ && !saving_->number) saving_ = {r.number, r.commit};
-  context_.outside.wal.submit(std::move(w));
-  r.entries = std::move(w.entries); // NOLINT(bugprone-use-after-move): the log leaves an empty vector for reuse
+  if (!r.entries.empty()) last_entry_ = r.entries.back().index();
+  gathered_.number = r.number;
+  gathered_.hard = r.hard;
+  gathered_.install = std::move(r.install);
+  gathered_.commit = r.commit;
+  if (gathered_.entries.empty())
+    gathered_.entries.swap(r.entries);
+  else
+    std::ranges::move(r.entries, std::back_inserter(gathered_.entries));
+  if (!gathers) flush();
+}
+
+void log_driver::end_turn() {
+  spare_.committed(context_.core.commit(), context_.stages.turn());
+  if (spare_.due() <= context_.stages.turn()) flush();
+}
+
+void log_driver::flush() {
+  if (!gathered_.number) return;
+  spare_.flushed();
+  if (!timed_write_) timed_write_ = {gathered_.number, context_.loop.now()};
+  gathered_.group = context_.group();
+  context_.outside.wal.submit(std::move(gathered_));
+  gathered_.number = {}; // NOLINT(bugprone-use-after-move): the log leaves an empty vector for reuse
+  gathered_.entries.clear();
 }
 
 void log_driver::save_commit() {
@@ -62,7 +105,10 @@ void log_driver::restart_timers() {
 }
 
 void log_driver::persisted(raft::write_number up_to) {
+  const log_index before = context_.core.persisted_index();
   context_.core.persisted(up_to);
+  if (const log_index now = context_.core.persisted_index(); now > before && now <= context_.core.commit())
+    spare_.was_not_needed();
   if (saving_ && saving_->number && saving_->number <= up_to) {
     saved_commit_ = saving_->commit;
     saving_.reset();

@@ -2,6 +2,7 @@
 
 #include "coro/task.hpp"
 #include "daemon/node/raft/raft_context.hpp"
+#include "daemon/node/raft/spare_follower.hpp"
 #include "daemon/node/state/snapshots/snapshot_pace.hpp"
 
 #include <cstdint>
@@ -19,15 +20,18 @@ void withhold(group_id group, std::vector<raft::outgoing>& messages, const std::
 /// core asks for. Messages that depend on a write leave once the write is durable. Belongs to the group's loop.
 class log_driver {
  public:
-  log_driver(const raft_context& c, const std::vector<node_id>& witnesses, snapshot_pace& pace)
-      : context_(c)
-      , witnesses_(witnesses)
-      , pace_(pace) {}
+  log_driver(const raft_context& c, const std::vector<node_id>& witnesses, snapshot_pace& pace);
 
   /// Sends the messages now.
   void send(std::vector<raft::outgoing>& messages);
   /// Submits the output's write to the log, and holds its dependent messages back. The output has a number.
   void persist(raft::ready& r);
+  /// Submits the gathered entries if they cannot wait any longer; see spare_follower. Call it at the end of each turn.
+  void end_turn();
+  /// When the next turn is due for those entries.
+  [[nodiscard]] coro::time_point due() const { return spare_.due(); }
+  /// Submits them now.
+  void flush();
   /// Every write up to that number is durable.
   void persisted(raft::write_number up_to);
   /// The writes in flight have waited for something other than the disk, so their time says nothing about it.
@@ -61,11 +65,15 @@ class log_driver {
     log_index commit;
   };
   coro::task<void> read(raft::load_request r);
+  [[nodiscard]] bool only_appends(const raft::ready& r) const;
   void note_hold(held_back& h);
 
   const raft_context& context_;
   const std::vector<node_id>& witnesses_; ///< these members get no commands
   snapshot_pace& pace_;                   ///< learns how long the log takes
+  spare_follower spare_;
+  storage::write gathered_{}; ///< not submitted yet; without a number if there is nothing
+  log_index last_entry_;      ///< in any write so far
   std::deque<held_back> held_back_;
   std::optional<timed_write> timed_write_; ///< one at a time, for the pace
   coro::duration last_write_{};

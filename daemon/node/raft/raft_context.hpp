@@ -64,6 +64,7 @@ struct raft_ordering_options : write_limits {
   wire::local_identity self;
   kv::options store;                                         ///< for the state of a received snapshot
   coro::duration answers_held_max = std::chrono::seconds(1); ///< see forwarder
+  coro::duration gather_max{};                               ///< see spare_follower; 0: every append is written at once
   snapshot_policy snapshots;
   snapshot_transfer_options transfers;
   /// A new member's number, by its name (or its address while it has none) and by the last change of the members. So

@@ -37,7 +37,10 @@ class raft_ordering final : public ordering, private storage::completion {
  private:
   // ordering
   void start() override;
-  void stopped() override { outside_.wal.detach(options_.raft.group); }
+  void stopped() override {
+    log_.flush();
+    outside_.wal.detach(options_.raft.group);
+  }
   std::uint32_t begin_turn() override;
   void take(peer_event& e) override { dispatcher_.take(e); }
   void end_input(bool asked) override;
@@ -45,10 +48,11 @@ class raft_ordering final : public ordering, private storage::completion {
   void propose_writes() override { writes_.propose(); }
   bool proceed() override;
   void end_output() override {
+    log_.end_turn();
     snapshots_.installer().drop_unwanted();
     cluster_.supervisor().end_output();
   }
-  coro::time_point writes_due() override { return writes_.due(); }
+  coro::time_point writes_due() override { return std::min(writes_.due(), log_.due()); }
   [[nodiscard]] std::uint32_t idle_ticks() const override;
   departure depart() override;
   void end() override;

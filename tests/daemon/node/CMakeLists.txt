@@ -1,7 +1,7 @@
 quorumd_test(node
   SOURCES control/members/catch_up_rounds_test.cpp raft/members/hand_over_test.cpp group/cluster_calendar_test.cpp
           raft/members/incarnation_recorder_test.cpp raft/members/member_tracker_test.cpp
-          keyspace/accounts/password_desk_test.cpp group/group_test.cpp common/turn_clock_test.cpp raft/log_driver_test.cpp
+          keyspace/accounts/password_desk_test.cpp group/group_test.cpp common/turn_clock_test.cpp raft/log_driver_test.cpp raft/spare_follower_test.cpp
           control/groups_test.cpp keyspace/leases/lease_keeper_test.cpp keyspace/leases/lease_service_test.cpp
           control/leaders/transfer_backoff_test.cpp control/leaders/witness_rule_test.cpp
           common/measuring/stage_recorder_test.cpp
