@@ -28,6 +28,7 @@ bench_report() {
   [[ " $* " == *" --no-run "* ]] || use_tuned
   bench_rivals report/report.py "$@"
 }
+bench_large() { install_servers etcd-server; bench_python peers/large.py build/release "$@"; }
 bench_sites() { install_packages vde-wirefilter vdeplug; bench_runs sites.py "$@"; }
 bench_failover() { FAILOVER_ROUNDS=${1:-20} exec build/release/tests/bench/bench_failover_gap --minimal; }
 bench_apart() { APART_MS=${1:-1} exec build/release/tests/bench/bench_members_apart --minimal; }
@@ -41,9 +42,10 @@ declare -A benchmarks=(
   [peers]="$beside_rivals: tuned bench_rivals peers/compare.py"
   [limits]="$beside_rivals: tuned bench_rivals peers/limits.py"
   [goals]="$beside_rivals: tuned bench_rivals peers/limits.py" # its earlier name
-  [report]="$beside_rivals bench_everyday: bench_report"
+  [report]="$beside_rivals bench_everyday bench_everyday_floor: bench_report"
   [growth]='quorumd: bench_runs growth.py'
-  [everyday]='quorumd bench_everyday: tuned bench_rivals peers/everyday.py'
+  [everyday]='quorumd bench_everyday bench_everyday_floor: tuned bench_rivals peers/everyday.py'
+  [large]='quorumd bench_large: tuned bench_large'
   [sites]='quorumd: bench_sites'
   [hotstuff]='quorumd: bench_runs hotstuff.py'
   [keyspaces]='quorumd bench_keyspaces_load: bench_runs keyspaces.py'

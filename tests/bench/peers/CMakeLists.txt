@@ -5,11 +5,16 @@ target_link_libraries(bench_floor PRIVATE quorumd_flags quorumd_metrics)
 add_executable(bench_peers_load load.cpp grpc_protocol.cpp plain_protocol.cpp zookeeper_protocol.cpp)
 target_link_libraries(bench_peers_load PRIVATE quorumd_flags quorumd_metrics PkgConfig::NGHTTP2)
 
-# The load of everyday.py.
-add_executable(bench_everyday everyday.cpp)
-target_link_libraries(bench_everyday PRIVATE quorumd_flags quorumd_metrics quorumd_etcd_messages PkgConfig::NGHTTP2)
+# The loads of everyday.py and large.py.
+foreach(what everyday large)
+  add_executable(bench_${what} ${what}.cpp)
+  target_link_libraries(bench_${what} PRIVATE quorumd_flags quorumd_metrics quorumd_etcd_messages PkgConfig::NGHTTP2)
+endforeach()
 
-add_dependencies(long_tests bench_floor bench_peers_load bench_everyday)
+add_executable(bench_everyday_floor everyday_floor.cpp)
+target_link_libraries(bench_everyday_floor PRIVATE quorumd_flags quorumd_metrics)
+
+add_dependencies(long_tests bench_floor bench_peers_load bench_everyday bench_everyday_floor bench_large)
 
 # These two need the packages of their libraries, so no other target depends on them. compare.py builds them after it
 # has checked the packages.
@@ -24,4 +29,6 @@ add_custom_target(bench_hashicorp_server VERBATIM
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT QUORUMD_SANITIZE)
   add_test(NAME bench/peers COMMAND ${bench_python} ${CMAKE_CURRENT_SOURCE_DIR}/compare_test.py ${PROJECT_BINARY_DIR})
   set_tests_properties(bench/peers PROPERTIES LABELS "cluster;long" TIMEOUT 180 SKIP_RETURN_CODE 77)
+  add_test(NAME bench/large COMMAND ${bench_python} ${CMAKE_CURRENT_SOURCE_DIR}/large_test.py ${PROJECT_BINARY_DIR})
+  set_tests_properties(bench/large PROPERTIES LABELS "cluster;long" TIMEOUT 300)
 endif()

@@ -66,6 +66,7 @@ class Cluster:
         self.folder = folder
         self.addresses = free_addresses()  # for clients
         self.peers = free_addresses()  # for the other members
+        self.members = MEMBERS  # quorumd and etcd also run with fewer
         self.processes = []
 
     @classmethod
@@ -84,18 +85,21 @@ class Cluster:
 
     def start(self):
         self.folder.mkdir()
-        for i in MEMBERS:
+        for i in self.members:
             (self.folder / f"n{i + 1}").mkdir(mode=0o700)
         self.restart()
 
     def restart(self):
         """Starts servers that have ended, with their data."""
         self.processes = []
-        for i in MEMBERS:
-            data = self.folder / f"n{i + 1}"
-            with open(self.folder / f"n{i + 1}.log", "wb") as log:
-                self.processes.append(subprocess.Popen(list(map(str, self.command(i, data))), cwd=self.folder,
-                                                       stdin=subprocess.DEVNULL, stdout=log, stderr=log))
+        for i in self.members:
+            self.processes.append(self.spawn(i))
+
+    def spawn(self, i: int) -> subprocess.Popen[bytes]:
+        """Starts one server with an empty log file."""
+        with open(self.folder / f"n{i + 1}.log", "wb") as log:
+            return subprocess.Popen(list(map(str, self.command(i, self.folder / f"n{i + 1}"))), cwd=self.folder,
+                                    stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def stop(self):
         for process in self.processes:
@@ -119,7 +123,7 @@ class Cluster:
         until = time.monotonic() + ELECTION_PATIENCE
         while time.monotonic() < until:
             self.check_running()
-            for i in MEMBERS:
+            for i in self.members:
                 with contextlib.suppress(OSError, http.client.HTTPException):  # the member still starts
                     if self.leads(i):
                         return self.addresses[i]
@@ -140,7 +144,7 @@ class Quorumd(Cluster):
         config = self.folder / f"n{i + 1}.yaml"
         config.write_text(json.dumps({
             "node": {"name": f"n{i + 1}", "data_dir": str(data)},
-            "cluster": {"name": "bench", "members": {f"n{j + 1}": self.peers[j] for j in MEMBERS}},
+            "cluster": {"name": "bench", "members": {f"n{j + 1}": self.peers[j] for j in self.members}},
             "listen": {"peer": self.peers[i], "client": self.addresses[i], "admin": f"n{i + 1}.sock"}}))  # a whole path may be too long
         return [self.program, "serve", "--config", config]
 
@@ -162,7 +166,7 @@ class Etcd(Cluster):
         return [real_etcd.PROGRAM, "--name", f"n{i + 1}", "--data-dir", data, "--logger", "zap", "--log-level", "error",
                 "--listen-client-urls", client, "--advertise-client-urls", client,
                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
-                "--initial-cluster", ",".join(f"n{j + 1}=http://{self.peers[j]}" for j in MEMBERS)]
+                "--initial-cluster", ",".join(f"n{j + 1}=http://{self.peers[j]}" for j in self.members)]
 
     def leads(self, i):
         return leads_by_etcd_status(self.addresses[i])

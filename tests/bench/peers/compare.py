@@ -13,6 +13,7 @@ import statistics
 import sys
 import tempfile
 import time
+from collections.abc import Callable
 
 from processes import Failure, cpu_seconds, output_of
 from tables import Median, figure, print_table
@@ -37,6 +38,15 @@ QUICK = Plan(rounds=1, seconds=0.1, steady_seconds=0.1, warm_up=((Load(256), 0.0
 
 def progress(text):
     print(f"{time.monotonic() - BEGIN:4.0f} s  {text}", file=sys.stderr, flush=True)
+
+
+def positive(kind: Callable[[str], float]) -> Callable[[str], float]:
+    """A type for argparse."""
+    def number(text: str) -> float:
+        if not 0 < kind(text) < float("inf"):
+            raise argparse.ArgumentTypeError(f"expected a number above 0, and got {text}")
+        return kind(text)
+    return number
 
 
 def parse_arguments():

@@ -10,6 +10,7 @@ import unittest
 
 import real_etcd
 from clusters import Etcd
+from everyday import can_count
 from tables import figure, parse_tables
 
 WAYS = ["floor", "quorumd", "quorumd gRPC", "etcd"]
@@ -42,6 +43,17 @@ class Compare(unittest.TestCase):
             for load in ("100 updates", "300 updates", "3,000 updates", "300 reads"):
                 for column in ("CPU, us", "p50, ms", "wake-ups"):
                     self.assertGreater(tables["everyday"].number(column, load, way), 0)
+        self.assertGreater(tables["everyday"].number("CPU, us", "300 updates", "floor"), 0)
+
+    @unittest.skipUnless(can_count(), "perf cannot count system calls")
+    def test_the_floor_writes_and_sends_no_more_than_it_says(self) -> None:
+        words = [sys.executable, pathlib.Path(__file__).with_name("everyday.py"), sys.argv[1], "--quick", "--without-etcd",
+                 "--system-calls", "--updates", "30", "--seconds", "1"]
+        tables = parse_tables(subprocess.run(words, stdout=subprocess.PIPE, text=True, check=True).stdout)
+        self.assertEqual({row[0] for row in tables["everyday"].rows}, {"30 updates"})
+        for way, messages in (("floor", 6.7), ("floor, parallel syncs", 9.7)):  # a busy machine makes batches
+            self.assertLessEqual(tables["system-calls"].number("calls", "30 updates", way, "sendto"), messages)
+            self.assertLessEqual(tables["system-calls"].number("calls", "30 updates", way, "pwrite64"), 3)
 
     def test_figures_have_three_significant_digits(self):
         self.assertEqual([figure(number) for number in (0.04567, 9.996, 12.34, 999.6, 123456.0)],

@@ -1,7 +1,7 @@
 // The load of three Kubernetes API servers, each with one connection to its own member. It fills the store, and then
 // does one round for each line of its input. Each round prints one line of JSON.
-#include "rpc.pb.h"
 #include "tests/bench/peers/grpc_connection.hpp"
+#include "tests/bench/peers/kubernetes.hpp"
 #include "tests/bench/peers/workload.hpp"
 
 #include <algorithm>
@@ -11,8 +11,6 @@
 
 namespace quorumd::peers {
 namespace {
-
-namespace pb = etcdserverpb;
 
 constexpr std::size_t value_bytes = 2048;
 constexpr std::size_t in_flight_max = 256;
@@ -35,12 +33,7 @@ class api_servers {
       update([] {});
     }
     await([this] { return in_flight_ == 0; });
-    pb::WatchRequest request;
-    pb::WatchCreateRequest& watch = *request.mutable_create_request();
-    watch.set_key("/registry/");
-    watch.set_range_end("/registry0");
-    watch.set_prev_kv(true);
-    watch.set_start_revision(newest_ + 1);
+    const pb::WatchRequest request = watch_of("/registry/", newest_ + 1);
     for (grpc_connection& member : members_)
       member.open_stream("/etcdserverpb.Watch/Watch", framed(request), [this](std::string_view m) { take_events(m); });
     await([this] { return watches_ == members_.size(); });
@@ -85,19 +78,13 @@ class api_servers {
 
   void update(std::function<void()> done) {
     const auto [key, member] = next();
-    pb::TxnRequest txn;
-    pb::Compare& unchanged = *txn.add_compare();
-    unchanged.set_key(name_of(key));
-    unchanged.set_target(pb::Compare::MOD);
-    unchanged.set_mod_revision(revisions_[key]);
-    pb::PutRequest& put = *txn.add_success()->mutable_request_put();
-    put.set_key(name_of(key));
-    std::string& value = *put.mutable_value();
+    std::string value;
     while (value.size() < value_bytes) {
       const std::uint64_t dice = random_();
       value.append(reinterpret_cast<const char*>(&dice), sizeof dice);
     }
-    txn.add_failure()->mutable_request_range()->set_key(name_of(key));
+    pb::TxnRequest txn;
+    set_update(txn, name_of(key), revisions_[key], value);
     events_due_ += watches_;
     member->call("/etcdserverpb.KV/Txn", txn, [this, k = key, finish = std::move(done)](std::string_view m) {
       pb::TxnResponse answer;

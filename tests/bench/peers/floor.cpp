@@ -4,17 +4,12 @@
 // The leader appends the client's bytes to its log and sends them to two followers in parallel. A follower appends,
 // syncs and acknowledges. A write is complete when two of the three have synced it. Each stage takes all bytes that
 // have queued up, so batches form without a timer.
-#include "tests/bench/peers/posix.hpp"
+#include "tests/bench/peers/floor_parts.hpp"
 #include "tests/bench/peers/workload.hpp"
-
-#include <fcntl.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 
 #include <algorithm>
 #include <array>
 #include <condition_variable>
-#include <csignal>
 #include <ctime>
 #include <mutex>
 #include <thread>
@@ -23,40 +18,9 @@
 namespace quorumd::peers {
 namespace {
 
-constexpr std::size_t file_bytes = std::size_t{64} << 20;
 constexpr std::size_t ring_bytes = std::size_t{16} << 20;
 constexpr std::size_t follower_read_bytes = std::size_t{1} << 20;
 constexpr std::size_t leader_read_bytes = std::size_t{256} << 10;
-
-/// A nameless file that is written in a circle. Its blocks exist from the start, so a sync writes no metadata.
-class log_file {
- public:
-  explicit log_file(const std::string& folder) {
-    std::string path = folder + "/floor.XXXXXX";
-    fd_ = ::mkstemp(path.data());
-    if (fd_ < 0) fail_with_errno("cannot create a file in " + folder);
-    ::unlink(path.c_str());
-    const std::string zeros(std::size_t{1} << 20, '\0');
-    while (offset_ < file_bytes) write(zeros);
-    if (::fsync(fd_) != 0) fail_with_errno("cannot sync a file in " + folder);
-  }
-
-  void append_and_sync(std::string_view bytes) {
-    if (offset_ + bytes.size() > file_bytes) offset_ = 0;
-    write(bytes);
-    if (::fdatasync(fd_) != 0) fail_with_errno("cannot sync the log");
-  }
-
- private:
-  void write(std::string_view bytes) {
-    if (::pwrite(fd_, bytes.data(), bytes.size(), static_cast<off_t>(offset_)) != std::ssize(bytes))
-      fail_with_errno("cannot write the log");
-    offset_ += bytes.size();
-  }
-
-  int fd_ = -1;
-  std::size_t offset_ = 0;
-};
 
 /// Acknowledgements are running totals: bytes from a follower, and writes from the leader.
 void send_total(int socket, std::uint64_t total) {
@@ -171,54 +135,23 @@ class shared_ring {
   for (;;) ring.publish(receive_some(client, ring.free_space()).size());
 }
 
-/// Both ends of a TCP connection over a free port on loopback.
-struct tcp_pair {
-  tcp_pair() {
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    auto* generic = reinterpret_cast<sockaddr*>(&address);
-    socklen_t size = sizeof address;
-    const int listener = ::socket(AF_INET, SOCK_STREAM, 0);
-    if (::bind(listener, generic, size) != 0 || ::listen(listener, 1) != 0 ||
-        ::getsockname(listener, generic, &size) != 0)
-      fail_with_errno("cannot listen on loopback");
-    caller = connect_to(address);
-    server = without_delay(::accept(listener, nullptr, nullptr));
-    ::close(listener);
-  }
-
-  int caller = -1;
-  int server = -1;
-};
-
-/// The three server processes. If one of them ends early, the program ends too, and the other way round.
+/// The three server processes.
 class servers {
  public:
   servers(const std::string& folder, std::size_t value_bytes) {
-    std::signal(SIGCHLD, [](int) {
-      constexpr std::string_view message = "bench_floor: a server ended early\n";
-      [[maybe_unused]] const auto written = ::write(STDERR_FILENO, message.data(), message.size());
-      std::_Exit(1);
-    });
     const std::array<tcp_pair, 2> followers;
-    for (const tcp_pair& link : followers) spawn([&] { follow(log_file(folder), link.server); });
-    spawn([&] { lead(log_file(folder), client_.server, {followers[0].caller, followers[1].caller}, value_bytes); });
+    for (const tcp_pair& link : followers) processes_.spawn([&] { follow(log_file(folder), link.server); });
+    processes_.spawn([&] {
+      lead(log_file(folder), client_.server, {followers[0].caller, followers[1].caller}, value_bytes);
+    });
     receive_total(leader()); // ready
   }
-  ~servers() {
-    std::signal(SIGCHLD, SIG_DFL);
-    for (const pid_t pid : pids_) ::kill(pid, SIGKILL);
-    for (const pid_t pid : pids_) ::waitpid(pid, nullptr, 0);
-  }
-  servers(const servers&) = delete;
-  servers& operator=(const servers&) = delete;
 
   [[nodiscard]] int leader() const { return client_.caller; }
 
   [[nodiscard]] double cpu_us() const {
     double us = 0;
-    for (const pid_t pid : pids_) {
+    for (const pid_t pid : processes_.pids()) {
       clockid_t clock{};
       timespec used{};
       if (::clock_getcpuclockid(pid, &clock) != 0 || ::clock_gettime(clock, &used) != 0)
@@ -229,20 +162,8 @@ class servers {
   }
 
  private:
-  void spawn(const auto& serve) {
-    const pid_t parent = ::getpid();
-    const pid_t pid = ::fork();
-    if (pid < 0) fail_with_errno("cannot start a server");
-    if (pid == 0) {
-      ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-      if (::getppid() != parent) std::_Exit(1);
-      serve();
-    }
-    pids_.push_back(pid);
-  }
-
   tcp_pair client_;
-  std::vector<pid_t> pids_;
+  child_processes processes_;
 };
 
 void measure(const servers& cluster, const workload& w) {
@@ -289,7 +210,8 @@ int main(int argc, char** argv) {
     return 64;
   }
   const workload w = parse_workload({argv + 2, argv + argc});
-  if (w.clients * w.value_bytes > file_bytes) fail("the writes in flight exceed 64 MiB; use fewer or smaller ones", 64);
+  if (w.clients * w.value_bytes > log_file::file_bytes)
+    fail("the writes in flight exceed 64 MiB; use fewer or smaller ones", 64);
   const servers cluster(argv[1], w.value_bytes);
   measure(cluster, w);
 }

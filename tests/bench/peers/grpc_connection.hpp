@@ -28,11 +28,12 @@ void parse_into(Message& m, std::string_view bytes) {
   if (!m.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) fail("cannot parse the server's message");
 }
 
-/// One connection. A call that fails ends the program.
+/// One connection. A call that fails ends the program, unless it has a failure handler.
 class grpc_connection {
  public:
   /// Gets each message of a call. It may begin other calls.
   using receiver = std::function<void(std::string_view message)>;
+  using failure_handler = std::function<void(const std::string& why)>;
 
   explicit grpc_connection(const sockaddr_in& server)
       : socket_(connect_to(server)) {
@@ -54,12 +55,13 @@ class grpc_connection {
   grpc_connection(const grpc_connection&) = delete;
   grpc_connection& operator=(const grpc_connection&) = delete;
 
-  void call(const char* path, const google::protobuf::MessageLite& request, receiver r) {
-    begin(path, {.unsent = framed(request), .is_stream = false, .receive = std::move(r)});
+  void call(const char* path, const google::protobuf::MessageLite& request, receiver r, failure_handler f = {}) {
+    begin(path, {.unsent = framed(request), .is_stream = false, .receive = std::move(r), .on_failure = std::move(f)});
   }
   /// Sends framed messages, and leaves the stream open.
-  void open_stream(const char* path, std::string messages, receiver r) {
-    begin(path, {.unsent = std::move(messages), .is_stream = true, .receive = std::move(r)});
+  void open_stream(const char* path, std::string messages, receiver r, failure_handler f = {}) {
+    begin(path,
+          {.unsent = std::move(messages), .is_stream = true, .receive = std::move(r), .on_failure = std::move(f)});
   }
 
   /// Sends as much as the socket takes, and returns the events to wait for.
@@ -88,6 +90,7 @@ class grpc_connection {
     std::string unsent;
     bool is_stream = false;
     receiver receive;
+    failure_handler on_failure;
     std::string input{}; ///< an incomplete message
     std::string status{};
     std::string status_message{};
@@ -145,7 +148,11 @@ class grpc_connection {
 
   static int on_close(nghttp2_session*, std::int32_t id, std::uint32_t, void* self) {
     const open_call& c = call_of(self, id);
-    if (c.status != "0") fail("a call failed with gRPC status '" + c.status + "': " + c.status_message);
+    if (c.status != "0") {
+      const std::string why = "a call failed with gRPC status '" + c.status + "': " + c.status_message;
+      if (!c.on_failure) fail(why);
+      c.on_failure(why);
+    }
     static_cast<grpc_connection*>(self)->calls_.erase(id);
     return 0;
   }

@@ -42,6 +42,22 @@ def wake_ups(pids):
                for pid in pids for status in pathlib.Path(f"/proc/{pid}/task").glob("*/status"))
 
 
+def proc_number(pid: int, file: str, field: str) -> int:
+    found = re.search(rf"^{field}:\s*(\d+)", pathlib.Path(f"/proc/{pid}/{file}").read_text(), re.MULTILINE)
+    if not found:
+        raise Failure(f"process {pid} has ended")
+    return int(found[1])
+
+
+def memory_bytes(pid: int, field: str) -> int:
+    return proc_number(pid, "status", field) * 1024
+
+
+def written_bytes(pid: int) -> int:
+    """The bytes that the process has written to disks, or to the page cache for them."""
+    return proc_number(pid, "io", "write_bytes")
+
+
 def wait_until_idle(pids, patience=1.0):
     """Waits until these processes together use less than a tenth of a core, or for `patience` seconds."""
     step = 0.05
@@ -53,11 +69,11 @@ def wait_until_idle(pids, patience=1.0):
             return
 
 
-def output_of(words, timeout=120):
+def output_of(words, timeout=120, folder=None):
     """Runs a program, which must succeed, and returns its standard output."""
     words = list(map(str, words))
     with subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                          text=True) as process:
+                          text=True, cwd=folder) as process:
         try:
             output, errors = process.communicate(timeout=timeout)
         except subprocess.TimeoutExpired:

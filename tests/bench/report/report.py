@@ -18,7 +18,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 MEASURED = HERE / "measured.txt"  # the output of the last run
 PLOTS = {
-    "everyday": Plot("everyday", "CPU, us", "CPU of three members for a call, us (less is better)", "{} a second"),
+    "everyday": Plot("everyday", "CPU, us", "CPU of three members for a call, us (less is better)", "{} a second",
+                     ("floor", "floor, parallel syncs")),  # they take no reads
     "peers-rate": Plot("peers-rate", "writes/s", "Throughput, durable writes/s (more is better)", "{} at a time", ("floor",)),
     "peers-cpu": Plot("peers-rate", "CPU us/write", "CPU of three servers for a write, us (less is better)", "{} at a time"),
     "peers-latency": Plot("peers-latency", "p50 ms", "Latency, p50, ms (less is better)", "{} writes a second"),
