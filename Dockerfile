@@ -6,14 +6,19 @@ RUN apt-get update \
       clang-16 lld-16 cmake ninja-build libboost1.81-dev libboost-json1.81-dev libboost-program-options1.81-dev \
       capnproto libcapnp-dev libyaml-cpp-dev libspdlog-dev libfmt-dev libabsl-dev libxxhash-dev libzstd-dev libssl-dev libsodium-dev \
       libprotobuf-dev protobuf-compiler libgoogle-perftools-dev libcrypt-dev libnghttp2-dev zlib1g-dev libminizip-dev pkgconf \
+      libclang-rt-16-dev llvm-16 python3 doctest-dev libflatbuffers-dev flatbuffers-compiler \
+      ccache google-perftools etcd-client tzdata iproute2 e2fsprogs dpkg-dev \
  && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY . .
+# The image gets the tuned program, as the Debian package does. This step records the profile with clusters on loopback,
+# and configures build/tuned.
+ENV CCACHE_DISABLE=1
+RUN ./dev build --type tuned build.ninja
 ARG COMMIT=
-RUN cmake -S . -B /build -G Ninja -DCMAKE_BUILD_TYPE=Release -DCMAKE_CXX_COMPILER=clang++-16 \
-      "-DQUORUMD_COMMIT=$COMMIT" \
- && ninja -C /build \
- && DESTDIR=/image cmake --install /build --prefix /usr \
+RUN cmake -S . -B build/tuned "-DQUORUMD_COMMIT=$COMMIT" \
+ && ninja -C build/tuned \
+ && DESTDIR=/image cmake --install build/tuned --prefix /usr \
  && strip --strip-debug /image/usr/bin/quorumd
 
 FROM debian:bookworm-slim AS program
