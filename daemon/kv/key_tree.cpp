@@ -30,6 +30,17 @@ key_tree::iterator& key_tree::iterator::operator--() {
   return *this;
 }
 
+void key_tree::iterator::prefetch_ahead() const {
+  const auto ahead = [this](std::size_t distance) -> const record* {
+    const std::size_t slot = slot_ + distance;
+    if (slot < leaf_->size) return leaf_->at[slot];
+    const leaf* const next = leaf_->next;
+    return next != nullptr && slot - leaf_->size < next->size ? next->at[slot - leaf_->size] : nullptr;
+  };
+  __builtin_prefetch(ahead(8));
+  if (const record* const r = ahead(4)) r->prefetch_versions();
+}
+
 key_tree::~key_tree() {
   if (root_ != nullptr) destroy(root_);
 }

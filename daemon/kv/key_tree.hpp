@@ -25,6 +25,8 @@ class key_tree {
     [[nodiscard]] record* operator->() const { return &**this; }
     iterator& operator++();
     iterator& operator--();
+    /// Starts to load later records and their versions into the cache. Call it at each position of a long walk.
+    void prefetch_ahead() const;
     friend bool operator==(const iterator&, const iterator&) = default;
 
    private:

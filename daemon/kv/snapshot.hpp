@@ -90,6 +90,7 @@ class snapshot_cursor {
   friend class store;
   struct slice_state;
 
+  /// The store calls this before it frees the record's oldest version.
   void spare_oldest(const record& r);
   [[nodiscard]] bool yield(const record& r, slice_state& s);
   [[nodiscard]] std::size_t first_version(const record& r) const;

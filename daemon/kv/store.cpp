@@ -313,6 +313,7 @@ sliced<bool> store::run(const delete_range& d, delete_range_reply& done, run_sta
     if (!s.work.spend()) co_await w.pause(s.work);
     record* r = w.next(true);
     if (r == nullptr) co_return true;
+    w.here().prefetch_ahead();
     if (!erase(*r, w.here(), d.prev_kv, done, s)) co_return false;
   }
 }
@@ -400,14 +401,12 @@ void store::retain_history(revision from, std::uint64_t bytes_max) {
   retained_bytes_max_ = bytes_max;
 }
 
-bool store::can_free(revision floor) const {
-  if (changes_.empty()) return false;
-  return changes_.at(0) < floor || (freed_ < changes_.size() && changes_.at(freed_) <= floor);
-}
-
 bool store::compact_step(std::size_t changes_max) {
   const revision floor = pinned_floors_.empty() ? retained() : std::min(retained(), *pinned_floors_.begin());
-  for (; changes_max != 0 && can_free(floor); --changes_max) {
+  const auto can_free = [&] {
+    return !changes_.empty() && (changes_.at(0) < floor || (freed_ < changes_.size() && changes_.at(freed_) <= floor));
+  };
+  for (; changes_max != 0 && can_free(); --changes_max) {
     prefetch_for_freeing(changes_, freed_);
     const revision oldest = changes_.at(0);
     if (freed_ == 0 || oldest == floor) {
@@ -419,12 +418,7 @@ bool store::compact_step(std::size_t changes_max) {
     changes_.pop_front();
     --freed_;
   }
-  return can_free(floor);
-}
-
-/// Call it before the record's oldest version is freed.
-void store::offer_oldest(const record& r) const {
-  for (snapshot_cursor* const c : cursors_) c->spare_oldest(r);
+  return can_free();
 }
 
 /// Frees what a change superseded. All earlier changes were freed, so the key's oldest version is the superseded one,
@@ -432,7 +426,7 @@ void store::offer_oldest(const record& r) const {
 void store::free_superseded(record& r, revision at) {
   if (r[0].mod == at) return;
   QUORUMD_INVARIANT(r.size() >= 2 && r[0].mod < at && r[1].mod == at, "a change follows what it superseded");
-  offer_oldest(r);
+  for (snapshot_cursor* const c : cursors_) c->spare_oldest(r);
   held_bytes_ -= r[0].value().size();
   r.pop_oldest();
 }
@@ -440,7 +434,7 @@ void store::free_superseded(record& r, revision at) {
 void store::free_tombstone(record& r, revision at) {
   QUORUMD_INVARIANT(r[0].mod == at, "a change that is forgotten made its key's oldest version");
   if (!r[0].tombstone()) return;
-  offer_oldest(r);
+  for (snapshot_cursor* const c : cursors_) c->spare_oldest(r);
   if (r.size() == 1)
     remove(r);
   else
@@ -450,7 +444,7 @@ void store::free_tombstone(record& r, revision at) {
 void store::discard_value(std::string_view key) {
   record* const r = index_.find(key);
   if (r == nullptr || r->size() != 1) return;
-  offer_oldest(*r);
+  for (snapshot_cursor* const c : cursors_) c->spare_oldest(*r);
   version_parts parts = r->newest().parts();
   held_bytes_ -= std::exchange(parts.value, {}).size();
   r->pop_newest();

@@ -330,8 +330,6 @@ class store {
   /// The sums of all versions that changes up to current() replaced.
   [[nodiscard]] const superseded& left_behind() const { return making_.main ? making_.sum_before : changes_.total(); }
   void forget_up_to(revision floor);
-  [[nodiscard]] bool can_free(revision floor) const;
-  void offer_oldest(const record& r) const;
   void free_superseded(record& r, revision at);
   void free_tombstone(record& r, revision at);
   void remove(record& r);

@@ -23,10 +23,17 @@ std::uint64_t hash_of_text(std::string_view bytes) {
   return XXH3_64bits(bytes.data(), bytes.size());
 }
 
-std::uint64_t version_hash(std::string_view key, const version_parts& v) {
-  const std::uint64_t parts[] = {hash_of_text(key), hash_of_text(v.value), v.create.value(), v.mod.value(), v.sub,
-                                 v.number,          v.lease.value()};
-  return hash_of(parts);
+// Inlined, the hash of the parts needs no branch on their length.
+[[gnu::flatten]] std::uint64_t version_hash(std::string_view key, const version_parts& v) {
+  static const std::uint64_t of_nothing = hash_of_text("");
+  const std::uint64_t parts[] = {hash_of_text(key),
+                                 v.value.empty() ? of_nothing : hash_of_text(v.value),
+                                 v.create.value(),
+                                 v.mod.value(),
+                                 v.sub,
+                                 v.number,
+                                 v.lease.value()};
+  return XXH3_64bits(parts, sizeof parts);
 }
 
 constinit const version version::none{version_parts()};
