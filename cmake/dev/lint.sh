@@ -24,7 +24,8 @@ check_types() {
     build/types/node_modules/.bin/tsc --allowJs --noEmit --strict --target es2022 --module es2022 daemon/cli/console/page/main.js &&
     mypy --strict --ignore-missing-imports --no-error-summary --cache-dir build/types/mypy docs/examples/python &&
     mypy --strict --allow-untyped-calls --follow-imports silent --ignore-missing-imports --no-error-summary \
-      --cache-dir build/types/mypy tests/bench/sites.py tests/bench/hotstuff.py tests/bench/keyspaces*.py tests/mutants/patches
+      --cache-dir build/types/mypy tests/bench/sites.py tests/bench/hotstuff.py tests/bench/keyspaces*.py tests/mutants/patches \
+      tests/bench/peers/large*.py
 }
 
 cmd_lint() {

@@ -83,7 +83,7 @@ class Memory(HostTest):
         for _ in range(160):
             c.admin("put", "key", "-", stdin=VALUE)
         c.restart(0)
-        self.assertIn(f"of the {32 * MIB} that storage.quota_bytes allows", c.fill("default")[1])
+        self.assertIn(f"of the {42 * MIB} that storage.quota_bytes allows", c.fill("default")[1])
 
     def test_a_default_that_the_file_repeats_is_lowered(self):
         file = self.folder() / "quorumd.yaml"
@@ -127,7 +127,7 @@ class Memory(HostTest):
 
     def test_in_etcds_place_a_limit_lowers_no_stored_setting(self):
         c = self.enterContext(contextlib.closing(EtcdLike(AS_ETCD)))
-        for memory, kept, quota in (("256MiB", "1h", "64MiB"), ("128MiB", "2h", "64MiB"), ("512MiB", "3h", "128MiB")):
+        for memory, kept, quota in (("256MiB", "1h", "85MiB"), ("128MiB", "2h", "85MiB"), ("512MiB", "3h", "170MiB")):
             c.program = ("env", f"QUORUMD_RUNTIME_MEMORY_BYTES={memory}", *AS_ETCD)
             c.launch(0, f"--auto-compaction-retention={kept}")
             words = [QUORUMD, "--endpoint", c.address(), "settings"]

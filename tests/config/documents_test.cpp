@@ -63,7 +63,8 @@ TEST_CASE("the example file parses to the defaults") {
   expected.listen = {{"127.0.0.1", 2380}, {"127.0.0.1", 2379}, "/run/quorumd/admin.sock", {}};
   expected.advertise = {{"127.0.0.1", 2380}, {"127.0.0.1", 2379}};
   CHECK(*read == expected);
-  CHECK(parse(example_yaml(), "q.yaml", {}, {}, 128 * mib).value().storage.quota_bytes == 32 * mib);
+  CHECK(parse(example_yaml(), "q.yaml", {}, {}, 128 * mib).value().storage.quota_bytes == 42 * mib);
+  CHECK(parse(example_yaml(), "q.yaml", {}, {}, 3 * gib).value().storage.quota_bytes == 2 * gib);
 }
 
 // Each key is in the example under its section, and accepts its own default.

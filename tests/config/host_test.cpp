@@ -73,7 +73,7 @@ TEST_CASE("cgroup 1: a container has mounted only its own groups") {
 
 TEST_CASE("a memory limit lowers only the sizes that were not given") {
   const settings s = parse(sample, "f", lines{"raft.cache_bytes_max=32MiB"}, {}, 128 * mib).value();
-  CHECK(s.storage.quota_bytes == 32 * mib);
+  CHECK(s.storage.quota_bytes == 42 * mib);
   CHECK(s.history.bytes_max == 8 * mib);
   CHECK(s.limits.client_queues_bytes_max == 16 * mib);
   CHECK(s.raft.cache_bytes_max == 32 * mib);

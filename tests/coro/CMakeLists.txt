@@ -5,6 +5,7 @@ quorumd_test(coro
 # These tests use real threads and sockets, for ThreadSanitizer.
 quorumd_test(coro/pool
   SOURCES loop_test.cpp mailbox_test.cpp worker_test.cpp stream_test.cpp read_watch_test.cpp dial_test.cpp lookups_test.cpp
+          pipeline_test.cpp
   USES quorumd_metrics quorumd_coro LABELS pool TIMEOUT 60)
 # The same streams as with an untested Boost (coro/read_watch.hpp). The program has its own copy of the library.
 quorumd_test(coro/public_asio SOURCES stream_test.cpp read_watch_test.cpp USES quorumd_metrics TIMEOUT 60)

@@ -66,7 +66,7 @@ quorumd_test(sim_members
 quorumd_test(sim_rights SOURCES rights_by_state_test.cpp usage/routes_test.cpp USES quorumd_sim_cluster UNSANITIZED)
 
 quorumd_test(sim_steady
-  SOURCES steady_test.cpp sleep_test.cpp held_up_test.cpp slow_disks_test.cpp
+  SOURCES steady_test.cpp sleep_test.cpp held_up_test.cpp slow_disks_test.cpp spare_test.cpp
   USES quorumd_sim_cluster
   TIMEOUT 300)
 # Four times an hour of five nodes is too slow under a sanitizer, and so is shrinking, which needs many processes.

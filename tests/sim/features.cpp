@@ -51,6 +51,8 @@ constexpr std::array conditions{
     feature{"member-quotas", [](const plan& p) { return p.small_quota && p.charter && p.charter->has_quotas(); }},
     feature{"closed-default", [](const plan& p) { return p.closes_default; }},
     feature{"crashing-candidates", [](const plan& p) { return p.crash_candidates_per_mille != 0; }},
+    feature{"gathering", [](const plan& p) { return !p.charter && p.group.gather_max != coro::duration(); }},
+    feature{"long-intervals", [](const plan& p) { return !p.charter && p.group.snapshots.large_state_bytes == 0; }},
     feature{"xfs", [](const plan& p) { return p.xfs; }},
     feature{"three", [](const plan& p) { return p.nodes == 3; }},
     feature{"drills", [](const plan& p) { return p.load.drills; }},

@@ -73,6 +73,7 @@ node::group_options draw_group(prng p) {
   o.snapshots.every_bytes = pick<2>(p, {65536, 268435456});
   o.snapshots.slice_bytes = pick<3>(p, {1, 256, 4096});
   o.snapshots.retry_after = 100ms;
+  if (p.fork(9).below(4) == 0) o.snapshots.large_state_bytes = 0;
   o.initial.keep_revisions = 0; // the default
   o.waiting_max = pick<2>(p, {2, 1000});
   o.ahead_bytes_max = pick<3>(p, {1, 2048, 4194304});
@@ -300,6 +301,7 @@ std::string describe(const plan& p) {
   number("of a thousand starts", p.leases_per_mille);
   number("snapshots: every", p.group.snapshots.every_entries);
   number("every bytes", p.group.snapshots.every_bytes);
+  number("large from", p.group.snapshots.large_state_bytes);
   number("trailing", p.group.snapshots.trailing_entries);
   number("slice bytes", p.group.snapshots.slice_bytes);
   number("chunk", p.group.transfers.chunk_bytes);

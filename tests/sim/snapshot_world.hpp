@@ -66,7 +66,10 @@ class world final : public test_cluster {
   }
   [[nodiscard]] bool caught_up(node_id id) {
     return cluster().up(id) && cluster().leader() && core(id).commit() == core(cluster().leader()).commit() &&
-           cluster().the_node(id).the_keyspace().state().applied() == core(id).commit();
+           cluster().the_node(id).the_keyspace().state().applied() == core(id).commit() && !is_loading(id);
+  }
+  [[nodiscard]] bool is_loading(node_id id) {
+    return cluster().up(id) && cluster().the_node(id).the_keyspace().state().is_loading();
   }
 
  private:

@@ -421,4 +421,21 @@ TEST_CASE("a read that waits for entries in a snapshot is answered after its ins
   CHECK(w.until([&] { return sink.answers == 1; }, 5s));
 }
 
+TEST_CASE("a member that loads a snapshot says so, delays its reads, and does not lead") {
+  world w(slow_snapshots());
+  const three_nodes n = one_comes_back(w, 48);
+  REQUIRE(w.until([&] { return w.is_loading(n.behind); }, 400s));
+  const node::keyspace& keys = w.cluster().the_node(n.behind).the_keyspace();
+  CHECK(keys.cluster().own_status().loading);
+  w.add(kv::range_request{.key = "key0"});
+  w.submit_to(n.behind);
+  w.go_on(1s);
+  w.cluster().crash(n.leader, false, 10'000h, "the test");
+  CHECK_FALSE(w.until([&] { return w.all_answered() || w.cluster().leader() == n.behind; }, 10s));
+  REQUIRE(w.is_loading(n.behind));
+  REQUIRE(w.until([&] { return w.all_answered() && w.caught_up(n.behind); }, 400s));
+  CHECK(w.failures() == 0);
+  CHECK_FALSE(keys.cluster().own_status().loading);
+}
+
 } // namespace quorumd::sim

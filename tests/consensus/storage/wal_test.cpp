@@ -1,3 +1,4 @@
+#include "consensus/storage/growth_plan.hpp"
 #include "consensus/storage/wal_format.hpp"
 #include "tests/consensus/storage/wal_rig.hpp"
 #include "tests/support/planted_bug.hpp"
@@ -487,6 +488,34 @@ TEST_CASE("a truncation waits until the entries it names are durable") {
   log->pump();
   CHECK(log->read(g1, 7, 7).has_error());
   CHECK(log->read(g1, 8, 11)->size() == 4);
+}
+
+TEST_CASE("the segments of a planned interval are reused") {
+  const auto zeroed = [](std::uint64_t planned_segments) {
+    memory_files disk;
+    auto log = start_wal(disk, 1, small_options(), {g1});
+    CHECK((*log)->plan_growth(g1, planned_segments * small_options().segment_bytes));
+    for (std::uint64_t n = 1; n <= 400; ++n) {
+      write w = append(g1, n, 1, n, 1, 900);
+      w.commit = log_index(n);
+      (*log)->submit(std::move(w));
+      log->pump();
+      if (n % 100 == 0) (*log)->truncate_prefix(g1, {log_index(n), term(1), {{node_id(1)}, {}, {}}}, log_index(n));
+    }
+    return (*log)->stats().segments_prepared;
+  };
+  CHECK(zeroed(100) * 3 < zeroed(0));
+}
+
+TEST_CASE("the plans of all groups must fit the volume together") {
+  growth_plan plan;
+  plan.measured(300);
+  plan.set(g1, 200);
+  CHECK(plan.granted_bytes() == 200);
+  plan.set(g2, 10);
+  CHECK(plan.granted_bytes() == 0);
+  plan.set(g1, 0);
+  CHECK(plan.granted_bytes() == 10);
 }
 
 } // namespace quorumd::storage::test

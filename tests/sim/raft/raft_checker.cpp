@@ -131,8 +131,12 @@ std::string raft_checker::why_not_settled() const {
       if (r.group.the_keyspace().state().is_loading()) return it(" still loads a snapshot");
       if (r.group.queues().applied() != end.first) return it(" has not applied its log");
       if (ends.try_emplace(r.id, end).first->second != end) return it(" has another log than the others");
-      const std::uint64_t kept = end.first - r.core.first_index().prev();
       const node::snapshot_policy& s = plan_.group.snapshots;
+      // A large state also keeps a log of twice its size.
+      const std::uint64_t state = r.group.queues().stored_bytes();
+      const log_index until =
+          state > s.large_state_bytes ? cluster_.the_node(id).log().first_within(r.id, 2 * state) : end.first.next();
+      const std::uint64_t kept = until - std::min(until, r.core.first_index());
       // On a slow disk, with about one record at a time, the snapshots may take longer than this test waits.
       if (kept > s.trailing_entries + 2 * s.every_entries + spare_entries && two_snapshots(plan_, r) < 10s)
         return it(" may take snapshots, but keeps " + std::to_string(kept) + " entries");
