@@ -246,8 +246,8 @@ const key_spec key_specs[] = {
     {"storage.segment_bytes", size_value{AT(storage.segment_bytes), 1 * mib, 1 * gib, 4 * kib},
      "Size of one log file. A few are created ahead"},
     {"storage.snapshot_every_bytes", size_value{AT(storage.snapshot_every_bytes), 1 * mib, 1024 * gib},
-     "The node takes a snapshot after the log has grown by this much. A state above 256MiB also waits until the log "
-     "has grown by a third of its size"},
+     "The node takes a snapshot after the log has grown by this much. A state above 128MiB also waits until the log "
+     "has grown by twice its size"},
     {"storage.snapshot_every_entries", count_value{AT(storage.snapshot_every_entries), 100, 1'000'000'000'000},
      "The node also takes a snapshot after this many entries, which matters if they are small"},
     {"storage.snapshot_rate", size_value{AT(storage.snapshot_rate), 0, 1024 * gib},

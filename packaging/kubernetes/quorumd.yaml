@@ -68,7 +68,7 @@ spec:
             - {name: metrics, containerPort: 2381}
           resources:
             requests: {cpu: 250m, memory: 1Gi}
-            limits: {memory: 3Gi} # a member that receives a snapshot holds two states
+            limits: {memory: 3Gi} # enough for a quota of 2GiB
           startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 150}
           livenessProbe: {httpGet: {path: /livez, port: metrics}, timeoutSeconds: 5, failureThreshold: 6}
           readinessProbe: {httpGet: {path: /readyz, port: metrics}, periodSeconds: 2, timeoutSeconds: 2}
