@@ -244,8 +244,8 @@ hotstuff:
 storage:
   # Size of one log file. A few are created ahead. (1MiB to 1GiB, a multiple of 4KiB)
   segment_bytes: 64MiB
-  # The node takes a snapshot after the log has grown by this much. A state above 256MiB also waits until the
-  # log has grown by a third of its size. (1MiB to 1TiB)
+  # The node takes a snapshot after the log has grown by this much. A state above 128MiB also waits until the
+  # log has grown by twice its size. (1MiB to 1TiB)
   snapshot_every_bytes: 256MiB
   # The node also takes a snapshot after this many entries, which matters if they are small. (100 to
   # 1000000000000)
