@@ -119,7 +119,7 @@ void core::state::release_departed(leader_role& l) {
     l.departing_since = now;
     return;
   }
-  const auto told = [&](node_id id) { return peer(id)->commit_told >= l.departed_at; };
+  const auto told = [&](node_id id) { return std::min(peer(id)->commit_told, peer(id)->match()) >= l.departed_at; };
   if (!std::all_of(l.departing.begin(), l.departing.end(), told) && now - l.departing_since < opt.election_ticks)
     return;
   l.departing.clear();

@@ -137,9 +137,10 @@ TEST_CASE("a commit is told at once to a follower that gets nothing else") {
 
 // A follower can learn of a commit in other ways, such as the leader's answer to a forwarded request. It uses the index
 // if its log has that entry, durable or not. Heartbeats name only entries that the follower has acknowledged.
-TEST_CASE("a follower with a slow disk learns of a commit by an answer") {
+TEST_CASE("a follower with a slow disk learns of a commit by an answer or a notice") {
   cluster c(3);
   c.elect(1);
+  c[1].hold_notices(true);
   c.at(3).slow_disk = true;
   REQUIRE(c.propose(1, "a"));
   c.settle();
@@ -153,6 +154,11 @@ TEST_CASE("a follower with a slow disk learns of a commit by an answer") {
 
   SUBCASE("after a forwarded command") {
     c[3].learn_commit(log_index(2), term(1));
+  }
+  SUBCASE("after a notice") {
+    c[1].hold_notices(false);
+    c.settle();
+    CHECK(c[3].persisted_index() == log_index(1));
   }
   SUBCASE("after a read") {
     c[3].read_index({.boot = boot_id(3), .sequence = 1});
