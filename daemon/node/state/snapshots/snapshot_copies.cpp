@@ -97,7 +97,8 @@ coro::task<void> snapshot_copies::open(std::uint64_t ticket, log_index wanted, f
   if (!opened->index) {
     snapshot_answer later;
     later.reply.index = wanted;
-    if (opened->needs_another) later.reply.note = producer_.take_backup();
+    const std::string failure = opened->needs_another ? producer_.take_backup() : "";
+    later.reply.note = failure;
     answer(ticket, later);
     co_return;
   }
