@@ -42,6 +42,7 @@ struct snapshot_writer::state {
   std::uint64_t synced = 0; ///< bytes
   snapshot_footer footer;
   std::optional<error> failed;
+  std::size_t sync_bytes = snapshot_sync_bytes;
 
   void give_up() {
     if (!file) return;
@@ -55,7 +56,7 @@ struct snapshot_writer::state {
     if (!done) return fail(done.error());
     written += buffer.size();
     buffer.clear();
-    return written - synced < snapshot_sync_bytes ? result<void>() : sync();
+    return written - synced < sync_bytes ? result<void>() : sync();
   }
   result<void> sync() {
     const result<void> done = file->sync();
@@ -102,6 +103,10 @@ result<void> snapshot_writer::append(std::span<const std::byte> block) {
   s.footer.crc = crc32c(block, s.footer.crc);
   if (s.buffer.size() < snapshot_sync_bytes) return {};
   return s.flush();
+}
+
+void snapshot_writer::hurry() {
+  state_->sync_bytes = std::size_t{16} * 1024 * 1024;
 }
 
 result<snapshot_file> snapshot_writer::finish() {

@@ -55,6 +55,8 @@ class snapshot_writer {
   ~snapshot_writer();
   /// Writes one block in the caller's encoding, 1 to snapshot_block_max bytes.
   [[nodiscard]] result<void> append(std::span<const std::byte> block);
+  /// From now on, a sync covers more than the largest batch of the log. So the snapshot outruns the log on a slow disk.
+  void hurry();
   /// Writes the footer, syncs the file, renames it and syncs the directory. After that, the snapshot survives a crash.
   [[nodiscard]] result<snapshot_file> finish();
 

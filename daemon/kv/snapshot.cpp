@@ -83,8 +83,7 @@ struct snapshot_cursor::slice_state {
 
 /// Adds the record's remaining versions to the slice. False: the slice ends before the last of them.
 bool snapshot_cursor::yield(const record& r, slice_state& s) {
-  const bool is_next_key = std::exchange(s.key, r.key()) != r.key();
-  if (is_next_key) after_ = {};
+  if (std::exchange(s.key, r.key()) != r.key()) after_ = {};
   if (s.is_full()) return false;
   r.prefetch_oldest(prefetched_versions);
   const std::size_t first = std::max(first_version(r), r.up_to(after_));
@@ -101,7 +100,7 @@ bool snapshot_cursor::yield(const record& r, slice_state& s) {
     s.ended = s.yielded_bytes >= s.bytes_max / 8 && ends_slice(r, r[i], bytes, s.bytes_max / 4);
     ++visits_;
   }
-  if (first >= last && is_next_key) {
+  if (!after_) { // a key that is newer than the snapshot
     s.visited_bytes += visit_bytes;
     ++visits_;
   }

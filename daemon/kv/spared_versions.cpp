@@ -9,7 +9,7 @@ namespace quorumd::kv {
 namespace {
 
 std::uint64_t spared_bytes_of(std::string_view key, const version& v) {
-  return key.size() + v.value().size() + version_overhead;
+  return key.size() + v.value().size() + record_overhead;
 }
 
 } // namespace

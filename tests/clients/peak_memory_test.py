@@ -55,7 +55,9 @@ class PeakMemory(unittest.TestCase):
         c.admin(2, "status", "--verify")
 
     def test_a_backup_is_checked_and_loaded_into_a_keyspace(self):
-        source, target = self.cluster(1), self.cluster(1, ip_offset=1)
+        source = self.cluster(1)
+        # The parts cause a snapshot, which is still in progress when they become a store.
+        target = self.cluster(1, "storage.snapshot_every_bytes=150MiB", "storage.snapshot_rate=1MiB", ip_offset=1)
         source.fill()
         file = source.save(0)
         with subprocess.Popen([QUORUMD, "snapshot", "status", file], stdout=subprocess.DEVNULL) as status:
@@ -64,6 +66,14 @@ class PeakMemory(unittest.TestCase):
         self.assertLess(usage.ru_maxrss >> 10, STATE_MIB / 2)
         target.admin(0, "keyspace", "create", "copy", "--quota=1GiB", "--from", file)
         self.assertLess(target.peak_mib(0), source.peak_mib(0) + STATE_MIB / 4)
+
+    def test_a_failed_snapshot_tells_its_reason(self):
+        c = self.cluster(1)
+        folder = pathlib.Path(c.file("n1/snapshots"))
+        with contextlib.suppress(FileNotFoundError):
+            folder.rmdir()
+        folder.touch()
+        self.assertIn(f"cannot take a snapshot: {folder}", c.cli(0, "snapshot", "save", c.file("s"), check=False).stderr)
 
     def slow_snapshot(self, *settings):
         """A member whose snapshot would take minutes."""

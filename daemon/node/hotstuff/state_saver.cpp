@@ -26,7 +26,7 @@ void state_saver::abandon() {
 void state_saver::guard_memory() {
   if (!source_ || source_->spared_bytes() == 0 || !context_.machine.queues().memory().is_overdrawn()) return;
   abandon();
-  last_failure_ = snapshot_lacks_memory;
+  last_failure_ = "keys change faster than the disk writes the backup, and their old values exceed the memory limit";
   context_.observer.snapshot_failed(last_failure_);
 }
 
@@ -36,6 +36,7 @@ coro::task<storage::result<void>> state_saver::write(storage::snapshot_writer* t
     source_->next(block_, context_.options.slice_bytes);
     context_.stages.metrics().snapshot_slice.record(context_.now() - begun);
     context_.loop.worked(source_->visits());
+    if (context_.machine.queues().memory().hurries_snapshots()) to->hurry();
     auto append = [to, sum, block = block_.bytes()]() -> storage::result<void> {
       if (sum != nullptr) (void)sum->add(block);
       return block.empty() ? storage::result<void>() : to->append(block);

@@ -27,7 +27,7 @@ class state_saver {
   void log_persisted() { changed_.set(); }
   /// The store is about to go, or is corrupt. The snapshot ends without a word.
   void abandon();
-  /// Abandons a snapshot that holds too much memory, and reports that.
+  /// Abandons a backup that holds too much memory, because no block shall wait for it.
   void guard_memory();
 
  private:

@@ -60,6 +60,8 @@ class apply_queues {
   void remove(kv::keyspace_id id);
   /// See applier::at().
   void at(kv::keyspace_id id, log_index index, std::function<bool()> step);
+  /// The snapshot in progress would keep much data that the state is about to free.
+  void outdate_snapshot() { outdated_snapshot_ = true; }
   /// The appliers have gone on.
   void look();
 
@@ -68,6 +70,8 @@ class apply_queues {
   void take(std::vector<entry>& committed);
   /// See applier::replace().
   [[nodiscard]] applier::state replace(applier::state s);
+  /// Whether outdate_snapshot() was called since the last call.
+  [[nodiscard]] bool outdated_snapshot() { return std::exchange(outdated_snapshot_, false); }
   /// Whether the cluster has a catalog.
   [[nodiscard]] bool is_shared() const { return shared_; }
   /// Null if the group has no such keyspace.
@@ -129,6 +133,7 @@ class apply_queues {
   const std::shared_ptr<memory_budget> memory_;
   std::uint64_t counted_bytes_ = 0; ///< this group's part of the budget
   bool shared_ = false;
+  bool outdated_snapshot_ = false;
   log_index reached_;
   log_index term_start_;
   std::optional<kv::timeline_id> timeline_; ///< the last taken entry's; empty: the newest in the root's store

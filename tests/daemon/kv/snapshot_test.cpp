@@ -115,7 +115,7 @@ TEST_CASE("each cursor copies the versions that it still needs, and compaction c
   m(compact{.revision = m.s.current()});
   m.finish_compaction();
   CHECK(m.s.held_bytes() == 1 + 1);
-  CHECK(meter == (4 + 2) * (2 + version_overhead));
+  CHECK(meter == (4 + 2) * (2 + record_overhead));
   CHECK(drain(*second).size() == 2);
   second.reset();
   CHECK(drain(*first).size() == 4);

@@ -116,7 +116,11 @@ void tenant_table::change(tenant& t, const client::keyspace_record& to, log_inde
 void tenant_table::build(tenant& t, log_index index) {
   const auto reader = std::make_shared<part_reader>(context_.store, t.record().settings.quota_bytes);
   context_.queues.at(t.keyspace_id(), index, [this, &k = t.the_keyspace(), reader] {
-    if (reader->read_on(k.state_to_change().store())) return false;
+    kv::store& parts = k.state_to_change().store();
+    // Many small loads must not prevent every snapshot.
+    if (parts.is_pinned() && parts.stored_bytes() > context_.queues.stored_bytes() / 8)
+      context_.queues.outdate_snapshot();
+    if (reader->read_on(parts)) return false;
     std::unique_ptr<kv::store> built = reader->finish();
     if (!built) return true;
     const std::uint64_t offset = built->applied().value();

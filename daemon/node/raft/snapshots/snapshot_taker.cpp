@@ -10,13 +10,8 @@ namespace {
 constexpr auto stuck_limit = std::chrono::seconds(1);
 } // namespace
 
-void snapshot_taker::guard_memory() {
-  if (blocks_ && context_.machine.queues().memory().is_overdrawn() && blocks_->spared_bytes() != 0)
-    give_up(snapshot_lacks_memory);
-}
-
 void snapshot_taker::applied() {
-  guard_memory();
+  if (context_.machine.queues().outdated_snapshot() && blocks_) abandon();
   if (taking_ || too_early() || !context_.admitted.corrupt().empty()) return;
   if (context_.machine.queues().reached() <= schedule_.last()) return;
   // At once while there is room, because the next entries may use it.
@@ -25,7 +20,6 @@ void snapshot_taker::applied() {
 }
 
 void snapshot_taker::maintain() {
-  guard_memory();
   schedule_.maintain();
   const bool full = !context_.outside.wal.accepting_puts();
   const bool stuck = context_.outside.wal.waits_for_room();
@@ -89,10 +83,15 @@ void snapshot_taker::drop_through(log_index index) {
     shorten_log();
 }
 
-void snapshot_taker::forget(log_index installed) {
+/// The snapshot in progress ends without a word. If it was due, it stays due.
+void snapshot_taker::abandon() {
   forgotten_ = true;
   blocks_.reset();
   ready_.set();
+}
+
+void snapshot_taker::forget(log_index installed) {
+  abandon();
   schedule_.restart_at(installed);
   newest_ = {};
   if (waits_for_log_) persisted_.set();
@@ -117,7 +116,7 @@ coro::task<void> snapshot_taker::run() {
     given_up_.clear();
     auto taken = co_await take();
     taking_ = false;
-    if (forgotten_) continue; // forget() has set the new values
+    if (forgotten_) continue;
     if (!taken) {
       failed(taken.error());
       continue;
@@ -167,7 +166,7 @@ coro::task<storage::result<storage::snapshot_file>> snapshot_taker::take() {
   const storage::error why_not =
       given_up_.empty() ? storage::error(storage::error_code::no_space, context_.outside.snapshots.directory,
                                          "given up: the log needs its disk space")
-                        : storage::error(storage::error_code::stopped, context_.outside.snapshots.directory,
+                        : storage::error(storage::error_code::corrupt, context_.outside.snapshots.directory,
                                          "given up: " + given_up_);
   // The worker publishes or removes the file.
   auto finish = [w = std::move(*writer), publish, why_not]() mutable -> storage::result<storage::snapshot_file> {
@@ -194,6 +193,7 @@ coro::task<storage::result<void>> snapshot_taker::write_blocks(storage::snapshot
       co_await context_.loop.yield();
       continue;
     }
+    if (context_.machine.queues().memory().hurries_snapshots()) writer.hurry();
     auto append = [&writer, block = block_.bytes()] { return writer.append(block); };
     const coro::time_point begun = context_.loop.now();
     auto appended = co_await context_.on_worker(std::move(append));

@@ -62,7 +62,7 @@ class snapshot_taker final : public snapshot_producer {
   }
   /// A snapshot of that index replaces the state: gives up the one that is being taken.
   void forget(log_index installed);
-  /// Gives up the snapshot that is being taken. The log keeps its entries.
+  /// The state is corrupt: gives up the snapshot that is being taken. The log keeps its entries.
   void give_up(std::string why);
   /// Takes another snapshot, even if nothing was applied since the last one. Call this again until there is one.
   void take_now();
@@ -77,7 +77,7 @@ class snapshot_taker final : public snapshot_producer {
  private:
   [[nodiscard]] coro::task<storage::result<storage::snapshot_file>> take();
   [[nodiscard]] coro::task<storage::result<void>> write_blocks(storage::snapshot_writer& writer);
-  void guard_memory();
+  void abandon();
   void shorten_log();
   [[nodiscard]] log_index keep_from() const;
   void failed(const storage::error& e);
