@@ -129,12 +129,6 @@ void add_member(std::vector<trouble>& all, const client::status_row& r, const qu
                    .text = r.corrupt + ". It serves nothing.",
                    .advice = "Stop it. Keep its data directory to find the cause, and replace it with an empty one.",
                    .commands = {"quorumd member replace " + shell_word(r.name)}});
-  if (r.loading)
-    all.push_back({.how = r.learner ? trouble::severity::note : trouble::severity::threatens,
-                   .member = r.name,
-                   .title = escaped_text(r.name) + " loads a snapshot",
-                   .text = "Its reads wait until it has loaded all keys.",
-                   .advice = "Let it finish before you stop another member."});
   if (r.certificate_days == 0)
     all.push_back({.how = trouble::severity::threatens,
                    .member = r.name,
@@ -235,6 +229,13 @@ std::string_view name_of(trouble::severity s) {
 std::vector<trouble> troubles_of(std::span<const client::status_row> rows, std::string_view asked) {
   const client::hotstuff_report* const hotstuff = hotstuff_in(rows);
   std::vector<trouble> all = hotstuff != nullptr ? hotstuff_troubles(*hotstuff, rows) : raft_troubles(rows, asked);
+  for (const client::status_row& r : rows) // before the troubles that it causes
+    if (r.loading)
+      all.insert(all.begin(), {.how = r.learner ? trouble::severity::note : trouble::severity::threatens,
+                               .member = r.name,
+                               .title = escaped_text(r.name) + " loads a snapshot",
+                               .text = "Its reads wait until it has loaded all keys.",
+                               .advice = "Let it finish before you stop another member."});
   for (const auto& [title, text] :
        {std::pair<const char*, std::string>{"The quota is nearly used", nearly_full(rows)},
         std::pair<const char*, std::string>{"Routes to keyspaces differ", differing_routes(rows)},

@@ -181,8 +181,10 @@ void read_path::begin_anew() {
 }
 
 void read_path::expire(coro::time_point now) {
-  queue_.expire(now);
-  ready_.expire(now);
+  const char* const why =
+      context_.state.is_loading() ? "this member loads a snapshot: wait, or ask another member" : "";
+  queue_.expire(now, why);
+  ready_.expire(now, why);
 }
 
 void read_path::refuse(request_errc why, std::string_view /*detail*/) {

@@ -54,13 +54,13 @@ void read_queue::retry() {
   refused_.clear();
 }
 
-void read_queue::expire(coro::time_point now) {
+void read_queue::expire(coro::time_point now, std::string_view detail) {
   const auto no_leader = [now](const read_request& r) { return std::min(r.leader_by, r.deadline) <= now; };
   const auto too_late = [now](const read_request& r) { return r.deadline <= now; };
-  expire_in(gathered_, no_leader, request_errc::no_quorum);
-  expire_in(refused_, no_leader, request_errc::no_quorum);
-  for (batch& b : asked_) expire_in(b.reads, no_leader, request_errc::no_quorum);
-  for (waiting_batch& w : waits_) expire_in(w.reads, too_late, request_errc::timeout);
+  expire_in(gathered_, no_leader, request_errc::no_quorum, detail);
+  expire_in(refused_, no_leader, request_errc::no_quorum, detail);
+  for (batch& b : asked_) expire_in(b.reads, no_leader, request_errc::no_quorum, detail);
+  for (waiting_batch& w : waits_) expire_in(w.reads, too_late, request_errc::timeout, detail);
   std::erase_if(asked_, [](const batch& b) { return b.reads.empty(); });
   std::erase_if(waits_, [](const waiting_batch& w) { return w.reads.empty(); });
 }
@@ -109,10 +109,10 @@ void read_queue::give_back(std::vector<read_request> reads) {
 }
 
 template <class Due>
-void read_queue::expire_in(std::vector<read_request>& reads, Due due, request_errc why) {
+void read_queue::expire_in(std::vector<read_request>& reads, Due due, request_errc why, std::string_view detail) {
   std::erase_if(reads, [&](const read_request& r) {
     if (!has_left(r.to) && !due(r)) return false;
-    sinks_.failed(r.to, why);
+    sinks_.failed(r.to, why, detail);
     return true;
   });
 }

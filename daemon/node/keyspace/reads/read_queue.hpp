@@ -44,7 +44,8 @@ class read_queue {
   /// Gathers the reads again whose index nobody could tell.
   void retry();
   /// Fails reads past their deadline, and those whose client has left.
-  void expire(coro::time_point now);
+  /// `detail` says why the state keeps reads waiting, if that is known.
+  void expire(coro::time_point now, std::string_view detail = {});
   void clear(request_errc why);
   [[nodiscard]] std::size_t size() const { return size_of_asked() + gathered_.size() + refused_.size() + waiting(); }
 
@@ -66,7 +67,7 @@ class read_queue {
   std::vector<read_request> spare();
   void give_back(std::vector<read_request> reads);
   template <class Due>
-  void expire_in(std::vector<read_request>& reads, Due due, request_errc why);
+  void expire_in(std::vector<read_request>& reads, Due due, request_errc why, std::string_view detail);
 
   sink_set& sinks_;
   std::vector<read_request> gathered_;

@@ -38,11 +38,11 @@ void read_server::begin_anew() {
   queue_.unblock();
 }
 
-void read_server::expire(coro::time_point now) {
+void read_server::expire(coro::time_point now, std::string_view detail) {
   queue_.erase_if([&](const read_request& r) {
     if (!has_left(r.to) && r.deadline > now) return false;
     if (r.begun) --begun_;
-    sinks_.failed(r.to, request_errc::timeout);
+    sinks_.failed(r.to, request_errc::timeout, detail);
     return true;
   });
   queue_.unblock();

@@ -43,7 +43,8 @@ class read_server {
 
   /// Reads that have begun start again, because the state is replaced.
   void begin_anew();
-  void expire(coro::time_point now);
+  /// `detail` says why the state keeps reads waiting, if that is known.
+  void expire(coro::time_point now, std::string_view detail = {});
   void clear(request_errc why);
   [[nodiscard]] std::size_t size() const { return queue_.size(); }
 

@@ -21,9 +21,11 @@ coro::task<std::optional<applier::state>> load_state(snapshot_transfer& publishe
   storage::result<applier::state> state;
   while (state && !state->store) state = co_await coro::run_on(place.worker, place.loop, step);
   if (state) co_return std::move(*state);
-  const bool is_corrupt = state.error().code == storage::error_code::corrupt;
+  storage::error why = state.error();
+  why.path = storage::parent_of(why.path); // the file was opened under its temporary name
+  const bool is_corrupt = why.code == storage::error_code::corrupt;
   fatal.fatal(is_corrupt ? coro::fatal_cause::corruption : coro::fatal_cause::disk,
-              "the received snapshot cannot be read again: " + state.error().message() +
+              "the received snapshot cannot be read again: " + why.message() +
                   ". Check the disk, and restart this member");
   co_return std::nullopt;
 }
