@@ -403,6 +403,7 @@ void store::retain_history(revision from, std::uint64_t bytes_max) {
 
 bool store::compact_step(std::size_t changes_max) {
   const revision floor = pinned_floors_.empty() ? retained() : std::min(retained(), *pinned_floors_.begin());
+  if (!floor) return false;
   const auto can_free = [&] {
     return !changes_.empty() && (changes_.at(0) < floor || (freed_ < changes_.size() && changes_.at(freed_) <= floor));
   };

@@ -42,8 +42,9 @@ void watches::keep_time(coro::time_point now) {
 }
 
 bool watches::serve(const coro::loop& loop, bool leaderless, coro::duration at_most) {
-  const coro::time_point now = loop.now();
   if (leaderless) leader_lost();
+  if (due_.empty() && hub_.size() == 0) return true;
+  const coro::time_point now = loop.now();
   if (due() <= now) keep_time(now);
   const coro::time_point until = now + at_most;
   do {

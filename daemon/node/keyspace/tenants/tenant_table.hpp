@@ -15,6 +15,8 @@
 #include <string_view>
 #include <vector>
 
+#include <absl/container/btree_map.h>
+
 namespace quorumd::node {
 
 /// Owns the group's tenants, and creates, changes and deletes them as the catalog says. Belongs to the
@@ -68,7 +70,7 @@ class tenant_table final : public apply_queues::owner {
 
   tenant_context& context_;
   keyspace_scheduler& turns_;
-  std::map<kv::keyspace_id, std::shared_ptr<tenant>> tenants_;
+  absl::btree_map<kv::keyspace_id, std::shared_ptr<tenant>> tenants_;
   by_name names_;
   std::vector<std::shared_ptr<tenant>> deleted_;
   std::vector<std::unique_ptr<kv::store>> replaced_; ///< with parts; a snapshot may still read them

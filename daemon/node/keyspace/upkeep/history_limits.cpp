@@ -51,6 +51,7 @@ void history_limits::retain_recent(coro::time_point now, bool has_watchers) {
 }
 
 bool history_limits::free_some(coro::duration at_most) {
+  if (!state_.store().compact_step(0)) return false;
   const coro::time_point until = loop_.now() + at_most;
   for (std::size_t freed = 0; freed < freed_max; freed += slice) {
     if (!state_.store().compact_step(slice)) return false;
