@@ -43,6 +43,18 @@ def move_keys(cluster: clusters.Cluster) -> None:
             call_in_json(cluster.leader(), path, {"ID": lease["ID"]})
 
 
+def load_keyspaces(cluster: clusters.Cluster) -> None:
+    """Tenants with one writer each. The backup leaves a snapshot for the next start."""
+    admin = [cluster.build / "quorumd", "--socket", "n1.sock", "--timeout", "60s"]
+    names = [f"tenant-{n}" for n in range(32)]
+    for name in names:
+        output_of([*admin, "keyspace", "create", name, "--open"], 120, cluster.folder)
+    bench = [cluster.build / "quorumd", "--endpoint", cluster.leader(), "bench", "put", "--clients", 1, "--total", 3000]
+    with concurrent.futures.ThreadPoolExecutor(len(names)) as pool:
+        list(pool.map(lambda name: output_of([*bench, "--keyspace", name], 600), names))
+    output_of([*admin, "snapshot", "save", "backup.snap"], 600, cluster.folder)
+
+
 def shut_down(cluster: clusters.Cluster) -> None:
     """A process writes its record when it exits."""
     for process in cluster.processes:
@@ -87,6 +99,7 @@ def train(build: pathlib.Path) -> None:
         output_of([build / "quorumd", "--endpoint", cluster.leader(), "bench", "get", "--total", 50_000])
         output_of([build / "tests/bench/bench_watch_fan", *cluster.leader().split(":"), 4, 25, 10, 2, 100])
         move_keys(cluster)
+        load_keyspaces(cluster)
         shut_down(cluster)
         cluster.restart()
         cluster.leader()
