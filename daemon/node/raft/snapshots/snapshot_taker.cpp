@@ -64,6 +64,7 @@ log_index snapshot_taker::keep_from() const {
 void snapshot_taker::shorten_log() {
   const log_index from = keep_from();
   context_.outside.wal.truncate_prefix(context_.group(), newest_, from);
+  context_.core.applied(newest_.index); // the core of a paused group has not heard it
   context_.core.compacted(newest_, from);
   shortened_to_ = from;
   kept_for_transfers_ = holders_.pinned({}).has_value();
