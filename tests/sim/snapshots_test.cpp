@@ -438,13 +438,12 @@ TEST_CASE("a member that loads a snapshot says so, delays its reads, and does no
   CHECK_FALSE(keys.cluster().own_status().loading);
 }
 
-TEST_CASE("a slow snapshot ends within the memory limit while all keys change") {
+TEST_CASE("a slow snapshot stays within the memory limit while all keys change, and delays no put") {
   for (const bool at_leader : {true, false}) {
     CAPTURE(at_leader);
     plan p = slow_snapshots();
     p.group.initial.history_bytes_max = mebibyte;
     p.group.snapshots.every_entries = 90;
-    p.group.raft.committed_bytes_max = 1;
     world w(p);
     const node_id id = at_leader ? w.cluster().leader() : w.follower();
     node::node& n = w.cluster().the_node(id);
@@ -452,17 +451,17 @@ TEST_CASE("a slow snapshot ends within the memory limit while all keys change") 
     memory.set_own_limit(66 * mebibyte); // the capacity is 22 MiB, and spared versions get 14.7 more
     w.write(80);
     const std::string value(mebibyte / 4, 'x');
-    std::string alarm;
+    std::uint64_t most_spared = 0;
     for (int i = 0; i != 160; ++i, w.go_on(50ms)) {
       const std::string key = "key" + std::to_string(i % 80);
       w.add(kv::put{.key = key, .value = value, .lease = {}});
       w.submit();
       REQUIRE(w.until([&] { return w.all_answered(); }, 1s));
       REQUIRE(memory.stored_bytes() + memory.spared() < 38 * mebibyte);
-      alarm += n.the_keyspace().cluster().own_status().memory_alarm;
+      most_spared = std::max(most_spared, memory.spared().load());
     }
-    CHECK(alarm.find("writes a snapshot more slowly") != std::string::npos);
-    CHECK((w.failures() != 0) == at_leader);
+    CHECK(most_spared > 14 * mebibyte);
+    CHECK(w.failures() == 0);
     CHECK(w.until([&] { return !files_of(w, id, ".snap").empty() && w.caught_up(id) && !memory.is_full(); }, 200s));
   }
 }

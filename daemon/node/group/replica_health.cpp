@@ -73,7 +73,7 @@ client::status_row replica_health::row() const {
   r.memory_bytes = memory().own_limit();
   r.stores_bytes = memory().stored_bytes();
   r.loading = memory().is_loading();
-  r.memory_alarm = memory().objection(self.name);
+  r.memory_alarm = memory().objection();
   r.certificate_days = resources_.reports.certificate_days();
   r.corrupt = turn_.admitted.corrupt();
   return r;

@@ -189,8 +189,7 @@ bool hotstuff_ordering::send_batch() {
 }
 
 bool hotstuff_ordering::proceed() {
-  if (!std::exchange(has_input_, false))
-    return (!context_.machine.queues().memory().is_overdrawn() && runner_.proceed()) || snapshots_.begin_due();
+  if (!std::exchange(has_input_, false)) return runner_.proceed() || snapshots_.begin_due();
   send_batch();
   driver_.carry_out();
   has_input_ = batch_due() <= context_.now();

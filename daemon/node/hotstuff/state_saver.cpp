@@ -26,7 +26,7 @@ void state_saver::abandon() {
 void state_saver::guard_memory() {
   if (!source_ || source_->spared_bytes() == 0 || !context_.machine.queues().memory().is_overdrawn()) return;
   abandon();
-  last_failure_ = "keys change faster than the disk writes the backup, and their old values exceed the memory limit";
+  last_failure_ = snapshot_lacks_memory;
   context_.observer.snapshot_failed(last_failure_);
 }
 

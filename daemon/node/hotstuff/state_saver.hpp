@@ -27,7 +27,7 @@ class state_saver {
   void log_persisted() { changed_.set(); }
   /// The store is about to go, or is corrupt. The snapshot ends without a word.
   void abandon();
-  /// Abandons a backup that holds too much memory, because no block shall wait for it.
+  /// Abandons a backup that holds too much memory. A common snapshot could not be repeated.
   void guard_memory();
 
  private:

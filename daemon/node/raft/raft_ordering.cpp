@@ -51,7 +51,6 @@ std::uint32_t raft_ordering::begin_turn() {
 
 void raft_ordering::end_input(bool asked) {
   if (state_.is_loading() && !context_.tasks.cancelled()) follow_log();
-  if (is_paused_) ask_for_entries();
   if (asked) timing_.asked();
   timing_.apply();
   for (; ticks_owed_ != 0; --ticks_owed_) core_.tick();
@@ -109,7 +108,7 @@ void raft_ordering::carry_out(raft::ready& r) {
   if (!r.committed.empty()) stages.committed(r.committed.back().index());
   apply_queues& queues = context_.machine.queues();
   queues.take(r.committed);
-  if (queues.is_shared()) ask_for_entries();
+  if (queues.is_shared() && !state_.is_loading()) core_.applied(queues.released());
   for (const raft::read_state& answer : r.reads) {
     if (answer.context.boot != options_.self.boot) continue; // an earlier life of this node asked
     stages.reads_answered(answer.context.sequence, answer.ok, answer.index, state_.applied());
@@ -186,14 +185,8 @@ void raft_ordering::replace_state(applier::state received) {
   snapshots_.replaced();
 }
 
-void raft_ordering::ask_for_entries() {
-  const apply_queues& queues = context_.machine.queues();
-  is_paused_ = state_.is_loading() || queues.memory().is_overdrawn();
-  if (!is_paused_) core_.applied(queues.released());
-}
-
 void raft_ordering::follow_state() {
-  ask_for_entries();
+  if (!state_.is_loading()) core_.applied(context_.machine.queues().released());
   writes_.applied();
 }
 

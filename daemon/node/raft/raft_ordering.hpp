@@ -78,7 +78,6 @@ class raft_ordering final : public ordering, private storage::completion {
   void follow(const raft::soft_state& s);
   void follow_log();
   void follow_state();
-  void ask_for_entries();
   void replace_state(applier::state received);
   [[nodiscard]] bool hands_over();
   [[nodiscard]] std::uint64_t lease_clock() const { return context_.loop.timers().the_clock().boot_us(); }
@@ -104,7 +103,6 @@ class raft_ordering final : public ordering, private storage::completion {
   peer_dispatcher dispatcher_;
 
   raft::ready ready_;              ///< the output that is carried out now
-  bool is_paused_ = false;         ///< the core does not know how far the state has come, so it hands out no entries
   raft::write_number durable_;     ///< the log's last durable write
   std::uint32_t ticks_owed_ = 0;   ///< the core counts these after this turn's messages
   hand_over successors_;           ///< while this member departs

@@ -10,8 +10,22 @@ namespace {
 constexpr auto stuck_limit = std::chrono::seconds(1);
 } // namespace
 
-void snapshot_taker::applied() {
+/// No client waits for a snapshot. If every attempt fails, the log fills the volume, which stops the puts.
+void snapshot_taker::guard_memory() {
   if (context_.machine.queues().outdated_snapshot() && blocks_) abandon();
+  memory_budget& memory = context_.machine.queues().memory();
+  if (!blocks_ || !memory.is_overdrawn() || blocks_->spared_bytes() < memory.spared() / wire::groups_max) return;
+  abandon();
+  lacked_memory_ = true;
+  context_.observer.snapshot_failed(snapshot_lacks_memory);
+}
+
+bool snapshot_taker::hurries() const {
+  return lacked_memory_ || context_.machine.queues().memory().hurries_snapshots();
+}
+
+void snapshot_taker::applied() {
+  guard_memory();
   if (taking_ || too_early() || !context_.admitted.corrupt().empty()) return;
   if (context_.machine.queues().reached() <= schedule_.last()) return;
   // At once while there is room, because the next entries may use it.
@@ -20,6 +34,7 @@ void snapshot_taker::applied() {
 }
 
 void snapshot_taker::maintain() {
+  guard_memory();
   schedule_.maintain();
   const bool full = !context_.outside.wal.accepting_puts();
   const bool stuck = context_.outside.wal.waits_for_room();
@@ -42,7 +57,7 @@ void snapshot_taker::maintain() {
 }
 
 bool snapshot_taker::is_urgent() const {
-  if (!context_.outside.wal.accepting_puts() || context_.machine.queues().memory().hurries_snapshots()) return true;
+  if (!context_.outside.wal.accepting_puts() || hurries()) return true;
   return taking_ && schedule_.is_overdue();
 }
 
@@ -64,7 +79,6 @@ log_index snapshot_taker::keep_from() const {
 void snapshot_taker::shorten_log() {
   const log_index from = keep_from();
   context_.outside.wal.truncate_prefix(context_.group(), newest_, from);
-  context_.core.applied(newest_.index); // the core of a paused group has not heard it
   context_.core.compacted(newest_, from);
   shortened_to_ = from;
   kept_for_transfers_ = holders_.pinned({}).has_value();
@@ -125,6 +139,7 @@ coro::task<void> snapshot_taker::run() {
     schedule_.restart_at(mark_.index);
     newest_ = mark_;
     found_no_room_ = 0;
+    lacked_memory_ = false;
     last_failure_.clear();
     if (given_up_.empty()) shorten_log(); // otherwise the state turned out to be corrupt meanwhile
     if (!context_.outside.wal.accepting_puts()) not_before_ = context_.loop.now() + policy_.retry_after;
@@ -194,7 +209,7 @@ coro::task<storage::result<void>> snapshot_taker::write_blocks(storage::snapshot
       co_await context_.loop.yield();
       continue;
     }
-    if (context_.machine.queues().memory().hurries_snapshots()) writer.hurry();
+    if (hurries()) writer.hurry();
     auto append = [&writer, block = block_.bytes()] { return writer.append(block); };
     const coro::time_point begun = context_.loop.now();
     auto appended = co_await context_.on_worker(std::move(append));

@@ -77,6 +77,8 @@ class snapshot_taker final : public snapshot_producer {
  private:
   [[nodiscard]] coro::task<storage::result<storage::snapshot_file>> take();
   [[nodiscard]] coro::task<storage::result<void>> write_blocks(storage::snapshot_writer& writer);
+  void guard_memory();
+  [[nodiscard]] bool hurries() const;
   void abandon();
   void shorten_log();
   [[nodiscard]] log_index keep_from() const;
@@ -103,6 +105,7 @@ class snapshot_taker final : public snapshot_producer {
   std::string last_failure_;
   bool taking_ = false;
   bool forgotten_ = false;
+  bool lacked_memory_ = false;                  ///< an attempt since the last snapshot did
   std::optional<coro::time_point> stuck_since_; ///< the log, for which this waits, has no room
   bool hopeless_ = false;                       ///< the log waits for the room that this file takes
   bool waits_for_log_ = false;

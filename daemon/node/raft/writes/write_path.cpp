@@ -154,9 +154,8 @@ void write_path::send_on(write_request r) {
 
 /// Refuses the writes of the batch that the disk, the memory, the quota or a copy's limit has no room for.
 void write_path::refuse_growth() {
-  const std::string full = context_.outside.wal.accepting_puts()
-                               ? stores_.memory().objection(context_.options.self.name)
-                               : context_.outside.wal.space().message;
+  const std::string full =
+      context_.outside.wal.accepting_puts() ? stores_.memory().objection() : context_.outside.wal.space().message;
   const std::uint64_t free_bytes = stores_.memory().free_bytes();
   std::uint64_t pending_bytes = proposed_bytes_.all;
   std::erase_if(batch_, [&](const write_request& r) {

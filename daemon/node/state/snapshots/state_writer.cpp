@@ -94,6 +94,12 @@ group_blocks::group_blocks(applier::state& state) {
     (*parts_)[count_++].blocks = std::make_unique<state_blocks>(*t.store, kv::snapshot_keyspace{t.id, t.index_offset});
 }
 
+std::uint64_t group_blocks::spared_bytes() const {
+  std::uint64_t sum = 0;
+  for (const auto& [place, p] : *parts_) sum += p.blocks->spared_bytes();
+  return sum;
+}
+
 void group_blocks::advance(wire::byte_buffer& out, std::size_t bytes_max) {
   state_blocks& blocks = *parts_->at(next_).blocks;
   blocks.next(out, bytes_max);

@@ -64,6 +64,8 @@ class group_blocks {
   /// See state_blocks.
   void next(wire::byte_buffer& out, std::size_t bytes_max);
   [[nodiscard]] std::size_t visits() const { return visits_; }
+  /// Visits all keyspaces that are not written yet.
+  [[nodiscard]] std::uint64_t spared_bytes() const;
 
  private:
   struct part {
