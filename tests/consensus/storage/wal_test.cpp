@@ -509,13 +509,12 @@ TEST_CASE("the segments of a planned interval are reused") {
 
 TEST_CASE("the plans of all groups must fit the volume together") {
   growth_plan plan;
-  plan.measured(300);
-  plan.set(g1, 200);
-  CHECK(plan.granted_bytes() == 200);
-  plan.set(g2, 10);
-  CHECK(plan.granted_bytes() == 0);
-  plan.set(g1, 0);
-  CHECK(plan.granted_bytes() == 10);
+  plan.set(g1, 60);
+  plan.set(g2, 40);
+  for (const auto& [free, granted] : {std::pair(100U, 100U), {99, 0}, {299, 0}, {300, 100}, {100, 100}}) {
+    plan.measured(free);
+    CHECK(plan.granted_bytes() == granted);
+  }
 }
 
 } // namespace quorumd::storage::test
