@@ -19,8 +19,9 @@ class Filled(Cluster):
     def admin(self, i, *words):
         return run([QUORUMD, "--socket", self.file(f"n{i + 1}.sock"), "--timeout=60s", *words], timeout=200)
 
-    def fill(self):
-        self.cli(0, "bench", "get", f"--key-space={KEYS}", "--value-size=16000", "--total=1", "--timeout=60s", timeout=200)
+    def fill(self, keyspace="default"):
+        self.cli(0, "--keyspace", keyspace, "bench", "get", f"--key-space={KEYS}", "--value-size=16000", "--total=1",
+                 "--timeout=60s", timeout=200)
 
     def overwrite(self, keys, times):
         self.cli(0, "bench", "put", f"--key-space={keys}", "--value-size=16000", f"--total={times}", "--rate=2000",
@@ -75,10 +76,12 @@ class PeakMemory(unittest.TestCase):
         folder.touch()
         self.assertIn(f"cannot take a snapshot: {folder}", c.cli(0, "snapshot", "save", c.file("s"), check=False).stderr)
 
-    def slow_snapshot(self, *settings):
+    def slow_snapshot(self, *settings, keyspace="default"):
         """A member whose snapshot would take minutes."""
         c = self.cluster(1, "storage.snapshot_rate=1MiB", *settings)
-        c.fill()
+        if keyspace != "default":
+            c.admin(0, "keyspace", "create", keyspace, "--open")
+        c.fill(keyspace)
         saving = self.enterContext(subprocess.Popen([QUORUMD, "--socket", c.file("n1.sock"), "snapshot", "save", c.file("s")]))
         self.addCleanup(saving.kill)
         eventually(lambda: any(pathlib.Path(c.file("n1/snapshots")).glob("*.tmp")))
@@ -89,6 +92,13 @@ class PeakMemory(unittest.TestCase):
         before = c.peak_mib(0)
         c.overwrite(10, KEYS)
         self.assertLess(c.peak_mib(0), before + STATE_MIB / 4)
+
+    def test_a_slow_snapshot_keeps_no_deleted_keyspace(self):
+        c = self.slow_snapshot(keyspace="gone")
+        before = c.peak_mib(0)
+        c.admin(0, "keyspace", "delete", "gone", "--yes")
+        c.fill()
+        self.assertLess(c.peak_mib(0), before + STATE_MIB / 2)
 
     def test_a_slow_snapshot_hurries_when_its_old_versions_grow(self):
         c = self.slow_snapshot("runtime.memory_bytes=700MiB")

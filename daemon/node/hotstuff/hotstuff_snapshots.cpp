@@ -32,8 +32,8 @@ hotstuff_snapshots::hotstuff_snapshots(const hotstuff_context& c, core_driver& d
     , scrub_(c) {}
 
 bool hotstuff_snapshots::is_urgent() const {
-  return context_.runner.wants_snapshot() || !context_.outside.wal.accepting_puts() ||
-         context_.machine.queues().memory().hurries_snapshots();
+  return context_.runner.wants_snapshot() || !context_.outside.wal.accepting_puts() || common_.hurries() ||
+         backups_.hurries();
 }
 
 /// The log must have the block before the snapshot counts. It has the proof of the commit, which others may need.

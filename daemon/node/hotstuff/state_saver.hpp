@@ -29,6 +29,8 @@ class state_saver {
   void abandon();
   /// Abandons a backup that holds too much memory. A common snapshot could not be repeated.
   void guard_memory();
+  /// Whether memory is so scarce that the snapshot in progress must not pause.
+  [[nodiscard]] bool hurries() const;
 
  private:
   [[nodiscard]] coro::task<void> run(storage::snapshot_info info, std::optional<content_digest> sum);
@@ -44,6 +46,7 @@ class state_saver {
   wire::byte_buffer block_;
   bool busy_ = false;
   bool abandoned_ = false;
+  bool lacked_memory_ = false; ///< the last attempt did
 };
 
 } // namespace quorumd::node

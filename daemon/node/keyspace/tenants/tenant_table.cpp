@@ -11,6 +11,15 @@ namespace quorumd::node {
 
 using client::keyspace_state;
 
+namespace {
+
+/// Call it for a store that is about to go. Only a large one counts, or many small ones could prevent every snapshot.
+void release_from_snapshot(const kv::store& s, apply_queues& group) {
+  if (s.is_pinned() && s.stored_bytes() > group.stored_bytes() / 8) group.outdate_snapshot();
+}
+
+} // namespace
+
 tenant* tenant_table::get(kv::keyspace_id id) const {
   const auto found = tenants_.find(id);
   return found == tenants_.end() ? nullptr : found->second.get();
@@ -41,6 +50,7 @@ void tenant_table::remove(tenant& t) {
     published_.erase(t.record().name);
     ++changes_;
   }
+  release_from_snapshot(t.the_keyspace().store(), context_.queues);
   t.the_keyspace().close();
   turns_.wake(t.the_keyspace());
   names_.erase(t.record().name);
@@ -117,9 +127,7 @@ void tenant_table::build(tenant& t, log_index index) {
   const auto reader = std::make_shared<part_reader>(context_.store, t.record().settings.quota_bytes);
   context_.queues.at(t.keyspace_id(), index, [this, &k = t.the_keyspace(), reader] {
     kv::store& parts = k.state_to_change().store();
-    // Many small loads must not prevent every snapshot.
-    if (parts.is_pinned() && parts.stored_bytes() > context_.queues.stored_bytes() / 8)
-      context_.queues.outdate_snapshot();
+    release_from_snapshot(parts, context_.queues);
     if (reader->read_on(parts)) return false;
     std::unique_ptr<kv::store> built = reader->finish();
     if (!built) return true;

@@ -16,7 +16,7 @@ void snapshot_taker::guard_memory() {
   memory_budget& memory = context_.machine.queues().memory();
   if (!blocks_ || !memory.is_overdrawn() || blocks_->spared_bytes() < memory.spared() / wire::groups_max) return;
   abandon();
-  lacked_memory_ = true;
+  if (std::exchange(lacked_memory_, true)) last_failure_ = snapshot_lacks_memory; // a backup waits for one more attempt
   context_.observer.snapshot_failed(snapshot_lacks_memory);
 }
 
