@@ -102,8 +102,8 @@ class PeakMemory(unittest.TestCase):
 
     def test_a_slow_snapshot_hurries_when_its_old_versions_grow(self):
         c = self.slow_snapshot("runtime.memory_bytes=700MiB")
-        c.overwrite(KEYS, KEYS // 2)
-        eventually(lambda: os.path.exists(c.file("s")), 60)
+        c.overwrite(KEYS, KEYS)
+        eventually(lambda: any(f.stat().st_size >> 20 > 70 for f in pathlib.Path(c.file("n1/snapshots")).iterdir()), 20)
 
 
 if __name__ == "__main__":

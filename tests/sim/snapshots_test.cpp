@@ -327,7 +327,7 @@ TEST_CASE("a follower whose transfers take longer than two snapshot intervals ca
   w.go_on(10s); // a snapshot has most of the state
   w.cluster().heal();
   REQUIRE(w.until([&] { return w.cluster().up(behind); }, 10s));
-  w.cluster().the_process(behind).set_snapshot_worker({.per_mib = 1500ms});
+  w.cluster().the_process(behind).set_snapshot_worker({.per_mib = 1s}); // for each of three passes
   for (int values = 0; values < 300 && !w.caught_up(behind); ++values) {
     w.write(1);
     w.go_on(w.counts()[counter::snapshots_installed] == 0 ? 1s : 2s); // the next snapshot is larger

@@ -42,6 +42,7 @@ bool installed_followers::over(follower& f, const raft::peer_progress& p) const 
     f.has = p.match;
     f.moved = now;
   }
+  if (p.match < f.has && p.recently_active) f.moved = now; // it still loads the snapshot
   // The log may begin after the newest snapshot, so the follower must be past that.
   const bool follows =
       p.state == raft::peer_progress::state::replicate && p.match >= f.target && p.match >= taker_.newest();

@@ -210,6 +210,8 @@ coro::task<storage::result<void>> snapshot_installer::finish(quorumd::term term,
   unfinished_ = log_index();
   prepared_ = prepared_state{.mark = file.mark(), .state = verifier->take_state()};
   context_.core.step(leader, raft::install_snapshot{.term = term, .mark = file.mark()});
+  // The file survives a crash, so the leader shall keep the log after it from now on.
+  credit(transfer_->from, transfer_->number, file.bytes(), wire::snapshot_status::done, {});
   co_await hand_over();
   if (!context_.state.is_loading()) co_return storage::result<void>();
 

@@ -151,8 +151,7 @@ TEST_CASE("snapshots: a member gets the leader's, and its state takes over") {
   CHECK(follower.world.state.applied() == log_index(100));
   CHECK(follower.world.state.is_loading());
   CHECK(follower.world.queues.memory().is_loading());
-  exchange();
-  CHECK(leader.is_sending());
+  CHECK_FALSE(leader.is_sending());
 
   follower.on_loop([&] {
     follower.snapshots->replace(follower.snapshots->installer().take_installed(5).value());
