@@ -17,7 +17,8 @@ constexpr std::size_t spare_samples_max = 512;
 bool spare_follower::gathers(log_index last, std::size_t bytes, coro::time_point now) {
   if (uncommitted_.size() == uncommitted_writes_max) reset();
   uncommitted_.push_back({last, now});
-  const bool expects_more = now - std::exchange(last_arrival_, now) < limits_.time;
+  // Each waiting entry costs two changes of a timer, so at least four must share a sync.
+  const bool expects_more = now - std::exchange(last_arrival_, now) < limits_.time / 4;
   if (writes_++ == 0) since_ = now;
   bytes_ += bytes;
   return expects_more && now < due() && writes_ < limits_.writes && bytes_ < limits_.bytes;
