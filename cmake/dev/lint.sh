@@ -24,8 +24,9 @@ check_types() {
     build/types/node_modules/.bin/tsc --allowJs --noEmit --strict --target es2022 --module es2022 daemon/cli/console/page/main.js &&
     mypy --strict --ignore-missing-imports --no-error-summary --cache-dir build/types/mypy docs/examples/python &&
     mypy --strict --allow-untyped-calls --follow-imports silent --ignore-missing-imports --no-error-summary \
-      --cache-dir build/types/mypy tests/bench/sites.py tests/bench/hotstuff.py tests/bench/keyspaces*.py tests/mutants/patches \
-      tests/bench/peers/large*.py
+      --cache-dir build/types/mypy tests/bench/sites.py tests/bench/hotstuff.py tests/bench/keyspaces*.py tests/mutants/patches &&
+    MYPYPATH=tests/bench mypy --strict --allow-untyped-calls --follow-imports silent --ignore-missing-imports \
+      --no-error-summary --cache-dir build/types/mypy-peers tests/bench/peers/large*.py
 }
 
 cmd_lint() {
