@@ -14,7 +14,7 @@ constexpr std::uint64_t log_a_state = 2;
 
 void snapshot_schedule::restart_at(log_index index) {
   last_ = index;
-  last_state_bytes_ = context_.machine.queues().stored_bytes();
+  largest_bytes_ = std::max(largest_bytes_, context_.machine.queues().stored_bytes());
 }
 
 void snapshot_schedule::maintain() {
@@ -39,10 +39,12 @@ std::uint64_t snapshot_schedule::large_bytes() const {
   return state > policy_.large_state_bytes ? state : 0;
 }
 
-/// A growing state counts with its earlier size, or its log would never reach the limit.
+/// A growing state keeps the short interval. Otherwise a start would find most keys in the log, which loads more
+/// slowly.
 std::uint64_t snapshot_schedule::bytes_for_state() const {
   const std::uint64_t state = large_bytes();
-  return std::max(state / 3, has_space_ ? log_a_state * std::min(state, last_state_bytes_) : 0);
+  const bool has_grown = state > largest_bytes_ + largest_bytes_ / 2;
+  return has_space_ && !has_grown ? log_a_state * state : state / 3;
 }
 
 std::uint64_t snapshot_schedule::interval_bytes() const {

@@ -40,8 +40,8 @@ class snapshot_schedule {
   const raft_context& context_;
   const snapshot_policy policy_;
   log_index last_;
-  std::uint64_t last_state_bytes_ = 0;
-  bool has_space_ = true; ///< for a long interval
+  std::uint64_t largest_bytes_ = 0; ///< the state's size at any snapshot so far
+  bool has_space_ = true;           ///< for a long interval
 };
 
 } // namespace quorumd::node

@@ -44,8 +44,8 @@ struct member {
     wal.pump();
   }
   /// Applies so many entries. All but the leader's first one are puts.
-  void apply(std::size_t entries) {
-    wal->submit(storage::test::append(g1, ++writes, 1, logged + 1, entries, 8));
+  void apply(std::size_t entries, std::size_t logged_bytes = 8) {
+    wal->submit(storage::test::append(g1, ++writes, 1, logged + 1, entries, logged_bytes));
     logged += entries;
     std::vector<proposal> puts;
     for (std::uint64_t i = 0; i < logged - world.core.last_index().value(); ++i)
@@ -84,21 +84,23 @@ struct member {
 } // namespace
 
 // With a fixed interval, filling a store would cost the square of its size.
-TEST_CASE("snapshots: a large state waits for twice its size in the log") {
-  const auto entries_between_snapshots = [](std::uint64_t large_state_bytes) {
+TEST_CASE("snapshots: a large state waits for twice its size in the log, or for a third if it grows") {
+  const auto entries_between_snapshots = [](std::uint64_t large_state_bytes, std::size_t logged_bytes = 8) {
     member m(
         {.every_entries = 100, .large_state_bytes = large_state_bytes, .trailing_entries = 0, .trailing_bytes = 0});
     m.apply(3000);
     const auto until_next = [&] {
       const log_index before = m.kept_from();
-      for (int i = 0; i < 1000 && m.kept_from() == before; ++i) m.apply(100);
+      for (int i = 0; i < 1000 && m.kept_from() == before; ++i) m.apply(100, logged_bytes);
       return m.kept_from() - before;
     };
     until_next();
     return until_next();
   };
   CHECK(entries_between_snapshots(1'000'000) == 100); // the state has about 470,000 bytes
-  CHECK(entries_between_snapshots(100'000) > 10'000);
+  CHECK(entries_between_snapshots(100'000) > 1000);
+  CHECK(entries_between_snapshots(100'000) < 10'000);
+  CHECK(entries_between_snapshots(100'000, 2000) >= 400);
 }
 
 TEST_CASE("snapshots: one is taken after enough entries, and the log may begin after it") {
