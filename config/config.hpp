@@ -141,6 +141,7 @@ struct history_settings {
   std::chrono::milliseconds keep_for{0};      ///< older revisions are compacted; 0: no limit
   std::uint64_t pinned_bytes_max = 512 * mib; ///< history that is kept for one export
   std::chrono::milliseconds compact_every{0}; ///< the interval at which keep_revisions applies; 0: all the time
+  std::chrono::milliseconds deletion_grace = std::chrono::hours(1);
   friend bool operator==(const history_settings&, const history_settings&) = default;
 };
 

@@ -108,7 +108,8 @@ class checker {
         {"cluster.enforce_settings history.keep_revisions history.bytes_max storage.quota_bytes "
          "storage.snapshot_every_bytes",
          "the charter has the settings"},
-        {"history.keep_for history.compact_every storage.snapshot_every_entries storage.trailing_ "
+        {"history.keep_for history.compact_every history.deletion_grace storage.snapshot_every_entries "
+         "storage.trailing_ "
          "storage.consistency_check",
          "HotStuff does not offer it"},
         {"tls.member tls.trust_unknown_members listen.more_peers",

@@ -1,9 +1,11 @@
 #include "daemon/api/cluster_admin.hpp"
 
 #include "daemon/node/keyspace/accounts/operators.hpp"
+#include "daemon/node/keyspace/tenants/catalog_service.hpp"
 #include "daemon/node/state/audit_events.hpp"
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 namespace quorumd::api {
@@ -169,6 +171,41 @@ void cluster_admin::read_snapshot(const client::snapshot_request& r, node::snaps
   if (f == node::snapshot_format::own && services_.keyspaces != nullptr)
     return services_.keyspaces->copy_group(r, audited);
   keyspace_.copy_snapshot(r, f, audited);
+}
+
+void cluster_admin::read_log(const client::log_request& r, cluster_id cluster, node::log_receiver done) const {
+  const char* const objection = keyspace_.id() ? "an archive holds all keyspaces, so its client must use 'default'"
+                                : keyspace_.is_witness() ? node::witness_refusal
+                                                         : nullptr;
+  if (objection != nullptr) return done({.error = wire::request_errc::refused, .text = objection});
+  const auto complete = [*this, r, cluster, asked_ms = keyspace_.calendar_ms(),
+                         done = std::move(done)](node::log_answer a) {
+    if (a.error != wire::request_errc::none) return done(a);
+    // A member that lagged knows only now whether the entries are those of tenants, or of users.
+    if (node::is_unproven_among_tenants(keyspace_.store(), by_))
+      return done({.error = wire::request_errc::refused, .text = node::only_for_operators});
+    if (const auto allowed = keyspace_.accounts().guard().check(by_, kv::action::copy_state); !allowed)
+      return done({.error = wire::request_errc::denied, .text = allowed.error().message()});
+    if (!r.after && services_.keyspaces != nullptr)
+      keyspace_.accounts().guard().audit(by_, node::audit_of(kv::action::copy_state));
+    keyspace_.note_archived(r.archived_ms);
+    const node::membership& members = keyspace_.state().members();
+    a.reply.unix_ms = asked_ms;
+    a.reply.cluster = cluster;
+    if (services_.keyspaces == nullptr) return done(a);
+    a.reply.groups = std::max<std::uint16_t>(members.roster().groups.count, 1);
+    for (const wire::known_directory& d : members.directories())
+      a.reply.directories.push_back(kv::hash_of(std::array{d.incarnation.value()}));
+    std::ranges::sort(a.reply.directories);
+    a.reply.directories.resize(std::min(a.reply.directories.size(), client::log_directories_max));
+    done(a);
+  };
+  if (services_.keyspaces != nullptr) return services_.keyspaces->ship_log(r, complete);
+  node::when_current(
+      keyspace_, keyspace_.now() + std::chrono::seconds(4), [&k = keyspace_, complete](wire::request_errc e) {
+        complete(
+            {.error = e, .text = node::describe(e), .reply = {.end = {log_index(k.store().current().value()), {}}}});
+      });
 }
 
 } // namespace quorumd::api

@@ -72,6 +72,7 @@ class cluster_admin {
 
   /// Opens a snapshot, which the audit log records, or reads a piece of an open one.
   void read_snapshot(const client::snapshot_request& r, node::snapshot_format f, node::snapshot_receiver done) const;
+  void read_log(const client::log_request& r, cluster_id cluster, node::log_receiver done) const;
 
  private:
   void hide_hashes(client::status_row& row) const;

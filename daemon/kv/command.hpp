@@ -69,6 +69,9 @@ enum class range_kind : std::uint8_t {
   changes = 1,
   /// Only the count and range_reply::digest. Besides the range, only `revision` counts.
   digest = 2,
+  /// The readable versions of `key` alone, newest first, and range_reply::history. A deletion has version 0. Only
+  /// `max_mod_revision`, `limit` and `keys_only` count.
+  versions = 3,
 };
 
 /// Reads the keys of a range as of one revision.
@@ -92,7 +95,7 @@ struct range_request {
   std::uint64_t page_bytes_max = 0;
   /// Stop counting at the end of the page: `count` is then the number of keys in the reply.
   bool skip_count = false;
-  /// For links. The other kinds need a range_end, and cannot be part of a transaction.
+  /// The other kinds need a range_end, and cannot be part of a transaction.
   range_kind kind = range_kind::keys;
   /// Asks for the range_reply::ancestry of that point, which may be empty. Not for transactions either.
   std::optional<history_point> trace{};

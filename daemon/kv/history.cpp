@@ -38,6 +38,25 @@ std::optional<event> history::next_of(std::string_view key, revision from) const
   return event_of(*r, n);
 }
 
+void history::list_versions(const range_request& r, revision when, range_reply& done) const {
+  constexpr std::uint64_t versions_max = 1000;
+  done.history = std::make_shared<history_facts>(history_facts{store_.compacted(), store_.times()});
+  const record* const of = store_.index_.find(r.key);
+  if (of == nullptr) return;
+  const std::uint64_t limit = r.limit == 0 ? versions_max : std::min(r.limit, versions_max);
+  const std::size_t oldest = of->first_readable(store_.compacted());
+  std::size_t bytes = 0;
+  for (std::size_t n = of->up_to(r.max_mod_revision ? std::min(r.max_mod_revision, when) : when); n > oldest; --n) {
+    key_value_view v = event_of(*of, n - 1).kv;
+    if (r.keys_only) v.value = {};
+    bytes += item_bytes(v);
+    done.more = done.count == limit || (done.count != 0 && bytes > reply_bytes_max / 2); // the times need space too
+    if (done.more) return;
+    done.kvs.push_back(v);
+    ++done.count;
+  }
+}
+
 /// A version below the compaction floor is invisible, whether it was freed or not.
 event history::event_of(const record& r, std::size_t version) const {
   const kv::version& v = r[version];

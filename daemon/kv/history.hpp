@@ -35,6 +35,9 @@ class history {
   /// The first change of this key at or after the revision. Does not visit the changes of other keys.
   [[nodiscard]] std::optional<event> next_of(std::string_view key, revision from) const;
 
+  /// Answers a read of range_kind::versions. `when` is readable.
+  void list_versions(const range_request& r, revision when, range_reply& done) const;
+
  private:
   [[nodiscard]] event event_of(const record& r, std::size_t version) const;
 

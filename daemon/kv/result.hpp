@@ -2,12 +2,14 @@
 
 #include "consensus/types/ids.hpp"
 #include "daemon/kv/command.hpp"
+#include "daemon/kv/revision_times.hpp"
 
 #include <boost/assert/source_location.hpp>
 #include <boost/container/small_vector.hpp>
 #include <boost/system/result.hpp>
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -134,6 +136,12 @@ struct range_rest {
   std::uint64_t bytes = 0; ///< as paging::measure counts them
 };
 
+/// Describes the history of a whole store.
+struct history_facts {
+  revision compacted;
+  revision_times times;
+};
+
 struct range_reply {
   quorumd::revision revision; ///< the store's current revision, even if an older one was read
   key_values kvs;
@@ -142,8 +150,9 @@ struct range_reply {
   /// For range_kind::digest: a hash of the keys and values, without their revisions. It is the same in every version.
   std::uint32_t digest = 0;
   range_rest rest;
-  const range_request* asked = nullptr;   ///< the request, if there is a rest; a view, like the keys
-  std::optional<kv::ancestry> ancestry{}; ///< see range_request::trace. Earlier versions never answer it
+  const range_request* asked = nullptr;           ///< the request, if there is a rest; a view, like the keys
+  std::optional<kv::ancestry> ancestry{};         ///< see range_request::trace. Earlier versions never answer it
+  std::shared_ptr<const history_facts> history{}; ///< for range_kind::versions
 };
 
 struct operation_reply;

@@ -47,7 +47,8 @@ snapshot_cursor::snapshot_cursor(store& s, snapshot_scope scope, spared_meter* m
               .compacted_unasked = s.compacted_ - s.compacted_by_clients_,
               .lacks_floor_deletions = scope == snapshot_scope::comparable || s.history_floor() != s.compacted_,
               .is_lenient = scope == snapshot_scope::comparable || s.is_lenient_,
-              .timelines = s.timelines_.all()}
+              .timelines = s.timelines_.all(),
+              .times = scope == snapshot_scope::comparable ? std::vector<time_span>() : s.times_.all()}
     , sessions_(s.sessions_.capture())
     , leases_(s.leases_, s.applied_)
     , accounts_(s.accounts_.capture())
@@ -267,6 +268,7 @@ result<std::unique_ptr<store>> store_builder::finish() {
   if (const result<void> closed = close_record(); !closed) return closed.error();
   if (header_.current.value() < 1 || header_.compacted > header_.current) return error(errc::snapshot_record);
   if (!timelines::is_sound(header_.timelines, header_.current)) return error(errc::snapshot_record);
+  if (!revision_times::is_sound(header_.times, header_.current)) return error(errc::snapshot_record);
   if (!how_.as_of && !how_.other_hash && store_->content_hash() != header_.content_hash)
     return error(errc::snapshot_hash);
   store_->index_.fill(store_->tree_);
@@ -287,6 +289,8 @@ result<std::unique_ptr<store>> store_builder::finish() {
   if (how_.as_of) store_->current_ = how_.as_of;
   store_->timelines_ = timelines(header_.timelines);
   store_->timelines_.cut_after(store_->current_);
+  store_->times_ = revision_times(header_.times);
+  store_->times_.cut_after(store_->current_);
   if (how_.raise != 0) store_->begin_timeline({}); // the last timeline may have made the skipped revisions elsewhere
   store_->current_ = store_->current_ + how_.raise;
   return std::move(store_);

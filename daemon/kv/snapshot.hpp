@@ -32,6 +32,7 @@ struct snapshot_header {
   bool lacks_floor_deletions = false;
   bool is_lenient = false; ///< store::is_lenient()
   std::vector<timeline> timelines{};
+  std::vector<time_span> times{};
 
   friend bool operator==(const snapshot_header&, const snapshot_header&) = default;
 };

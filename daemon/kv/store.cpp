@@ -267,6 +267,10 @@ void store::start_change() {
 }
 
 void store::complete(const change& c) {
+  if (changed_.keys < now_.keys)
+    times_.note_deletion(c.main, now_.bytes + now_.keys * record_overhead,
+                         changed_.bytes + changed_.keys * record_overhead,
+                         settings_ ? settings_->history_bytes_max : UINT64_MAX);
   if (c.subs != 0) {
     current_ = c.main;
     now_ = changed_;

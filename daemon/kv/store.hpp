@@ -169,7 +169,14 @@ class store {
   }
   [[nodiscard]] const kv::timelines& timelines() const { return timelines_; }
   /// Call it between two commands. See timelines::begin().
-  void begin_timeline(timeline_id id) { timelines_.begin(id, current_); }
+  void begin_timeline(timeline_id id) {
+    if (id != timelines_.newest())
+      times_.begin(0, current_, compacted_); // a leader of an earlier version tells no time
+    timelines_.begin(id, current_);
+  }
+  [[nodiscard]] const revision_times& times() const { return times_; }
+  /// Change them only between two commands.
+  [[nodiscard]] revision_times& times() { return times_; }
   /// For a state that must equal that of an earlier version.
   void forget_timelines() { timelines_ = {}; }
   [[nodiscard]] const kv::sessions& sessions() const { return sessions_; }
@@ -366,6 +373,7 @@ class store {
   kv::accounts accounts_;
   kv::copies copies_;
   kv::timelines timelines_;
+  revision_times times_;
   totals now_;     ///< at current_
   totals changed_; ///< including the revision that is being made
   std::uint64_t held_bytes_ = 0;

@@ -1,5 +1,6 @@
 #include "consensus/types/invariant.hpp"
 #include "daemon/kv/comparison.hpp"
+#include "daemon/kv/history.hpp"
 #include "daemon/kv/store_walk.hpp"
 #include "daemon/kv/validate_command.hpp"
 
@@ -194,6 +195,10 @@ bool store::read_one(const range_request& r, revision when, range_reply& done, r
 sliced<bool> store::read(const range_request& r, revision when, range_reply& done, run_state& s) const {
   if (r.range_end.empty()) co_return read_one(r, when, done, s);
   if (!below(r.key, r.range_end)) co_return true;
+  if (r.kind == range_kind::versions) {
+    history(*this).list_versions(r, when, done);
+    co_return true;
+  }
   if (r.kind != range_kind::keys) {
     auto special = r.kind == range_kind::changes ? comparison::changes(*this, r, when, done, s.work)
                                                  : comparison::digest(*this, r, when, done, s.work);

@@ -100,6 +100,7 @@ struct status_row {
   std::int64_t clock_skew_ms = 0;   ///< how far that is ahead of the members' median, as the answering node measures it
   voter_state votes = voter_state::sound; ///< a HotStuff member's measurement of its own votes
   bool loading = false;                   ///< it loads the keys of a received snapshot, and serves no reads meanwhile
+  std::uint64_t archived_ms = 0;          ///< an archive has everything before this time; 0: no archiver has told it
 
   /// Whether the row has the figures of the store. In a keyspace, only the row of the answering node has them.
   [[nodiscard]] bool has_store() const { return error.empty() && (!of_keyspace || revision); }

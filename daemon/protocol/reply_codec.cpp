@@ -69,6 +69,30 @@ kv::range_reply read_traced(schema::TracedRange::Reader from) {
   return r;
 }
 
+kv::range_reply read_versions(schema::Versions::Reader from) {
+  kv::range_reply r = read(from.getRange());
+  std::vector<kv::time_span> times = read(from.getTimes());
+  require(kv::revision_times::is_sound(times, revision(number_max)), codec_errc::malformed,
+          "the times are not in order");
+  r.history = std::make_shared<kv::history_facts>(
+      kv::history_facts{number<revision>(from.getCompacted()), kv::revision_times(std::move(times))});
+  return r;
+}
+
+log_reply read_log_reply(schema::LogReply::Reader from) {
+  require(from.getDirectories().size() <= log_directories_max, codec_errc::count,
+          "a cluster has too many data directories");
+  log_reply r{.is = enumerator(from.getVerdict(), log_reply::verdict::diverged),
+              .entries = std::string(view(from.getEntries())),
+              .end = {number<log_index>(from.getEndIndex()), number<term>(from.getEndTerm())},
+              .unix_ms = from.getUnixMs(),
+              .mark = {number<log_index>(from.getMarkIndex()), from.getMarkHash(), {}},
+              .groups = from.getGroups(),
+              .cluster = cluster_id(from.getCluster())};
+  for (const std::uint64_t hash : from.getDirectories()) r.directories.push_back(hash);
+  return r;
+}
+
 decltype(client_reply::body) read_body(schema::Reply::Reader from) {
   switch (from.which()) {
   case schema::Reply::ERROR:
@@ -84,6 +108,10 @@ decltype(client_reply::body) read_body(schema::Reply::Reader from) {
     return read(from.getRange());
   case schema::Reply::TRACED_RANGE:
     return read_traced(from.getTracedRange());
+  case schema::Reply::VERSIONS:
+    return read_versions(from.getVersions());
+  case schema::Reply::LOG:
+    return read_log_reply(from.getLog());
   case schema::Reply::STATUS:
     return read_status(from.getStatus());
   case schema::Reply::HEALTH: {
@@ -164,6 +192,16 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const kv::result<kv::reply
 void encode_reply(byte_buffer& out, std::uint64_t id, const kv::result<kv::range_reply>& r) {
   if (!r) return encode_reply(out, id, store_error(r.error()));
   const std::size_t words = struct_words<kv::schema::RangeReply> + words_behind(*r);
+  if (r->history) {
+    const std::vector<kv::time_span>& times = r->history->times.all();
+    const std::size_t more = struct_words<schema::Versions> + list_words<kv::schema::TimeSpan>(times.size());
+    return append_reply(out, id, words + more, [&](schema::Reply::Builder to) {
+      schema::Versions::Builder versions = to.initVersions();
+      versions.setCompacted(r->history->compacted.value());
+      fill(versions.initRange(), *r);
+      fill(versions.initTimes(static_cast<unsigned>(times.size())), times);
+    });
+  }
   if (!r->ancestry) return append_reply(out, id, words, [&](schema::Reply::Builder to) { fill(to.initRange(), *r); });
   append_reply(out, id, struct_words<schema::TracedRange> + words, [&](schema::Reply::Builder to) {
     schema::TracedRange::Builder traced = to.initTracedRange();
@@ -212,6 +250,24 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const profile_reply& p) {
 void encode_reply(byte_buffer& out, std::uint64_t id, const members_reply& m) {
   append_reply(out, id, struct_words<schema::MembersReply> + words_behind(m),
                [&](schema::Reply::Builder to) { fill(to.initMembers(), m); });
+}
+
+void encode_reply(byte_buffer& out, std::uint64_t id, const log_reply& l) {
+  const std::size_t words = struct_words<schema::LogReply> + data_words(l.entries.size()) + l.directories.size();
+  append_reply(out, id, words, [&](schema::Reply::Builder to) {
+    schema::LogReply::Builder log = to.initLog();
+    log.setVerdict(static_cast<std::uint8_t>(l.is));
+    log.setEntries(data(std::string_view(l.entries)));
+    log.setEndIndex(l.end.index.value());
+    log.setEndTerm(l.end.term.value());
+    log.setUnixMs(l.unix_ms);
+    log.setMarkIndex(l.mark.index.value());
+    log.setMarkHash(l.mark.hash);
+    log.setGroups(l.groups);
+    log.setCluster(l.cluster.value());
+    auto list = log.initDirectories(static_cast<unsigned>(l.directories.size()));
+    for (unsigned i = 0; i < list.size(); ++i) list.set(i, l.directories[i]);
+  });
 }
 
 void encode_reply(byte_buffer& out, std::uint64_t id, const snapshot_reply& s) {

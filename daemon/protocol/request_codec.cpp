@@ -49,13 +49,22 @@ void take(kv::logged_command c, client_request& r) {
 
 range_read read_range(schema::RangeRead::Reader from) {
   kv::range_request request = read(from.getRequest());
-  request.kind = enumerator(from.getKind(), kv::range_kind::digest);
+  request.kind = enumerator(from.getKind(), kv::range_kind::versions);
   if (from.hasTrace())
     request.trace = {kv::timeline_id(from.getTrace().getTimeline()), number<revision>(from.getTrace().getRevision())};
   return {.request = request,
           .serializable = from.getSerializable(),
           .max_age = milliseconds(from.getMaxAgeMs()),
           .keep = milliseconds(from.getKeepMs())};
+}
+
+log_request read_log_request(schema::LogRequest::Reader from) {
+  const log_position after{number<log_index>(from.getIndex()), number<term>(from.getTerm())};
+  return {.group = group_id(from.getGroup()),
+          .after = from.getContinues() ? std::optional(after) : std::nullopt,
+          .reader = from.getReader(),
+          .stored = number<log_index>(from.getStored()),
+          .archived_ms = from.getArchivedMs()};
 }
 
 member_question read_question(schema::MemberQuestion::Reader from) {
@@ -116,6 +125,8 @@ decltype(client_request::body) read_body(schema::Request::Reader from) {
     return read(from.getKeyspace());
   case schema::Request::SITE_REPORT:
     return site_report{read(from.getSiteReport())};
+  case schema::Request::LOG:
+    return read_log_request(from.getLog());
   case schema::Request::LINKS:
     return links_request{};
   case schema::Request::WATCHERS:
@@ -212,6 +223,20 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
     snapshot.setAtLeast(s.at_least.value());
     snapshot.setGroup(static_cast<std::uint16_t>(s.group.value()));
     snapshot.setStale(s.stale);
+  });
+}
+
+void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const log_request& l) {
+  append_request(out, id, limits, struct_words<schema::LogRequest>, [&](schema::Request::Builder to) {
+    schema::LogRequest::Builder log = to.initLog();
+    log.setGroup(static_cast<std::uint16_t>(l.group.value()));
+    log.setReader(l.reader);
+    log.setStored(l.stored.value());
+    log.setArchivedMs(l.archived_ms);
+    if (!l.after) return;
+    log.setContinues(true);
+    log.setIndex(l.after->index.value());
+    log.setTerm(l.after->term.value());
   });
 }
 

@@ -186,6 +186,7 @@ void fill(schema::StatusRow::Builder to, const status_row& r) {
   to.setLoading(r.loading);
   to.setLogBacklogS(r.log_backlog_s);
   to.setCalendarMs(r.calendar_ms);
+  to.setArchivedMs(r.archived_ms);
   to.setClockSkewMs(r.clock_skew_ms);
   to.setVotes(static_cast<std::uint8_t>(r.votes));
   to.setAccepting(r.accepting);
@@ -263,7 +264,8 @@ status_row read(schema::StatusRow::Reader from) {
           .calendar_ms = from.getCalendarMs(),
           .clock_skew_ms = std::max(from.getClockSkewMs(), -INT64_MAX),
           .votes = voter_state_of(from.getVotes()),
-          .loading = from.getLoading()};
+          .loading = from.getLoading(),
+          .archived_ms = from.getArchivedMs()};
 }
 
 } // namespace quorumd::client::detail

@@ -15,6 +15,8 @@
 #include <set>
 #include <string>
 
+#include <unistd.h>
+
 namespace quorumd::daemon {
 namespace {
 
@@ -115,6 +117,10 @@ node::node_options node_options_of(const config::settings& s) {
   o.memory_bytes = s.runtime.memory_limit();
   o.recovery_threads = std::clamp<std::size_t>(config::this_host().processors, 1, 4); // one thread reads for all
   o.group.compact_every = s.history.compact_every;
+  o.group.grace = {
+      .length_s =
+          static_cast<kv::unix_seconds>(std::chrono::ceil<std::chrono::seconds>(s.history.deletion_grace).count()),
+      .stores_bytes_max = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE) / 2)};
   o.group.pins.history_bytes_max = s.history.pinned_bytes_max;
   o.group.waiting_max = s.limits.inflight_requests_max;
   // A slow follower may leave twice as much unacknowledged as is on its way to a majority.

@@ -278,6 +278,7 @@ void name_readings(namer& n, const raw_report& r, const wire::local_identity& se
   // A node that started after the last backup does not know its time. It then reports none instead of a wrong one.
   if (const std::uint64_t ms = r.group.snapshots_sent.copied_unix_ms; ms != 0)
     n.now("backup.last_time_ns", ms * 1'000'000);
+  if (r.row.archived_ms != 0) n.now("archive.last_time_ns", r.row.archived_ms * 1'000'000);
   n.now("tls.exposed_ports", r.exposed_ports);
   if (r.certificate_days_left >= 0)
     n.now("tls.certificate_days_left", static_cast<std::uint64_t>(r.certificate_days_left));

@@ -52,7 +52,11 @@ client_request sampler::request() {
   client_request r;
   r.id = random_();
   r.limits = {std::chrono::milliseconds(below(UINT32_MAX)), std::chrono::milliseconds(below(UINT32_MAX))};
-  switch (below(22)) {
+  switch (below(23)) {
+  case 22:
+    r.body = log_request{group_id(below(17)), log_position{log_index(below(999)), term(below(9))}, random_(),
+                         log_index(below(999)), random_()};
+    break;
   case 21:
     r.body = site_report{
         {.name = text(20), .version = text(9), .error = text(90), .certificate_expiry_s = below(UINT32_MAX)}};
@@ -164,7 +168,17 @@ metrics_reply sampler::report() {
 client_reply sampler::reply() {
   client_reply r;
   r.id = random_();
-  switch (below(16)) {
+  switch (below(17)) {
+  case 16:
+    r.body = log_reply{log_reply::verdict::dropped,
+                       text(90),
+                       {log_index(below(999)), term(below(9))},
+                       random_(),
+                       {log_index(below(999)), random_(), {}},
+                       3,
+                       cluster_id(random_()),
+                       {random_(), random_()}};
+    break;
   case 0: {
     client_error e;
     e.code = static_cast<request_errc>(1 + below(request_errc_last));

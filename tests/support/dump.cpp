@@ -254,6 +254,15 @@ class out {
   out& operator<<(const metrics_request&) { return *this << "metrics"; }
   out& operator<<(const profile_request& p) { return *this << "profile" << p.kind << p.length.count(); }
   out& operator<<(const snapshot_request& s) { return *this << "snapshot" << s.handle << s.offset << s.at_least; }
+  out& operator<<(const client::log_position& p) { return *this << p.index << p.term; }
+  out& operator<<(const client::log_request& l) {
+    return *this << "log" << l.group << l.after.has_value() << l.after.value_or(client::log_position()) << l.reader
+                 << l.stored << l.archived_ms;
+  }
+  out& operator<<(const client::log_reply& l) {
+    return *this << "log_reply" << l.is << l.entries << l.end << l.unix_ms << l.mark.index << l.mark.hash << l.groups
+                 << l.cluster << l.directories;
+  }
   out& operator<<(const watch_request& w) {
     return *this << "watch" << w.key << w.range_end << w.start.at << w.start.sub << w.no_put << w.no_delete << w.prev_kv
                  << w.wait.count();

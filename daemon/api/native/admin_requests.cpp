@@ -82,6 +82,15 @@ void send_snapshot_piece(const cluster_admin& admin, const group_reply& reply, c
   });
 }
 
+void send_log(const cluster_admin& admin, const group_reply& reply, const client::log_request& r) {
+  admin.read_log(r, reply.node().self().cluster, [reply](const node::log_answer& a) {
+    if (a.error != wire::request_errc::none) return send_error(reply, a.error, a.text);
+    if (!reply.has_room())
+      return send_error(reply, wire::request_errc::overloaded, "read the requested entries before you ask for more");
+    send_body(reply, a.reply);
+  });
+}
+
 } // namespace
 
 template <class Ask>
@@ -133,6 +142,11 @@ void admin_requests::take(const request_head& h, const client::invitation_reques
 void admin_requests::take(const request_head& h, const client::snapshot_request& r) {
   ask_admin(service_, h.id, 0, false, {h.by, required_right(r)},
             [r](const auto& admin, const auto& reply) { send_snapshot_piece(admin, reply, r); });
+}
+
+void admin_requests::take(const request_head& h, const client::log_request& r) {
+  ask_admin(service_, h.id, 0, false, {h.by, required_right(r)},
+            [r](const auto& admin, const auto& reply) { send_log(admin, reply, r); });
 }
 
 void admin_requests::take(const request_head& h, const client::watchers_request& r) {

@@ -33,6 +33,7 @@ class admin_requests {
   void take(const request_head& h, const client::join_request& r);
   void take(const request_head& h, const client::invitation_request& r);
   void take(const request_head& h, const client::snapshot_request& r);
+  void take(const request_head& h, const client::log_request& r);
   void take(const request_head& h, const client::watchers_request& r);
   void take(const request_head& h, const client::links_request& r);
   void take(const request_head& h, const client::site_report& r);

@@ -237,7 +237,8 @@ void native_session::encode(wire::byte_buffer& out, const node::reply_to& to, no
 bool native_session::has_place(const client::client_request& r) {
   const bool costs_a_place =
       std::holds_alternative<kv::command>(r.body) || std::holds_alternative<client::range_read>(r.body) ||
-      std::holds_alternative<client::watch_request>(r.body) || std::holds_alternative<client::snapshot_request>(r.body);
+      std::holds_alternative<client::watch_request>(r.body) ||
+      std::holds_alternative<client::snapshot_request>(r.body) || std::holds_alternative<client::log_request>(r.body);
   if (!the_service().options().only_health || !costs_a_place) return true;
   watcher().too_many(remote());
   refuse(r.id, wire::request_errc::overloaded, too_many_clients);

@@ -40,6 +40,9 @@ namespace quorumd::api {
 [[nodiscard]] constexpr kv::action required_right(const client::snapshot_request&) {
   return kv::action::copy_state;
 }
+[[nodiscard]] constexpr kv::action required_right(const client::log_request&) {
+  return kv::action::copy_state;
+}
 /// Only the admin socket takes one.
 [[nodiscard]] constexpr kv::action required_right(const client::profile_request&) {
   return kv::action::maintain;

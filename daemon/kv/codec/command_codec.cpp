@@ -23,6 +23,14 @@ constexpr std::size_t usual_payload_max = std::size_t{2} * 1024 * 1024;
 constexpr std::uint16_t keyspace_bit = 0x8000;
 /// The place of Command.version, if the root follows its pointer.
 constexpr std::size_t version_offset = 10;
+constexpr std::size_t remarks_offset = 12;
+constexpr unix_seconds year_2020 = 1'577'836'800;
+
+/// Whether the root follows its pointer, and has a data section.
+bool has_remarks(std::span<const std::byte> payload) {
+  return payload.size() >= 2 * word_bytes && load_le<std::uint32_t>(payload.data()) == 0 &&
+         load_le<std::uint16_t>(payload.data() + 4) != 0;
+}
 
 void check_version(std::uint16_t version) {
   if (version != 0 && version <= command_version) [[likely]]
@@ -110,6 +118,22 @@ keyspace_id keyspace_of(std::span<const std::byte> payload) {
   const std::byte* const at = payload.data();
   if ((load_le<std::uint16_t>(at + version_offset) & keyspace_bit) == 0 || load_le<std::uint32_t>(at) != 0) return {};
   return keyspace_id(load_le<std::uint64_t>(at + payload.size() - keyspace_mark_bytes));
+}
+
+proposal with_time(chunk_arena& arena, std::span<const std::byte> payload, unix_seconds now) {
+  proposal p(arena, payload.size());
+  std::memcpy(p.payload().data(), payload.data(), payload.size());
+  if (const std::uint32_t seconds = now - year_2020; has_remarks(payload) && seconds <= INT32_MAX) {
+    std::byte* const at = p.payload().data() + remarks_offset;
+    store_le(at, seconds << 1 | (load_le<std::uint32_t>(at) & 1));
+  }
+  p.finish();
+  return p;
+}
+
+unix_seconds time_of(std::span<const std::byte> payload) {
+  const std::uint32_t seconds = has_remarks(payload) ? load_le<std::uint32_t>(payload.data() + remarks_offset) >> 1 : 0;
+  return seconds == 0 ? 0 : year_2020 + seconds;
 }
 
 decoded<logged_command> decode_command(std::span<const std::byte> payload) {

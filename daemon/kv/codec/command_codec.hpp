@@ -48,6 +48,11 @@ inline constexpr std::size_t keyspace_mark_bytes = 8;
 /// The keyspace of an encoded command, without decoding it. The payload may be anything.
 [[nodiscard]] keyspace_id keyspace_of(std::span<const std::byte> payload);
 
+/// The same command with a time stamp, which takes no further bytes. It gets none outside the years 2020 to 2087.
+[[nodiscard]] proposal with_time(chunk_arena& arena, std::span<const std::byte> payload, unix_seconds now);
+/// The time stamp of an encoded command; 0: none. The payload may be anything.
+[[nodiscard]] unix_seconds time_of(std::span<const std::byte> payload);
+
 /// Decodes the payload of an entry or proposal, which must be 8-byte aligned. The views are valid as long as the
 /// payload. Only transactions allocate. Refuses every command that a later version wrote.
 [[nodiscard]] wire::decoded<logged_command> decode_command(std::span<const std::byte> payload);

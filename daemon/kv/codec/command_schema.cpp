@@ -253,7 +253,7 @@ command read_command(schema::Command::Reader from) {
   case schema::Command::TXN:
     return txn_reader().read(from.getTxn(), 1);
   case schema::Command::COMPACT:
-    return compact{.revision = number<revision>(from.getCompact()), .automatic = from.getAutomatic()};
+    return compact{.revision = number<revision>(from.getCompact()), .automatic = (from.getRemarks() & 1) != 0};
   case schema::Command::CONFIGURE:
     return read_configure(from.getConfigure());
   case schema::Command::OPEN_SESSION:
@@ -369,7 +369,7 @@ void fill(schema::Command::Builder to, const command& c, const session_call& cal
   if (const auto* t = std::get_if<txn>(&c)) fill_txn(to.initTxn(), *t);
   if (const auto* k = std::get_if<compact>(&c)) {
     to.setCompact(k->revision.value());
-    to.setAutomatic(k->automatic);
+    to.setRemarks(k->automatic ? 1 : 0);
   }
   if (const auto* s = std::get_if<configure>(&c)) fill_configure(to.initConfigure(), *s);
   if (const auto* o = std::get_if<open_session>(&c)) fill_open(to.initOpenSession(), *o);

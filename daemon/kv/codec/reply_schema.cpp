@@ -294,4 +294,21 @@ result<reply> read(schema::Outcome::Reader from) {
   refuse(codec_errc::unknown_kind, "a result is of an unknown kind");
 }
 
+void fill(capnp::List<schema::TimeSpan>::Builder to, std::span<const time_span> times) {
+  for (unsigned i = 0; i < to.size(); ++i) {
+    to[i].setFirst(times[i].first.value());
+    to[i].setFromS(times[i].from_s);
+    to[i].setUntilS(times[i].until_s);
+    to[i].setMassDeletion(times[i].mass_deletion.value());
+  }
+}
+
+std::vector<time_span> read(capnp::List<schema::TimeSpan>::Reader from) {
+  require(from.size() <= revision_times::size_max, codec_errc::count, "the history has too many times");
+  std::vector<time_span> all;
+  for (const auto s : from)
+    all.push_back({number<revision>(s.getFirst()), s.getFromS(), s.getUntilS(), number<revision>(s.getMassDeletion())});
+  return all;
+}
+
 } // namespace quorumd::kv::codec

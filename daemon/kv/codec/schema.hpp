@@ -71,4 +71,7 @@ void fill_item(schema::KeyValue::Builder to, const key_value_view& k);
 [[nodiscard]] error read(schema::StoreError::Reader from);
 void fill(schema::StoreError::Builder to, const error& e);
 
+void fill(capnp::List<schema::TimeSpan>::Builder to, std::span<const time_span> times);
+[[nodiscard]] std::vector<time_span> read(capnp::List<schema::TimeSpan>::Reader from);
+
 } // namespace quorumd::kv::codec

@@ -54,11 +54,13 @@ void append_header(byte_buffer& out, const snapshot_header& header) {
         list[i].setId(header.timelines[i].id.value());
         list[i].setFirst(header.timelines[i].first.value());
       }
+      fill(to.initTimes(static_cast<unsigned>(header.times.size())), header.times);
     }
   };
   append_message<Root>(out, snapshot_section::state,
-                       root_words<Root> + list_words<schema::SnapshotTimeline>(header.timelines.size()), fill_header,
-                       header.level >= link_level ? snapshot_state_version : snapshot_section_version);
+                       root_words<Root> + list_words<schema::SnapshotTimeline>(header.timelines.size()) +
+                           list_words<schema::TimeSpan>(header.times.size()),
+                       fill_header, header.level >= link_level ? snapshot_state_version : snapshot_section_version);
 }
 
 std::vector<timeline> read_timelines(capnp::List<schema::SnapshotTimeline>::Reader from) {
@@ -260,7 +262,7 @@ decoded<snapshot_section_view> take_snapshot_section(std::span<const std::byte>&
 }
 
 void encode_snapshot_header(byte_buffer& out, const snapshot_header& header) {
-  if (header.timelines.empty())
+  if (header.timelines.empty() && header.times.empty())
     append_header<schema::SnapshotHeader>(out, header);
   else
     append_header<schema::SnapshotHeaderWithTimelines>(out, header);
@@ -304,7 +306,8 @@ decoded<snapshot_header> decode_snapshot_header(std::span<const std::byte> body)
                            .compacted_unasked = from.getCompactedUnasked(),
                            .lacks_floor_deletions = !from.getHasFloorDeletions(),
                            .is_lenient = !from.getStrict(),
-                           .timelines = read_timelines(from.getTimelines())};
+                           .timelines = read_timelines(from.getTimelines()),
+                           .times = read(from.getTimes())};
   });
 }
 

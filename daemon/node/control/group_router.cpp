@@ -71,6 +71,14 @@ void copy_there(keyspace& k, const client::snapshot_request& r, const snapshot_r
   });
 }
 
+/// On the group's loop.
+void ship_when_current(keyspace& k, const client::log_request& r, const log_receiver& done) {
+  when_current(k, k.now() + majority_timeout, [&k, r, done](request_errc failure) {
+    if (failure != request_errc::none) return done({.error = failure, .text = describe(failure)});
+    k.cluster().ship_log(r, done);
+  });
+}
+
 } // namespace
 
 void group_router::ask(const client::keyspace_request& r, const credentials_ref& by, coro::time_point deadline,
@@ -176,6 +184,19 @@ void group_router::copy_group(const client::snapshot_request& r, snapshot_receiv
     });
   };
   there->call([r, come_back](keyspace& k) { copy_there(k, r, come_back); });
+}
+
+void group_router::ship_log(const client::log_request& r, log_receiver done) {
+  if (context_.turn.admitted.is_closed())
+    return done({.error = request_errc::shutting_down, .text = "the node is stopping"});
+  if (r.group == wire::first_group) return ship_when_current(context_.root, r, done);
+  const bool exists = r.group && r.group.value() <= context_.root.state().members().roster().groups.count;
+  group* const there = exists ? groups_.running(r.group) : nullptr;
+  if (there == nullptr) return done({.error = request_errc::no_quorum, .text = "this member does not run that group"});
+  const auto come_back = [this, its = std::make_shared<log_receiver>(std::move(done))](const log_answer& a) {
+    context_.later([done = std::exchange(*its, nullptr), a] { done(a); });
+  };
+  there->call([r, come_back](keyspace& k) { ship_when_current(k, r, come_back); });
 }
 
 void group_router::maintain() {

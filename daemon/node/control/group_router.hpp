@@ -29,6 +29,7 @@ class group_router final : public keyspace_service {
   void ask(const client::keyspace_request& r, const credentials_ref& by, coro::time_point deadline,
            keyspaces_receiver done) override;
   void copy_group(const client::snapshot_request& r, snapshot_receiver done) override;
+  void ship_log(const client::log_request& r, log_receiver done) override;
   /// Tries again to reach groups that had not started; called a few times a second, and at the end.
   void maintain();
 

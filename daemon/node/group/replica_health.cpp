@@ -70,6 +70,7 @@ client::status_row replica_health::row() const {
                        .log_backlog_s = static_cast<std::uint32_t>(log.backlog / std::chrono::seconds(1))};
   r.group = resources_.snapshots.group;
   r.calendar_ms = turn_.loop.timers().the_clock().calendar_ms();
+  r.archived_ms = turn_.stages.metrics().snapshots_sent.archived_unix_ms;
   r.memory_bytes = memory().own_limit();
   r.stores_bytes = memory().stored_bytes();
   r.loading = memory().is_loading();

@@ -101,6 +101,7 @@ void block_runner::begin_cluster() {
   kv::store& store = state_.store();
   if (ledger_->book.in_force()->level < ledger::quota_level) store.forget_timelines();
   store.begin_timeline({});
+  store.times() = {};
   if (store.accounts().enabled()) add(kv::auth_command{kv::disable_auth()}, kv::the_member_itself);
   for (auto l = store.leases().next({}); l; l = store.leases().next(l->id))
     ledger_->held.add({ledger::holdings::kind::lease, l->id.value()}, {});

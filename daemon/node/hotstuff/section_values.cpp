@@ -49,9 +49,9 @@ class value_writer {
   }
 
   void one(const kv::snapshot_header& v) {
-    // The settings have a section of their own.
+    // The settings have a section of their own, and state_builder drops the times of a common snapshot.
     const auto& [applied, current, compacted, settings, level, time_ms, hash, unasked, lacks_floor, is_lenient,
-                 timelines] = v;
+                 timelines, times] = v;
     put(applied, current, compacted, level, time_ms, hash, unasked, lacks_floor, is_lenient);
     list(timelines);
   }

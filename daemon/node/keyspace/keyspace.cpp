@@ -36,7 +36,7 @@ keyspace::keyspace(const keyspace_options& o, const turn_context& c, const depen
     , leases_(context_, o.leases)
     , reads_(context_, accounts_, leases_, d.ready.recovered(), o.slice_cost, o.pins)
     , sessions_(state_, d.log, o.time_interval)
-    , history_(c.loop, state_, d.log, o.compact_every, o.memory)
+    , history_(c.loop, state_, d.log, o.compact_every, o.memory, o.grace)
     , joining_(d.ready.joined())
     , followed_(state_.applied()) {
   leases_.attach(state_.store());
@@ -195,7 +195,7 @@ void keyspace::maintain(coro::duration every) {
 
 bool keyspace::needs_upkeep() const {
   const kv::store& s = store();
-  if (reads_.has_pins() || s.retained() != s.compacted()) return true;
+  if (reads_.has_pins() || s.retained() != s.compacted() || history_.is_sparing()) return true;
   if (s.settings() && s.settings()->keep_for_ms != 0 && s.current() > s.compacted()) return true;
   return context_.log.serving_term() && s.leases().size() + s.sessions().size() + s.accounts().tokens() != 0;
 }

@@ -87,6 +87,16 @@ class keyspace final : public request_queue, private request_entry {
   void copy_snapshot(const client::snapshot_request& r, snapshot_format f, snapshot_receiver done) const {
     cluster_.copy_snapshot(r, f, id_, std::move(done));
   }
+  /// The cluster's Unix time.
+  [[nodiscard]] std::uint64_t calendar_ms() const {
+    const std::uint64_t own_ms = context_.loop.timers().the_clock().calendar_ms();
+    return cluster_.calendar(own_ms).nearest(own_ms);
+  }
+  /// An archiver reports that it has stored everything up to that time.
+  void note_archived(std::uint64_t unix_ms) {
+    std::uint64_t& known_ms = context_.stages.metrics().snapshots_sent.archived_unix_ms;
+    known_ms = std::min(std::max(known_ms, unix_ms), calendar_ms());
+  }
   /// Flushes the sink when this turn ends: for answers that it makes itself.
   void flush_later(reply_sink& s) { context_.sinks.add(s); }
   /// The client needs no further page of that answer (kv::paging).

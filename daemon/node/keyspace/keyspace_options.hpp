@@ -6,6 +6,7 @@
 #include "daemon/node/keyspace/accounts/password_desk.hpp"
 #include "daemon/node/keyspace/leases/lease_keeper.hpp"
 #include "daemon/node/keyspace/upkeep/cluster_settings.hpp"
+#include "daemon/node/keyspace/upkeep/history_limits.hpp"
 #include "daemon/node/state/memory_budget.hpp"
 #include "daemon/node/state/revision_pins.hpp"
 
@@ -21,6 +22,7 @@ struct keyspace_options {
   bool enforces_settings = false; ///< they replace the cluster's whenever this node begins to lead
   coro::duration compact_every{}; ///< as leader: the interval at which keep_revisions applies; 0: all the time
   std::size_t groups = 1;         ///< the cluster's number, if this member is asked for the first keyspace
+  deletion_grace grace{};
   derived_settings derived{};
   std::shared_ptr<memory_budget> memory = std::make_shared<memory_budget>(); ///< a node sets its own
   revision_pin_options pins;

@@ -82,6 +82,7 @@ class raft_cluster final : public cluster_view, public status_source {
                      snapshot_receiver done) override {
     snapshots_.copies().ask(r, std::move(done), f, of);
   }
+  void ship_log(const client::log_request& r, const log_receiver& done) override { snapshots_.shipper().ask(r, done); }
   admin_services administration() override { return supervisor_->administration(); }
 
   [[nodiscard]] bool has_sole_copy() const;

@@ -25,7 +25,8 @@ raft_ordering::raft_ordering(const raft_ordering_options& o, raft_resources s, c
     , timing_(context_)
     , cluster_(context_, timing_, snapshots_, recovered.configurations)
     , levels_(context_, cluster_.tracker())
-    , writes_(context_, levels_)
+    , stamps_(context_, cluster_)
+    , writes_(context_, levels_, stamps_)
     , snapshots_(context_, cluster_.witnesses())
     , log_(context_, cluster_.witnesses(), snapshots_.taker().pace())
     , dispatcher_(context_, timing_, writes_, cluster_, snapshots_)
@@ -73,7 +74,7 @@ bool raft_ordering::propose_for(kv::keyspace_id id, std::span<const kv::command>
     batch.push_back(kv::encode_command(arena_, c, {}, says_so ? kv::the_member_itself : kv::caller()));
     if (id) batch.back() = kv::for_keyspace(arena_, std::as_const(batch.back()).payload(), id);
   }
-  return core_.propose(batch).has_value();
+  return stamps_.propose(batch).has_value();
 }
 
 void raft_ordering::confirm_reads(std::uint64_t number) {
@@ -218,6 +219,7 @@ ordering::departure raft_ordering::depart() {
 void raft_ordering::end() {
   cluster_.end();
   snapshots_.copies().end();
+  snapshots_.shipper().end();
 }
 
 } // namespace quorumd::node

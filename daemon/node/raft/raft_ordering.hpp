@@ -97,6 +97,7 @@ class raft_ordering final : public ordering, private storage::completion {
   timing_service timing_;
   raft_cluster cluster_;
   feature_levels levels_;
+  time_stamps stamps_;
   write_path writes_;
   snapshot_service snapshots_;
   log_driver log_;

@@ -2,6 +2,7 @@
 
 #include "consensus/types/invariant.hpp"
 #include "consensus/types/little_endian.hpp"
+#include "daemon/kv/codec/command_codec.hpp"
 #include "daemon/node/state/audit_events.hpp"
 
 #include <algorithm>
@@ -140,6 +141,9 @@ bool applier::begin_command(const entry& e) {
     changes_rights_ = saved_commit_ && changes_rights(command_->what);
   }
   if (awaits_saved_commit()) return false;
+  // Under HotStuff's rules, any member could have forged the time.
+  if (const kv::unix_seconds now = kv::time_of(e.payload()); now != 0 && rules_ == nullptr)
+    store().times().begin(now, store().current(), store().compacted());
   audited_user_.reset();
   if (is_audited(command_->what)) audited_user_ = name_of_caller(store(), command_->by);
   state_.store->begin(e.index() + index_offset_, command_->what, somebody_waits(e), command_->call, command_->by);

@@ -17,7 +17,7 @@ struct RangeRead {
   serializable @1 :Bool;
   keepMs @2 :UInt32;
   maxAgeMs @3 :UInt32;  # 0: none
-  kind @4 :UInt8;  # 0 keys, 1 changes, 2 digest. A server without a boot id in its hello ignores it
+  kind @4 :UInt8;  # 0 keys, 1 changes, 2 digest, 3 versions. A server without a boot id in its hello ignores it
   trace @5 :HistoryPoint;  # asks for a TracedRange. Earlier versions ignore it
 }
 
@@ -31,6 +31,35 @@ struct TracedRange {  # see kv::ancestry
   verdict @1 :UInt8;  # 0 unknown, 1 own, 2 forked, 3 foreign
   fork @2 :UInt64;
   present @3 :UInt64;
+}
+
+struct Versions {  # see kv::history_facts
+  range @0 :Shared.RangeReply;
+  compacted @1 :UInt64;
+  times @2 :List(Shared.TimeSpan);
+}
+
+struct LogRequest {  # see client::log_request
+  group @0 :UInt16;
+  continues @1 :Bool;  # after that index and term
+  index @2 :UInt64;
+  term @3 :UInt64;
+  reader @4 :UInt64;
+  stored @5 :UInt64;
+  archivedMs @6 :UInt64;
+}
+
+struct LogReply {  # see client::log_reply
+  verdict @0 :UInt8;
+  entries @1 :Data;
+  endIndex @2 :UInt64;
+  endTerm @3 :UInt64;
+  unixMs @4 :UInt64;
+  markIndex @5 :UInt64;
+  markHash @6 :UInt64;
+  groups @7 :UInt16;
+  cluster @8 :UInt64;
+  directories @9 :List(UInt64);
 }
 
 struct ProfileRequest {
@@ -147,6 +176,7 @@ struct Request {
     charter @21 :Data;  # the charter to approve, on the admin socket; empty: only ask
     keyspace @22 :KeyspaceRequest;
     siteReport @23 :SiteRow;
+    log @24 :LogRequest;
   }
   leaderWaitMs @9 :UInt32;
 }
@@ -268,6 +298,7 @@ struct StatusRow {
   clockSkewMs @44 :Int64;  # how far that is ahead of the members' median, as the answering node measures it
   votes @45 :UInt8;  # a HotStuff member's measurement of its own votes, as Seat.state
   loading @46 :Bool;  # it loads the keys of a received snapshot, and serves no reads meanwhile
+  archivedMs @47 :UInt64;  # an archive has everything before this time; 0: no archiver has told this node
 }
 
 struct Routes {
@@ -503,5 +534,7 @@ struct Reply {
     charter @15 :CharterReply;
     keyspaces @16 :KeyspacesReply;
     tracedRange @17 :TracedRange;
+    versions @18 :Versions;
+    log @19 :LogReply;
   }
 }

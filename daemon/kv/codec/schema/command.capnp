@@ -168,7 +168,9 @@ struct Command {
   }
   version @4 :UInt16;    # in the log: the lowest version of commands in which everything here is known; a client's is 0
   context @5 :Context;   # null: none
-  automatic @18 :Bool;   # for compact: no client asked for it. Earlier versions ignore it, and reach the same state
+  # Bit 0, for compact: no client asked for it. The other bits: the leader's time in seconds since 2020, or 0.
+  # Earlier versions ignore both, and reach the same state.
+  remarks @18 :UInt32;
 }
 
 struct KeyValue {
@@ -178,6 +180,13 @@ struct KeyValue {
   modRevision @3 :UInt64;
   version @4 :UInt64;
   lease @5 :UInt64;
+}
+
+struct TimeSpan {  # see kv::time_span
+  first @0 :UInt64;
+  fromS @1 :UInt32;
+  untilS @2 :UInt32;
+  massDeletion @3 :UInt64;
 }
 
 struct PutReply {

@@ -16,7 +16,7 @@ struct SnapshotHeader {
   strict @8 :Bool;              # see Configure
 }
 
-# SnapshotHeader with a further field. A state without timelines keeps the shorter struct, because HotStuff members of
+# SnapshotHeader with further fields. A state without them keeps the shorter struct, because HotStuff members of
 # charter level 8 compare its bytes.
 struct SnapshotHeaderWithTimelines {
   applied @0 :UInt64;
@@ -29,6 +29,7 @@ struct SnapshotHeaderWithTimelines {
   hasFloorDeletions @7 :Bool;
   strict @8 :Bool;
   timelines @9 :List(SnapshotTimeline);  # oldest first
+  times @10 :List(Shared.TimeSpan);
 }
 
 struct SnapshotTimeline {

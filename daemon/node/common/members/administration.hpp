@@ -41,6 +41,8 @@ class keyspace_service {
                    keyspaces_receiver done) = 0;
   /// Answers with a piece of the snapshot of the group that the request names.
   virtual void copy_group(const client::snapshot_request& r, snapshot_receiver done) = 0;
+  /// Answers with entries of that group, once this member has everything that was acknowledged before.
+  virtual void ship_log(const client::log_request& r, log_receiver done) = 0;
 };
 
 /// Changes the members of a HotStuff cluster.

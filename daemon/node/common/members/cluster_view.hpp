@@ -5,6 +5,7 @@
 #include "daemon/node/common/members/member_answer.hpp"
 #include "daemon/protocol/protocol.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -22,6 +23,11 @@ enum class snapshot_format : std::uint8_t { own, etcd };
 struct calendar_bounds {
   std::uint64_t earliest_ms = 0; ///< 0: unknown
   std::uint64_t latest_ms = 0;
+
+  /// Corrects a clock that is outside the bounds.
+  [[nodiscard]] std::uint64_t nearest(std::uint64_t own_ms) const {
+    return std::max(earliest_ms, std::min(own_ms, latest_ms));
+  }
 };
 
 using status_receiver = std::function<void(const std::vector<client::status_row>&)>;
@@ -59,6 +65,10 @@ class cluster_view {
   /// format holds the whole group, and etcd's format holds one keyspace.
   virtual void copy_snapshot(const client::snapshot_request& r, snapshot_format f, kv::keyspace_id of,
                              snapshot_receiver done) = 0;
+  /// Answers soon with committed entries of the group. Only Raft has such a log.
+  virtual void ship_log(const client::log_request&, const log_receiver& done) {
+    done({.error = wire::request_errc::refused, .text = "this group has no log to archive"});
+  }
 
   [[nodiscard]] virtual admin_services administration() { return {}; }
 };

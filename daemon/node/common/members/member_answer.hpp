@@ -28,6 +28,8 @@ using keyspaces_answer = admin_answer<client::keyspaces_reply>;
 using keyspaces_receiver = keyspaces_answer::receiver;
 using snapshot_answer = admin_answer<client::snapshot_reply>;
 using snapshot_receiver = snapshot_answer::receiver;
+using log_answer = admin_answer<client::log_reply>;
+using log_receiver = log_answer::receiver;
 
 /// Another member's answer to a request that was passed on. Its views are valid until the receiver returns.
 using relayed_reply = std::variant<client::client_error, client::members_reply, client::metrics_reply,

@@ -33,8 +33,31 @@ void history_limits::compact() {
     const auto aged = ages_.at(then);
     if (aged && *aged > std::max(store.compacted(), due.value_or(revision()))) due = aged;
   }
-  if (!due || (proposed_ && *proposed_ >= *due)) return;
+  const std::optional<revision> by_limits = due;
+  if (due) due = spare_deleted(*due);
+  is_sparing_ = due != by_limits;
+  if (!due || *due <= store.compacted() || (proposed_ && *proposed_ >= *due)) return;
   if (log_.propose(kv::command(kv::compact{.revision = *due, .automatic = true}))) proposed_ = *due;
+}
+
+/// The history before a mass deletion stays too, because its exact time is rarely known. That history goes first when
+/// space is short.
+revision history_limits::spare_deleted(revision due) const {
+  const kv::store& store = state_.store();
+  const auto now_s = static_cast<kv::unix_seconds>(loop_.timers().the_clock().calendar_ms() / 1000);
+  const kv::time_span* const deletion =
+      store.times().mass_deletion(now_s - grace_.length_s, now_s + grace_.length_s, store.compacted());
+  if (grace_.length_s == 0 || deletion == nullptr || memory_->stored_bytes() > grace_.stores_bytes_max) return due;
+  const std::uint64_t quota = store.settings()->quota_bytes;
+  const bool has_space = (quota == 0 || store.stored_bytes() < kv::nearly_used_until(quota)) &&
+                         memory_->free_bytes() > memory_->stored_bytes() / 3;
+  if (has_space)
+    return std::min(
+        due, store.times().before(deletion->from_s - grace_.length_s, deletion->first.prev()).value_or(revision()));
+  const revision last_whole = deletion->mass_deletion.prev();
+  return store.compacted() < last_whole && store.stored_bytes() < kv::nearly_used_from(quota) && !memory_->is_full()
+             ? std::min(due, last_whole)
+             : due;
 }
 
 void history_limits::retain_recent(coro::time_point now, bool has_watchers) {

@@ -13,18 +13,26 @@
 
 namespace quorumd::node {
 
+/// Automatic compaction spares the state before a mass deletion within these limits, and those of quota and memory.
+struct deletion_grace {
+  kv::unix_seconds length_s = 0;
+  std::uint64_t stores_bytes_max = UINT64_MAX; ///< the keyspaces' quotas may exceed the machine's memory
+};
+
 /// Keeps the history of the store within the cluster's settings and memory. The leader proposes compactions; every
 /// member then frees what was compacted, a little in each turn. Belongs to the group's loop.
 class history_limits {
  public:
   /// The limit of revisions applies at the interval `count_every`, or with 0 all the time.
-  history_limits(const coro::loop& loop, applier& state, command_log& log, coro::duration count_every = {},
-                 std::shared_ptr<const memory_budget> memory = std::make_shared<memory_budget>())
+  history_limits(coro::loop& loop, applier& state, command_log& log, coro::duration count_every = {},
+                 std::shared_ptr<const memory_budget> memory = std::make_shared<memory_budget>(),
+                 deletion_grace grace = {})
       : loop_(loop)
       , state_(state)
       , log_(log)
       , memory_(std::move(memory))
       , count_every_(count_every)
+      , grace_(grace)
       , count_at_(loop.now() + count_every) {}
 
   /// Notes how old the revisions are, on every member: the next leader continues from there. Called a few times a
@@ -32,26 +40,35 @@ class history_limits {
   void note_age();
   /// As leader: proposes a compaction if one is due.
   void compact();
+  /// Whether the last compact() has put off a compaction because of a mass deletion.
+  [[nodiscard]] bool is_sparing() const { return is_sparing_; }
   /// A store that is short of space compacts even its newest revisions. A watcher may need a round trip or a turn to
   /// get them. So this member retains each revision for some seconds while it has watchers.
   void retain_recent(coro::time_point now, bool has_watchers);
   /// Frees some of what was compacted, for that long at most. Whether more remains.
   [[nodiscard]] bool free_some(coro::duration at_most);
   /// This node no longer leads.
-  void stop_leading() { proposed_.reset(); }
+  void stop_leading() {
+    proposed_.reset();
+    is_sparing_ = false;
+  }
 
  private:
-  const coro::loop& loop_;
+  [[nodiscard]] revision spare_deleted(revision due) const;
+
+  coro::loop& loop_;
   applier& state_;
   command_log& log_;
   const std::shared_ptr<const memory_budget> memory_;
   const coro::duration count_every_;
+  const deletion_grace grace_;
   coro::time_point count_at_;
   revision_ages ages_;
   coro::time_point watched_until_;
   coro::time_point sample_at_;
   revision sampled_;                 ///< the store's revision at the last sample; 0: nothing is retained
   std::optional<revision> proposed_; ///< while this node leads
+  bool is_sparing_ = false;
 };
 
 } // namespace quorumd::node

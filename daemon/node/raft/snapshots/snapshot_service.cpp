@@ -67,7 +67,8 @@ void snapshot_service::maintain() {
 
 std::optional<log_index> snapshot_service::pinned(log_index floor) const {
   std::optional<log_index> lowest;
-  for (const auto& pinned : {sender_.pinned(floor), delegation_.pinned(floor), installed_.pinned(floor)})
+  for (const auto& pinned :
+       {sender_.pinned(floor), delegation_.pinned(floor), installed_.pinned(floor), shipper_.pinned(floor)})
     if (pinned && (!lowest || *pinned < *lowest)) lowest = pinned;
   return lowest;
 }

@@ -4,6 +4,7 @@
 #include "daemon/node/raft/raft_context.hpp"
 #include "daemon/node/raft/snapshots/installed_followers.hpp"
 #include "daemon/node/raft/snapshots/keyspace_eraser.hpp"
+#include "daemon/node/raft/snapshots/log_shipper.hpp"
 #include "daemon/node/raft/snapshots/snapshot_delegation.hpp"
 #include "daemon/node/raft/snapshots/snapshot_installer.hpp"
 #include "daemon/node/raft/snapshots/snapshot_sender.hpp"
@@ -49,6 +50,7 @@ class snapshot_service final : private snapshot_holders {
   [[nodiscard]] snapshot_delegation& delegation() { return delegation_; }
   [[nodiscard]] snapshot_installer& installer() { return installer_; }
   [[nodiscard]] snapshot_copies& copies() { return copies_; }
+  [[nodiscard]] log_shipper& shipper() { return shipper_; }
 
  private:
   [[nodiscard]] std::optional<log_index> pinned(log_index floor) const override;
@@ -63,6 +65,7 @@ class snapshot_service final : private snapshot_holders {
   snapshot_installer installer_;
   keyspace_eraser eraser_;
   snapshot_copies copies_;
+  log_shipper shipper_{context_};
 };
 
 } // namespace quorumd::node

@@ -47,7 +47,7 @@ void snapshot_taker::maintain() {
     persisted_.set();
   }
   if (taking_) return;
-  const bool released = kept_for_transfers_ && !holders_.pinned({});
+  const bool released = kept_for_transfers_ && holders_.pinned({}).value_or(newest_.index) >= newest_.index;
   if ((full || released) && newest_.index && keep_from() > shortened_to_) shorten_log();
   if (stuck || too_early() || !context_.admitted.corrupt().empty()) return;
   // If none was taken since the start, the log may still hold entries that the recovered snapshot covers.

@@ -18,11 +18,12 @@ std::size_t payload_bytes(const write_request& r) {
 
 } // namespace
 
-write_path::write_path(const raft_context& c, feature_levels& levels)
+write_path::write_path(const raft_context& c, feature_levels& levels, time_stamps& stamps)
     : context_(c)
     , stores_(c.machine.queues())
     , pending_(c.machine.pending())
     , levels_(levels)
+    , stamps_(stamps)
     , replies_(c.outside.transport, c.core, stores_)
     , forwards_(c) {
   c.queues.set(waits_for::leader, forwards_);
@@ -216,7 +217,7 @@ void write_path::append_batch() {
     bytes += command_bytes::of(r.command.encoded_bytes(), r.bulk);
     commands_.push_back(std::move(r.command));
   }
-  const auto placed = context_.core.propose(commands_);
+  const auto placed = stamps_.propose(commands_);
   if (placed) {
     merger_.proposed(batch_.size(), uncommitted_entries());
     rhythm_.proposed(context_.loop.now());

@@ -9,6 +9,7 @@
 #include "daemon/node/raft/writes/batch_rhythm.hpp"
 #include "daemon/node/raft/writes/forward_replies.hpp"
 #include "daemon/node/raft/writes/forwarder.hpp"
+#include "daemon/node/raft/writes/time_stamps.hpp"
 #include "daemon/node/state/apply_queues.hpp"
 #include "daemon/node/state/store_quota.hpp"
 
@@ -24,7 +25,7 @@ namespace quorumd::node {
 /// them. Belongs to the group's loop.
 class write_path final : public request_queue {
  public:
-  write_path(const raft_context& c, feature_levels& levels);
+  write_path(const raft_context& c, feature_levels& levels, time_stamps& stamps);
 
   void add(write_request r);
   /// Proposes or forwards the writes whose turn it is. Call it once a turn.
@@ -88,6 +89,7 @@ class write_path final : public request_queue {
   const apply_queues& stores_;
   pending_table& pending_; ///< gets the proposed requests
   feature_levels& levels_;
+  time_stamps& stamps_;
   forward_replies replies_;
   forwarder forwards_;
   keyspace_queue<write_request> waiting_; ///< for their turn, or for a leader

@@ -172,6 +172,7 @@ bool state_builder::fits_catalog() const {
 storage::result<applier::state> state_builder::finish() {
   if (auto finished = finish_store(); !finished) return finished.error();
   if (!fits_catalog()) return damaged(path_, "its keyspaces differ from its catalog");
+  if (ledger_ != nullptr && !ledger_->empty()) state_.store->times() = {}; // no digest covers them
   return std::move(state_);
 }
 

@@ -1,0 +1,78 @@
+#include "daemon/node/raft/snapshots/log_shipper.hpp"
+
+#include <algorithm>
+
+namespace quorumd::node {
+
+namespace {
+
+constexpr std::size_t archivers_max = 4;
+constexpr std::size_t shipped_bytes_max = std::size_t{1024} * 1024;
+/// An archiver without progress delays the erasure of a deleted keyspace by this time at most.
+constexpr auto pin_timeout = std::chrono::minutes(5);
+constexpr auto own_sync_timeout = std::chrono::seconds(1);
+
+} // namespace
+
+void log_shipper::ask(const client::log_request& r, const log_receiver& done) {
+  const apply_queues& state = context_.machine.queues();
+  if (state.reached().next() < context_.core.first_index())
+    return done({.error = request_errc::no_quorum, .text = "this member is installing a snapshot"});
+  log_answer a{.reply = {.end = {state.reached(), context_.core.term_at(state.reached())}}};
+  hold_log(r);
+  if (!r.after) return done(a);
+  const log_index after = r.after->index;
+  if (after.next() < context_.core.first_index())
+    a.reply.is = client::log_reply::verdict::dropped;
+  else if (after > state.reached() || context_.core.term_at(after) != r.after->term)
+    a.reply.is = client::log_reply::verdict::diverged;
+  if (a.reply.is != client::log_reply::verdict::continues || after == state.reached()) return done(a);
+  if (waiting_.size() == archivers_max || !waiting_.emplace(r.reader, done).second)
+    return done({.error = request_errc::overloaded, .text = "too many reads of the log wait at this member"});
+  if (const auto marks = state.marks(); !marks.empty()) a.reply.mark = marks.back();
+  context_.tasks.spawn(read(r.reader, after, std::move(a)));
+}
+
+void log_shipper::hold_log(const client::log_request& r) {
+  if (pins_.size() == archivers_max && !pins_.contains(r.reader))
+    pins_.erase(std::ranges::min_element(pins_, {}, [](const auto& p) { return p.second.until; }));
+  const log_index reached = context_.machine.queues().reached();
+  const pin now{r.after ? std::min(r.stored, reached) : reached, context_.loop.now() + pin_timeout};
+  pin& its = pins_.try_emplace(r.reader, now).first->second;
+  if (now.after > its.after || now.after == reached) its = now;
+}
+
+std::optional<log_index> log_shipper::pinned(log_index floor) const {
+  std::optional<log_index> lowest;
+  for (const auto& [reader, p] : pins_)
+    if (p.until > context_.loop.now() && p.after >= floor && p.after.next() >= context_.core.first_index())
+      lowest = std::min(lowest.value_or(p.after), p.after);
+  return lowest;
+}
+
+coro::task<void> log_shipper::read(std::uint64_t reader, log_index after, log_answer a) {
+  // A majority may have committed the entries without this member's disk.
+  const coro::time_point deadline = context_.loop.now() + own_sync_timeout;
+  while (context_.core.persisted_index() < a.reply.end.index && context_.loop.now() < deadline)
+    co_await context_.loop.timers().sleep_for(std::chrono::milliseconds(5));
+  const log_index last = std::min(context_.core.persisted_index(), a.reply.end.index);
+  if (last <= after) {
+    a = {.error = request_errc::no_quorum, .text = "this member's disk lags"};
+  } else {
+    const auto entries = co_await context_.outside.wal.read(context_.group(), after.next(), last, shipped_bytes_max);
+    if (!entries)
+      a = {.error = request_errc::no_quorum, .text = entries.error().message()};
+    else
+      for (const entry& e : *entries)
+        a.reply.entries.append(reinterpret_cast<const char*>(e.encoded().data()), e.encoded().size());
+  }
+  if (const auto its = waiting_.extract(reader)) its.mapped()(a);
+  context_.wake.set(); // answers leave at the end of a turn
+}
+
+void log_shipper::end() {
+  for (const auto& [reader, done] : std::exchange(waiting_, {}))
+    done({.error = request_errc::shutting_down, .text = "the node is stopping"});
+}
+
+} // namespace quorumd::node

@@ -1,0 +1,23 @@
+#include "daemon/node/raft/writes/time_stamps.hpp"
+
+#include "daemon/kv/codec/command_codec.hpp"
+
+namespace quorumd::node {
+
+void time_stamps::stamp(std::span<proposal> commands) {
+  const std::uint64_t own_ms = context_.loop.timers().the_clock().calendar_ms();
+  if ((own_ms + correction_ms_) / 1000 != second_ || context_.core.hard().term != term_) {
+    correction_ms_ = cluster_.calendar(own_ms).nearest(own_ms) - own_ms;
+    second_ = (own_ms + correction_ms_) / 1000;
+    term_ = context_.core.hard().term;
+    stamped_.clear();
+  }
+  for (proposal& p : commands) {
+    const std::span<const std::byte> payload = std::as_const(p).payload();
+    // A leader that failed to propose the command may have left a stale stamp.
+    if (stamped_.insert(kv::keyspace_of(payload)).second || kv::time_of(payload) != 0)
+      p = kv::with_time(arena_, payload, static_cast<kv::unix_seconds>(second_));
+  }
+}
+
+} // namespace quorumd::node

@@ -1,0 +1,50 @@
+#pragma once
+
+#include "consensus/types/ids.hpp"
+#include "daemon/protocol/cluster_status.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace quorumd::client {
+
+struct log_position {
+  log_index index;
+  quorumd::term term;
+
+  friend bool operator==(const log_position&, const log_position&) = default;
+};
+
+/// An archiver asks for the next committed entries of a group.
+struct log_request {
+  group_id group{1};
+  std::optional<log_position> after{}; ///< nothing: it asks only where the log ends
+  std::uint64_t reader = 0;            ///< random, for each archiver
+  log_index stored{};                  ///< the member should keep the entries after this one
+  std::uint64_t archived_ms = 0;       ///< see status_row::archived_ms
+};
+
+inline constexpr std::size_t log_directories_max = 256;
+
+struct log_reply {
+  enum class verdict : std::uint8_t {
+    continues = 0,
+    dropped = 1,  ///< a snapshot has replaced the entries
+    diverged = 2, ///< the log never had that position
+  };
+
+  verdict is = verdict::continues;
+  std::string entries{};     ///< in their portable form: about a MiB, or one entry
+  log_position end{};        ///< HotStuff: the store's revision
+  std::uint64_t unix_ms = 0; ///< everything that was acknowledged before this time is at or before `end`
+  state_mark mark{};         ///< a recent hash of the group's state; index 0: none
+  std::uint16_t groups = 0;  ///< 0: HotStuff, which ships no log
+  cluster_id cluster{};
+  /// Hashes of the members' data directories, sorted. A cluster that began again may have the same id, but has none of
+  /// these.
+  std::vector<std::uint64_t> directories{};
+};
+
+} // namespace quorumd::client
