@@ -84,7 +84,12 @@ std::string backup_index(std::span<const std::uint64_t> sizes) {
 result<std::vector<std::unique_ptr<snapshot_reader>>> open_backup(file_system& fs, const std::string& path) {
   auto opened = fs.open(path, file_system::mode::read);
   if (!opened) return opened.error();
-  const std::shared_ptr<file> whole = std::move(*opened);
+  return open_backup(std::move(*opened));
+}
+
+result<std::vector<std::unique_ptr<snapshot_reader>>> open_backup(std::unique_ptr<file> f) {
+  const std::shared_ptr<file> whole = std::move(f);
+  const std::string& path = whole->path();
   const auto sizes = sizes_of_parts(*whole);
   if (!sizes) return sizes.error();
   std::vector<std::unique_ptr<snapshot_reader>> parts;

@@ -21,5 +21,6 @@ namespace quorumd::storage {
 /// Returns the snapshots, ascending by group. They belong to one cluster, and no group up to the last is missing.
 [[nodiscard]] result<std::vector<std::unique_ptr<snapshot_reader>>> open_backup(file_system& fs,
                                                                                 const std::string& path);
+[[nodiscard]] result<std::vector<std::unique_ptr<snapshot_reader>>> open_backup(std::unique_ptr<file> f);
 
 } // namespace quorumd::storage

@@ -94,13 +94,7 @@ result<void> snapshot_writer::append(std::span<const std::byte> block) {
   QUORUMD_INVARIANT(!block.empty() && block.size() <= snapshot_block_max, "a snapshot's block is within its bounds");
   state& s = *state_;
   if (s.failed) return *s.failed;
-  const std::size_t at = s.buffer.size();
-  s.buffer.resize(at + snapshot_block_head_bytes);
-  encode({static_cast<std::uint32_t>(block.size()), snapshot_block_crc(block)}, s.buffer.data() + at);
-  s.buffer.insert(s.buffer.end(), block.begin(), block.end());
-  s.footer.blocks += 1;
-  s.footer.bytes += block.size();
-  s.footer.crc = crc32c(block, s.footer.crc);
+  append_block(s.buffer, block, s.footer);
   if (s.buffer.size() < snapshot_sync_bytes) return {};
   return s.flush();
 }

@@ -136,4 +136,14 @@ std::optional<parsed_snapshot_name> parse_snapshot_name(std::string_view name, s
   return parsed;
 }
 
+void append_block(std::vector<std::byte>& out, std::span<const std::byte> block, snapshot_footer& footer) {
+  const std::size_t at = out.size();
+  out.resize(at + snapshot_block_head_bytes);
+  encode({static_cast<std::uint32_t>(block.size()), snapshot_block_crc(block)}, out.data() + at);
+  out.insert(out.end(), block.begin(), block.end());
+  footer.blocks += 1;
+  footer.bytes += block.size();
+  footer.crc = crc32c(block, footer.crc);
+}
+
 } // namespace quorumd::storage

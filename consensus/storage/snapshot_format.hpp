@@ -46,6 +46,8 @@ struct snapshot_footer {
   std::uint32_t crc = 0;   ///< checksum of all blocks, in order
 };
 [[nodiscard]] std::vector<std::byte> encode(const snapshot_footer& f);
+/// Appends the block with its head, and counts it in the footer.
+void append_block(std::vector<std::byte>& out, std::span<const std::byte> block, snapshot_footer& footer);
 [[nodiscard]] std::optional<snapshot_footer> parse_snapshot_footer(std::span<const std::byte> bytes);
 
 /// A snapshot's file name is GROUP-INDEX-TERM, with 16 hexadecimal digits each, and one of these endings.

@@ -1,0 +1,11 @@
+# The continuous archive: its format, its stores, the archiver and the restore.
+find_package(absl REQUIRED)
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(PACKING REQUIRED IMPORTED_TARGET libsodium libzstd)
+quorumd_library(archive
+  SOURCES archiver.cpp chains.cpp format.cpp group_replay.cpp history_folder.cpp log_tail.cpp restoration.cpp
+          packing/age.cpp packing/packing.cpp stores/directory_store.cpp stores/http_client.cpp stores/s3_account.cpp
+          stores/s3_store.cpp
+  USES quorumd_types quorumd_coro quorumd_storage quorumd_kv quorumd_kv_codec quorumd_wire quorumd_tls quorumd_protocol
+       quorumd_client quorumd_node_common quorumd_node_state quorumd_node_keyspace absl::strings absl::time)
+target_link_libraries(quorumd_archive PRIVATE PkgConfig::PACKING)

@@ -1,0 +1,286 @@
+#include "daemon/archive/archiver.hpp"
+
+#include "consensus/types/hex.hpp"
+#include "coro/utc.hpp"
+#include "daemon/kv/version.hpp"
+
+#include <algorithm>
+
+namespace quorumd::archive {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::uint64_t idle_head_ms = 60'000; ///< an idle archive renews its head so often
+constexpr std::uint64_t setback_ms_max = 60'000;
+constexpr std::uint64_t upload_ms_max = 86'400'000;
+/// A snapshot is due early after this much log and twice its own size, which bounds the time of a replay.
+constexpr std::uint64_t logged_bytes_least = std::uint64_t{512} * 1024 * 1024;
+
+std::uint64_t hash_of_keys(const age_keys& keys) {
+  std::uint64_t sum = 0;
+  for (const age_key& key : keys) sum += kv::hash_of_text(text_in(std::as_bytes(std::span(key))));
+  return sum;
+}
+
+} // namespace
+
+coro::task<result<>> archiver::run() {
+  tasks_.spawn(follow());
+  tasks_.spawn(look_after());
+  co_await tasks_.join();
+  co_return outcome_;
+}
+
+void archiver::stop() {
+  is_stopping_ = true;
+  next_round_.set(with_.loop.now());
+}
+
+void archiver::tell(const std::string& work, const result<>& outcome) {
+  if (outcome) {
+    if (failing_.erase(work) != 0) with_.report(work + " works again");
+  } else if (coro::time_point& due = failing_[work]; due <= with_.loop.now()) {
+    due = with_.loop.now() + 1min;
+    with_.report(work + " fails, and is retried: " + outcome.error().text +
+                 (archived_ms_ == 0 ? "" : ". The last good time is " + coro::utc_text(archived_ms_)));
+  }
+}
+
+coro::task<result<client::log_reply>> archiver::ask(client::log_request r) {
+  r.reader = reader_;
+  r.archived_ms = archived_ms_;
+  client::client_body body = r;
+  client::call_result answer = co_await with_.cluster.call(std::move(body), with_.loop.now() + options_.timeout);
+  if (!answer) {
+    const client::call_error& e = answer.error();
+    if (!e.is_refusal() && !e.refuses_log_in()) co_return unavailable(e.message());
+    with_.cluster.hang_up(); // another member may be no witness, or have a later version
+    co_return misused(e.message() + (e.code() == wire::request_errc::invalid ? ". Upgrade that member first" : ""));
+  }
+  auto* const reply = std::get_if<client::log_reply>(&answer->reply.body);
+  if (reply == nullptr) co_return unavailable("the member sends an answer of the wrong kind");
+  if (reply->groups != 0 && reply->directories.empty())
+    co_return unavailable("the cluster has yet to record its members");
+  cluster_ms_ = reply->unix_ms;
+  reported_ms_ = r.archived_ms;
+  co_return std::move(*reply);
+}
+
+// --- the log ---
+
+coro::task<void> archiver::follow() {
+  constexpr int refusals_max = 3; // each may come from another member
+  for (int refusals = 0;;) {
+    const bool is_last = is_stopping_;
+    next_round_.set(with_.loop.now() + options_.interval);
+    outcome_ = co_await round();
+    const bool is_refused = !outcome_ && cluster_ms_ == 0 && outcome_.error().is == failure::kind::usage;
+    if (is_last || (is_refused && ++refusals == refusals_max)) break;
+    if (is_refused) continue;
+    tell("copying the log", outcome_);
+    if (!outcome_ && !is_stopping_) next_round_.set(with_.loop.now() + std::min<coro::duration>(1s, options_.interval));
+    co_await next_round_.wait();
+  }
+  tasks_.cancel();
+}
+
+coro::task<result<>> archiver::round() {
+  result<> done;
+  if (!branch_ || !gap_.empty()) done = co_await attach();
+  if (!done) co_return done;
+  branch* const b = branch_.get();
+  for (bool has_more = true; has_more;) {
+    // Only a later reply proves that a snapshot is of this history, and bounds its time.
+    const bool seals = b->unsealed && !b->tail.is_full();
+    const result<> gathered = co_await gather(b);
+    has_more = b->tail.is_full();
+    if (b->tail.has_piece()) done = co_await store_piece(b); // also the last words of a lost cluster
+    if (done && gathered && gap_.empty() && seals) done = co_await seal(b);
+    if (done) done = co_await store_head(b);
+    if (!done || !gathered) co_return done ? gathered : done;
+  }
+  if (!gap_.empty() || (reported_ms_ == 0 && archived_ms_ != 0)) next_round_.set(with_.loop.now() + 100ms);
+  co_return done;
+}
+
+/// Continues at the head of the cluster's history. After a gap, it begins at the end of the logs.
+coro::task<result<>> archiver::attach() {
+  const auto first = co_await ask({});
+  if (!first) co_return first.error();
+  const auto folders = co_await history_folder::all_in(&with_.store);
+  if (!folders) co_return folders.error();
+  // Two archivers that begin together choose the same name.
+  history_folder folder(with_.store,
+                        hex64(kv::hash_of(std::array{first->cluster.value(),
+                                                     first->directories.empty() ? 0 : first->directories.front()})));
+  std::optional<head> end;
+  for (const history_folder& each : *folders) {
+    const auto its = co_await each.read_head();
+    if (!its) co_return its.error();
+    if (*its && (*its)->is_of(*first) && !end) std::tie(folder, end) = std::tie(each, *its);
+  }
+  const bool continues = end && gap_.empty();
+  if (!continues)
+    end = head{.cluster = first->cluster,
+               .directories = first->directories,
+               .point = draw_id(),
+               .positions = {first->end},
+               .at_ms = first->unix_ms};
+  while (!continues && end->positions.size() < first->groups) {
+    const auto further = co_await ask({.group = group_id(end->positions.size() + 1)});
+    if (!further) co_return further.error();
+    if (!end->is_of(*further)) co_return unavailable("the endpoints belong to different clusters");
+    end->positions.push_back(further->end);
+  }
+  if (!gap_.empty())
+    with_.report("the archive has a gap after " + coro::utc_text(branch_->tail.stored().at_ms) + ": " +
+                 std::exchange(gap_, ""));
+  with_.report("history " + folder.name() +
+               (continues ? " continues after " + coro::utc_text(end->at_ms) : " begins a chain with a snapshot"));
+  if (first->groups == 0) with_.report("a HotStuff cluster is archived by snapshots alone");
+  branch_ = std::make_shared<branch>(
+      branch{.folder = folder, .tail = log_tail(*end), .has_log = first->groups != 0, .recipients = end->recipients});
+  if (continues) branch_->written = *end;
+  co_return result<>();
+}
+
+std::string archiver::why_broken(const branch& b, const client::log_reply& r) const {
+  if (!b.tail.stored().is_of(r)) return "the cluster was restored or replaced";
+  if (r.is == client::log_reply::verdict::diverged) return "the cluster has lost entries that the archive has";
+  if (r.is == client::log_reply::verdict::dropped)
+    return "the archive fell behind, and " + with_.cluster.node_name() + " has dropped that part of its log";
+  return r.unix_ms + setback_ms_max < b.tail.stored().at_ms ? "the cluster's clock was set back" : "";
+}
+
+coro::task<result<>> archiver::gather(branch* b) {
+  b->tail.begin_round();
+  while (const auto request = b->tail.next_request()) {
+    const auto reply = co_await ask(*request);
+    if (!reply) co_return reply.error();
+    gap_ = why_broken(*b, *reply);
+    if (!gap_.empty()) break;
+    if (!b->has_log && reply->end != request->after) { // without a log, each change leads to a point without a chain
+      b->tail =
+          log_tail({.cluster = reply->cluster, .point = draw_id(), .positions = {reply->end}, .at_ms = reply->unix_ms});
+      break;
+    }
+    if (auto taken = b->tail.take(request->group, *reply); !taken) co_return taken;
+  }
+  co_return result<>();
+}
+
+coro::task<result<>> archiver::store_piece(branch* b) {
+  object piece = b->tail.piece(draw_id());
+  piece.is_encrypted = !options_.recipients.empty();
+  packer packed(options_.recipients);
+  packed.add(piece_header(piece));
+  packed.add(b->tail.sections());
+  packed.finish();
+  const auto written = co_await b->folder.write(piece.name(), std::move(packed.output()));
+  if (!written) co_return written;
+  b->logged_bytes += b->tail.sections().size();
+  b->tail.piece_stored(piece);
+  co_return written;
+}
+
+coro::task<result<>> archiver::seal(branch* b) {
+  const object seal{.at_ms = cluster_ms_, .from = b->unsealed->from, .id = b->unsealed->id, .is = object::kind::seal};
+  const auto written = co_await b->folder.write(seal.name(), "");
+  if (!written) co_return written;
+  b->base = std::exchange(b->unsealed, std::nullopt);
+  b->recipients = hash_of_keys(options_.recipients);
+  b->written = {};
+  b->review_at = {};
+  archived_ms_ = b->base->at_ms;
+  with_.report("stored the snapshot " + b->folder.path_of(*b->base));
+  co_return written;
+}
+
+coro::task<result<>> archiver::store_head(branch* b) {
+  head now = b->tail.stored();
+  now.recipients = b->recipients;
+  // The head of a chain without a snapshot would hide how far the last good chain reaches.
+  if (!b->base || (!b->has_log && b->base->from != now.point)) co_return result<>();
+  if (now.point != b->written.point || now.at_ms >= b->written.at_ms + idle_head_ms || is_stopping_ || !gap_.empty()) {
+    const auto written = co_await b->folder.write_head(now);
+    if (!written) co_return written;
+    b->written = now;
+  }
+  archived_ms_ = now.at_ms;
+  co_return result<>();
+}
+
+// --- snapshots and retention ---
+
+coro::task<void> archiver::look_after() {
+  const coro::duration usual = std::min<coro::duration>(options_.interval, 250ms);
+  for (coro::duration pause = usual;;) {
+    co_await with_.loop.timers().sleep_for(pause);
+    const std::shared_ptr<branch> b = branch_;
+    if (!b || !gap_.empty() || b->unsealed) continue;
+    result<> done;
+    if (b->review_at <= with_.loop.now()) done = co_await review(b.get());
+    if (done && is_snapshot_due(*b)) done = co_await store_snapshot(b.get());
+    tell("storing a snapshot", done);
+    // Each attempt may cost the member a snapshot.
+    pause = done ? usual : std::clamp<coro::duration>(2 * pause, options_.interval, 60 * options_.interval);
+  }
+}
+
+/// The store's listing decides whether the chain is whole. So a lost piece causes a new snapshot.
+coro::task<result<>> archiver::review(branch* b) {
+  const point_id own = b->has_log || !b->base ? b->tail.stored().point : b->base->from;
+  const auto all = co_await b->folder.read_chains();
+  if (!all) co_return all.error();
+  const chains::base* const found = all->base_of(own);
+  if (found == nullptr && b->base) with_.report("objects of the chain are missing, so a new snapshot follows");
+  b->base = found != nullptr ? std::optional(found->snapshot) : std::nullopt;
+  b->review_at = with_.loop.now() + 120 * options_.interval;
+  // One clock that is ahead must not expire the archive.
+  const std::uint64_t now_ms = std::min(cluster_ms_, with_.loop.timers().the_clock().calendar_ms());
+  const auto before = [now_ms](std::uint64_t ms) { return now_ms - std::min(now_ms, ms); };
+  if (options_.keep == 0ms) co_return result<>();
+  const auto pruned = co_await b->folder.prune(all->expired(before(options_.keep.count()), own), before(upload_ms_max));
+  tell("removing old objects", pruned);
+  co_return result<>();
+}
+
+bool archiver::is_snapshot_due(const branch& b) const {
+  if (!b.base || b.recipients != hash_of_keys(options_.recipients)) return true;
+  const std::chrono::milliseconds every = options_.snapshot_every.value_or(b.has_log ? 360min : 10min);
+  return b.base->from != b.tail.stored().point && (cluster_ms_ >= b.base->at_ms + every.count() ||
+                                                   b.logged_bytes > std::max(logged_bytes_least, 2 * b.snapshot_bytes));
+}
+
+coro::task<result<>> archiver::store_snapshot(branch* b) {
+  const object snapshot{.at_ms = b->tail.stored().at_ms,
+                        .from = b->tail.stored().point,
+                        .id = draw_id(),
+                        .is = object::kind::snapshot,
+                        .is_encrypted = !options_.recipients.empty()};
+  const std::uint64_t logged_bytes = b->logged_bytes;
+  std::uint64_t bytes = 0;
+  upload to{b->folder.path_of(snapshot)};
+  packer packed(options_.recipients);
+  const backup_sink pack = [&](std::string_view next) {
+    bytes += next.size();
+    packed.add(next);
+    return b->folder.drain(&to, &packed.output(), false);
+  };
+  result<> done = co_await with_.download(pack);
+  packed.finish();
+  if (done) done = co_await b->folder.drain(&to, &packed.output(), true);
+  if (!done) {
+    co_await b->folder.abandon(to);
+    co_return done;
+  }
+  b->unsealed = snapshot;
+  b->snapshot_bytes = bytes;
+  b->logged_bytes -= logged_bytes;
+  next_round_.set(with_.loop.now());
+  co_return done;
+}
+
+} // namespace quorumd::archive

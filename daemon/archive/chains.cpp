@@ -1,0 +1,161 @@
+#include "daemon/archive/chains.hpp"
+
+#include <algorithm>
+#include <numeric>
+#include <ranges>
+#include <set>
+
+namespace quorumd::archive {
+
+namespace {
+
+std::uint64_t floor_second(std::uint64_t ms) {
+  return ms - ms % 1000;
+}
+std::uint64_t next_second(std::uint64_t ms) {
+  return floor_second(ms) + 1000;
+}
+
+} // namespace
+
+chains::chains(std::vector<object> all, std::optional<head> end)
+    : head_(std::move(end))
+    , end_ms_(head_ ? head_->at_ms : 0)
+    , pieces_(std::move(all)) {
+  std::ranges::sort(pieces_);
+  std::map<point_id, object> snapshots;
+  for (const object& o : pieces_)
+    if (o.is == object::kind::snapshot) snapshots[o.id] = o;
+  for (const object& o : pieces_) {
+    if (o.is == object::kind::piece) end_ms_ = std::max(end_ms_, o.at_ms);
+    if (o.is != object::kind::seal) continue;
+    if (const auto its = snapshots.extract(o.id))
+      bases_.push_back({its.mapped(), o});
+    else
+      strays_.push_back(o);
+  }
+  for (const auto& [id, o] : snapshots) strays_.push_back(o);
+  for (const base& b : bases_) end_ms_ = std::max(end_ms_, b.snapshot.at_ms);
+  std::erase_if(pieces_, [](const object& o) { return o.is != object::kind::piece; });
+  index();
+}
+
+void chains::index() {
+  by_id_.resize(pieces_.size());
+  std::iota(by_id_.begin(), by_id_.end(), 0);
+  by_from_ = by_id_;
+  std::ranges::sort(by_id_, {}, [this](std::uint32_t i) { return pieces_[i].id; });
+  std::ranges::sort(by_from_, {}, [this](std::uint32_t i) { return pieces_[i].from; });
+  reach_ms_.assign(pieces_.size(), 0);
+  for (std::size_t i = pieces_.size(); i-- != 0;) {
+    const std::uint32_t next = best_from(pieces_[i].id);
+    reach_ms_[i] = std::max({pieces_[i].at_ms, head_ms(pieces_[i].id), next == none ? 0 : reach_ms_[next]});
+  }
+  bases_by_point_.clear();
+  for (std::size_t i = 0; i != bases_.size(); ++i) bases_by_point_.emplace(bases_[i].snapshot.from, i);
+}
+
+void chains::exclude(const object& o) {
+  std::erase(pieces_, o);
+  std::erase_if(bases_, [&](const base& b) { return b.snapshot == o; });
+  index();
+}
+
+std::uint32_t chains::ending_at(point_id point) const {
+  const auto found = std::ranges::equal_range(by_id_, point, {}, [this](std::uint32_t i) { return pieces_[i].id; });
+  return found.empty() ? none : found.front();
+}
+
+std::uint32_t chains::best_from(point_id point) const {
+  const auto found = std::ranges::equal_range(by_from_, point, {}, [this](std::uint32_t i) { return pieces_[i].from; });
+  return found.empty() ? none : std::ranges::max(found, {}, [this](std::uint32_t i) { return reach_ms_[i]; });
+}
+
+std::uint64_t chains::reach_ms(const base& b) const {
+  const std::uint32_t next = best_from(b.snapshot.from);
+  return std::max({b.snapshot.at_ms, head_ms(b.snapshot.from), next == none ? 0 : reach_ms_[next]});
+}
+
+const chains::base* chains::base_at(point_id point, std::uint64_t sealed_ms_max) const {
+  const base* newest = nullptr;
+  for (auto [at, end] = bases_by_point_.equal_range(point); at != end; ++at)
+    if (bases_[at->second].seal.at_ms <= sealed_ms_max) newest = &bases_[at->second];
+  return newest;
+}
+
+/// A snapshot always serves the second after its seal, even without the log up to there.
+std::vector<time_range> chains::ranges() const {
+  std::vector<time_range> all;
+  for (const base& b : bases_) {
+    const std::uint64_t from_ms = next_second(b.seal.at_ms);
+    if (all.empty() || all.back().until_ms + 1000 < from_ms) all.push_back({from_ms, from_ms});
+    all.back().until_ms = std::max({all.back().until_ms, from_ms, floor_second(reach_ms(b))});
+  }
+  return all;
+}
+
+std::optional<std::uint64_t> chains::last_good(std::uint64_t at_ms) const {
+  std::optional<std::uint64_t> found;
+  for (const time_range& r : ranges())
+    if (r.from_ms <= at_ms) found = std::min(r.until_ms, floor_second(at_ms));
+  return found;
+}
+
+std::optional<chain> chains::chain_to(std::uint64_t at_ms) const {
+  const std::uint64_t needed_ms = at_ms == latest ? end_ms_ : at_ms;
+  auto b = std::find_if(bases_.rbegin(), bases_.rend(),
+                        [&](const base& each) { return each.seal.at_ms < at_ms && reach_ms(each) >= needed_ms; });
+  if (b == bases_.rend())
+    b = std::find_if(bases_.rbegin(), bases_.rend(),
+                     [&](const base& each) { return next_second(each.seal.at_ms) == at_ms; });
+  if (b == bases_.rend()) return std::nullopt;
+  chain found{.snapshot = b->snapshot, .complete_ms = std::max(b->snapshot.at_ms, head_ms(b->snapshot.from))};
+  // Renamed objects could form a cycle.
+  for (std::uint32_t i = best_from(b->snapshot.from);
+       i != none && found.complete_ms < at_ms && found.pieces.size() != pieces_.size(); i = best_from(pieces_[i].id)) {
+    found.pieces.push_back(pieces_[i]);
+    found.complete_ms = std::max({found.complete_ms, pieces_[i].at_ms, head_ms(pieces_[i].id)});
+  }
+  return found;
+}
+
+const chains::base* chains::base_of(point_id point) const {
+  for (std::uint32_t before = none;; point = pieces_[before].from) {
+    if (const base* const b = base_at(point, latest)) return b;
+    const std::uint32_t i = ending_at(point);
+    if (i >= std::exchange(before, i)) return nullptr;
+  }
+}
+
+std::vector<object> chains::expired(std::uint64_t cutoff_ms, point_id own) const {
+  // Nothing expires before a snapshot at the cutoff supersedes it.
+  const auto later =
+      std::ranges::lower_bound(bases_, floor_second(cutoff_ms), {}, [](const base& b) { return b.seal.at_ms; });
+  if (later == bases_.begin()) return {};
+  const std::uint64_t horizon_ms = std::prev(later)->seal.at_ms;
+  std::vector<bool> is_kept(pieces_.size());
+  std::set<const base*> needed;
+  const auto keep_way_to = [&](point_id point) {
+    for (std::uint32_t i = 0; base_at(point, horizon_ms) == nullptr; point = pieces_[i].from) {
+      i = ending_at(point);
+      if (i == none || is_kept[i]) return;
+      is_kept[i] = true;
+    }
+    needed.insert(base_at(point, horizon_ms));
+  };
+  keep_way_to(own);
+  if (head_) keep_way_to(head_->point);
+  for (const object& piece : pieces_)
+    if (piece.at_ms >= horizon_ms) keep_way_to(piece.from);
+  std::vector<object> gone;
+  for (std::size_t i = 0; i != pieces_.size(); ++i)
+    if (!is_kept[i] && pieces_[i].at_ms < std::min(horizon_ms, std::prev(later)->snapshot.at_ms))
+      gone.push_back(pieces_[i]);
+  for (const base& b : bases_)
+    if (b.seal.at_ms < horizon_ms && !needed.contains(&b)) gone.insert(gone.end(), {b.snapshot, b.seal});
+  std::ranges::copy_if(strays_, std::back_inserter(gone), [&](const object& o) { return o.at_ms < horizon_ms; });
+  std::ranges::sort(gone);
+  return gone;
+}
+
+} // namespace quorumd::archive

@@ -1,0 +1,81 @@
+#pragma once
+
+#include "daemon/archive/format.hpp"
+
+#include <map>
+#include <optional>
+#include <vector>
+
+namespace quorumd::archive {
+
+/// As a time: the end of the archive.
+inline constexpr std::uint64_t latest = UINT64_MAX;
+
+/// Whole seconds, both inclusive.
+struct time_range {
+  std::uint64_t from_ms = 0;
+  std::uint64_t until_ms = 0;
+
+  friend auto operator<=>(const time_range&, const time_range&) = default;
+};
+
+/// A snapshot, and the pieces to replay on it.
+struct chain {
+  object snapshot;
+  std::vector<object> pieces{};
+  std::uint64_t complete_ms = 0; ///< it has all writes that were acknowledged before this time
+};
+
+/// Knows by the names of a history's objects which times can be restored. Pieces form trees: a second archiver or a
+/// repeated upload adds a branch, and each branch is a copy of the same log. Does no I/O.
+class chains {
+ public:
+  struct base {
+    object snapshot;
+    object seal;
+  };
+
+  chains(std::vector<object> all, std::optional<head> end);
+
+  /// Ascending by their seals' times.
+  [[nodiscard]] const std::vector<base>& bases() const { return bases_; }
+  [[nodiscard]] std::size_t pieces() const { return pieces_.size(); }
+  /// The newest time that any object or the head claims.
+  [[nodiscard]] std::uint64_t end_ms() const { return end_ms_; }
+  [[nodiscard]] std::vector<time_range> ranges() const;
+  /// The newest second up to that time that can be restored.
+  [[nodiscard]] std::optional<std::uint64_t> last_good(std::uint64_t at_ms) const;
+  /// The chain with the newest snapshot that reaches the time.
+  [[nodiscard]] std::optional<chain> chain_to(std::uint64_t at_ms) const;
+  /// The nearest snapshot from which the pieces lead to the point; null if there is none.
+  [[nodiscard]] const base* base_of(point_id point) const;
+  /// The objects that no time from the cutoff on needs, nor an archiver at that point. Oldest first.
+  [[nodiscard]] std::vector<object> expired(std::uint64_t cutoff_ms, point_id own) const;
+  /// The object is damaged.
+  void exclude(const object& o);
+
+ private:
+  static constexpr std::uint32_t none = UINT32_MAX;
+
+  void index();
+  [[nodiscard]] std::uint32_t ending_at(point_id point) const;
+  [[nodiscard]] std::uint32_t best_from(point_id point) const;
+  [[nodiscard]] std::uint64_t head_ms(point_id point) const {
+    return head_ && head_->point == point ? head_->at_ms : 0;
+  }
+  [[nodiscard]] std::uint64_t reach_ms(const base& b) const;
+  [[nodiscard]] const base* base_at(point_id point, std::uint64_t sealed_ms_max) const;
+
+  std::optional<head> head_;
+  std::uint64_t end_ms_ = 0;
+  std::vector<base> bases_;
+  std::vector<object> strays_;          ///< snapshots without seals, and the reverse
+  std::vector<object> pieces_;          ///< ascending by time, so each comes after its parent
+  std::vector<std::uint64_t> reach_ms_; ///< for each piece: the newest time among it and its descendants
+  // Positions in pieces_, and in bases_.
+  std::vector<std::uint32_t> by_id_;
+  std::vector<std::uint32_t> by_from_;
+  std::multimap<point_id, std::size_t> bases_by_point_;
+};
+
+} // namespace quorumd::archive

@@ -1,0 +1,121 @@
+#include "daemon/archive/group_replay.hpp"
+
+#include "daemon/kv/codec/command_codec.hpp"
+#include "daemon/node/keyspace/tenants/tenant_stores.hpp"
+
+#include <algorithm>
+
+namespace quorumd::archive {
+
+group_replay::group_replay(group_state from, std::uint64_t until_ms)
+    : until_ms_(until_ms)
+    , info_(std::move(from.info))
+    , first_tenants_(std::exchange(from.state.tenants, {}))
+    , root_(std::move(from.state), false, pending_, sinks_, nobody_)
+    , newest_s_(root_.store().times().now()) {
+  queues_.set_owner(*this);
+  for (const auto& t : first_tenants_) newest_s_ = std::max(newest_s_, t.store->times().now());
+  knows_time_ = newest_s_ != 0;
+  replace_stores(first_tenants_);
+}
+
+void group_replay::replace_stores(std::vector<node::applier::tenant_store>& stores) {
+  for (auto& t : std::exchange(stores, {})) add(std::move(t));
+}
+
+void group_replay::add(node::applier::tenant_store t) {
+  auto& its = tenants_[t.id] = std::make_unique<node::applier>(
+      node::applier::state{.store = std::move(t.store), .members = {}}, false, pending_, sinks_, nobody_);
+  queues_.add(t.id, *its, t.index_offset, {});
+}
+
+void group_replay::drain(node::applier& state) {
+  constexpr std::size_t slice = 1 << 20;
+  while (!state.idle() && state.why_stopped().empty()) state.proceed(slice);
+  if (!state.why_stopped().empty()) why_stopped_ = state.why_stopped();
+  while (state.store().compact_step(slice)) {
+  }
+}
+
+/// Changes the stores as node::tenant_table does.
+void group_replay::change_catalog(entry e) {
+  if (tenants_.empty()) add({.id = kv::catalog_keyspace, .store = node::new_catalog_store({})});
+  node::applier& list = *tenants_.at(kv::catalog_keyspace);
+  const std::string name = node::catalog::subjects_of(e.payload()).keyspace;
+  const auto before = node::catalog(&list.store()).find(name);
+  list.take(e);
+  drain(list);
+  const auto after = node::catalog(&list.store()).find(name);
+  if (before && after) {
+    change(*before, after->record, e.index());
+  } else if (after) {
+    add({.id = after->id, .store = node::new_tenant_store({}, after->record)});
+  } else if (before) {
+    queues_.remove(before->id);
+    tenants_.erase(before->id);
+  }
+}
+
+void group_replay::change(const node::catalog::item& from, const client::keyspace_record& to, log_index index) {
+  using enum client::keyspace_state;
+  queues_.at(from.id, index, [&state = *tenants_.at(from.id), was = from.record, to, index] {
+    if (was.state == ready && was.settings.quota_bytes != to.settings.quota_bytes)
+      node::set_quota(state.store(), index + state.index_offset(), to.settings.quota_bytes);
+    if (was.state != loading || to.state != building) return true;
+    node::part_reader parts({}, to.settings.quota_bytes);
+    while (parts.read_on(state.store())) {
+    }
+    if (std::unique_ptr<kv::store> built = parts.finish()) {
+      const std::uint64_t offset = built->applied().value();
+      (void)state.continue_with(std::move(built), offset);
+    }
+    return true;
+  });
+}
+
+bool group_replay::ends_before(const entry& e, bool may_be_late) {
+  if (e.kind() == entry_kind::leader_start) knows_time_ = false;
+  if (e.kind() != entry_kind::command) return false;
+  const std::uint64_t at_ms = std::uint64_t{1000} * kv::time_of(e.payload());
+  knows_time_ = knows_time_ || at_ms != 0;
+  return knows_time_ ? at_ms >= until_ms_ : may_be_late;
+}
+
+result<> group_replay::take(const section& s, bool may_be_late) {
+  if (s.mark.index > info_.mark.index && !has_ended_) hashes_[s.mark.index] = s.mark.hash;
+  for (const entry& e : s.entries) {
+    if (has_ended_ || e.index() < info_.mark.index) continue;
+    if (e.index() == info_.mark.index && e.term() == info_.mark.term) continue;
+    if (e.index() != info_.mark.index.next() || e.term() < info_.mark.term)
+      return damaged("it does not continue the state after entry " + std::to_string(info_.mark.index.value()));
+    has_ended_ = ends_before(e, may_be_late);
+    if (auto applied = has_ended_ ? result<>() : apply(e); !applied) return applied;
+  }
+  return {};
+}
+
+result<> group_replay::apply(const entry& e) {
+  next_.push_back(e);
+  queues_.take(next_);
+  drain(root_);
+  if (!why_stopped_.empty()) return failure{failure::kind::version, why_stopped_};
+  queues_.look();
+  info_.mark.index = e.index();
+  info_.mark.term = e.term();
+  ++entries_;
+  const auto wanted = hashes_.extract(e.index());
+  if (!wanted) return {};
+  ++hashes_compared_;
+  if (queues_.marks().back().hash == wanted.mapped()) return {};
+  return damaged("after entry " + std::to_string(e.index().value()) + ", the state's hash differs from the member's");
+}
+
+group_state group_replay::release() {
+  if (root_.members().changed_at()) info_.mark.members = root_.members().roster().members;
+  group_state whole{info_, root_.release()};
+  for (const auto& [id, state] : tenants_)
+    whole.state.tenants.push_back({id, state->index_offset(), state->release().store});
+  return whole;
+}
+
+} // namespace quorumd::archive

@@ -1,0 +1,80 @@
+#include "daemon/archive/history_folder.hpp"
+
+#include "consensus/types/hex.hpp"
+
+namespace quorumd::archive {
+
+coro::task<result<std::vector<history_folder>>> history_folder::all_in(object_store* store) {
+  std::vector<history_folder> all;
+  const object_store::visitor collect = [&](std::string_view name) {
+    if (name.size() == 16 && bytes_of_hex(name)) all.emplace_back(*store, std::string(name));
+  };
+  const auto listed = co_await store->list("", collect);
+  if (!listed) co_return listed.error();
+  co_return all;
+}
+
+coro::task<result<std::optional<head>>> history_folder::read_head() const {
+  const auto bytes = co_await store_->read(name_ + "/head", 0);
+  const result<head> found = bytes ? head::decode(*bytes) : bytes.error();
+  if (found) co_return std::optional(*found);
+  if (found.error().is == failure::kind::missing || found.error().is == failure::kind::damaged)
+    co_return std::optional<head>();
+  co_return failure{found.error().is, name_ + "/head: " + found.error().text};
+}
+
+coro::task<result<chains>> history_folder::read_chains() const {
+  auto end = co_await read_head(); // first, so that the listing has its piece
+  if (!end) co_return end.error();
+  std::vector<object> all;
+  const object_store::visitor collect = [&](std::string_view name) {
+    if (const auto o = object::named(name)) all.push_back(*o);
+  };
+  const auto listed = co_await store_->list(name_, collect);
+  if (!listed) co_return listed.error();
+  co_return chains(std::move(all), std::move(*end));
+}
+
+coro::task<result<>> history_folder::read(object o, const age_keys* identities, byte_sink to) const {
+  unpacker content(o.is_encrypted ? identities : nullptr, std::move(to));
+  for (std::uint64_t offset = 0;; offset += part_bytes) {
+    const auto part = co_await store_->read(path_of(o), offset);
+    if (auto taken = part ? content.add(*part) : part.error(); !taken) co_return taken;
+    if (part->size() < part_bytes) co_return content.finish();
+  }
+}
+
+coro::task<result<>> history_folder::write(std::string name, std::string bytes) const {
+  upload one{name_ + '/' + name};
+  const auto written = co_await drain(&one, &bytes, true);
+  if (!written) co_await abandon(one);
+  co_return written;
+}
+
+coro::task<result<>> history_folder::drain(upload* to, std::string* bytes, bool ends) const {
+  for (; bytes->size() > part_bytes; bytes->erase(0, part_bytes)) {
+    const auto written = co_await store_->write(to, std::string_view(*bytes).substr(0, part_bytes), false);
+    if (!written) co_return written;
+  }
+  if (!ends) co_return result<>();
+  co_return co_await store_->write(to, *bytes, true);
+}
+
+coro::task<void> history_folder::abandon(upload u) const {
+  if (!u.id.empty()) (void)co_await store_->abandon(std::move(u));
+}
+
+coro::task<result<>> history_folder::prune(std::vector<object> expired, std::uint64_t uploads_before_ms) const {
+  for (const object& o : expired) {
+    const auto removed = co_await store_->remove(path_of(o));
+    if (!removed) co_return removed;
+  }
+  const auto uploads = co_await store_->unfinished(name_);
+  if (!uploads) co_return uploads.error();
+  for (const upload& u : *uploads)
+    if (const auto o = object::named(u.name.substr(name_.size() + 1)); o && o->at_ms < uploads_before_ms)
+      co_await abandon(u);
+  co_return result<>();
+}
+
+} // namespace quorumd::archive

@@ -1,0 +1,81 @@
+#include "daemon/archive/log_tail.hpp"
+
+#include "daemon/kv/codec/command_codec.hpp"
+#include "wire/peer_message.hpp"
+
+#include <algorithm>
+
+namespace quorumd::archive {
+
+namespace {
+
+bool is_change(const entry& e) {
+  if (e.kind() != entry_kind::command) return false;
+  const auto c = kv::decode_command(e.payload());
+  return !c || !kv::is_members_own(c->what) || std::holds_alternative<kv::expire_lease>(c->what);
+}
+
+} // namespace
+
+log_tail::log_tail(head stored)
+    : stored_(std::move(stored)) {
+  for (const client::log_position& at : stored_.positions) cursors_.push_back({at, stored_.at_ms});
+}
+
+std::uint64_t log_tail::gathered_ms() const {
+  return std::ranges::min(cursors_, {}, &cursor::complete_ms).complete_ms;
+}
+
+void log_tail::begin_round() {
+  for (cursor& c : cursors_) c.is_due = true;
+}
+
+/// The group that lags most comes first, so a busy one cannot starve the others.
+std::optional<client::log_request> log_tail::next_request() const {
+  const auto next =
+      std::ranges::min_element(cursors_, {}, [](const cursor& c) { return std::pair(!c.is_due, c.complete_ms); });
+  if (!next->is_due || is_full()) return std::nullopt;
+  const auto n = static_cast<std::size_t>(next - cursors_.begin());
+  return client::log_request{
+      .group = group_id(n + 1), .after = next->at, .stored = (has_changes_ ? stored_.positions[n] : next->at).index};
+}
+
+result<> log_tail::take(group_id group, const client::log_reply& r) {
+  const auto entries = parse_entries(r.entries, group);
+  if (!entries) return entries.error();
+  // The first keyspace has added groups, whose logs are read from their beginning.
+  while (cursors_.size() < std::min<std::size_t>(r.groups, wire::groups_max)) {
+    cursors_.push_back({{}, gathered_ms()});
+    stored_.positions.emplace_back();
+  }
+  cursor& c = cursors_[group.value() - 1];
+  if (entries->empty() ? r.end != c.at : entries->front().index() != c.at.index.next())
+    return unavailable("the member sends other entries than requested");
+  if (!entries->empty()) append_section(sections_, group, r);
+  for (const entry& e : *entries) {
+    has_changes_ = has_changes_ || is_change(e);
+    c.at = {e.index(), e.term()};
+    if (e.kind() == entry_kind::command)
+      c.complete_ms = std::max(c.complete_ms, std::min(r.unix_ms, std::uint64_t{1000} * kv::time_of(e.payload())));
+  }
+  c.is_due = c.at != r.end;
+  if (!c.is_due) c.complete_ms = std::max(c.complete_ms, r.unix_ms);
+  stored_.directories = r.directories;
+  if (!has_changes_) stored_.at_ms = std::max(stored_.at_ms, gathered_ms());
+  return {};
+}
+
+/// Each piece has a later time than its parent, so the names are in order.
+object log_tail::piece(point_id end) const {
+  return {.at_ms = std::max(gathered_ms(), stored_.at_ms + 1), .from = stored_.point, .id = end};
+}
+
+void log_tail::piece_stored(const object& piece) {
+  stored_.point = piece.id;
+  stored_.at_ms = piece.at_ms;
+  std::ranges::transform(cursors_, stored_.positions.begin(), &cursor::at);
+  sections_.clear();
+  has_changes_ = false;
+}
+
+} // namespace quorumd::archive

@@ -1,0 +1,43 @@
+#pragma once
+
+#include "daemon/archive/format.hpp"
+
+namespace quorumd::archive {
+
+/// Gathers the entries after the archive's head into the next piece. Does no I/O.
+class log_tail {
+ public:
+  explicit log_tail(head stored);
+
+  [[nodiscard]] const head& stored() const { return stored_; }
+  /// Everything that was acknowledged before this time is stored or gathered.
+  [[nodiscard]] std::uint64_t gathered_ms() const;
+
+  /// Each group is to be read up to its present end.
+  void begin_round();
+  /// Nothing if the round has ended, or the piece is full.
+  [[nodiscard]] std::optional<client::log_request> next_request() const;
+  /// The reply is of the head's cluster, and continues the log.
+  [[nodiscard]] result<> take(group_id group, const client::log_reply& r);
+  [[nodiscard]] bool is_full() const { return sections_.size() >= piece_bytes_usual; }
+
+  /// False while only the members' upkeep has entered the log. The archiver's own token causes some.
+  [[nodiscard]] bool has_piece() const { return has_changes_ || is_full(); }
+  [[nodiscard]] object piece(point_id end) const;
+  [[nodiscard]] std::string_view sections() const { return sections_; }
+  void piece_stored(const object& piece);
+
+ private:
+  struct cursor {
+    client::log_position at;
+    std::uint64_t complete_ms = 0;
+    bool is_due = true;
+  };
+
+  head stored_;
+  std::vector<cursor> cursors_; ///< by group
+  std::string sections_;
+  bool has_changes_ = false;
+};
+
+} // namespace quorumd::archive

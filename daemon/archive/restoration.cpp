@@ -1,0 +1,196 @@
+#include "daemon/archive/restoration.hpp"
+
+#include "consensus/storage/backup_file.hpp"
+#include "consensus/storage/snapshot_format.hpp"
+#include "coro/utc.hpp"
+#include "daemon/node/state/snapshots/state_builder.hpp"
+#include "daemon/node/state/snapshots/state_writer.hpp"
+
+#include <algorithm>
+
+namespace quorumd::archive {
+
+namespace {
+
+group_state new_group(std::size_t number) {
+  group_state empty;
+  empty.info.group = group_id(number);
+  empty.state.store = std::make_unique<kv::store>(kv::options());
+  return empty;
+}
+
+/// Returns the number of bytes.
+result<std::uint64_t> write_group(group_state& g, const byte_sink& to) {
+  constexpr std::size_t block_bytes = std::size_t{256} * 1024;
+  constexpr std::size_t buffer_bytes = std::size_t{16} * 1024 * 1024;
+  std::vector<std::byte> out = storage::encode_snapshot_header(g.info);
+  storage::snapshot_footer footer{};
+  node::group_blocks blocks(g.state);
+  wire::byte_buffer block;
+  std::uint64_t bytes = 0;
+  while (!blocks.done()) {
+    blocks.next(block, block_bytes);
+    if (!block.empty()) storage::append_block(out, block.bytes(), footer);
+    if (blocks.done())
+      std::ranges::copy(storage::encode(footer), std::back_inserter(out));
+    else if (out.size() < buffer_bytes)
+      continue;
+    if (auto written = to(text_in(out)); !written) return written.error();
+    bytes += out.size();
+    out.clear();
+  }
+  return bytes;
+}
+
+std::unique_ptr<kv::store> take_tenant(node::applier::state& from, const std::string& name) {
+  const auto item = node::catalog(from.tenants.empty() ? nullptr : from.tenants.front().store.get()).find(name);
+  if (!item || item->record.state != client::keyspace_state::ready) return nullptr;
+  return std::move(std::ranges::find(from.tenants, item->id, &node::applier::tenant_store::id)->store);
+}
+
+} // namespace
+
+result<> restored::narrow_to(const std::string& keyspace) {
+  group_state& first = groups.front();
+  auto store = keyspace == client::default_keyspace
+                   ? std::move(first.state.store)
+                   : take_tenant(groups[node::group_of_name(keyspace, groups.size()).value() - 1].state, keyspace);
+  if (!store) return failure{failure::kind::missing, "the cluster had no keyspace '" + keyspace + "' at that time"};
+  first.info.mark.index = store->applied();
+  first.state = {.store = std::move(store), .members = {}};
+  groups.resize(1);
+  return {};
+}
+
+std::uint64_t restored::bytes() const {
+  std::uint64_t sum = 0;
+  for (const group_state& g : groups) {
+    sum += g.state.store->stored_bytes();
+    for (const auto& t : g.state.tenants) sum += t.store->stored_bytes();
+  }
+  return sum;
+}
+
+result<> restored::write(const byte_sink& to) {
+  std::vector<std::uint64_t> sizes;
+  for (group_state& g : groups) {
+    const auto size = write_group(g, to);
+    if (!size) return size.error();
+    sizes.push_back(*size);
+  }
+  return sizes.size() == 1 ? result<>() : to(storage::backup_index(sizes));
+}
+
+coro::task<result<restored>> restoration::run() {
+  std::optional<failure> first;
+  while (const std::optional<chain> c = chains_.chain_to(options_.at_ms)) {
+    object last = c->snapshot;
+    result<> done = co_await load(last);
+    for (std::size_t n = 0; done && n != c->pieces.size(); ++n) {
+      options_.progress("pieces replayed", static_cast<double>(n) / static_cast<double>(c->pieces.size()), n);
+      last = c->pieces[n];
+      done = co_await replay(last);
+    }
+    if (done) co_return finish(*c);
+    const failure why{done.error().is, folder_.path_of(last) + ": " + done.error().text};
+    if (why.is == failure::kind::unavailable) co_return why;
+    first = first.value_or(why);
+    damage_.push_back(why.text);
+    chains_.exclude(last);
+  }
+  if (first) co_return no_chain(*first);
+  const std::string end = coro::utc_text(chains_.end_ms());
+  if (options_.at_ms != latest && options_.at_ms > chains_.end_ms())
+    co_return no_chain(
+        {failure::kind::missing, "the archive ends at " + end + ". Leave out --to-time to get all that it has"});
+  co_return no_chain({failure::kind::missing,
+                      "no snapshot with an unbroken log leads to " +
+                          (options_.at_ms == latest ? "the archive's end at " + end : coro::utc_text(options_.at_ms))});
+}
+
+failure restoration::no_chain(failure why) const {
+  if (const auto good_ms = chains_.last_good(options_.at_ms))
+    why.text += ". The last good time is " + coro::utc_text(*good_ms);
+  else if (const auto all = chains_.ranges(); !all.empty())
+    why.text += ". The first good time is " + coro::utc_text(all.front().from_ms);
+  return why;
+}
+
+coro::task<result<>> restoration::load(object snapshot) {
+  groups_.clear();
+  timed_ms_ = snapshot.at_ms;
+  const auto no_scratch = [](const storage::error& e) {
+    return unavailable("cannot keep a copy: " + e.message() + ". Set TMPDIR to another directory");
+  };
+  auto file = options_.scratch();
+  if (!file) co_return no_scratch(file.error());
+  const byte_sink spool = [&, size = std::uint64_t{0}](std::string_view bytes) mutable {
+    options_.progress("bytes fetched", -1, size);
+    const auto written = (*file)->write(std::exchange(size, size + bytes.size()), bytes_in(bytes));
+    return written ? result<>() : no_scratch(written.error());
+  };
+  const auto fetched = co_await folder_.read(snapshot, &options_.identities, spool);
+  if (!fetched) co_return fetched;
+  const auto parts = storage::open_backup(std::move(*file));
+  if (!parts) co_return failure::of(parts.error());
+  const auto show = [this](std::uint64_t done, std::uint64_t total) {
+    options_.progress("bytes loaded", static_cast<double>(done) / static_cast<double>(total), done);
+  };
+  for (const auto& part : *parts) {
+    auto state = node::state_builder().read_all(*part, show);
+    if (!state) co_return failure::of(state.error());
+    if (state->store->applied() != part->info().mark.index || part->info().group.value() != groups_.size() + 1)
+      co_return damaged("its header does not fit its state");
+    if (groups_.emplace_back(group_state{part->info(), std::move(*state)}, options_.at_ms).began_too_late())
+      co_return damaged("it is newer than its name");
+  }
+  co_return result<>();
+}
+
+coro::task<result<>> restoration::replay(object piece) {
+  std::string content;
+  const byte_sink collect = [&content](std::string_view bytes) {
+    content += bytes;
+    return content.size() <= piece_bytes_max ? result<>() : damaged("it is too large");
+  };
+  const auto fetched = co_await folder_.read(piece, &options_.identities, collect);
+  const auto sections = fetched ? parse_piece(content, piece) : fetched.error();
+  if (!sections) co_return sections.error();
+  for (const section& s : *sections) {
+    while (groups_.size() < s.group.value()) groups_.emplace_back(new_group(groups_.size() + 1), options_.at_ms);
+    if (auto taken = groups_[s.group.value() - 1].take(s, piece.at_ms > options_.at_ms); !taken) co_return taken;
+  }
+  if (std::ranges::none_of(groups_, &group_replay::lacked_time)) timed_ms_ = piece.at_ms;
+  co_return result<>();
+}
+
+restored restoration::finish(const chain& c) {
+  restored r{.groups = {},
+             .complete_ms = std::min(c.complete_ms, options_.at_ms),
+             .pieces = c.pieces.size(),
+             .damage = damage_};
+  for (group_replay& g : groups_) {
+    if (g.lacked_time()) r.complete_ms = timed_ms_;
+    r.entries += g.entries();
+    r.hashes_compared += g.hashes_compared();
+    r.groups.push_back(g.release());
+  }
+  groups_.clear();
+  // The time may fall into the creation of the groups.
+  const std::size_t count = std::max<std::size_t>(r.groups.front().state.members.roster().groups.count, 1);
+  while (r.groups.size() < count) r.groups.push_back(new_group(r.groups.size() + 1));
+  r.groups.resize(count);
+  const storage::snapshot_info first = r.groups.front().info;
+  for (group_state& g : r.groups) {
+    if (!g.info.mark.index) {
+      g.info.mark = {log_index(1), term(1), {}};
+      g.state.store->skip(g.info.mark.index);
+    }
+    if (g.info.mark.members.voters.empty()) g.info.mark.members = first.mark.members;
+    g.info.cluster = first.cluster;
+    g.info.created_unix_ms = r.complete_ms;
+  }
+  return r;
+}
+
+} // namespace quorumd::archive

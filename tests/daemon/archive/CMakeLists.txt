@@ -1,0 +1,1 @@
+quorumd_test(daemon/archive SOURCES chains_test.cpp USES quorumd_archive)
