@@ -28,9 +28,12 @@ quorumd_library(cli
           keyspaces/keyspace.cpp keyspaces/keyspace_load.cpp keyspaces/keyspace_options.cpp
           keys/mirror_command.cpp local/etcd.cpp local/etcd_data_dir.cpp local/etcd_member_folder.cpp
           framework/streams.cpp cluster/backup_folder.cpp cluster/survivor_backup.cpp cluster/charter_review.cpp
+          cluster/archive_command.cpp cluster/archive_place.cpp cluster/archive_restore.cpp framework/encryption.cpp
+          framework/key_versions.cpp framework/time_text.cpp keys/history_command.cpp keys/undo.cpp keys/undo_plan.cpp
+          keys/undo_preview.cpp keys/undo_writer.cpp
   HOT ${hot}
   USES quorumd_types quorumd_metrics quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client
        quorumd_wire quorumd_http1 quorumd_tls quorumd_config quorumd_etcd_files quorumd_node_hotstuff quorumd_mirror
        quorumd_link_marks quorumd_telemetry quorumd_server quorumd_version Boost::json Boost::program_options
-       absl::strings absl::time quorumd_node_state quorumd_protocol quorumd_ledger)
+       absl::strings absl::time quorumd_node_state quorumd_protocol quorumd_ledger quorumd_archive)
 target_link_libraries(quorumd_cli PRIVATE resolv)

@@ -205,6 +205,15 @@ groups:
           summary: "the last backup was taken {{ $value | humanizeDuration }} ago"
           description: "'systemctl status quorumd-backup' on the member that takes them says why. For backups that are taken less often than daily, raise the bound."
 
+      - alert: QuorumdArchiveOld
+        expr: time() - max by (cluster) (max_over_time(quorumd_archive_last_time_seconds{job="quorumd"}[8d])) > 15 * 60
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "the archive ended {{ $value | humanizeDuration }} ago"
+          description: "'journalctl -u quorumd-archive' on the archiver's machine says why."
+
       # A copy without an age was never whole, or a calendar was set back.
       - alert: QuorumdCopyStale
         expr: >-

@@ -220,6 +220,20 @@ tests:
         exp_samples:
           - {labels: '{alertname="QuorumdBackupOld"}', value: 1}
 
+  # The archiver stops after 10 minutes, and its member then restarts.
+  - interval: 1m
+    input_series:
+      - series: 'quorumd_archive_last_time_seconds{job="quorumd", instance="n1"}'
+        values: "0+60x10 _x30"
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 24m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="QuorumdArchiveOld"}', value: 1}
+
   # One certificate has 31 days left, and four hours later 30; another one was replaced in time.
   - interval: 5m
     input_series:

@@ -17,7 +17,21 @@ constexpr auto failing_max = std::chrono::seconds(15);
 /// Each needs another process to answer, so only a proxy or a crash loop uses them up.
 constexpr int openings_max = 20;
 
+coro::task<backup_download::failure> sink_outcome(storage::result<void> r) {
+  co_return r ? backup_download::failure() : r.error();
+}
+
+coro::task<backup_download::failure> sink_outcome(coro::task<archive::result<>> work) {
+  const archive::result<> r = co_await std::move(work);
+  co_return r ? backup_download::failure() : error(config::exit_code::unavailable, r.error().text);
+}
+
 } // namespace
+
+backup_download::backup_download(command_context& s, bool stale, sink to)
+    : backup_download(s, stale, slow_sink([to = std::move(to)](std::string_view bytes, double share) {
+                        return sink_outcome(to(bytes, share));
+                      })) {}
 
 /// The first group comes last, because it claims the certificate of a keyspace before the keyspace exists.
 coro::task<backup_download::failure> backup_download::run(bool wants_all) {
@@ -29,8 +43,8 @@ coro::task<backup_download::failure> backup_download::run(bool wants_all) {
     if (opened_.groups == 0) break;
   }
   if (sizes.size() == 1) co_return std::nullopt;
-  const auto written = sink_(storage::backup_index(sizes), 1);
-  co_return written ? failure() : written.error();
+  const std::string index = storage::backup_index(sizes);
+  co_return co_await sink_(index, 1);
 }
 
 coro::task<backup_download::failure> backup_download::fetch_group() {
@@ -106,9 +120,17 @@ coro::task<backup_download::failure> backup_download::copy() {
                                                           " bytes");
     copied += piece->bytes.size();
     const double share = static_cast<double>(copied) / static_cast<double>(total);
-    if (auto written = sink_(piece->bytes, share); !written) co_return written.error();
+    failure failed = co_await sink_(piece->bytes, share);
+    if (failed) co_return failed;
   }
   co_return std::nullopt;
+}
+
+coro::task<archive::result<>> download_for_archive(command_context* s, archive::archiver::backup_sink to) {
+  backup_download one(*s, false, [&](std::string_view bytes, double) { return sink_outcome(to(bytes)); });
+  const backup_download::failure failed = co_await one.run(true);
+  if (!failed) co_return archive::result<>();
+  co_return archive::unavailable(std::visit([](const auto& e) { return e.message(); }, *failed));
 }
 
 } // namespace quorumd::cli

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "consensus/storage/storage_error.hpp"
+#include "daemon/archive/archiver.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 
 #include <cstdint>
@@ -21,7 +22,11 @@ class backup_download {
   /// Empty after a success.
   using failure = std::optional<std::variant<client::call_error, storage::error, error>>;
 
-  backup_download(command_context& s, bool stale, sink to)
+  /// The same for a sink that may wait.
+  using slow_sink = std::function<coro::task<failure>(std::string_view bytes, double share)>;
+
+  backup_download(command_context& s, bool stale, sink to);
+  backup_download(command_context& s, bool stale, slow_sink to)
       : session_(s)
       , stale_(stale)
       , sink_(std::move(to)) {}
@@ -42,11 +47,14 @@ class backup_download {
 
   command_context& session_;
   const bool stale_;
-  const sink sink_;
+  const slow_sink sink_;
   group_id group_;
   client::snapshot_reply opened_; ///< without its texts. `groups` is 0 if the node sends the first group
   std::string node_;              ///< the node that answers
   bool is_keyspace_ = false;
 };
+
+/// See archive::archiver::dependencies.
+[[nodiscard]] coro::task<archive::result<>> download_for_archive(command_context* s, archive::archiver::backup_sink to);
 
 } // namespace quorumd::cli

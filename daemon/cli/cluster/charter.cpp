@@ -5,6 +5,7 @@
 #include "daemon/cli/framework/args.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/encryption.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/cli/framework/node_settings.hpp"
@@ -64,7 +65,7 @@ int make_charter(const invocation& in) {
   c.weights = {std::vector<std::uint32_t>(c.members.size(), 1)};
   if (in.has("backup")) {
     storage::posix_files files;
-    const auto input = open_snapshot_input(files, in.text("backup"));
+    const auto input = open_snapshot_input(files, in.text("backup"), in);
     if (!input) return complain(input.error());
     if (node::knows_keyspaces(**input, (*input)->path()))
       remark("a HotStuff cluster takes only the keyspace 'default' of this backup");
@@ -246,6 +247,7 @@ command_spec charter_command() {
                   {"peer", "HOST:PORT", option_kind::text, "key: where the other members reach it"},
                   {"writes", "PREFIX", option_kind::text, "key: keys that it may write; may be repeated", true},
                   {"member", "FILE", option_kind::text, "new: the output of 'charter key'; once for each member", true},
+                  identity_option(),
                   {"backup", "FILE", option_kind::text, "new: the cluster begins with this snapshot"},
                   {"dry-run", "", option_kind::flag, "approve: only print the changes, and run the checks"},
                   {"force", "", option_kind::flag, "approve: even if the check of the addresses fails"}},

@@ -3,6 +3,7 @@
 #include "daemon/cli/cluster/snapshot_save.hpp"
 #include "daemon/cli/framework/args.hpp"
 #include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/encryption.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/node_settings.hpp"
 #include "daemon/cli/framework/progress_bar.hpp"
@@ -42,7 +43,7 @@ class file_bar {
 
 int run_snapshot_status(const invocation& in) {
   storage::posix_files files;
-  const auto input = open_snapshot_input(files, in.argument(1));
+  const auto input = open_snapshot_input(files, in.argument(1), in);
   if (!input) return complain(input.error());
   const std::string& path = (*input)->path();
   const auto found = [&] {
@@ -71,7 +72,7 @@ int run_restore(const invocation& in) {
                                 .state = {.as_of = revision(in.count("revision")), .raise = in.count("bump-revision")},
                                 .compact = in.has("mark-compacted")};
   storage::posix_files files(storage::posix_files::owner::directory);
-  const auto input = open_snapshot_input(files, in.argument(1));
+  const auto input = open_snapshot_input(files, in.argument(1), in);
   if (!input) return complain(input.error());
   coro::system_entropy entropy;
   const auto restored = [&] {
@@ -99,7 +100,7 @@ struct own_option {
   std::string_view name;
   std::string_view action;
 };
-constexpr std::array<own_option, 12> own_options{{{"config", "restore"},
+constexpr std::array<own_option, 13> own_options{{{"config", "restore"},
                                                   {"data-dir", "restore"},
                                                   {"name", "restore"},
                                                   {"set", "restore"},
@@ -110,6 +111,7 @@ constexpr std::array<own_option, 12> own_options{{{"config", "restore"},
                                                   {"keyspace", "save"},
                                                   {"force", "save"},
                                                   {"format", "save"},
+                                                  {"encrypt-to", "save"},
                                                   {"keep", "save"}}};
 
 int run_snapshot(const invocation& in) {
@@ -118,6 +120,8 @@ int run_snapshot(const invocation& in) {
     if (in.has(o.name) && o.action != action && (o.name != "data-dir" || action != "save"))
       return complain(usage("snapshot " + action + ": --" + std::string(o.name) + " only works with snapshot " +
                             std::string(o.action)));
+  if (action == "save" && in.has("identity"))
+    return complain(usage("snapshot save: --identity decrypts. Use --encrypt-to"));
   if (action == "status") return run_snapshot_status(in);
   if (action == "restore") return run_restore(in);
   if (action == "save") return run_save(in);
@@ -134,7 +138,9 @@ std::vector<option_spec> snapshot_options() {
       {"stale", "", option_kind::flag, "save: take the asked node's own state, which may lag; needs no majority"},
       {"format", "quorumd|etcd", option_kind::choice, "save: with etcd, write a file that etcd can restore too"},
       {"force", "", option_kind::flag, "save: replace FILE if it exists"},
-      {"keep", "N", option_kind::positive, "save: FILE is a directory; name the backup by date and keep the newest N"}};
+      {"keep", "N", option_kind::positive, "save: FILE is a directory; name the backup by date and keep the newest N"},
+      encrypt_option(),
+      identity_option()};
   all.insert(all.end(), more.begin(), more.end());
   return all;
 }

@@ -10,6 +10,7 @@
 #include "daemon/cli/cluster/backup_folder.hpp"
 #include "daemon/cli/cluster/survivor_backup.hpp"
 #include "daemon/cli/framework/command_context.hpp"
+#include "daemon/cli/framework/encryption.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/new_file.hpp"
@@ -36,11 +37,14 @@ struct destination {
   bool for_etcd = false;
   bool for_quorumd = false;                ///< --format names it
   std::unique_ptr<output_stream> stream{}; ///< gets the backup when it is whole and checked
+  archive::age_keys recipients{};
 
   [[nodiscard]] std::string directory() const {
     if (stream) return temporary_directory();
     return keep == 0 ? storage::parent_of(path) : path;
   }
+  /// The plain text of an encrypted backup never reaches the destination's disk.
+  [[nodiscard]] std::string plain_directory() const { return recipients.empty() ? directory() : temporary_directory(); }
 };
 
 /// Reads the whole file again and compares its checksums.
@@ -59,30 +63,24 @@ storage::result<void> verify_keyspace(storage::file_system& files, const new_fil
   return {};
 }
 
-/// Converts here and not in the node, which then needs neither time nor disk space for it.
-storage::result<std::unique_ptr<new_file>> in_etcd_format(storage::file_system& files, const new_file& own,
-                                                          const std::string& directory) {
-  auto reader = storage::snapshot_reader::open(files, own.path());
-  if (!reader) return reader.error();
-  auto from = etcd_files::etcd_export::begin(
-      std::move(*reader), files, storage::join(directory, ".sorting-" + hex64(coro::system_entropy().next())));
-  if (!from) return from.error();
-  auto file = new_file::create(files, directory);
-  while (file && !(*from)->done()) {
-    const auto piece = (*from)->next();
-    if (!piece) return piece.error();
-    if (piece->empty()) continue;
-    if (auto written = (*file)->append(*piece); !written) return written.error();
-  }
-  warn_of_locked_out((*from)->locked_out());
-  return file;
-}
-
 /// The file has no name yet, so the error names its source.
 storage::error of_copy(storage::error e, const backup_download& one) {
   e.path = "the backup from " + one.node();
   if (e.code == storage::error_code::corrupt) e.detail += ". Nothing was saved. Ask another member";
   return e;
+}
+
+/// Replaces the checked backup by an encrypted copy, if the destination wants one.
+result<void> encrypt_backup(storage::file_system& files, const destination& to, std::unique_ptr<new_file>& backup) {
+  if (to.recipients.empty()) return {};
+  const auto plain = files.open(backup->path(), storage::file_system::mode::read);
+  auto copy = plain ? new_file::create(files, to.directory()) : plain.error();
+  if (!copy) return error(config::exit_code::disk, copy.error().message());
+  const auto done = encrypt_file(**plain, to.recipients,
+                                 [&](std::string_view bytes) { return archive::checked((*copy)->append(bytes)); });
+  if (!done) return error(config::exit_code::disk, done.error().text);
+  backup = std::move(*copy);
+  return {};
 }
 
 struct delivery {
@@ -145,7 +143,7 @@ coro::task<int> save(command_context* s, storage::file_system* files, const dest
   client::members_reply cluster;
   if (to->keep != 0) code = co_await ask_cluster(s, &cluster);
   if (code != config::exit_code::ok) co_return code;
-  auto file = new_file::create(*files, to->directory());
+  auto file = new_file::create(*files, to->plain_directory());
   if (!file) co_return complain(file.error());
   progress_bar bar("bytes", s->loop.now());
   backup_download one(*s, stale, [&](std::string_view bytes, double share) {
@@ -161,8 +159,9 @@ coro::task<int> save(command_context* s, storage::file_system* files, const dest
   if (!whole) co_return complain(of_copy(whole.error(), one));
   if (to->for_etcd && !one.is_keyspace() && node::knows_keyspaces(*files, (*file)->path()))
     remark("etcd's format holds only the keyspace 'default'. Leave out --format for a backup of all keyspaces");
-  if (to->for_etcd && !one.is_keyspace()) file = in_etcd_format(*files, **file, to->directory());
+  if (to->for_etcd && !one.is_keyspace()) file = in_etcd_format(*files, **file, to->plain_directory());
   if (!file) co_return complain(file.error());
+  if (const auto sealed = encrypt_backup(*files, *to, *file); !sealed) co_return complain(sealed.error());
   // A port or a certificate selects a keyspace without its name. Each keyspace shows a cluster id of its own.
   const std::string keyspace =
       one.is_keyspace() && s->options.keyspace.empty() ? hex64(cluster.cluster.value()) : s->options.keyspace;
@@ -176,14 +175,15 @@ coro::task<int> save(command_context* s, storage::file_system* files, const dest
 }
 
 int save_survivor(const invocation& in, storage::file_system& files, const destination& to) {
-  auto made = back_up_survivor(files, in.text("data-dir"), to.directory());
+  auto made = back_up_survivor(files, in.text("data-dir"), to.plain_directory());
   if (!made) return complain(made.error());
   if (const auto whole = verify(files, *made->file, true); !whole) return complain(whole.error());
   if (to.for_etcd) {
-    auto converted = in_etcd_format(files, *made->file, to.directory());
+    auto converted = in_etcd_format(files, *made->file, to.plain_directory());
     if (!converted) return complain(converted.error());
     made->file = std::move(*converted);
   }
+  if (const auto sealed = encrypt_backup(files, to, made->file); !sealed) return complain(sealed.error());
   if (const auto done = deliver(files, to, *made->file); !done) return complain(done.error());
   for (const std::string& why : made->damage) remark(why + ". So this backup may lack acknowledged writes");
   remark("save every survivor, and use the file with the highest rank, compared like a version number. It has all "
@@ -196,6 +196,25 @@ int save_survivor(const invocation& in, storage::file_system& files, const desti
 
 } // namespace
 
+/// Converts here and not in the node, which then needs neither time nor disk space for it.
+storage::result<std::unique_ptr<new_file>> in_etcd_format(storage::file_system& files, const new_file& own,
+                                                          const std::string& directory) {
+  auto reader = storage::snapshot_reader::open(files, own.path());
+  if (!reader) return reader.error();
+  auto from = etcd_files::etcd_export::begin(
+      std::move(*reader), files, storage::join(directory, ".sorting-" + hex64(coro::system_entropy().next())));
+  if (!from) return from.error();
+  auto file = new_file::create(files, directory);
+  while (file && !(*from)->done()) {
+    const auto piece = (*from)->next();
+    if (!piece) return piece.error();
+    if (piece->empty()) continue;
+    if (auto written = (*file)->append(*piece); !written) return written.error();
+  }
+  warn_of_locked_out((*from)->locked_out());
+  return file;
+}
+
 int run_save(const invocation& in) {
   for (const std::string other : {"keep", "stale", "keyspace"})
     if (in.has("data-dir") && in.has(other))
@@ -205,6 +224,12 @@ int run_save(const invocation& in) {
                  .keep = in.count("keep"),
                  .for_etcd = in.text("format") == "etcd",
                  .for_quorumd = in.text("format") == "quorumd"};
+  if (to.keep != 0 && in.has("encrypt-to"))
+    return complain(usage("snapshot save: --keep reads the old backups, so they cannot be encrypted. 'quorumd archive "
+                          "run' has both encryption and retention"));
+  auto recipients = archive::read_recipients(in.all("encrypt-to"));
+  if (!recipients) return complain(error_of(recipients.error()));
+  to.recipients = std::move(*recipients);
   storage::posix_files files;
   if (to.keep != 0 && in.has("force"))
     return complain(usage("snapshot save: --force only works without --keep, which gives each backup a new name"));

@@ -96,6 +96,7 @@ void append_rows(json_writer& w, std::span<const client::status_row> rows) {
       w.key("nearly_full").null();
     w.number("speaks", std::uint64_t{r.speaks});
     if (r.certificate_days >= 0) w.number("certificate_days_left", static_cast<std::uint64_t>(r.certificate_days));
+    if (r.archived_ms != 0) w.number("archived_unix_ms", r.archived_ms);
     if (r.loading) w.boolean("loading", true);
     if (r.log_backlog_s != 0) w.number("log_backlog_seconds", std::uint64_t{r.log_backlog_s});
     if (r.calendar_ms != 0 || r.clock_skew_ms != 0) w.number("clock_skew_ms", static_cast<double>(r.clock_skew_ms), 0);
@@ -143,9 +144,10 @@ coro::task<int> status(command_context* s, bool verified, bool checked) {
     if (rows.has_error()) co_return complain(rows.error());
     if (!verified) {
       const int code = print(s->json ? status_json(*rows) : status_table(*rows, output_columns().value_or(SIZE_MAX)));
-      for (const std::string& note : {mixed_versions(*rows), nearly_full(*rows), scarce_memory(*rows),
-                                      expiring_certificates(*rows), changed_patience(*rows), differing_routes(*rows),
-                                      inherited_closure(*rows), open_default(*rows), skewed_clocks(*rows)})
+      for (const std::string& note :
+           {mixed_versions(*rows), nearly_full(*rows), scarce_memory(*rows), expiring_certificates(*rows),
+            changed_patience(*rows), differing_routes(*rows), inherited_closure(*rows), open_default(*rows),
+            skewed_clocks(*rows), archive_age(*rows)})
         if (!note.empty()) remark(note);
       const std::string open = co_await exposure(s);
       if (!open.empty()) remark(open);

@@ -4,6 +4,8 @@
 #include "daemon/cli/console/url_text.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/key_versions.hpp"
+#include "daemon/cli/framework/time_text.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -12,7 +14,7 @@
 namespace quorumd::cli {
 namespace {
 
-/// The versions in one answer. Each takes a read of its own.
+/// The versions in one answer.
 constexpr std::size_t versions_max = 20;
 constexpr std::size_t preview_bytes = 120;
 constexpr std::string_view zero_key("\0", 1); // as a key the lowest one, as a range_end the end of all keys
@@ -21,10 +23,6 @@ coro::task<client::call_result> read_one(command_context* s, std::string key, re
   client::client_body body = client::range_read{.request = {.key = key, .revision = at}, .serializable = stale};
   client::call_result answer = co_await s->call(std::move(body));
   co_return answer;
-}
-
-bool says_compacted(const client::call_error& e) {
-  return e.code() == wire::request_errc::store && e.store().code() == kv::errc::compacted;
 }
 
 void append_version(json_writer& w, const kv::key_value_view& v) {
@@ -79,27 +77,26 @@ coro::task<json_result> describe_key(command_context* s, std::string key, revisi
 coro::task<json_result> describe_history(command_context* s, std::string key, revision before, bool stale) {
   json_writer w;
   w.begin_object().key("versions").begin_array();
-  std::string_view ended;
-  for (std::size_t n = 0; n < versions_max && ended.empty(); ++n) {
-    const revision at = before ? before.prev() : revision();
-    if (before && !at) {
-      ended = "created";
-      break;
+  std::string_view ended = before == revision(1) ? "created" : "";
+  for (std::size_t n = 0; n < versions_max && ended.empty();) {
+    const client::call_result answer =
+        co_await read_versions(s, key, before ? before.prev() : revision(), versions_max - n, stale);
+    if (answer.has_error()) co_return answer.error();
+    const kv::range_reply& page = *body_of<kv::range_reply>(answer);
+    for (const kv::key_value_view& v : page.kvs) {
+      w.begin_object();
+      append_version(w, v);
+      w.text_or_null("time", span_text(page.history->times.of(v.mod_revision)));
+      w.text("preview", escaped_text(v.value.substr(0, preview_bytes)))
+          .boolean("cut", v.value.size() > preview_bytes)
+          .end_object();
+      before = v.mod_revision;
     }
-    const client::call_result answer = co_await read_one(s, key, at, stale);
-    if (answer.has_error() && !says_compacted(answer.error())) co_return answer.error();
-    const auto* found = body_of<kv::range_reply>(answer);
-    if (found == nullptr || found->kvs.empty()) {
-      ended = answer.has_error() ? "compacted" : "created";
-      break;
-    }
-    const kv::key_value_view& v = found->kvs.front();
-    const std::string preview = escaped_text(v.value.substr(0, preview_bytes));
-    w.begin_object();
-    append_version(w, v);
-    w.text("preview", preview).boolean("cut", v.value.size() > preview_bytes).end_object();
-    before = v.mod_revision;
-    if (v.version == 1) ended = "created";
+    n += page.kvs.size();
+    if (page.kvs.empty())
+      ended = page.history->compacted ? "compacted" : "created";
+    else if (!page.more)
+      ended = page.kvs.back().version == 1 ? "created" : "compacted";
   }
   w.end_array().key("next");
   if (ended.empty())

@@ -167,6 +167,23 @@ result<way_to_cluster> find_way(const invocation& in, const char* protocol, cons
   return way;
 }
 
+int run_on_loop(coro::loop& loop, const std::function<coro::task<int>()>& body) {
+  std::promise<int> ended;
+  auto code = ended.get_future();
+  loop.start();
+  loop.post([&] {
+    boost::asio::co_spawn(loop.get_executor(), body(), [&](std::exception_ptr failed, int result) {
+      if (failed)
+        ended.set_exception(failed);
+      else
+        ended.set_value(result);
+    });
+  });
+  code.wait();
+  loop.stop();
+  return code.get();
+}
+
 int run_client(const invocation& given, const std::function<coro::task<int>(command_context&)>& body, bool patient) {
   const auto whole = with_context(given);
   if (whole.has_error()) return complain(whole.error());
@@ -185,20 +202,7 @@ int run_client(const invocation& given, const std::function<coro::task<int>(comm
   tls::client_network network(plain, way->tls);
   coro::system_entropy entropy;
   const room r{loop, network, entropy, options, in.duration("timeout", default_timeout), in.json(), body};
-  std::promise<int> ended;
-  auto code = ended.get_future();
-  loop.start();
-  loop.post([&] {
-    boost::asio::co_spawn(loop.get_executor(), run_session(&r), [&](std::exception_ptr failed, int result) {
-      if (failed)
-        ended.set_exception(failed);
-      else
-        ended.set_value(result);
-    });
-  });
-  code.wait();
-  loop.stop();
-  return code.get();
+  return run_on_loop(loop, [&] { return run_session(&r); });
 }
 
 option_spec retry_option() {

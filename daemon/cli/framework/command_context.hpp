@@ -53,6 +53,9 @@ using variable_reader = std::function<const char*(const char*)>;
 [[nodiscard]] result<way_to_cluster> find_way(const invocation& in, const char* protocol,
                                               const variable_reader& variable = std::getenv);
 
+/// Starts the loop, and stops it after the coroutine that `body` returns.
+[[nodiscard]] int run_on_loop(coro::loop& loop, const std::function<coro::task<int>()>& body);
+
 /// Runs the coroutine that `body` returns on a new loop, with a client for the endpoints on the command line. Returns
 /// the coroutine's exit code. `patient` is client::client_options::patient. `body` itself must not be a coroutine.
 [[nodiscard]] int run_client(const invocation& in, const std::function<coro::task<int>(command_context&)>& body,

@@ -15,10 +15,11 @@ std::span<const command_spec> all_commands() {
       for (const command_spec& c : members) all.emplace_back(c).group = group;
     };
     add("Run a member", {serve_command(), etcd_command(), init_command(), check_config_command(), reload_command()});
-    add("Keys", {put_command(), get_command(), del_command(), watch_command(), txn_command(), compact_command()});
+    add("Keys", {put_command(), get_command(), del_command(), watch_command(), txn_command(), history_command(),
+                 undo_command(), compact_command()});
     add("Coordination", {lease_command(), lock_command(), elect_command()});
     add("Copy and recover", {import_command(), export_command(), mirror_command(), snapshot_command(),
-                             inspect_command(), recover_command()});
+                             archive_command(), inspect_command(), recover_command()});
     add("The cluster", {status_command(), health_command(), member_command(), charter_command(), leader_command(),
                         keyspace_command(), link_command(), settings_command(), alarm_command(), hash_command()});
     add("Security", {cert_command(), invite_command(), user_command(), role_command(), auth_command()});

@@ -21,6 +21,9 @@ namespace quorumd::cli {
 [[nodiscard]] command_spec elect_command();
 [[nodiscard]] command_spec txn_command();
 [[nodiscard]] command_spec compact_command();
+[[nodiscard]] command_spec history_command();
+[[nodiscard]] command_spec undo_command();
+[[nodiscard]] command_spec archive_command();
 [[nodiscard]] command_spec settings_command();
 [[nodiscard]] command_spec import_command();
 [[nodiscard]] command_spec export_command();

@@ -3,8 +3,10 @@
 #include "config/address.hpp"
 #include "config/values.hpp"
 #include "consensus/types/capacity.hpp"
+#include "coro/utc.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/hotstuff_status.hpp"
+#include "daemon/cli/framework/time_text.hpp"
 #include "daemon/kv/quota.hpp"
 
 #include <absl/strings/str_join.h>
@@ -181,6 +183,13 @@ std::string skewed_clocks(std::span<const client::status_row> rows) {
                         (r.clock_skew_ms > 0 ? " ahead" : " behind"));
   if (members.empty()) return {};
   return "clocks differ from the members' median: " + listed(members) + ". Check the time synchronization (NTP)";
+}
+
+std::string archive_age(std::span<const client::status_row> rows) {
+  const auto newest = std::ranges::max_element(rows, {}, &client::status_row::archived_ms);
+  if (newest == rows.end() || newest->archived_ms == 0) return {};
+  return "the archive is " + time_since(newest->archived_ms, newest->calendar_ms - newest->clock_skew_ms) +
+         " old: it ends at " + coro::utc_text(newest->archived_ms);
 }
 
 std::string patience_text(const client::timing_report& t) {

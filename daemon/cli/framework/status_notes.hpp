@@ -37,6 +37,8 @@ namespace quorumd::cli {
 [[nodiscard]] std::string expiring_certificates(std::span<const client::status_row> rows);
 /// A warning that wall clocks are a second or more from the members' median; empty if none is.
 [[nodiscard]] std::string skewed_clocks(std::span<const client::status_row> rows);
+/// Empty if no archiver has reported to a member since its start.
+[[nodiscard]] std::string archive_age(std::span<const client::status_row> rows);
 
 /// `patience 740ms: the leader was heard 350ms late`
 [[nodiscard]] std::string patience_text(const client::timing_report& t);

@@ -1,6 +1,7 @@
 #include "daemon/cli/framework/streams.hpp"
 
 #include "config/exit_codes.hpp"
+#include "daemon/cli/framework/encryption.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -69,6 +70,22 @@ result<std::unique_ptr<storage::file>> spool(storage::file_system& files, int fd
   }
 }
 
+result<std::unique_ptr<etcd_files::snapshot_input>> open_seekable(storage::file_system& files,
+                                                                  const std::string& path) {
+  // A file behind a descriptor needs no copy, and a device such as /dev/zero has no end.
+  struct stat s {};
+  const bool seeks = path != "-" && ::stat(path.c_str(), &s) == 0 && !S_ISFIFO(s.st_mode) && !S_ISSOCK(s.st_mode);
+  if (seeks || !is_stream(path))
+    return std::make_unique<etcd_files::snapshot_input>(files, path, temporary_directory());
+  const std::string name = path == "-" ? "standard input" : path;
+  const result<int> fd = open_stream(path, name, false);
+  if (!fd) return fd.error();
+  auto copy = spool(files, *fd, name);
+  ::close(*fd);
+  if (!copy) return copy.error();
+  return std::make_unique<etcd_files::snapshot_input>(files, name, temporary_directory(), nullptr, std::move(*copy));
+}
+
 } // namespace
 
 bool is_stream(const std::string& path) {
@@ -84,19 +101,19 @@ std::string temporary_directory() {
 }
 
 result<std::unique_ptr<etcd_files::snapshot_input>> open_snapshot_input(storage::file_system& files,
-                                                                        const std::string& path) {
-  // A file behind a descriptor needs no copy, and a device such as /dev/zero has no end.
-  struct stat s {};
-  const bool seeks = path != "-" && ::stat(path.c_str(), &s) == 0 && !S_ISFIFO(s.st_mode) && !S_ISSOCK(s.st_mode);
-  if (seeks || !is_stream(path))
-    return std::make_unique<etcd_files::snapshot_input>(files, path, temporary_directory());
-  const std::string name = path == "-" ? "standard input" : path;
-  const result<int> fd = open_stream(path, name, false);
-  if (!fd) return fd.error();
-  auto copy = spool(files, *fd, name);
-  ::close(*fd);
-  if (!copy) return copy.error();
-  return std::make_unique<etcd_files::snapshot_input>(files, name, temporary_directory(), nullptr, std::move(*copy));
+                                                                        const std::string& path, const invocation& in) {
+  auto input = open_seekable(files, path);
+  if (!input) return input;
+  const std::string name = (*input)->path();
+  const auto file = (*input)->open(name, storage::file_system::mode::read);
+  if (!file || !is_encrypted(**file)) return input;
+  const auto identities = archive::read_identities(in.all("identity"));
+  if (!identities) return error_of(identities.error());
+  auto plain = etcd_files::scratch_file(files, temporary_directory());
+  if (!plain) return error(config::exit_code::disk, plain.error().message() + ". Set TMPDIR to another directory");
+  if (const auto done = decrypt_file(**file, *identities, **plain); !done)
+    return error_of({done.error().is, name + ": " + done.error().text});
+  return std::make_unique<etcd_files::snapshot_input>(files, name, temporary_directory(), nullptr, std::move(*plain));
 }
 
 result<std::unique_ptr<output_stream>> output_stream::open(const std::string& path) {

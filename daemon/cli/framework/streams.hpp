@@ -1,6 +1,7 @@
 #pragma once
 
 #include "consensus/storage/file.hpp"
+#include "daemon/cli/framework/args.hpp"
 #include "daemon/cli/framework/command_error.hpp"
 #include "daemon/etcd_files/snapshot_input.hpp"
 
@@ -16,9 +17,10 @@ namespace quorumd::cli {
 /// The directory for large temporary files: TMPDIR, or the first of the usual ones that can be written.
 [[nodiscard]] std::string temporary_directory();
 
-/// A snapshot's readers seek, so this copies a stream to a temporary file first.
-[[nodiscard]] result<std::unique_ptr<etcd_files::snapshot_input>> open_snapshot_input(storage::file_system& files,
-                                                                                      const std::string& path);
+/// A snapshot's readers seek, so this copies a stream to a temporary file first. It decrypts with the keys of
+/// --identity.
+[[nodiscard]] result<std::unique_ptr<etcd_files::snapshot_input>>
+open_snapshot_input(storage::file_system& files, const std::string& path, const invocation& in);
 
 /// A stream that takes binary data. Unlike for print(), a reader that leaves early is an error.
 class output_stream {

@@ -3,6 +3,7 @@
 #include "daemon/cli/framework/args.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 #include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/encryption.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/keyspace_calls.hpp"
@@ -205,7 +206,7 @@ int run_keyspace_create(const invocation& in) {
 }
 
 bool needs_from(std::string_view option) {
-  return option == "from-keyspace" || option == "bump-revision" || option == "mark-compacted";
+  return option == "from-keyspace" || option == "identity" || option == "bump-revision" || option == "mark-compacted";
 }
 
 bool is_option_of(std::string_view action, std::string_view option) {
@@ -256,6 +257,7 @@ command_spec keyspace_command() {
                       {"watches-bytes", "SIZE", option_kind::text, "the memory for its watches on each member"},
                       {"queues-bytes", "SIZE", option_kind::text, "the memory for its queues on each member"},
                       {"from", "FILE", option_kind::text, "create: begin with this snapshot of quorumd or etcd"},
+                      identity_option(),
                       {"from-keyspace", "NAME", option_kind::text, "with --from: which one, if the file has several"},
                       {"bump-revision", "N", option_kind::count, "with --from: add N to the revision"},
                       {"mark-compacted", "", option_kind::flag, "with --from: leave history out"},

@@ -81,7 +81,7 @@ std::string some_keyspaces(const std::vector<std::string>& names) {
 
 result<std::unique_ptr<kv::store>> store_to_load(const invocation& in) {
   storage::posix_files files;
-  const auto input = open_snapshot_input(files, in.text("from"));
+  const auto input = open_snapshot_input(files, in.text("from"), in);
   if (!input) return input.error();
   const node::keyspace_choice choice{.name = in.text("from-keyspace", std::string(client::default_keyspace)),
                                      .raise = in.count("bump-revision"),

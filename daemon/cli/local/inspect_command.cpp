@@ -2,6 +2,7 @@
 #include "consensus/storage/inspect.hpp"
 #include "consensus/storage/posix_files.hpp"
 #include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/encryption.hpp"
 #include "daemon/cli/framework/escapes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
 #include "daemon/cli/framework/streams.hpp"
@@ -117,7 +118,7 @@ int run_inspect(const invocation& in) {
   if (what != "wal" && what != "snapshot")
     return complain(usage("inspect: expected wal or snapshot, and got " + shown(what)));
   storage::posix_files files;
-  const auto input = open_snapshot_input(files, in.argument(1));
+  const auto input = open_snapshot_input(files, in.argument(1), in);
   if (!input) return complain(input.error());
   finding_printer printer(in.json());
   const storage::inspection_sink sink = [&](const storage::inspected& found) { printer.take(found); };
@@ -135,6 +136,7 @@ command_spec inspect_command() {
   return {.name = "inspect",
           .summary = "read a log or a snapshot offline",
           .arguments = {{"wal|snapshot"}, {"PATH"}},
+          .options = {identity_option()},
           .details =
               "PATH is a snapshot file, a segment of the log, the directory of the segments, or a data directory.\n"
               "The command writes nothing and takes no lock. So it also reads the files of a running node, but what\n"

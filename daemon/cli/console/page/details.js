@@ -5,6 +5,12 @@ import { askDelete, createKey, editKey } from "./editor.js";
 import { addressOf } from "./route.js";
 import { formsOf, hex_max, inForm, text_max } from "./values.js";
 
+/** @param {string} span one time in UTC, or two with `..` between them */
+function localTime(span) {
+  const [from, until] = span.split("..");
+  return (until ? "about " : "") + new Date(from).toLocaleString();
+}
+
 const formNames = { text: "Text", json: "JSON", hex: "Hex" };
 const lease_asked_every = 10000; // ms: renewals change no key
 const watchers_asked_every = 3500; // ms
@@ -241,12 +247,13 @@ export class Details {
         "tr",
         { class: current && "current" },
         h("td", { class: "number" }, this.button(grouped(v.modified), choose, names)),
-        h("td", { class: "preview" }, h("bdi", {}, v.preview + (v.cut ? "…" : ""))),
-        h("td", { class: "number" }, bytesText(v.bytes)),
-        h("td", {}, !current && this.key.found && this.button("Compare", compare, comparing)),
+        h("td", { class: "quiet", title: v.time }, v.time && localTime(v.time)),
+        h("td", { class: "preview" }, v.version === 0 ? h("em", {}, "deleted") : h("bdi", {}, v.preview + (v.cut ? "…" : ""))),
+        h("td", { class: "number" }, v.version > 0 && bytesText(v.bytes)),
+        h("td", {}, !current && v.version > 0 && this.key.found && this.button("Compare", compare, comparing)),
       );
     });
-    const headings = ["Revision", "Value", "Size", "Difference"].map((name) => h("th", { scope: "col" }, name));
+    const headings = ["Revision", "Time", "Value", "Size", "Difference"].map((name) => h("th", { scope: "col" }, name));
     const parts = [
       h("h4", {}, "History"),
       error && h("p", { class: "quiet" }, error),

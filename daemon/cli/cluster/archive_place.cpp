@@ -1,0 +1,57 @@
+#include "daemon/cli/cluster/archive_place.hpp"
+
+#include "config/exit_codes.hpp"
+#include "daemon/archive/stores/directory_store.hpp"
+#include "daemon/archive/stores/s3_store.hpp"
+#include "daemon/cli/framework/encryption.hpp"
+#include "daemon/cli/framework/escapes.hpp"
+
+#include <algorithm>
+
+namespace quorumd::cli {
+
+result<std::unique_ptr<archive_place>> archive_place::open(coro::loop& loop, const invocation& in,
+                                                           const std::string& where) {
+  auto place = std::make_unique<archive_place>();
+  place->where_ = where;
+  const archive::s3_options given{in.text("s3-endpoint"), in.text("s3-region"), in.text("s3-style"),
+                                  in.text("s3-cacert")};
+  if (!where.starts_with("s3://")) {
+    if (where.empty() || where == "-" || where.find(":/") != std::string::npos ||
+        !(given.endpoint + given.region + given.style + given.authorities).empty())
+      return usage(shown(where) + ": expected s3://BUCKET/PREFIX, or a directory without the options for S3");
+    place->store_ = std::make_unique<archive::directory_store>(place->files_, place->entropy_, where);
+    return place;
+  }
+  const auto at = archive::locate_s3(where, given);
+  if (const auto by = at ? archive::find_credentials() : at.error(); !by) return error_of(by.error());
+  std::shared_ptr<tls::live_context> secure;
+  if (at->server.scheme == coro::scheme::tls) {
+    auto read = tls::context::load({.authorities = at->authorities, .peer_certificate = tls::demand::required});
+    if (!read) return usage("S3: " + read.error().what());
+    secure = std::make_shared<tls::live_context>(std::move(*read));
+  }
+  place->network_.emplace(place->plain_, secure);
+  place->store_ = std::make_unique<archive::s3_store>(loop, *place->network_, *at,
+                                                      in.duration("timeout", std::chrono::seconds(15)));
+  return place;
+}
+
+coro::task<result<std::vector<archive_place::history>>> archive_place::histories(std::string only) {
+  const auto folders = co_await archive::history_folder::all_in(store_.get());
+  if (!folders) co_return error_of(folders.error());
+  std::vector<history> all;
+  for (const archive::history_folder& folder : *folders) {
+    if (!only.empty() && folder.name() != only) continue;
+    auto found = co_await folder.read_chains();
+    if (!found) co_return error_of(found.error());
+    if (found->end_ms() != 0) all.push_back({folder, std::move(*found)});
+  }
+  if (all.empty())
+    co_return error(config::exit_code::unavailable,
+                    where_ + (only.empty() ? " holds no archive" : " has no history " + shown(only)));
+  std::ranges::sort(all, {}, [](const history& h) { return h.chains.end_ms(); });
+  co_return all;
+}
+
+} // namespace quorumd::cli

@@ -1,0 +1,35 @@
+#pragma once
+
+#include "consensus/storage/posix_files.hpp"
+#include "coro/asio_network.hpp"
+#include "coro/entropy.hpp"
+#include "daemon/archive/history_folder.hpp"
+#include "daemon/cli/framework/args.hpp"
+#include "wire/tls/client_network.hpp"
+
+namespace quorumd::cli {
+
+/// Opens the store that a command line names, and owns what that needs. Belongs to the loop.
+class archive_place {
+ public:
+  struct history {
+    archive::history_folder folder;
+    archive::chains chains;
+  };
+
+  [[nodiscard]] static result<std::unique_ptr<archive_place>> open(coro::loop& loop, const invocation& in,
+                                                                   const std::string& where);
+  [[nodiscard]] archive::object_store& store() { return *store_; }
+  /// At least one, with the newest last. Only that one, if `only` names one.
+  [[nodiscard]] coro::task<result<std::vector<history>>> histories(std::string only);
+
+ private:
+  std::string where_;
+  storage::posix_files files_;
+  coro::system_entropy entropy_;
+  coro::asio_network plain_;
+  std::optional<tls::client_network> network_;
+  std::unique_ptr<archive::object_store> store_;
+};
+
+} // namespace quorumd::cli

@@ -1,0 +1,136 @@
+#include "daemon/cli/cluster/archive_restore.hpp"
+
+#include "config/exit_codes.hpp"
+#include "consensus/types/hex.hpp"
+#include "coro/utc.hpp"
+#include "daemon/archive/restoration.hpp"
+#include "daemon/cli/cluster/snapshot_save.hpp"
+#include "daemon/cli/framework/encryption.hpp"
+#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/node_settings.hpp"
+#include "daemon/cli/framework/progress_bar.hpp"
+#include "daemon/cli/framework/streams.hpp"
+#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/time_text.hpp"
+
+#include <algorithm>
+
+namespace quorumd::cli {
+
+namespace {
+
+/// A progress bar that begins again with each stage.
+class stage_bar {
+ public:
+  void update(const char* counted, double share, std::uint64_t count) {
+    if (std::exchange(counted_, counted) != counted) bar_.emplace(counted, clock_.now());
+    bar_->update(std::min(share, 1.0), count, clock_.now());
+  }
+
+ private:
+  coro::steady_clock clock_;
+  std::string_view counted_;
+  std::optional<progress_bar> bar_;
+};
+
+/// The history that has the time, or else the one that comes closest.
+result<archive_place::history*> history_for(std::vector<archive_place::history>& all, std::uint64_t at_ms) {
+  const auto last_good = [at_ms](const archive_place::history& h) { return h.chains.last_good(at_ms).value_or(0); };
+  archive_place::history& best = at_ms == archive::latest ? all.back() : *std::ranges::max_element(all, {}, last_good);
+  if (std::ranges::count(all, at_ms, last_good) > 1 && at_ms != 0)
+    return usage(
+        "several clusters wrote to this archive at that time. Choose one with --history: see 'quorumd archive status'");
+  if (all.size() > 1)
+    remark("using " + best.folder.name() + ", one of " + grouped(all.size()) +
+           " histories. --history chooses another: see 'quorumd archive status'");
+  return &best;
+}
+
+result<archive::restoration::options> restore_options(const invocation& in, storage::file_system& files) {
+  const auto identities = archive::read_identities(in.all("identity"));
+  if (!identities) return error_of(identities.error());
+  const auto at_ms =
+      in.has("to-time") ? parse_past_time(in.text("to-time"), coro::steady_clock().calendar_ms()) : archive::latest;
+  if (!at_ms) return at_ms.error();
+  return archive::restoration::options{.at_ms = *at_ms, .identities = *identities, .scratch = [&files] {
+                                         return etcd_files::scratch_file(files, temporary_directory());
+                                       }};
+}
+
+coro::task<archive::result<archive::restored>> restore_with_bar(archive_place::history* from,
+                                                                archive::restoration::options how) {
+  stage_bar bar;
+  how.progress = [&bar](auto... all) { bar.update(all...); };
+  archive::restoration one(from->folder, std::move(from->chains), std::move(how));
+  co_return co_await one.run();
+}
+
+int write_restored(const invocation& in, storage::file_system& files, std::unique_ptr<new_file> file,
+                   archive::restored& state) {
+  const auto written = [&, bar = stage_bar(), total = static_cast<double>(state.bytes() + 1)]() mutable {
+    return state.write([&](std::string_view bytes) {
+      bar.update("bytes written", static_cast<double>(file->size()) / total, file->size());
+      return archive::checked(file->append(bytes));
+    });
+  }();
+  if (!written) return complain(error(config::exit_code::disk, written.error().text));
+  const auto final =
+      in.text("format") == "etcd" ? in_etcd_format(files, *file, storage::parent_of(in.argument(1))) : std::move(file);
+  const auto published = final ? (*final)->publish(in.argument(1)) : final.error();
+  return published ? config::exit_code::ok : complain(published.error());
+}
+
+std::string restored_text(const archive::restored& r, const std::string& history, bool json) {
+  const kv::store& first = *r.groups.front().state.store;
+  std::uint64_t keys = first.keys();
+  std::uint64_t keyspaces = 1;
+  for (const archive::group_state& g : r.groups)
+    for (const auto& t : g.state.tenants) {
+      if (t.id == kv::catalog_keyspace) continue;
+      keys += t.store->keys();
+      ++keyspaces;
+    }
+  if (!json)
+    return "state of " + coro::utc_text(r.complete_ms) + ": revision " + std::to_string(first.current().value()) +
+           ", " + counted(keys, "key") + " in " + counted(keyspaces, "keyspace") + "\nreplayed " +
+           counted(r.pieces, "piece") + "; the hash equals the member's at the snapshot and at " +
+           counted(r.hashes_compared, "later point") + '\n';
+  json_writer w;
+  w.begin_object()
+      .text("history", history)
+      .text("time", coro::utc_text(r.complete_ms))
+      .number("revision", first.current().value());
+  w.number("keys", keys).number("keyspaces", keyspaces).text("hash", hex64(first.content_hash()));
+  w.number("pieces", r.pieces).number("entries", r.entries).number("hashes_compared", r.hashes_compared);
+  return w.end_object().line();
+}
+
+} // namespace
+
+coro::task<int> restore_archive(const invocation* in, std::vector<archive_place::history> all) {
+  storage::posix_files files;
+  const auto how = restore_options(*in, files);
+  const auto from = how ? history_for(all, how->at_ms) : how.error();
+  if (!from) co_return complain(from.error());
+  const bool writes = in->argument_count() == 2;
+  auto file = writes ? new_file::create(files, storage::parent_of(in->argument(1))) : std::unique_ptr<new_file>();
+  if (!file) co_return complain(file.error());
+
+  auto state = co_await restore_with_bar(*from, *how);
+  if (!state) co_return complain(error_of(state.error()));
+  for (const std::string& why : state->damage) remark(why + ". Other objects stood in for it");
+  if (how->at_ms != archive::latest && state->complete_ms < how->at_ms)
+    remark("this state may lack writes from " + coro::utc_text(state->complete_ms) + " on");
+  if (in->has("keyspace") || in->text("format") == "etcd") {
+    if (!in->has("keyspace") && !state->groups.front().state.tenants.empty())
+      remark("etcd's format holds only the keyspace 'default'. --keyspace chooses another");
+    if (const auto one = state->narrow_to(in->text("keyspace", client::default_keyspace)); !one)
+      co_return complain(error_of(one.error()));
+  }
+  int code = writes ? write_restored(*in, files, std::move(*file), *state) : config::exit_code::ok;
+  if (code == config::exit_code::ok) code = print(restored_text(*state, (*from)->folder.name(), in->json()));
+  co_return writes || state->damage.empty() ? code : config::exit_code::corruption;
+}
+
+} // namespace quorumd::cli

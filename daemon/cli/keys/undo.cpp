@@ -1,0 +1,261 @@
+#include "config/exit_codes.hpp"
+
+#include "config/values.hpp"
+#include "consensus/storage/posix_files.hpp"
+#include "consensus/types/hex.hpp"
+#include "coro/utc.hpp"
+#include "daemon/cli/framework/commands.hpp"
+#include "daemon/cli/framework/encryption.hpp"
+#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/key_versions.hpp"
+#include "daemon/cli/framework/node_settings.hpp"
+#include "daemon/cli/framework/progress_bar.hpp"
+#include "daemon/cli/framework/streams.hpp"
+#include "daemon/cli/framework/terminal.hpp"
+#include "daemon/cli/framework/time_text.hpp"
+#include "daemon/cli/keys/undo_preview.hpp"
+#include "daemon/cli/keys/undo_writer.hpp"
+#include "daemon/node/state/recovery/saved_keyspace.hpp"
+#include "daemon/server/options.hpp"
+
+#include <sys/stat.h>
+
+namespace quorumd::cli {
+
+namespace {
+
+/// The revision that --to names.
+result<revision> undo_revision(const std::string& text, const kv::range_reply& state, std::uint64_t now_ms) {
+  const kv::revision_times& times = state.history->times;
+  std::optional<revision> at;
+  if (const auto number = config::parse_count(text)) {
+    at = revision(*number);
+    if (!*at || *at > state.revision)
+      return usage("undo: there is no revision " + text + "; the newest is " + std::to_string(state.revision.value()));
+  } else {
+    const auto then_ms = parse_past_time(text, now_ms);
+    if (!then_ms) return then_ms.error();
+    if (*then_ms > now_ms)
+      return usage("undo: " + coro::utc_text(*then_ms) + " is in the future; the cluster's time is " +
+                   coro::utc_text(now_ms));
+    at = times.before(static_cast<kv::unix_seconds>(*then_ms / 1000), state.revision);
+    if (!at)
+      return error(config::exit_code::unavailable,
+                   "the cluster does not know its revision at " + coro::utc_text(*then_ms) +
+                       ", because etcd, HotStuff and earlier versions record no times. Find the mistake with 'quorumd "
+                       "history KEY', and give --to the revision before it");
+  }
+  const revision oldest = state.history->compacted;
+  if (*at >= oldest) return *at;
+  const std::string when = span_text(times.of(oldest));
+  return error(config::exit_code::unavailable,
+               "that state is compacted. The oldest is revision " + std::to_string(oldest.value()) +
+                   (when.empty() ? "" : " of " + when) +
+                   ". For an earlier one, use --from with a backup, or with a file of 'quorumd archive restore'");
+}
+
+/// Without --from-keyspace, a file with several keyspaces must not be guessed at: a port or a certificate may have
+/// selected a tenant.
+result<std::unique_ptr<kv::store>> undo_source(const invocation& in, storage::file_system& files) {
+  const auto input = open_snapshot_input(files, in.text("from"), in);
+  if (!input) return input.error();
+  auto read =
+      node::read_keyspace(**input, (*input)->path(), {.name = in.text("from-keyspace", client::default_keyspace)});
+  if (!read) return error(daemon::exit_code_of(read.error()), read.error().message());
+  const std::string has = "undo: " + (*input)->path() + " has ";
+  if (read->names.size() > 1 && !in.has("from-keyspace"))
+    return usage(has + "several keyspaces. Choose one with --from-keyspace NAME");
+  if (read->store) return std::move(read->store);
+  return usage(has + (read->names.size() == 1 ? "only one keyspace. Leave out --from-keyspace"
+                                              : "no keyspace " + shown(in.text("from-keyspace"))));
+}
+
+/// Leads through an undo: the preview, the question, and the writes.
+class undo_dialogue {
+ public:
+  undo_dialogue(command_context& s, const invocation& in)
+      : session_(s)
+      , in_(in) {
+    set_prefix(keys_.key, keys_.range_end, in.text("prefix"));
+  }
+
+  coro::task<int> run() {
+    const client::call_result greeted = co_await locate({});
+    if (!greeted) co_return complain(greeted.error());
+    if (const auto found = find_plan(); !found) co_return complain(found.error());
+    auto plan = undo_plan::open(files_, path_);
+    int code = config::exit_code::ok;
+    if (plan) {
+      code = confirm_again(plan->origin());
+    } else if (plan.error().code == storage::error_code::not_found) {
+      code = co_await preview();
+      plan = undo_plan::open(files_, path_);
+      if (!plan && plan.error().code == storage::error_code::not_found) co_return code;
+    }
+    if (code != config::exit_code::ok || (plan && in_.has("dry-run"))) co_return code;
+    if (!plan) co_return complain(plan.error());
+    co_return co_await carry_out(&*plan);
+  }
+
+ private:
+  /// The answer has the current revision, and says whether the point is in the cluster's past.
+  coro::task<client::call_result> locate(kv::history_point point) {
+    client::client_body body = client::range_read{
+        .request = {.key = keys_.key, .range_end = keys_.range_end, .count_only = true, .trace = point}};
+    client::call_result answer = co_await session_.call(std::move(body));
+    co_return body_of<kv::range_reply>(answer) != nullptr ? answer : failure_of(session_, answer);
+  }
+
+  [[nodiscard]] std::string own_source() const {
+    std::string words = "undo";
+    for (const std::string option : {"prefix", "to", "from", "from-keyspace"})
+      if (in_.has(option)) words += " --" + option + ' ' + shell_word(in_.text(option));
+    return "'" + words + (in_.has("only-deleted") ? " --only-deleted" : "") + "' in cluster " +
+           hex64(session_.client.server().cluster.value());
+  }
+
+  result<void> find_plan() {
+    path_ = in_.text("plan");
+    if (!path_.empty()) return {};
+    const char* const state = std::getenv("XDG_STATE_HOME");
+    const char* const home = std::getenv("HOME");
+    const std::string folder =
+        (state != nullptr && *state != '\0' ? state : std::string(home != nullptr ? home : ".") + "/.local/state") +
+        "/quorumd";
+    if (const auto made = files_.make_directory(folder); !made)
+      return error(config::exit_code::disk, made.error().message() + ". Name a file for the old values with --plan");
+    path_ =
+        storage::join(folder, "undo-" + hex64(session_.client.server().cluster.value() ^ kv::hash_of_text(keys_.key)));
+    return {};
+  }
+
+  [[nodiscard]] int confirm() const {
+    if (in_.has("yes") || in_.has("dry-run")) return config::exit_code::ok;
+    if (!can_ask()) return complain(usage("undo: nothing was changed. Add --yes to write without a question"));
+    return says_yes("Write these changes?") ? config::exit_code::ok : complain(usage("undo: nothing was changed"));
+  }
+
+  [[nodiscard]] int confirm_again(const undo_origin& o) const {
+    const std::string what = o.source + " was interrupted after its preview of " + coro::utc_text(o.unix_ms);
+    const std::string give_up = ". To give it up, remove " + path_ + ", which may have the last copy of the old values";
+    if (o.source != own_source()) return complain(usage(what + ". Run it again to finish it" + give_up));
+    remark(what + ". This command continues it" + give_up);
+    return confirm();
+  }
+
+  /// Publishes the plan if the user wants it.
+  coro::task<int> preview() {
+    const auto saved = in_.has("from") ? undo_source(in_, files_) : std::unique_ptr<kv::store>();
+    if (!saved) co_return complain(saved.error());
+    const client::call_result health = co_await session_.call(client::health_request{});
+    const auto* const told = body_of<client::health_reply>(health);
+    const std::uint64_t now_ms =
+        told != nullptr && told->unix_ms != 0 ? told->unix_ms : coro::steady_clock().calendar_ms();
+    const client::call_result versions = co_await read_versions(&session_, keys_.key, {}, 1, false);
+    const client::call_result present = co_await locate({});
+    if (!versions || !present) co_return complain((versions ? present : versions).error());
+    const kv::range_reply& past = *body_of<kv::range_reply>(versions);
+    const kv::range_reply& here = *body_of<kv::range_reply>(present);
+    const auto goal = *saved ? (*saved)->current() : undo_revision(in_.text("to"), past, now_ms);
+    if (!goal) co_return complain(goal.error());
+
+    auto file = new_file::create(files_, storage::parent_of(path_));
+    if (!file) co_return complain(file.error());
+    undo_draft draft(std::move(*file),
+                     {own_source(), {here.ancestry.value_or(kv::ancestry()).present, here.revision}, now_ms});
+    undo_preview changes(session_, draft, in_.has("only-deleted"), in_.has("dry-run") ? SIZE_MAX : 10);
+    state_walk old(session_, keys_, *goal, saved->get());
+    state_walk now(session_, keys_, here.revision);
+    int code = co_await changes.compare(&old, &now);
+    const std::string when = span_text((*saved ? (*saved)->times() : past.history->times).of(*goal));
+    if (code == config::exit_code::ok)
+      code = print(changes.text("revision " + std::to_string(goal->value()) + (when.empty() ? "" : " of " + when)));
+    if (code != config::exit_code::ok || changes.is_empty() || in_.has("dry-run")) co_return code;
+    if (code = confirm(); code != config::exit_code::ok) co_return code;
+    const auto published = draft.publish(path_);
+    co_return published ? code : complain(published.error());
+  }
+
+  coro::task<int> carry_out(undo_plan* plan) {
+    const kv::history_point preview = plan->origin().preview;
+    const client::call_result present = co_await locate(preview);
+    if (!present) co_return interrupted(present.error());
+    const kv::range_reply& here = *body_of<kv::range_reply>(present);
+    if (here.revision < preview.at || (here.ancestry && here.ancestry->is > kv::ancestry::verdict::own))
+      co_return complain(
+          usage("undo: this is not the cluster of the preview, or it was restored since. Choose another --plan than " +
+                path_));
+    undo_writer writer(session_, keys_, preview.at);
+    progress_bar bar("written", session_.loop.now());
+    undo_writer::failure failed = co_await writer.follow_to(here.revision);
+    while (!failed) {
+      const auto steps = plan->next();
+      if (!steps) co_return complain(steps.error());
+      if (steps->empty()) break;
+      failed = co_await writer.write(*steps);
+      bar.update(plan->share_done(), writer.written(), session_.loop.now());
+    }
+    bar.clear();
+    const int code = print(writer.report());
+    if (failed) co_return interrupted(*failed);
+    if (const auto removed = files_.remove(path_); !removed && removed.error().code != storage::error_code::not_found)
+      co_return complain(removed.error());
+    co_return writer.is_complete() ? code : config::exit_code::absent;
+  }
+
+  [[nodiscard]] int interrupted(const client::call_error& e) const {
+    const int code = complain(e);
+    remark("the undo is not complete. The same command continues it from " + path_);
+    return code;
+  }
+
+  command_context& session_;
+  const invocation& in_;
+  storage::posix_files files_;
+  key_range keys_;
+  std::string path_; ///< the plan's
+};
+
+coro::task<int> undo(command_context* s, const invocation* in) {
+  undo_dialogue one(*s, *in);
+  co_return co_await one.run();
+}
+
+int run_undo(const invocation& in) {
+  if (!in.has("prefix")) return complain(usage("undo: name the keys with --prefix P, or all with --prefix ''"));
+  if (in.has("to") == in.has("from")) return complain(usage("undo: name the old state with either --to or --from"));
+  if (in.has("to") && (in.has("from-keyspace") || in.has("identity")))
+    return complain(usage("undo: --from-keyspace and --identity need --from"));
+  ::umask(0077); // the plan has values
+  return run_client(in, [&](command_context& s) { return undo(&s, &in); });
+}
+
+} // namespace
+
+command_spec undo_command() {
+  return {
+      .name = "undo",
+      .summary = "take a prefix back to an earlier state, while the cluster runs",
+      .arguments = {},
+      .options = {{"prefix", "P", option_kind::text, "the keys that begin with P; '' means all"},
+                  {"to", "WHEN", option_kind::text, "an age such as 10m, a time with its zone, or a revision"},
+                  {"from", "FILE", option_kind::text, "take the old state from this snapshot of quorumd or etcd"},
+                  {"from-keyspace", "NAME", option_kind::text, "the keyspace in that file, if it has several"},
+                  identity_option(),
+                  {"only-deleted", "", option_kind::flag, "restore deleted keys, and leave changed and new ones alone"},
+                  {"dry-run", "", option_kind::flag, "list every change, and write nothing"},
+                  {"yes", "", option_kind::flag, "do not ask"},
+                  {"plan", "FILE", option_kind::text,
+                   "keep the old values there meanwhile; default: in ~/.local/state"}},
+      .details =
+          "Shows the changes, asks, and writes the old values as new revisions, so watchers follow. Keys that\n"
+          "were created since are deleted. Leased keys and copies are left out. A key that changes after the\n"
+          "preview is left alone, and the exit code is then 1. After an interruption, run the same command again.",
+      .examples = {"quorumd undo --prefix /config/ --to 10m",
+                   "quorumd undo --prefix /registry/ --to 4711 --only-deleted",
+                   "quorumd undo --prefix /config/ --from backup.snap"},
+      .run = run_undo,
+      .bulk = true};
+}
+
+} // namespace quorumd::cli

@@ -1,0 +1,56 @@
+#pragma once
+
+#include "daemon/cli/framework/new_file.hpp"
+#include "daemon/kv/timelines.hpp"
+
+#include <optional>
+#include <vector>
+
+namespace quorumd::cli {
+
+/// One write of an undo.
+struct undo_step {
+  std::string key;
+  std::optional<std::string> value; ///< nothing: delete the key
+  revision seen;                    ///< the key's revision at the preview; 0: it did not exist
+};
+
+struct undo_origin {
+  std::string source; ///< the option that chose the old state
+  kv::history_point preview;
+  std::uint64_t unix_ms = 0;
+};
+
+/// Writes the steps of an undo to a file. The undo's own writes may cause the compaction of the old values, so it needs
+/// this copy.
+class undo_draft {
+ public:
+  undo_draft(std::unique_ptr<new_file> file, const undo_origin& origin);
+  [[nodiscard]] storage::result<void> add(const undo_step& step);
+  [[nodiscard]] storage::result<void> publish(const std::string& path);
+
+ private:
+  const std::unique_ptr<new_file> file_;
+  std::string buffer_;
+};
+
+/// Reads such a file, and records in it which steps are done.
+class undo_plan {
+ public:
+  [[nodiscard]] static storage::result<undo_plan> open(storage::file_system& files, const std::string& path);
+
+  [[nodiscard]] const undo_origin& origin() const { return origin_; }
+  [[nodiscard]] double share_done() const { return static_cast<double>(next_) / static_cast<double>(size_); }
+  /// Marks the steps of the last call as done, and returns about one transaction's worth; none at the end.
+  [[nodiscard]] storage::result<std::vector<undo_step>> next();
+
+ private:
+  [[nodiscard]] storage::result<undo_step> read_step();
+
+  std::unique_ptr<storage::file> file_;
+  undo_origin origin_;
+  std::uint64_t size_ = 0;
+  std::uint64_t next_ = 0;
+};
+
+} // namespace quorumd::cli
