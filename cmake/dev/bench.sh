@@ -46,6 +46,7 @@ declare -A benchmarks=(
   [growth]='quorumd: bench_runs growth.py'
   [everyday]='quorumd bench_everyday bench_everyday_floor: tuned bench_rivals peers/everyday.py'
   [large]='quorumd bench_large: tuned bench_large'
+  [archive]='quorumd bench_everyday: tuned bench_python peers/archive.py build/release'
   [sites]='quorumd: bench_sites'
   [hotstuff]='quorumd: bench_runs hotstuff.py'
   [keyspaces]='quorumd bench_keyspaces_load: bench_runs keyspaces.py'

@@ -16,7 +16,7 @@ packages=("clang$llvm" "lld$llvm" "libclang-rt$llvm-dev" "llvm$llvm" cmake ninja
   libfmt-dev doctest-dev libabsl-dev libxxhash-dev libzstd-dev libnghttp2-dev libssl-dev libsodium-dev libprotobuf-dev
   protobuf-compiler libcrypt-dev zlib1g-dev libgoogle-perftools-dev google-perftools etcd-client tzdata iproute2
   e2fsprogs pkgconf dpkg-dev libflatbuffers-dev flatbuffers-compiler libminizip-dev python3)
-test_packages=(curl openssl procps python3-cryptography python3-etcd3 python3-etcd3gw python3-jwt strace xfsprogs)
+test_packages=(age zstd curl openssl procps python3-cryptography python3-etcd3 python3-etcd3gw python3-jwt strace xfsprogs)
 # Other versions of clang-format and clang-tidy judge differently, so the linters need Debian 12.
 lint_packages=(clang-format-16 clang-tidy-16 shellcheck pyflakes3 mypy)
 # Real clients and their dependencies. Without them, the tests in tests/clients are skipped.
@@ -52,6 +52,9 @@ check_programs() {
 setup_clients() {
   command -v npm >/dev/null || client_packages+=(nodejs npm) # other packages than Debian's contain both
   install_servers "${client_packages[@]}"
+  if [ ! -x build/minio/bin/minio ] && command -v micromamba >/dev/null; then
+    micromamba create -y -p "$PWD/build/minio" --override-channels -c conda-forge minio-server
+  fi
 }
 
 # policy-rc.d prevents the packages from starting their services, such as PostgreSQL and etcd.

@@ -90,6 +90,7 @@ TEST_CASE("the dashboard and the alerts only use metrics that exist") {
   REQUIRE(eventually(settled, seconds(10))); // the cluster has its settings, and a copy
   std::set<std::string> there;
   for (std::size_t i = 0; i < c.size(); ++i) there.merge(series_of(metrics_page(c, i)));
+  there.insert("quorumd_archive_last_time_seconds");                                       // with an archiver
   there.insert({"quorumd_backup_last_time_seconds", "quorumd_tls_certificate_days_left"}); // after a backup, with TLS
   // With sites: tests/clients/sites_fleet_test.py reads them.
   there.insert({"quorumd_site_mode", "quorumd_site_read_age_seconds", "quorumd_site_certificate_expiry_time_seconds"});

@@ -103,6 +103,20 @@ def lost_api_server(k):
     assert len(names(k, "during")) == 100
 
 
+def undo(k):
+    """all objects are deleted from the store, and return by `undo`"""
+    if k.store.program == ETCD:
+        return "-"
+    stored = lambda: {m["metadata"]["uid"] for m in k.ask("GET", f"{MAPS}?labelSelector=kind")["items"]}
+    before, way = stored(), ("--endpoint", k.store.urls(), *k.store.access)
+    deleted = json.loads(quorumd(*way, "del", "--prefix", "/registry/", "--output", "json").stdout)
+    gone = len(stored())
+    quorumd(*way, "undo", "--prefix", "/registry/", "--to", deleted["revision"] - 1, "--yes", "--plan", k.store.folder / "plan", check=False)
+    eventually(lambda: stored() == before)
+    assert gone == 0
+    return f"{deleted['deleted']:,} keys"
+
+
 def collection(k):
     """delete the collection of 3,000"""
     k.kubectl("delete", "--raw", f"{MAPS}?labelSelector=kind%3Dmany&timeout=60s")
@@ -148,8 +162,8 @@ def memory(k):
     return "%d MiB" % max(int(re.search(r"VmHWM:\s*(\d+)", t)[1]) / 1024 for t in texts)
 
 
-STEPS = (start, create, pages, at_once, large, watches, expiry, lost_leader, lost_api_server, collection, compaction, manifests,
-         definitions, memory)
+STEPS = (start, create, pages, at_once, large, watches, expiry, lost_leader, lost_api_server, undo, collection, compaction,
+         manifests, definitions, memory)
 
 
 def results(program):

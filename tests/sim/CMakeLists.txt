@@ -40,7 +40,7 @@ quorumd_library(sim_usage
 # Whole runs, and the searches among them.
 quorumd_library(sim_cluster
   SOURCES mutants.cpp overrides.cpp run.cpp children.cpp sweep.cpp corpus.cpp guided.cpp shrink.cpp explain.cpp arguments.cpp
-          features.cpp backups.cpp operator_acts.cpp quota_filler.cpp lasting/degradation.cpp lasting/probes.cpp lasting/work_meter.cpp
+          features.cpp archives.cpp backups.cpp operator_acts.cpp quota_filler.cpp lasting/degradation.cpp lasting/probes.cpp lasting/work_meter.cpp
           hotstuff/charter_change.cpp sites/copy_checker.cpp sites/location.cpp sites/lost_history.cpp sites/site_clients.cpp sites/sites.cpp
   USES quorumd_sim_clients quorumd_sim_usage quorumd_bug_names quorumd_cli)
 

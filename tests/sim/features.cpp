@@ -26,6 +26,8 @@ constexpr std::array paired_features{
     feature{"users", [](const plan& p) { return p.load.users; }},
     feature{"leases", [](const plan& p) { return p.load.leases != 0; }},
     feature{"locks", [](const plan& p) { return p.locks; }},
+    feature{"archives", [](const plan& p) { return p.archives; }},
+    feature{"deletion-grace", [](const plan& p) { return p.group.grace.length_s != 0; }},
     feature{"maintenance", [](const plan& p) { return p.maintenance; }},
     feature{"routes", [](const plan& p) { return p.routes; }},
     feature{"sessions", [](const plan& p) { return p.load.session_clients != 0; }},

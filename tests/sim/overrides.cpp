@@ -124,6 +124,7 @@ void overrides::apply(plan& p) const {
   if (without_others.contains("quota")) p.small_quota = false;
   if (without_others.contains("locks")) p.locks = false;
   if (without_others.contains("maintenance")) p.maintenance = false;
+  if (without_others.contains("archives")) p.archives = false;
   if (without_others.contains("routes") || p.load.keyspaces == 0) p.routes = p.closes_default = false;
   if (without_others.contains("operator") || (p.act == operator_act::delete_keyspace && p.load.keyspaces == 0) ||
       (p.act == operator_act::remove_leader && p.spares == 0))

@@ -191,6 +191,7 @@ struct plan {
   bool small_quota = false;
   operator_act act = operator_act::none;
   bool locks = false;
+  bool archives = false;
   bool maintenance = false; ///< etcd's maintenance and cluster calls
   bool xfs = false;         ///< a new file needs some free space
   bool routes = false;      ///< tenants arrive by port, server name and certificate

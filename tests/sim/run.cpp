@@ -4,6 +4,7 @@
 #include "tests/sim/usage/routed_tenants.hpp"
 
 #include "daemon/node/control/control_plane.hpp"
+#include "tests/sim/archives.hpp"
 #include "tests/sim/backups.hpp"
 #include "tests/sim/checkers/linearizability.hpp"
 #include "tests/sim/children.hpp"
@@ -66,6 +67,7 @@ class run final : private cluster::listener {
     if (plan_.locks) add<lock_contenders>();
     if (plan_.routes) add<routed_tenants>(records_);
     if (plan_.maintenance) add<inspector>();
+    if (plan_.archives) add<archives>();
     if (plan_.links) sites_ = &add<sites>(script_);
   }
 

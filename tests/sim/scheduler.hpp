@@ -37,7 +37,8 @@ class scheduler final : public coro::clock {
   void drift(std::uint64_t owner, std::int64_t per_mille) { clock(owner).drift = per_mille; }
   /// Advances the owner's boot_us, as after a sleep.
   void jump(std::uint64_t owner, coro::duration by) { clock(owner).jumped += by; }
-  /// Sets how far the owner's calendar is ahead of virtual time. Without this call, it equals the owner's boot_us.
+  /// Sets how far the owner's calendar is ahead of virtual time. Without this call, it is 55 years ahead of the owner's
+  /// boot_us.
   void set_calendar(std::uint64_t owner, std::chrono::milliseconds ahead) { clock(owner).calendar = ahead; }
   /// Lets the owner's machine sleep for that time, or until it is resumed. Its `now` stops, and its boot_us does not.
   void sleep(std::uint64_t owner, coro::duration d);
@@ -116,7 +117,7 @@ class scheduler final : public coro::clock {
     }
     [[nodiscard]] std::uint64_t boot_us() const override;
     [[nodiscard]] std::uint64_t calendar_ms() const override {
-      if (!calendar) return boot_us() / 1000;
+      if (!calendar) return boot_us() / 1000 + std::chrono::milliseconds(std::chrono::years(55)).count();
       return static_cast<std::uint64_t>((time.now() - time.start_ + *calendar) / std::chrono::milliseconds(1));
     }
     void worked(std::size_t visits) const override {

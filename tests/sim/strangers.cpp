@@ -79,6 +79,8 @@ std::vector<client::client_body> native_questions() {
           client::watch_request{.key = key, .range_end = {}, .start = {}},
           client::watchers_request{key},
           client::snapshot_request{},
+          client::log_request{.after = client::log_position()},
+          client::range_read{.request = {.key = key, .range_end = all.range_end, .kind = kv::range_kind::versions}},
           client::leader_transfer{},
           client::invitation_request{.name = "n9", .id = std::string(32, 'i'), .sealed = "s", .valid = 1s},
           kv::command(kv::put{.key = key, .value = "stranger", .lease = {}}),

@@ -1,0 +1,203 @@
+"""`archive` with a directory as its store."""
+
+import contextlib
+import os
+import pathlib
+import random
+import re
+import signal
+import tarfile
+import tempfile
+import time
+import unittest
+import urllib.request
+
+from archive_rig import RecoveryTest, next_second
+from cluster import QUORUMD, eventually, run
+from hotstuff_rig import Consortium
+
+
+class Restores(RecoveryTest):
+    def test_each_second_of_all_groups(self):
+        self.begin("keyspaces.groups=4", nodes=3)
+        self.archiver()
+        self.q("put", "k", "loaded")
+        self.q("snapshot", "save", self.c.file("seed"))
+        names, times = ("default", "a", "b", "c"), []
+        for name in names[1:]:
+            self.q("keyspace", "create", name, "--open", *(("--from", self.c.file("seed")) if name == "a" else ()))
+        self.q("keyspace", "update", "b", "--quota", "8MiB")
+        for n in range(2):
+            for name in names:
+                self.q("put", "k", f"{name}{n}", "--keyspace", name)
+            times.append(next_second())
+        self.q("keyspace", "delete", "c", "--yes")
+        self.caught_up()
+        self.assertEqual(len(self.objects("*.seal")), 1)
+        self.assertGreaterEqual(self.verified()["hashes_compared"], 4)
+
+        self.q("keyspace", "create", "c", "--open", "--from", self.restored("--to-time", times[1], "--keyspace", "c", "--format", "etcd"))
+        self.q("undo", "--keyspace", "a", "--prefix", "", "--yes", "--from", self.restored("--to-time", times[0], "--keyspace", "a"))
+        values = lambda: [self.q("get", "k", "--keyspace", name).stdout.strip() for name in names]
+        self.assertEqual(values(), ["default1", "a0", "b1", "c1"])
+        self.lose_all_disks()
+        self.start_from(self.restored("--to-time", times[0]))
+        self.assertEqual(eventually(values), ["default0", "a0", "b0", "c0"])
+
+    def test_age_opens_the_files_and_a_wrong_key_is_named(self):
+        self.begin()
+        right, wrong, saved = map(self.c.file, ("right", "wrong", "saved"))
+        for key in (right, wrong):
+            run(["age-keygen", "-o", key])
+        public = run(["age-keygen", "-y", right]).stdout.strip()
+        self.fill("a/", 3000)
+        self.archiver("--encrypt-to", public)
+        self.q("put", "k", "v")
+        self.caught_up()
+        self.assertEqual(self.verified("--identity", wrong, "--identity", right)["keys"], 3001)
+        self.assertIn("--identity", self.archive("verify", check=False).stderr)
+        self.assertIn("another key", self.archive("verify", "--identity", wrong, check=False).stderr)
+        self.q("snapshot", "save", saved, "--encrypt-to", public)
+        for line in (f"age -d -i {right} {self.objects('*.snap.zst.age')[0]} | zstd -d | {QUORUMD} snapshot status -",
+                     f"age -d -i {right} {saved} | age -r {public} | {QUORUMD} snapshot status - --identity {right}"):
+            run(["bash", "-o", "pipefail", "-c", line])
+
+    def test_an_archive_of_the_first_format_opens(self):
+        with tempfile.TemporaryDirectory() as folder:
+            with tarfile.open(next(pathlib.Path(__file__).parents[1].glob("cluster/fixtures/*-archive.tgz"))) as packed:
+                packed.extractall(folder)
+            self.place, self.store_options = f"{folder}/archive", ()
+            found = self.verified("--identity", f"{folder}/key")
+            self.assertEqual((found["keys"], found["keyspaces"]), (3, 2))
+
+    def test_a_lease_ends_only_by_its_entry(self):
+        self.begin()
+        self.archiver()
+        self.q("put", "k", "v", "--lease", self.q("lease", "grant", "4s").stdout.split()[0])
+        then = next_second()
+        eventually(lambda: not self.keys())
+        self.caught_up()
+        self.assertEqual((self.verified("--to-time", then)["keys"], self.verified()["keys"]), (1, 0))
+
+    def test_an_idle_cluster_gets_no_pieces_and_shows_the_age(self):
+        self.begin()
+        self.archiver("--snapshot-every", "1s")
+        self.q("put", "k", "v")
+        self.says("stored the snapshot", 2)
+        before = self.objects("2*")
+        time.sleep(3)
+        self.assertEqual(self.objects("2*"), before)
+        self.assertRegex(self.q("status").stderr, r"the archive is \d+s old")
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        self.assertIn(b"quorumd_archive_last_time_seconds", direct.open(f"http://{self.c.client(0)}/metrics").read())
+
+    def test_hotstuff_has_snapshots_alone(self):
+        self.begin()
+        with contextlib.closing(Consortium(shared=("s/",))) as c:
+            way = [QUORUMD, "--endpoint", c.start().leader().endpoint]
+            self.archiver("--snapshot-every", "1s", way=way, wait=False)
+            self.says("stored the snapshot")
+            run([*way, "put", "s/k", "v"])
+            eventually(lambda: self.verified()["keys"] == 1)
+            self.says("snapshots alone")
+
+
+class Faults(RecoveryTest):
+    def write_for(self, seconds, between=lambda: None):
+        """Returns a time after each new key."""
+        times = []
+        for n in range(seconds):
+            eventually(lambda n=n: self.q("put", f"k{n}", "v"))
+            between()
+            times.append(next_second())
+        self.q("put", "last", "v")
+        self.caught_up()
+        return times
+
+    def check(self, times, first=1):
+        self.assertEqual([self.verified("--to-time", t)["keys"] for t in times], list(range(first, first + len(times))))
+
+    def test_two_archivers_with_kills_and_leader_changes(self):
+        self.begin(nodes=3)
+        start = lambda: self.archiver("--snapshot-every", "2s", way=[QUORUMD, "--endpoint", self.c.endpoints()], wait=False)
+        both = [start(), start()]
+        self.caught_up()
+        def disturb():
+            time.sleep(random.random() / 5)
+            both.pop(0).kill()
+            both.append(start())
+            self.c.kill(leader := self.c.leader())
+            self.c.start(leader)
+            eventually(lambda: self.c.healthy(leader))
+        self.check(self.write_for(8, disturb))
+
+    def test_a_missing_or_damaged_piece_names_the_last_good_time(self):
+        self.begin()
+        archiver = self.archiver()
+        self.write_for(4)
+        archiver.kill()
+        for piece in self.objects("*.log.zst")[-2:]:
+            whole = piece.read_bytes()
+            for content in (None, whole[:-1], whole[:-9] + bytes([whole[-9] ^ 1]) + whole[-8:], self.objects("*.log.zst")[0].read_bytes()):
+                piece.unlink() if content is None else piece.write_bytes(content)
+                said = self.archive("restore", self.c.file("no"), check=False).stderr
+                self.assertFalse(os.path.exists(self.c.file("no")))
+                self.assertLess(self.verified("--to-time", re.search(r"The last good time is (\S+)", said)[1])["keys"], 5)
+            piece.write_bytes(whole)
+        piece.unlink()
+        self.archiver()
+        self.assertEqual(self.verified()["keys"], 5)
+
+    def test_a_snapshot_that_is_newer_than_its_name(self):
+        self.begin()
+        archiver = self.archiver("--snapshot-every", "3s")
+        times = self.write_for(5)
+        self.says("stored the snapshot", 2)
+        archiver.kill()
+        first, *later = self.objects("*.snap.zst")
+        for snapshot in later:
+            snapshot.rename(first)
+        self.assertEqual(self.verified()["keys"], 6)
+        self.assertIn("newer than its name", self.archive("verify", "--to-time", times[0], check=False).stderr)
+
+    def test_a_restored_cluster_writes_to_its_old_archive(self):
+        self.begin()
+        self.archiver()
+        times = self.write_for(2)
+        file = self.restored("--to-time", times[0])
+        for count in (7, 3):  # both have the same cluster id
+            self.lose_all_disks()
+            self.start_from(file)
+            self.fill("a/", count)
+            self.caught_up()
+            self.assertEqual(self.verified()["keys"], 1 + count)
+        self.assertEqual(len(self.objects("head")), 3)
+        self.check(times)
+
+    def test_retention_keeps_its_chains(self):
+        self.begin()
+        self.archiver("--snapshot-every", "2s", "--keep", "5s")
+        first = self.objects("*.snap.zst")[0]
+        times = self.write_for(11)
+        eventually(lambda: not first.exists())
+        self.check(times[-2:], 10)
+
+    def test_an_archive_that_fell_behind_reports_the_gap_and_begins_anew(self):
+        self.begin("storage.snapshot_every_bytes=1MiB", "storage.trailing_entries=10")
+        archiver = self.archiver()
+        times = self.write_for(1)
+        archiver.send_signal(signal.SIGSTOP)
+        for _ in range(30):
+            self.fill("a/", 1000, 1000)
+        lost = next_second()
+        self.q("snapshot", "save", self.c.file("s"))
+        archiver.send_signal(signal.SIGCONT)
+        self.caught_up()
+        self.says("has a gap")
+        self.check(times)
+        self.assertEqual(self.verified()["keys"], 1002)
+        self.assertIn("The last good time", self.archive("verify", "--to-time", lost, check=False).stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,166 @@
+#include "tests/sim/archives.hpp"
+
+#include "daemon/archive/stores/directory_store.hpp"
+#include "daemon/cli/cluster/backup_download.hpp"
+#include "daemon/node/state/recovery/offline.hpp"
+
+namespace quorumd::sim {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+/// Delays writes and removals. Some fail, before or after they took effect.
+class unreliable_store final : public archive::object_store {
+ public:
+  using outcome = coro::task<archive::result<>>;
+
+  unreliable_store(coro::loop& loop, archive::object_store& below, prng random)
+      : loop_(loop)
+      , below_(below)
+      , random_(random) {}
+
+  outcome list(std::string folder, visitor visit) override {
+    return disturb(below_.list(std::move(folder), std::move(visit)));
+  }
+  coro::task<archive::result<std::string>> read(std::string name, std::uint64_t offset) override {
+    return below_.read(std::move(name), offset);
+  }
+  outcome write(archive::upload* to, std::string_view part, bool is_last) override {
+    return disturb(below_.write(to, part, is_last));
+  }
+  outcome remove(std::string name) override { return disturb(below_.remove(std::move(name))); }
+  coro::task<archive::result<std::vector<archive::upload>>> unfinished(std::string folder) override {
+    return below_.unfinished(std::move(folder));
+  }
+  outcome abandon(archive::upload u) override { return disturb(below_.abandon(std::move(u))); }
+
+ private:
+  outcome disturb(outcome work) {
+    co_await loop_.timers().sleep_for(
+        random_.between(coro::duration(), coro::duration(random_.below(40) == 0 ? 2s : 10ms)));
+    if (random_.below(30) == 0) co_return archive::unavailable("the store is full");
+    const archive::result<> done = co_await std::move(work);
+    co_await loop_.timers().sleep_for(random_.between(coro::duration(), coro::duration(10ms)));
+    co_return random_.below(30) == 0 ? archive::unavailable("the answer was lost") : done;
+  }
+
+  coro::loop& loop_;
+  archive::object_store& below_;
+  prng random_;
+};
+
+coro::task<void> run_archiver(archive::archiver* one) {
+  (void)co_await one->run();
+}
+
+coro::task<void> kill_archiver(coro::loop* loop, coro::task_group* life, std::function<bool()> is_due) {
+  while (!is_due() && life->alive() > 1) co_await loop->timers().sleep_for(23ms);
+  life->cancel();
+}
+
+} // namespace
+
+void archives::start(coro::time_point until) {
+  for (std::uint64_t n = random_.between(1, 2); n != 0; --n) host_.spawn([this, until] { return work(until); });
+}
+
+coro::task<void> archives::work(coro::time_point until) {
+  while (host_.clock().now() < until) {
+    co_await live(std::min(until, host_.clock().now() + random_.between(coro::duration(50ms), coro::duration(10s))));
+    co_await host_.loop().timers().sleep_for(random_.between(coro::duration(1ms), coro::duration(500ms)));
+  }
+}
+
+coro::task<void> archives::live(std::optional<coro::time_point> until) {
+  const plan& p = host_.nodes().the_plan();
+  const bool is_slow = p.network.bytes_a_second != 0 || p.network.delay_most >= 5ms;
+  const archive::archiver_options how{
+      .interval = std::chrono::milliseconds(random_.between(100, 700)),
+      .snapshot_every = std::chrono::milliseconds(random_.between(500, 8000)),
+      .keep = std::chrono::seconds(random_.below(20)),
+      .timeout = std::chrono::ceil<std::chrono::milliseconds>((is_slow ? 60s : 5s) + 20 * p.log_worker.most)};
+  client::client_options way;
+  for (const node_id id : host_.nodes().with_data()) way.endpoints.push_back({admin_endpoint_of(id), {}});
+  std::swap(way.endpoints.front(), way.endpoints[random_.below(way.endpoints.size())]);
+  client::client& c = host_.open(way);
+  cli::command_context context{host_.loop(), host_.network(), entropy_, c, way, how.timeout};
+  archive::directory_store plain(disk_, entropy_, "/archive");
+  unreliable_store faulty(host_.loop(), plain, random_.fork(random_.next()));
+  archive::archiver one(
+      {host_.loop(), entropy_, c, until ? static_cast<archive::object_store&>(faulty) : plain,
+       [&](archive::archiver::backup_sink to) { return cli::download_for_archive(&context, std::move(to)); },
+       [this](const std::string& text) { host_.note("an archiver: " + text); }},
+      how);
+  std::uint64_t begun_ms = 0;
+  for (const node_id id : host_.nodes().with_data())
+    begun_ms = std::max(begun_ms, host_.clock().clock_of(id.value()).calendar_ms());
+  coro::task_group life(host_.loop());
+  life.spawn(run_archiver(&one));
+  life.spawn(kill_archiver(&host_.loop(), &life,
+                           [&] { return until ? host_.clock().now() >= *until : one.archived_ms() > begun_ms; }));
+  co_await life.join();
+  co_await host_.close(&c);
+}
+
+void archives::finish() {
+  host_.spawn([this] { return conclude(); });
+  host_.finish("the last archiver");
+}
+
+coro::task<void> archives::conclude() {
+  const std::uint64_t revision_before = host_.nodes().changes().history().last();
+  co_await live(std::nullopt);
+  archive::directory_store store(disk_, entropy_, "/archive");
+  const auto folders = co_await archive::history_folder::all_in(&store);
+  complaint wrong = "it has no history with a head";
+  for (const archive::history_folder& folder : folders.value()) {
+    const auto end = co_await folder.read_head();
+    if (end.value() && !wrong.empty()) wrong = co_await check(folder, revision_before);
+  }
+  host_.complain("the archive", wrong);
+}
+
+coro::task<complaint> archives::check(archive::history_folder folder, std::uint64_t revision_before) {
+  const auto all = co_await folder.read_chains();
+  std::vector<std::uint64_t> times{archive::latest};
+  for (const archive::time_range& r : all.value().ranges())
+    times.insert(times.end(), {r.from_ms, r.until_ms, random_.between(r.from_ms, r.until_ms) / 1000 * 1000});
+  for (const std::uint64_t at_ms : times) {
+    archive::restoration one(folder, *all, {.at_ms = at_ms, .scratch = [this] {
+                                              return disk_.open("/archive/scratch",
+                                                                storage::file_system::mode::truncate);
+                                            }});
+    auto state = co_await one.run();
+    // The clocks of a leader and of the archiver's member differ a little.
+    if (!state && state.error().text.find("newer than its name") != std::string::npos) continue;
+    if (!state) co_return state.error().text;
+    if (complaint wrong = compare(*state); !wrong.empty()) co_return wrong;
+    std::unique_ptr<kv::store>& store = state->groups.front().state.store;
+    if (at_ms == archive::latest && store->current().value() < revision_before)
+      co_return "its end lacks acknowledged writes";
+    if (std::uint64_t{1000} * store->times().of(store->current()).from_s >= at_ms)
+      co_return "a restore has a later write";
+    if (!host_.nodes().the_plan().charter && store->current() > revision(1) &&
+        store->times().of(store->current()).from_s == 0)
+      co_return "a revision has no time";
+  }
+  co_return complaint();
+}
+
+complaint archives::compare(archive::restored& r) {
+  for (const std::string& why : r.damage)
+    if (!why.ends_with("newer than its name")) return why;
+  const auto file = disk_.open("/archive/restored", storage::file_system::mode::truncate).value();
+  r.write([&](std::string_view bytes) {
+     return archive::checked(file->write(file->size().value(), archive::bytes_in(bytes)));
+   }).value();
+  const auto saved = node::examine_snapshot(disk_, file->path(), {});
+  if (!saved) return "a restored file cannot be read: " + saved.error().message();
+  host_.nodes().counts()[counter::archive_hashes] += r.hashes_compared;
+  return saved->hash == host_.nodes().changes().hash_at(saved->info.mark.index)
+             ? ""
+             : "the cluster never had a restored state";
+}
+
+} // namespace quorumd::sim

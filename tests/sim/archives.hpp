@@ -1,0 +1,36 @@
+#pragma once
+
+#include "daemon/archive/restoration.hpp"
+#include "tests/sim/client_host.hpp"
+#include "tests/sim/workload.hpp"
+#include "tests/support/memory_files.hpp"
+
+namespace quorumd::sim {
+
+/// Runs one or two archivers during the faults, on a store that is slow and fails, and kills them at random. Afterwards
+/// every time that the archive offers must restore to a state that the cluster had, without a later write.
+class archives final : public workload {
+ public:
+  explicit archives(client_host& h)
+      : host_(h)
+      , random_(h.clock().random().fork(6100))
+      , entropy_(random_.fork(1)) {}
+
+  void start(coro::time_point until) override;
+  void finish() override;
+
+ private:
+  [[nodiscard]] coro::task<void> work(coro::time_point until);
+  /// Without a time, it lives until it has archived everything.
+  [[nodiscard]] coro::task<void> live(std::optional<coro::time_point> until);
+  [[nodiscard]] coro::task<void> conclude();
+  [[nodiscard]] coro::task<complaint> check(archive::history_folder folder, std::uint64_t revision_before);
+  [[nodiscard]] complaint compare(archive::restored& r);
+
+  client_host& host_;
+  prng random_;
+  sim_entropy entropy_;
+  testing::memory_files disk_;
+};
+
+} // namespace quorumd::sim
