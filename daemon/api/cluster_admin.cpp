@@ -204,7 +204,9 @@ void cluster_admin::read_log(const client::log_request& r, cluster_id cluster, n
   node::when_current(
       keyspace_, keyspace_.now() + std::chrono::seconds(4), [&k = keyspace_, complete](wire::request_errc e) {
         complete(
-            {.error = e, .text = node::describe(e), .reply = {.end = {log_index(k.store().current().value()), {}}}});
+            {.error = e,
+             .text = node::describe(e),
+             .reply = {.end = {log_index(k.store().current().value()), term(k.store().content_hash() % number_max)}}});
       });
 }
 

@@ -13,7 +13,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::uint64_t idle_head_ms = 60'000; ///< an idle archive renews its head so often
-constexpr std::uint64_t setback_ms_max = 60'000;
+constexpr std::uint64_t setback_ms_max = 1000; ///< the members agree on the time more closely
 constexpr std::uint64_t upload_ms_max = 86'400'000;
 /// A snapshot is due early after this much log and twice its own size, which bounds the time of a replay.
 constexpr std::uint64_t logged_bytes_least = std::uint64_t{512} * 1024 * 1024;
@@ -51,8 +51,9 @@ void archiver::tell(const std::string& work, const result<>& outcome) {
 coro::task<result<client::log_reply>> archiver::ask(client::log_request r) {
   r.reader = reader_;
   r.archived_ms = archived_ms_;
+  const coro::time_point now = with_.loop.now();
   client::client_body body = r;
-  client::call_result answer = co_await with_.cluster.call(std::move(body), with_.loop.now() + options_.timeout);
+  client::call_result answer = co_await with_.cluster.call(std::move(body), now + options_.timeout);
   if (!answer) {
     const client::call_error& e = answer.error();
     if (!e.is_refusal() && !e.refuses_log_in()) co_return unavailable(e.message());
@@ -64,6 +65,7 @@ coro::task<result<client::log_reply>> archiver::ask(client::log_request r) {
   if (reply->groups != 0 && reply->directories.empty())
     co_return unavailable("the cluster has yet to record its members");
   cluster_ms_ = reply->unix_ms;
+  asked_at_ = now;
   reported_ms_ = r.archived_ms;
   co_return std::move(*reply);
 }
@@ -88,6 +90,11 @@ coro::task<void> archiver::follow() {
 
 coro::task<result<>> archiver::round() {
   result<> done;
+  if (branch_ && branch_->end) {
+    done = co_await branch_->folder.write(branch_->end->name(), "");
+    if (!done) co_return done;
+    branch_->end.reset();
+  }
   if (!branch_ || !gap_.empty()) done = co_await attach();
   if (!done) co_return done;
   branch* const b = branch_.get();
@@ -160,8 +167,12 @@ coro::task<result<>> archiver::gather(branch* b) {
     const auto reply = co_await ask(*request);
     if (!reply) co_return reply.error();
     gap_ = why_broken(*b, *reply);
+    const head& last = b->tail.stored();
+    const bool has_changed = !b->has_log && reply->end != request->after;
+    if (!gap_.empty() || (has_changed && b->written.point == last.point))
+      b->end = {.at_ms = last.at_ms, .from = last.point, .is = object::kind::end};
     if (!gap_.empty()) break;
-    if (!b->has_log && reply->end != request->after) { // without a log, each change leads to a point without a chain
+    if (has_changed) { // without a log, each change leads to a point without a chain
       b->tail =
           log_tail({.cluster = reply->cluster, .point = draw_id(), .positions = {reply->end}, .at_ms = reply->unix_ms});
       break;
@@ -234,6 +245,8 @@ coro::task<result<>> archiver::review(branch* b) {
   const point_id own = b->has_log || !b->base ? b->tail.stored().point : b->base->from;
   const auto all = co_await b->folder.read_chains();
   if (!all) co_return all.error();
+  const auto ended = co_await end_future_chains(b, &*all);
+  if (!ended) co_return ended;
   const chains::base* const found = all->base_of(own);
   if (found == nullptr && b->base) with_.report("objects of the chain are missing, so a new snapshot follows");
   b->base = found != nullptr ? std::optional(found->snapshot) : std::nullopt;
@@ -244,6 +257,18 @@ coro::task<result<>> archiver::review(branch* b) {
   if (options_.keep == 0ms) co_return result<>();
   const auto pruned = co_await b->folder.prune(all->expired(before(options_.keep.count()), own), before(upload_ms_max));
   tell("removing old objects", pruned);
+  co_return result<>();
+}
+
+/// After a clock was ahead, its chain would pass for the newest one.
+coro::task<result<>> archiver::end_future_chains(branch* b, const chains* all) {
+  const std::uint64_t now_ms = cluster_ms_ + (with_.loop.now() - asked_at_) / 1ms;
+  const std::set<point_id> points = all->ends_after(now_ms + setback_ms_max);
+  for (const point_id point : points) {
+    const object end{.at_ms = cluster_ms_ - options_.interval.count(), .from = point, .is = object::kind::end};
+    const auto written = co_await b->folder.write(end.name(), "");
+    if (!written) co_return written;
+  }
   co_return result<>();
 }
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <numeric>
-#include <ranges>
 #include <set>
 
 namespace quorumd::archive {
@@ -27,7 +26,10 @@ chains::chains(std::vector<object> all, std::optional<head> end)
   for (const object& o : pieces_)
     if (o.is == object::kind::snapshot) snapshots[o.id] = o;
   for (const object& o : pieces_) {
-    if (o.is == object::kind::piece) end_ms_ = std::max(end_ms_, o.at_ms);
+    if (o.is == object::kind::end) {
+      ends_.emplace(o.from, o.at_ms);
+      strays_.push_back(o);
+    }
     if (o.is != object::kind::seal) continue;
     if (const auto its = snapshots.extract(o.id))
       bases_.push_back({its.mapped(), o});
@@ -35,9 +37,10 @@ chains::chains(std::vector<object> all, std::optional<head> end)
       strays_.push_back(o);
   }
   for (const auto& [id, o] : snapshots) strays_.push_back(o);
-  for (const base& b : bases_) end_ms_ = std::max(end_ms_, b.snapshot.at_ms);
   std::erase_if(pieces_, [](const object& o) { return o.is != object::kind::piece; });
   index();
+  for (const std::uint64_t ms : reach_ms_) end_ms_ = std::max(end_ms_, ms);
+  for (const base& b : bases_) end_ms_ = std::max(end_ms_, reach_ms(b));
 }
 
 void chains::index() {
@@ -47,10 +50,7 @@ void chains::index() {
   std::ranges::sort(by_id_, {}, [this](std::uint32_t i) { return pieces_[i].id; });
   std::ranges::sort(by_from_, {}, [this](std::uint32_t i) { return pieces_[i].from; });
   reach_ms_.assign(pieces_.size(), 0);
-  for (std::size_t i = pieces_.size(); i-- != 0;) {
-    const std::uint32_t next = best_from(pieces_[i].id);
-    reach_ms_[i] = std::max({pieces_[i].at_ms, head_ms(pieces_[i].id), next == none ? 0 : reach_ms_[next]});
-  }
+  for (std::size_t i = pieces_.size(); i-- != 0;) reach_ms_[i] = reach_ms(pieces_[i].id, pieces_[i].at_ms);
   bases_by_point_.clear();
   for (std::size_t i = 0; i != bases_.size(); ++i) bases_by_point_.emplace(bases_[i].snapshot.from, i);
 }
@@ -71,9 +71,27 @@ std::uint32_t chains::best_from(point_id point) const {
   return found.empty() ? none : std::ranges::max(found, {}, [this](std::uint32_t i) { return reach_ms_[i]; });
 }
 
-std::uint64_t chains::reach_ms(const base& b) const {
-  const std::uint32_t next = best_from(b.snapshot.from);
-  return std::max({b.snapshot.at_ms, head_ms(b.snapshot.from), next == none ? 0 : reach_ms_[next]});
+/// 0 unless the head or an end names the point.
+std::uint64_t chains::current_ms(point_id point) const {
+  const auto end = ends_.find(point);
+  return std::max(end != ends_.end() ? end->second : 0, head_ && head_->point == point ? head_->at_ms : 0);
+}
+
+/// The last word counts, so an end can take back the times of a clock that was ahead.
+std::uint64_t chains::reach_ms(point_id point, std::uint64_t begun_ms) const {
+  const std::uint32_t next = best_from(point);
+  if (next != none) return std::max(current_ms(point), reach_ms_[next]);
+  return std::max(current_ms(point), ends_.contains(point) ? 0 : begun_ms);
+}
+
+std::set<point_id> chains::ends_after(std::uint64_t at_ms) const {
+  std::set<point_id> all;
+  const auto offer = [&](point_id point, std::uint64_t reached_ms) {
+    if (reached_ms > at_ms && (best_from(point) == none || current_ms(point) > at_ms)) all.insert(point);
+  };
+  for (std::size_t i = 0; i != pieces_.size(); ++i) offer(pieces_[i].id, reach_ms_[i]);
+  for (const base& b : bases_) offer(b.snapshot.from, reach_ms(b));
+  return all;
 }
 
 const chains::base* chains::base_at(point_id point, std::uint64_t sealed_ms_max) const {
@@ -83,13 +101,17 @@ const chains::base* chains::base_at(point_id point, std::uint64_t sealed_ms_max)
   return newest;
 }
 
-/// A snapshot always serves the second after its seal, even without the log up to there.
+/// A chain also serves the second after its end. Otherwise no time would name its last writes.
+time_range chains::range_of(const base& b) const {
+  return {next_second(b.seal.at_ms), next_second(std::max(b.seal.at_ms, reach_ms(b)))};
+}
+
 std::vector<time_range> chains::ranges() const {
   std::vector<time_range> all;
   for (const base& b : bases_) {
-    const std::uint64_t from_ms = next_second(b.seal.at_ms);
-    if (all.empty() || all.back().until_ms + 1000 < from_ms) all.push_back({from_ms, from_ms});
-    all.back().until_ms = std::max({all.back().until_ms, from_ms, floor_second(reach_ms(b))});
+    const time_range its = range_of(b);
+    if (all.empty() || all.back().until_ms + 1000 < its.from_ms) all.push_back(its);
+    all.back().until_ms = std::max(all.back().until_ms, its.until_ms);
   }
   return all;
 }
@@ -107,15 +129,16 @@ std::optional<chain> chains::chain_to(std::uint64_t at_ms) const {
                         [&](const base& each) { return each.seal.at_ms < at_ms && reach_ms(each) >= needed_ms; });
   if (b == bases_.rend())
     b = std::find_if(bases_.rbegin(), bases_.rend(),
-                     [&](const base& each) { return next_second(each.seal.at_ms) == at_ms; });
+                     [&](const base& each) { return range_of(each).until_ms == at_ms; });
   if (b == bases_.rend()) return std::nullopt;
-  chain found{.snapshot = b->snapshot, .complete_ms = std::max(b->snapshot.at_ms, head_ms(b->snapshot.from))};
+  chain found{.snapshot = b->snapshot, .complete_ms = std::max(b->snapshot.at_ms, current_ms(b->snapshot.from))};
   // Renamed objects could form a cycle.
   for (std::uint32_t i = best_from(b->snapshot.from);
        i != none && found.complete_ms < at_ms && found.pieces.size() != pieces_.size(); i = best_from(pieces_[i].id)) {
     found.pieces.push_back(pieces_[i]);
-    found.complete_ms = std::max({found.complete_ms, pieces_[i].at_ms, head_ms(pieces_[i].id)});
+    found.complete_ms = std::max({found.complete_ms, pieces_[i].at_ms, current_ms(pieces_[i].id)});
   }
+  found.complete_ms = std::min(found.complete_ms, reach_ms(*b));
   return found;
 }
 
@@ -130,7 +153,8 @@ const chains::base* chains::base_of(point_id point) const {
 std::vector<object> chains::expired(std::uint64_t cutoff_ms, point_id own) const {
   // Nothing expires before a snapshot at the cutoff supersedes it.
   const auto later =
-      std::ranges::lower_bound(bases_, floor_second(cutoff_ms), {}, [](const base& b) { return b.seal.at_ms; });
+      std::ranges::lower_bound(bases_, floor_second(cutoff_ms - std::min<std::uint64_t>(cutoff_ms, 1000)), {},
+                               [](const base& b) { return b.seal.at_ms; });
   if (later == bases_.begin()) return {};
   const std::uint64_t horizon_ms = std::prev(later)->seal.at_ms;
   std::vector<bool> is_kept(pieces_.size());
@@ -145,6 +169,8 @@ std::vector<object> chains::expired(std::uint64_t cutoff_ms, point_id own) const
   };
   keep_way_to(own);
   if (head_) keep_way_to(head_->point);
+  for (const auto& [point, at_ms] : ends_)
+    if (at_ms >= horizon_ms) keep_way_to(point);
   for (const object& piece : pieces_)
     if (piece.at_ms >= horizon_ms) keep_way_to(piece.from);
   std::vector<object> gone;

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 namespace quorumd::archive {
@@ -40,7 +41,7 @@ class chains {
   /// Ascending by their seals' times.
   [[nodiscard]] const std::vector<base>& bases() const { return bases_; }
   [[nodiscard]] std::size_t pieces() const { return pieces_.size(); }
-  /// The newest time that any object or the head claims.
+  /// The newest time at which a branch ends.
   [[nodiscard]] std::uint64_t end_ms() const { return end_ms_; }
   [[nodiscard]] std::vector<time_range> ranges() const;
   /// The newest second up to that time that can be restored.
@@ -51,6 +52,8 @@ class chains {
   [[nodiscard]] const base* base_of(point_id point) const;
   /// The objects that no time from the cutoff on needs, nor an archiver at that point. Oldest first.
   [[nodiscard]] std::vector<object> expired(std::uint64_t cutoff_ms, point_id own) const;
+  /// The points at which chains end after that time.
+  [[nodiscard]] std::set<point_id> ends_after(std::uint64_t at_ms) const;
   /// The object is damaged.
   void exclude(const object& o);
 
@@ -60,18 +63,19 @@ class chains {
   void index();
   [[nodiscard]] std::uint32_t ending_at(point_id point) const;
   [[nodiscard]] std::uint32_t best_from(point_id point) const;
-  [[nodiscard]] std::uint64_t head_ms(point_id point) const {
-    return head_ && head_->point == point ? head_->at_ms : 0;
-  }
-  [[nodiscard]] std::uint64_t reach_ms(const base& b) const;
+  [[nodiscard]] std::uint64_t current_ms(point_id point) const;
+  [[nodiscard]] std::uint64_t reach_ms(point_id point, std::uint64_t begun_ms) const;
+  [[nodiscard]] time_range range_of(const base& b) const;
+  [[nodiscard]] std::uint64_t reach_ms(const base& b) const { return reach_ms(b.snapshot.from, b.snapshot.at_ms); }
   [[nodiscard]] const base* base_at(point_id point, std::uint64_t sealed_ms_max) const;
 
   std::optional<head> head_;
   std::uint64_t end_ms_ = 0;
+  std::map<point_id, std::uint64_t> ends_; ///< the earliest for each point
   std::vector<base> bases_;
-  std::vector<object> strays_;          ///< snapshots without seals, and the reverse
+  std::vector<object> strays_;          ///< ends, snapshots without seals, and the reverse
   std::vector<object> pieces_;          ///< ascending by time, so each comes after its parent
-  std::vector<std::uint64_t> reach_ms_; ///< for each piece: the newest time among it and its descendants
+  std::vector<std::uint64_t> reach_ms_; ///< for each piece: the newest time at which a branch from it ends
   // Positions in pieces_, and in bases_.
   std::vector<std::uint32_t> by_id_;
   std::vector<std::uint32_t> by_from_;

@@ -50,7 +50,10 @@ point_id id_at(std::string_view name, std::size_t at) {
 } // namespace
 
 std::string object::name() const {
-  const char* const suffix = is == kind::piece ? ".log.zst" : is == kind::snapshot ? ".snap.zst" : ".seal";
+  const char* const suffix = is == kind::piece      ? ".log.zst"
+                             : is == kind::snapshot ? ".snap.zst"
+                             : is == kind::seal     ? ".seal"
+                                                    : ".end";
   return absl::FormatTime(name_time, absl::FromUnixMillis(static_cast<std::int64_t>(at_ms)), absl::UTCTimeZone()) +
          '-' + hex64(from.value()) + '-' + hex64(id.value()) + suffix + (is_encrypted ? ".age" : "");
 }
@@ -67,7 +70,8 @@ std::optional<object> object::named(std::string_view name) {
                      .id = id_at(name, stem_bytes - id_digits),
                      .is = suffix.starts_with(".log")    ? kind::piece
                            : suffix.starts_with(".snap") ? kind::snapshot
-                                                         : kind::seal,
+                           : suffix == ".seal"           ? kind::seal
+                                                         : kind::end,
                      .is_encrypted = suffix.ends_with(".age")};
   return found.name() == name ? std::optional(found) : std::nullopt;
 }

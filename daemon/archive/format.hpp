@@ -20,6 +20,7 @@ struct object {
     piece, ///< the log between two points. With its ancestors, it has all writes that were acknowledged before `at_ms`
     snapshot, ///< a state at or after the point `from`, begun at `at_ms`
     seal,     ///< empty; the snapshot with this `id` has nothing from after `at_ms`
+    end,      ///< empty; no archiver continues after the point `from`, which was current until `at_ms`
   };
 
   std::uint64_t at_ms = 0;

@@ -98,6 +98,8 @@ coro::task<result<restored>> restoration::run() {
     damage_.push_back(why.text);
     chains_.exclude(last);
   }
+  if (first && first->is == failure::kind::damaged)
+    first->text += ". Move that object away, and the archiver stores a new snapshot if it needs one";
   if (first) co_return no_chain(*first);
   const std::string end = coro::utc_text(chains_.end_ms());
   if (options_.at_ms != latest && options_.at_ms > chains_.end_ms())

@@ -24,7 +24,7 @@ set_tests_properties(clients/as_etcd clients/backups clients/console clients/hot
   PROPERTIES TIMEOUT 900)
 set_tests_properties(clients/leadership PROPERTIES TIMEOUT 900)
 if(NOT QUORUMD_SANITIZE)
-  set_property(TEST clients/advice clients/health clients/hotstuff_ledger clients/sites_accept clients/sites_fleet APPEND PROPERTY ENVIRONMENT "CLOCK_SHIM=$<TARGET_FILE:quorumd_clock_shim>")
+  set_property(TEST clients/advice clients/archive clients/health clients/hotstuff_ledger clients/sites_accept clients/sites_fleet APPEND PROPERTY ENVIRONMENT "CLOCK_SHIM=$<TARGET_FILE:quorumd_clock_shim>")
 endif()
 # Its members have several loops, so it also runs under ThreadSanitizer.
 if(QUORUMD_SANITIZE STREQUAL "tsan")

@@ -6,6 +6,7 @@ import pathlib
 import random
 import re
 import signal
+import struct
 import tarfile
 import tempfile
 import time
@@ -99,6 +100,9 @@ class Restores(RecoveryTest):
             self.says("stored the snapshot")
             run([*way, "put", "s/k", "v"])
             eventually(lambda: self.verified()["keys"] == 1)
+            before = self.verified()["hash"]
+            run([*way, "lease", "grant", "600s"])
+            eventually(lambda: self.verified()["hash"] != before)
             self.says("snapshots alone")
 
 
@@ -142,7 +146,7 @@ class Faults(RecoveryTest):
                 piece.unlink() if content is None else piece.write_bytes(content)
                 said = self.archive("restore", self.c.file("no"), check=False).stderr
                 self.assertFalse(os.path.exists(self.c.file("no")))
-                self.assertLess(self.verified("--to-time", re.search(r"The last good time is (\S+)", said)[1])["keys"], 5)
+                self.restored("--to-time", re.search(r"The last good time is (\S+)", said)[1])
             piece.write_bytes(whole)
         piece.unlink()
         self.archiver()
@@ -172,7 +176,23 @@ class Faults(RecoveryTest):
             self.caught_up()
             self.assertEqual(self.verified()["keys"], 1 + count)
         self.assertEqual(len(self.objects("head")), 3)
+        self.assertIn("several histories", self.archive("restore", self.c.file("no"), check=False).stderr)
         self.check(times)
+
+    @unittest.skipUnless(os.environ.get("CLOCK_SHIM"), "needs the clock shim")
+    def test_a_clock_that_was_ahead_hides_no_later_write(self):
+        self.begin()
+        self.archiver()
+        self.c.program = lambda: ("env", f"LD_PRELOAD={os.environ['CLOCK_SHIM']}", f"CLOCK_SHIM_FILE={self.c.file('clock')}", QUORUMD)
+        for ahead_s in (3600, 40, 0):
+            self.c.stop(0)
+            pathlib.Path(self.c.file("clock")).write_bytes(struct.pack("qqQ", ahead_s * 10**9, 0, 0))
+            self.c.start(0)
+            eventually(lambda key=ahead_s: self.q("put", key, "v"))
+            self.caught_up()
+            time.sleep(2)
+        self.check(self.write_for(2), 4)
+        self.assertEqual(self.verified()["keys"], 6)
 
     def test_retention_keeps_its_chains(self):
         self.begin()
@@ -183,18 +203,22 @@ class Faults(RecoveryTest):
         self.check(times[-2:], 10)
 
     def test_an_archive_that_fell_behind_reports_the_gap_and_begins_anew(self):
-        self.begin("storage.snapshot_every_bytes=1MiB", "storage.trailing_entries=10")
+        self.begin("storage.snapshot_every_bytes=4MiB", "storage.segment_bytes=4MiB", "storage.trailing_entries=10")
         archiver = self.archiver()
         times = self.write_for(1)
+        next_second()
+        idle = next_second()
+        self.caught_up()
         archiver.send_signal(signal.SIGSTOP)
-        for _ in range(30):
+        for _ in range(50):
             self.fill("a/", 1000, 1000)
+        next_second()
         lost = next_second()
         self.q("snapshot", "save", self.c.file("s"))
         archiver.send_signal(signal.SIGCONT)
         self.caught_up()
         self.says("has a gap")
-        self.check(times)
+        self.check([*times, idle])
         self.assertEqual(self.verified()["keys"], 1002)
         self.assertIn("The last good time", self.archive("verify", "--to-time", lost, check=False).stderr)
 

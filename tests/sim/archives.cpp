@@ -4,6 +4,8 @@
 #include "daemon/cli/cluster/backup_download.hpp"
 #include "daemon/node/state/recovery/offline.hpp"
 
+#include <set>
+
 namespace quorumd::sim {
 
 using namespace std::chrono_literals;
@@ -62,6 +64,10 @@ coro::task<void> kill_archiver(coro::loop* loop, coro::task_group* life, std::fu
 } // namespace
 
 void archives::start(coro::time_point until) {
+  // Otherwise the calendars differ by many minutes. The other axes set their own.
+  if (const plan& p = host_.nodes().the_plan(); !p.charter && !p.links)
+    for (std::uint64_t id = 1; id <= p.nodes + p.spares; ++id)
+      host_.clock().set_calendar(id, std::chrono::years(55) + std::chrono::milliseconds(random_.below(200)));
   for (std::uint64_t n = random_.between(1, 2); n != 0; --n) host_.spawn([this, until] { return work(until); });
 }
 
@@ -92,13 +98,14 @@ coro::task<void> archives::live(std::optional<coro::time_point> until) {
        [&](archive::archiver::backup_sink to) { return cli::download_for_archive(&context, std::move(to)); },
        [this](const std::string& text) { host_.note("an archiver: " + text); }},
       how);
-  std::uint64_t begun_ms = 0;
-  for (const node_id id : host_.nodes().with_data())
-    begun_ms = std::max(begun_ms, host_.clock().clock_of(id.value()).calendar_ms());
+  std::set<std::uint64_t> reported; // the first ones may stem from an earlier life
+  const auto is_due = [&] {
+    reported.insert(one.archived_ms() / 1000);
+    return until ? host_.clock().now() >= *until : reported.size() > 4;
+  };
   coro::task_group life(host_.loop());
   life.spawn(run_archiver(&one));
-  life.spawn(kill_archiver(&host_.loop(), &life,
-                           [&] { return until ? host_.clock().now() >= *until : one.archived_ms() > begun_ms; }));
+  life.spawn(kill_archiver(&host_.loop(), &life, is_due));
   co_await life.join();
   co_await host_.close(&c);
 }

@@ -173,6 +173,7 @@ void draw_axes(plan& o, const seeds::of_plan& root) {
   o.locks = root.fork(160).below(5) == 0;
   o.maintenance = root.fork(161).below(4) == 0;
   o.archives = root.fork(6101).below(6) == 0;
+  o.group.snapshots.archiver_timeout = 3s;
   if (prng p = root.fork(6102); p.coin()) o.group.grace.length_s = p.between(1, 5);
   o.learners = o.spares != 0 && root.fork(134).coin();
   if (takes_megabytes && root.fork(135).below(8) == 0) have_small_quota(o);

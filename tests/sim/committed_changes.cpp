@@ -37,7 +37,7 @@ std::uint64_t payload_hash(std::span<const std::byte> payload) {
 
 std::uint64_t command_hash(std::span<const std::byte> payload) {
   const auto c = kv::decode_command(payload);
-  if (!c || !c->by) return payload_hash(payload);
+  if (!c || (!c->by && kv::time_of(payload) == 0)) return payload_hash(payload);
   chunk_arena arena(1024);
   const proposal plain = kv::encode_command(arena, c->what, c->call);
   return payload_hash(plain.payload());
@@ -109,7 +109,7 @@ complaint committed_changes::leases_changed(const entry& e, const kv::store& s, 
   complaint wrong =
       lease_ended(id.value(), by_time != nullptr || (by_calendar_ && !revocations_.contains(id.value())), changes, now);
   if (wrong.empty() && (by_time != nullptr || by_calendar_) && on_expired_)
-    on_expired_(id.value(), s.current().value(), payload_hash(e.payload()));
+    on_expired_(id.value(), s.current().value(), command_hash(e.payload()));
   return wrong;
 }
 

@@ -111,9 +111,13 @@ std::string restored_text(const archive::restored& r, const std::string& history
 coro::task<int> restore_archive(const invocation* in, std::vector<archive_place::history> all) {
   storage::posix_files files;
   const auto how = restore_options(*in, files);
+  const bool writes = in->argument_count() == 2;
+  // After a disaster, the newest history may be that of an emptied cluster.
+  if (writes && all.size() > 1 && !in->has("to-time"))
+    co_return complain(
+        usage("the archive has several histories. Choose with --to-time or --history: see 'quorumd archive status'"));
   const auto from = how ? history_for(all, how->at_ms) : how.error();
   if (!from) co_return complain(from.error());
-  const bool writes = in->argument_count() == 2;
   auto file = writes ? new_file::create(files, storage::parent_of(in->argument(1))) : std::unique_ptr<new_file>();
   if (!file) co_return complain(file.error());
 

@@ -49,7 +49,11 @@ calendar_bounds cluster_calendar::bounds(std::uint64_t own_ms, coro::time_point 
   std::ranges::sort(earliest);
   std::ranges::sort(latest);
   const auto [least, most] = used_.age(own_ms, now);
-  return {shifted_time(earliest[(earliest.size() - 1) / 2], least), shifted_time(latest[latest.size() / 2], most)};
+  const std::uint64_t low_ms = earliest[(earliest.size() - 1) / 2];
+  const std::uint64_t high_ms = latest[latest.size() / 2];
+  return {shifted_time(low_ms, least), shifted_time(high_ms, most),
+          shifted_time(std::max(low_ms, std::min(used_.own_ms, high_ms)),
+                       (now - used_.began) / std::chrono::milliseconds(1))};
 }
 
 } // namespace quorumd::node

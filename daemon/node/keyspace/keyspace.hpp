@@ -89,13 +89,14 @@ class keyspace final : public request_queue, private request_entry {
   }
   /// The cluster's Unix time.
   [[nodiscard]] std::uint64_t calendar_ms() const {
-    const std::uint64_t own_ms = context_.loop.timers().the_clock().calendar_ms();
-    return cluster_.calendar(own_ms).nearest(own_ms);
+    return cluster_.calendar(context_.loop.timers().the_clock().calendar_ms()).likely_ms;
   }
   /// An archiver reports that it has stored everything up to that time.
   void note_archived(std::uint64_t unix_ms) {
     std::uint64_t& known_ms = context_.stages.metrics().snapshots_sent.archived_unix_ms;
-    known_ms = std::min(std::max(known_ms, unix_ms), calendar_ms());
+    const std::uint64_t future_ms = calendar_ms() + 1000; // such a time stems from a wrong clock
+    if (known_ms > future_ms) known_ms = 0;
+    if (unix_ms <= future_ms) known_ms = std::max(known_ms, unix_ms);
   }
   /// Flushes the sink when this turn ends: for answers that it makes itself.
   void flush_later(reply_sink& s) { context_.sinks.add(s); }

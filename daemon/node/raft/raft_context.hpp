@@ -52,6 +52,8 @@ struct snapshot_policy {
   std::uint64_t stagger = 0;
   /// Until the next try after a failure.
   coro::duration retry_after = std::chrono::seconds(5);
+  /// How long the log is kept for an archiver without progress. That also delays the erasure of a deleted keyspace.
+  coro::duration archiver_timeout = std::chrono::minutes(5);
 };
 
 struct consistency_options {

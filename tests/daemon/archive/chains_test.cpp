@@ -17,7 +17,7 @@ struct random_archive {
       point_id& tip = tips[random() % 2];
       const point_id fresh(random());
       if (const std::uint64_t what = random() % 30; what == 0) {
-        tip = fresh;
+        all.push_back({now_ms, std::exchange(tip, fresh), {}, object::kind::end});
       } else if (what == 1) {
         tip = tips[0];
       } else if (what < 6) {
@@ -57,6 +57,19 @@ TEST_CASE("exactly the listed times have an unbroken chain, and retention keeps 
     }
   }
   CHECK(removed > 5000);
+}
+
+TEST_CASE("an end takes back the times of a clock that was ahead") {
+  using enum object::kind;
+  std::vector<object> all{{1000, point_id(1), point_id(8), snapshot}, {1100, point_id(1), point_id(8), seal},
+                          {900'000, point_id(1), point_id(2), piece}, {5000, point_id(3), point_id(9), snapshot},
+                          {5100, point_id(3), point_id(9), seal},     {7500, point_id(3), point_id(4), piece}};
+  REQUIRE(chains(all, {}).ends_after(9000) == std::set{point_id(2)});
+  all.push_back({4900, point_id(2), {}, end});
+  const chains ended(all, {});
+  CHECK(ended.ends_after(9000).empty());
+  CHECK(ended.chain_to(latest)->snapshot.id == point_id(9));
+  CHECK(ended.ranges() == std::vector<time_range>{{2000, 8000}});
 }
 
 TEST_CASE("only exact names are objects") {

@@ -5,7 +5,6 @@
 #include "daemon/node/common/members/member_answer.hpp"
 #include "daemon/protocol/protocol.hpp"
 
-#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -23,11 +22,8 @@ enum class snapshot_format : std::uint8_t { own, etcd };
 struct calendar_bounds {
   std::uint64_t earliest_ms = 0; ///< 0: unknown
   std::uint64_t latest_ms = 0;
-
-  /// Corrects a clock that is outside the bounds.
-  [[nodiscard]] std::uint64_t nearest(std::uint64_t own_ms) const {
-    return std::max(earliest_ms, std::min(own_ms, latest_ms));
-  }
+  /// The best estimate, which ignores a step of this member's clock until the members compare theirs again.
+  std::uint64_t likely_ms = latest_ms;
 };
 
 using status_receiver = std::function<void(const std::vector<client::status_row>&)>;

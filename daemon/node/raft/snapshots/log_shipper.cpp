@@ -8,8 +8,6 @@ namespace {
 
 constexpr std::size_t archivers_max = 4;
 constexpr std::size_t shipped_bytes_max = std::size_t{1024} * 1024;
-/// An archiver without progress delays the erasure of a deleted keyspace by this time at most.
-constexpr auto pin_timeout = std::chrono::minutes(5);
 constexpr auto own_sync_timeout = std::chrono::seconds(1);
 
 } // namespace
@@ -37,7 +35,8 @@ void log_shipper::hold_log(const client::log_request& r) {
   if (pins_.size() == archivers_max && !pins_.contains(r.reader))
     pins_.erase(std::ranges::min_element(pins_, {}, [](const auto& p) { return p.second.until; }));
   const log_index reached = context_.machine.queues().reached();
-  const pin now{r.after ? std::min(r.stored, reached) : reached, context_.loop.now() + pin_timeout};
+  const pin now{r.after ? std::min(r.stored, reached) : reached,
+                context_.loop.now() + context_.options.snapshots.archiver_timeout};
   pin& its = pins_.try_emplace(r.reader, now).first->second;
   if (now.after > its.after || now.after == reached) its = now;
 }

@@ -7,7 +7,7 @@ namespace quorumd::node {
 void time_stamps::stamp(std::span<proposal> commands) {
   const std::uint64_t own_ms = context_.loop.timers().the_clock().calendar_ms();
   if ((own_ms + correction_ms_) / 1000 != second_ || context_.core.hard().term != term_) {
-    correction_ms_ = cluster_.calendar(own_ms).nearest(own_ms) - own_ms;
+    correction_ms_ = cluster_.calendar(own_ms).likely_ms - own_ms;
     second_ = (own_ms + correction_ms_) / 1000;
     term_ = context_.core.hard().term;
     stamped_.clear();

@@ -28,6 +28,7 @@ TEST_CASE("the cluster's calendar includes the true time, whichever clock is wro
       (void)width(clock_of(1));
       c.answered(node_id(3), clock_of(3), now);
       CHECK(width(clock_of(1)) < 10);
+      CHECK(c.bounds(clock_of(1) + 40'000, now).likely_ms == right);
     }
 }
 
