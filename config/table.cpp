@@ -285,7 +285,7 @@ const key_spec key_specs[] = {
      "While this node leads, it applies history.keep_revisions only at this interval, as etcd does. 0s: all the time"},
     {"history.deletion_grace", duration_value{AT(history.deletion_grace), ms(0), seconds(604'800)},
      "While this node leads, automatic compaction spares the state before a mass deletion for this time, so that "
-     "`undo` can restore it. That ends at three quarters of the quota. 0s: never"},
+     "`undo` can restore it. That ends when the quota is nearly used. 0s: never"},
     {"history.pinned_bytes_max", size_value{AT(history.pinned_bytes_max), 1 * mib, 1024 * gib},
      "An `export`, or a large answer of etcd's API, keeps its revision readable on the node that serves it. This "
      "limits how much the history may grow meanwhile. Above it, the export fails as compacted"},

@@ -65,11 +65,12 @@ void revision_times::note_deletion(revision at, std::uint64_t from_bytes, std::u
   if (to_bytes + std::max(mass_bytes_least, std::min(decline_.from_bytes, history_bytes_max) / 10) >
       decline_.from_bytes)
     return;
-  // The beginning may be compacted already, so this revision gets a mark too.
-  for (const revision r : {std::exchange(decline_, {}).first, at}) {
-    time_span& its = *std::prev(std::ranges::upper_bound(list_, r, {}, &time_span::first));
-    if (!its.mass_deletion) its.mass_deletion = r;
-  }
+  const revision first = std::exchange(decline_, {}).first;
+  time_span& its = *std::prev(std::ranges::upper_bound(list_, first, {}, &time_span::first));
+  if (!its.mass_deletion) its.mass_deletion = first;
+  // That mark may be compacted already, so this revision gets one too.
+  if (!list_.back().mass_deletion) list_.back().mass_deletion = at;
+  if (list_.back().mass_deletion != at && list_.size() != size_max) list_.push_back({at, now(), now(), at});
 }
 
 void revision_times::cut_after(revision last) {

@@ -289,9 +289,11 @@ result<std::unique_ptr<store>> store_builder::finish() {
   if (how_.as_of) store_->current_ = how_.as_of;
   store_->timelines_ = timelines(header_.timelines);
   store_->timelines_.cut_after(store_->current_);
+  if (how_.raise != 0) store_->begin_timeline({}); // the last timeline may have made the skipped revisions elsewhere
   store_->times_ = revision_times(header_.times);
   store_->times_.cut_after(store_->current_);
-  if (how_.raise != 0) store_->begin_timeline({}); // the last timeline may have made the skipped revisions elsewhere
+  if (how_.raise != 0) // the skipped revisions share the time of the last real one
+    store_->times_.begin(store_->times_.of(store_->current_).until_s, store_->current_, store_->compacted_);
   store_->current_ = store_->current_ + how_.raise;
   return std::move(store_);
 }

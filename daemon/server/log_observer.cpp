@@ -222,6 +222,15 @@ void log_observer::keyspace_nearly_full(const std::string& name, bool is) {
          : fmt::format("the keyspace {} uses less than three quarters of its quota again", name));
 }
 
+void log_observer::history_spared(std::string_view keyspace, revision deletion) {
+  if (deletion)
+    spdlog::info("keyspace {}: automatic compaction waits for history.deletion_grace, because a mass deletion began at "
+                 "revision {}. 'quorumd undo --to {}' restores the keys, and 'quorumd compact' frees their memory",
+                 keyspace, deletion.value(), deletion.prev().value());
+  else
+    spdlog::info("keyspace {}: automatic compaction no longer spares a mass deletion", keyspace);
+}
+
 void log_observer::quota_nearly_used(bool is, std::uint64_t stored_bytes, std::uint64_t quota_bytes) {
   if (is)
     spdlog::warn("the store has {} bytes, at least four fifths of storage.quota_bytes={}. Above the quota, puts are "

@@ -58,6 +58,7 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
   void space_changed(bool accepting, const std::string& detail) override;
   void memory_full(const std::string& why) override;
   void quota_nearly_used(bool is, std::uint64_t stored_bytes, std::uint64_t quota_bytes) override;
+  void history_spared(std::string_view keyspace, revision deletion) override;
   void keyspace_nearly_full(const std::string& name, bool is) override;
 
   void on_dial_failed(node_id id, const std::string& address, const std::string& reason) override;

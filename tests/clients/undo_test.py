@@ -8,7 +8,7 @@ import time
 import unittest
 
 from archive_rig import RecoveryTest, next_second
-from cluster import eventually
+from cluster import QUORUMD, Cluster, eventually
 
 
 class Undo(RecoveryTest):
@@ -97,11 +97,47 @@ class Undo(RecoveryTest):
         self.begin()
         self.fill("a/copy/", 2)
         self.fill("a/own/", 3)
+        source = Cluster("source", 1, ip_offset=1)
+        self.addCleanup(source.close)
+        self.spawn([QUORUMD, "mirror", "--from", source.client(0), "--to", self.c.client(0), "--prefix", "m/"], stderr=subprocess.DEVNULL)
         then = self.revision()
         self.q("del", "--prefix", "a/")
         self.q("put", "quorumd-link/mark/a/copy/", "{}")
         self.assertIn("left out: 2 keys of copies", self.q("undo", "--prefix", "a/", "--to", then, "--yes").stdout)
         self.assertEqual(self.count(), 3)
+        source.cli(0, "put", "m/k", "v")
+        eventually(lambda: self.q("get", "m/k"))
+        self.assertIn("skip copy\tm/k", self.q("undo", "--prefix", "", "--to", then, "--dry-run").stdout)
+
+    def test_the_newest_deletion_is_spared_as_long_as_it_fits(self):
+        self.begin("history.bytes_max=1MiB", "storage.quota_bytes=16MiB")
+        self.fill("b/", 2000, 1000)
+        self.fill("a/", 54_000, 10)
+        self.q("del", "--prefix", "b/")
+        then = self.revision()
+        self.q("del", "--prefix", "a/")
+        eventually(lambda: self.is_compacted(then - 2))
+        time.sleep(1)
+        self.assertFalse(self.is_compacted(then))
+        self.assertIn("history.deletion_grace", self.c.log(0))
+
+    def test_a_value_that_is_too_large_stops_no_other(self):
+        self.begin()
+        self.q("import", "-", stdin=f"a/big\t{'v' * (1536 * 1024 - 5)}\na/z\tv\n")
+        words = ("undo", "--prefix", "a/", "--to", self.revision())
+        self.q("del", "--prefix", "a/")
+        self.assertIn("cannot write 'a/big'", self.q(*words, "--yes", check=False).stderr)
+        self.q("get", "a/z")
+        self.assertIn("restore\ta/big", self.q(*words, "--dry-run").stdout)
+
+    def test_times_survive_a_raised_revision(self):
+        self.begin()
+        self.fill("a/", 2)
+        self.q("snapshot", "save", self.c.file("s"))
+        self.q("keyspace", "create", "t", "--open", "--from", self.c.file("s"), "--bump-revision", 1000)
+        then = next_second()
+        self.q("del", "--prefix", "a/", "--keyspace", "t")
+        self.assertIn("wrote 2", self.q("undo", "--prefix", "a/", "--to", f"{then}..{then}", "--yes", "--keyspace", "t").stdout)
 
 
 if __name__ == "__main__":

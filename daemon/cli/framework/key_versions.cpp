@@ -24,6 +24,7 @@ coro::task<client::call_result> read_versions(command_context* s, std::string ke
   }
   auto* const found = answer ? std::get_if<kv::range_reply>(&answer->reply.body) : nullptr;
   if (found == nullptr) co_return failure_of(*s, answer);
+  found->revision = {};
   found->history = facts;
   found->more = !found->kvs.empty() && found->kvs.front().version > 1;
   co_return answer;

@@ -15,7 +15,8 @@ result<std::uint64_t> parse_past_time(const std::string& text, std::uint64_t now
   for (const char* form :
        {"%Y-%m-%d%ET%H:%M:%E*S%Ez", "%Y-%m-%d %H:%M:%E*S %Ez", "%Y-%m-%d%ET%H:%M%Ez", "%Y-%m-%d %H:%M %Ez"}) {
     absl::Time at;
-    if (absl::ParseTime(form, text, &at, nullptr) && at > absl::UnixEpoch() && at < absl::FromUnixSeconds(UINT32_MAX))
+    if (absl::ParseTime(form, text.substr(0, text.find("..")), &at, nullptr) && at > absl::UnixEpoch() &&
+        at < absl::FromUnixSeconds(UINT32_MAX))
       return static_cast<std::uint64_t>(absl::ToUnixSeconds(at)) * 1000;
   }
   return usage(shown(text) + " is no time. Expected an age such as 10m, or a time with its zone, such as " +

@@ -25,27 +25,31 @@ namespace quorumd::cli {
 namespace {
 
 /// The revision that --to names.
-result<revision> undo_revision(const std::string& text, const kv::range_reply& state, std::uint64_t now_ms) {
-  const kv::revision_times& times = state.history->times;
+result<revision> undo_revision(const std::string& text, const kv::history_facts& history, revision current,
+                               std::uint64_t now_ms) {
+  const kv::revision_times& times = history.times;
   std::optional<revision> at;
   if (const auto number = config::parse_count(text)) {
     at = revision(*number);
-    if (!*at || *at > state.revision)
-      return usage("undo: there is no revision " + text + "; the newest is " + std::to_string(state.revision.value()));
+    if (!*at || *at > current)
+      return usage("undo: there is no revision " + text + "; the newest is " + std::to_string(current.value()));
   } else {
     const auto then_ms = parse_past_time(text, now_ms);
     if (!then_ms) return then_ms.error();
     if (*then_ms > now_ms)
       return usage("undo: " + coro::utc_text(*then_ms) + " is in the future; the cluster's time is " +
                    coro::utc_text(now_ms));
-    at = times.before(static_cast<kv::unix_seconds>(*then_ms / 1000), state.revision);
+    at = times.before(static_cast<kv::unix_seconds>(*then_ms / 1000), current);
     if (!at)
       return error(config::exit_code::unavailable,
                    "the cluster does not know its revision at " + coro::utc_text(*then_ms) +
                        ", because etcd, HotStuff and earlier versions record no times. Find the mistake with 'quorumd "
                        "history KEY', and give --to the revision before it");
+    if (*at == revision(1))
+      return usage("undo: the store was empty at " + coro::utc_text(*then_ms) +
+                   ". Choose a later time, or --to 1 to delete the prefix");
   }
-  const revision oldest = state.history->compacted;
+  const revision oldest = history.compacted;
   if (*at >= oldest) return *at;
   const std::string when = span_text(times.of(oldest));
   return error(config::exit_code::unavailable,
@@ -85,6 +89,9 @@ class undo_dialogue {
     if (const auto found = find_plan(); !found) co_return complain(found.error());
     auto plan = undo_plan::open(files_, path_);
     int code = config::exit_code::ok;
+    is_new_ = !plan;
+    if (plan && in_.has("dry-run") && plan->origin().source == own_source()) co_return list_rest(*plan);
+    if (in_.has("dry-run")) co_return co_await preview();
     if (plan) {
       code = confirm_again(plan->origin());
     } else if (plan.error().code == storage::error_code::not_found) {
@@ -92,7 +99,7 @@ class undo_dialogue {
       plan = undo_plan::open(files_, path_);
       if (!plan && plan.error().code == storage::error_code::not_found) co_return code;
     }
-    if (code != config::exit_code::ok || (plan && in_.has("dry-run"))) co_return code;
+    if (code != config::exit_code::ok) co_return code;
     if (!plan) co_return complain(plan.error());
     co_return co_await carry_out(&*plan);
   }
@@ -130,7 +137,7 @@ class undo_dialogue {
   }
 
   [[nodiscard]] int confirm() const {
-    if (in_.has("yes") || in_.has("dry-run")) return config::exit_code::ok;
+    if (in_.has("yes")) return config::exit_code::ok;
     if (!can_ask()) return complain(usage("undo: nothing was changed. Add --yes to write without a question"));
     return says_yes("Write these changes?") ? config::exit_code::ok : complain(usage("undo: nothing was changed"));
   }
@@ -141,6 +148,20 @@ class undo_dialogue {
     if (o.source != own_source()) return complain(usage(what + ". Run it again to finish it" + give_up));
     remark(what + ". This command continues it" + give_up);
     return confirm();
+  }
+
+  [[nodiscard]] int list_rest(undo_plan& plan) const {
+    remark("these steps remain of the interrupted undo in " + path_);
+    for (int code = config::exit_code::ok;;) {
+      const auto steps = plan.next();
+      if (!steps) return complain(steps.error());
+      std::string out;
+      for (const undo_step& s : *steps)
+        out += session_.json
+                   ? json_writer().begin_object().text("action", s.action()).bytes("key", s.key).end_object().line()
+                   : s.action() + ('\t' + escaped_text(s.key)) + '\n';
+      if (out.empty() || !print_part(out, code)) return code;
+    }
   }
 
   /// Publishes the plan if the user wants it.
@@ -156,7 +177,9 @@ class undo_dialogue {
     if (!versions || !present) co_return complain((versions ? present : versions).error());
     const kv::range_reply& past = *body_of<kv::range_reply>(versions);
     const kv::range_reply& here = *body_of<kv::range_reply>(present);
-    const auto goal = *saved ? (*saved)->current() : undo_revision(in_.text("to"), past, now_ms);
+    const auto goal =
+        *saved ? (*saved)->current()
+               : undo_revision(in_.text("to"), *past.history, past.revision ? past.revision : here.revision, now_ms);
     if (!goal) co_return complain(goal.error());
 
     auto file = new_file::create(files_, storage::parent_of(path_));
@@ -193,13 +216,21 @@ class undo_dialogue {
       if (!steps) co_return complain(steps.error());
       if (steps->empty()) break;
       failed = co_await writer.write(*steps);
+      if (const auto marked = failed || writer.has_skipped() ? storage::result<void>() : plan->mark_done(); !marked)
+        co_return complain(marked.error());
       bar.update(plan->share_done(), writer.written(), session_.loop.now());
     }
     bar.clear();
     const int code = print(writer.report());
-    if (failed) co_return interrupted(*failed);
+    const bool is_denied =
+        failed && is_new_ && writer.written() == 0 &&
+        (failed->store().code() == kv::errc::permission_denied || failed->code() == wire::request_errc::denied);
+    if (writer.has_skipped() && !failed)
+      failed.emplace(wire::request_errc::too_large, "", "raise the members' limits.request_bytes_max for the rest");
+    if (failed && !is_denied) co_return interrupted(*failed);
     if (const auto removed = files_.remove(path_); !removed && removed.error().code != storage::error_code::not_found)
       co_return complain(removed.error());
+    if (failed) co_return complain(*failed);
     co_return writer.is_complete() ? code : config::exit_code::absent;
   }
 
@@ -213,7 +244,8 @@ class undo_dialogue {
   const invocation& in_;
   storage::posix_files files_;
   key_range keys_;
-  std::string path_; ///< the plan's
+  std::string path_;   ///< the plan's
+  bool is_new_ = true; ///< this process has made the plan
 };
 
 coro::task<int> undo(command_context* s, const invocation* in) {

@@ -95,9 +95,6 @@ storage::result<undo_step> undo_plan::read_step() {
 storage::result<std::vector<undo_step>> undo_plan::next() {
   constexpr std::size_t steps_max = 120; // nested transactions share the limit of 128 operations
   constexpr std::size_t batch_bytes = std::size_t{256} * 1024;
-  std::array<std::byte, 8> done{};
-  store_le(done.data(), next_);
-  if (auto noted = file_->write(0, done); !noted) return noted.error(); // no sync, because a step can be repeated
   std::vector<undo_step> all;
   for (const std::uint64_t begin = next_; all.size() != steps_max && next_ - begin < batch_bytes;) {
     auto step = read_step();
@@ -106,6 +103,12 @@ storage::result<std::vector<undo_step>> undo_plan::next() {
     all.push_back(std::move(*step));
   }
   return all;
+}
+
+storage::result<void> undo_plan::mark_done() {
+  std::array<std::byte, 8> done{};
+  store_le(done.data(), next_);
+  return file_->write(0, done);
 }
 
 } // namespace quorumd::cli

@@ -13,6 +13,8 @@ struct undo_step {
   std::string key;
   std::optional<std::string> value; ///< nothing: delete the key
   revision seen;                    ///< the key's revision at the preview; 0: it did not exist
+
+  [[nodiscard]] const char* action() const { return !seen ? "restore" : value ? "revert" : "delete"; }
 };
 
 struct undo_origin {
@@ -41,8 +43,10 @@ class undo_plan {
 
   [[nodiscard]] const undo_origin& origin() const { return origin_; }
   [[nodiscard]] double share_done() const { return static_cast<double>(next_) / static_cast<double>(size_); }
-  /// Marks the steps of the last call as done, and returns about one transaction's worth; none at the end.
+  /// Returns about one transaction's worth; none at the end.
   [[nodiscard]] storage::result<std::vector<undo_step>> next();
+  /// Records that all steps so far are done. It does not sync, because a step can be repeated.
+  [[nodiscard]] storage::result<void> mark_done();
 
  private:
   [[nodiscard]] storage::result<undo_step> read_step();

@@ -25,22 +25,35 @@ coro::task<std::optional<client::call_error>> state_walk::read_page() {
   co_return std::nullopt;
 }
 
-/// A user who may not read the marks learns of a copy when the cluster refuses the write.
+/// A user who may not read the marks learns of a link's copy when the cluster refuses the write.
 coro::task<std::optional<client::call_error>> undo_preview::find_copies() {
-  state_walk marks(session_, {std::string(kv::mark_keys), kv::prefix_end(kv::mark_keys)}, {});
-  while (marks.needs_page()) {
-    auto failed = co_await marks.read_page();
-    if (failed) co_return failed->is_refusal() ? std::nullopt : failed;
-    for (; marks.front() != nullptr; marks.pop())
-      copied_prefixes_.emplace(marks.front()->key.substr(kv::mark_keys.size()));
+  for (const std::string_view folder : {kv::mark_keys, mirror::marks_prefix}) {
+    state_walk marks(session_, {std::string(folder), kv::prefix_end(folder)}, {});
+    while (marks.needs_page()) {
+      auto failed = co_await marks.read_page();
+      if (failed && failed->is_refusal()) break;
+      if (failed) co_return failed;
+      for (; marks.front() != nullptr; marks.pop()) {
+        const auto mirrored = mirror::mark::parse(std::string(marks.front()->value));
+        if (folder == kv::mark_keys || (mirrored && !mirrored->has_ended()))
+          add_copy(marks.front()->key.substr(folder.size()));
+      }
+    }
   }
+  for (const std::string_view folder : mirror::left_out) add_copy(folder);
   co_return std::nullopt;
+}
+
+/// No prefix in the set begins with another one.
+void undo_preview::add_copy(std::string_view prefix) {
+  if (is_copy(prefix)) return;
+  auto next = std::next(copied_prefixes_.emplace(prefix).first);
+  while (next != copied_prefixes_.end() && next->starts_with(prefix)) next = copied_prefixes_.erase(next);
 }
 
 bool undo_preview::is_copy(std::string_view key) const {
   const auto later = copied_prefixes_.upper_bound(key);
-  return (later != copied_prefixes_.begin() && key.starts_with(*std::prev(later))) ||
-         key.starts_with("quorumd-link/") || key.starts_with(mirror::marks_prefix);
+  return later != copied_prefixes_.begin() && key.starts_with(*std::prev(later));
 }
 
 coro::task<int> undo_preview::compare(state_walk* old, state_walk* now) {
@@ -72,13 +85,13 @@ storage::result<void> undo_preview::take(const kv::key_value_view* old, const kv
   undo_step step{std::string((old != nullptr ? old : now)->key), {}, now != nullptr ? now->mod_revision : revision()};
   if (const bool copied = is_copy(step.key);
       copied || (old != nullptr && old->lease) || (now != nullptr && now->lease)) {
-    ++(copied ? copies_ : leased_);
+    if (++(copied ? copies_ : leased_) <= shown_max_)
+      shown_.emplace_back(copied ? "skip copy" : "skip leased", step.key);
     return {};
   }
   if (old != nullptr) step.value = old->value;
   const std::uint64_t number = ++(now == nullptr ? restores_ : old == nullptr ? deletes_ : reverts_);
-  if (number <= shown_max_)
-    shown_.emplace_back(now == nullptr ? "restore" : old == nullptr ? "delete" : "revert", step.key);
+  if (number <= shown_max_) shown_.emplace_back(step.action(), step.key);
   return draft_.add(step);
 }
 
@@ -96,7 +109,7 @@ std::string undo_preview::text(const std::string& goal) const {
   }
   std::string out;
   for (const auto& [action, key] : shown_) out += std::string(action) + '\t' + escaped_text(key) + '\n';
-  if (const std::uint64_t more = restores_ + reverts_ + deletes_ - shown_.size(); more != 0)
+  if (const std::uint64_t more = restores_ + reverts_ + deletes_ + leased_ + copies_ - shown_.size(); more != 0)
     out += "and " + grouped(more) + " more; --dry-run lists all\n";
   out += "back to " + goal + ": restore " + counted(restores_, "deleted key") + ", revert " +
          counted(reverts_, "changed key") + ", delete " + counted(deletes_, "new key") + '\n';

@@ -51,6 +51,7 @@ class undo_preview {
 
  private:
   [[nodiscard]] coro::task<std::optional<client::call_error>> find_copies();
+  void add_copy(std::string_view prefix);
   [[nodiscard]] bool is_copy(std::string_view key) const;
   [[nodiscard]] storage::result<void> take(const kv::key_value_view* old, const kv::key_value_view* now);
 

@@ -84,6 +84,11 @@ coro::task<undo_writer::failure> undo_writer::write_some(std::span<const undo_st
     ++copies_;
     co_return failed;
   }
+  if (!answer && needs_smaller_batch(answer.error())) {
+    ++too_large_;
+    remark("cannot write " + shown(steps.front().key) + ": " + answer.error().message());
+    co_return failed;
+  }
   const auto* const done = reply_of<kv::txn_reply>(answer);
   if (done == nullptr || done->responses.size() != steps.size()) co_return failure_of(session_, answer);
   const revision at = body_of<kv::reply>(answer)->revision;

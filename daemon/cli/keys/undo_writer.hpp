@@ -29,6 +29,8 @@ class undo_writer {
   [[nodiscard]] coro::task<failure> write(std::span<const undo_step> steps);
 
   [[nodiscard]] std::uint64_t written() const { return written_; }
+  /// Whether a step was too large, so that its value is only in the plan.
+  [[nodiscard]] bool has_skipped() const { return too_large_ != 0; }
   [[nodiscard]] bool is_complete() const { return newer_ == 0; }
   [[nodiscard]] std::string report() const;
 
@@ -44,6 +46,7 @@ class undo_writer {
   std::map<std::string, revision> deleted_; ///< since the preview
   std::uint64_t written_ = 0;
   std::uint64_t newer_ = 0;
+  std::uint64_t too_large_ = 0;
   std::uint64_t copies_ = 0;
   std::vector<std::string> some_newer_;
   bool has_missed_deletions_ = false;

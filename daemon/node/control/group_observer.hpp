@@ -16,6 +16,9 @@ class group_observer final : public observer {
       , board_(board) {}
 
  private:
+  void history_spared(std::string_view keyspace, revision deletion) override {
+    next_.history_spared(keyspace, deletion);
+  }
   void audited(const audit_record& r) override { next_.audited(r); }
   void keyspace_nearly_full(const std::string& name, bool is) override { next_.keyspace_nearly_full(name, is); }
   void corruption_marker_failed(const std::string& why) override { next_.corruption_marker_failed(why); }

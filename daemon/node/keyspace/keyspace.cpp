@@ -190,12 +190,15 @@ void keyspace::maintain(coro::duration every) {
   if (!context_.log.serving_term()) return;
   sessions_.maintain(now());
   leases_.maintain(every);
+  const bool was_sparing = bool(history_.spared());
   history_.compact();
+  if (was_sparing != bool(history_.spared()))
+    context_.observer.history_spared(client::default_keyspace, history_.spared());
 }
 
 bool keyspace::needs_upkeep() const {
   const kv::store& s = store();
-  if (reads_.has_pins() || s.retained() != s.compacted() || history_.is_sparing()) return true;
+  if (reads_.has_pins() || s.retained() != s.compacted() || history_.spared()) return true;
   if (s.settings() && s.settings()->keep_for_ms != 0 && s.current() > s.compacted()) return true;
   return context_.log.serving_term() && s.leases().size() + s.sessions().size() + s.accounts().tokens() != 0;
 }

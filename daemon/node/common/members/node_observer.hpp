@@ -69,6 +69,8 @@ class observer {
   virtual void quota_nearly_used(bool /*is*/, std::uint64_t /*stored_bytes*/, std::uint64_t /*quota_bytes*/) {}
   /// The same for another keyspace than `default`.
   virtual void keyspace_nearly_full(const std::string& /*name*/, bool /*is*/) {}
+  /// As leader, this node puts off compactions because of the mass deletion at that revision; 0: no longer.
+  virtual void history_spared(std::string_view /*keyspace*/, revision /*deletion*/) {}
 };
 
 } // namespace quorumd::node

@@ -53,6 +53,9 @@ class tenant final : public keyspace_host, public std::enable_shared_from_this<t
     keyspace_->activity().count_write();
     log_.entry_applied(e);
   }
+  void history_spared(std::string_view, revision deletion) override {
+    context_.turn.observer.history_spared(record_.name, deletion);
+  }
   void audited(const audit_record& r) override { audit(r); }
   void quota_nearly_used(bool is, std::uint64_t, std::uint64_t) override {
     context_.turn.observer.keyspace_nearly_full(record_.name, is);

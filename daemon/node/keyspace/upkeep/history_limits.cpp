@@ -1,4 +1,5 @@
 #include "daemon/node/keyspace/upkeep/history_limits.hpp"
+#include "daemon/kv/quota.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -9,6 +10,10 @@ namespace quorumd::node {
 namespace {
 constexpr std::size_t freed_max = 512; // changes in one turn
 constexpr std::size_t slice = 16;      // changes between two looks at the clock: a value may be large
+// In sixteenths of the quota and of the memory. The first is below the warning that the quota is nearly used.
+constexpr std::uint64_t usual_grace_share = 12;
+constexpr std::uint64_t fresh_grace_share = 15;
+constexpr kv::unix_seconds fresh_s = 600;
 constexpr auto retention = std::chrono::seconds(2);
 constexpr std::uint64_t retained_bytes_max = std::uint64_t{16} << 20;
 } // namespace
@@ -33,31 +38,41 @@ void history_limits::compact() {
     const auto aged = ages_.at(then);
     if (aged && *aged > std::max(store.compacted(), due.value_or(revision()))) due = aged;
   }
-  const std::optional<revision> by_limits = due;
+  spared_ = {};
   if (due) due = spare_deleted(*due);
-  is_sparing_ = due != by_limits;
   if (!due || *due <= store.compacted() || (proposed_ && *proposed_ >= *due)) return;
   if (log_.propose(kv::command(kv::compact{.revision = *due, .automatic = true}))) proposed_ = *due;
 }
 
-/// The history before a mass deletion stays too, because its exact time is rarely known. That history goes first when
-/// space is short.
-revision history_limits::spare_deleted(revision due) const {
+bool history_limits::uses_less_than(std::uint64_t sixteenths) const {
+  const kv::store& store = state_.store();
+  const kv::quota_use use{store.settings()->quota_bytes, store.stored_bytes(), store.history_bytes(), store.keys()};
+  const std::uint64_t all_bytes = memory_->stored_bytes();
+  return !use.is_full() && (use.quota_bytes == 0 || use.stored_bytes < use.quota_bytes / 16 * sixteenths) &&
+         memory_->free_bytes() > all_bytes / sixteenths * (16 - sixteenths) &&
+         all_bytes < grace_.stores_bytes_max / 16 * sixteenths;
+}
+
+/// The history before a mass deletion stays too, because its exact time is rarely known. When space is short, that
+/// history goes first, and then one deletion after another.
+revision history_limits::spare_deleted(revision due) {
   const kv::store& store = state_.store();
   const auto now_s = static_cast<kv::unix_seconds>(loop_.timers().the_clock().calendar_ms() / 1000);
-  const kv::time_span* const deletion =
-      store.times().mass_deletion(now_s - grace_.length_s, now_s + grace_.length_s, store.compacted());
-  if (grace_.length_s == 0 || deletion == nullptr || memory_->stored_bytes() > grace_.stores_bytes_max) return due;
-  const std::uint64_t quota = store.settings()->quota_bytes;
-  const bool has_space = (quota == 0 || store.stored_bytes() < kv::nearly_used_until(quota)) &&
-                         memory_->free_bytes() > memory_->stored_bytes() / 3;
-  if (has_space)
-    return std::min(
-        due, store.times().before(deletion->from_s - grace_.length_s, deletion->first.prev()).value_or(revision()));
-  const revision last_whole = deletion->mass_deletion.prev();
-  return store.compacted() < last_whole && store.stored_bytes() < kv::nearly_used_from(quota) && !memory_->is_full()
-             ? std::min(due, last_whole)
-             : due;
+  const auto oldest_after = [&](revision r) {
+    return store.times().mass_deletion(now_s - grace_.length_s, now_s + grace_.length_s, r);
+  };
+  const kv::time_span* deletion = grace_.length_s == 0 ? nullptr : oldest_after(store.compacted());
+  if (deletion == nullptr) return due;
+  revision kept = deletion->mass_deletion.prev();
+  if (uses_less_than(usual_grace_share)) {
+    kept = store.times().before(deletion->from_s - grace_.length_s, deletion->first.prev()).value_or(revision());
+  } else if (kept == store.compacted() && (deletion->until_s + fresh_s < now_s || !uses_less_than(fresh_grace_share))) {
+    deletion = oldest_after(deletion->mass_deletion);
+    if (deletion == nullptr) return due;
+    kept = deletion->mass_deletion.prev();
+  }
+  if (kept < due) spared_ = deletion->mass_deletion;
+  return std::min(due, kept);
 }
 
 void history_limits::retain_recent(coro::time_point now, bool has_watchers) {

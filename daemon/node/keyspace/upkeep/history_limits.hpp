@@ -40,8 +40,8 @@ class history_limits {
   void note_age();
   /// As leader: proposes a compaction if one is due.
   void compact();
-  /// Whether the last compact() has put off a compaction because of a mass deletion.
-  [[nodiscard]] bool is_sparing() const { return is_sparing_; }
+  /// The mass deletion for which the last compact() has put off a compaction; 0: none.
+  [[nodiscard]] revision spared() const { return spared_; }
   /// A store that is short of space compacts even its newest revisions. A watcher may need a round trip or a turn to
   /// get them. So this member retains each revision for some seconds while it has watchers.
   void retain_recent(coro::time_point now, bool has_watchers);
@@ -50,11 +50,12 @@ class history_limits {
   /// This node no longer leads.
   void stop_leading() {
     proposed_.reset();
-    is_sparing_ = false;
+    spared_ = {};
   }
 
  private:
-  [[nodiscard]] revision spare_deleted(revision due) const;
+  [[nodiscard]] revision spare_deleted(revision due);
+  [[nodiscard]] bool uses_less_than(std::uint64_t sixteenths) const;
 
   coro::loop& loop_;
   applier& state_;
@@ -68,7 +69,7 @@ class history_limits {
   coro::time_point sample_at_;
   revision sampled_;                 ///< the store's revision at the last sample; 0: nothing is retained
   std::optional<revision> proposed_; ///< while this node leads
-  bool is_sparing_ = false;
+  revision spared_;
 };
 
 } // namespace quorumd::node
