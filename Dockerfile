@@ -7,7 +7,7 @@ RUN apt-get update \
       capnproto libcapnp-dev libyaml-cpp-dev libspdlog-dev libfmt-dev libabsl-dev libxxhash-dev libzstd-dev libssl-dev libsodium-dev \
       libprotobuf-dev protobuf-compiler libgoogle-perftools-dev libcrypt-dev libnghttp2-dev zlib1g-dev libminizip-dev pkgconf \
       libclang-rt-16-dev llvm-16 python3 doctest-dev libflatbuffers-dev flatbuffers-compiler \
-      ccache google-perftools etcd-client tzdata iproute2 e2fsprogs dpkg-dev \
+      ccache google-perftools etcd-client tzdata iproute2 e2fsprogs dpkg-dev ca-certificates \
  && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY . .
@@ -28,6 +28,8 @@ RUN ln -s /usr/bin/quorumd /usr/local/bin/etcd \
  && install -d -o quorumd -g quorumd -m 0700 /var/lib/quorumd \
  && install -d -o quorumd -g quorumd -m 0755 /run/quorumd
 COPY --from=build /image/usr/bin/quorumd /usr/bin/quorumd
+# An archiver verifies its S3 store with these.
+COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY LICENSE /usr/share/doc/quorumd/copyright
 COPY --from=build /image/usr/share/doc/quorumd/licenses /usr/share/doc/quorumd/licenses
 COPY --from=build /image/usr/share/doc/quorumd/examples/quorumd.yaml /etc/quorumd/quorumd.yaml

@@ -287,6 +287,9 @@ history:
   # While this node leads, it applies history.keep_revisions only at this interval, as etcd does. 0s: all the
   # time. (0ms to 24h)
   compact_every: 0ms
+  # While this node leads, automatic compaction spares the state before a mass deletion for this time, so that
+  # `undo` can restore it. That ends when the quota is nearly used. 0s: never. (0ms to 168h)
+  deletion_grace: 1h
   # An `export`, or a large answer of etcd's API, keeps its revision readable on the node that serves it. This
   # limits how much the history may grow meanwhile. Above it, the export fails as compacted. (1MiB to 1TiB)
   # pinned_bytes_max: 512MiB

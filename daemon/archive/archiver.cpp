@@ -24,6 +24,32 @@ std::uint64_t hash_of_keys(const age_keys& keys) {
   return sum;
 }
 
+/// Time only moves forward in a history, so one that ends in the future is not continued. Nobody knows which clock was
+/// right, so a restore then asks the operator.
+coro::task<result<std::pair<history_folder, std::optional<head>>>> find_history(object_store* store,
+                                                                                client::log_reply now) {
+  const auto folders = co_await history_folder::all_in(store);
+  if (!folders) co_return folders.error();
+  const auto progress = [](const head& h) { return std::pair(h.positions.front().index, h.at_ms); };
+  std::string name;
+  std::optional<head> end;
+  std::uint64_t ahead = 0;
+  for (const history_folder& each : *folders) {
+    const auto its = co_await each.read_head();
+    if (!its) co_return its.error();
+    if (!*its || !(*its)->is_of(now)) continue;
+    if ((*its)->at_ms > now.unix_ms + setback_ms_max)
+      ahead += kv::hash_of_text(each.name());
+    else if (!end || progress(**its) > progress(*end))
+      std::tie(name, end) = std::tie(each.name(), *its);
+  }
+  // Two archivers that begin together choose the same name.
+  if (!end)
+    name = hex64(
+        kv::hash_of(std::array{now.cluster.value(), now.directories.empty() ? 0 : now.directories.front(), ahead}));
+  co_return std::pair(history_folder(*store, name), end);
+}
+
 } // namespace
 
 coro::task<result<>> archiver::run() {
@@ -51,9 +77,8 @@ void archiver::tell(const std::string& work, const result<>& outcome) {
 coro::task<result<client::log_reply>> archiver::ask(client::log_request r) {
   r.reader = reader_;
   r.archived_ms = archived_ms_;
-  const coro::time_point now = with_.loop.now();
   client::client_body body = r;
-  client::call_result answer = co_await with_.cluster.call(std::move(body), now + options_.timeout);
+  client::call_result answer = co_await with_.cluster.call(std::move(body), with_.loop.now() + options_.timeout);
   if (!answer) {
     const client::call_error& e = answer.error();
     if (!e.is_refusal() && !e.refuses_log_in()) co_return unavailable(e.message());
@@ -65,7 +90,6 @@ coro::task<result<client::log_reply>> archiver::ask(client::log_request r) {
   if (reply->groups != 0 && reply->directories.empty())
     co_return unavailable("the cluster has yet to record its members");
   cluster_ms_ = reply->unix_ms;
-  asked_at_ = now;
   reported_ms_ = r.archived_ms;
   co_return std::move(*reply);
 }
@@ -116,18 +140,10 @@ coro::task<result<>> archiver::round() {
 coro::task<result<>> archiver::attach() {
   const auto first = co_await ask({});
   if (!first) co_return first.error();
-  const auto folders = co_await history_folder::all_in(&with_.store);
-  if (!folders) co_return folders.error();
-  // Two archivers that begin together choose the same name.
-  history_folder folder(with_.store,
-                        hex64(kv::hash_of(std::array{first->cluster.value(),
-                                                     first->directories.empty() ? 0 : first->directories.front()})));
-  std::optional<head> end;
-  for (const history_folder& each : *folders) {
-    const auto its = co_await each.read_head();
-    if (!its) co_return its.error();
-    if (*its && (*its)->is_of(*first) && !end) std::tie(folder, end) = std::tie(each, *its);
-  }
+  auto found = co_await find_history(&with_.store, *first);
+  if (!found) co_return found.error();
+  const history_folder& folder = found->first;
+  std::optional<head>& end = found->second;
   const bool continues = end && gap_.empty();
   if (!continues)
     end = head{.cluster = first->cluster,
@@ -230,10 +246,11 @@ coro::task<void> archiver::look_after() {
   for (coro::duration pause = usual;;) {
     co_await with_.loop.timers().sleep_for(pause);
     const std::shared_ptr<branch> b = branch_;
-    if (!b || !gap_.empty() || b->unsealed) continue;
+    if (!b) continue;
     result<> done;
     if (b->review_at <= with_.loop.now()) done = co_await review(b.get());
-    if (done && is_snapshot_due(*b)) done = co_await store_snapshot(b.get());
+    if (done && b == branch_ && gap_.empty() && !b->unsealed && is_snapshot_due(*b))
+      done = co_await store_snapshot(b.get());
     tell("storing a snapshot", done);
     // Each attempt may cost the member a snapshot.
     pause = done ? usual : std::clamp<coro::duration>(2 * pause, options_.interval, 60 * options_.interval);
@@ -243,10 +260,10 @@ coro::task<void> archiver::look_after() {
 /// The store's listing decides whether the chain is whole. So a lost piece causes a new snapshot.
 coro::task<result<>> archiver::review(branch* b) {
   const point_id own = b->has_log || !b->base ? b->tail.stored().point : b->base->from;
+  const std::optional<object> known = b->base;
   const auto all = co_await b->folder.read_chains();
   if (!all) co_return all.error();
-  const auto ended = co_await end_future_chains(b, &*all);
-  if (!ended) co_return ended;
+  if (b->base != known) co_return result<>(); // a seal was stored meanwhile
   const chains::base* const found = all->base_of(own);
   if (found == nullptr && b->base) with_.report("objects of the chain are missing, so a new snapshot follows");
   b->base = found != nullptr ? std::optional(found->snapshot) : std::nullopt;
@@ -257,18 +274,6 @@ coro::task<result<>> archiver::review(branch* b) {
   if (options_.keep == 0ms) co_return result<>();
   const auto pruned = co_await b->folder.prune(all->expired(before(options_.keep.count()), own), before(upload_ms_max));
   tell("removing old objects", pruned);
-  co_return result<>();
-}
-
-/// After a clock was ahead, its chain would pass for the newest one.
-coro::task<result<>> archiver::end_future_chains(branch* b, const chains* all) {
-  const std::uint64_t now_ms = cluster_ms_ + (with_.loop.now() - asked_at_) / 1ms;
-  const std::set<point_id> points = all->ends_after(now_ms + setback_ms_max);
-  for (const point_id point : points) {
-    const object end{.at_ms = cluster_ms_ - options_.interval.count(), .from = point, .is = object::kind::end};
-    const auto written = co_await b->folder.write(end.name(), "");
-    if (!written) co_return written;
-  }
   co_return result<>();
 }
 

@@ -78,7 +78,6 @@ class archiver {
   [[nodiscard]] coro::task<void> look_after();
   [[nodiscard]] coro::task<result<>> review(branch* b);
   [[nodiscard]] coro::task<result<>> store_snapshot(branch* b);
-  [[nodiscard]] coro::task<result<>> end_future_chains(branch* b, const chains* all);
   [[nodiscard]] bool is_snapshot_due(const branch& b) const;
   [[nodiscard]] std::string why_broken(const branch& b, const client::log_reply& r) const;
   [[nodiscard]] point_id draw_id() const { return point_id(with_.entropy.next()); }
@@ -92,7 +91,6 @@ class archiver {
   std::shared_ptr<branch> branch_;
   std::string gap_;              ///< why the branch cannot continue; empty if it can
   std::uint64_t cluster_ms_ = 0; ///< the time in the last reply
-  coro::time_point asked_at_;    ///< for that reply
   std::uint64_t archived_ms_ = 0;
   std::uint64_t reported_ms_ = 0;                   ///< a member knows this archived_ms_
   std::map<std::string, coro::time_point> failing_; ///< when to report the work's failure again

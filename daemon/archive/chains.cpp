@@ -27,7 +27,7 @@ chains::chains(std::vector<object> all, std::optional<head> end)
     if (o.is == object::kind::snapshot) snapshots[o.id] = o;
   for (const object& o : pieces_) {
     if (o.is == object::kind::end) {
-      ends_.emplace(o.from, o.at_ms);
+      ends_[o.from] = o.at_ms;
       strays_.push_back(o);
     }
     if (o.is != object::kind::seal) continue;
@@ -77,21 +77,9 @@ std::uint64_t chains::current_ms(point_id point) const {
   return std::max(end != ends_.end() ? end->second : 0, head_ && head_->point == point ? head_->at_ms : 0);
 }
 
-/// The last word counts, so an end can take back the times of a clock that was ahead.
 std::uint64_t chains::reach_ms(point_id point, std::uint64_t begun_ms) const {
   const std::uint32_t next = best_from(point);
-  if (next != none) return std::max(current_ms(point), reach_ms_[next]);
-  return std::max(current_ms(point), ends_.contains(point) ? 0 : begun_ms);
-}
-
-std::set<point_id> chains::ends_after(std::uint64_t at_ms) const {
-  std::set<point_id> all;
-  const auto offer = [&](point_id point, std::uint64_t reached_ms) {
-    if (reached_ms > at_ms && (best_from(point) == none || current_ms(point) > at_ms)) all.insert(point);
-  };
-  for (std::size_t i = 0; i != pieces_.size(); ++i) offer(pieces_[i].id, reach_ms_[i]);
-  for (const base& b : bases_) offer(b.snapshot.from, reach_ms(b));
-  return all;
+  return std::max({begun_ms, current_ms(point), next == none ? 0 : reach_ms_[next]});
 }
 
 const chains::base* chains::base_at(point_id point, std::uint64_t sealed_ms_max) const {
@@ -138,7 +126,6 @@ std::optional<chain> chains::chain_to(std::uint64_t at_ms) const {
     found.pieces.push_back(pieces_[i]);
     found.complete_ms = std::max({found.complete_ms, pieces_[i].at_ms, current_ms(pieces_[i].id)});
   }
-  found.complete_ms = std::min(found.complete_ms, reach_ms(*b));
   return found;
 }
 

@@ -4,7 +4,6 @@
 
 #include <map>
 #include <optional>
-#include <set>
 #include <vector>
 
 namespace quorumd::archive {
@@ -52,8 +51,6 @@ class chains {
   [[nodiscard]] const base* base_of(point_id point) const;
   /// The objects that no time from the cutoff on needs, nor an archiver at that point. Oldest first.
   [[nodiscard]] std::vector<object> expired(std::uint64_t cutoff_ms, point_id own) const;
-  /// The points at which chains end after that time.
-  [[nodiscard]] std::set<point_id> ends_after(std::uint64_t at_ms) const;
   /// The object is damaged.
   void exclude(const object& o);
 
@@ -71,7 +68,7 @@ class chains {
 
   std::optional<head> head_;
   std::uint64_t end_ms_ = 0;
-  std::map<point_id, std::uint64_t> ends_; ///< the earliest for each point
+  std::map<point_id, std::uint64_t> ends_; ///< the latest for each point
   std::vector<base> bases_;
   std::vector<object> strays_;          ///< ends, snapshots without seals, and the reverse
   std::vector<object> pieces_;          ///< ascending by time, so each comes after its parent

@@ -8,8 +8,8 @@ services:
     pull_policy: never
     restart: unless-stopped
     depends_on: [n1]
-    command: ["archive", "run", "--to", "${ARCHIVE_TO:-/var/lib/quorumd}"]
-    environment: [AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION, AWS_ENDPOINT_URL]
+    command: archive run --to "${ARCHIVE_TO:-/var/lib/quorumd}" ${ARCHIVE_OPTIONS:-}
+    environment: [AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION, AWS_ENDPOINT_URL]
     healthcheck: {disable: true}
     volumes: ["admin:/run/quorumd", "archive:/var/lib/quorumd"]
 

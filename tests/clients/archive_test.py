@@ -180,19 +180,22 @@ class Faults(RecoveryTest):
         self.check(times)
 
     @unittest.skipUnless(os.environ.get("CLOCK_SHIM"), "needs the clock shim")
-    def test_a_clock_that_was_ahead_hides_no_later_write(self):
+    def test_after_a_wrong_clock_no_time_is_guessed(self):
         self.begin()
         self.archiver()
+        then, first = self.write_for(1)[0], self.verified()["history"]
+        next_second()
         self.c.program = lambda: ("env", f"LD_PRELOAD={os.environ['CLOCK_SHIM']}", f"CLOCK_SHIM_FILE={self.c.file('clock')}", QUORUMD)
-        for ahead_s in (3600, 40, 0):
+        key_counts = lambda: [self.verified("--history", h.parent.name)["keys"] for h in self.objects("head")]
+        for ahead_s in (3600, -3600, 0):
             self.c.stop(0)
             pathlib.Path(self.c.file("clock")).write_bytes(struct.pack("qqQ", ahead_s * 10**9, 0, 0))
             self.c.start(0)
-            eventually(lambda key=ahead_s: self.q("put", key, "v"))
-            self.caught_up()
-            time.sleep(2)
-        self.check(self.write_for(2), 4)
-        self.assertEqual(self.verified()["keys"], 6)
+            eventually(lambda key=ahead_s: self.q("put", f"c{key}", "v"))
+            eventually(lambda: self.assertIn(len(self.keys().splitlines()), key_counts()) or True)
+        self.assertIn("several histories", self.archive("verify", "--to-time", then, check=False).stderr)
+        self.assertEqual(self.verified("--to-time", then, "--history", first)["keys"], 1)
+        self.assertIn("ambiguous", self.q("undo", "--prefix", "", "--to", then, "--dry-run", check=False).stderr)
 
     def test_retention_keeps_its_chains(self):
         self.begin()

@@ -128,7 +128,7 @@ class Undo(RecoveryTest):
         self.q("del", "--prefix", "a/")
         self.assertIn("cannot write 'a/big'", self.q(*words, "--yes", check=False).stderr)
         self.q("get", "a/z")
-        self.assertIn("restore\ta/big", self.q(*words, "--dry-run").stdout)
+        self.assertEqual("restore\ta/big\n", self.q(*words, "--dry-run").stdout)
 
     def test_times_survive_a_raised_revision(self):
         self.begin()

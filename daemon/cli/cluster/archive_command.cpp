@@ -142,7 +142,7 @@ command_spec archive_command() {
                   {"from", "PLACE", option_kind::text, "the archive to read"},
                   {"to-time", "TIME", option_kind::text,
                    "a time with its zone, or an age such as 10m; default: the end"},
-                  {"history", "ID", option_kind::text, "choose among the clusters that wrote to the archive"},
+                  {"history", "ID", option_kind::text, "choose among the histories that 'status' lists"},
                   identity_option(),
                   {"format", "quorumd|etcd", option_kind::choice,
                    "restore: with etcd, write a file that etcd can restore too"},

@@ -39,8 +39,8 @@ result<archive_place::history*> history_for(std::vector<archive_place::history>&
   const auto last_good = [at_ms](const archive_place::history& h) { return h.chains.last_good(at_ms).value_or(0); };
   archive_place::history& best = at_ms == archive::latest ? all.back() : *std::ranges::max_element(all, {}, last_good);
   if (std::ranges::count(all, at_ms, last_good) > 1 && at_ms != 0)
-    return usage(
-        "several clusters wrote to this archive at that time. Choose one with --history: see 'quorumd archive status'");
+    return usage("several histories cover that time, because of a wrong clock or another cluster. Choose one with "
+                 "--history: see 'quorumd archive status'");
   if (all.size() > 1)
     remark("using " + best.folder.name() + ", one of " + grouped(all.size()) +
            " histories. --history chooses another: see 'quorumd archive status'");

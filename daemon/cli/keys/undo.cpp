@@ -45,6 +45,12 @@ result<revision> undo_revision(const std::string& text, const kv::history_facts&
                    "the cluster does not know its revision at " + coro::utc_text(*then_ms) +
                        ", because etcd, HotStuff and earlier versions record no times. Find the mistake with 'quorumd "
                        "history KEY', and give --to the revision before it");
+    const auto is_later = [&](const kv::time_span& s) {
+      return s.first > history.compacted && s.first <= *at && s.from_s > *then_ms / 1000;
+    };
+    if (std::ranges::any_of(times.all(), is_later))
+      return usage("undo: the cluster's clock went back, so that time is ambiguous. Give --to a revision: see 'quorumd "
+                   "history KEY'");
     if (*at == revision(1))
       return usage("undo: the store was empty at " + coro::utc_text(*then_ms) +
                    ". Choose a later time, or --to 1 to delete the prefix");
@@ -216,7 +222,7 @@ class undo_dialogue {
       if (!steps) co_return complain(steps.error());
       if (steps->empty()) break;
       failed = co_await writer.write(*steps);
-      if (const auto marked = failed || writer.has_skipped() ? storage::result<void>() : plan->mark_done(); !marked)
+      if (const auto marked = failed ? storage::result<void>() : plan->mark_done(writer.take_too_large()); !marked)
         co_return complain(marked.error());
       bar.update(plan->share_done(), writer.written(), session_.loop.now());
     }
@@ -225,7 +231,7 @@ class undo_dialogue {
     const bool is_denied =
         failed && is_new_ && writer.written() == 0 &&
         (failed->store().code() == kv::errc::permission_denied || failed->code() == wire::request_errc::denied);
-    if (writer.has_skipped() && !failed)
+    if (plan->has_postponed() && !failed)
       failed.emplace(wire::request_errc::too_large, "", "raise the members' limits.request_bytes_max for the rest");
     if (failed && !is_denied) co_return interrupted(*failed);
     if (const auto removed = files_.remove(path_); !removed && removed.error().code != storage::error_code::not_found)

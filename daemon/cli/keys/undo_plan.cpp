@@ -74,6 +74,7 @@ storage::result<undo_plan> undo_plan::open(storage::file_system& files, const st
                   {kv::timeline_id(load_le<std::uint64_t>(&head[8])), first->seen},
                   load_le<std::uint64_t>(&head[16])};
   plan.next_ = std::max(plan.next_, load_le<std::uint64_t>(head.data()));
+  plan.has_ended_ = plan.next_ == plan.size_;
   return plan;
 }
 
@@ -86,7 +87,7 @@ storage::result<undo_step> undo_plan::read_step() {
   if (!storage::read_exactly(*file_, next_ + head.size(), plan_bytes(both)) ||
       load_le<std::uint32_t>(head.data()) != crc32c(plan_bytes(both), crc32c(std::span(head).subspan(4))))
     return damaged_plan(*file_);
-  if (key_bytes != 0) next_ += head.size() + bytes;
+  next_ += head.size() + bytes;
   return undo_step{both.substr(0, key_bytes),
                    head[4] != std::byte() ? std::optional(both.substr(key_bytes)) : std::nullopt,
                    revision(load_le<std::uint64_t>(&head[16]))};
@@ -96,19 +97,26 @@ storage::result<std::vector<undo_step>> undo_plan::next() {
   constexpr std::size_t steps_max = 120; // nested transactions share the limit of 128 operations
   constexpr std::size_t batch_bytes = std::size_t{256} * 1024;
   std::vector<undo_step> all;
-  for (const std::uint64_t begin = next_; all.size() != steps_max && next_ - begin < batch_bytes;) {
+  for (const std::uint64_t begin = next_; !has_ended_ && all.size() != steps_max && next_ - begin < batch_bytes;) {
     auto step = read_step();
     if (!step) return step.error();
-    if (step->key.empty()) break;
-    all.push_back(std::move(*step));
+    if (step->key.empty()) has_ended_ = next_ == size_;
+    if (step->key.empty() && !all.empty()) break; // a postponed step may repeat one of these
+    if (!step->key.empty()) all.push_back(std::move(*step));
   }
   return all;
 }
 
-storage::result<void> undo_plan::mark_done() {
+storage::result<void> undo_plan::mark_done(const std::vector<undo_step>& postponed) {
+  for (const undo_step& step : postponed) {
+    std::string again = encode_step(step) + encode_step({});
+    if (auto written = file_->write(size_ + postponed_bytes_, plan_bytes(again)); !written) return written;
+    if (auto synced = file_->sync(); !synced) return synced;
+    postponed_bytes_ += again.size();
+  }
   std::array<std::byte, 8> done{};
   store_le(done.data(), next_);
-  return file_->write(0, done);
+  return file_->write(0, done); // no sync, because a step can be repeated
 }
 
 } // namespace quorumd::cli

@@ -45,8 +45,9 @@ class undo_plan {
   [[nodiscard]] double share_done() const { return static_cast<double>(next_) / static_cast<double>(size_); }
   /// Returns about one transaction's worth; none at the end.
   [[nodiscard]] storage::result<std::vector<undo_step>> next();
-  /// Records that all steps so far are done. It does not sync, because a step can be repeated.
-  [[nodiscard]] storage::result<void> mark_done();
+  /// Records that all steps so far are done, except for these, which the next open() finds again.
+  [[nodiscard]] storage::result<void> mark_done(const std::vector<undo_step>& postponed);
+  [[nodiscard]] bool has_postponed() const { return postponed_bytes_ != 0; }
 
  private:
   [[nodiscard]] storage::result<undo_step> read_step();
@@ -54,7 +55,9 @@ class undo_plan {
   std::unique_ptr<storage::file> file_;
   undo_origin origin_;
   std::uint64_t size_ = 0;
+  std::uint64_t postponed_bytes_ = 0; ///< after size_
   std::uint64_t next_ = 0;
+  bool has_ended_ = false;
 };
 
 } // namespace quorumd::cli

@@ -68,7 +68,6 @@ coro::task<undo_writer::failure> undo_writer::write(std::span<const undo_step> s
       open.push_back(step);
   failure failed;
   if (!open.empty()) failed = co_await write_some(open);
-  deleted_.erase(deleted_.begin(), deleted_.upper_bound(steps.back().key));
   co_return failed;
 }
 
@@ -85,7 +84,7 @@ coro::task<undo_writer::failure> undo_writer::write_some(std::span<const undo_st
     co_return failed;
   }
   if (!answer && needs_smaller_batch(answer.error())) {
-    ++too_large_;
+    too_large_.push_back(steps.front());
     remark("cannot write " + shown(steps.front().key) + ": " + answer.error().message());
     co_return failed;
   }

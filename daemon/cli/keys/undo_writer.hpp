@@ -9,7 +9,7 @@
 
 namespace quorumd::cli {
 
-/// Carries out the steps of an undo, in the order of their keys. It leaves each key alone that was written after the
+/// Carries out the steps of an undo. It leaves each key alone that was written after the
 /// preview.
 ///
 /// A comparison guards each write. It cannot see that an absent key was created and deleted again, so the writer also
@@ -29,8 +29,8 @@ class undo_writer {
   [[nodiscard]] coro::task<failure> write(std::span<const undo_step> steps);
 
   [[nodiscard]] std::uint64_t written() const { return written_; }
-  /// Whether a step was too large, so that its value is only in the plan.
-  [[nodiscard]] bool has_skipped() const { return too_large_ != 0; }
+  /// The steps that were too large for the cluster, since the last call.
+  [[nodiscard]] std::vector<undo_step> take_too_large() { return std::exchange(too_large_, {}); }
   [[nodiscard]] bool is_complete() const { return newer_ == 0; }
   [[nodiscard]] std::string report() const;
 
@@ -46,7 +46,7 @@ class undo_writer {
   std::map<std::string, revision> deleted_; ///< since the preview
   std::uint64_t written_ = 0;
   std::uint64_t newer_ = 0;
-  std::uint64_t too_large_ = 0;
+  std::vector<undo_step> too_large_;
   std::uint64_t copies_ = 0;
   std::vector<std::string> some_newer_;
   bool has_missed_deletions_ = false;

@@ -59,19 +59,6 @@ TEST_CASE("exactly the listed times have an unbroken chain, and retention keeps 
   CHECK(removed > 5000);
 }
 
-TEST_CASE("an end takes back the times of a clock that was ahead") {
-  using enum object::kind;
-  std::vector<object> all{{1000, point_id(1), point_id(8), snapshot}, {1100, point_id(1), point_id(8), seal},
-                          {900'000, point_id(1), point_id(2), piece}, {5000, point_id(3), point_id(9), snapshot},
-                          {5100, point_id(3), point_id(9), seal},     {7500, point_id(3), point_id(4), piece}};
-  REQUIRE(chains(all, {}).ends_after(9000) == std::set{point_id(2)});
-  all.push_back({4900, point_id(2), {}, end});
-  const chains ended(all, {});
-  CHECK(ended.ends_after(9000).empty());
-  CHECK(ended.chain_to(latest)->snapshot.id == point_id(9));
-  CHECK(ended.ranges() == std::vector<time_range>{{2000, 8000}});
-}
-
 TEST_CASE("only exact names are objects") {
   const object one{1'798'000'000'123, point_id(10), point_id(255), object::kind::piece, true};
   CHECK(one.name() == "2026-12-23T042640.123Z-000000000000000a-00000000000000ff.log.zst.age");

@@ -2,6 +2,7 @@
 
 #include "tests/consensus/storage/wal_rig.hpp"
 #include "tests/daemon/node/raft_world.hpp"
+#include "tests/daemon/node/group/group_rig.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -18,7 +19,9 @@ struct write_rig : raft_world {
   store_quota quota{state, *this};
   member_tracker tracker{context, {}};
   feature_levels levels{context, tracker};
-  write_path writes{context, levels};
+  lone_cluster alone;
+  time_stamps stamps{context, alone};
+  write_path writes{context, levels, stamps};
 
   explicit write_rig(const write_limits& limits = {},
                      std::size_t uncommitted_bytes_max = std::size_t{64} * 1024 * 1024) {
