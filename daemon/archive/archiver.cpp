@@ -26,8 +26,8 @@ std::uint64_t hash_of_keys(const age_keys& keys) {
 
 /// Time only moves forward in a history, so one that ends in the future is not continued. Nobody knows which clock was
 /// right, so a restore then asks the operator.
-coro::task<result<std::pair<history_folder, std::optional<head>>>> find_history(object_store* store,
-                                                                                client::log_reply now) {
+coro::task<result<std::pair<history_folder, std::optional<head>>>>
+find_history(object_store* store, client::log_reply now, coro::loop* loop, coro::time_point asked_at) {
   const auto folders = co_await history_folder::all_in(store);
   if (!folders) co_return folders.error();
   const auto progress = [](const head& h) { return std::pair(h.positions.front().index, h.at_ms); };
@@ -38,7 +38,7 @@ coro::task<result<std::pair<history_folder, std::optional<head>>>> find_history(
     const auto its = co_await each.read_head();
     if (!its) co_return its.error();
     if (!*its || !(*its)->is_of(now)) continue;
-    if ((*its)->at_ms > now.unix_ms + setback_ms_max)
+    if ((*its)->at_ms > now.unix_ms + (loop->now() - asked_at) / 1ms + setback_ms_max)
       ahead += kv::hash_of_text(each.name());
     else if (!end || progress(**its) > progress(*end))
       std::tie(name, end) = std::tie(each.name(), *its);
@@ -90,6 +90,7 @@ coro::task<result<client::log_reply>> archiver::ask(client::log_request r) {
   if (reply->groups != 0 && reply->directories.empty())
     co_return unavailable("the cluster has yet to record its members");
   cluster_ms_ = reply->unix_ms;
+  if (started_ms_ == 0) started_ms_ = cluster_ms_;
   reported_ms_ = r.archived_ms;
   co_return std::move(*reply);
 }
@@ -138,9 +139,10 @@ coro::task<result<>> archiver::round() {
 
 /// Continues at the head of the cluster's history. After a gap, it begins at the end of the logs.
 coro::task<result<>> archiver::attach() {
+  const coro::time_point asked_at = with_.loop.now();
   const auto first = co_await ask({});
   if (!first) co_return first.error();
-  auto found = co_await find_history(&with_.store, *first);
+  auto found = co_await find_history(&with_.store, *first, &with_.loop, asked_at);
   if (!found) co_return found.error();
   const history_folder& folder = found->first;
   std::optional<head>& end = found->second;
@@ -278,7 +280,7 @@ coro::task<result<>> archiver::review(branch* b) {
 }
 
 bool archiver::is_snapshot_due(const branch& b) const {
-  if (!b.base || b.recipients != hash_of_keys(options_.recipients)) return true;
+  if (!b.base || b.setbacks != b.tail.setbacks() || b.recipients != hash_of_keys(options_.recipients)) return true;
   const std::chrono::milliseconds every = options_.snapshot_every.value_or(b.has_log ? 360min : 10min);
   return b.base->from != b.tail.stored().point && (cluster_ms_ >= b.base->at_ms + every.count() ||
                                                    b.logged_bytes > std::max(logged_bytes_least, 2 * b.snapshot_bytes));
@@ -291,6 +293,7 @@ coro::task<result<>> archiver::store_snapshot(branch* b) {
                         .is = object::kind::snapshot,
                         .is_encrypted = !options_.recipients.empty()};
   const std::uint64_t logged_bytes = b->logged_bytes;
+  const std::uint64_t setbacks = b->tail.setbacks();
   std::uint64_t bytes = 0;
   upload to{b->folder.path_of(snapshot)};
   packer packed(options_.recipients);
@@ -304,9 +307,11 @@ coro::task<result<>> archiver::store_snapshot(branch* b) {
   if (done) done = co_await b->folder.drain(&to, &packed.output(), true);
   if (!done) {
     co_await b->folder.abandon(to);
+    if (!to.id.empty()) (void)co_await b->folder.prune({}, started_ms_); // a killed upload may take the space
     co_return done;
   }
   b->unsealed = snapshot;
+  b->setbacks = setbacks;
   b->snapshot_bytes = bytes;
   b->logged_bytes -= logged_bytes;
   next_round_.set(with_.loop.now());

@@ -63,6 +63,7 @@ class archiver {
     std::uint64_t recipients = 0; ///< see head
     std::uint64_t snapshot_bytes = 0;
     std::uint64_t logged_bytes = 0; ///< since that snapshot
+    std::uint64_t setbacks = 0;     ///< before that snapshot. A replay to a time cannot cross one
     head written{};
     coro::time_point review_at{};
   };
@@ -90,6 +91,7 @@ class archiver {
   coro::task_group tasks_;
   std::shared_ptr<branch> branch_;
   std::string gap_;              ///< why the branch cannot continue; empty if it can
+  std::uint64_t started_ms_ = 0; ///< the time in the first reply
   std::uint64_t cluster_ms_ = 0; ///< the time in the last reply
   std::uint64_t archived_ms_ = 0;
   std::uint64_t reported_ms_ = 0;                   ///< a member knows this archived_ms_

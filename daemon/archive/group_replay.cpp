@@ -16,6 +16,7 @@ group_replay::group_replay(group_state from, std::uint64_t until_ms)
   queues_.set_owner(*this);
   for (const auto& t : first_tenants_) newest_s_ = std::max(newest_s_, t.store->times().now());
   knows_time_ = newest_s_ != 0;
+  stamps_ = stamp_order(newest_s_);
   replace_stores(first_tenants_);
 }
 
@@ -84,6 +85,9 @@ bool group_replay::ends_before(const entry& e, bool may_be_late) {
 result<> group_replay::take(const section& s, bool may_be_late) {
   if (s.mark.index > info_.mark.index && !has_ended_) hashes_[s.mark.index] = s.mark.hash;
   for (const entry& e : s.entries) {
+    if (e.index() > info_.mark.index && stamps_.goes_back(e) && (has_ended_ || may_be_late))
+      return misused("the cluster's clock went back here, so the time is ambiguous. Choose one after the next "
+                     "snapshot, or leave out --to-time");
     if (has_ended_ || e.index() < info_.mark.index) continue;
     if (e.index() == info_.mark.index && e.term() == info_.mark.term) continue;
     if (e.index() != info_.mark.index.next() || e.term() < info_.mark.term)

@@ -2,6 +2,7 @@
 
 #include "consensus/storage/snapshot_file.hpp"
 #include "daemon/archive/format.hpp"
+#include "daemon/archive/stamp_order.hpp"
 #include "daemon/node/state/apply_queues.hpp"
 #include "daemon/node/state/catalog.hpp"
 
@@ -58,6 +59,7 @@ class group_replay final : private node::apply_queues::owner {
   std::map<log_index, std::uint64_t> hashes_; ///< the member's
   std::string why_stopped_;
   kv::unix_seconds newest_s_ = 0; ///< in the snapshot
+  stamp_order stamps_;
   std::uint64_t entries_ = 0;
   std::uint64_t hashes_compared_ = 0;
   bool knows_time_ = false;

@@ -54,6 +54,7 @@ result<> log_tail::take(group_id group, const client::log_reply& r) {
   if (!entries->empty()) append_section(sections_, group, r);
   for (const entry& e : *entries) {
     has_changes_ = has_changes_ || is_change(e);
+    if (c.stamps.goes_back(e)) ++setbacks_;
     c.at = {e.index(), e.term()};
     if (e.kind() == entry_kind::command)
       c.complete_ms = std::max(c.complete_ms, std::min(r.unix_ms, std::uint64_t{1000} * kv::time_of(e.payload())));

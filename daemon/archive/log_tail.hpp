@@ -1,6 +1,7 @@
 #pragma once
 
 #include "daemon/archive/format.hpp"
+#include "daemon/archive/stamp_order.hpp"
 
 namespace quorumd::archive {
 
@@ -12,6 +13,9 @@ class log_tail {
   [[nodiscard]] const head& stored() const { return stored_; }
   /// Everything that was acknowledged before this time is stored or gathered.
   [[nodiscard]] std::uint64_t gathered_ms() const;
+
+  /// How often the time stamps went back.
+  [[nodiscard]] std::uint64_t setbacks() const { return setbacks_; }
 
   /// Each group is to be read up to its present end.
   void begin_round();
@@ -32,12 +36,14 @@ class log_tail {
     client::log_position at;
     std::uint64_t complete_ms = 0;
     bool is_due = true;
+    stamp_order stamps{0};
   };
 
   head stored_;
   std::vector<cursor> cursors_; ///< by group
   std::string sections_;
   bool has_changes_ = false;
+  std::uint64_t setbacks_ = 0;
 };
 
 } // namespace quorumd::archive

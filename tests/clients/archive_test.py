@@ -179,20 +179,36 @@ class Faults(RecoveryTest):
         self.assertIn("several histories", self.archive("restore", self.c.file("no"), check=False).stderr)
         self.check(times)
 
-    @unittest.skipUnless(os.environ.get("CLOCK_SHIM"), "needs the clock shim")
+    def write_with_clock(self, ahead_s):
+        if not os.environ.get("CLOCK_SHIM"):
+            self.skipTest("needs the clock shim")
+        self.c.program = lambda: ("env", f"LD_PRELOAD={os.environ['CLOCK_SHIM']}", f"CLOCK_SHIM_FILE={self.c.file('clock')}", QUORUMD)
+        self.c.stop(0)
+        pathlib.Path(self.c.file("clock")).write_bytes(struct.pack("qqQ", ahead_s * 10**9, 0, 0))
+        self.c.start(0)
+        eventually(lambda: self.q("put", f"c{ahead_s}", "v"))
+
+    def test_a_clock_step_that_no_archiver_saw(self):
+        self.begin()
+        self.archiver().kill()
+        for ahead_s in (3600, 0):
+            self.write_with_clock(ahead_s)
+        then = next_second()
+        self.archiver()
+        self.says("stored the snapshot", 2)
+        self.assertIn("ambiguous", self.archive("verify", "--to-time", then, check=False).stderr)
+        self.check(self.write_for(1), 3)
+
     def test_after_a_wrong_clock_no_time_is_guessed(self):
         self.begin()
         self.archiver()
         then, first = self.write_for(1)[0], self.verified()["history"]
         next_second()
-        self.c.program = lambda: ("env", f"LD_PRELOAD={os.environ['CLOCK_SHIM']}", f"CLOCK_SHIM_FILE={self.c.file('clock')}", QUORUMD)
         key_counts = lambda: [self.verified("--history", h.parent.name)["keys"] for h in self.objects("head")]
         for ahead_s in (3600, -3600, 0):
-            self.c.stop(0)
-            pathlib.Path(self.c.file("clock")).write_bytes(struct.pack("qqQ", ahead_s * 10**9, 0, 0))
-            self.c.start(0)
-            eventually(lambda key=ahead_s: self.q("put", f"c{key}", "v"))
+            self.write_with_clock(ahead_s)
             eventually(lambda: self.assertIn(len(self.keys().splitlines()), key_counts()) or True)
+        self.assertEqual(self.verified()["keys"], 4)
         self.assertIn("several histories", self.archive("verify", "--to-time", then, check=False).stderr)
         self.assertEqual(self.verified("--to-time", then, "--history", first)["keys"], 1)
         self.assertIn("ambiguous", self.q("undo", "--prefix", "", "--to", then, "--dry-run", check=False).stderr)

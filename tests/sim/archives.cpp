@@ -130,6 +130,8 @@ coro::task<void> archives::conclude() {
 
 coro::task<complaint> archives::check(archive::history_folder folder, std::uint64_t revision_before) {
   const auto all = co_await folder.read_chains();
+  const plan& p = host_.nodes().the_plan();
+  const bool has_wrong_clocks = p.links || p.lasting == lasting_fault::wrong_clock;
   std::vector<std::uint64_t> times{archive::latest};
   for (const archive::time_range& r : all.value().ranges())
     times.insert(times.end(), {r.from_ms, r.until_ms, random_.between(r.from_ms, r.until_ms) / 1000 * 1000});
@@ -141,6 +143,7 @@ coro::task<complaint> archives::check(archive::history_folder folder, std::uint6
     auto state = co_await one.run();
     // The clocks of a leader and of the archiver's member differ a little.
     if (!state && state.error().text.find("newer than its name") != std::string::npos) continue;
+    if (!state && state.error().text.find("ambiguous") != std::string::npos && has_wrong_clocks) continue;
     if (!state) co_return state.error().text;
     if (complaint wrong = compare(*state); !wrong.empty()) co_return wrong;
     std::unique_ptr<kv::store>& store = state->groups.front().state.store;
@@ -148,8 +151,7 @@ coro::task<complaint> archives::check(archive::history_folder folder, std::uint6
       co_return "its end lacks acknowledged writes";
     if (std::uint64_t{1000} * store->times().of(store->current()).from_s >= at_ms)
       co_return "a restore has a later write";
-    if (!host_.nodes().the_plan().charter && store->current() > revision(1) &&
-        store->times().of(store->current()).from_s == 0)
+    if (!p.charter && store->current() > revision(1) && store->times().of(store->current()).from_s == 0)
       co_return "a revision has no time";
   }
   co_return complaint();

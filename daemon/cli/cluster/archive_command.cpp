@@ -64,7 +64,8 @@ int print_archive(const std::vector<archive_place::history>& all, bool json) {
   std::vector<std::vector<std::string>> cells{{"HISTORY", "FROM", "UNTIL", "AGE"}};
   json_writer w;
   w.begin_object().key("histories").begin_array();
-  for (const auto& [folder, chains] : all) {
+  for (const auto& [folder, chains, is_ahead] : all) {
+    if (is_ahead) remark("history " + folder.name() + " ends in the future, so a clock is or was wrong");
     w.begin_object()
         .text("history", folder.name())
         .number("snapshots", chains.bases().size())

@@ -45,12 +45,13 @@ coro::task<result<std::vector<archive_place::history>>> archive_place::histories
     if (!only.empty() && folder.name() != only) continue;
     auto found = co_await folder.read_chains();
     if (!found) co_return error_of(found.error());
-    if (found->end_ms() != 0) all.push_back({folder, std::move(*found)});
+    const bool is_ahead = found->end_ms() > coro::steady_clock().calendar_ms() + 60'000;
+    if (found->end_ms() != 0) all.push_back({folder, std::move(*found), is_ahead});
   }
   if (all.empty())
     co_return error(config::exit_code::unavailable,
                     where_ + (only.empty() ? " holds no archive" : " has no history " + shown(only)));
-  std::ranges::sort(all, {}, [](const history& h) { return h.chains.end_ms(); });
+  std::ranges::sort(all, {}, [](const history& h) { return std::pair(!h.is_ahead, h.chains.end_ms()); });
   co_return all;
 }
 

@@ -15,6 +15,7 @@ class archive_place {
   struct history {
     archive::history_folder folder;
     archive::chains chains;
+    bool is_ahead = false; ///< it ends in the future, so a wrong clock has dated it
   };
 
   [[nodiscard]] static result<std::unique_ptr<archive_place>> open(coro::loop& loop, const invocation& in,

@@ -59,8 +59,8 @@ result<revision> undo_revision(const std::string& text, const kv::history_facts&
   if (*at >= oldest) return *at;
   const std::string when = span_text(times.of(oldest));
   return error(config::exit_code::unavailable,
-               "that state is compacted. The oldest is revision " + std::to_string(oldest.value()) +
-                   (when.empty() ? "" : " of " + when) +
+               "that state is compacted. The oldest is --to " + std::to_string(oldest.value()) +
+                   (when.empty() ? "" : ", of " + when) +
                    ". For an earlier one, use --from with a backup, or with a file of 'quorumd archive restore'");
 }
 

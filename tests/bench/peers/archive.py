@@ -103,7 +103,7 @@ def main() -> None:
     given = parser.parse_args()
     for name in cases if "all" in given.cases else given.cases:
         with contextlib.ExitStack() as cleanup:
-            print_table(name, "Three members", ["figure", "quorumd"], list(map(list, cases[name](Rig(given.build, cleanup)))))
+            print_table(name, "Three members", ["figure", "quorumd"], [list(row) for row in cases[name](Rig(given.build, cleanup))])
 
 
 if __name__ == "__main__":

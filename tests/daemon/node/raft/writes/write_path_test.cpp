@@ -1,8 +1,8 @@
 #include "daemon/node/raft/writes/write_path.hpp"
 
 #include "tests/consensus/storage/wal_rig.hpp"
-#include "tests/daemon/node/raft_world.hpp"
 #include "tests/daemon/node/group/group_rig.hpp"
+#include "tests/daemon/node/raft_world.hpp"
 
 #include <algorithm>
 #include <chrono>
