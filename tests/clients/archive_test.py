@@ -208,7 +208,7 @@ class Faults(RecoveryTest):
         for ahead_s in (3600, -3600, 0):
             self.write_with_clock(ahead_s)
             eventually(lambda: self.assertIn(len(self.keys().splitlines()), key_counts()) or True)
-        self.assertEqual(self.verified()["keys"], 4)
+        self.assertEqual(self.verified()["keys"], 5)
         self.assertIn("several histories", self.archive("verify", "--to-time", then, check=False).stderr)
         self.assertEqual(self.verified("--to-time", then, "--history", first)["keys"], 1)
         self.assertIn("ambiguous", self.q("undo", "--prefix", "", "--to", then, "--dry-run", check=False).stderr)
