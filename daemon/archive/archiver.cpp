@@ -188,7 +188,7 @@ coro::task<result<>> archiver::gather(branch* b) {
     const head& last = b->tail.stored();
     const bool has_changed = !b->has_log && reply->end != request->after;
     if (!gap_.empty() || (has_changed && b->written.point == last.point))
-      b->end = {.at_ms = last.at_ms, .from = last.point, .is = object::kind::end};
+      b->end = {.at_ms = last.at_ms, .from = last.point, .is = object_name::kind::end};
     if (!gap_.empty()) break;
     if (has_changed) { // without a log, each change leads to a point without a chain
       b->tail =
@@ -201,7 +201,7 @@ coro::task<result<>> archiver::gather(branch* b) {
 }
 
 coro::task<result<>> archiver::store_piece(branch* b) {
-  object piece = b->tail.piece(draw_id());
+  object_name piece = b->tail.piece(draw_id());
   piece.is_encrypted = !options_.recipients.empty();
   packer packed(options_.recipients);
   packed.add(piece_header(piece));
@@ -215,7 +215,7 @@ coro::task<result<>> archiver::store_piece(branch* b) {
 }
 
 coro::task<result<>> archiver::seal(branch* b) {
-  const object seal{.at_ms = cluster_ms_, .from = b->unsealed->from, .id = b->unsealed->id, .is = object::kind::seal};
+  const object_name seal{.at_ms = cluster_ms_, .from = b->unsealed->from, .id = b->unsealed->id, .is = object_name::kind::seal};
   const auto written = co_await b->folder.write(seal.name(), "");
   if (!written) co_return written;
   b->base = std::exchange(b->unsealed, std::nullopt);
@@ -262,7 +262,7 @@ coro::task<void> archiver::look_after() {
 /// The store's listing decides whether the chain is whole. So a lost piece causes a new snapshot.
 coro::task<result<>> archiver::review(branch* b) {
   const point_id own = b->has_log || !b->base ? b->tail.stored().point : b->base->from;
-  const std::optional<object> known = b->base;
+  const std::optional<object_name> known = b->base;
   const auto all = co_await b->folder.read_chains();
   if (!all) co_return all.error();
   if (b->base != known) co_return result<>(); // a seal was stored meanwhile
@@ -287,10 +287,10 @@ bool archiver::is_snapshot_due(const branch& b) const {
 }
 
 coro::task<result<>> archiver::store_snapshot(branch* b) {
-  const object snapshot{.at_ms = b->tail.stored().at_ms,
+  const object_name snapshot{.at_ms = b->tail.stored().at_ms,
                         .from = b->tail.stored().point,
                         .id = draw_id(),
-                        .is = object::kind::snapshot,
+                        .is = object_name::kind::snapshot,
                         .is_encrypted = !options_.recipients.empty()};
   const std::uint64_t logged_bytes = b->logged_bytes;
   const std::uint64_t setbacks = b->tail.setbacks();

@@ -57,9 +57,9 @@ class archiver {
     history_folder folder;
     log_tail tail;
     bool has_log = true;
-    std::optional<object> base{}; ///< the newest snapshot that leads to the tail
-    std::optional<object> unsealed{};
-    std::optional<object> end{};  ///< to be stored before another chain replaces the head
+    std::optional<object_name> base{}; ///< the newest snapshot that leads to the tail
+    std::optional<object_name> unsealed{};
+    std::optional<object_name> end{};  ///< to be stored before another chain replaces the head
     std::uint64_t recipients = 0; ///< see head
     std::uint64_t snapshot_bytes = 0;
     std::uint64_t logged_bytes = 0; ///< since that snapshot

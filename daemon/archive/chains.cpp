@@ -17,27 +17,27 @@ std::uint64_t next_second(std::uint64_t ms) {
 
 } // namespace
 
-chains::chains(std::vector<object> all, std::optional<head> end)
+chains::chains(std::vector<object_name> all, std::optional<head> end)
     : head_(std::move(end))
     , end_ms_(head_ ? head_->at_ms : 0)
     , pieces_(std::move(all)) {
   std::ranges::sort(pieces_);
-  std::map<point_id, object> snapshots;
-  for (const object& o : pieces_)
-    if (o.is == object::kind::snapshot) snapshots[o.id] = o;
-  for (const object& o : pieces_) {
-    if (o.is == object::kind::end) {
+  std::map<point_id, object_name> snapshots;
+  for (const object_name& o : pieces_)
+    if (o.is == object_name::kind::snapshot) snapshots[o.id] = o;
+  for (const object_name& o : pieces_) {
+    if (o.is == object_name::kind::end) {
       ends_[o.from] = o.at_ms;
       strays_.push_back(o);
     }
-    if (o.is != object::kind::seal) continue;
+    if (o.is != object_name::kind::seal) continue;
     if (const auto its = snapshots.extract(o.id))
       bases_.push_back({its.mapped(), o});
     else
       strays_.push_back(o);
   }
   for (const auto& [id, o] : snapshots) strays_.push_back(o);
-  std::erase_if(pieces_, [](const object& o) { return o.is != object::kind::piece; });
+  std::erase_if(pieces_, [](const object_name& o) { return o.is != object_name::kind::piece; });
   index();
   for (const std::uint64_t ms : reach_ms_) end_ms_ = std::max(end_ms_, ms);
   for (const base& b : bases_) end_ms_ = std::max(end_ms_, reach_ms(b));
@@ -55,7 +55,7 @@ void chains::index() {
   for (std::size_t i = 0; i != bases_.size(); ++i) bases_by_point_.emplace(bases_[i].snapshot.from, i);
 }
 
-void chains::exclude(const object& o) {
+void chains::exclude(const object_name& o) {
   std::erase(pieces_, o);
   std::erase_if(bases_, [&](const base& b) { return b.snapshot == o; });
   index();
@@ -137,7 +137,7 @@ const chains::base* chains::base_of(point_id point) const {
   }
 }
 
-std::vector<object> chains::expired(std::uint64_t cutoff_ms, point_id own) const {
+std::vector<object_name> chains::expired(std::uint64_t cutoff_ms, point_id own) const {
   // Nothing expires before a snapshot at the cutoff supersedes it.
   const auto later =
       std::ranges::lower_bound(bases_, floor_second(cutoff_ms - std::min<std::uint64_t>(cutoff_ms, 1000)), {},
@@ -158,15 +158,15 @@ std::vector<object> chains::expired(std::uint64_t cutoff_ms, point_id own) const
   if (head_) keep_way_to(head_->point);
   for (const auto& [point, at_ms] : ends_)
     if (at_ms >= horizon_ms) keep_way_to(point);
-  for (const object& piece : pieces_)
+  for (const object_name& piece : pieces_)
     if (piece.at_ms >= horizon_ms) keep_way_to(piece.from);
-  std::vector<object> gone;
+  std::vector<object_name> gone;
   for (std::size_t i = 0; i != pieces_.size(); ++i)
     if (!is_kept[i] && pieces_[i].at_ms < std::min(horizon_ms, std::prev(later)->snapshot.at_ms))
       gone.push_back(pieces_[i]);
   for (const base& b : bases_)
     if (b.seal.at_ms < horizon_ms && !needed.contains(&b)) gone.insert(gone.end(), {b.snapshot, b.seal});
-  std::ranges::copy_if(strays_, std::back_inserter(gone), [&](const object& o) { return o.at_ms < horizon_ms; });
+  std::ranges::copy_if(strays_, std::back_inserter(gone), [&](const object_name& o) { return o.at_ms < horizon_ms; });
   std::ranges::sort(gone);
   return gone;
 }

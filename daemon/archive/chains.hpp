@@ -21,8 +21,8 @@ struct time_range {
 
 /// A snapshot, and the pieces to replay on it.
 struct chain {
-  object snapshot;
-  std::vector<object> pieces{};
+  object_name snapshot;
+  std::vector<object_name> pieces{};
   std::uint64_t complete_ms = 0; ///< it has all writes that were acknowledged before this time
 };
 
@@ -31,11 +31,11 @@ struct chain {
 class chains {
  public:
   struct base {
-    object snapshot;
-    object seal;
+    object_name snapshot;
+    object_name seal;
   };
 
-  chains(std::vector<object> all, std::optional<head> end);
+  chains(std::vector<object_name> all, std::optional<head> end);
 
   /// Ascending by their seals' times.
   [[nodiscard]] const std::vector<base>& bases() const { return bases_; }
@@ -50,9 +50,9 @@ class chains {
   /// The nearest snapshot from which the pieces lead to the point; null if there is none.
   [[nodiscard]] const base* base_of(point_id point) const;
   /// The objects that no time from the cutoff on needs, nor an archiver at that point. Oldest first.
-  [[nodiscard]] std::vector<object> expired(std::uint64_t cutoff_ms, point_id own) const;
+  [[nodiscard]] std::vector<object_name> expired(std::uint64_t cutoff_ms, point_id own) const;
   /// The object is damaged.
-  void exclude(const object& o);
+  void exclude(const object_name& o);
 
  private:
   static constexpr std::uint32_t none = UINT32_MAX;
@@ -70,8 +70,8 @@ class chains {
   std::uint64_t end_ms_ = 0;
   std::map<point_id, std::uint64_t> ends_; ///< the latest for each point
   std::vector<base> bases_;
-  std::vector<object> strays_;          ///< ends, snapshots without seals, and the reverse
-  std::vector<object> pieces_;          ///< ascending by time, so each comes after its parent
+  std::vector<object_name> strays_;          ///< ends, snapshots without seals, and the reverse
+  std::vector<object_name> pieces_;          ///< ascending by time, so each comes after its parent
   std::vector<std::uint64_t> reach_ms_; ///< for each piece: the newest time at which a branch from it ends
   // Positions in pieces_, and in bases_.
   std::vector<std::uint32_t> by_id_;

@@ -49,7 +49,7 @@ point_id id_at(std::string_view name, std::size_t at) {
 
 } // namespace
 
-std::string object::name() const {
+std::string object_name::name() const {
   const char* const suffix = is == kind::piece      ? ".log.zst"
                              : is == kind::snapshot ? ".snap.zst"
                              : is == kind::seal     ? ".seal"
@@ -58,14 +58,14 @@ std::string object::name() const {
          '-' + hex64(from.value()) + '-' + hex64(id.value()) + suffix + (is_encrypted ? ".age" : "");
 }
 
-std::optional<object> object::named(std::string_view name) {
+std::optional<object_name> object_name::named(std::string_view name) {
   constexpr std::size_t stem_bytes = name_time_bytes + 2 * (1 + id_digits);
   absl::Time at;
   if (name.size() < stem_bytes ||
       !absl::ParseTime(name_time, std::string(name.substr(0, name_time_bytes)), &at, nullptr) || at < absl::UnixEpoch())
     return std::nullopt;
   const std::string_view suffix = name.substr(stem_bytes);
-  const object found{.at_ms = static_cast<std::uint64_t>(absl::ToUnixMillis(at)),
+  const object_name found{.at_ms = static_cast<std::uint64_t>(absl::ToUnixMillis(at)),
                      .from = id_at(name, name_time_bytes + 1),
                      .id = id_at(name, stem_bytes - id_digits),
                      .is = suffix.starts_with(".log")    ? kind::piece
@@ -121,7 +121,7 @@ result<std::vector<entry>> parse_entries(std::string_view bytes, group_id group)
   return all;
 }
 
-std::string piece_header(const object& piece) {
+std::string piece_header(const object_name& piece) {
   std::string out(archive_magic);
   append_words(out, {archive_version, piece.at_ms, piece.from.value(), piece.id.value()});
   return out;
@@ -132,7 +132,7 @@ void append_section(std::string& out, group_id group, const client::log_reply& r
   out += r.entries;
 }
 
-result<std::vector<section>> parse_piece(std::string_view bytes, const object& piece) {
+result<std::vector<section>> parse_piece(std::string_view bytes, const object_name& piece) {
   if (auto known = take_magic(bytes); !known) return known.error();
   for (const std::uint64_t named : {piece.at_ms, piece.from.value(), piece.id.value()})
     if (take_word(bytes) != named) return damaged("its content belongs to another name");

@@ -15,7 +15,7 @@ namespace quorumd::archive {
 using point_id = strong_u64<struct point_tag>;
 
 /// An object's name has everything that a plan for a restore or for retention needs. So neither needs a secret key.
-struct object {
+struct object_name {
   enum class kind : std::uint8_t {
     piece, ///< the log between two points. With its ancestors, it has all writes that were acknowledged before `at_ms`
     snapshot, ///< a state at or after the point `from`, begun at `at_ms`
@@ -30,8 +30,8 @@ struct object {
   bool is_encrypted = false;
 
   [[nodiscard]] std::string name() const;
-  [[nodiscard]] static std::optional<object> named(std::string_view name);
-  friend auto operator<=>(const object&, const object&) = default;
+  [[nodiscard]] static std::optional<object_name> named(std::string_view name);
+  friend auto operator<=>(const object_name&, const object_name&) = default;
 };
 
 /// Says where the archive ends, and whose it is. Each archiver replaces it.
@@ -61,9 +61,9 @@ struct section {
 
 /// Checks the entries' checksums, and copies them.
 [[nodiscard]] result<std::vector<entry>> parse_entries(std::string_view bytes, group_id group);
-[[nodiscard]] std::string piece_header(const object& piece);
+[[nodiscard]] std::string piece_header(const object_name& piece);
 void append_section(std::string& out, group_id group, const client::log_reply& r);
 /// Fails if the content belongs to another name.
-[[nodiscard]] result<std::vector<section>> parse_piece(std::string_view bytes, const object& piece);
+[[nodiscard]] result<std::vector<section>> parse_piece(std::string_view bytes, const object_name& piece);
 
 } // namespace quorumd::archive

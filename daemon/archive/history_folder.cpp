@@ -26,16 +26,16 @@ coro::task<result<std::optional<head>>> history_folder::read_head() const {
 coro::task<result<chains>> history_folder::read_chains() const {
   auto end = co_await read_head(); // first, so that the listing has its piece
   if (!end) co_return end.error();
-  std::vector<object> all;
+  std::vector<object_name> all;
   const object_store::visitor collect = [&](std::string_view name) {
-    if (const auto o = object::named(name)) all.push_back(*o);
+    if (const auto o = object_name::named(name)) all.push_back(*o);
   };
   const auto listed = co_await store_->list(name_, collect);
   if (!listed) co_return listed.error();
   co_return chains(std::move(all), std::move(*end));
 }
 
-coro::task<result<>> history_folder::read(object o, const age_keys* identities, byte_sink to) const {
+coro::task<result<>> history_folder::read(object_name o, const age_keys* identities, byte_sink to) const {
   unpacker content(o.is_encrypted ? identities : nullptr, std::move(to));
   for (std::uint64_t offset = 0;; offset += part_bytes) {
     const auto part = co_await store_->read(path_of(o), offset);
@@ -64,15 +64,15 @@ coro::task<void> history_folder::abandon(upload u) const {
   if (!u.id.empty()) (void)co_await store_->abandon(std::move(u));
 }
 
-coro::task<result<>> history_folder::prune(std::vector<object> expired, std::uint64_t uploads_before_ms) const {
-  for (const object& o : expired) {
+coro::task<result<>> history_folder::prune(std::vector<object_name> expired, std::uint64_t uploads_before_ms) const {
+  for (const object_name& o : expired) {
     const auto removed = co_await store_->remove(path_of(o));
     if (!removed) co_return removed;
   }
   const auto uploads = co_await store_->unfinished(name_);
   if (!uploads) co_return uploads.error();
   for (const upload& u : *uploads)
-    if (const auto o = object::named(u.name.substr(name_.size() + 1)); o && o->at_ms < uploads_before_ms)
+    if (const auto o = object_name::named(u.name.substr(name_.size() + 1)); o && o->at_ms < uploads_before_ms)
       co_await abandon(u);
   co_return result<>();
 }

@@ -16,13 +16,13 @@ class history_folder {
   [[nodiscard]] static coro::task<result<std::vector<history_folder>>> all_in(object_store* store);
 
   [[nodiscard]] const std::string& name() const { return name_; }
-  [[nodiscard]] std::string path_of(const object& o) const { return name_ + '/' + o.name(); }
+  [[nodiscard]] std::string path_of(const object_name& o) const { return name_ + '/' + o.name(); }
 
   /// Nothing if it is missing or damaged.
   [[nodiscard]] coro::task<result<std::optional<head>>> read_head() const;
   [[nodiscard]] coro::task<result<chains>> read_chains() const;
   /// Unpacks the object.
-  [[nodiscard]] coro::task<result<>> read(object o, const age_keys* identities, byte_sink to) const;
+  [[nodiscard]] coro::task<result<>> read(object_name o, const age_keys* identities, byte_sink to) const;
   [[nodiscard]] coro::task<result<>> write_head(const head& h) const { return write("head", h.encode()); }
   [[nodiscard]] coro::task<result<>> write(std::string name, std::string bytes) const;
   /// Moves the whole parts from the bytes to the upload, or with `ends` all of them.
@@ -30,7 +30,7 @@ class history_folder {
   /// Frees the space of an upload that has failed, if the store is reachable.
   [[nodiscard]] coro::task<void> abandon(upload u) const;
   /// Removes the objects, and the uploads that began before that time.
-  [[nodiscard]] coro::task<result<>> prune(std::vector<object> expired, std::uint64_t uploads_before_ms) const;
+  [[nodiscard]] coro::task<result<>> prune(std::vector<object_name> expired, std::uint64_t uploads_before_ms) const;
 
  private:
   object_store* store_;

@@ -67,11 +67,11 @@ result<> log_tail::take(group_id group, const client::log_reply& r) {
 }
 
 /// Each piece has a later time than its parent, so the names are in order.
-object log_tail::piece(point_id end) const {
+object_name log_tail::piece(point_id end) const {
   return {.at_ms = std::max(gathered_ms(), stored_.at_ms + 1), .from = stored_.point, .id = end};
 }
 
-void log_tail::piece_stored(const object& piece) {
+void log_tail::piece_stored(const object_name& piece) {
   stored_.point = piece.id;
   stored_.at_ms = piece.at_ms;
   std::ranges::transform(cursors_, stored_.positions.begin(), &cursor::at);

@@ -27,9 +27,9 @@ class log_tail {
 
   /// False while only the members' upkeep has entered the log. The archiver's own token causes some.
   [[nodiscard]] bool has_piece() const { return has_changes_ || is_full(); }
-  [[nodiscard]] object piece(point_id end) const;
+  [[nodiscard]] object_name piece(point_id end) const;
   [[nodiscard]] std::string_view sections() const { return sections_; }
-  void piece_stored(const object& piece);
+  void piece_stored(const object_name& piece);
 
  private:
   struct cursor {

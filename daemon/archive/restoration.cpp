@@ -84,7 +84,7 @@ result<> restored::write(const byte_sink& to) {
 coro::task<result<restored>> restoration::run() {
   std::optional<failure> first;
   while (const std::optional<chain> c = chains_.chain_to(options_.at_ms)) {
-    object last = c->snapshot;
+    object_name last = c->snapshot;
     result<> done = co_await load(last);
     for (std::size_t n = 0; done && n != c->pieces.size(); ++n) {
       options_.progress("pieces replayed", static_cast<double>(n) / static_cast<double>(c->pieces.size()), n);
@@ -118,7 +118,7 @@ failure restoration::no_chain(failure why) const {
   return why;
 }
 
-coro::task<result<>> restoration::load(object snapshot) {
+coro::task<result<>> restoration::load(object_name snapshot) {
   groups_.clear();
   timed_ms_ = snapshot.at_ms;
   const auto no_scratch = [](const storage::error& e) {
@@ -149,7 +149,7 @@ coro::task<result<>> restoration::load(object snapshot) {
   co_return result<>();
 }
 
-coro::task<result<>> restoration::replay(object piece) {
+coro::task<result<>> restoration::replay(object_name piece) {
   std::string content;
   const byte_sink collect = [&content](std::string_view bytes) {
     content += bytes;

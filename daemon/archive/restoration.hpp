@@ -44,8 +44,8 @@ class restoration {
   [[nodiscard]] coro::task<result<restored>> run();
 
  private:
-  [[nodiscard]] coro::task<result<>> load(object snapshot);
-  [[nodiscard]] coro::task<result<>> replay(object piece);
+  [[nodiscard]] coro::task<result<>> load(object_name snapshot);
+  [[nodiscard]] coro::task<result<>> replay(object_name piece);
   [[nodiscard]] restored finish(const chain& c);
   [[nodiscard]] failure no_chain(failure why) const;
 
