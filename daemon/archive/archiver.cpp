@@ -215,7 +215,8 @@ coro::task<result<>> archiver::store_piece(branch* b) {
 }
 
 coro::task<result<>> archiver::seal(branch* b) {
-  const object_name seal{.at_ms = cluster_ms_, .from = b->unsealed->from, .id = b->unsealed->id, .is = object_name::kind::seal};
+  const object_name seal{
+      .at_ms = cluster_ms_, .from = b->unsealed->from, .id = b->unsealed->id, .is = object_name::kind::seal};
   const auto written = co_await b->folder.write(seal.name(), "");
   if (!written) co_return written;
   b->base = std::exchange(b->unsealed, std::nullopt);
@@ -288,10 +289,10 @@ bool archiver::is_snapshot_due(const branch& b) const {
 
 coro::task<result<>> archiver::store_snapshot(branch* b) {
   const object_name snapshot{.at_ms = b->tail.stored().at_ms,
-                        .from = b->tail.stored().point,
-                        .id = draw_id(),
-                        .is = object_name::kind::snapshot,
-                        .is_encrypted = !options_.recipients.empty()};
+                             .from = b->tail.stored().point,
+                             .id = draw_id(),
+                             .is = object_name::kind::snapshot,
+                             .is_encrypted = !options_.recipients.empty()};
   const std::uint64_t logged_bytes = b->logged_bytes;
   const std::uint64_t setbacks = b->tail.setbacks();
   std::uint64_t bytes = 0;

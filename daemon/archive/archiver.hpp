@@ -59,8 +59,8 @@ class archiver {
     bool has_log = true;
     std::optional<object_name> base{}; ///< the newest snapshot that leads to the tail
     std::optional<object_name> unsealed{};
-    std::optional<object_name> end{};  ///< to be stored before another chain replaces the head
-    std::uint64_t recipients = 0; ///< see head
+    std::optional<object_name> end{}; ///< to be stored before another chain replaces the head
+    std::uint64_t recipients = 0;     ///< see head
     std::uint64_t snapshot_bytes = 0;
     std::uint64_t logged_bytes = 0; ///< since that snapshot
     std::uint64_t setbacks = 0;     ///< before that snapshot. A replay to a time cannot cross one

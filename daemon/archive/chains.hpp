@@ -70,8 +70,8 @@ class chains {
   std::uint64_t end_ms_ = 0;
   std::map<point_id, std::uint64_t> ends_; ///< the latest for each point
   std::vector<base> bases_;
-  std::vector<object_name> strays_;          ///< ends, snapshots without seals, and the reverse
-  std::vector<object_name> pieces_;          ///< ascending by time, so each comes after its parent
+  std::vector<object_name> strays_;     ///< ends, snapshots without seals, and the reverse
+  std::vector<object_name> pieces_;     ///< ascending by time, so each comes after its parent
   std::vector<std::uint64_t> reach_ms_; ///< for each piece: the newest time at which a branch from it ends
   // Positions in pieces_, and in bases_.
   std::vector<std::uint32_t> by_id_;

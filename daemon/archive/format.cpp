@@ -66,13 +66,13 @@ std::optional<object_name> object_name::named(std::string_view name) {
     return std::nullopt;
   const std::string_view suffix = name.substr(stem_bytes);
   const object_name found{.at_ms = static_cast<std::uint64_t>(absl::ToUnixMillis(at)),
-                     .from = id_at(name, name_time_bytes + 1),
-                     .id = id_at(name, stem_bytes - id_digits),
-                     .is = suffix.starts_with(".log")    ? kind::piece
-                           : suffix.starts_with(".snap") ? kind::snapshot
-                           : suffix == ".seal"           ? kind::seal
-                                                         : kind::end,
-                     .is_encrypted = suffix.ends_with(".age")};
+                          .from = id_at(name, name_time_bytes + 1),
+                          .id = id_at(name, stem_bytes - id_digits),
+                          .is = suffix.starts_with(".log")    ? kind::piece
+                                : suffix.starts_with(".snap") ? kind::snapshot
+                                : suffix == ".seal"           ? kind::seal
+                                                              : kind::end,
+                          .is_encrypted = suffix.ends_with(".age")};
   return found.name() == name ? std::optional(found) : std::nullopt;
 }
 
