@@ -247,6 +247,7 @@ coro::task<result<>> archiver::store_head(branch* b) {
 coro::task<void> archiver::look_after() {
   const coro::duration usual = std::min<coro::duration>(options_.interval, 250ms);
   for (coro::duration pause = usual;;) {
+    // Snapshots and retention become due by time alone, so this task polls.
     co_await with_.loop.timers().sleep_for(pause);
     const std::shared_ptr<branch> b = branch_;
     if (!b) continue;

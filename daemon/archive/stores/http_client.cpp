@@ -82,6 +82,7 @@ class conversation {
     const auto progress = [this] { return std::pair(moved_bytes_, stream_.undelivered_bytes()); };
     auto seen = progress();
     for (coro::time_point since = loop_.now(); loop_.now() - since < silence_max;) {
+      // No event tells that the kernel has delivered more bytes.
       co_await loop_.timers().sleep_for(silence_max / 8);
       if (const auto now = progress(); std::exchange(seen, now) != now) since = loop_.now();
     }

@@ -63,6 +63,7 @@ coro::task<result<http_response>> s3_store::call(s3_request r) {
     const bool may_pass = !answer || failed_late || answer->status >= 500 || answer->status == 408 ||
                           answer->status == 429 || element(answer->body, "Code") == "RequestTimeout";
     if (!may_pass || attempt == attempts_max) co_return answer ? refusal_of(r, at_, *answer) : answer.error();
+    // An overloaded store needs a growing pause.
     co_await loop_.timers().sleep_for(std::chrono::milliseconds(25 << (2 * attempt)));
   }
 }

@@ -24,6 +24,7 @@ coro::task<void> stop_on_signal(coro::loop* loop, archive::archiver* running) {
   boost::asio::signal_set signals(loop->get_executor(), SIGINT, SIGTERM);
   co_await signals.async_wait(coro::use_task);
   running->stop();
+  // Docker kills a container after 10 s.
   co_await loop->timers().sleep_for(std::chrono::seconds(8));
   complain("the last writes could not be archived in time");
   ::_exit(config::exit_code::unavailable);

@@ -51,6 +51,7 @@ std::optional<log_index> log_shipper::pinned(log_index floor) const {
 
 coro::task<void> log_shipper::read(std::uint64_t reader, log_index after, log_answer a) {
   // A majority may have committed the entries without this member's disk.
+  // The wait polls, so that the path of a write needs no hook for archivers.
   const coro::time_point deadline = context_.loop.now() + own_sync_timeout;
   while (context_.core.persisted_index() < a.reply.end.index && context_.loop.now() < deadline)
     co_await context_.loop.timers().sleep_for(std::chrono::milliseconds(5));
