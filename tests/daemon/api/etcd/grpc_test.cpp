@@ -351,11 +351,13 @@ TEST_CASE("grpc: answers to writes that are larger than foreseen take bounded me
     slow.begin("/etcdserverpb.KV/Txn", grpc_client::framed(t));
   }
   std::size_t most = 0;
-  for (int i = 0; i < 100; ++i) {
+  const auto has_filled = [&] {
     slow.turn(2ms);
     most = std::max(most, s.rig.held_bytes());
-  }
-  CHECK(most > 2U << 20);
+    return most > 2U << 20;
+  };
+  CHECK(comes_true(has_filled));
+  for (int i = 0; i < 100; ++i) has_filled(); // time to pass the bound, if nothing held it
   CHECK(most < 16U << 20);
 }
 
