@@ -38,7 +38,6 @@ void group_replay::drain(node::applier& state) {
   }
 }
 
-/// Changes the stores as node::tenant_table does.
 void group_replay::change_catalog(entry e) {
   if (tenants_.empty()) add({.id = kv::catalog_keyspace, .store = node::new_catalog_store({})});
   node::applier& list = *tenants_.at(kv::catalog_keyspace);
@@ -58,11 +57,10 @@ void group_replay::change_catalog(entry e) {
 }
 
 void group_replay::change(const node::catalog::item& from, const client::keyspace_record& to, log_index index) {
-  using enum client::keyspace_state;
-  queues_.at(from.id, index, [&state = *tenants_.at(from.id), was = from.record, to, index] {
-    if (was.state == ready && was.settings.quota_bytes != to.settings.quota_bytes)
+  queues_.at(from.id, index, [&state = *tenants_.at(from.id), what = node::change_of(from.record, to), to, index] {
+    if (what == node::store_change::quota)
       node::set_quota(state.store(), index + state.index_offset(), to.settings.quota_bytes);
-    if (was.state != loading || to.state != building) return true;
+    if (what != node::store_change::build) return true;
     node::part_reader parts({}, to.settings.quota_bytes);
     while (parts.read_on(state.store())) {
     }

@@ -37,7 +37,7 @@ struct log_reply {
 
   verdict is = verdict::continues;
   std::string entries{};     ///< in their portable form: about a MiB, or one entry
-  log_position end{};        ///< HotStuff: the store's revision
+  log_position end{};        ///< HotStuff: the store's revision, with its hash as the term
   std::uint64_t unix_ms = 0; ///< everything that was acknowledged before this time is at or before `end`
   state_mark mark{};         ///< a recent hash of the group's state; index 0: none
   std::uint16_t groups = 0;  ///< 0: HotStuff, which ships no log

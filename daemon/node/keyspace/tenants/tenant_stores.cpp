@@ -33,6 +33,13 @@ std::unique_ptr<kv::store> new_tenant_store(const kv::options& o, const client::
   return s;
 }
 
+store_change change_of(const client::keyspace_record& from, const client::keyspace_record& to) {
+  using enum client::keyspace_state;
+  if (from.state == loading && to.state == building) return store_change::build;
+  return from.state == ready && from.settings.quota_bytes != to.settings.quota_bytes ? store_change::quota
+                                                                                     : store_change::none;
+}
+
 void set_quota(kv::store& s, log_index index, std::uint64_t quota_bytes) {
   const kv::settings before = s.settings().value_or(kv::settings());
   // A limit that was the most for the old quota is the most for the new one.

@@ -13,6 +13,10 @@ namespace quorumd::node {
 [[nodiscard]] std::unique_ptr<kv::store> new_catalog_store(const kv::options& o);
 /// A keyspace that is loaded gets a store without limits, for the parts.
 [[nodiscard]] std::unique_ptr<kv::store> new_tenant_store(const kv::options& o, const client::keyspace_record& r);
+/// The effect of a change of a keyspace's record on its store.
+enum class store_change : std::uint8_t { none, quota, build };
+[[nodiscard]] store_change change_of(const client::keyspace_record& from, const client::keyspace_record& to);
+
 /// Applies the quota as the entry of that index, and lowers the limit of the history if it must.
 void set_quota(kv::store& s, log_index index, std::uint64_t quota_bytes);
 

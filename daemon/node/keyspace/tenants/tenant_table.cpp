@@ -106,7 +106,7 @@ void tenant_table::change(tenant& t, const client::keyspace_record& to, log_inde
   const client::keyspace_record before = t.record();
   t.change(to);
   turns_.wake(t.the_keyspace());
-  if (before.state == keyspace_state::loading && to.state == keyspace_state::building) return build(t, index);
+  if (change_of(before, to) == store_change::build) return build(t, index);
   if (before.state != keyspace_state::ready) { // this member may still be building its store
     return context_.queues.at(t.keyspace_id(), index, [this, &t] {
       if (get(t.keyspace_id()) != nullptr) publish(t);
@@ -114,7 +114,7 @@ void tenant_table::change(tenant& t, const client::keyspace_record& to, log_inde
     });
   }
   if (published_.contains(to.name)) publish(t); // only this loop changes the directory
-  if (before.settings.quota_bytes == to.settings.quota_bytes) return;
+  if (change_of(before, to) != store_change::quota) return;
   context_.queues.at(t.keyspace_id(), index,
                      [&state = t.the_keyspace().state_to_change(), index, quota = to.settings.quota_bytes] {
                        set_quota(state.store(), index + state.index_offset(), quota);
