@@ -12,6 +12,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
+constexpr std::uint64_t skew_ms = 200; ///< between the members
+
 /// Delays writes and removals. Some fail, before or after they took effect.
 class unreliable_store final : public archive::object_store {
  public:
@@ -65,10 +67,33 @@ coro::task<void> kill_archiver(coro::loop* loop, coro::task_group* life, std::fu
 
 void archives::start(coro::time_point until) {
   // Otherwise the calendars differ by many minutes. The other axes set their own.
-  if (const plan& p = host_.nodes().the_plan(); !p.charter && !p.links)
-    for (std::uint64_t id = 1; id <= p.nodes + p.spares; ++id)
-      host_.clock().set_calendar(id, std::chrono::years(55) + std::chrono::milliseconds(random_.below(200)));
+  if (const plan& p = host_.nodes().the_plan(); !p.charter && !p.links) {
+    set_calendars();
+    steps_clocks_ = p.lasting != lasting_fault::wrong_clock && random_.coin();
+    if (p.lasting != lasting_fault::wrong_clock) host_.spawn([this, until] { return keep_time(until); });
+  }
   for (std::uint64_t n = random_.between(1, 2); n != 0; --n) host_.spawn([this, until] { return work(until); });
+}
+
+void archives::set_calendars() {
+  const plan& p = host_.nodes().the_plan();
+  for (std::uint64_t id = 1; id <= p.nodes + p.spares; ++id)
+    host_.clock().set_calendar(id, calendar_ + std::chrono::milliseconds(random_.below(skew_ms)));
+}
+
+coro::task<void> archives::keep_time(coro::time_point until) {
+  // After a step back, members keep the earlier time until they have compared their clocks again.
+  for (std::chrono::milliseconds highest = calendar_; host_.clock().now() < until;) {
+    const std::uint64_t latest_ms = host_.clock().clock_of(1).calendar_ms() + skew_ms + (highest - calendar_).count();
+    committed_before_[latest_ms] = host_.nodes().changes().history().last();
+    if (steps_clocks_ && random_.below(60) == 0) {
+      const auto step = std::chrono::milliseconds(random_.below(12'000)) - 7s;
+      host_.note("all clocks step by " + std::to_string(step.count()) + " ms");
+      highest = std::max(highest, calendar_ += step);
+      set_calendars();
+    }
+    co_await host_.loop().timers().sleep_for(50ms);
+  }
 }
 
 coro::task<void> archives::work(coro::time_point until) {
@@ -120,18 +145,20 @@ coro::task<void> archives::conclude() {
   co_await live(std::nullopt);
   archive::directory_store store(disk_, entropy_, "/archive");
   const auto folders = co_await archive::history_folder::all_in(&store);
-  complaint wrong = "it has no history with a head";
   for (const archive::history_folder& folder : folders.value()) {
     const auto end = co_await folder.read_head();
-    if (end.value() && !wrong.empty()) wrong = co_await check(folder, revision_before);
+    if (!end.value()) continue;
+    const complaint wrong = co_await check(folder);
+    host_.complain("the archive", wrong);
   }
-  host_.complain("the archive", wrong);
+  if (newest_restored_ < std::max<std::uint64_t>(revision_before, 1))
+    host_.complain("the archive", "its end lacks acknowledged writes");
 }
 
-coro::task<complaint> archives::check(archive::history_folder folder, std::uint64_t revision_before) {
+coro::task<complaint> archives::check(archive::history_folder folder) {
   const auto all = co_await folder.read_chains();
   const plan& p = host_.nodes().the_plan();
-  const bool has_wrong_clocks = p.links || p.lasting == lasting_fault::wrong_clock;
+  const bool has_wrong_clocks = steps_clocks_ || p.links || p.lasting == lasting_fault::wrong_clock;
   std::vector<std::uint64_t> times{archive::latest};
   for (const archive::time_range& r : all.value().ranges())
     times.insert(times.end(), {r.from_ms, r.until_ms, random_.between(r.from_ms, r.until_ms) / 1000 * 1000});
@@ -147,8 +174,10 @@ coro::task<complaint> archives::check(archive::history_folder folder, std::uint6
     if (!state) co_return state.error().text;
     if (complaint wrong = compare(*state); !wrong.empty()) co_return wrong;
     std::unique_ptr<kv::store>& store = state->groups.front().state.store;
-    if (at_ms == archive::latest && store->current().value() < revision_before)
-      co_return "its end lacks acknowledged writes";
+    newest_restored_ = std::max(newest_restored_, store->current().value());
+    if (const auto later = committed_before_.lower_bound(state->complete_ms);
+        later != committed_before_.begin() && store->current().value() < std::prev(later)->second)
+      co_return "a restore to " + std::to_string(state->complete_ms) + " lacks an earlier write";
     if (std::uint64_t{1000} * store->times().of(store->current()).from_s >= at_ms)
       co_return "a restore has a later write";
     if (!p.charter && store->current() > revision(1) && store->times().of(store->current()).from_s == 0)

@@ -8,7 +8,8 @@
 namespace quorumd::sim {
 
 /// Runs one or two archivers during the faults, on a store that is slow and fails, and kills them at random. Afterwards
-/// every time that the archive offers must restore to a state that the cluster had, without a later write.
+/// every time that the archive offers must restore to a state that the cluster had, with every earlier write and no
+/// later one. In half of the runs, all clocks step forwards and back.
 class archives final : public workload {
  public:
   explicit archives(client_host& h)
@@ -20,17 +21,23 @@ class archives final : public workload {
   void finish() override;
 
  private:
+  void set_calendars();
+  [[nodiscard]] coro::task<void> keep_time(coro::time_point until);
   [[nodiscard]] coro::task<void> work(coro::time_point until);
   /// Without a time, it lives until it has archived everything.
   [[nodiscard]] coro::task<void> live(std::optional<coro::time_point> until);
   [[nodiscard]] coro::task<void> conclude();
-  [[nodiscard]] coro::task<complaint> check(archive::history_folder folder, std::uint64_t revision_before);
+  [[nodiscard]] coro::task<complaint> check(archive::history_folder folder);
   [[nodiscard]] complaint compare(archive::restored& r);
 
   client_host& host_;
   prng random_;
   sim_entropy entropy_;
   testing::memory_files disk_;
+  std::chrono::milliseconds calendar_ = std::chrono::years(55); ///< ahead of virtual time
+  bool steps_clocks_ = false;
+  std::map<std::uint64_t, std::uint64_t> committed_before_; ///< revisions, by a time that no clock had reached then
+  std::uint64_t newest_restored_ = 0;
 };
 
 } // namespace quorumd::sim
