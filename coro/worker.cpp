@@ -9,7 +9,7 @@ thread_worker::thread_worker(std::string name, priority p) {
   ::sem_init(&changed_, 0, 0);
   thread_ = std::thread([this, p, name = std::move(name)] {
     // On Linux this concerns only the calling thread. If it is not allowed, the thread keeps its priority.
-    if (p == priority::humble) ::setpriority(PRIO_PROCESS, 0, ::getpriority(PRIO_PROCESS, 0) + 5);
+    if (p != priority::normal) ::setpriority(PRIO_PROCESS, 0, ::getpriority(PRIO_PROCESS, 0) + static_cast<int>(p));
     run_thread(name);
   });
 }

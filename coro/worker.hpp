@@ -40,8 +40,9 @@ class worker {
 /// A worker with its own thread.
 class thread_worker final : public worker {
  public:
-  /// A worker that computes for long should be `humble`. It then gets a small share of a busy processor.
-  enum class priority { normal, humble };
+  /// A worker that computes for long should be `humble`. It then gets a quarter of a busy processor, or a tenth in the
+  /// `background`. The values are added to the nice value.
+  enum class priority { normal = 0, humble = 5, background = 10 };
   explicit thread_worker(std::string name, priority p = priority::normal);
   thread_worker(const thread_worker&) = delete;
   thread_worker& operator=(const thread_worker&) = delete;

@@ -466,7 +466,7 @@ class server final : private node::process_reports {
   std::unique_ptr<profile::gperf_profiler> profiler_;
   coro::thread_worker log_worker_{"log"};
   coro::thread_worker prepare_worker_{"prepare"};
-  coro::thread_worker snapshot_worker_{"snapshot"};
+  coro::thread_worker snapshot_worker_{"snapshot", coro::thread_worker::priority::background};
   api::passwords passwords_{{.threads = crypto_threads_of(settings_),
                              .bcrypt_cost = static_cast<unsigned>(settings_.auth.bcrypt_cost),
                              .jwt = &jwt_.keys()}};
