@@ -37,6 +37,7 @@ struct member {
 };
 
 enum class log_level : std::uint8_t { trace, debug, info, warn, error };
+enum class log_format : std::uint8_t { text, json };
 /// Compression of data for other members.
 enum class compression : std::uint8_t { none, zstd };
 enum class timing_use : std::uint8_t { fixed, advise, measured };
@@ -61,6 +62,7 @@ struct cluster_settings {
   std::filesystem::path charter = {}; ///< with HotStuff, it replaces the name and the members
   /// The cluster that etcd's flags would begin in an empty data directory; empty if they begin none. It has no key.
   std::string founding_name = {};
+  bool auto_join = false;
 
   [[nodiscard]] bool by_charter() const { return protocol == config::protocol::hotstuff; }
   [[nodiscard]] bool joins() const { return !join.host.empty() || !join_peers.empty(); }
@@ -291,6 +293,8 @@ struct link_settings {
 
 struct log_settings {
   log_level level = log_level::info;
+  log_format format = log_format::text;
+  std::chrono::milliseconds slow_request{500}; ///< 0: off
   friend bool operator==(const log_settings&, const log_settings&) = default;
 };
 

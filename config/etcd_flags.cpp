@@ -61,6 +61,9 @@ constexpr etcd_flag_row etcd_flag_rows[]{
     {"cors host-whitelist enable-pprof?", mapped,
      "the keys in `http`. Without `--cors`, no other origin is allowed. The hosts count if any listener has `http`"},
     {"log-level debug?", mapped, "`log.level`"},
+    {"logger log-format", mapped,
+     "`log.format`: `json`, or `zap` without `console`, gives JSON. Without these flags the log is text"},
+    {"warning-unary-request-duration", mapped, "`log.slow_request`"},
     {"log-outputs log-output", mapped, "the log goes to one of them: the first file, otherwise the first stream"},
 
     {"snapshot-count max-snapshots max-wals", noted,
@@ -80,9 +83,9 @@ constexpr etcd_flag_row etcd_flag_rows[]{
     {"grpc-keepalive-min-time grpc-keepalive-interval grpc-keepalive-timeout raft-read-timeout raft-write-timeout",
      noted, "quorumd answers every ping, and notices a dead connection within a minute"},
     {"metrics", noted, "the histograms are always there"},
-    {"logger log-format log-package-levels enable-log-rotation? log-rotation-config-json", noted,
-     "the log is plain text, and quorumd does not rotate it"},
-    {"warning-apply-duration warning-unary-request-duration enable-distributed-tracing? distributed-tracing-address "
+    {"log-package-levels enable-log-rotation? log-rotation-config-json", noted,
+     "the log has one level, and quorumd does not rotate it"},
+    {"warning-apply-duration enable-distributed-tracing? distributed-tracing-address "
      "distributed-tracing-service-name distributed-tracing-instance-id distributed-tracing-sampling-rate",
      noted, "`quorumd latency` shows where time goes"},
     {"enable-v2? enable-v2v3 v2-deprecation", noted, "quorumd has neither the v2 API nor its data"},

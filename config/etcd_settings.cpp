@@ -61,11 +61,21 @@ void translate_limits(translation& t) {
     t.copy_number("storage.trailing_entries", flag, 1, 100'000'000);
 }
 
-void translate_log_level(translation& t) {
+void copy_duration(translation& t, const char* key, const char* flag, std::uint64_t least_ms, std::uint64_t most_ms) {
+  const std::string text = t.flags.text(flag, "0");
+  const std::uint64_t ms = t.milliseconds_in(flag, text + (parse_count(text) ? "ns" : "")); // as in etcd's file
+  if (ms != 0) t.set(key, flag, duration_of(t.within(flag, ms, least_ms, most_ms, " ms")));
+}
+
+void translate_log(translation& t) {
   std::string level = t.flags.has("debug") ? "debug" : absl::AsciiStrToLower(t.flags.text("log-level"));
   if (level == "warning") level = "warn";
   if (level == "dpanic" || level == "panic" || level == "fatal") level = "error";
   t.set("log.level", "log-level", level);
+  const std::string format = t.flags.text("log-format");
+  if (format == "json" || (format.empty() && t.flags.text("logger") == "zap"))
+    t.set("log.format", format.empty() ? "logger" : "log-format", "json");
+  copy_duration(t, "log.slow_request", "warning-unary-request-duration", 1, 3'600'000);
 }
 
 void translate_clients(translation& t) {
@@ -77,11 +87,7 @@ void translate_clients(translation& t) {
   if (!std::ranges::all_of(all, &url::tls))
     t.set_list("http.host_whitelist", "host-whitelist", t.list("host-whitelist"));
   if (t.flags.has("enable-pprof")) t.set("http.pprof", "enable-pprof", "true");
-  const char* const progress = "watch-progress-notify-interval";
-  const std::string text = t.flags.text(progress, "0");
-  const std::uint64_t ms = t.milliseconds_in(progress, text + (parse_count(text) ? "ns" : "")); // as in etcd's file
-  if (ms != 0)
-    t.set("etcd.watch_progress_every", progress, duration_of(t.within(progress, ms, 100, 86'400'000, " ms")));
+  copy_duration(t, "etcd.watch_progress_every", "watch-progress-notify-interval", 100, 86'400'000);
 }
 
 } // namespace
@@ -93,7 +99,7 @@ result<translated_flags> translate(const etcd_flags& flags, bool is_member, envi
   translate_timing(t);
   translate_compaction(t);
   translate_limits(t);
-  translate_log_level(t);
+  translate_log(t);
   translate_clients(t);
   return t.finish(env, container_bytes);
 }

@@ -27,6 +27,7 @@ constexpr milliseconds seconds(std::int64_t n) {
                 [](settings& s, std::size_t i) { s.setting = static_cast<decltype(s.setting)>(i); }})
 
 constexpr std::string_view level_words[]{"trace", "debug", "info", "warn", "error"};
+constexpr std::string_view log_format_words[]{"text", "json"};
 constexpr std::string_view compression_words[]{"none", "zstd"};
 constexpr std::string_view timing_words[]{"fixed", "advise", "measured"};
 constexpr std::string_view timing_policy_words[]{"constant", "learned"};
@@ -66,6 +67,10 @@ const key_spec key_specs[] = {
     {"cluster.join_peers", list_value{AT(cluster.join_peers), "HOST:PORT", "[node2.example:2380]", true},
      "Instead of cluster.join: the addresses or peer URLs that the members have for each other. The node then needs no "
      "client port to join"},
+    {"cluster.auto_join", CHOICE(cluster.auto_join, "switch", switch_words),
+     "A node with an empty data directory adds or replaces itself, if it has a certificate for tls.member_names and a "
+     "majority is "
+     "healthy. A new cluster then waits for all of cluster.members. Set it on every member"},
     {"cluster.peer_urls", list_value{AT(cluster.peer_urls), "NAME=URL", "[n1=https://10.0.1.1:2380]", true},
      "The peer URLs that etcd's clients see for the first members. A member with several is dialed at each in turn"},
     {"cluster.enforce_settings", CHOICE(cluster.enforce_settings, "switch", switch_words),
@@ -394,6 +399,10 @@ const key_spec key_specs[] = {
      "Groups whose members may use the admin socket, with the same levels"},
 
     {"log.level", CHOICE(log.level, "level", level_words), "Minimum level of log messages. They go to standard error"},
+    {"log.format", CHOICE(log.format, "format", log_format_words),
+     "With json, each line is an object with the event's name and its fields"},
+    {"log.slow_request", duration_value{AT(log.slow_request), ms(0), seconds(3600)},
+     "A request that takes this long is logged with its client, its keys and its slowest stage. 0s: none is"},
 
     {"shutdown.grace", duration_value{AT(shutdown.grace), ms(100), seconds(600)},
      "Time limit for a stop, in which the node hands over leadership and finishes pending requests"},

@@ -103,7 +103,8 @@ class checker {
   /// A key of the other protocol would have no effect.
   void protocol() {
     static constexpr std::array<std::pair<std::string_view, std::string_view>, 8> of_raft{{
-        {"cluster.name cluster.members cluster.join cluster.peer_urls advertise.peer advertise.more_peers",
+        {"cluster.name cluster.members cluster.join cluster.auto_join cluster.peer_urls advertise.peer "
+         "advertise.more_peers",
          "the charter names the cluster and its members"},
         {"cluster.enforce_settings history.keep_revisions history.bytes_max storage.quota_bytes "
          "storage.snapshot_every_bytes",
@@ -134,11 +135,19 @@ class checker {
   }
 
   void own_member() {
+    const bool proves_members = s_.tls.members == tls_use::required &&
+                                s_.tls.member_checks == tls_settings().member_checks && !s_.tls.member_names.empty();
+    rule(!s_.cluster.auto_join || proves_members, {"cluster.auto_join", "tls.members", "tls.member_checks"},
+         "expected tls.members=required, tls.member_checks=all and tls.member_names beside it. Otherwise a user could "
+         "join with a certificate of the same CA");
     if (s_.cluster.joins()) {
       rule(s_.cluster.members.empty(), {"cluster.join", "cluster.members"},
            "expected no cluster.members, because the cluster that this node joins knows its members");
       return;
     }
+    if (s_.cluster.auto_join)
+      return rule(!s_.advertise.peer.wildcard(), {"cluster.auto_join", "advertise.peer", "cluster.members"},
+                  "expected this node's address in cluster.members or in advertise.peer");
     std::string names;
     for (const member& m : s_.cluster.members) names.append(names.empty() ? "" : ", ").append(m.name);
     rule(s_.own_member() != nullptr, {"node.name", "cluster.members"},

@@ -127,7 +127,8 @@ struct hello {
 
   /// A node that joins knows neither id yet. The answer has the client address, the cluster's id and the members.
   [[nodiscard]] bool asks_for_client_address() const { return !cluster && !id; }
-  /// With its name, and its own addresses as `members`, such a node also asks for its admission.
+  /// With its name, and its own addresses as `members`, such a node also asks for its admission. With `cluster_name`,
+  /// it asks the leader to add or replace it first.
   [[nodiscard]] bool asks_for_admission() const { return asks_for_client_address() && !name.empty(); }
 };
 

@@ -48,7 +48,8 @@ class peer_handler {
   [[nodiscard]] virtual std::optional<std::string> check_incarnation(node_id id, incarnation seen,
                                                                      log_index members_index) = 0;
   /// A node at these addresses asks to join. Calls `done` on the transport's loop, unless this node stops.
-  virtual void on_newcomer(std::string /*name*/, std::vector<std::string> /*addresses*/,
+  /// `may_add_itself`: it asks for that, this node allows it, and its certificate proves its name or first address.
+  virtual void on_newcomer(std::string /*name*/, std::vector<std::string> /*addresses*/, bool /*may_add_itself*/,
                            std::function<void(admission)> done) {
     done({});
   }
@@ -80,6 +81,7 @@ struct transport_options {
   local_identity self;
   coro::endpoint listen; ///< port 0: the system chooses one
   std::vector<coro::endpoint> listen_also{};
+  bool auto_join = false; ///< see peer_handler::on_newcomer()
 
   /// A silent stream is probed after three heartbeats. It is closed after six, or after the election timeout if that is
   /// longer. set_patience() may lengthen both times, and shortens them only for the stream to the leader.

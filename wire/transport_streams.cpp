@@ -63,6 +63,17 @@ std::optional<std::string> check_listed(const coro::stream& s, const local_ident
   return check_certificate(s, told, id, {});
 }
 
+/// Why a node that joins may not add itself.
+std::optional<std::string> why_not_added(const coro::stream& s, const transport_options& o, const hello& other) {
+  if (!o.auto_join) return o.self.name + " does not have cluster.auto_join. Set it there, or use 'quorumd member'";
+  if (other.cluster_name != o.self.cluster_name)
+    return "this is cluster " + o.self.cluster_name + ". Correct cluster.name";
+  if (!must_name_member(s) || other.members.empty())
+    return "a node needs a member's certificate and an address to add itself";
+  constexpr node_id any(1);
+  return check_listed(s, o.self, {{any, other.name, other.members.front().address}}, any);
+}
+
 /// Why the other end is not the member that was dialed. It needs no word of the other end.
 std::optional<std::string> check_dialed(const coro::stream& s, const local_identity& self,
                                         const std::vector<member>& reachable, node_id id) {
@@ -238,16 +249,19 @@ coro::task<void> transport::impl::run_greeting(stream_ptr s) {
 coro::task<void> transport::impl::answer_question(greeting& g, hello other) {
   hello told;
   if (other.asks_for_admission() && other.members.size() <= addresses_max) {
+    const bool wants_adding = !other.cluster_name.empty();
+    const auto barred = wants_adding ? why_not_added(g.stream(), options_, other) : std::nullopt;
     std::vector<std::string> addresses;
     for (member& m : other.members) addresses.push_back(std::move(m.address));
     const auto awaited = std::make_shared<awaited_admission>(loop);
-    handler_.on_newcomer(std::move(other.name), std::move(addresses), [awaited](admission a) {
+    handler_.on_newcomer(std::move(other.name), std::move(addresses), wants_adding && !barred, [awaited](admission a) {
       awaited->answer = std::move(a);
       awaited->came.set();
     });
     coro::task<void> come = awaited->came.wait();
     co_await std::move(come);
     told.admission = std::move(awaited->answer);
+    if (barred && !told.admission.refusal.empty()) told.admission.refusal = *barred;
     told.cluster_name = options_.self.cluster_name;
     told.founding_name = options_.self.founding_name;
   }

@@ -49,7 +49,7 @@ quorumd_library(api
           etcd/event_encoder.cpp etcd/first_reads.cpp etcd/grpc_status.cpp etcd/grpc_text.cpp
           etcd/message_reader.cpp etcd/methods.cpp etcd/paged_answer.cpp etcd/requests.cpp etcd/responses.cpp
           etcd/staging.cpp etcd/watch_stream.cpp etcd/plain_streams.cpp http_response.cpp
-          early_probe.cpp
+          early_probe.cpp client_survey.cpp request_log.cpp traffic_sketch.cpp
   USES quorumd_types quorumd_storage quorumd_metrics quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client
        quorumd_wire quorumd_http1 quorumd_http2 quorumd_node_keyspace quorumd_link_marks quorumd_ledger quorumd_tls quorumd_node_state
        quorumd_node_common quorumd_protocol)

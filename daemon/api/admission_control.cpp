@@ -10,6 +10,7 @@ bool admission_control::is_welcome(std::uint64_t id, bool for_all) const {
 }
 
 bool admission_control::admit(std::uint64_t id, bool urgent, bool for_all) {
+  ++arrived_;
   if (!is_welcome(id, for_all)) return false;
   const bool within_share = inflight_ == 0 || !session_.guest.is_guest() || session_.limiter.has_place_for_guests();
   if (inflight_ < session_.options.inflight_max && within_share && session_.limiter.enter(urgent)) {

@@ -45,6 +45,8 @@ class admission_control {
   /// Whether guests are short of room, and the group is about to say whether this client is one.
   [[nodiscard]] bool awaits_its_standing() const;
   [[nodiscard]] bool has_requests() const { return inflight_ != 0; }
+  /// The requests since the last call, also refused ones.
+  [[nodiscard]] std::size_t take_arrived() { return std::exchange(arrived_, 0); }
   [[nodiscard]] bool idle() const { return inflight_ == 0 && lasting_ == 0; }
 
  private:
@@ -56,6 +58,7 @@ class admission_control {
   node::reply_sink& sink_;
   std::size_t inflight_ = 0; ///< includes requests that wait for service::submit()
   std::size_t lasting_ = 0;
+  std::size_t arrived_ = 0;
 };
 
 } // namespace quorumd::api

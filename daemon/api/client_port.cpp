@@ -104,7 +104,7 @@ client_port::client_port(coro::loop& home, std::vector<coro::loop*> loops, node:
     , events_(wire::groups_max + 1)
     , paths_(std::make_unique<etcd::known_paths>(o.session.etcd))
     , accepting_(home) {
-  for (coro::loop* l : loops) places_.push_back(std::make_unique<place>(*l));
+  for (coro::loop* l : loops) survey_.add(*places_.emplace_back(std::make_unique<place>(*l)));
 }
 
 client_port::~client_port() = default;
@@ -256,7 +256,7 @@ void client_port::look_after_all(place& p) {
                                : "it sent no complete request within limits.handshake_timeout");
     n->stream.close();
   }
-  for (connection* c : p.open) c->look_after(now, places_are_scarce());
+  for (const auto& [id, c] : p.open) c->look_after(now, places_are_scarce());
 }
 
 coro::task<void> client_port::serve_counted(place* p, std::unique_ptr<coro::stream> s, session_options o,
@@ -267,7 +267,7 @@ coro::task<void> client_port::serve_counted(place* p, std::unique_ptr<coro::stre
   const std::unique_ptr<connection> c = co_await std::move(welcomed);
   if (at->arrivals) at->arrivals->leave(1);
   if (!c) co_return;
-  const auto among = p->open.insert(p->open.end(), c.get());
+  const auto among = p->open.emplace(c->profile().row().id, c.get()).first;
   auto served = c->serve();
   co_await std::move(served);
   p->open.erase(among);
@@ -347,15 +347,25 @@ std::unique_ptr<connection> client_port::open_session(place& p, std::unique_ptr<
                                                       const opening& begun, const keyspace_door::entry& e) {
   node::keyspace_host* const tenant = e.pass ? e.pass->tenant() : nullptr;
   tenant_shares::share* const share = e.pass ? e.pass->share() : nullptr;
-  const session_resources parts{.loop = p.loop,
-                                .node = tenant != nullptr ? *tenant : node_,
-                                .limiter = share != nullptr ? share->limiter : limiter_,
-                                .memory = share != nullptr ? share->memory : memory_,
-                                .measured = p.measured,
-                                .pass = e.pass};
+  const client::client_row known{
+      .id = ++last_id_,
+      .address = o.admin ? "socket" : s->remote(),
+      .keyspace = std::string(tenant != nullptr ? tenant->keyspace_name() : client::default_keyspace)};
+  const session_resources parts{
+      .loop = p.loop,
+      .node = tenant != nullptr ? *tenant : node_,
+      .limiter = share != nullptr ? share->limiter : limiter_,
+      .memory = share != nullptr ? share->memory : memory_,
+      .measured = p.measured,
+      .neighbours = p,
+      .watcher = observer_,
+      .profile = std::make_shared<client_profile>(known, tenant != nullptr ? tenant->keyspace_id() : kv::keyspace_id(),
+                                                  o.admin.has_value()),
+      .pass = e.pass};
   const coro::secured* const secured = coro::as_secured(*s);
   if (secured != nullptr && secured->encrypted()) o.https_clients = true;
   if (!o.own) o.own = owner_of(*s, !e.is_foreign);
+  parts.profile->set_user(o.own->name);
   o.route = e.route;
   o.hosts = e.hosts;
   const bool sees_node = tenant == nullptr || o.admin; // metrics and profiles tell about all keyspaces
@@ -371,7 +381,8 @@ std::unique_ptr<connection> client_port::open_session(place& p, std::unique_ptr<
     return std::make_unique<native_session>(parts, std::move(s), o, observer_,
                                             native_session::helpers{.reports = helpers.reports,
                                                                     .profiles = o.admin ? profiler_ : nullptr,
-                                                                    .invited = invited_},
+                                                                    .invited = invited_,
+                                                                    .survey = survey_},
                                             begun.first);
   case spoken::http_2:
     return std::make_unique<etcd::grpc_connection>(parts, std::move(s), o, observer_, make_routes,
@@ -414,7 +425,7 @@ coro::task<void> client_port::tell_connections(void (connection::*what)()) {
     auto tell = [](place* here, void (connection::*message)()) -> coro::task<void> {
       here->closing = true;
       for (newcomer* n : here->arriving) n->stream.close();
-      for (connection* c : here->open) (c->*message)();
+      for (const auto& [id, c] : here->open) (c->*message)();
       co_return;
     }(p.get(), what);
     co_await boost::asio::co_spawn(p->loop.get_executor(), std::move(tell), coro::use_task);

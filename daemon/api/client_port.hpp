@@ -84,6 +84,7 @@ class client_port {
   /// Sets the source of profiles. Call it before serve(). Users of the admin socket may take them, and clients over
   /// HTTP with session_options::profiles.
   void set_profiler(profiler& p) { profiler_ = &p; }
+  [[nodiscard]] const client_survey& survey() const { return survey_; }
   [[nodiscard]] invitations& invited() { return invited_; }
   /// Adds the measurements of the sessions on the calling loop.
   void add_to(session_metrics& sum) const;
@@ -110,16 +111,14 @@ class client_port {
     const request_limiter* share = nullptr; ///< listener::arrivals
   };
   /// The connections of one loop.
-  struct place {
+  struct place : loop_clients {
     explicit place(coro::loop& l)
-        : loop(l)
+        : loop_clients(l)
         , sessions(l)
         , looking(l) {}
-    coro::loop& loop;
     coro::task_group sessions;
     coro::task_group looking;      ///< joined after `sessions`
     std::list<newcomer*> arriving; ///< in the order of arrival
-    std::list<connection*> open;
     session_metrics measured;
     bool closing = false;
     bool looked_after = false;
@@ -182,6 +181,9 @@ class client_port {
   std::vector<etcd::event_encoder> events_; ///< one for each group, used on its loop
   std::unique_ptr<const etcd_paths> paths_;
   std::vector<std::unique_ptr<place>> places_;
+  client_survey survey_;
+  /// It begins at a random number, so an id is unlikely to name a connection of another member or start.
+  std::atomic<std::uint64_t> last_id_{node_.self().boot.value() % (std::uint64_t{1} << 47)};
   std::size_t next_place_ = 0;
   coro::task_group accepting_;
   std::vector<std::shared_ptr<coro::acceptor>> acceptors_;

@@ -160,6 +160,27 @@ client::watchers_reply cluster_admin::watchers(std::string_view key) const {
   return {.ranges = keyspace_.watchers_of(key, client::watchers_named_max)};
 }
 
+std::optional<client_survey::scope> cluster_admin::visible_clients() const {
+  const bool is_admin = node::caller_of(by_).how == kv::caller::kind::member;
+  if (!is_admin && !keyspace_.accounts().view().known()) return std::nullopt;
+  const bool sees_all = !keyspace_.id() && !node::is_unproven(keyspace_.store(), by_);
+  return client_survey::scope{sees_all ? std::nullopt : std::optional(keyspace_.id()), is_admin};
+}
+
+void cluster_admin::hide_prefixes(client::clients_reply& r) const {
+  std::erase_if(r.prefixes, [this, who = node::caller_of(by_)](const client::prefix_row& p) {
+    // A backup has the keys of all tenants.
+    if (!keyspace_.id() && p.keyspace != client::default_keyspace)
+      return !keyspace_.store().allows(who, kv::action::copy_state);
+    return !p.prefix.empty() && !keyspace_.store().allows(who, kv::key_read{p.prefix, {}});
+  });
+}
+
+void cluster_admin::audit_closing(const client::clients_request& r, const client::clients_reply& found) const {
+  if (r.action == client::clients_action::close && !found.clients.empty())
+    keyspace_.accounts().guard().audit(by_, {.action = "clients close", .object = found.clients.front().address});
+}
+
 void cluster_admin::read_snapshot(const client::snapshot_request& r, node::snapshot_format f,
                                   node::snapshot_receiver done) const {
   if (f == node::snapshot_format::own && node::is_unproven_among_tenants(keyspace_.store(), by_))

@@ -70,6 +70,12 @@ class cluster_admin {
   [[nodiscard]] client::watchers_reply watchers(std::string_view key) const;
   [[nodiscard]] client::links_reply links() const { return keyspace_.cluster().links(); }
 
+  /// Nothing: this member cannot judge the caller.
+  [[nodiscard]] std::optional<client_survey::scope> visible_clients() const;
+  /// Removes the prefixes that the caller may not read.
+  void hide_prefixes(client::clients_reply& r) const;
+  void audit_closing(const client::clients_request& r, const client::clients_reply& found) const;
+
   /// Opens a snapshot, which the audit log records, or reads a piece of an open one.
   void read_snapshot(const client::snapshot_request& r, node::snapshot_format f, node::snapshot_receiver done) const;
   void read_log(const client::log_request& r, cluster_id cluster, node::log_receiver done) const;

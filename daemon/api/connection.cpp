@@ -91,6 +91,7 @@ coro::task<std::optional<std::size_t>> connection::read_into(std::span<std::byte
   if (!std::exchange(all_read_, false)) {
     const auto n = stream_->read_some(into);
     if (n) {
+      traffic_.current().received_bytes += *n;
       all_read_ = *n < into.size();
       service_.read_at(loop_.now());
       co_return *n;
@@ -189,6 +190,7 @@ coro::task<void> connection::write_out() {
     }
     const auto n = stream_->write_some(out_.bytes().first(std::min(out_.size(), write_bytes)));
     if (n) {
+      traffic_.current().sent_bytes += *n;
       written += *n;
       out_.consume(*n);
       sent(*n);
@@ -248,6 +250,7 @@ bool connection::is_in_the_way(coro::time_point now) {
 }
 
 void connection::look_after(coro::time_point now, bool crowded) {
+  traffic_.at(now).requests += service_.admission().take_arrived();
   leave_if_evicted();
   if (broken_) return;
   // A watch sends nothing more, and this member may know its user by now. A node that stops may never answer.
@@ -271,6 +274,24 @@ void connection::look_after(coro::time_point now, bool crowded) {
   // Other clients may have returned memory.
   service_.budget().offer_room();
   resume_.set();
+}
+
+client::client_row connection::row() {
+  client::client_row r = profile().row();
+  r.queued_bytes = service_.budget().request_bytes() + service_.budget().reply_bytes();
+  traffic_.current().requests += service_.admission().take_arrived();
+  traffic_.read(loop_.now(), [&r](const traffic& t, double to_rate) {
+    r.requests += static_cast<double>(t.requests) * to_rate;
+    r.received_bytes += static_cast<double>(t.received_bytes) * to_rate;
+    r.sent_bytes += static_cast<double>(t.sent_bytes) * to_rate;
+  });
+  return r;
+}
+
+void connection::dismiss() {
+  if (broken_) return;
+  observer_.bad_client(stream_->remote(), "an operator asked for it");
+  break_off();
 }
 
 void connection::break_off() {

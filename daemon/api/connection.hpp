@@ -41,6 +41,12 @@ class connection : protected connection_events {
   /// Checks regularly that the client sends whole requests and reads its replies, and lets the reader continue if there
   /// is room. `crowded`: places for clients are scarce.
   void look_after(coro::time_point now, bool crowded);
+  /// An operator closes it.
+  void dismiss();
+
+  [[nodiscard]] bool broken() const { return broken_; }
+  [[nodiscard]] const client_profile& profile() const { return service_.profile(); }
+  [[nodiscard]] client::client_row row();
 
  protected:
   connection(const session_resources& p, std::unique_ptr<coro::stream> s, const session_options& o, observer& watcher);
@@ -89,7 +95,6 @@ class connection : protected connection_events {
   void heard() { heard_ = true; }
   void wake_writer() { wake_.set(); }
   [[nodiscard]] coro::task<void> resumed();
-  [[nodiscard]] bool broken() const { return broken_; }
   [[nodiscard]] service& the_service() { return service_; }
   [[nodiscard]] wire::byte_buffer& out() { return out_; }
   [[nodiscard]] observer& watcher() { return observer_; }
@@ -100,6 +105,14 @@ class connection : protected connection_events {
   void room_came() final;
 
  private:
+  struct traffic {
+    std::uint64_t requests = 0;
+    std::uint64_t received_bytes = 0;
+    std::uint64_t sent_bytes = 0;
+
+    void clear() { *this = {}; }
+  };
+
   coro::task<void> run_reader();
   coro::task<void> run_writer();
   coro::task<void> run_taking();
@@ -123,7 +136,8 @@ class connection : protected connection_events {
   coro::event resume_;  ///< the reader may have room again
   wire::byte_buffer out_{idle_buffer_bytes};
   const coro::time_point since_;
-  coro::time_point replies_since_; ///< when the oldest unwritten reply was made
+  metrics::recent<traffic, coro::time_point> traffic_{since_}; ///< look_after() advances it
+  coro::time_point replies_since_;                             ///< when the oldest unwritten reply was made
   std::size_t replies_unwritten_ = 0;
   std::size_t held_ = 0; ///< bytes that the service counts for this connection
   coro::time_point stalled_since_;

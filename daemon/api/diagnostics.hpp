@@ -1,6 +1,7 @@
 #pragma once
 
 #include "coro/loop.hpp"
+#include "daemon/node/common/requests/request.hpp"
 #include "daemon/protocol/metrics.hpp"
 #include "daemon/protocol/protocol.hpp"
 
@@ -17,7 +18,8 @@ class reporter {
 
   virtual ~reporter() = default;
   /// Calls `done` once, later, on the loop `back`. False: too many collections are under way, and `done` is not called.
-  [[nodiscard]] virtual bool report(coro::loop& back, receiver done) = 0;
+  /// The client port serves metrics without a user, so it must not name tenants.
+  [[nodiscard]] virtual bool report(coro::loop& back, bool names_tenants, receiver done) = 0;
 };
 
 /// Takes profiles of this process. Any loop may call it.
@@ -39,6 +41,17 @@ class profiler {
   virtual void cancel(const void* who) = 0;
 };
 
+/// An answered request, for the log.
+struct request_report {
+  client::client_row client;
+  node::request_subject subject;
+  std::size_t request_bytes = 0;
+  std::size_t reply_bytes = 0;
+  coro::duration took{};
+  std::pair<coro::duration, node::request_stage> longest{};
+  bool failed = false;
+};
+
 /// Events of the client port that belong in a log. Called on the loops of the connections.
 class observer {
  public:
@@ -49,6 +62,10 @@ class observer {
   virtual void slow_client(const std::string& /*remote*/, std::size_t /*queued_bytes*/) {}
   /// So many commands of a client were applied, and it got wire::reply_dropped in place of their answers.
   virtual void answers_dropped(const std::string& /*remote*/, std::size_t /*count*/) {}
+  // These two are called on the group's loop.
+  virtual void slow_request(const request_report&) {}
+  /// A large deletion, or one that has emptied the keyspace.
+  virtual void deletion_answered(const request_report&, std::uint64_t /*keys*/, revision) {}
   /// The user may not use the admin socket.
   virtual void denied(const std::string& /*who*/) {}
   virtual void accept_failed(const std::string& /*where*/, const std::string& /*why*/) {}

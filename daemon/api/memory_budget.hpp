@@ -44,6 +44,7 @@ class memory_budget {
   void left(std::size_t reply_bytes);
   /// Lets the group go on with replies that reply_outbox::has_room() denied, if there is room now.
   void offer_room();
+  [[nodiscard]] std::size_t request_bytes() const { return request_bytes_; }
   [[nodiscard]] std::size_t reply_bytes() const { return replies_.held(); }
 
  private:

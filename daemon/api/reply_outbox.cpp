@@ -30,6 +30,7 @@ void reply_outbox::encode_or_drop(const node::reply_to& to, const Reply& r) {
 }
 
 void reply_outbox::wrote(const node::reply_to& to, const kv::result<kv::reply>& r) {
+  if (r) log_.wrote(to, *r);
   if (const std::size_t more = node::unreserved_bytes(to, r); more != 0) {
     if (session_.memory.replies.is_overdrawn()) {
       session_.node.the_keyspace().answer_ended(to);
@@ -37,13 +38,15 @@ void reply_outbox::wrote(const node::reply_to& to, const kv::result<kv::reply>& 
     }
     replies_.expect(more);
   }
+  const std::size_t before = staged_.size();
   encode_or_drop(to, r);
-  answer_made(to);
+  answer_made(to, before, !r);
 }
 
 void reply_outbox::ranged(const node::reply_to& to, const kv::result<kv::range_reply>& r) {
+  const std::size_t before = staged_.size();
   encode_or_drop(to, r);
-  answer_made(to);
+  answer_made(to, before, !r);
 }
 
 void reply_outbox::failed(const node::reply_to& to, node::request_errc why, std::string_view detail) {
@@ -52,17 +55,19 @@ void reply_outbox::failed(const node::reply_to& to, node::request_errc why, std:
   const bool elsewhere = why == node::request_errc::not_leader;
   const std::string_view leader =
       elsewhere ? session_.node.the_keyspace().cluster().leader_address() : std::string_view();
+  const std::size_t before = staged_.size();
   if (!gone_) encoder_->encode(staged_, to, why, text, leader);
-  answer_made(to);
+  answer_made(to, before, true);
 }
 
 /// Called exactly once for each request, even if its client has left.
-void reply_outbox::answer_made(const node::reply_to& to) {
+void reply_outbox::answer_made(const node::reply_to& to, std::size_t staged_before, bool failed) {
   if (to.slot == lasting_slot) {
     session_.memory.watches.give(to.held_bytes);
     ++staged_answers_.lasting;
     return;
   }
+  log_.answered(to, staged_.size() - staged_before, failed);
   replies_.unreserve(to.reserved);
   ++staged_answers_.requests;
   staged_answers_.request_bytes += to.held_bytes;
@@ -81,6 +86,8 @@ bool reply_outbox::has_spare_room(const node::reply_to& to, std::size_t bytes) c
 
 void reply_outbox::flush() {
   replies_.settle(staged_.size());
+  const coro::time_point now = session_.loop.now();
+  const trace_list traces = log_.flush(now);
   {
     const std::lock_guard lock(mutex_);
     const answered more = std::exchange(staged_answers_, {});
@@ -89,9 +96,10 @@ void reply_outbox::flush() {
     flushed_answers_.lasting += more.lasting;
     flushed_answers_.dropped += more.dropped;
     flushed_answers_.bytes += staged_.size();
+    flushed_answers_.traces.prepend(traces);
     move_replies(staged_, flushed_);
     if (std::exchange(notified_, true)) return;
-    flushed_answers_.made_at = session_.loop.now();
+    flushed_answers_.made_at = now;
   }
   if (session_.loop.here())
     session_.connection.replies_came();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "daemon/api/reply_account.hpp"
+#include "daemon/api/request_log.hpp"
 #include "daemon/api/session_context.hpp"
 #include "daemon/node/common/requests/request.hpp"
 #include "wire/byte_buffer.hpp"
@@ -35,6 +36,7 @@ struct answered {
   std::size_t dropped = 0;       ///< answers that wire::reply_dropped replaced
   std::size_t bytes = 0;         ///< the size of the replies
   coro::time_point made_at{};    ///< when the oldest one was made
+  trace_list traces{};
 };
 
 /// The only part of a `service` that the group's loop uses. It encodes the answers of a turn, and passes them to the
@@ -63,8 +65,9 @@ class reply_outbox final : public node::reply_sink {
   /// Answers a service::call(). `encode` appends the answer, unless the client has left.
   template <class Encode>
   void reply(node::keyspace& space, const node::reply_to& to, Encode encode) {
+    const std::size_t before = staged_.size();
     if (!gone_) encode(staged_);
-    answer_made(to);
+    answer_made(to, before, false);
     space.flush_later(*this);
   }
   /// Sends the client a message that answers no request.
@@ -95,7 +98,7 @@ class reply_outbox final : public node::reply_sink {
  private:
   template <class Reply>
   void encode_or_drop(const node::reply_to& to, const Reply& r);
-  void answer_made(const node::reply_to& to);
+  void answer_made(const node::reply_to& to, std::size_t staged_before, bool failed);
 
   // Either loop.
   const session_context& session_;
@@ -106,6 +109,7 @@ class reply_outbox final : public node::reply_sink {
   reply_encoder* encoder_ = nullptr;
   wire::byte_buffer staged_{idle_buffer_bytes};
   answered staged_answers_;
+  request_log log_{session_};
 
   // Between the loops.
   std::mutex mutex_; ///< held for an append or a swap

@@ -23,6 +23,10 @@ std::size_t range_bytes(const client::range_read& r) {
   return r.request.key.size() + r.request.range_end.size() + 1;
 }
 
+node::request_subject subject_of_read(const client::range_read& r) {
+  return {"get", r.request.key, r.request.range_end};
+}
+
 std::string_view copy_into(std::byte*& at, std::string_view text) {
   if (!text.empty()) std::memcpy(at, text.data(), text.size());
   const std::string_view copy(reinterpret_cast<const char*>(at), text.size());
@@ -84,12 +88,12 @@ void service::write(std::uint64_t id, std::uint32_t slot, time_limits until, con
   const auto* t = std::get_if<kv::txn>(&c);
   const bool about_auth = std::holds_alternative<kv::auth_question>(c);
   if ((t != nullptr && kv::only_reads(*t)) || about_auth) {
-    read_transaction(id, slot, until, by, kv::encode_command(arena_, c, call)).about_auth = about_auth;
+    read_transaction(id, slot, until, by, c, call).about_auth = about_auth;
     return;
   }
   proposal command = kv::encode_command(arena_, c, call, who);
   const std::size_t bytes = std::as_const(command).payload().size();
-  writes_.push_back({.to = answer(id, slot, bytes),
+  writes_.push_back({.to = answer(id, slot, bytes, by, node::subject_of(c), true),
                      .deadline = until.deadline,
                      .leader_by = until.leader_by,
                      .command = std::move(command),
@@ -132,9 +136,11 @@ void service::write_for_nobody(const node::credentials_ref& by, const kv::comman
 /// The transaction never enters the log. Any node answers it from its own state, which is at least as new as the
 /// request.
 node::read_request& service::read_transaction(std::uint64_t id, std::uint32_t slot, time_limits until,
-                                              const node::credentials_ref& by, const proposal& encoded) {
+                                              const node::credentials_ref& by, const kv::command& c,
+                                              const kv::session_call& call) {
+  const proposal encoded = kv::encode_command(arena_, c, call);
   node::read_request read;
-  read.to = answer(id, slot, encoded.payload().size());
+  read.to = answer(id, slot, encoded.payload().size(), by, node::subject_of(c));
   read.deadline = until.deadline;
   read.leader_by = until.leader_by;
   read.hold = encoded.chunk();
@@ -169,7 +175,8 @@ void service::range(std::uint64_t id, std::uint32_t slot, time_limits until, con
                     const client::range_read& r, bool urgent) {
   if (auto valid = kv::validate(r.request); !valid) return session_.protocol->refuse(id, valid.error());
   if (!admission_.admit(id, urgent, urgent)) return;
-  node::read_request& read = read_range(answer(id, slot, range_bytes(r)), until, by, r);
+  node::read_request& read = read_range(
+      answer(id, slot, range_bytes(r), by, urgent ? node::request_subject() : subject_of_read(r)), until, by, r);
   read.needs_data = !urgent;
   if (read.range.page_bytes_max == 0 || read.range.page_bytes_max > kv::reply_bytes_max)
     read.range.page_bytes_max = kv::reply_bytes_max;
@@ -184,13 +191,13 @@ void service::list(std::uint64_t id, std::uint32_t slot, time_limits until, cons
                    const client::range_read& r, const kv::paging& how) {
   if (auto valid = kv::validate(r.request); !valid) return session_.protocol->refuse(id, valid.error());
   if (!admission_.admit(id)) return;
-  read_range(answer(id, slot, range_bytes(r)), until, by, r).paging = how;
+  read_range(answer(id, slot, range_bytes(r), by, subject_of_read(r)), until, by, r).paging = how;
 }
 
 void service::list(std::uint64_t id, std::uint32_t slot, time_limits until, const node::credentials_ref& by,
                    const kv::command& txn, bool serializable, const kv::paging& how) {
   if (!is_good(id, txn, {}, {}) || !admission_.admit(id)) return;
-  node::read_request& read = read_transaction(id, slot, until, by, kv::encode_command(arena_, txn, {}));
+  node::read_request& read = read_transaction(id, slot, until, by, txn);
   read.stale = serializable;
   read.paging = how;
   read.answers = how.measure != nullptr; // a dry run sends no keys
@@ -200,7 +207,7 @@ void service::next_page(std::uint64_t id, std::uint32_t slot, const node::creden
                         const client::range_read& r, std::string_view after) {
   const coro::time_point until = session_.loop.now() + session_.options.timeout_max;
   admission_.admit_again();
-  node::reply_to to = answer(id, slot, range_bytes(r) + after.size());
+  node::reply_to to = answer(id, slot, range_bytes(r) + after.size(), by, {.key = r.request.key});
   to.continues = true;
   read_range(to, {.deadline = until, .leader_by = until}, by, r, after);
 }
@@ -213,7 +220,7 @@ void service::list_ended(std::uint64_t id) {
 bool service::call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool urgent, access a, question ask) {
   const bool for_all = a.what == kv::action::see_health || a.what == kv::action::join_cluster;
   if (!rights_.is_within_level(id, a.what) || !admission_.admit(id, urgent, for_all)) return false;
-  const node::reply_to to = answer(id, slot, held);
+  const node::reply_to to = answer(id, slot, held, a.by);
   const auto patience =
       a.timeout.count() > 0 ? std::min(a.timeout, session_.options.timeout_max) : session_.options.timeout_default;
   node::action_request r{.by = std::move(a.by),
@@ -254,16 +261,27 @@ void service::submit_writes() {
 }
 
 /// The request's bytes count until it is answered. The answer returns them through reply_to::held_bytes.
-node::reply_to service::answer(std::uint64_t id, std::uint32_t slot, std::size_t request_bytes) {
+node::reply_to service::answer(std::uint64_t id, std::uint32_t slot, std::size_t request_bytes,
+                               const node::credentials_ref& by, const node::request_subject& about, bool is_write) {
   const std::size_t held = request_bytes + request_overhead;
   budget_.charge(held);
-  return {.sink = &outbox_, .slot = slot, .id = id, .held_bytes = static_cast<std::uint32_t>(held)};
+  request_trace& t = session_.neighbours.traces.take();
+  static_cast<node::stage_timer&>(t) = node::stage_timer(session_.read_at);
+  t.operation = about.operation;
+  t.by = node::caller_of(by) ? by : nullptr;
+  t.request_bytes = about.operation != nullptr ? static_cast<std::uint32_t>(request_bytes) : 0;
+  t.is_write = is_write;
+  t.key.assign(about.key);
+  t.range_end.assign(about.range_end);
+  return {.sink = &outbox_, .slot = slot, .id = id, .held_bytes = static_cast<std::uint32_t>(held), .timer = &t};
 }
 
 answered service::take(wire::byte_buffer& out) {
   const answered came = outbox_.take(out);
   budget_.refund(came.request_bytes);
   admission_.release(came);
+  session_.neighbours.sketch.add(came.traces, session_.profile, came.made_at);
+  session_.neighbours.traces.give_back(came.traces);
   return came;
 }
 

@@ -101,17 +101,21 @@ class service {
   [[nodiscard]] node::keyspace_host& node() const { return session_.node; }
   [[nodiscard]] coro::loop& loop() const { return session_.loop; }
   [[nodiscard]] shared_memory& memory() const { return session_.memory; }
+  [[nodiscard]] client_profile& profile() const { return *session_.profile; }
   [[nodiscard]] session_metrics& metrics() const { return session_.measured; }
 
  private:
   [[nodiscard]] bool is_good(std::uint64_t id, const kv::command& c, const kv::session_call& call,
                              const kv::caller& by);
   node::read_request& read_transaction(std::uint64_t id, std::uint32_t slot, time_limits until,
-                                       const node::credentials_ref& by, const proposal& encoded);
+                                       const node::credentials_ref& by, const kv::command& c,
+                                       const kv::session_call& call = {});
   node::read_request& read_range(const node::reply_to& to, time_limits until, const node::credentials_ref& by,
                                  const client::range_read& r, std::string_view after = {});
   void submit_writes();
-  [[nodiscard]] node::reply_to answer(std::uint64_t id, std::uint32_t slot, std::size_t request_bytes);
+  [[nodiscard]] node::reply_to answer(std::uint64_t id, std::uint32_t slot, std::size_t request_bytes,
+                                      const node::credentials_ref& by, const node::request_subject& about = {},
+                                      bool is_write = false);
 
   session_context session_;
   reply_outbox outbox_{session_};

@@ -2,6 +2,7 @@
 
 #include "coro/loop.hpp"
 #include "daemon/api/auth/keyspace_pass.hpp"
+#include "daemon/api/client_survey.hpp"
 #include "daemon/api/emulated.hpp"
 #include "daemon/api/guest_status.hpp"
 #include "daemon/api/request_limiter.hpp"
@@ -30,6 +31,7 @@ inline constexpr const char* too_many_clients = "this node has as many clients a
 class keyspace_hosts;
 class keyspace_route;
 class live_jwt_keys;
+class observer;
 struct web_rules;
 
 struct session_options {
@@ -46,6 +48,7 @@ struct session_options {
   std::size_t sorted_bytes_max = std::size_t{64} * 1024 * 1024;
   std::chrono::milliseconds handshake_timeout{10'000};  ///< until the first whole request
   std::chrono::milliseconds progress_interval{600'000}; ///< for watches with progress_notify
+  std::chrono::milliseconds slow_request{500};          ///< 0: none is reported
   emulated_etcd etcd{};
   std::shared_ptr<const web_rules> web{}; ///< none: any host is accepted, and no other origin
   bool only_watched = false;              ///< only health and metrics may be read, no keys
@@ -100,6 +103,9 @@ struct session_resources {
   request_limiter& limiter;
   shared_memory& memory;
   session_metrics& measured;
+  loop_clients& neighbours; ///< the connections of that loop
+  observer& watcher;
+  std::shared_ptr<client_profile> profile;
   std::shared_ptr<keyspace_pass> pass{}; ///< it owns the three parts of a keyspace other than `default`
 };
 

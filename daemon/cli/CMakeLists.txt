@@ -4,7 +4,7 @@ find_package(absl REQUIRED)
 set(page_source ${CMAKE_CURRENT_BINARY_DIR}/console/page_files.cpp)
 set(page ${CMAKE_CURRENT_SOURCE_DIR}/console/page)
 set(page_files index.html icon.svg console.css main.js dom.js cluster.js charts.js keys.js tree.js details.js values.js editor.js
-  route.js difference.js lists.js links.js keyspaces.js)
+  route.js difference.js lists.js links.js keyspaces.js busiest.js)
 list(TRANSFORM page_files PREPEND ${page}/ OUTPUT_VARIABLE page_paths)
 add_custom_command(OUTPUT ${page_source} VERBATIM
   COMMAND ${CMAKE_COMMAND} -D "files=${page_files}" -D folder=${page} -D to=${page_source} -P ${CMAKE_CURRENT_SOURCE_DIR}/console/embed.cmake
@@ -30,7 +30,7 @@ quorumd_library(cli
           framework/streams.cpp cluster/backup_folder.cpp cluster/survivor_backup.cpp cluster/charter_review.cpp
           cluster/archive_command.cpp cluster/archive_place.cpp cluster/archive_restore.cpp framework/encryption.cpp
           framework/key_versions.cpp framework/time_text.cpp keys/history_command.cpp keys/undo.cpp keys/undo_plan.cpp
-          keys/undo_preview.cpp keys/undo_writer.cpp
+          keys/undo_preview.cpp keys/undo_writer.cpp keys/du.cpp framework/client_rows.cpp measuring/clients.cpp
   HOT ${hot}
   USES quorumd_types quorumd_metrics quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client
        quorumd_wire quorumd_http1 quorumd_tls quorumd_config quorumd_etcd_files quorumd_node_hotstuff quorumd_mirror

@@ -72,6 +72,9 @@ enum class range_kind : std::uint8_t {
   /// The readable versions of `key` alone, newest first, and range_reply::history. A deletion has version 0. Only
   /// `max_mod_revision`, `limit` and `keys_only` count.
   versions = 3,
+  /// One page of range_reply::usage. With `more`, the reply's only key begins the next page. Besides the range, only
+  /// `folder_depth` counts.
+  usage = 4,
 };
 
 /// Reads the keys of a range as of one revision.
@@ -97,6 +100,7 @@ struct range_request {
   bool skip_count = false;
   /// The other kinds need a range_end, and cannot be part of a transaction.
   range_kind kind = range_kind::keys;
+  std::uint16_t folder_depth = 0; ///< see folder_of()
   /// Asks for the range_reply::ancestry of that point, which may be empty. Not for transactions either.
   std::optional<history_point> trace{};
 };

@@ -142,6 +142,15 @@ struct history_facts {
   revision_times times;
 };
 
+/// The sizes are those that the quota counts.
+struct folder_usage {
+  std::string prefix;
+  std::uint64_t keys = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t versions = 0; ///< earlier ones, and deletions
+  std::uint64_t history_bytes = 0;
+};
+
 struct range_reply {
   quorumd::revision revision; ///< the store's current revision, even if an older one was read
   key_values kvs;
@@ -153,6 +162,7 @@ struct range_reply {
   const range_request* asked = nullptr;           ///< the request, if there is a rest; a view, like the keys
   std::optional<kv::ancestry> ancestry{};         ///< see range_request::trace. Earlier versions never answer it
   std::shared_ptr<const history_facts> history{}; ///< for range_kind::versions
+  std::shared_ptr<const std::vector<folder_usage>> usage{}; ///< for range_kind::usage. A prefix may repeat
 };
 
 struct operation_reply;

@@ -198,6 +198,7 @@ class store {
 
  private:
   friend class comparison;
+  friend class folders;
   friend class history;
   friend class reading;
   friend class snapshot_cursor;

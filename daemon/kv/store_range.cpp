@@ -1,5 +1,6 @@
 #include "consensus/types/invariant.hpp"
 #include "daemon/kv/comparison.hpp"
+#include "daemon/kv/folders.hpp"
 #include "daemon/kv/history.hpp"
 #include "daemon/kv/store_walk.hpp"
 #include "daemon/kv/validate_command.hpp"
@@ -201,6 +202,7 @@ sliced<bool> store::read(const range_request& r, revision when, range_reply& don
   }
   if (r.kind != range_kind::keys) {
     auto special = r.kind == range_kind::changes ? comparison::changes(*this, r, when, done, s.work)
+                   : r.kind == range_kind::usage ? folders::measure(*this, r, done, s.work)
                                                  : comparison::digest(*this, r, when, done, s.work);
     const bool well = co_await std::move(special);
     co_return well;

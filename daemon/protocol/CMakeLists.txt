@@ -4,7 +4,7 @@ target_link_libraries(quorumd_protocol_schema PUBLIC quorumd_kv_codec_schema) # 
 quorumd_library(protocol
   SOURCES charter_schema.cpp cluster_status.cpp keyspaces.cpp keyspaces_schema.cpp links_schema.cpp members_schema.cpp
           metrics_schema.cpp reply_codec.cpp request_codec.cpp status_schema.cpp timetable.cpp timing_report.cpp
-          verification.cpp watch_schema.cpp
+          usage_schema.cpp verification.cpp watch_schema.cpp
   USES quorumd_kv quorumd_kv_codec quorumd_metrics quorumd_raft quorumd_types quorumd_wire)
 find_package(absl REQUIRED)
 target_link_libraries(quorumd_protocol PRIVATE quorumd_protocol_schema quorumd_kv_codec_schema absl::strings absl::time)

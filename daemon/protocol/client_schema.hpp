@@ -43,6 +43,18 @@ void fill(schema::WatchReply::Builder to, kv::change_place next, std::span<const
 void fill(schema::WatchersReply::Builder to, const watchers_reply& w, std::size_t ranges);
 [[nodiscard]] watchers_reply read(schema::WatchersReply::Reader from);
 
+void fill(schema::ClientsRequest::Builder to, const clients_request& r);
+[[nodiscard]] clients_request read(schema::ClientsRequest::Reader from);
+
+[[nodiscard]] std::size_t words_behind(const clients_reply& r);
+void fill(schema::ClientsReply::Builder to, const clients_reply& r);
+[[nodiscard]] clients_reply read(schema::ClientsReply::Reader from);
+
+/// For a reply with range_reply::usage.
+[[nodiscard]] std::size_t usage_words_behind(const kv::range_reply& r);
+void fill(schema::Usage::Builder to, const kv::range_reply& r);
+[[nodiscard]] kv::range_reply read(schema::Usage::Reader from);
+
 [[nodiscard]] std::size_t words_behind(const hotstuff_report& r);
 void fill(schema::Hotstuff::Builder to, const hotstuff_report& r);
 [[nodiscard]] hotstuff_report read(schema::Hotstuff::Reader from);

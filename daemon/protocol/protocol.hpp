@@ -5,6 +5,7 @@
 #include "daemon/kv/key_event.hpp"
 #include "daemon/kv/result.hpp"
 #include "daemon/kv/watch.hpp"
+#include "daemon/protocol/clients.hpp"
 #include "daemon/protocol/cluster_status.hpp"
 #include "daemon/protocol/keyspaces.hpp"
 #include "daemon/protocol/links.hpp"
@@ -135,7 +136,7 @@ struct watchers_request {
 /// may be unable to use the other members' client ports.
 struct member_question {
   node_id member;
-  std::variant<metrics_request, watchers_request, links_request> what;
+  std::variant<metrics_request, watchers_request, links_request, clients_request> what;
 };
 
 /// The time limits of a request.
@@ -161,7 +162,7 @@ struct client_request {
   std::variant<client_hello, kv::command, range_read, status_request, health_request, metrics_request, profile_request,
                members_request, member_change, leader_transfer, join_request, snapshot_request, watch_request,
                password_request, watchers_request, invitation_request, member_question, links_request, charter_request,
-               keyspace_request, site_report, log_request>
+               keyspace_request, site_report, log_request, clients_request>
       body;
 };
 
@@ -229,7 +230,7 @@ struct client_reply {
   std::uint64_t id = 0;
   std::variant<client_error, hello_reply, kv::reply, kv::range_reply, status_reply, health_reply, metrics_reply,
                profile_reply, members_reply, snapshot_reply, watch_reply, watchers_reply, invitation_reply, links_reply,
-               charter_reply, keyspaces_reply, log_reply>
+               charter_reply, keyspaces_reply, log_reply, clients_reply>
       body;
 };
 
@@ -258,6 +259,7 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const charter_request& c);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const keyspace_request& k);
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const log_request& l);
+void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const clients_request& c);
 void encode_request(byte_buffer& out, const client_request& r);
 
 /// Decodes the content of a request frame (frame.hpp). The views are valid as long as the frame's bytes. Does not
@@ -293,6 +295,7 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const invitation_reply& i)
 void encode_reply(byte_buffer& out, std::uint64_t id, const links_reply& l);
 void encode_reply(byte_buffer& out, std::uint64_t id, const charter_reply& c);
 void encode_reply(byte_buffer& out, std::uint64_t id, const log_reply& l);
+void encode_reply(byte_buffer& out, std::uint64_t id, const clients_reply& c);
 /// Leaves out rows beyond keyspace_rows_max, and sets `more`.
 void encode_reply(byte_buffer& out, std::uint64_t id, const keyspaces_reply& k);
 /// Encodes the output of encode_result() (command_codec.hpp), from here or from another node. Returns an error if it is

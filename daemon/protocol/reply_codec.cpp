@@ -110,6 +110,10 @@ decltype(client_reply::body) read_body(schema::Reply::Reader from) {
     return read_traced(from.getTracedRange());
   case schema::Reply::VERSIONS:
     return read_versions(from.getVersions());
+  case schema::Reply::USAGE:
+    return read(from.getUsage());
+  case schema::Reply::CLIENTS:
+    return read(from.getClients());
   case schema::Reply::LOG:
     return read_log_reply(from.getLog());
   case schema::Reply::STATUS:
@@ -191,6 +195,9 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const kv::result<kv::reply
 
 void encode_reply(byte_buffer& out, std::uint64_t id, const kv::result<kv::range_reply>& r) {
   if (!r) return encode_reply(out, id, store_error(r.error()));
+  if (r->usage)
+    return append_reply(out, id, struct_words<schema::Usage> + usage_words_behind(*r),
+                        [&](schema::Reply::Builder to) { fill(to.initUsage(), *r); });
   const std::size_t words = struct_words<kv::schema::RangeReply> + words_behind(*r);
   if (r->history) {
     const std::vector<kv::time_span>& times = r->history->times.all();
@@ -250,6 +257,11 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const profile_reply& p) {
 void encode_reply(byte_buffer& out, std::uint64_t id, const members_reply& m) {
   append_reply(out, id, struct_words<schema::MembersReply> + words_behind(m),
                [&](schema::Reply::Builder to) { fill(to.initMembers(), m); });
+}
+
+void encode_reply(byte_buffer& out, std::uint64_t id, const clients_reply& c) {
+  append_reply(out, id, struct_words<schema::ClientsReply> + words_behind(c),
+               [&](schema::Reply::Builder to) { fill(to.initClients(), c); });
 }
 
 void encode_reply(byte_buffer& out, std::uint64_t id, const log_reply& l) {

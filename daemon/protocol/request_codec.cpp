@@ -49,7 +49,8 @@ void take(kv::logged_command c, client_request& r) {
 
 range_read read_range(schema::RangeRead::Reader from) {
   kv::range_request request = read(from.getRequest());
-  request.kind = enumerator(from.getKind(), kv::range_kind::versions);
+  request.kind = enumerator(from.getKind(), kv::range_kind::usage);
+  request.folder_depth = from.getFolderDepth();
   if (from.hasTrace())
     request.trace = {kv::timeline_id(from.getTrace().getTimeline()), number<revision>(from.getTrace().getRevision())};
   return {.request = request,
@@ -70,6 +71,7 @@ log_request read_log_request(schema::LogRequest::Reader from) {
 member_question read_question(schema::MemberQuestion::Reader from) {
   const node_id member(from.getMember());
   if (from.isWatchers()) return {member, watchers_request{view(from.getWatchers())}};
+  if (from.isClients()) return {member, read(from.getClients())};
   if (from.isLinks()) return {member, links_request{}};
   require(from.isMetrics(), codec_errc::unknown_kind, "the question is of a kind that this version does not know");
   return {member, metrics_request{}};
@@ -127,6 +129,8 @@ decltype(client_request::body) read_body(schema::Request::Reader from) {
     return site_report{read(from.getSiteReport())};
   case schema::Request::LOG:
     return read_log_request(from.getLog());
+  case schema::Request::CLIENTS:
+    return read(from.getClients());
   case schema::Request::LINKS:
     return links_request{};
   case schema::Request::WATCHERS:
@@ -163,6 +167,7 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
     schema::RangeRead::Builder range = to.initRange();
     range.setSerializable(r.serializable);
     range.setKind(static_cast<std::uint8_t>(r.request.kind));
+    range.setFolderDepth(r.request.folder_depth);
     range.setKeepMs(count_of(r.keep));
     range.setMaxAgeMs(count_of(r.max_age));
     fill(range.initRequest(), r.request);
@@ -275,13 +280,22 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
 
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const member_question& q) {
   const auto* w = std::get_if<watchers_request>(&q.what);
-  const std::size_t words = struct_words<schema::MemberQuestion> + (w == nullptr ? 0 : data_words(w->key.size()));
+  const auto* c = std::get_if<clients_request>(&q.what);
+  const std::size_t words =
+      struct_words<schema::MemberQuestion> +
+      (c == nullptr ? 0 : struct_words<schema::ClientsRequest>)+(w == nullptr ? 0 : data_words(w->key.size()));
   append_request(out, id, limits, words, [&](schema::Request::Builder to) {
     schema::MemberQuestion::Builder question = to.initAskMember();
     question.setMember(q.member.value());
     if (w != nullptr) question.setWatchers(data(w->key));
     if (std::holds_alternative<links_request>(q.what)) question.setLinks();
+    if (c != nullptr) fill(question.initClients(), *c);
   });
+}
+
+void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const clients_request& c) {
+  append_request(out, id, limits, struct_words<schema::ClientsRequest>,
+                 [&](schema::Request::Builder to) { fill(to.initClients(), c); });
 }
 
 void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, const links_request&) {

@@ -1,10 +1,9 @@
-find_package(spdlog REQUIRED)
 find_package(fmt REQUIRED)
 quorumd_library(server SOURCES audit_log.cpp charter_file.cpp chartered_member.cpp daemon.cpp invited_files.cpp join.cpp join_token.cpp log_observer.cpp process_lifecycle.cpp open_files.cpp options.cpp
           recovery_aid.cpp reload.cpp reloader.cpp routes_file.cpp security.cpp site.cpp
-          joining_ports.cpp memory_limit.cpp
+          early_server.cpp memory_limit.cpp
   USES quorumd_types quorumd_raft quorumd_storage quorumd_coro quorumd_kv quorumd_kv_codec quorumd_client quorumd_wire
        quorumd_tls quorumd_config quorumd_node quorumd_node_hotstuff quorumd_api quorumd_link quorumd_link_marks
        quorumd_profile quorumd_admin quorumd_telemetry quorumd_version quorumd_node_common quorumd_node_state
        quorumd_protocol quorumd_ledger)
-target_link_libraries(quorumd_server PRIVATE fmt::fmt-header-only) # with spdlog's headers, which need no target
+target_link_libraries(quorumd_server PRIVATE fmt::fmt-header-only)

@@ -1,9 +1,10 @@
 #include "daemon/server/audit_log.hpp"
 
 #include "consensus/types/hex.hpp"
+#include "daemon/telemetry/logging.hpp"
 
 #include <fmt/chrono.h>
-#include <spdlog/spdlog.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -42,7 +43,8 @@ audit_budget::audit_budget(std::uint64_t daily_bytes_max) {
 
 bool audit_budget::covers(const node::audit_record& r) {
   // Users who are no administrators may repeat these at will.
-  const bool repeatable = r.action == "snapshot save" || (r.action == "user password" && r.user == r.object);
+  const bool repeatable =
+      r.deleted_keys != 0 || r.action == "snapshot save" || (r.action == "user password" && r.user == r.object);
   // The root of a keyspace is no administrator of the node, and must not fill its disk.
   return !r.keyspace.empty() || !r.missing.empty() || r.action == log_in_action || repeatable;
 }
@@ -128,6 +130,7 @@ std::string audit_log::line_of(const node::audit_record& r, system_clock::time_p
   add_field(line, "outcome", !r.missing.empty() ? "refused" : !r.error.empty() ? "failed" : "done");
   add_field(line, "missing", r.missing);
   add_field(line, "error", r.error);
+  if (r.deleted_keys != 0) line += fmt::format(R"(,"deleted":{})", r.deleted_keys);
   if (r.entry) line += fmt::format(R"(,"entry":{})", r.entry.value());
   return line + "}\n";
 }
@@ -175,7 +178,7 @@ void audit_log::run() {
       lines += line_of({.action = "omit events", .object = std::to_string(omitted)}, system_clock::now());
     const std::string why = append(lines);
     if (std::exchange(failure, why) != why && !why.empty())
-      spdlog::error("{}. The audit log goes to standard error meanwhile", why);
+      telemetry::error("audit_log_failed", "{error}. The audit log goes to standard error meanwhile", why);
     if (settings_.journal || !why.empty()) std::fwrite(lines.data(), 1, lines.size(), stderr);
   }
 }

@@ -8,14 +8,15 @@
 #include "daemon/admin/admin_socket.hpp"
 #include "daemon/api/auth/passwords.hpp"
 #include "daemon/api/client_port.hpp"
+#include "daemon/api/early_probe.hpp"
 #include "daemon/link/marks/copy_report.hpp"
 #include "daemon/node/node.hpp"
 #include "daemon/profile/free_memory.hpp"
 #include "daemon/profile/gperf_profiler.hpp"
 #include "daemon/server/chartered_member.hpp"
+#include "daemon/server/early_server.hpp"
 #include "daemon/server/join.hpp"
 #include "daemon/server/join_token.hpp"
-#include "daemon/server/joining_ports.hpp"
 #include "daemon/server/jwt_files.hpp"
 #include "daemon/server/listeners.hpp"
 #include "daemon/server/log_observer.hpp"
@@ -35,8 +36,6 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/error.hpp>
 #include <boost/asio/use_future.hpp>
-
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <chrono>
@@ -75,7 +74,7 @@ class server final : private node::process_reports {
          {security_.open(settings_, began_plain(settings_, files_)), chartered_.open(settings_, files_, network_),
           jwt_.open(settings_.auth), audit_.check()}) {
       if (wrong.empty()) continue;
-      spdlog::critical("{}", wrong);
+      telemetry::critical("start_failed", "{error}", wrong);
       return config::exit_code::configuration;
     }
     site_.open(settings_, home());
@@ -95,7 +94,7 @@ class server final : private node::process_reports {
     }
     tell_stopping(signal);
     leave_cluster();
-    spdlog::info("stopped");
+    telemetry::info("stopped", "stopped");
     return end(ok);
   }
   /// The signal that stopped the node, or 0.
@@ -110,7 +109,7 @@ class server final : private node::process_reports {
 
   void tell_stopping(int signal) {
     stopped_by_ = signal;
-    spdlog::info("stopping on {}", signal == SIGTERM ? "SIGTERM" : "SIGINT");
+    telemetry::info("stopping", "stopping on {signal}", signal == SIGTERM ? "SIGTERM" : "SIGINT");
     manager_.stopping(settings_.shutdown.grace + stop_margin);
   }
 
@@ -118,26 +117,37 @@ class server final : private node::process_reports {
   /// recovery survives an interruption like a crash.
   ended_with recover() {
     const coro::time_point began = clock_.now();
-    std::optional<joining_ports> probes; // not at once, so that a quick join opens its ports only once
+    std::optional<early_server> probes; // not at once, so that a quick join opens its ports only once
     auto recovering = std::async(std::launch::async, [this, s = settings_] { return open_node(s); });
     while (recovering.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
       if (!probes && clock_.now() - began >= std::chrono::seconds(1))
-        probes.emplace(settings_, files_, clock_, network_, security_);
+        answer_probes(probes.emplace(clock_, api::answer_early_probe));
       const int signal = wait_for_signal(std::chrono::milliseconds(20));
       if (signal == 0) continue;
       tell_stopping(signal);
-      spdlog::info("stopped during recovery; the next start repeats it");
+      telemetry::info("stopped", "stopped during recovery; the next start repeats it");
       std::_Exit(lifecycle_.end(ok, stopped_by_));
     }
     if (const auto opened = recovering.get(); !opened) {
-      spdlog::critical("{}", opened.error().message());
+      telemetry::critical("start_failed", "{error}", opened.error().message());
       return exit_code_of(opened.error());
     }
     const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(clock_.now() - began);
-    spdlog::info("{} of cluster {}: recovered {} in {} ms", settings_.node.name, node_->self().cluster_name,
-                 settings_.node.data_dir.string(), took.count());
+    telemetry::info("recovered", "{member} of cluster {cluster}: recovered {path} in {duration_ms} ms",
+                    settings_.node.name, node_->self().cluster_name, settings_.node.data_dir.string(), took.count());
     warn_about_members(settings_, node_->self(), node_->members_differ());
     return std::nullopt;
+  }
+
+  /// A supervisor would kill a node that waits to join, unless it answers health probes.
+  void answer_probes(early_server& probes) {
+    const bool may_wait = settings_.cluster.joins() || settings_.cluster.auto_join;
+    if (!may_wait || storage::read_identity(files_, settings_.node.data_dir.string())) return;
+    std::vector<std::unique_ptr<coro::acceptor>> all;
+    for (const client_listener& l :
+         client_listeners(settings_)) // the node reports errors when it opens the ports itself
+      if (auto a = network_.listen(probes.loop(), endpoint_of(l.at))) all.push_back(security_.secure(std::move(*a), l));
+    probes.start(std::move(all));
   }
 
   /// `s` is a copy, because the main thread may reload the settings meanwhile.
@@ -179,7 +189,11 @@ class server final : private node::process_reports {
     return static_cast<std::int32_t>(security_.days_left());
   }
   [[nodiscard]] bool measure(coro::loop& l, const node::relayed_receiver& done) const override {
-    return collector_->report(l, done);
+    return collector_->report(l, true, done);
+  }
+  void survey(const client::clients_request& r, coro::loop& l, const node::relayed_receiver& done) const override {
+    clients_->survey().ask(
+        r, {}, [&l, done](client::clients_reply found) { l.post([done, found = std::move(found)] { done(found); }); });
   }
   [[nodiscard]] client::links_reply links() const override {
     const node::keyspace& space = node_->the_keyspace();
@@ -195,7 +209,9 @@ class server final : private node::process_reports {
                            .peer_network = security_.members(),
                            .entropy = entropy_,
                            .files = files_};
-    if (s.cluster.joins()) return find_cluster(s, options, seams, [this] { manager_.extend_start(start_extension); });
+    const auto waiting = [this] { manager_.extend_start(start_extension); };
+    if (s.cluster.joins()) return find_cluster(s, options, seams, waiting);
+    if (s.cluster.auto_join) return found_or_join(s, options, seams, waiting);
     if (s.cluster.by_charter()) return {};
     options.ends_if_started_before = true;
     return check_first_start(s, options.self, seams);
@@ -220,13 +236,13 @@ class server final : private node::process_reports {
     profiler_ = std::make_unique<profile::gperf_profiler>(home());
     clients_->set_profiler(*profiler_);
     collector_->set_exposed_ports(exposures(settings_).size());
-    for (const std::string& warning : exposures(settings_)) spdlog::warn("{}", warning);
+    for (const std::string& warning : exposures(settings_)) telemetry::warn("port_exposed", "{reason}", warning);
     for (const std::string& unknown : admins_.add(settings_.admin.users, settings_.admin.groups))
-      spdlog::warn("{}", unknown);
+      telemetry::warn("admin_unknown", "{reason}", unknown);
 
     auto admin = admin::admin_socket::open(home(), network_, settings_.listen.admin.string());
     if (!admin.error.empty()) {
-      spdlog::critical("{}", admin.error);
+      telemetry::critical("start_failed", "{error}", admin.error);
       return admin.lacks_space ? config::exit_code::disk : config::exit_code::configuration;
     }
     admin_socket_ = std::move(admin.socket);
@@ -260,21 +276,24 @@ class server final : private node::process_reports {
       const boost::system::error_code error = listen_once();
       if (!error) return std::nullopt;
       if (!may_come_later(error)) {
-        spdlog::critical("{}: cannot listen on {}: {}{}", key, at, error.message(),
-                         error == boost::asio::error::address_in_use
-                             ? ". Is another daemon running? Stop it, or choose another address"
-                             : "");
+        telemetry::critical("listen_failed", "{setting}: cannot listen on {address}: {error}{}", key, at,
+                            error.message(),
+                            error == boost::asio::error::address_in_use
+                                ? ". Is another daemon running? Stop it, or choose another address"
+                                : "");
         return config::exit_code::configuration;
       }
       if (clock_.now() >= until) {
-        spdlog::critical("{}: cannot listen on {}: {}, still after {} s. systemd will start the daemon again. If the "
-                         "address is wrong, correct {}",
-                         key, at, error.message(), listen_patience.count(), key);
+        telemetry::critical("listen_failed",
+                            "{setting}: cannot listen on {address}: {error}, still after {} s. systemd will start the "
+                            "daemon again. If the "
+                            "address is wrong, correct {}",
+                            key, at, error.message(), listen_patience.count(), key);
         return config::exit_code::not_yet;
       }
       if (!std::exchange(told, true))
-        spdlog::warn("{}: cannot listen on {} yet: {}. Trying for {} s", key, at, error.message(),
-                     listen_patience.count());
+        telemetry::warn("listen_delayed", "{setting}: cannot listen on {address} yet: {error}. Trying for {} s", key,
+                        at, error.message(), listen_patience.count());
       manager_.extend_start(start_extension);
       if (const int signal = wait_for_signal(std::chrono::milliseconds(250)); signal != 0) {
         tell_stopping(signal);
@@ -318,7 +337,8 @@ class server final : private node::process_reports {
   /// A node that joined is ready when it has caught up, which may take long. Returns a signal that came meanwhile, or
   /// 0.
   int wait_until_ready() {
-    if (node_->is_joining()) spdlog::info("catching up with the cluster. Until then, this member serves no data");
+    if (node_->is_joining())
+      telemetry::info("catching_up", "catching up with the cluster. Until then, this member serves no data");
     coro::time_point extend_at = clock_.now();
     while (node_->is_joining() || (lifecycle_.waits_for_leader() && !node_->the_group().leader().known())) {
       if (node_->is_joining() && node_->the_group().leader().known() && clock_.now() >= extend_at) {
@@ -329,9 +349,11 @@ class server final : private node::process_reports {
     }
     if (settings_.auth.open_members_and_renewals == config::auto_switch::automatic &&
         node_->the_group().auth().is_lenient())
-      spdlog::warn("this data began in etcd or an earlier quorumd, so clients without a user may list the members and "
-                   "renew leases, also with authentication on. Set auth.open_members_and_renewals=false unless Patroni "
-                   "before 4.1.1 needs that");
+      telemetry::warn(
+          "lenient_authentication",
+          "this data began in etcd or an earlier quorumd, so clients without a user may list the members and "
+          "renew leases, also with authentication on. Set auth.open_members_and_renewals=false unless Patroni "
+          "before 4.1.1 needs that");
     return 0;
   }
 
@@ -367,9 +389,11 @@ class server final : private node::process_reports {
         t.clients == config::tls_use::required && t.client_certs == config::tls_use::required;
     if (!needs_certificates && node_->the_group().auth().known() && !node_->the_group().auth().needs_users() &&
         !settings_.keyspaces.default_closed && !settings_.listen.client.loopback())
-      spdlog::warn("every client that reaches {} can read and change everything. Run 'quorumd auth enable', or set "
-                   "tls.client_certs=required",
-                   settings_.listen.client.text());
+      telemetry::warn(
+          "open_to_all",
+          "every client that reaches {address} can read and change everything. Run 'quorumd auth enable', or set "
+          "tls.client_certs=required",
+          settings_.listen.client.text());
     lifecycle_.announce(settings_, node_->self(), bound_);
     manager_.ready("serving clients at " + settings_.listen.client.text());
   }
@@ -402,7 +426,7 @@ class server final : private node::process_reports {
   void reload_admins() {
     admin::admins fresh;
     for (const std::string& unknown : fresh.add(settings_.admin.users, settings_.admin.groups))
-      spdlog::warn("{}", unknown);
+      telemetry::warn("admin_unknown", "{reason}", unknown);
     home().post([this, fresh = std::move(fresh)] { admins_ = fresh; });
   }
 
@@ -420,7 +444,9 @@ class server final : private node::process_reports {
   void finish(coro::loop& l, coro::task<void> step, coro::time_point until) {
     auto ended = boost::asio::co_spawn(l.get_executor(), std::move(step), boost::asio::use_future);
     if (ended.wait_for(until - clock_.now()) == std::future_status::ready) return ended.get();
-    spdlog::warn("shutdown.grace is over, so the daemon exits now. Requests without an answer have an unknown outcome");
+    telemetry::warn(
+        "grace_expired",
+        "shutdown.grace is over, so the daemon exits now. Requests without an answer have an unknown outcome");
     std::_Exit(lifecycle_.end(ok, stopped_by_));
   }
 
@@ -486,9 +512,10 @@ class server final : private node::process_reports {
 } // namespace
 
 int serve(const config::settings& settings, const reread& again, bool as_etcd) {
-  telemetry::set_up_log(settings.log.level, as_etcd);
-  spdlog::info("quorumd {} (commit {}) starting", version::number(), version::commit());
-  for (const std::string& warning : config::warnings(settings)) spdlog::warn("{}", warning);
+  telemetry::set_up_log(settings.log, as_etcd);
+  telemetry::info("starting", "quorumd {version} (commit {commit}) starting", version::number(), version::commit());
+  for (const std::string& warning : config::warnings(settings))
+    telemetry::warn("configuration_warning", "{reason}", warning);
   const file_shares files = share_files(settings, raise_open_files());
   tell_of_files(settings, files);
   process_lifecycle lifecycle(as_etcd);

@@ -14,9 +14,10 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_future.hpp>
 
-#include <spdlog/spdlog.h>
-
+#include "coro/whole_io.hpp"
 #include "daemon/node/common/members/beginning.hpp"
+#include "daemon/server/early_server.hpp"
+#include "daemon/telemetry/logging.hpp"
 #include <algorithm>
 #include <chrono>
 #include <iterator>
@@ -39,6 +40,7 @@ struct newcomer {
   std::vector<coro::endpoint> peers;
   std::vector<std::string> peer_names{};         ///< only a first member knows them
   const wire::local_identity* founder = nullptr; ///< the identity of a first member
+  std::string adds_itself_to{};                  ///< a cluster's name; empty: it waits for an operator
 };
 
 newcomer newcomer_of(const config::settings& s) {
@@ -46,6 +48,14 @@ newcomer newcomer_of(const config::settings& s) {
   for (const std::string& more : s.advertise.more_peers) who.addresses.push_back(coro::to_string(endpoint_of(more)));
   for (const std::string& peer : s.cluster.join_peers) who.peers.push_back(endpoint_of(peer));
   return who;
+}
+
+void add_listed_peers(newcomer& who, const wire::local_identity& self) {
+  for (const wire::member& m : self.members) {
+    if (m.id == self.id) continue;
+    std::ranges::copy(wire::endpoints_of(m.address, m.urls), std::back_inserter(who.peers));
+    who.peer_names.push_back(m.name);
+  }
 }
 
 /// The leader's answer, or why there is none.
@@ -94,6 +104,7 @@ coro::task<std::optional<wire::hello>> greet_as_newcomer(coro::loop* l, coro::ne
   limit.spawn(end_when_late(l, &g, timeout));
   wire::hello own;
   own.name = who->name;
+  own.cluster_name = who->adds_itself_to;
   for (const std::string& address : who->addresses) own.members.push_back({{}, {}, address});
   wire::byte_buffer question;
   wire::encode_hello(question, own);
@@ -191,6 +202,58 @@ coro::task<std::string> find_witness_of_start(coro::loop* l, const newcomer* who
   co_return knows;
 }
 
+/// The answers of the other listed members to a new data directory.
+struct roll_call {
+  bool has_begun = false; ///< the cluster exists, and does not expect this directory
+  std::string missing;    ///< why a member does not answer
+};
+
+coro::task<void> call_member(coro::loop* l, const newcomer* who, const join_seams* s, coro::endpoint peer,
+                             roll_call* into) {
+  std::string why;
+  auto asking = greet_as_newcomer(l, &s->peer_network, who, peer, &why);
+  const auto answer = co_await std::move(asking);
+  if (!answer || answer->cluster_name != who->founder->cluster_name)
+    into->missing = std::max(into->missing, answer ? why + "it has another cluster.name" : why);
+  else if (answer->client_address.empty() && answer->cluster != who->founder->cluster)
+    into->missing = std::max(into->missing, why + "it has no data either, and other cluster.members");
+  else if (answer->cluster != who->founder->cluster || answer->members_index || answer->admission.id)
+    into->has_begun = true;
+}
+
+coro::task<roll_call> call_roll(coro::loop* l, const newcomer* who, const join_seams* s) {
+  roll_call answers;
+  coro::task_group all(*l);
+  for (const coro::endpoint& peer : who->peers) all.spawn(call_member(l, who, s, peer, &answers));
+  co_await all.join();
+  co_return answers;
+}
+
+/// Tells another new data directory which cluster this node would begin. Only a member has a client address. It ignores
+/// members that dial it.
+coro::task<void> answer_roll_call(coro::stream* s, const wire::local_identity* self) {
+  constexpr std::size_t hello_bytes_max = std::size_t{16} * 1024;
+  wire::frame_reader reader(hello_bytes_max, hello_bytes_max);
+  auto frame = reader.next();
+  for (; frame && !*frame; frame = reader.next()) {
+    const auto n = s->read_some(reader.prepare());
+    if (n)
+      reader.commit(*n);
+    else if (coro::would_block(n.error()))
+      co_await s->readable();
+    else
+      co_return;
+  }
+  if (!frame) co_return;
+  const auto said = wire::decode_greeting(**frame);
+  if (const auto* h = said ? std::get_if<wire::hello>(&*said) : nullptr; h == nullptr || !h->asks_for_admission())
+    co_return;
+  wire::byte_buffer words;
+  wire::encode_hello(words, {.cluster = self->cluster, .cluster_name = self->cluster_name});
+  auto writing = coro::transfer_all(s, words.bytes());
+  co_await std::move(writing);
+}
+
 template <class T>
 T ask_once(coro::task<T> (*question)(coro::loop*, const newcomer*, const join_seams*), const newcomer& who,
            const join_seams& s) {
@@ -201,17 +264,40 @@ T ask_once(coro::task<T> (*question)(coro::loop*, const newcomer*, const join_se
   return answer;
 }
 
+bool may_found(const config::settings& settings, const wire::local_identity& self, const join_seams& s,
+               const std::function<void()>& waiting) {
+  newcomer who = newcomer_of(settings);
+  who.founder = &self;
+  add_listed_peers(who, self);
+  early_server port(s.clock, [&self](coro::stream* from) { return answer_roll_call(from, &self); });
+  bool listens = false;
+  for (std::string said;; std::this_thread::sleep_for(between_questions)) {
+    waiting();
+    roll_call answers = ask_once(call_roll, who, s);
+    if (answers.has_begun || answers.missing.empty()) return !answers.has_begun;
+    if (!listens) {
+      auto a = s.peer_network.listen(port.loop(), endpoint_of(settings.listen.peer));
+      listens = a.has_value();
+      std::vector<std::unique_ptr<coro::acceptor>> one;
+      if (a)
+        one.push_back(std::move(*a));
+      else
+        answers.missing = "this node cannot listen on " + settings.listen.peer.text() + ": " + a.error().message();
+      port.start(std::move(one));
+    }
+    if (std::exchange(said, answers.missing) != answers.missing)
+      telemetry::warn("founding_delayed",
+                      "this node has no data, and begins a cluster only when all members answer: {reason}", said);
+  }
+}
+
 } // namespace
 
 storage::result<void> check_first_start(const config::settings& settings, const wire::local_identity& self,
                                         join_seams s) {
   newcomer who = newcomer_of(settings);
   who.founder = &self;
-  for (const wire::member& m : self.members) {
-    if (m.id == self.id) continue;
-    std::ranges::copy(wire::endpoints_of(m.address, m.urls), std::back_inserter(who.peers));
-    who.peer_names.push_back(m.name);
-  }
+  add_listed_peers(who, self);
   const std::string data_dir = settings.node.data_dir.string();
   const auto known = storage::read_identity(s.files, data_dir);
   if (who.peers.empty() || known || known.error().code != storage::error_code::not_found) return {};
@@ -222,8 +308,13 @@ storage::result<void> check_first_start(const config::settings& settings, const 
 
 storage::result<void> find_cluster(const config::settings& settings, node::node_options& options, join_seams s,
                                    const std::function<void()>& waiting) {
-  const newcomer who = newcomer_of(settings);
+  newcomer who = newcomer_of(settings);
   wire::local_identity& self = options.self;
+  add_listed_peers(who, self);
+  const config::member* const own = settings.own_member();
+  // The leader would add a witness as a member with data.
+  if (settings.cluster.auto_join && (own == nullptr || !own->witness)) who.adds_itself_to = self.cluster_name;
+  if (own == nullptr) self.members.clear();
   const auto known = storage::read_identity(s.files, options.data_dir);
   if (known) {
     self.cluster = known->cluster;
@@ -234,7 +325,7 @@ storage::result<void> find_cluster(const config::settings& settings, node::node_
   if (known.error().code != storage::error_code::not_found) return known.error();
 
   const std::string contact = who.peers.empty() ? who.member.text() : coro::to_string(who.peers.front());
-  spdlog::info("joining the cluster of {} as {}", contact, who.name);
+  telemetry::info("joining", "joining the cluster of {address} as {member}", contact, who.name);
   std::string said;
   for (;;) {
     waiting();
@@ -247,14 +338,25 @@ storage::result<void> find_cluster(const config::settings& settings, node::node_
       self.cluster = t.cluster;
       self.cluster_name = t.cluster_name;
       self.id = t.id;
-      spdlog::info("cluster {} accepts {} as one of {} members", t.cluster_name, who.name,
-                   t.members.members.records.size());
+      self.members.clear();
+      telemetry::info("joined", "cluster {cluster} accepts {member} as one of {members} members", t.cluster_name,
+                      who.name, t.members.members.records.size());
       options.joined = std::move(t.members);
       return {};
     }
-    if (std::exchange(said, t.why) != t.why) spdlog::warn("cannot join yet: {}. Trying once a second", t.why);
+    if (std::exchange(said, t.why) != t.why)
+      telemetry::warn("join_delayed", "cannot join yet: {reason}. Trying once a second", t.why);
     std::this_thread::sleep_for(between_questions); // no loop runs yet, and another thread handles signals
   }
+}
+
+storage::result<void> found_or_join(const config::settings& settings, node::node_options& options, join_seams s,
+                                    const std::function<void()>& waiting) {
+  const auto known = storage::read_identity(s.files, options.data_dir);
+  const bool is_new = !known && known.error().code == storage::error_code::not_found;
+  const bool founds = is_new && settings.own_member() != nullptr && may_found(settings, options.self, s, waiting);
+  options.ends_if_started_before = founds || !is_new;
+  return founds ? storage::result<void>() : find_cluster(settings, options, s, waiting);
 }
 
 } // namespace quorumd::daemon

@@ -33,4 +33,9 @@ struct join_seams {
 [[nodiscard]] storage::result<void> check_first_start(const config::settings& settings,
                                                       const wire::local_identity& self, join_seams s);
 
+/// For cluster.auto_join. A new data directory begins a cluster only if every other listed member answers, and none
+/// knows an earlier one. So a lost majority never begins again while a survivor is down. Otherwise as find_cluster().
+[[nodiscard]] storage::result<void> found_or_join(const config::settings& settings, node::node_options& options,
+                                                  join_seams s, const std::function<void()>& waiting);
+
 } // namespace quorumd::daemon

@@ -4,11 +4,10 @@
 #include "daemon/api/diagnostics.hpp"
 #include "daemon/node/common/members/node_observer.hpp"
 #include "daemon/server/audit_log.hpp"
+#include "daemon/telemetry/logging.hpp"
 #include "daemon/telemetry/repeat_filter.hpp"
 #include "wire/handshake.hpp"
 #include "wire/transport.hpp"
-
-#include <spdlog/common.h>
 
 #include <cstdint>
 #include <functional>
@@ -73,6 +72,8 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
   void bad_client(const std::string& remote, const std::string& why) override;
   void slow_client(const std::string& remote, std::size_t queued_bytes) override;
   void answers_dropped(const std::string& remote, std::size_t count) override;
+  void slow_request(const api::request_report& r) override;
+  void deletion_answered(const api::request_report& r, std::uint64_t keys, revision at) override;
   void denied(const std::string& who) override;
   void accept_failed(const std::string& where, const std::string& why) override;
   void too_many(const std::string& remote) override;
@@ -82,7 +83,7 @@ class log_observer final : public node::observer, public wire::peer_observer, pu
   [[nodiscard]] std::string name(node_id id) const;
 
   /// Logs the line, unless repeat_filter omits it.
-  void say(spdlog::level::level_enum level, std::string_view kind, std::string_view subject, std::string line);
+  void say(telemetry::severity level, std::string_view subject, telemetry::log_event e);
 
   mutable std::mutex mutex_; ///< several loops read the names, and one changes them
   std::map<node_id, std::string> names_;

@@ -2,8 +2,7 @@
 
 #include "consensus/types/capacity.hpp"
 #include "daemon/kv/quota.hpp"
-
-#include <spdlog/spdlog.h>
+#include "daemon/telemetry/logging.hpp"
 
 #include <utility>
 
@@ -21,9 +20,10 @@ std::uint64_t memory_limit::look() {
 
 void memory_limit::take(std::uint64_t bytes) {
   if (std::exchange(bytes_, bytes) == bytes) return;
-  if (bytes == 0) return spdlog::info("this member has no memory limit any more");
-  spdlog::info("the memory limit of {} MiB ({}) allows {} MiB of keys and history", bytes / config::mib,
-               is_configured_ ? "runtime.memory_bytes" : "cgroup", capacity_of(bytes) / config::mib);
+  if (bytes == 0) return telemetry::info("memory_unlimited", "this member has no memory limit any more");
+  telemetry::info(
+      "memory_limit", "the memory limit of {limit_mib} MiB ({source}) allows {capacity_mib} MiB of keys and history",
+      bytes / config::mib, is_configured_ ? "runtime.memory_bytes" : "cgroup", capacity_of(bytes) / config::mib);
 }
 
 } // namespace quorumd::daemon

@@ -2,8 +2,7 @@
 
 #include "daemon/api/client_port.hpp"
 #include "daemon/server/options.hpp"
-
-#include <spdlog/spdlog.h>
+#include "daemon/telemetry/logging.hpp"
 
 #include <sys/resource.h>
 
@@ -63,16 +62,22 @@ file_shares share_files(const config::settings& s, std::uint64_t possible) {
 
 void tell_of_files(const config::settings& s, const file_shares& f) {
   if (f.clients_cut(s))
-    spdlog::warn(
-        "limits.clients_max is {} and needs {} open files, but this process may open {}. So it serves at most {} "
+    telemetry::warn(
+        "clients_limited",
+        "limits.clients_max is {clients_max} and needs {needed_files} open files, but this process may open "
+        "{files_max}. So it serves at most {clients} "
         "clients at a time. Raise the limit (LimitNOFILE in the unit, ulimit -Hn), or lower limits.clients_max",
         s.limits.clients_max, s.limits.clients_max + f.own, f.possible, f.clients);
   else
-    spdlog::info("serving up to {} clients at a time, with a limit of {} open files", f.clients, f.possible);
+    telemetry::info("client_capacity",
+                    "serving up to {clients} clients at a time, with a limit of {files_max} open files", f.clients,
+                    f.possible);
   if (f.possible < f.own + clients_least)
-    spdlog::warn("this process may open {} files, but needs {}. Raise the limit (LimitNOFILE in the unit, ulimit -Hn). "
-                 "Otherwise the process may have to stop",
-                 f.possible, f.own + clients_least);
+    telemetry::warn("too_few_files",
+                    "this process may open {files_max} files, but needs {needed_files}. Raise the limit (LimitNOFILE "
+                    "in the unit, ulimit -Hn). "
+                    "Otherwise the process may have to stop",
+                    f.possible, f.own + clients_least);
 }
 
 } // namespace quorumd::daemon

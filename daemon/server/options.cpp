@@ -90,6 +90,7 @@ node::node_options node_options_of(const config::settings& s) {
   o.group.groups = s.keyspaces.groups != 0 ? s.keyspaces.groups : std::min(loops_of(s), wire::groups_max);
   o.transport.listen = endpoint_of(s.listen.peer);
   for (const std::string& more : s.listen.more_peers) o.transport.listen_also.push_back(endpoint_of(more));
+  o.transport.auto_join = s.cluster.auto_join;
   o.transport.heartbeat = s.raft.heartbeat;
   o.transport.handshake_timeout = s.limits.handshake_timeout;
   // The log may have an entry that is larger than today's limit for requests.
@@ -154,6 +155,7 @@ api::client_port::options client_options_of(const config::settings& s) {
                       .sorted_bytes_max = s.limits.sorted_answer_bytes_max,
                       .handshake_timeout = s.limits.handshake_timeout,
                       .progress_interval = s.etcd.watch_progress_every,
+                      .slow_request = s.log.slow_request,
                       .etcd = {s.etcd.version},
                       .web = std::make_shared<const api::web_rules>(
                           api::web_rules{.origins = s.http.cors_origins, .hosts = s.http.host_whitelist}),

@@ -1,8 +1,9 @@
 #include "daemon/server/process_lifecycle.hpp"
 
 #include "config/exit_codes.hpp"
+#include "daemon/telemetry/logging.hpp"
 
-#include <spdlog/spdlog.h>
+#include <fmt/format.h>
 
 #include <csignal>
 #include <cstdlib>
@@ -27,22 +28,23 @@ int code_of(coro::fatal_cause cause) {
 
 void process_lifecycle::announce(const config::settings& s, const wire::local_identity& self,
                                  const std::vector<client_listener>& bound) const {
-  spdlog::info("ready: clients at {}, peers at {}, admin socket {}", bound.front().at.text(), s.listen.peer.text(),
-               s.listen.admin.string());
+  telemetry::info("ready", "ready: clients at {client_address}, peers at {peer_address}, admin socket {admin_socket}",
+                  bound.front().at.text(), s.listen.peer.text(), s.listen.admin.string());
   if (!as_etcd_) return;
   const bool tls = s.tls.clients != config::tls_use::off;
-  spdlog::info("enabled capabilities for version {}", s.etcd.version.substr(0, s.etcd.version.rfind('.')));
-  spdlog::info("published {{Name:{} ClientURLs:[{}]}} to cluster {:x}", self.name,
-               config::url{s.advertise.client, tls}.text(), self.cluster.value());
-  spdlog::info("published local member to cluster through raft");
-  spdlog::info("ready to serve client requests");
+  telemetry::info("etcd_version", "enabled capabilities for version {version}",
+                  s.etcd.version.substr(0, s.etcd.version.rfind('.')));
+  telemetry::info("etcd_published", "published {{Name:{member} ClientURLs:[{url}]} to cluster {cluster_id}", self.name,
+                  config::url{s.advertise.client, tls}.text(), fmt::format("{:x}", self.cluster.value()));
+  telemetry::info("etcd_published", "published local member to cluster through raft");
+  telemetry::info("etcd_ready", "ready to serve client requests");
   for (const client_listener& l : bound)
     if (!l.only_metrics)
-      spdlog::info("serving {}client requests on {}", tls && !l.plain ? "" : "insecure ", l.at.text());
+      telemetry::info("etcd_serving", "serving {}client requests on {address}", tls && !l.plain ? "" : "insecure ",
+                      l.at.text());
 }
 
 int process_lifecycle::end(int code, int signal) const {
-  spdlog::default_logger()->flush();
   if (!as_etcd_) return code;
   if (signal != 0) { // a container's first process survives this and exits with 0, as etcd does
     sigset_t one;
@@ -55,7 +57,7 @@ int process_lifecycle::end(int code, int signal) const {
 }
 
 void process_lifecycle::fatal(coro::fatal_cause cause, const std::string& reason) {
-  spdlog::critical("{}", reason);
+  telemetry::critical("fatal", "{error}", reason);
   std::_Exit(end(code_of(cause)));
 }
 

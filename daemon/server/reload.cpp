@@ -1,8 +1,9 @@
 #include "daemon/server/reload.hpp"
 
 #include "config/keys.hpp"
+#include "daemon/telemetry/logging.hpp"
 
-#include <spdlog/spdlog.h>
+#include <fmt/format.h>
 
 #include <utility>
 
@@ -12,7 +13,7 @@ namespace {
 /// Applies the key's new value if it can change without a restart.
 bool take(const std::string& path, config::settings& current, const config::settings& fresh, reloaded& out) {
   if (path == "log.level") {
-    current.log = fresh.log;
+    current.log.level = fresh.log.level;
   } else if (path == "shutdown.grace") {
     current.shutdown = fresh.shutdown;
   } else if (path == "admin.users" || path == "admin.groups") {
@@ -51,15 +52,15 @@ bool is_of_the_cluster(const std::string& path) {
 } // namespace
 
 void reloaded::tell(const std::string& line) {
-  spdlog::info("reload: {}", line);
+  telemetry::info("reload", "reload: {detail}", line);
   report += line + "\n";
 }
 void reloaded::warn(const std::string& line) {
-  spdlog::warn("reload: {}", line);
+  telemetry::warn("reload", "reload: {detail}", line);
   report += line + "\n";
 }
 void reloaded::refuse(const std::string& line) {
-  spdlog::error("reload: {}", line);
+  telemetry::error("reload_refused", "reload: {error}", line);
   report += line + "\n";
   refused = true;
 }

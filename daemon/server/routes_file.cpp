@@ -3,8 +3,7 @@
 #include "consensus/types/crc32c.hpp"
 #include "consensus/types/little_endian.hpp"
 #include "daemon/protocol/cluster_status.hpp"
-
-#include <spdlog/spdlog.h>
+#include "daemon/telemetry/logging.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -99,9 +98,10 @@ void routes_file::load() {
   if (all)
     saved_ = encode_routes(*all);
   else
-    spdlog::warn(
-        "{}. This member closes the keyspace 'default' to unlisted clients until all members have told it their routes",
-        all.error().message());
+    telemetry::warn("routes_lost",
+                    "{error}. This member closes the keyspace 'default' to unlisted clients until all members have "
+                    "told it their routes",
+                    all.error().message());
   table_.restore(all ? std::optional(*all) : std::nullopt);
   was_closed_ = table_.now()->common.default_closed;
 }
@@ -113,7 +113,8 @@ coro::task<void> routes_file::run_saving(coro::loop* l, coro::worker* w) {
     if (std::exchange(seen, changes) == changes) continue;
     const auto now = table_.now();
     if (std::exchange(was_closed_, now->common.default_closed) && !now->common.default_closed)
-      spdlog::warn("the keyspace 'default' is no longer closed, because no member has keyspaces.default_closed");
+      telemetry::warn("default_opened",
+                      "the keyspace 'default' is no longer closed, because no member has keyspaces.default_closed");
     if (now->are_lost) continue; // the next start must find the damage too
     std::vector<std::byte> bytes = encode_routes(now->others);
     if (bytes == saved_) continue;
@@ -123,7 +124,8 @@ coro::task<void> routes_file::run_saving(coro::loop* l, coro::worker* w) {
       saved_ = std::move(bytes);
       continue;
     }
-    spdlog::warn("cannot save the routes of the other members: {}", written.error().message());
+    telemetry::warn("routes_not_saved", "cannot save the routes of the other members: {error}",
+                    written.error().message());
     seen = 0;
     co_await l->timers().sleep_for(routes_retry);
   }

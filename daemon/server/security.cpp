@@ -2,10 +2,11 @@
 
 #include "daemon/server/listeners.hpp"
 #include "daemon/server/options.hpp"
+#include "daemon/telemetry/logging.hpp"
 #include "wire/tls/authority.hpp"
 
+#include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <utility>
@@ -145,10 +146,11 @@ std::string security::open(const config::settings& s, bool began_plain) {
     members_ = std::make_unique<tls::secure_network>(plain_, std::move(o));
   }
   if (!wrong.empty()) return "TLS: " + wrong;
-  for (const std::string& warning : warnings()) spdlog::warn("TLS: {}", warning);
+  for (const std::string& warning : warnings()) telemetry::warn("tls_warning", "TLS: {reason}", warning);
   if (settings_.members != tls_use::off && settings_.trust_unknown_members)
-    spdlog::warn("TLS: tls.trust_unknown_members lets every node with a member's certificate claim to be a member. "
-                 "Remove it and restart once this node has caught up");
+    telemetry::warn("unknown_members_trusted",
+                    "TLS: tls.trust_unknown_members lets every node with a member's certificate claim to be a member. "
+                    "Remove it and restart once this node has caught up");
   count_days();
   return {};
 }
@@ -226,11 +228,15 @@ void security::count_days() {
   if (days >= warn_days || (warned_.time_since_epoch().count() != 0 && now - warned_ < warn_every)) return;
   warned_ = now;
   if (expires <= std::chrono::system_clock::now())
-    spdlog::error("TLS: {} has expired: nobody who verifies it connects to this node. Put a new certificate there",
-                  soonest->expiring());
+    telemetry::error(
+        "certificate_expired",
+        "TLS: {certificate} has expired: nobody who verifies it connects to this node. Put a new certificate there",
+        soonest->expiring());
   else
-    spdlog::warn("TLS: {} expires in {} days. Put a new certificate there{}: it is taken without a restart",
-                 soonest->expiring(), days, soonest->expires_by_ca() ? "" : " ('quorumd cert renew')");
+    telemetry::warn(
+        "certificate_expires",
+        "TLS: {certificate} expires in {days} days. Put a new certificate there{}: it is taken without a restart",
+        soonest->expiring(), days, soonest->expires_by_ca() ? "" : " ('quorumd cert renew')");
 }
 
 void security::watch_files() {

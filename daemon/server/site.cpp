@@ -1,9 +1,10 @@
 #include "daemon/server/site.hpp"
 
 #include "daemon/server/options.hpp"
+#include "daemon/telemetry/logging.hpp"
 #include "daemon/telemetry/plain_line.hpp"
 
-#include <spdlog/spdlog.h>
+#include <fmt/format.h>
 
 #include <utility>
 
@@ -15,7 +16,7 @@ void site::open(const config::settings& s, coro::loop& l) {
   settings_ = s.link;
   links_.emplace(link::seams{.loop = l, .entropy = entropy_, .observer = *this});
   const std::string wrong = read_files();
-  if (!wrong.empty()) spdlog::error("link: {}", wrong);
+  if (!wrong.empty()) telemetry::error("link_misconfigured", "link: {error}", wrong);
   hand_over(wrong);
 }
 
@@ -64,8 +65,9 @@ void site::hand_over(const std::string& fault) {
     const coro::endpoint at = endpoint_of(item);
     o.line.centre.endpoints.push_back({.tcp = {at.host, at.port}, .socket_path = {}});
     if (!has_files() && !config::address{at.host, at.port}.loopback())
-      spdlog::warn("THE LINK TO {} HAS NO TLS: others on the network can read and change its traffic. Set link.ca",
-                   item);
+      telemetry::warn(
+          "link_without_tls",
+          "THE LINK TO {address} HAS NO TLS: others on the network can read and change its traffic. Set link.ca", item);
   }
   loop_->post([this, o = std::move(o)] { links_->configure(o); });
 }
@@ -97,14 +99,15 @@ void site::warn_of_expiry() {
   if (left >= days(30)) return;
   warned_ = steady_clock::now();
   const auto files = context_->current();
-  spdlog::warn("link: {} {}. {} at the centre, and put the result there", files->expiring(),
-               left < days(0) ? "has expired" : fmt::format("expires in {} days", left.count()),
-               files->expires_by_ca() ? "Renew that CA" : "Run 'quorumd cert renew'");
+  telemetry::warn("link_certificate_expires", "link: {certificate} {state}. {} at the centre, and put the result there",
+                  files->expiring(), left < days(0) ? "has expired" : fmt::format("expires in {} days", left.count()),
+                  files->expires_by_ca() ? "Renew that CA" : "Run 'quorumd cert renew'");
 }
 
 void site::mode_changed(const std::string& prefix, client::link_mode now, const std::string& why) {
-  spdlog::log(now == client::link_mode::cut_off ? spdlog::level::warn : spdlog::level::info, "link of {} is {}: {}",
-              telemetry::plain_line(prefix), client::name_of(now), telemetry::plain_line(why, client::link_text_max));
+  telemetry::log(now == client::link_mode::cut_off ? telemetry::severity::warn : telemetry::severity::info,
+                 {"link_changed", "link of {prefix} is {mode}: {reason}", prefix, client::name_of(now),
+                  telemetry::plain_line(why, client::link_text_max)});
 }
 
 } // namespace quorumd::daemon

@@ -15,6 +15,7 @@ constexpr int under_way_max = 4;
 
 struct collector::gathering {
   coro::loop& back;
+  bool names_tenants;
   receiver done;
   raw_report raw{};
   std::unique_ptr<node::group_metrics> further{}; ///< the sum of the further groups
@@ -29,12 +30,12 @@ collector::collector(node::node& n, const api::client_port& port, std::vector<co
     , clock_(c)
     , begun_(c.now()) {}
 
-bool collector::report(coro::loop& back, receiver done) {
+bool collector::report(coro::loop& back, bool names_tenants, receiver done) {
   if (under_way_.fetch_add(1) >= under_way_max) {
     under_way_.fetch_sub(1);
     return false;
   }
-  visit(std::make_shared<gathering>(back, std::move(done)), 0);
+  visit(std::make_shared<gathering>(back, names_tenants, std::move(done)), 0);
   return true;
 }
 
@@ -54,6 +55,7 @@ void collector::visit(const std::shared_ptr<gathering>& g, std::size_t next) {
     copied_ms = std::min(copied_ms, g->further_copied_ms); // a backup needs all groups
     r.depths.add(g->further_depths);
     for (const client::group_report& its : r.row.further) r.corrupt = r.corrupt || !its.corrupt.empty();
+    if (r.keyspaces && !g->names_tenants) r.keyspaces->largest.clear();
     r.log = node_.log().metrics();
     r.log_stats = node_.log().stats();
     r.connections = port_.connections();

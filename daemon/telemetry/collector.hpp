@@ -22,7 +22,7 @@ class collector final : public api::reporter {
   /// `loops` has all loops of the daemon.
   collector(node::node& n, const api::client_port& port, std::vector<coro::loop*> loops, const coro::clock& c);
 
-  [[nodiscard]] bool report(coro::loop& back, receiver done) override;
+  [[nodiscard]] bool report(coro::loop& back, bool names_tenants, receiver done) override;
   /// Before the first report: how many ports others than this machine reach without TLS.
   void set_exposed_ports(std::size_t n) { exposed_ports_ = n; }
   /// Likewise days until this node's certificate expires, -1 without one. It outlives every report.

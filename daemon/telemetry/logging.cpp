@@ -7,8 +7,12 @@
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
+#include <array>
 #include <cstdlib>
+#include <iomanip>
 #include <memory>
+#include <sstream>
 #include <string>
 
 namespace quorumd::telemetry {
@@ -43,28 +47,31 @@ class journal_severity final : public spdlog::custom_flag_formatter {
   }
 };
 
-/// Prints the message, which may quote peers and clients, so that it stays one line of the ordinary log.
-class plain_message final : public spdlog::custom_flag_formatter {
- public:
-  explicit plain_message(bool as_etcd)
-      : as_etcd_(as_etcd) {}
-  void format(const spdlog::details::log_msg& message, const std::tm&, spdlog::memory_buf_t& out) override {
-    std::string line(message.payload.data(), message.payload.size());
-    line = plain_line(as_etcd_ ? config::in_etcd_words(line) : line, line_bytes_max);
-    // The journal removes the severity and leading spaces. The rest must not look like an audit event.
-    if (const std::size_t first = line.find_first_not_of(' '); first != std::string::npos && line[first] == '{')
-      line.replace(first, 1, "\\x7b");
-    out.append(line.data(), line.data() + line.size());
-  }
-  [[nodiscard]] std::unique_ptr<custom_flag_formatter> clone() const override {
-    return std::make_unique<plain_message>(as_etcd_);
-  }
+/// The journal and container runtimes split long lines, and the second part would count as a line of its own.
+constexpr std::size_t sentence_bytes_max = 4000;
+constexpr std::size_t field_bytes_max = 500;
 
- private:
-  /// The journal and container runtimes split long lines, and the second part would count as a line of its own.
-  static constexpr std::size_t line_bytes_max = 4000;
-  bool as_etcd_;
-};
+/// set_up_log() sets it before other threads exist.
+struct {
+  bool is_json = false;
+  bool as_etcd = false;
+} log_style;
+
+/// The members after the time. `ts`, `level` and `msg` have etcd's names. Only audit events have an `outcome`.
+std::string json_members(severity s, const log_event& e, const std::string& sentence) {
+  static constexpr std::array levels{"debug", "info", "warn", "error", "fatal"};
+  std::ostringstream out;
+  out << R"("level":")" << levels.at(static_cast<std::size_t>(s)) << R"(","event":)" << std::quoted(e.name)
+      << R"(,"msg":)" << std::quoted(sentence);
+  for (const auto& [name, value] : e.fields) {
+    out << ',' << std::quoted(name) << ':';
+    if (value.is_number)
+      out << value.text;
+    else
+      out << std::quoted(plain_line(value.text, field_bytes_max)); // valid UTF-8 without control characters
+  }
+  return std::move(out).str();
+}
 
 spdlog::level::level_enum to_spdlog(config::log_level level) {
   switch (level) {
@@ -84,22 +91,45 @@ spdlog::level::level_enum to_spdlog(config::log_level level) {
 
 } // namespace
 
-void set_up_log(config::log_level level, bool as_etcd) {
+void set_up_log(const config::log_settings& s, bool as_etcd) {
+  log_style = {s.format == config::log_format::json, as_etcd};
   auto logger = std::make_shared<spdlog::logger>("quorumd", std::make_shared<spdlog::sinks::stderr_sink_mt>());
   auto formatter = std::make_unique<spdlog::pattern_formatter>(spdlog::pattern_time_type::utc);
-  formatter->add_flag<plain_message>('~', as_etcd);
-  if (std::getenv("JOURNAL_STREAM") != nullptr)
-    formatter->add_flag<journal_severity>('*').set_pattern("%*%~");
-  else
-    formatter->set_pattern("%Y-%m-%dT%H:%M:%S.%eZ %l: %~");
+  const bool to_journal = std::getenv("JOURNAL_STREAM") != nullptr;
+  const std::string time = "%Y-%m-%dT%H:%M:%S.%eZ";
+  const std::string line = log_style.is_json ? R"({"ts":")" + time + R"(",%v})" : to_journal ? "%v" : time + " %l: %v";
+  formatter->add_flag<journal_severity>('*').set_pattern((to_journal ? "%*" : "") + line);
   logger->set_formatter(std::move(formatter));
-  logger->set_level(to_spdlog(level));
-  logger->flush_on(spdlog::level::info);
+  logger->set_level(to_spdlog(s.level));
   spdlog::set_default_logger(std::move(logger));
 }
 
 void set_log_level(config::log_level level) {
   spdlog::default_logger()->set_level(to_spdlog(level));
+}
+
+void log_event::append(std::string_view pattern, std::initializer_list<log_value> values) {
+  const log_value* value = values.begin();
+  for (std::size_t at = 0; at < pattern.size(); ++at) {
+    if (pattern[at] != '{' || pattern[++at] == '{') {
+      sentence += pattern[at];
+      continue;
+    }
+    const std::string_view field = pattern.substr(at, pattern.find('}', at) - at);
+    at += field.size();
+    if (!field.empty()) fields.emplace_back(field, *value);
+    sentence += value++->text;
+  }
+}
+
+void log(severity s, const log_event& e) {
+  const auto level = static_cast<spdlog::level::level_enum>(spdlog::level::debug + static_cast<int>(s));
+  if (!spdlog::should_log(level)) return;
+  std::string line = plain_line(log_style.as_etcd ? config::in_etcd_words(e.sentence) : e.sentence, sentence_bytes_max);
+  // The journal removes the severity and leading spaces. The rest must not look like an audit event.
+  if (const std::size_t first = line.find_first_not_of(' '); first != std::string::npos && line[first] == '{')
+    line.replace(first, 1, "\\x7b");
+  spdlog::log(level, "{}", log_style.is_json ? json_members(s, e, line) : line);
 }
 
 } // namespace quorumd::telemetry

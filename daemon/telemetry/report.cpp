@@ -158,7 +158,7 @@ void name_links(namer& n, const client::links_reply& links) {
   for (const auto& [version, sites] : versions) n.now("site.versions", sites, version);
 }
 
-/// Sums over the keyspaces besides `default`. Series for each of thousands would overload a monitoring system.
+/// The keyspaces besides `default`. Series for each of thousands would overload a monitoring system.
 void name_keyspaces(namer& n, const node::keyspace_totals& all) {
   n.now("keyspaces.count", all.count);
   n.now("keyspaces.keys", all.keys);
@@ -167,6 +167,13 @@ void name_keyspaces(namer& n, const node::keyspace_totals& all) {
   n.now("keyspaces.watches", all.watches);
   n.now("keyspaces.full", all.full);
   n.now("keyspaces.visits", all.visits);
+  for (const node::keyspace_totals::named& k : all.largest) {
+    n.now("tenant.full", k.is_full ? 1 : 0, k.name);
+    n.now("tenant.bytes", k.stored_bytes, k.name);
+    n.now("tenant.quota_bytes", k.quota_bytes, k.name);
+    n.now("tenant.keys", k.keys, k.name);
+    n.now("tenant.revision", k.revision, k.name);
+  }
 }
 
 void name_groups(namer& n, const raw_report& r) {
@@ -232,6 +239,8 @@ void name_readings(namer& n, const raw_report& r, const wire::local_identity& se
   n.now("raft.term", r.row.term.value());
   n.now("raft.leader_changes", most_leader_changes(r));
   if (r.row.timing) name_timing(n, *r.row.timing);
+  n.now("raft.late_heartbeats", r.group.late_heartbeats);
+  n.now("store.slow_applies", r.group.slow_applies);
   n.now("raft.commit", r.row.commit.value());
   n.now("raft.applied", r.row.applied.value());
   n.now("store.revision", r.row.revision.value());

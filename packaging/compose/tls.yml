@@ -1,5 +1,7 @@
 # Adds TLS to docker-compose.yml: see docs/getting-started/containers.md.
 x-environment: &environment
+  QUORUMD_CLUSTER_AUTO_JOIN: "${QUORUMD_CLUSTER_AUTO_JOIN:-false}"
+  QUORUMD_TLS_MEMBER_NAMES: "${QUORUMD_TLS_MEMBER_NAMES:-}"
   QUORUMD_TLS_CA: /tls/ca.crt
   QUORUMD_TLS_CERT: /tls/member.crt
   QUORUMD_TLS_KEY: /tls/member.key

@@ -3,7 +3,7 @@
 foreach(client advice advisories as_etcd certificates console differential etcd3gw etcd_answers etcd_snapshot etcdctl
                health host
                hotstuff_ledger
-               archive archive_s3 backups undo
+               archive archive_s3 auto_join backups busy_clients helm undo
                go_clientv3 groups grpcpp guards hotstuff http invitation jwt keyspace_selection keyspaces mirror
                lock long_life
                leadership hotstuff_uplinks
@@ -20,7 +20,7 @@ endforeach()
 # These need time on a busy machine.
 set_tests_properties(clients/as_etcd clients/backups clients/console clients/hotstuff clients/mirror clients/mirror_random
   clients/mirror_switch clients/patroni_keyspaces clients/recipes clients/sites_line clients/situations clients/takeover
-  clients/archive clients/runbooks clients/starts
+  clients/archive clients/helm clients/runbooks clients/starts
   PROPERTIES TIMEOUT 900)
 set_tests_properties(clients/leadership PROPERTIES TIMEOUT 900)
 if(NOT QUORUMD_SANITIZE)

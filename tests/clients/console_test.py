@@ -98,6 +98,10 @@ class ConsoleTest(unittest.TestCase):
         watch = subprocess.Popen([QUORUMD, "--endpoint", self.cluster.client(1), "watch", "greet", "--prefix"])
         self.addCleanup(watch.wait)
         self.addCleanup(watch.kill)
+        busy = subprocess.Popen(["curl", "-s", "--noproxy", "*", "--rate", "50/s", "-A", "<b>agent", "-d", '{"key":"PGI+YnVzeS9r"}',
+                                 f"http://{self.cluster.client(0)}/v3/kv/range?[1-99999]"], stdout=subprocess.DEVNULL)
+        self.addCleanup(busy.wait)
+        self.addCleanup(busy.kill)
         self.in_a_console(["markup", "many", "reading", "keyboard", "watchers", "addresses", "differences"])
         got = run([QUORUMD, "--endpoint", self.cluster.endpoints(), "get", "greeting"])
         self.assertEqual(got.stdout, "hello\n")

@@ -214,6 +214,10 @@ class Metrics(Answers):
                        "etcd_network_peer_round_trip_time_seconds_bucket", "etcd_server_quota_backend_bytes",
                        "grpc_server_handling_seconds_bucket", 'grpc_server_handled_total{grpc_code="Unknown"', "os_fd_used",
                        'etcd_cluster_version{cluster_version="3.5"} 1', "etcd_server_is_learner 0",
+                       "etcd_server_has_leader", "etcd_server_leader_changes_seen_total", "etcd_server_proposals_failed_total",
+                       "etcd_network_client_grpc_sent_bytes_total", "etcd_network_peer_received_bytes_total",
+                       "etcd_network_peer_sent_bytes_total", "grpc_server_started_total", "process_resident_memory_bytes",
+                       "etcd_server_slow_apply_total", "etcd_server_heartbeat_send_failures_total",
                        "etcd_debugging_mvcc_current_revision 2"):
             self.assertIn(f"\n{series}", text)
         self.assertEqual(len(re.findall("^etcd_network_known_peers{.*} 1$", text, re.MULTILINE)), 3)

@@ -78,6 +78,8 @@ std::vector<client::client_body> native_questions() {
           client::watch_request{.key = key, .range_end = {}, .start = {revision(1)}, .wait = 100ms},
           client::watch_request{.key = key, .range_end = {}, .start = {}},
           client::watchers_request{key},
+          client::clients_request{client::clients_action::busiest},
+          client::range_read{.request = {.key = key, .range_end = all.range_end, .kind = kv::range_kind::usage}},
           client::snapshot_request{},
           client::log_request{.after = client::log_position()},
           client::range_read{.request = {.key = key, .range_end = all.range_end, .kind = kv::range_kind::versions}},

@@ -52,7 +52,13 @@ client_request sampler::request() {
   client_request r;
   r.id = random_();
   r.limits = {std::chrono::milliseconds(below(UINT32_MAX)), std::chrono::milliseconds(below(UINT32_MAX))};
-  switch (below(23)) {
+  switch (below(25)) {
+  case 24:
+    r.body = member_question{node_id(random_()), clients_request{clients_action::close, random_()}};
+    break;
+  case 23:
+    r.body = clients_request{clients_action::busiest, random_()};
+    break;
   case 22:
     r.body = log_request{group_id(below(17)), log_position{log_index(below(999)), term(below(9))}, random_(),
                          log_index(below(999)), random_()};
@@ -168,7 +174,13 @@ metrics_reply sampler::report() {
 client_reply sampler::reply() {
   client_reply r;
   r.id = random_();
-  switch (below(17)) {
+  switch (below(18)) {
+  case 17:
+    r.body =
+        clients_reply{{below(3), {random_(), text(20), text(9), text(9), text(40), 1.5, 2, 3, random_(), random_()}},
+                      {below(3), {text(9), text(30), 4, 5, 6, text(20)}},
+                      coin()};
+    break;
   case 16:
     r.body = log_reply{log_reply::verdict::dropped,
                        text(90),

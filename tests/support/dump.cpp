@@ -277,6 +277,18 @@ class out {
   }
   out& operator<<(const invitation_reply& i) { return *this << "invitation_reply" << i.address << i.terms; }
   out& operator<<(const watchers_request& w) { return *this << "watchers" << w.key; }
+  out& operator<<(const client::clients_request& c) { return *this << "clients" << c.action << c.id; }
+  out& operator<<(const client::client_row& c) {
+    for (const double rate : {c.requests, c.received_bytes, c.sent_bytes}) *this << std::to_string(rate);
+    return *this << c.id << c.address << c.user << c.keyspace << c.agent << c.watches << c.queued_bytes;
+  }
+  out& operator<<(const client::prefix_row& p) {
+    for (const double rate : {p.reads, p.writes, p.bytes}) *this << std::to_string(rate);
+    return *this << p.keyspace << p.prefix << p.client;
+  }
+  out& operator<<(const client::clients_reply& c) {
+    return *this << "clients_reply" << c.clients << c.prefixes << c.more;
+  }
   out& operator<<(const links_request&) { return *this << "links"; }
   out& operator<<(const link_row& r) {
     return *this << r.prefix << r.is_copy << r.other << r.mode << r.whole << r.revision << (r.age ? r.age->count() : -1)

@@ -149,6 +149,8 @@ bool grpc_connection::header(std::int32_t id, std::string_view name, std::string
     if (hosts && hosts->names_another(value)) call->is_misdirected = true;
   } else if (name == "content-type") {
     call->is_grpc = value.starts_with("application/grpc");
+  } else if (name == "user-agent") {
+    if (!std::exchange(knows_agent_, true)) the_service().profile().set_agent(value);
   } else if (name == "grpc-timeout") {
     const auto t = parse_timeout(value);
     if (!t) return false;

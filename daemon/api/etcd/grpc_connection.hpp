@@ -100,7 +100,8 @@ class grpc_connection final : public connection, private http2::multiplexer::han
   std::string known_token_;
   std::map<std::int32_t, json_stream> json_;
   bool receiving_ = false; ///< http2_ is handling input, so no stream may be closed
-  bool stopping_ = false;  ///< the node stops
+  bool knows_agent_ = false;
+  bool stopping_ = false; ///< the node stops
 };
 
 } // namespace quorumd::api::etcd

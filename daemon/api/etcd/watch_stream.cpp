@@ -112,6 +112,7 @@ void watch_stream::create(const watch_create& w) {
   respond({.revision = current(), .id = id, .created = true});
   if (!added) return respond({.id = id, .canceled = true, .compact_revision = added.error().bound().value()});
   outbox().session().memory.watches.take(held);
+  ++outbox().session().profile->watches;
   watches_.emplace(
       id,
       watch{.id = *added, .starts = start, .held = held, .progress_notify = w.progress_notify, .fragment = w.fragment});
@@ -242,6 +243,7 @@ void watch_stream::cancelled(std::uint64_t tag, revision floor) {
 void watch_stream::forget(std::int64_t id) {
   const auto found = watches_.find(id);
   outbox().session().memory.watches.give(found->second.held);
+  --outbox().session().profile->watches;
   watches_.erase(found);
 }
 
@@ -251,6 +253,7 @@ void watch_stream::give_up() {
   for (auto& [id, w] : watches_) {
     all.hub().cancel(w.id);
     outbox().session().memory.watches.give(w.held);
+    --outbox().session().profile->watches;
   }
   watches_.clear();
   drop_joined();

@@ -90,6 +90,9 @@ class page {
     counter("etcd_server_proposals_applied_total", "The index of the newest applied entry.", value("raft.applied"));
     counter("etcd_server_proposals_failed_total", "Writes of this member's clients that ended without a result.",
             value("client.writes_failed"));
+    counter("etcd_server_slow_apply_total", "Commands that took over 100 ms to apply.", value("store.slow_applies"));
+    counter("etcd_server_heartbeat_send_failures_total", "Heartbeats that this leader sent late.",
+            value("raft.late_heartbeats"));
     std::uint64_t pending = 0;
     for (const char* queue : {"queue.proposed", "queue.forwarded", "queue.waiting"})
       pending += value(queue).value_or(0);

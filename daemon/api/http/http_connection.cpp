@@ -83,6 +83,7 @@ bool http_connection::take_input() {
 
 /// A call of etcd's API begins with its head, because its body may never end.
 void http_connection::take_head() {
+  the_service().profile().set_agent(http_.field("User-Agent").value_or(""));
   const routed_request asked = routed(http_);
   const http_routes::verdict verdict = routes_->judge(asked);
   exchange_.cors_origin = verdict.shares_body ? asked.origin : std::string();

@@ -24,7 +24,7 @@ constexpr std::array<std::uint64_t, 10> byte_bounds{256,     1024,      4096,   
                                                     262'144, 1'048'576, 4'194'304, 16'777'216, 67'108'864};
 
 /// Values that only grow.
-constexpr std::array<std::string_view, 31> growing{
+constexpr std::array<std::string_view, 33> growing{
     "link.bytes",           "store.puts",          "store.deletions",       "store.ranges",
     "store.transactions",   "peer.sent_bytes",     "peer.received_bytes",   "peer.dropped",
     "grpc.sent_bytes",      "grpc.received_bytes", "log.segments_prepared", "log.segments_recycled",
@@ -32,7 +32,8 @@ constexpr std::array<std::string_view, 31> growing{
     "snapshot.known_bytes", "process.cpu_ns",      "raft.leader_changes",   "raft.false_elections",
     "client.writes_failed", "grpc.started",        "grpc.received",         "grpc.sent",
     "grpc.handled",         "hotstuff.blocks",     "hotstuff.messages",     "hotstuff.batch_messages",
-    "hotstuff.refused",     "keyspaces.visits",    "group.leader_changes"};
+    "hotstuff.refused",     "keyspaces.visits",    "group.leader_changes",  "raft.late_heartbeats",
+    "store.slow_applies"};
 
 std::string plain(std::uint64_t v) {
   return std::to_string(v);

@@ -82,6 +82,21 @@ void send_snapshot_piece(const cluster_admin& admin, const group_reply& reply, c
   });
 }
 
+void send_clients(const cluster_admin& admin, const group_reply& reply, const client_survey& survey,
+                  const client::clients_request& r) {
+  const auto within = admin.visible_clients();
+  if (!within)
+    return send_error(reply, wire::request_errc::refused,
+                      "this member does not know the users, so only an admin socket shows its clients");
+  survey.ask(r, *within, [admin, reply, r](client::clients_reply found) {
+    reply.node().call([admin, reply, r, found = std::move(found)](node::keyspace&) mutable {
+      admin.hide_prefixes(found);
+      admin.audit_closing(r, found);
+      send_body(reply, found);
+    });
+  });
+}
+
 void send_log(const cluster_admin& admin, const group_reply& reply, const client::log_request& r) {
   admin.read_log(r, reply.node().self().cluster, [reply](const node::log_answer& a) {
     if (a.error != wire::request_errc::none) return send_error(reply, a.error, a.text);
@@ -160,6 +175,11 @@ void admin_requests::take(const request_head& h, const client::links_request& r)
             [](const auto& admin, const auto& reply) { send_body(reply, admin.links()); });
 }
 
+void admin_requests::take(const request_head& h, const client::clients_request& r) {
+  ask_admin(service_, h.id, wire::relayed_bytes_max, false, {h.by, required_right(r)},
+            [r, &survey = survey_](const auto& admin, const auto& reply) { send_clients(admin, reply, survey, r); });
+}
+
 void admin_requests::take(const request_head& h, const client::site_report& r) {
   if (const auto level = service_.options().admin; level && *level != kv::admin_level::all)
     return replies_.refuse(h.id, wire::request_errc::denied,
@@ -204,7 +224,10 @@ void admin_requests::take(const request_head& h, const client::member_question& 
             [r, key = std::string(key), until = h.deadline](const auto& admin, const auto& reply) {
               client::member_question kept = r;
               if (auto* w = std::get_if<client::watchers_request>(&kept.what)) w->key = key; // the frame is gone
-              admin.ask_member(kept, until, [reply](const node::relayed_reply& answer) {
+              admin.ask_member(kept, until, [admin, reply, what = r.what](const node::relayed_reply& answer) {
+                const auto* const asked = std::get_if<client::clients_request>(&what);
+                if (const auto* found = std::get_if<client::clients_reply>(&answer); found && asked)
+                  admin.audit_closing(*asked, *found);
                 std::visit([&](const auto& body) { send_body(reply, body); }, answer);
               });
             });

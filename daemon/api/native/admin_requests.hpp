@@ -21,10 +21,11 @@ class admin_requests {
     coro::time_point deadline;
   };
 
-  admin_requests(service& s, direct_replies& replies, invitations& invited)
+  admin_requests(service& s, direct_replies& replies, invitations& invited, const client_survey& survey)
       : service_(s)
       , replies_(replies)
-      , invited_(invited) {}
+      , invited_(invited)
+      , survey_(survey) {}
 
   void take(const request_head& h, const client::status_request& r);
   void take(const request_head& h, const client::members_request& r);
@@ -36,6 +37,7 @@ class admin_requests {
   void take(const request_head& h, const client::log_request& r);
   void take(const request_head& h, const client::watchers_request& r);
   void take(const request_head& h, const client::links_request& r);
+  void take(const request_head& h, const client::clients_request& r);
   void take(const request_head& h, const client::site_report& r);
   void take(const request_head& h, const client::charter_request& r);
   void take(const request_head& h, const client::member_question& r);
@@ -56,6 +58,7 @@ class admin_requests {
   service& service_;
   direct_replies& replies_;
   invitations& invited_;
+  const client_survey& survey_;
   coro::time_point ignores_old_link_until_;
 };
 

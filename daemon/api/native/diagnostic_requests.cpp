@@ -10,12 +10,13 @@ void diagnostic_requests::take_metrics(std::uint64_t id) {
                            "only clients of the keyspace 'default' get this node's measurements");
   if (reports_ == nullptr) return replies_.refuse(id, wire::request_errc::invalid, "this node has no measurements");
   if (!service_.admission().take_place(id)) return;
-  const bool begun = reports_->report(service_.loop(), [this, id](const client::metrics_reply& m) {
-    service_.admission().leave_place();
-    if (!writer_.can_write()) return;
-    replies_.send(id, m);
-    writer_.write_soon();
-  });
+  const bool begun = reports_->report(service_.loop(), service_.options().admin.has_value(),
+                                      [this, id](const client::metrics_reply& m) {
+                                        service_.admission().leave_place();
+                                        if (!writer_.can_write()) return;
+                                        replies_.send(id, m);
+                                        writer_.write_soon();
+                                      });
   if (begun) return;
   service_.admission().leave_place();
   replies_.refuse(id, wire::request_errc::overloaded, node::describe(wire::request_errc::overloaded));

@@ -53,7 +53,7 @@ native_session::native_session(const session_resources& p, std::unique_ptr<coro:
                                observer& watcher, const helpers& h, std::span<const std::byte> begun)
     : connection(p, std::move(s), o, watcher)
     , replies_(the_service(), out())
-    , admin_(the_service(), replies_, h.invited)
+    , admin_(the_service(), replies_, h.invited, h.survey)
     , diagnostics_(the_service(), replies_, *this, h.reports, h.profiles)
     , watches_(the_service())
     , reader_(request_frame_max(the_service().options()), read_bytes)
@@ -204,6 +204,7 @@ void native_session::greet(std::uint64_t id, const client::client_hello& h) {
                            "this node does not support the client's protocol versions");
   service& s = the_service();
   s.yields(h.bulk);
+  s.profile().set_agent(h.software);
   if (!h.token.empty()) token_ = h.token.substr(0, 2 * jwt_keys::token_bytes_max); // still too long to be valid
   if (!token_.empty()) s.rights().meet(s.rights().caller_with(token_));
   const wire::local_identity& self = s.node().self();

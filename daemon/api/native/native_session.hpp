@@ -29,6 +29,7 @@ class native_session final : public connection,
     reporter* reports = nullptr;  ///< null: the node serves no metrics
     profiler* profiles = nullptr; ///< for operators
     invitations& invited;
+    const client_survey& survey;
   };
   /// `begun` has the bytes that were read before.
   native_session(const session_resources& p, std::unique_ptr<coro::stream> s, const session_options& o,

@@ -59,9 +59,13 @@ namespace quorumd::api {
 [[nodiscard]] constexpr kv::action required_right(const client::links_request&) {
   return kv::action::inspect;
 }
+[[nodiscard]] constexpr kv::action required_right(const client::clients_request& r) {
+  return r.action == client::clients_action::close ? kv::action::maintain : kv::action::inspect;
+}
 /// Only the admin socket takes one.
-[[nodiscard]] constexpr kv::action required_right(const client::member_question&) {
-  return kv::action::inspect;
+[[nodiscard]] constexpr kv::action required_right(const client::member_question& q) {
+  const auto* const clients = std::get_if<client::clients_request>(&q.what);
+  return clients != nullptr ? required_right(*clients) : kv::action::inspect;
 }
 [[nodiscard]] constexpr kv::action required_right(const client::invitation_request&) {
   return kv::action::change_cluster;

@@ -44,7 +44,9 @@ class watch_waits::wait final : public node::watch_client {
       , keyspace_(space)
       , to_(to)
       , by_(by)
-      , start_(start) {}
+      , start_(start) {
+    ++all_->outbox_.session().profile->watches;
+  }
 
   std::list<std::unique_ptr<wait>>::iterator self;
   kv::watch_id id; ///< 0: the wait has left the hub
@@ -124,6 +126,7 @@ class watch_waits::wait final : public node::watch_client {
   template <class Encode>
   void finish(Encode encode) {
     answered_ = true;
+    --all_->outbox_.session().profile->watches;
     all_->outbox_.reply(keyspace_, to_, encode);
   }
   /// For calls from within the hub, which must not be changed then.

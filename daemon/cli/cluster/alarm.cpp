@@ -8,6 +8,7 @@
 #include "daemon/cli/framework/group_status.hpp"
 #include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/node_metrics.hpp"
 #include "daemon/cli/framework/status_notes.hpp"
 #include "daemon/cli/framework/terminal.hpp"
 
@@ -45,6 +46,8 @@ coro::task<int> list_alarms(command_context* s) {
   const int code = print(s->json ? alarms_json(*rows) : alarms_table(*rows));
   if (const std::string note = nearly_full(*rows); !note.empty()) remark(note);
   if (const std::string note = scarce_memory(*rows); !note.empty()) remark(note);
+  const client::metrics_reply own = co_await glance_at_metrics(s);
+  if (const std::string note = full_keyspaces(own); !note.empty()) remark(note);
   std::vector<std::string> silent;
   for (const client::status_row& r : *rows)
     if (!r.error.empty()) silent.push_back(r.name);
@@ -98,7 +101,7 @@ command_spec alarm_command() {
               "           docs/operating/troubleshooting.md.\n"
               "  DOUBLEVOTE  A HotStuff member has voted twice in one round. See 'quorumd charter evidence'.\n"
               "\n"
-              "Notes name members that did not answer, and stores that use four fifths of their quota.",
+              "Notes name members that did not answer, full tenants, and stores that use four fifths of their quota.",
           .examples = {"quorumd alarm list", "quorumd alarm list --output json"},
           .run = run_alarm};
 }

@@ -110,7 +110,6 @@ void append_rows(json_writer& w, std::span<const client::status_row> rows) {
 }
 
 constexpr auto verify_at_most = std::chrono::seconds(2); // time for slower members to reach a common index
-constexpr auto exposure_at_most = std::chrono::seconds(1);
 constexpr auto verify_interval = std::chrono::milliseconds(100);
 
 int show_verified(const command_context& s, std::span<const client::status_row> rows, const client::verification& v) {
@@ -129,15 +128,6 @@ bool settled(std::span<const client::status_row> rows, const client::verificatio
   return v.at && v.missing.size() == static_cast<std::size_t>(silent);
 }
 
-/// Whether the node that answers is open to strangers; empty: it is not, or does not say.
-coro::task<std::string> exposure(command_context* s) {
-  const coro::time_point deadline = std::min(s->deadline(), s->loop.now() + exposure_at_most);
-  client::client_body body = client::metrics_request{};
-  const client::call_result answer = co_await s->client.call(std::move(body), deadline);
-  const auto* const m = answer.has_value() ? std::get_if<client::metrics_reply>(&answer->reply.body) : nullptr;
-  co_return m != nullptr ? exposed(*m) : std::string();
-}
-
 coro::task<int> status(command_context* s, bool verified, bool checked) {
   for (const coro::time_point until = s->loop.now() + verify_at_most;;) {
     const auto rows = co_await ask_members(s);
@@ -149,8 +139,9 @@ coro::task<int> status(command_context* s, bool verified, bool checked) {
             changed_patience(*rows), differing_routes(*rows), inherited_closure(*rows), open_default(*rows),
             skewed_clocks(*rows), archive_age(*rows)})
         if (!note.empty()) remark(note);
-      const std::string open = co_await exposure(s);
-      if (!open.empty()) remark(open);
+      const client::metrics_reply own = co_await glance_at_metrics(s);
+      for (const std::string& note : {exposed(own), full_keyspaces(own)})
+        if (!note.empty()) remark(note);
       // Programs read each line of standard output as a member.
       if (const client::hotstuff_report* h = hotstuff_in(*rows); h != nullptr && !s->json)
         for (std::string& line : hotstuff_lines(*h)) write_message(std::move(line));
@@ -251,7 +242,8 @@ command_spec status_command() {
               "Narrow terminals show fewer columns. Notes after the table name members that run an older version,\n"
               "stores that use four fifths of their quota, certificates that expire within 30 days, members whose\n"
               "election timeout a bad network has raised, and a node that answers beyond its machine without TLS.\n"
-              "They also tell if clocks or routes to keyspaces differ, or if 'default' is open beside tenants.\n"
+              "They also tell if a tenant is full, if clocks or routes to keyspaces differ, or if 'default' is open\n"
+              "beside tenants.\n"
               "\n"
               "In a keyspace other than 'default', only the node that answers shows revision, keys and store_bytes.\n"
               "\n"

@@ -133,6 +133,10 @@ coro::task<http_response> console_service::read(std::string path, url_query q) {
     const auto links = co_await ask_links(&fleet_);
     co_return links.has_error() ? failure(links.error()) : as_json(links_json(*links));
   }
+  if (path == "busiest") {
+    busiest_ = co_await look_at_busiest(&fleet_, busiest_);
+    co_return as_json(clients_json(busiest_));
+  }
   if (path == "keyspaces") {
     const keyspace_sight seen = co_await look_at_keyspaces(&session_, keyspaces_refused_);
     if (seen.refused) keyspaces_refused_ = true;

@@ -4,6 +4,7 @@
 #include "daemon/cli/console/gate.hpp"
 #include "daemon/cli/console/http_server.hpp"
 #include "daemon/cli/console/url_text.hpp"
+#include "daemon/cli/framework/client_rows.hpp"
 #include "daemon/cli/framework/command_context.hpp"
 
 #include <string>
@@ -35,6 +36,7 @@ class console_service final : public http_handler {
   const cluster_view& view_;
   const gate& gate_;
   const bool may_write_;
+  client_sight busiest_;
   bool keyspaces_refused_ = false; ///< each further question would add a refusal to the audit log
 };
 

@@ -23,8 +23,8 @@ std::span<const command_spec> all_commands() {
     add("The cluster", {status_command(), health_command(), member_command(), charter_command(), leader_command(),
                         keyspace_command(), link_command(), settings_command(), alarm_command(), hash_command()});
     add("Security", {cert_command(), invite_command(), user_command(), role_command(), auth_command()});
-    add("Measure",
-        {top_command(), console_command(), latency_command(), timing_command(), profile_command(), bench_command()});
+    add("Measure", {top_command(), clients_command(), du_command(), console_command(), latency_command(),
+                    timing_command(), profile_command(), bench_command()});
     add("This program", {help_command(), completion_command(), version_command()});
     return all;
   }();

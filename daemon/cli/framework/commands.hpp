@@ -22,6 +22,8 @@ namespace quorumd::cli {
 [[nodiscard]] command_spec txn_command();
 [[nodiscard]] command_spec compact_command();
 [[nodiscard]] command_spec history_command();
+[[nodiscard]] command_spec du_command();
+[[nodiscard]] command_spec clients_command();
 [[nodiscard]] command_spec undo_command();
 [[nodiscard]] command_spec archive_command();
 [[nodiscard]] command_spec settings_command();

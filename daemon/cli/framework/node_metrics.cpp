@@ -89,7 +89,7 @@ coro::task<boost::system::result<std::vector<member_answer>, client::call_error>
   std::erase_if(*rows, [](const client::status_row& r) { return r.of_keyspace && r.witness; }); // it refuses tenants
   std::vector<member_answer> all;
   for (const client::status_row& row : *rows)
-    all.push_back({row.name, client::call_error(wire::request_errc::none, "", row.error)});
+    all.push_back({row.name, client::call_error(wire::request_errc::none, "", row.error), row});
   coro::task_group asking(session_.loop);
   for (std::size_t i = 0; i < all.size(); ++i)
     if ((*rows)[i].error.empty()) asking.spawn(ask_one(&(*rows)[i], q, &all[i]));
@@ -126,6 +126,25 @@ client::client* fleet::client_of(const client::status_row& row) {
     client = std::make_unique<client::client>(session_.loop, session_.network, session_.entropy, std::move(o));
   }
   return client.get();
+}
+
+coro::task<client::metrics_reply> glance_at_metrics(command_context* s) {
+  const coro::time_point deadline = std::min(s->deadline(), s->loop.now() + std::chrono::seconds(1));
+  client::client_body body = client::metrics_request{};
+  const client::call_result answer = co_await s->client.call(std::move(body), deadline);
+  const auto* const m = body_of<client::metrics_reply>(answer);
+  co_return m != nullptr ? *m : client::metrics_reply();
+}
+
+std::string full_keyspaces(const client::metrics_reply& m) {
+  const std::uint64_t full = reading_of(m, "keyspaces.full");
+  if (full == 0) return {};
+  std::vector<std::string> names;
+  for (const client::reading& r : m.readings)
+    if (r.name == "tenant.full" && r.value != 0) names.push_back(r.of);
+  return "puts are refused in " + counted(full, "full keyspace") + ": " +
+         (names.size() == full ? listed(names) : "see 'quorumd keyspace list'") +
+         ". Delete keys, or run 'quorumd keyspace update NAME --quota SIZE'";
 }
 
 metrics::histogram measured(const client::metrics_reply& now, const client::metrics_reply* earlier,

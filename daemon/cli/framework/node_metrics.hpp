@@ -23,6 +23,7 @@ struct node_sight {
 struct member_answer {
   std::string name;
   client::call_result answer;
+  client::status_row row{}; ///< for a further question
 };
 
 /// Asks every member. Uses the session's connection for the member at its other end. An admin socket also passes the
@@ -40,18 +41,23 @@ class fleet {
   [[nodiscard]] coro::task<boost::system::result<std::vector<node_sight>, client::call_error>> look();
   /// Sends the same request to every member. The data behind the views of `q` must live until the end.
   [[nodiscard]] coro::task<boost::system::result<std::vector<member_answer>, client::call_error>> ask_each(question q);
+  coro::task<void> ask_one(const client::status_row* row, question q, member_answer* into);
   [[nodiscard]] coro::task<void> stop();
 
  private:
   static void keep_reachable(std::vector<client::status_row>& rows);
   coro::task<void> ask(node_sight* n);
-  coro::task<void> ask_one(const client::status_row* row, question q, member_answer* into);
   [[nodiscard]] client::client* client_of(const client::status_row& row);
 
   command_context& session_;
   const std::string only_;
   std::map<std::string, std::unique_ptr<client::client>> clients_; ///< the address is the key
 };
+
+/// The metrics of the session's member; empty if they do not come within a second.
+[[nodiscard]] coro::task<client::metrics_reply> glance_at_metrics(command_context* s);
+/// A note about the tenants that refuse puts; empty if none does.
+[[nodiscard]] std::string full_keyspaces(const client::metrics_reply& m);
 
 /// The histogram with this name, without the values before `earlier` if that is set. Empty if there is none.
 [[nodiscard]] metrics::histogram measured(const client::metrics_reply& now, const client::metrics_reply* earlier,

@@ -113,6 +113,7 @@ int run_etcd(const invocation& in) {
   if (!only_prints)
     if (const auto sent = send_log_to(flags->text("log-outputs", flags->text("log-output"))); !sent)
       return fail_as_etcd(sent.error());
+  speak_json(!only_prints && own->settings.log.format == config::log_format::json);
   for (const std::string& note : flags->notes) remark(note);
   for (const std::string& note : own->notes) remark(note);
   if (only_prints) return print(own->yaml);

@@ -38,6 +38,8 @@ coro::task<int> show_once(command_context* s, fleet* f, std::chrono::millisecond
   std::string out;
   for (const std::string& line : top_frame(*second, *first, width)) out += line + "\n";
   for (const std::string& line : keyspace_frame(after, before, width)) out += line + "\n";
+  const client_sight busiest = co_await look_at_busiest(f, {});
+  for (const std::string& line : busiest_frame(busiest, width)) out += line + "\n";
   co_return print(out);
 }
 
@@ -46,6 +48,7 @@ coro::task<int> show(command_context* s, fleet* f, std::chrono::milliseconds int
   screen view;
   std::vector<node_sight> earlier;
   keyspace_sight keyspaces;
+  client_sight busiest;
   std::vector<std::string> lines;
   for (;;) {
     auto now = co_await f->look();
@@ -59,6 +62,8 @@ coro::task<int> show(command_context* s, fleet* f, std::chrono::milliseconds int
       for (std::string& line : keyspace_frame(latest, keyspaces, view.measure().columns))
         lines.push_back(std::move(line));
       keyspaces = std::move(latest);
+      busiest = co_await look_at_busiest(f, busiest);
+      std::ranges::move(busiest_frame(busiest, view.measure().columns), std::back_inserter(lines));
     }
     if (!view.draw(lines)) co_return config::exit_code::ok;
     for (const coro::time_point until = s->loop.now() + interval; s->loop.now() < until;) {
@@ -98,7 +103,8 @@ command_spec top_command() {
                  "percent of one core; MEMORY, resident; DISK, size of the log; KEYS.\n"
                  "\n"
                  "A follower's puts are those that it forwarded to the leader. The admin socket and root also see the\n"
-                 "busiest and the largest keyspaces, if the cluster has any. Press q to quit.",
+                 "busiest and the largest keyspaces, if the cluster has any. The last tables are the first rows of\n"
+                 "'quorumd clients busiest', while clients use keys. Press q to quit.",
       .examples = {"quorumd top", "quorumd top --once --endpoint 10.0.0.1:2379,10.0.0.2:2379"},
       .run = run_top,
       .common = {.output = false}};

@@ -126,6 +126,13 @@ std::string summary(const std::vector<node_sight>& now, const std::vector<node_s
   return out;
 }
 
+std::vector<std::string> cropped_lines(std::string text, std::size_t width) {
+  text.pop_back();
+  std::vector<std::string> lines = absl::StrSplit(text, '\n');
+  for (std::string& line : lines) line = cropped(line, width);
+  return lines;
+}
+
 } // namespace
 
 std::vector<std::string> top_frame(const std::vector<node_sight>& now, const std::vector<node_sight>& earlier,
@@ -176,11 +183,15 @@ std::vector<std::string> keyspace_frame(const keyspace_sight& now, const keyspac
   }
   std::string text = "\nThe busiest and largest of " + counted(now.total, "keyspace") + "; requests and watches at ";
   append_escaped(text, now.member);
-  text += "\n" + in_columns(cells);
-  text.pop_back();
-  std::vector<std::string> lines = absl::StrSplit(text, '\n');
-  for (std::string& line : lines) line = cropped(line, width);
-  return lines;
+  return cropped_lines(text + "\n" + in_columns(cells), width);
+}
+
+std::vector<std::string> busiest_frame(const client_sight& now, std::size_t width) {
+  // Questions about the cluster, such as those of `top`, have no size.
+  if (now.prefixes.empty() && std::ranges::all_of(now.clients, [](const auto& c) { return c.received_bytes == 0; }))
+    return {};
+  return cropped_lines("\nThe busiest clients and prefixes\n" + clients_tables(now, client::clients_action::busiest),
+                       width);
 }
 
 } // namespace quorumd::cli

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "daemon/cli/framework/client_rows.hpp"
 #include "daemon/cli/framework/keyspace_calls.hpp"
 #include "daemon/cli/framework/node_metrics.hpp"
 
@@ -18,5 +19,8 @@ namespace quorumd::cli {
 /// The lines of `quorumd top` about keyspaces; none if the cluster has only `default`.
 [[nodiscard]] std::vector<std::string> keyspace_frame(const keyspace_sight& now, const keyspace_sight& earlier,
                                                       std::size_t width = SIZE_MAX);
+
+/// The lines about the busiest clients and prefixes; none if the caller sees no use of keys.
+[[nodiscard]] std::vector<std::string> busiest_frame(const client_sight& now, std::size_t width);
 
 } // namespace quorumd::cli

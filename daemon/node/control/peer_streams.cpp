@@ -51,6 +51,25 @@ wire::admission answer_newcomer(cluster_view& cluster, const std::string& name,
           .from_leader = true};
 }
 
+/// Asks for the same change as an operator without --force. So it fails without a healthy majority, and while a member
+/// of that name is connected.
+void add_newcomer(keyspace& k, const client::member_spec& m, const member_receiver& done) {
+  constexpr std::chrono::seconds timeout(4); // the newcomer waits for five
+  client::member_change c{.action = client::member_action::add, .members = {m}};
+  for (const client::member_row& row : k.cluster().members().rows) {
+    if (row.name != m.name) continue;
+    if (!wire::is_at(row.address, row.urls, m.address)) // a certificate may prove only the host
+      return done({request_errc::refused,
+                   m.name + " is a member at " + row.address + ". If it has moved, run 'quorumd member update'"});
+    c = {.action = client::member_action::replace,
+         .members = {{.name = m.name}},
+         .promote = row.role == client::member_role::voter || row.promotes};
+  }
+  const auto by =
+      std::make_shared<const credentials>(credentials{kv::caller::kind::member, "cluster.auto_join", {}, m.address});
+  k.cluster().administration().members->change(c, at_follower::refuse, by, k.now() + timeout, done);
+}
+
 } // namespace
 
 peer_streams::peer_streams(const wire::transport_options& o, const environment& outside)
@@ -146,10 +165,19 @@ std::optional<std::string> peer_streams::check_incarnation(node_id id, incarnati
   return members_.objection(id, seen);
 }
 
-void peer_streams::on_newcomer(std::string name, std::vector<std::string> addresses,
+void peer_streams::on_newcomer(std::string name, std::vector<std::string> addresses, bool may_add_itself,
                                std::function<void(wire::admission)> done) {
-  first_->call([this, name = std::move(name), addresses = std::move(addresses), done = std::move(done)](keyspace& k) {
-    outside_.network_loop.post([done, answer = answer_newcomer(k.cluster(), name, addresses)] { done(answer); });
+  const auto answer = [&l = outside_.network_loop, done = std::move(done)](wire::admission a) {
+    l.post([done, a = std::move(a)] { done(a); });
+  };
+  first_->call([name = std::move(name), addresses = std::move(addresses), may_add_itself, answer](keyspace& k) {
+    const wire::admission now = answer_newcomer(k.cluster(), name, addresses);
+    if (!may_add_itself || !now.from_leader || now.refusal.empty()) return answer(now);
+    add_newcomer(k, {.name = name, .address = addresses.front()},
+                 [&k, name, addresses, answer](const member_answer& a) {
+                   answer(a.error == request_errc::none ? answer_newcomer(k.cluster(), name, addresses)
+                                                        : wire::admission{.refusal = a.text, .from_leader = true});
+                 });
   });
 }
 

@@ -42,7 +42,7 @@ class peer_streams final : public peer_registry, private wire::peer_handler {
   void on_peer_writable(node_id id, bool writable) override;
   void on_removed(node_id by, log_index at) override;
   void on_started_before(const std::string& address) override;
-  void on_newcomer(std::string name, std::vector<std::string> addresses,
+  void on_newcomer(std::string name, std::vector<std::string> addresses, bool may_add_itself,
                    std::function<void(wire::admission)> done) override;
   std::optional<std::string> check_incarnation(node_id id, incarnation seen, log_index members_index) override;
 

@@ -107,6 +107,7 @@ std::pair<hotstuff::bytes, batch_riders> own_writes::take() {
     }
     bytes += command.size();
     body.commands.push_back(command);
+    r->to.enter(request_stage::commit, context_.stages.turn());
     riders.writes.push_back({r->to, r->deadline, r->arrival.received});
     kept.push_back(std::move(r->command));
     waiting_.spent(command.size() + queueing_cost + cost_of_room(r->to), true);

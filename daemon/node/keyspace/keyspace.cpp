@@ -143,10 +143,15 @@ void keyspace::end() {
 bool keyspace::apply_some() {
   if (state_.idle()) return false;
   const log_index before = state_.applied();
+  if (!store().busy()) applying_since_ = context_.stages.turn();
   context_.loop.worked(state_.proceed(slice_cost_));
   if (!state_.why_stopped().empty()) context_.fatal.fatal(coro::fatal_cause::version, state_.why_stopped());
   if (state_.awaits_saved_commit()) context_.log.save_commit();
-  if (state_.applied() != before) state_moved();
+  if (state_.applied() == before) return true;
+  constexpr std::chrono::milliseconds slow_apply{100}; // as in etcd
+  if (context_.stages.turn() - std::exchange(applying_since_, context_.stages.turn()) > slow_apply)
+    ++context_.stages.metrics().slow_applies;
+  state_moved();
   return true;
 }
 

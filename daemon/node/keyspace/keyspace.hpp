@@ -178,6 +178,7 @@ class keyspace final : public request_queue, private request_entry {
   keyspace_host& host_;
 
   const pending_table& pending_;
+  coro::time_point applying_since_; ///< the turn in which the current command began
   applier& state_;
   watches watches_;
   store_quota quota_;

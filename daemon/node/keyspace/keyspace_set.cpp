@@ -54,6 +54,8 @@ keyspace_totals keyspace_set::totals() const {
     sum.leases += k.store().leases().size();
     sum.watches += k.watching().count(now);
     sum.full += k.quota().is_full() ? 1U : 0U;
+    sum.offer({k.quota().is_full(), k.store().stored_bytes(), name, t->record().settings.quota_bytes, k.store().keys(),
+               k.store().current().value()});
   }
   return sum;
 }

@@ -18,13 +18,33 @@ namespace quorumd::node {
 
 /// Sums over the tenants.
 struct keyspace_totals {
+  struct named {
+    bool is_full = false;
+    std::uint64_t stored_bytes = 0;
+    std::string name;
+    std::uint64_t quota_bytes = 0;
+    std::uint64_t keys = 0;
+    std::uint64_t revision = 0;
+
+    friend auto operator<=>(const named&, const named&) = default;
+  };
+  /// `largest` has this many full keyspaces, and as many others.
+  static constexpr std::ptrdiff_t named_max = 10;
+
   std::uint64_t count = 0;
   std::uint64_t keys = 0;
   std::uint64_t stored_bytes = 0;
   std::uint64_t leases = 0;
   std::uint64_t watches = 0;
-  std::uint64_t full = 0;   ///< keyspaces at their quota
-  std::uint64_t visits = 0; ///< see keyspace_scheduler
+  std::uint64_t full = 0;       ///< keyspaces at their quota
+  std::uint64_t visits = 0;     ///< see keyspace_scheduler
+  std::vector<named> largest{}; ///< descending
+
+  void offer(const named& one) {
+    largest.insert(std::ranges::upper_bound(largest, one, std::greater()), one);
+    const auto alike = std::ranges::equal_range(largest, one.is_full, std::greater(), &named::is_full);
+    if (std::ssize(alike) > named_max) largest.erase(alike.end() - 1);
+  }
 
   keyspace_totals& operator+=(const keyspace_totals& other) {
     count += other.count;
@@ -34,6 +54,7 @@ struct keyspace_totals {
     watches += other.watches;
     full += other.full;
     visits += other.visits;
+    for (const named& one : other.largest) offer(one);
     return *this;
   }
 };

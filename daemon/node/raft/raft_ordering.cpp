@@ -41,11 +41,15 @@ void raft_ordering::start() {
 // --- the core's input ---
 
 std::uint32_t raft_ordering::begin_turn() {
-  timing_.turn_begins(context_.clock.overdue());
+  const auto overdue = context_.clock.overdue();
+  timing_.turn_begins(overdue);
+  if (overdue > options_.tick * options_.raft.heartbeat_ticks && context_.leads())
+    ++context_.stages.metrics().late_heartbeats;
   const std::uint32_t ticks = context_.clock.count(timing_.patience_ticks());
   const std::uint32_t quiet = std::min(ticks, core_.quiet_ticks());
   for (std::uint32_t i = 0; i < quiet; ++i) core_.tick();
   ticks_owed_ = ticks - quiet;
+
   core_.set_clock(lease_clock(), ticks_owed_); // after the fetch: a lease must hold when a read was asked for
   return ticks;
 }
@@ -107,6 +111,8 @@ void raft_ordering::carry_out(raft::ready& r) {
   if (r.number) log_.persist(r);
   stages.queued();
   if (!r.committed.empty()) stages.committed(r.committed.back().index());
+  for (const pending_table& pending = context_.machine.pending(); const entry& e : r.committed)
+    if (const auto* waiting = pending.find(e.index())) waiting->to.enter(request_stage::apply, stages.turn());
   apply_queues& queues = context_.machine.queues();
   queues.take(r.committed);
   if (queues.is_shared() && !state_.is_loading()) core_.applied(queues.released());

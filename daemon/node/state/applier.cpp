@@ -172,6 +172,7 @@ void applier::finish(const entry& e) {
     if (rules_ != nullptr) rules_->after(*command_, r);
     observer_.entry_applied(e, *state_.store);
     if (audited_user_ || !r) audit(e, r);
+    if (r && e.index() > audited_ && deleted_by(*r) >= large_deletion_keys) audit_deletion(e, *r);
     answer(e, r);
     command_.reset();
     changes_rights_ = false;
@@ -202,6 +203,14 @@ void applier::audit(const entry& e, const kv::result<kv::reply>& r) {
   audit_record record = refused ? audit_of_refusal(store(), command_->by, what) : audit_of(what);
   if (audited_user_) record.user = *audited_user_;
   if (!r && !refused) record.error = r.error().message();
+  record.entry = e.index();
+  observer_.audited(record);
+}
+
+void applier::audit_deletion(const entry& e, const kv::reply& r) {
+  audit_record record = audit_of_deletion(command_->what, r);
+  if (record.object.empty()) return;
+  record.user = name_of_caller(store(), command_->by);
   record.entry = e.index();
   observer_.audited(record);
 }

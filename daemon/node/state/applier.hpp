@@ -132,6 +132,7 @@ class applier {
   void finish(const entry& e);
   void answer_by_ruling(const entry& e);
   void audit(const entry& e, const kv::result<kv::reply>& r);
+  void audit_deletion(const entry& e, const kv::reply& r);
   void look_for_lost_rights();
   [[nodiscard]] client::state_mark mark_now() const;
   void mark();

@@ -83,6 +83,34 @@ struct describer {
   }
 };
 
+template <class Variant>
+std::uint64_t deleted_in(const Variant& reply) {
+  if (const auto* d = std::get_if<kv::delete_range_reply>(&reply)) return d->deleted;
+  std::uint64_t keys = 0;
+  if (const auto* t = std::get_if<kv::txn_reply>(&reply))
+    for (const kv::operation_reply& part : t->responses) keys += deleted_in(part.what);
+  return keys;
+}
+
+/// A session may answer a command with the reply to another one, so their shapes can differ.
+template <class Request, class Reply>
+void add_deleted_ranges(std::string& to, const Request& request, const Reply& reply) {
+  constexpr std::size_t bytes_max = 256;
+  const auto* const d = std::get_if<kv::delete_range>(&request);
+  if (d != nullptr && !d->range_end.empty() && deleted_in(reply) != 0 && !to.ends_with(" ...")) {
+    if (!to.empty()) to += ',';
+    const bool fits = to.size() < bytes_max;
+    add_word(to, fits ? d->key.substr(0, bytes_max) : "...");
+    if (fits) add_word(to, d->range_end.substr(0, bytes_max));
+  }
+  const auto* const t = std::get_if<kv::txn>(&request);
+  const auto* const done = std::get_if<kv::txn_reply>(&reply);
+  if (t == nullptr || done == nullptr) return;
+  const std::vector<kv::operation>& ran = done->succeeded ? t->success : t->failure;
+  for (std::size_t i = 0; i != std::min(ran.size(), done->responses.size()); ++i)
+    add_deleted_ranges(to, ran[i].what, done->responses[i].what);
+}
+
 } // namespace
 
 bool is_audited(const kv::command& c) {
@@ -119,6 +147,18 @@ std::string name_of_caller(const kv::store& s, const kv::caller& by) {
   if (by.how != kv::caller::kind::token) return std::string(by.name);
   const auto who = s.accounts().recognise(by);
   return who ? s.accounts().user_of(*who)->name : std::string();
+}
+
+std::uint64_t deleted_by(const kv::reply& r) {
+  return deleted_in(r.body);
+}
+
+audit_record audit_of_deletion(const kv::command& c, const kv::reply& r) {
+  audit_record record = audit_of(&c);
+  add_deleted_ranges(record.object, c, r.body);
+  record.deleted_keys = deleted_by(r);
+  record.deleted_at = r.revision;
+  return record;
 }
 
 } // namespace quorumd::node

@@ -23,4 +23,8 @@ namespace quorumd::node {
 /// The caller's name; empty for nobody and for an unknown token.
 [[nodiscard]] std::string name_of_caller(const kv::store& s, const kv::caller& by);
 
+[[nodiscard]] std::uint64_t deleted_by(const kv::reply& r);
+/// Its object names the first ranges that have lost keys. It is empty if the command has deleted only single keys.
+[[nodiscard]] audit_record audit_of_deletion(const kv::command& c, const kv::reply& r);
+
 } // namespace quorumd::node

@@ -17,8 +17,9 @@ struct RangeRead {
   serializable @1 :Bool;
   keepMs @2 :UInt32;
   maxAgeMs @3 :UInt32;  # 0: none
-  kind @4 :UInt8;  # 0 keys, 1 changes, 2 digest, 3 versions. A server without a boot id in its hello ignores it
+  kind @4 :UInt8;  # 0 keys, 1 changes, 2 digest, 3 versions, 4 usage. A server without a boot id in its hello ignores it
   trace @5 :HistoryPoint;  # asks for a TracedRange. Earlier versions ignore it
+  folderDepth @6 :UInt16;
 }
 
 struct HistoryPoint {
@@ -37,6 +38,52 @@ struct Versions {  # see kv::history_facts
   range @0 :Shared.RangeReply;
   compacted @1 :UInt64;
   times @2 :List(Shared.TimeSpan);
+}
+
+struct FolderUsage {  # see kv::folder_usage
+  prefix @0 :Data;
+  keys @1 :UInt64;
+  bytes @2 :UInt64;
+  versions @3 :UInt64;
+  historyBytes @4 :UInt64;
+}
+
+struct Usage {
+  folders @0 :List(FolderUsage);
+  next @1 :Data;  # the first key of the next page; empty: this is the last page
+}
+
+struct ClientsRequest {  # see client::clients_request
+  action @0 :UInt8;
+  id @1 :UInt64;
+}
+
+struct ClientRow {
+  id @0 :UInt64;
+  address @1 :Data;
+  user @2 :Data;
+  keyspace @3 :Data;
+  agent @4 :Data;
+  requests @5 :Float64;
+  receivedBytes @6 :Float64;
+  sentBytes @7 :Float64;
+  watches @8 :UInt64;
+  queuedBytes @9 :UInt64;
+}
+
+struct PrefixRow {
+  keyspace @0 :Data;
+  prefix @1 :Data;
+  reads @2 :Float64;
+  writes @3 :Float64;
+  bytes @4 :Float64;
+  client @5 :Data;
+}
+
+struct ClientsReply {
+  clients @0 :List(ClientRow);
+  prefixes @1 :List(PrefixRow);
+  more @2 :Bool;
 }
 
 struct LogRequest {  # see client::log_request
@@ -121,6 +168,7 @@ struct MemberQuestion {
     metrics @1 :Void;
     watchers @2 :Data;  # the key
     links @3 :Void;
+    clients @4 :ClientsRequest;
   }
 }
 
@@ -177,6 +225,7 @@ struct Request {
     keyspace @22 :KeyspaceRequest;
     siteReport @23 :SiteRow;
     log @24 :LogRequest;
+    clients @25 :ClientsRequest;
   }
   leaderWaitMs @9 :UInt32;
 }
@@ -536,5 +585,7 @@ struct Reply {
     tracedRange @17 :TracedRange;
     versions @18 :Versions;
     log @19 :LogReply;
+    clients @20 :ClientsReply;
+    usage @21 :Usage;
   }
 }

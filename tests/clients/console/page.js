@@ -37,6 +37,9 @@ async function markup(page) {
     return document.getElementById('made') ? 'made' : 'nothing';
   });
   assert.strictEqual(refused, 'TypeError');
+  await view(page, 'Cluster');
+  await page.locator('#prefixes th', { hasText: '<b>busy/' }).waitFor({ timeout: patience });
+  await page.locator('#clients td', { hasText: '<b>agent' }).waitFor({ timeout: patience });
 }
 
 /** A folder of 100,000 keys is read a hundred at a time. */

@@ -58,6 +58,8 @@ std::vector<native_row> native_rows() {
       {client::leader_transfer{"n9"}, root, operate},
       {client::charter_request{"a charter"}, anybody, operate}, // this port takes no approval
       {client::snapshot_request{.handle = 9}, root, operate},
+      {client::clients_request{}, root, read},
+      {client::clients_request{client::clients_action::close}, root, operate},
       {client::log_request{}, root, operate},
       {client::range_read{.request = {.key = "k", .range_end = "l", .kind = kv::range_kind::versions}}, owner, read},
       {client::invitation_request{"n9", std::string(32, 'i'), "sealed", 1s}, root, operate},

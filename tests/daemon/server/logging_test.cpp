@@ -14,15 +14,15 @@
 namespace {
 
 /// The bytes that the journal gets while the function runs.
-std::string journal_of(const std::function<void()>& logs) {
+std::string journal_of(const std::function<void()>& logs, quorumd::config::log_format format = {}) {
   const int before = ::dup(STDERR_FILENO);
   const int file = ::memfd_create("journal", 0);
   ::dup2(file, STDERR_FILENO);
   ::setenv("JOURNAL_STREAM", "1:1", 1);
-  quorumd::telemetry::set_up_log(quorumd::config::log_level::info);
+  quorumd::telemetry::set_up_log({.format = format});
   logs();
   ::unsetenv("JOURNAL_STREAM");
-  quorumd::telemetry::set_up_log(quorumd::config::log_level::info);
+  quorumd::telemetry::set_up_log({});
   ::dup2(before, STDERR_FILENO);
   std::string all(static_cast<std::size_t>(::lseek(file, 0, SEEK_END)), '\0');
   CHECK(::pread(file, all.data(), all.size(), 0) == std::ssize(all));
@@ -61,4 +61,13 @@ TEST_CASE("log: a stranger's greeting becomes one short line") {
   const std::string line = journal_of([&] { observer.on_handshake_refused({}, "h:1", std::string(9000, '\n')); });
   CHECK(line.find('\n') == line.size() - 1);
   CHECK(line.size() < 1100);
+}
+
+TEST_CASE("log: in JSON, values become fields and forge none") {
+  const auto logs = [] { quorumd::telemetry::warn("e", "{{{n}} {} {key}", 7, "x", "\",\"a\":\\\n\xff{n}"); };
+  const std::string line = journal_of(logs, quorumd::config::log_format::json);
+  const std::string key = R"(\",\"a\":\\\\x0a\\xff{n}")";
+  CHECK(line.starts_with("<4>{\"ts\":\"2"));
+  CHECK(line.substr(line.find(',')) ==
+        R"(,"level":"warn","event":"e","msg":"\\x7b7} x )" + key + R"(,"n":7,"key":")" + key + "}\n");
 }

@@ -14,6 +14,7 @@ using namespace std::chrono_literals;
 namespace pb = etcdserverpb;
 
 void inspector::start(coro::time_point until) {
+  closes_until_ = until;
   for (int n = 0; n != 2; ++n) host_.spawn([&] { return wander(until); });
 }
 
@@ -56,6 +57,7 @@ coro::task<void> inspector::inspect(node_id member) {
   if (!has_status) co_return;
   ++cluster_.counts()[counter::inspections];
   co_await check_members(v);
+  co_await check_clients(v, is_tenant ? name : "");
   const bool has_hash = co_await check_hash(v, 0);
   if (!has_hash) co_return;
   // Other visits are likely to ask for the same round revision.
@@ -118,6 +120,49 @@ coro::task<void> inspector::check_members(visit& v) {
   if (listed != serving)
     host_.complain(v.who, "MemberList names " + std::to_string(listed.size()) + " members, and not the " +
                               std::to_string(serving.size()) + " that serve it");
+}
+
+coro::task<void> inspector::check_clients(visit& v, std::string keyspace) {
+  using enum client::clients_action;
+  client::client_options way{.endpoints = {{admin_endpoint_of(v.member), {}}}};
+  way.keyspace = keyspace;
+  way.software = "inspector";
+  client::client& by = host_.open(way);
+  co_await check_usage(v, by);
+  const client::clients_request question{random_.coin() ? list : busiest};
+  const auto answer = co_await by.call(question, host_.loop().now() + call_timeout(plan_));
+  const auto seen = answer ? std::get<client::clients_reply>(answer->reply.body) : client::clients_reply{.more = true};
+  const auto is_foreign = [&](const auto& row) { return v.is_tenant && row.keyspace != keyspace; };
+  if (std::ranges::any_of(seen.clients, is_foreign) || std::ranges::any_of(seen.prefixes, is_foreign))
+    host_.complain(v.who, "it shows the clients of another keyspace");
+  if (question.action == list && !seen.more &&
+      std::ranges::count(seen.clients, way.software, &client::client_row::agent) == 0)
+    host_.complain(v.who, "the list of clients lacks the one that asks");
+  if (std::ranges::any_of(seen.clients, [](const auto& row) { return row.watches > 1'000'000; }))
+    host_.complain(v.who, "a client has ended more watches than it began");
+  if (!seen.clients.empty() && host_.clock().now() + call_timeout(plan_) < closes_until_) {
+    const client::clients_request order{close, random_.pick(seen.clients).id};
+    (void)co_await by.call(order, host_.loop().now() + call_timeout(plan_));
+  }
+  co_await host_.close(&by);
+}
+
+/// Between two reads of one revision, `du` finds their number of keys.
+coro::task<void> inspector::check_usage(visit& v, client::client& by) {
+  static constexpr std::array kinds{kv::range_kind::keys, kv::range_kind::usage, kv::range_kind::keys};
+  constexpr std::string_view all("\0", 1);
+  std::vector<kv::range_reply> found;
+  for (const kv::range_kind kind : kinds) {
+    const client::range_read read{
+        .request = {.key = all, .range_end = all, .count_only = true, .kind = kind, .folder_depth = 1}};
+    const auto answer = co_await by.call(read, host_.loop().now() + call_timeout(plan_));
+    if (!answer) co_return;
+    found.push_back(std::get<kv::range_reply>(answer->reply.body));
+  }
+  std::uint64_t keys = 0;
+  for (const kv::folder_usage& f : *found[1].usage) keys += f.keys;
+  if (found[0].revision == found[2].revision && !found[1].more && keys != found[0].count)
+    host_.complain(v.who, "du finds " + std::to_string(keys) + " of " + std::to_string(found[0].count) + " keys");
 }
 
 coro::task<void> inspector::check_oldest_events(visit& v) {

@@ -42,6 +42,9 @@ class inspector final : public workload {
   [[nodiscard]] coro::task<bool> check_hash(visit& v, std::int64_t at);
   [[nodiscard]] coro::task<void> check_members(visit& v);
   [[nodiscard]] coro::task<void> check_oldest_events(visit& v);
+  /// Lists the clients of a member, and closes one of them.
+  [[nodiscard]] coro::task<void> check_clients(visit& v, std::string keyspace);
+  [[nodiscard]] coro::task<void> check_usage(visit& v, client::client& by);
   /// Adds a member that never starts, and removes it.
   [[nodiscard]] coro::task<void> add_absent_member();
 
@@ -49,6 +52,7 @@ class inspector final : public workload {
   cluster& cluster_;
   const plan& plan_;
   prng random_;
+  coro::time_point closes_until_;
   /// By the keyspace's cluster id, the compacted revision and the hashed one.
   std::map<std::tuple<std::uint64_t, std::int64_t, std::int64_t>, std::uint32_t> hashes_;
   std::map<std::uint64_t, std::uint64_t> leaders_; ///< in `default`, by term

@@ -1,6 +1,7 @@
 // Asks the console every two seconds, and gives each part of the page its share.
 import { $, ask, grouped, h, say, spanText } from "./dom.js";
 import { showMembers, showPut, showTroubles } from "./cluster.js";
+import { showBusiest } from "./busiest.js";
 import { Charts } from "./charts.js";
 import { Keys } from "./keys.js";
 import { showKeyspaces } from "./keyspaces.js";
@@ -72,7 +73,7 @@ function showView() {
 /** @returns {Promise<void> | void} */
 function refreshView() {
   const where = route();
-  if (where.view === "cluster") return showKeyspaces();
+  if (where.view === "cluster") return showKeyspaces().then(showBusiest);
   return where.view === "links" ? showLinks() : showList(where);
 }
 

@@ -74,6 +74,8 @@ struct group_metrics {
   /// Writes of this node's clients that ended without a result: at their deadline, without a leader, or when the
   /// connection to the leader broke.
   std::uint64_t writes_failed = 0;
+  std::uint64_t slow_applies = 0;    ///< commands whose slices took over 100 ms from the first to the last
+  std::uint64_t late_heartbeats = 0; ///< the leader's loop was held up for over raft.heartbeat when one was due
 
   /// Adds the measurements of a further Raft group. Its changes of leaders do not count.
   void add(const group_metrics& other);

@@ -53,6 +53,7 @@ void stage_recorder::proposed(log_index first, std::span<const write_request> re
   proposed_at_ = look();
   puts_.begin(first, now_);
   for (const write_request& r : requests) {
+    r.to.enter(request_stage::commit, now_);
     const bool known = r.arrival.received != coro::time_point(); // otherwise the follower measures it
     puts_.add(now_ - (known ? r.arrival.received : turn_));
     if (known) metrics_.put.inbox.record(turn_ - r.arrival.handed);
@@ -136,6 +137,7 @@ std::chrono::microseconds stage_recorder::held(coro::time_point taken) {
 }
 
 void stage_recorder::read_taken(const read_request& r) {
+  r.to.enter(r.stale ? request_stage::queue : request_stage::read_index, turn_);
   if (!r.stale) ++taken_;
   if (r.arrival.handed != coro::time_point()) metrics_.read.inbox.record(turn_ - r.arrival.handed);
 }

@@ -33,7 +33,7 @@ using log_receiver = log_answer::receiver;
 
 /// Another member's answer to a request that was passed on. Its views are valid until the receiver returns.
 using relayed_reply = std::variant<client::client_error, client::members_reply, client::metrics_reply,
-                                   client::watchers_reply, client::links_reply>;
+                                   client::watchers_reply, client::links_reply, client::clients_reply>;
 using relayed_receiver = std::function<void(const relayed_reply&)>;
 
 } // namespace quorumd::node

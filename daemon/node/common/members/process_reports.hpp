@@ -21,6 +21,10 @@ class process_reports {
   [[nodiscard]] virtual std::int32_t certificate_days() const { return -1; }
   /// Collects the measurements, and calls the receiver on that loop. False: it cannot do that now.
   [[nodiscard]] virtual bool measure(coro::loop&, const relayed_receiver&) const { return false; }
+  /// Answers another member's operator about this member's clients, on that loop.
+  virtual void survey(const client::clients_request&, coro::loop&, const relayed_receiver& done) const {
+    done(client::clients_reply());
+  }
   /// Describes the copies and the links of this member. On the loop of `default`.
   [[nodiscard]] virtual client::links_reply links() const { return {}; }
 };

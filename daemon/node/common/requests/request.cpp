@@ -145,4 +145,42 @@ const char* describe(request_errc code) {
   return "unknown error";
 }
 
+namespace {
+
+struct subject_finder {
+  request_subject found{};
+  bool is_final = false;
+
+  void take(const request_subject& s) {
+    if (found.operation == nullptr) found = s;
+  }
+  void operator()(const kv::put& p) { take({"put", p.key}); }
+  void operator()(const kv::range_request& r) { take({"get", r.key, r.range_end}); }
+  void operator()(const kv::delete_range& d) {
+    if (!d.range_end.empty() && !std::exchange(is_final, true)) found = {};
+    take({"del", d.key, d.range_end});
+  }
+  void operator()(const kv::txn& t) {
+    for (const kv::operation& o : t.success) std::visit(*this, o.what);
+    for (const kv::operation& o : t.failure) std::visit(*this, o.what);
+    if (!t.compares.empty()) take({"txn", t.compares.front().key, t.compares.front().range_end});
+    found.operation = "txn";
+  }
+  void operator()(const kv::compact&) { take({"compact"}); }
+  void operator()(const kv::grant_lease&) { take({"lease grant"}); }
+  void operator()(const kv::revoke_lease&) { take({"lease revoke"}); }
+  void operator()(const kv::lease_question& q) {
+    take({q.what == kv::lease_question::kind::renew ? "lease renew" : "lease show"});
+  }
+  void operator()(const auto&) { take({"command"}); }
+};
+
+} // namespace
+
+request_subject subject_of(const kv::command& c) {
+  subject_finder finder;
+  std::visit(finder, c);
+  return finder.found;
+}
+
 } // namespace quorumd::node

@@ -7,6 +7,7 @@
 #include "daemon/kv/keyspace_id.hpp"
 #include "daemon/kv/result.hpp"
 #include "daemon/kv/store.hpp"
+#include "daemon/node/common/measuring/stage_timer.hpp"
 #include "daemon/node/common/requests/credentials.hpp"
 #include "wire/request_error.hpp"
 
@@ -31,6 +32,17 @@ using wire::request_errc;
 /// Whether its reply can carry keys and values.
 [[nodiscard]] bool answers_much(const kv::command& c);
 
+/// The keys by which logs and statistics know a request.
+struct request_subject {
+  const char* operation = nullptr; ///< null: it may wait by design, so it is never slow
+  std::string_view key{};
+  std::string_view range_end{};
+};
+/// A transaction is known by its first deletion of a range, or else by its first key.
+[[nodiscard]] request_subject subject_of(const kv::command& c);
+/// A deletion of a range is always logged from this many keys on.
+inline constexpr std::uint64_t large_deletion_keys = 100;
+
 class reply_sink;
 struct read_request;
 
@@ -44,6 +56,11 @@ struct reply_to {
   std::uint32_t reserved = 0;   ///< bytes of room that were set aside for the reply
   std::uint32_t held_bytes = 0; ///< the sink's memory that the request takes until it is answered
   bool continues = false;       ///< a further page of an answer that has begun
+  stage_timer* timer = nullptr; ///< the sink lends it until the answer
+
+  void enter(request_stage s, coro::time_point now) const {
+    if (timer != nullptr) timer->enter(s, now);
+  }
 };
 
 /// By how much the reply to a write is larger than the room that was reserved for it; 0 if by little. An earlier

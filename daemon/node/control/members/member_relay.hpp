@@ -12,8 +12,9 @@
 
 namespace quorumd::node {
 
-using relayed_request = std::variant<client::member_change, client::leader_transfer, client::join_request,
-                                     client::metrics_request, client::watchers_request, client::links_request>;
+using relayed_request =
+    std::variant<client::member_change, client::leader_transfer, client::join_request, client::metrics_request,
+                 client::watchers_request, client::links_request, client::clients_request>;
 
 /// Passes a client's request on to another member, over the peer stream, and returns its answer. Each request is sent
 /// once. Belongs to the group's loop.

@@ -28,6 +28,7 @@ void member_requests::take(node_id from, const wire::relay_request& m) {
         done(client::watchers_reply{.ranges = operators_.watchers_of(w.key, client::watchers_named_max)});
       },
       [&](const client::links_request&) { done(context_.outside.reports.links()); },
+      [&](const client::clients_request& c) { context_.outside.reports.survey(c, context_.loop, done); },
       [&](const client::metrics_request&) {
         if (!context_.outside.reports.measure(context_.loop, done))
           done(client::client_error{.code = request_errc::overloaded, .text = describe(request_errc::overloaded)});

@@ -72,6 +72,7 @@ void read_path::take(read_request r) {
   // A healthy member can also serve from its own state. So a health check waits while such a read would.
   if (!r.needs_data && !r.stale && accounts_.lags_for({}))
     return queue_.wait_for(context_.state.applied().next(), std::move(r));
+  r.to.enter(request_stage::read, context_.stages.turn());
   if (!r.stale || !accounts_.lags_for(r)) return ready_.add(std::move(r));
   r.stale = false;
   queue_.add(std::move(r));

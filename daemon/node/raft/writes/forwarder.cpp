@@ -18,6 +18,7 @@ void forwarder::forward(node_id leader, write_request r) {
   by_keyspace_.add(r.keyspace, its.all);
   ++size_;
   context_.stages.forwarded(id, r.arrival);
+  r.to.enter(request_stage::forward, context_.stages.turn());
   context_.outside.transport.send(leader, wire::forward_request{.id = id,
                                                                 .group = context_.group(),
                                                                 .remaining = wire::remaining_behind(remaining),

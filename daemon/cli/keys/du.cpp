@@ -1,0 +1,98 @@
+#include "daemon/cli/framework/commands.hpp"
+
+#include "config/exit_codes.hpp"
+#include "daemon/cli/framework/command_context.hpp"
+#include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/json_output.hpp"
+#include "daemon/cli/framework/node_metrics.hpp"
+#include "daemon/cli/framework/terminal.hpp"
+
+#include <algorithm>
+#include <map>
+
+namespace quorumd::cli {
+
+namespace {
+
+void add_folder(kv::folder_usage& sum, const kv::folder_usage& part) {
+  sum.keys += part.keys;
+  sum.bytes += part.bytes;
+  sum.versions += part.versions;
+  sum.history_bytes += part.history_bytes;
+}
+
+std::string usage_json(std::span<const kv::folder_usage> rows, const kv::folder_usage& total) {
+  json_writer w;
+  const auto begin = [&w](const kv::folder_usage& f) -> json_writer& {
+    w.begin_object().bytes("prefix", f.prefix).number("keys", f.keys).number("bytes", f.bytes);
+    return w.number("versions", f.versions).number("history_bytes", f.history_bytes);
+  };
+  begin(total).key("folders").begin_array();
+  for (const kv::folder_usage& f : rows) begin(f).end_object();
+  return w.end_array().end_object().line();
+}
+
+std::string usage_table(std::span<const kv::folder_usage> rows, const kv::folder_usage& total) {
+  std::vector<std::vector<std::string>> cells{{"KEYS", "SIZE", "VERSIONS", "HISTORY", "PREFIX"}};
+  const auto add = [&cells](const kv::folder_usage& f, const std::string& name) {
+    cells.push_back({grouped(f.keys), short_bytes(static_cast<double>(f.bytes)), grouped(f.versions),
+                     short_bytes(static_cast<double>(f.history_bytes)), name});
+  };
+  for (const kv::folder_usage& f : rows) add(f, f.prefix.empty() ? "(other keys)" : escaped_text(f.prefix));
+  add(total, "(total)");
+  return in_columns(cells);
+}
+
+coro::task<int> show_usage(command_context* s, const invocation* in) {
+  kv::folder_usage total{in->argument_count() == 0 ? "" : in->argument(0)};
+  const std::string& prefix = total.prefix;
+  const auto own_depth =
+      static_cast<std::uint64_t>(std::ranges::count(prefix, '/')) - (prefix.starts_with('/') ? 1 : 0);
+  const auto depth = static_cast<std::uint16_t>(std::min<std::uint64_t>(own_depth, INT16_MAX) +
+                                                std::min<std::uint64_t>(in->count("depth", 1), INT16_MAX));
+  const std::string end = kv::prefix_end(prefix);
+  std::map<std::string, kv::folder_usage> sums;
+  for (std::string from = std::max(prefix, std::string(1, '\0')); !from.empty();) {
+    client::client_body body = client::range_read{
+        .request = {.key = from, .range_end = end, .kind = kv::range_kind::usage, .folder_depth = depth},
+        .serializable = in->has("stale")};
+    const client::call_result answer = co_await s->call(std::move(body));
+    const auto* const page = body_of<kv::range_reply>(answer);
+    if (answer ? page != nullptr && !page->usage : answer.error().code() == wire::request_errc::invalid)
+      co_return complain(
+          error(config::exit_code::unavailable, "this member's version has no 'du'. Ask an upgraded one"));
+    if (page == nullptr) co_return complain(failure_of(*s, answer));
+    for (const kv::folder_usage& f : *page->usage) {
+      add_folder(sums[std::max(f.prefix, prefix)], f);
+      add_folder(total, f);
+    }
+    from = page->more ? page->kvs.front().key : "";
+  }
+  std::vector<kv::folder_usage> rows;
+  for (const auto& [name, sum] : sums) rows.emplace_back(sum).prefix = name;
+  std::ranges::stable_sort(rows, std::greater(), [](const kv::folder_usage& f) { return f.bytes + f.history_bytes; });
+  rows.resize(std::min<std::uint64_t>(rows.size(), in->count("limit", UINT64_MAX)));
+  co_return print(s->json ? usage_json(rows, total) : usage_table(rows, total));
+}
+
+int run_du(const invocation& in) {
+  return run_client(in, [&in](command_context& s) { return show_usage(&s, &in); });
+}
+
+} // namespace
+
+command_spec du_command() {
+  return {.name = "du",
+          .summary = "show keys, size and history by prefix",
+          .arguments = {{.name = "PREFIX", .optional = true}},
+          .options = {{"depth", "1", option_kind::count, "levels of folders below PREFIX"},
+                      {"limit", "N", option_kind::positive, "show only the N largest"},
+                      {"stale", "", option_kind::flag, "read the asked node's own state, which may lag"}},
+          .details = "Slashes separate folders. Each key counts in one row, and the largest row comes first. SIZE and\n"
+                     "HISTORY are the memory that the quota counts; a compaction frees HISTORY. It needs the right to\n"
+                     "read the prefix. Writes continue meanwhile, so the figures are not those of one revision.",
+          .examples = {"quorumd du", "quorumd du /registry/ --depth 2 --limit 10"},
+          .run = run_du};
+}
+
+} // namespace quorumd::cli
