@@ -52,9 +52,15 @@ check_programs() {
 setup_clients() {
   command -v npm >/dev/null || client_packages+=(nodejs npm) # other packages than Debian's contain both
   install_servers "${client_packages[@]}"
-  if [ ! -x build/minio/bin/minio ] && command -v micromamba >/dev/null; then
-    micromamba create -y -p "$PWD/build/minio" --override-channels -c conda-forge minio-server
-  fi
+  command -v micromamba >/dev/null || return 0
+  from_conda minio minio minio-server
+  from_conda helm helm kubernetes-helm
+  from_conda kubernetes-1.34 kube-apiserver kubernetes-{server,client}=1.34
+}
+
+# from_conda FOLDER PROGRAM PACKAGE ...: installs the packages in build/FOLDER, unless the program is there.
+from_conda() {
+  [ -x "build/$1/bin/$2" ] || micromamba create -y -p "$PWD/build/$1" --override-channels -c conda-forge "${@:3}"
 }
 
 # policy-rc.d prevents the packages from starting their services, such as PostgreSQL and etcd.

@@ -235,8 +235,6 @@ cmd_kubernetes() {
     programs=$KUBE_BIN
   elif command -v micromamba >/dev/null; then
     programs=$PWD/build/kubernetes-1.34/bin
-    [ -x "$programs/kube-apiserver" ] ||
-      micromamba create -y -p "${programs%/bin}" --override-channels -c conda-forge kubernetes-{server,client}=1.34
   else
     programs=build/kubernetes
     say "Using Kubernetes 1.20 from Debian's source. For a current one, install micromamba or set KUBE_BIN"

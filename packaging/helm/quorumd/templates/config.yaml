@@ -1,0 +1,57 @@
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: {{ .Release.Name }}, labels: {{ include "quorumd.labels" . }}}
+data:
+  quorumd.yaml: |
+    {{- mergeOverwrite (include "quorumd.config" . | fromYaml) .Values.config | toYaml | nindent 4 }}
+  tasks.sh: |
+    {{- .Files.Get "files/tasks.sh" | trim | nindent 4 }}
+  {{- if .Values.auth.secret }}
+  users.sh: |
+    . /etc/quorumd/tasks.sh
+    retry add_user root
+    retry admin auth enable
+    {{- range $user := .Values.auth.users }}
+    retry add_user {{- include "quorumd.words" (list (required "each of auth.users needs a name" .name)) }}{{ if .certificate }} --no-password{{ end }}
+    {{- $all := concat (.read | default list) (.write | default list) (.readwrite | default list) }}
+    {{- if ne (len $all) (len (uniq $all)) }}
+    {{- fail (printf "auth.users: %s has a prefix twice. List it once, under readwrite" .name) }}
+    {{- end }}
+    {{- range $type, $prefixes := omit $user "name" "certificate" }}
+    {{- if not (has $type (list "read" "write" "readwrite")) }}
+    {{- fail (printf "auth.users: expected name, certificate, read, write or readwrite, got %s" $type) }}
+    {{- end }}
+    {{- range $prefixes }}
+    retry grant {{- include "quorumd.words" (list $user.name $type .) }}
+    {{- end }}
+    {{- end }}
+    {{- end }}
+    finish
+  {{- else if .Values.auth.users }}
+  {{- fail "auth.users needs auth.secret, with a password for root" }}
+  {{- end }}
+  {{- if .Values.archive.to }}
+  archive.sh: |
+    . /etc/quorumd/tasks.sh
+    [ "${QUORUMD_NODE_NAME##*-}" -lt {{ int .Values.archive.archivers }} ] || idle
+    keep_running quorumd archive run --socket /run/quorumd/admin.sock --to {{- include "quorumd.words" (prepend .Values.archive.options .Values.archive.to) }}
+  {{- end }}
+  {{- with .Values.restore }}
+  {{- if or .time .file }}
+  restore.sh: |
+    . /etc/quorumd/tasks.sh
+    # The pod may restart after its work. Only this installation knows the file's name.
+    restored=/var/lib/quorumd/restored-{{ randAlphaNum 12 }}
+    [ ! -e $restored ] || finish
+    {{- if .time }}
+    {{- if or .file (not (regexMatch "^[0-9]{4}-" (toString .time))) }}
+    {{- fail "all members must restore the same state: give either restore.file, or restore.time with a date" }}
+    {{- end }}
+    {{- $from := required "restore.time needs archive.to" $.Values.archive.to }}
+    quorumd archive restore /var/tmp/restored --force {{- include "quorumd.words" (concat (list "--from" $from "--to-time" .time) .archiveOptions) }}
+    {{- end }}
+    quorumd snapshot restore --config /etc/quorumd/quorumd.yaml {{- include "quorumd.words" (append .options (.file | default "/var/tmp/restored")) }}
+    touch $restored
+    finish
+  {{- end }}
+  {{- end }}
