@@ -199,7 +199,14 @@ void cluster_admin::read_log(const client::log_request& r, cluster_id cluster, n
                                 : keyspace_.is_witness() ? node::witness_refusal
                                                          : nullptr;
   if (objection != nullptr) return done({.error = wire::request_errc::refused, .text = objection});
-  const auto complete = [*this, r, cluster, asked_ms = keyspace_.calendar_ms(),
+  const node::calendar_bounds time = keyspace_.calendar();
+  const std::uint64_t doubt_ms = time.latest_ms - time.earliest_ms;
+  if (doubt_ms > 1000) keyspace_.cluster().collect_status([](const auto&) {}); // it compares the clocks
+  if (time.earliest_ms == 0)
+    return done(
+        {.error = wire::request_errc::no_quorum, .text = "this member has yet to compare its clock with the others"});
+  constexpr std::uint64_t doubt_ms_max = 5000; // the doubt includes a round trip
+  const auto complete = [*this, r, cluster, asked_ms = doubt_ms <= doubt_ms_max ? time.earliest_ms : 0,
                          done = std::move(done)](node::log_answer a) {
     if (a.error != wire::request_errc::none) return done(a);
     // A member that lagged knows only now whether the entries are those of tenants, or of users.
@@ -212,6 +219,7 @@ void cluster_admin::read_log(const client::log_request& r, cluster_id cluster, n
     keyspace_.note_archived(r.archived_ms);
     const node::membership& members = keyspace_.state().members();
     a.reply.unix_ms = asked_ms;
+    a.reply.latest_ms = keyspace_.calendar().latest_ms;
     a.reply.cluster = cluster;
     if (services_.keyspaces == nullptr) return done(a);
     a.reply.groups = std::max<std::uint16_t>(members.roster().groups.count, 1);

@@ -18,6 +18,8 @@ constexpr std::uint64_t upload_ms_max = 86'400'000;
 /// A snapshot is due early after this much log and twice its own size, which bounds the time of a replay.
 constexpr std::uint64_t logged_bytes_least = std::uint64_t{512} * 1024 * 1024;
 
+constexpr const char* clocks_disagree = "the members' clocks disagree: see 'quorumd status'";
+
 std::uint64_t hash_of_keys(const age_keys& keys) {
   std::uint64_t sum = 0;
   for (const age_key& key : keys) sum += kv::hash_of_text(text_in(std::as_bytes(std::span(key))));
@@ -38,7 +40,9 @@ find_history(object_store* store, client::log_reply now, coro::loop* loop, coro:
     const auto its = co_await each.read_head();
     if (!its) co_return its.error();
     if (!*its || !(*its)->is_of(now)) continue;
-    if ((*its)->at_ms > now.unix_ms + (loop->now() - asked_at) / 1ms + setback_ms_max)
+    const auto all = co_await each.read_chains(); // another archiver may have replaced a later head
+    if (!all) co_return all.error();
+    if (all->end_ms() > now.latest_ms + (loop->now() - asked_at) / 1ms + setback_ms_max)
       ahead += kv::hash_of_text(each.name());
     else if (!end || progress(**its) > progress(*end))
       std::tie(name, end) = std::tie(each.name(), *its);
@@ -89,7 +93,8 @@ coro::task<result<client::log_reply>> archiver::ask(client::log_request r) {
   if (reply == nullptr) co_return unavailable("the member sends an answer of the wrong kind");
   if (reply->groups != 0 && reply->directories.empty())
     co_return unavailable("the cluster has yet to record its members");
-  cluster_ms_ = reply->unix_ms;
+  cluster_ms_ = reply->latest_ms = std::max(reply->latest_ms, reply->unix_ms);
+  knows_time_ = reply->unix_ms != 0;
   if (started_ms_ == 0) started_ms_ = cluster_ms_;
   reported_ms_ = r.archived_ms;
   co_return std::move(*reply);
@@ -129,7 +134,7 @@ coro::task<result<>> archiver::round() {
     const result<> gathered = co_await gather(b);
     has_more = b->tail.is_full();
     if (b->tail.has_piece()) done = co_await store_piece(b); // also the last words of a lost cluster
-    if (done && gathered && gap_.empty() && seals) done = co_await seal(b);
+    if (done && gathered && gap_.empty() && seals && knows_time_) done = co_await seal(b);
     if (done) done = co_await store_head(b);
     if (!done || !gathered) co_return done ? gathered : done;
   }
@@ -147,6 +152,7 @@ coro::task<result<>> archiver::attach() {
   const history_folder& folder = found->first;
   std::optional<head>& end = found->second;
   const bool continues = end && gap_.empty();
+  if (!continues && first->unix_ms == 0) co_return unavailable(clocks_disagree);
   if (!continues)
     end = head{.cluster = first->cluster,
                .directories = first->directories,
@@ -176,7 +182,8 @@ std::string archiver::why_broken(const branch& b, const client::log_reply& r) co
   if (r.is == client::log_reply::verdict::diverged) return "the cluster has lost entries that the archive has";
   if (r.is == client::log_reply::verdict::dropped)
     return "the archive fell behind, and " + with_.cluster.node_name() + " has dropped that part of its log";
-  return r.unix_ms + setback_ms_max < b.tail.stored().at_ms ? "the cluster's clock was set back" : "";
+  if (r.unix_ms != 0 && b.tail.has_undated()) return "writes were made while the members' clocks disagreed";
+  return r.latest_ms + setback_ms_max < b.tail.stored().at_ms ? "the cluster's clock was set back" : "";
 }
 
 coro::task<result<>> archiver::gather(branch* b) {
@@ -184,18 +191,27 @@ coro::task<result<>> archiver::gather(branch* b) {
   while (const auto request = b->tail.next_request()) {
     const auto reply = co_await ask(*request);
     if (!reply) co_return reply.error();
+    const auto entries = parse_entries(reply->entries, request->group);
+    if (!entries) co_return entries.error();
+    tell("dating the log", knows_time_ ? result<>() : unavailable(clocks_disagree));
     gap_ = why_broken(*b, *reply);
+    const auto is_ahead = [this](const entry& e) {
+      return std::uint64_t{1000} * stamp_of(e) > cluster_ms_ + setback_ms_max;
+    };
+    if (gap_.empty() && std::ranges::any_of(*entries, is_ahead)) gap_ = "a wrong clock has dated a write in the future";
     const head& last = b->tail.stored();
     const bool has_changed = !b->has_log && reply->end != request->after;
     if (!gap_.empty() || (has_changed && b->written.point == last.point))
       b->end = {.at_ms = last.at_ms, .from = last.point, .is = object_name::kind::end};
     if (!gap_.empty()) break;
     if (has_changed) { // without a log, each change leads to a point without a chain
-      b->tail =
-          log_tail({.cluster = reply->cluster, .point = draw_id(), .positions = {reply->end}, .at_ms = reply->unix_ms});
+      b->tail = log_tail({.cluster = reply->cluster,
+                          .point = draw_id(),
+                          .positions = {reply->end},
+                          .at_ms = std::max(last.at_ms, reply->unix_ms)});
       break;
     }
-    if (auto taken = b->tail.take(request->group, *reply); !taken) co_return taken;
+    if (auto taken = b->tail.take(request->group, *reply, *entries); !taken) co_return taken;
   }
   co_return result<>();
 }
@@ -284,7 +300,7 @@ coro::task<result<>> archiver::review(branch* b) {
 bool archiver::is_snapshot_due(const branch& b) const {
   if (!b.base || b.setbacks != b.tail.setbacks() || b.recipients != hash_of_keys(options_.recipients)) return true;
   const std::chrono::milliseconds every = options_.snapshot_every.value_or(b.has_log ? 360min : 10min);
-  return b.base->from != b.tail.stored().point && (cluster_ms_ >= b.base->at_ms + every.count() ||
+  return b.base->from != b.tail.stored().point && (b.tail.stored().at_ms >= b.base->at_ms + every.count() ||
                                                    b.logged_bytes > std::max(logged_bytes_least, 2 * b.snapshot_bytes));
 }
 

@@ -92,11 +92,12 @@ class archiver {
   std::shared_ptr<branch> branch_;
   std::string gap_;              ///< why the branch cannot continue; empty if it can
   std::uint64_t started_ms_ = 0; ///< the time in the first reply
-  std::uint64_t cluster_ms_ = 0; ///< the time in the last reply
+  std::uint64_t cluster_ms_ = 0; ///< the latest time by the last reply
   std::uint64_t archived_ms_ = 0;
   std::uint64_t reported_ms_ = 0;                   ///< a member knows this archived_ms_
   std::map<std::string, coro::time_point> failing_; ///< when to report the work's failure again
   result<> outcome_;
+  bool knows_time_ = false; ///< by the last reply
   bool is_stopping_ = false;
 };
 

@@ -7,7 +7,7 @@
 
 namespace quorumd::archive {
 
-group_replay::group_replay(group_state from, std::uint64_t until_ms)
+group_replay::group_replay(group_state from, std::uint64_t from_ms, std::uint64_t until_ms)
     : until_ms_(until_ms)
     , info_(std::move(from.info))
     , first_tenants_(std::exchange(from.state.tenants, {}))
@@ -16,7 +16,7 @@ group_replay::group_replay(group_state from, std::uint64_t until_ms)
   queues_.set_owner(*this);
   for (const auto& t : first_tenants_) newest_s_ = std::max(newest_s_, t.store->times().now());
   knows_time_ = newest_s_ != 0;
-  stamps_ = stamp_order(newest_s_);
+  stamps_ = stamp_order(std::min(newest_s_, static_cast<kv::unix_seconds>(from_ms / 1000)));
   replace_stores(first_tenants_);
 }
 
@@ -80,17 +80,17 @@ bool group_replay::ends_before(const entry& e, bool may_be_late) {
   return knows_time_ ? at_ms >= until_ms_ : may_be_late;
 }
 
-result<> group_replay::take(const section& s, bool may_be_late) {
+result<> group_replay::take(const section& s, std::uint64_t piece_ms) {
   if (s.mark.index > info_.mark.index && !has_ended_) hashes_[s.mark.index] = s.mark.hash;
   for (const entry& e : s.entries) {
-    if (e.index() > info_.mark.index && stamps_.goes_back(e) && (has_ended_ || may_be_late))
+    if (e.index() > info_.mark.index && stamps_.goes_back(e) && (has_ended_ || piece_ms + 1000 >= until_ms_))
       return misused("the cluster's clock went back here, so the time is ambiguous. Choose one after the next "
                      "snapshot, or leave out --to-time");
     if (has_ended_ || e.index() < info_.mark.index) continue;
     if (e.index() == info_.mark.index && e.term() == info_.mark.term) continue;
     if (e.index() != info_.mark.index.next() || e.term() < info_.mark.term)
       return damaged("it does not continue the state after entry " + std::to_string(info_.mark.index.value()));
-    has_ended_ = ends_before(e, may_be_late);
+    has_ended_ = ends_before(e, piece_ms > until_ms_);
     if (auto applied = has_ended_ ? result<>() : apply(e); !applied) return applied;
   }
   return {};

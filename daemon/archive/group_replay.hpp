@@ -21,13 +21,14 @@ struct group_state {
 /// an entry.
 class group_replay final : private node::apply_queues::owner {
  public:
-  /// It stops before the first command of the second `until_ms` or a later one.
-  group_replay(group_state from, std::uint64_t until_ms);
+  /// The state is of `from_ms` or later. The replay stops before the first command of the second `until_ms` or a later
+  /// one.
+  group_replay(group_state from, std::uint64_t from_ms, std::uint64_t until_ms);
 
   /// Whether the snapshot already had such a command.
   [[nodiscard]] bool began_too_late() const { return std::uint64_t{1000} * newest_s_ >= until_ms_; }
-  /// Skips the entries that the state has. `may_be_late`: a command without a known time also ends the replay.
-  [[nodiscard]] result<> take(const section& s, bool may_be_late);
+  /// Skips the entries that the state has. `piece_ms` is the time of the section's piece.
+  [[nodiscard]] result<> take(const section& s, std::uint64_t piece_ms);
   [[nodiscard]] std::uint64_t entries() const { return entries_; }
   [[nodiscard]] std::uint64_t hashes_compared() const { return hashes_compared_; }
   /// Whether a command without a known time has ended it.

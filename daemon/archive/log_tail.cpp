@@ -40,24 +40,22 @@ std::optional<client::log_request> log_tail::next_request() const {
       .group = group_id(n + 1), .after = next->at, .stored = (has_changes_ ? stored_.positions[n] : next->at).index};
 }
 
-result<> log_tail::take(group_id group, const client::log_reply& r) {
-  const auto entries = parse_entries(r.entries, group);
-  if (!entries) return entries.error();
+result<> log_tail::take(group_id group, const client::log_reply& r, std::span<const entry> entries) {
   // The first keyspace has added groups, whose logs are read from their beginning.
   while (cursors_.size() < std::min<std::size_t>(r.groups, wire::groups_max)) {
     cursors_.push_back({{}, gathered_ms()});
     stored_.positions.emplace_back();
   }
   cursor& c = cursors_[group.value() - 1];
-  if (entries->empty() ? r.end != c.at : entries->front().index() != c.at.index.next())
+  if (entries.empty() ? r.end != c.at : entries.front().index() != c.at.index.next())
     return unavailable("the member sends other entries than requested");
-  if (!entries->empty()) append_section(sections_, group, r);
-  for (const entry& e : *entries) {
+  if (!entries.empty()) append_section(sections_, group, r);
+  for (const entry& e : entries) {
     has_changes_ = has_changes_ || is_change(e);
     if (c.stamps.goes_back(e)) ++setbacks_;
     c.at = {e.index(), e.term()};
-    if (e.kind() == entry_kind::command)
-      c.complete_ms = std::max(c.complete_ms, std::min(r.unix_ms, std::uint64_t{1000} * kv::time_of(e.payload())));
+    has_undated_ = has_undated_ || (r.unix_ms == 0 && stamp_of(e) != 0);
+    c.complete_ms = std::max(c.complete_ms, std::min(r.unix_ms, std::uint64_t{1000} * stamp_of(e)));
   }
   c.is_due = c.at != r.end;
   if (!c.is_due) c.complete_ms = std::max(c.complete_ms, r.unix_ms);

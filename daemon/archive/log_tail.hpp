@@ -14,6 +14,8 @@ class log_tail {
   /// Everything that was acknowledged before this time is stored or gathered.
   [[nodiscard]] std::uint64_t gathered_ms() const;
 
+  /// Whether it took time stamps while the clocks disagreed. Its time must not advance beyond them.
+  [[nodiscard]] bool has_undated() const { return has_undated_; }
   /// How often the time stamps went back.
   [[nodiscard]] std::uint64_t setbacks() const { return setbacks_; }
 
@@ -22,7 +24,7 @@ class log_tail {
   /// Nothing if the round has ended, or the piece is full.
   [[nodiscard]] std::optional<client::log_request> next_request() const;
   /// The reply is of the head's cluster, and continues the log.
-  [[nodiscard]] result<> take(group_id group, const client::log_reply& r);
+  [[nodiscard]] result<> take(group_id group, const client::log_reply& r, std::span<const entry> entries);
   [[nodiscard]] bool is_full() const { return sections_.size() >= piece_bytes_usual; }
 
   /// False while only the members' upkeep has entered the log. The archiver's own token causes some.
@@ -42,6 +44,7 @@ class log_tail {
   head stored_;
   std::vector<cursor> cursors_; ///< by group
   std::string sections_;
+  bool has_undated_ = false;
   bool has_changes_ = false;
   std::uint64_t setbacks_ = 0;
 };

@@ -143,9 +143,12 @@ coro::task<result<>> restoration::load(object_name snapshot) {
     if (!state) co_return failure::of(state.error());
     if (state->store->applied() != part->info().mark.index || part->info().group.value() != groups_.size() + 1)
       co_return damaged("its header does not fit its state");
-    if (groups_.emplace_back(group_state{part->info(), std::move(*state)}, options_.at_ms).began_too_late())
-      co_return damaged("it is newer than its name");
+    groups_.emplace_back(group_state{part->info(), std::move(*state)}, snapshot.at_ms, options_.at_ms);
   }
+  // Either sign alone may stem from a wrong clock, whose stamp an idle keyspace keeps for ever.
+  if (std::ranges::any_of(groups_, &group_replay::began_too_late) &&
+      std::ranges::all_of(*parts, [this](const auto& p) { return p->info().created_unix_ms >= options_.at_ms; }))
+    co_return damaged("it is newer than its name");
   co_return result<>();
 }
 
@@ -159,8 +162,8 @@ coro::task<result<>> restoration::replay(object_name piece) {
   const auto sections = fetched ? parse_piece(content, piece) : fetched.error();
   if (!sections) co_return sections.error();
   for (const section& s : *sections) {
-    while (groups_.size() < s.group.value()) groups_.emplace_back(new_group(groups_.size() + 1), options_.at_ms);
-    if (auto taken = groups_[s.group.value() - 1].take(s, piece.at_ms > options_.at_ms); !taken) co_return taken;
+    while (groups_.size() < s.group.value()) groups_.emplace_back(new_group(groups_.size() + 1), 0, options_.at_ms);
+    if (auto taken = groups_[s.group.value() - 1].take(s, piece.at_ms); !taken) co_return taken;
   }
   if (std::ranges::none_of(groups_, &group_replay::lacked_time)) timed_ms_ = piece.at_ms;
   co_return result<>();

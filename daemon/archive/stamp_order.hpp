@@ -7,6 +7,11 @@
 
 namespace quorumd::archive {
 
+/// 0: it has none.
+[[nodiscard]] inline kv::unix_seconds stamp_of(const entry& e) {
+  return e.kind() == entry_kind::command ? kv::time_of(e.payload()) : 0;
+}
+
 /// Follows the time stamps in a group's log. They show every step of a clock that has dated a write, also if no
 /// archiver saw the step.
 class stamp_order {
@@ -17,7 +22,7 @@ class stamp_order {
 
   /// Takes the next entry. Two leaders may differ by a second.
   [[nodiscard]] bool goes_back(const entry& e) {
-    const kv::unix_seconds at_s = e.kind() == entry_kind::command ? kv::time_of(e.payload()) : 0;
+    const kv::unix_seconds at_s = stamp_of(e);
     return at_s != 0 && at_s + 1 < std::exchange(last_s_, at_s);
   }
 

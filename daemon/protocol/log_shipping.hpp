@@ -45,6 +45,8 @@ struct log_reply {
   /// Hashes of the members' data directories, sorted. A cluster that began again may have the same id, but has none of
   /// these.
   std::vector<std::uint64_t> directories{};
+  /// The cluster's time has not passed this one. It is also known while the clocks disagree, and unix_ms is 0.
+  std::uint64_t latest_ms = 0;
 };
 
 } // namespace quorumd::client

@@ -89,6 +89,7 @@ log_reply read_log_reply(schema::LogReply::Reader from) {
               .mark = {number<log_index>(from.getMarkIndex()), from.getMarkHash(), {}},
               .groups = from.getGroups(),
               .cluster = cluster_id(from.getCluster())};
+  r.latest_ms = from.getLatestMs();
   for (const std::uint64_t hash : from.getDirectories()) r.directories.push_back(hash);
   return r;
 }
@@ -273,6 +274,7 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const log_reply& l) {
     log.setEndIndex(l.end.index.value());
     log.setEndTerm(l.end.term.value());
     log.setUnixMs(l.unix_ms);
+    log.setLatestMs(l.latest_ms);
     log.setMarkIndex(l.mark.index.value());
     log.setMarkHash(l.mark.hash);
     log.setGroups(l.groups);

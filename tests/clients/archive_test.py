@@ -196,7 +196,7 @@ class Faults(RecoveryTest):
         then = next_second()
         self.archiver()
         self.says("stored the snapshot", 2)
-        self.assertIn("ambiguous", self.archive("verify", "--to-time", then, check=False).stderr)
+        self.assertIn("last good time", self.archive("verify", "--to-time", then, check=False).stderr)
         self.check(self.write_for(1), 3)
 
     def test_after_a_wrong_clock_no_time_is_guessed(self):
@@ -211,6 +211,53 @@ class Faults(RecoveryTest):
         self.assertEqual(self.verified()["keys"], 5)
         self.assertIn("several histories", self.archive("verify", "--to-time", then, check=False).stderr)
         self.assertEqual(self.verified("--to-time", then, "--history", first)["keys"], 1)
+        self.assertIn("ambiguous", self.q("undo", "--prefix", "", "--to", then, "--dry-run", check=False).stderr)
+
+    def test_an_idle_tenant_with_a_future_time_hinders_no_restore(self):
+        self.begin()
+        self.q("keyspace", "create", "t")
+        self.write_with_clock(86400)
+        self.q("put", "k", "v", "--keyspace", "t")
+        self.write_with_clock(0)
+        self.archiver()
+        self.check(self.write_for(1), 4)
+
+    def test_a_history_that_ran_ahead_hides_no_gap(self):
+        self.begin()
+        archiver = self.archiver()
+        self.write_with_clock(3600)
+        eventually(lambda: self.verified()["keys"] == 1)
+        archiver.kill()
+        self.write_with_clock(0)
+        then = next_second()
+        self.archiver()
+        self.assertIn("several histories", self.archive("verify", "--to-time", then, check=False).stderr)
+
+    def test_one_wrong_clock_of_three_changes_nothing_and_of_two_leaves_a_gap(self):
+        self.begin(nodes=3)
+        self.archiver()
+        self.write_with_clock(3600)
+        self.caught_up()
+        self.check(self.write_for(2), 2)
+        self.c.stop(2)
+        eventually(lambda: self.q("status") and "clocks disagree" in self.log.read_text().rsplit("dating the log", 1)[1])
+        next_second()  # only the first write of a second has a stamp
+        self.q("put", "undated", "v")
+        eventually(lambda: self.verified()["keys"] == 5)
+        next_second()
+        then = next_second()
+        self.c.start(2)
+        self.caught_up()
+        self.assertIn("last good time", self.archive("verify", "--to-time", then, check=False).stderr)
+        self.assertEqual(len(self.objects("head")), 1)
+
+    def test_undo_refuses_the_second_before_a_step_back(self):
+        self.begin()
+        self.q("put", "k", "good")
+        then = next_second()
+        self.q("put", "k", "bad")
+        self.write_with_clock(-3600)
+        self.write_with_clock(0)
         self.assertIn("ambiguous", self.q("undo", "--prefix", "", "--to", then, "--dry-run", check=False).stderr)
 
     def test_retention_keeps_its_chains(self):

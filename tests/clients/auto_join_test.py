@@ -2,6 +2,7 @@
 
 import os
 import random
+import re
 import shutil
 import time
 import unittest
@@ -13,7 +14,8 @@ class AutoJoin(unittest.TestCase):
     def setUp(self):
         self.c = SecureCluster("auto", settings=("tls.members=required", "cluster.auto_join=true", "audit.journal=true",
                                                  "tls.member_names=n1,n2,n3,n4,n5", "keyspaces.groups=2", "storage.segment_bytes=4MiB"))
-        self.addCleanup(lambda: self.c.close(not self._outcome.success))
+        self.is_stuck = False
+        self.addCleanup(lambda: self.c.close(self.is_stuck))
         self.q("put", "k", "v")
 
     def q(self, *words, at=0, **how):
@@ -34,10 +36,13 @@ class AutoJoin(unittest.TestCase):
         os.truncate(self.c.file(f"n{i + 1}.log"), 0)
 
     def is_whole(self):
+        self.is_stuck = True
+        roles = lambda i: re.findall(r'"role":"(\w+)"', self.q("member", "list", "-w", "json", at=i))
         for i in range(self.c.nodes):
-            eventually(lambda i=i: self.q("get", "k", at=i) == "v\n" and self.q("member", "list", at=i).count(" voter ") == self.c.nodes,
+            eventually(lambda i=i: self.q("get", "k", at=i) == "v\n" and roles(i) == ["voter"] * self.c.nodes,
                        patience=60)
         eventually(lambda: self.q("status", "--check") and "in progress" not in self.q("member", "list"))
+        self.is_stuck = False
 
     def test_a_replica_joins_and_a_lost_volume_is_replaced(self):
         self.grow()

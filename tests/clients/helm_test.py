@@ -75,7 +75,7 @@ class Chart(unittest.TestCase):
             self.delete(*self.pods)
 
     def has_voters(self, count):
-        eventually(lambda: self.pods[0].exec("quorumd member list").count(" voter ") == count, pause=0.5)
+        eventually(lambda: self.pods[0].exec("quorumd member list -w json").count('"voter"') == count, pause=0.5)
 
     def test_the_life_of_a_release(self):
         page = Page.read("getting-started/helm.md")

@@ -178,7 +178,8 @@ coro::task<complaint> archives::check(archive::history_folder folder) {
     if (const auto later = committed_before_.lower_bound(state->complete_ms);
         later != committed_before_.begin() && store->current().value() < std::prev(later)->second)
       co_return "a restore to " + std::to_string(state->complete_ms) + " lacks an earlier write";
-    if (std::uint64_t{1000} * store->times().of(store->current()).from_s >= at_ms)
+    // A snapshot may have writes that a wrong clock has dated later.
+    if (!has_wrong_clocks && std::uint64_t{1000} * store->times().of(store->current()).from_s >= at_ms)
       co_return "a restore has a later write";
     if (!p.charter && store->current() > revision(1) && store->times().of(store->current()).from_s == 0)
       co_return "a revision has no time";

@@ -189,7 +189,8 @@ client_reply sampler::reply() {
                        {log_index(below(999)), random_(), {}},
                        3,
                        cluster_id(random_()),
-                       {random_(), random_()}};
+                       {random_(), random_()},
+                       random_()};
     break;
   case 0: {
     client_error e;

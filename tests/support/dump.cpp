@@ -261,7 +261,7 @@ class out {
   }
   out& operator<<(const client::log_reply& l) {
     return *this << "log_reply" << l.is << l.entries << l.end << l.unix_ms << l.mark.index << l.mark.hash << l.groups
-                 << l.cluster << l.directories;
+                 << l.cluster << l.directories << l.latest_ms;
   }
   out& operator<<(const watch_request& w) {
     return *this << "watch" << w.key << w.range_end << w.start.at << w.start.sub << w.no_put << w.no_delete << w.prev_kv

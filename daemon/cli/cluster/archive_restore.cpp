@@ -38,8 +38,14 @@ class stage_bar {
 result<archive_place::history*> history_for(std::vector<archive_place::history>& all, std::uint64_t at_ms) {
   const auto last_good = [at_ms](const archive_place::history& h) { return h.chains.last_good(at_ms).value_or(0); };
   archive_place::history& best = at_ms == archive::latest ? all.back() : *std::ranges::max_element(all, {}, last_good);
-  if (std::ranges::count(all, at_ms, last_good) > 1 && at_ms != 0)
-    return usage("several histories cover that time, because of a wrong clock or another cluster. Choose one with "
+  // If another history began before this one ends, this one's clock was ahead from some unknown time on.
+  const auto contradicts = [&](const archive_place::history& h) {
+    const auto& its = h.chains.bases();
+    return &h != &best && (last_good(h) == at_ms || (!its.empty() && its.front().seal.at_ms >= at_ms &&
+                                                     its.front().seal.at_ms < best.chains.end_ms()));
+  };
+  if (std::ranges::any_of(all, contradicts) && at_ms != 0)
+    return usage("several histories overlap, because of a wrong clock or another cluster. Choose one with "
                  "--history: see 'quorumd archive status'");
   if (all.size() > 1)
     remark("using " + best.folder.name() + ", one of " + grouped(all.size()) +

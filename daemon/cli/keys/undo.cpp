@@ -46,7 +46,7 @@ result<revision> undo_revision(const std::string& text, const kv::history_facts&
                        ", because etcd, HotStuff and earlier versions record no times. Find the mistake with 'quorumd "
                        "history KEY', and give --to the revision before it");
     const auto is_later = [&](const kv::time_span& s) {
-      return s.first > history.compacted && s.first <= *at && s.from_s > *then_ms / 1000;
+      return s.first > history.compacted && s.first <= *at && s.until_s >= *then_ms / 1000;
     };
     if (std::ranges::any_of(times.all(), is_later))
       return usage("undo: the cluster's clock went back, so that time is ambiguous. Give --to a revision: see 'quorumd "

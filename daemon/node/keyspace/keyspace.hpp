@@ -88,13 +88,13 @@ class keyspace final : public request_queue, private request_entry {
     cluster_.copy_snapshot(r, f, id_, std::move(done));
   }
   /// The cluster's Unix time.
-  [[nodiscard]] std::uint64_t calendar_ms() const {
-    return cluster_.calendar(context_.loop.timers().the_clock().calendar_ms()).likely_ms;
+  [[nodiscard]] calendar_bounds calendar() const {
+    return cluster_.calendar(context_.loop.timers().the_clock().calendar_ms());
   }
   /// An archiver reports that it has stored everything up to that time.
   void note_archived(std::uint64_t unix_ms) {
     std::uint64_t& known_ms = context_.stages.metrics().snapshots_sent.archived_unix_ms;
-    const std::uint64_t future_ms = calendar_ms() + 1000; // such a time stems from a wrong clock
+    const std::uint64_t future_ms = calendar().latest_ms + 1000; // such a time stems from a wrong clock
     if (known_ms > future_ms) known_ms = 0;
     if (unix_ms <= future_ms) known_ms = std::max(known_ms, unix_ms);
   }

@@ -52,8 +52,8 @@ void raft_cluster::maintain() {
   if (tracker_.forget_removed(context_.clock.ticks())) supervisor_->members_changed();
   supervisor_->maintain();
   if (!context_.admitted.is_closed() && !context_.options.raft.witness) consistency_.maintain(now);
-  if (context_.group() == wire::first_group && !context_.admitted.is_closed() && are_clocks_due(now) &&
-      context_.soft.leader)
+  const bool needs_time = context_.group() == wire::first_group || context_.leads(); // for its time stamps
+  if (needs_time && !context_.admitted.is_closed() && are_clocks_due(now) && context_.soft.leader)
     status_.collect(now, [](const std::vector<client::status_row>&) {});
   if (context_.soft.serving) incarnations_.maintain(context_.clock.ticks());
 }

@@ -43,7 +43,7 @@ void raft_ordering::start() {
 std::uint32_t raft_ordering::begin_turn() {
   const auto overdue = context_.clock.overdue();
   timing_.turn_begins(overdue);
-  if (overdue > options_.tick * options_.raft.heartbeat_ticks && context_.leads())
+  if (overdue > context_.clock.tick() * options_.raft.heartbeat_ticks && context_.leads())
     ++context_.stages.metrics().late_heartbeats;
   const std::uint32_t ticks = context_.clock.count(timing_.patience_ticks());
   const std::uint32_t quiet = std::min(ticks, core_.quiet_ticks());

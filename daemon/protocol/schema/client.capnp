@@ -107,6 +107,7 @@ struct LogReply {  # see client::log_reply
   groups @7 :UInt16;
   cluster @8 :UInt64;
   directories @9 :List(UInt64);
+  latestMs @10 :UInt64;
 }
 
 struct ProfileRequest {
