@@ -199,9 +199,16 @@ void cluster_admin::read_log(const client::log_request& r, cluster_id cluster, n
                                 : keyspace_.is_witness() ? node::witness_refusal
                                                          : nullptr;
   if (objection != nullptr) return done({.error = wire::request_errc::refused, .text = objection});
+  if (const node::calendar_bounds time = keyspace_.calendar(); time.latest_ms - time.earliest_ms <= 1000)
+    return read_dated_log(r, cluster, std::move(done));
+  // A round of status compares the clocks again.
+  keyspace_.cluster().collect_status(
+      [*this, r, cluster, done = std::move(done)](const auto&) { read_dated_log(r, cluster, done); });
+}
+
+void cluster_admin::read_dated_log(const client::log_request& r, cluster_id cluster, node::log_receiver done) const {
   const node::calendar_bounds time = keyspace_.calendar();
   const std::uint64_t doubt_ms = time.latest_ms - time.earliest_ms;
-  if (doubt_ms > 1000) keyspace_.cluster().collect_status([](const auto&) {}); // it compares the clocks
   if (time.earliest_ms == 0)
     return done(
         {.error = wire::request_errc::no_quorum, .text = "this member has yet to compare its clock with the others"});

@@ -81,6 +81,7 @@ class cluster_admin {
   void read_log(const client::log_request& r, cluster_id cluster, node::log_receiver done) const;
 
  private:
+  void read_dated_log(const client::log_request& r, cluster_id cluster, node::log_receiver done) const;
   void hide_hashes(client::status_row& row) const;
   void hide_tenants(client::status_row& row) const;
 

@@ -246,7 +246,7 @@ coro::task<result<>> archiver::seal(branch* b) {
 
 coro::task<result<>> archiver::store_head(branch* b) {
   head now = b->tail.stored();
-  now.recipients = b->recipients;
+  now.recipients = b->tail.has_undated() ? undated_mark : b->recipients;
   // The head of a chain without a snapshot would hide how far the last good chain reaches.
   if (!b->base || (!b->has_log && b->base->from != now.point)) co_return result<>();
   if (now.point != b->written.point || now.at_ms >= b->written.at_ms + idle_head_ms || is_stopping_ || !gap_.empty()) {

@@ -18,7 +18,8 @@ bool is_change(const entry& e) {
 } // namespace
 
 log_tail::log_tail(head stored)
-    : stored_(std::move(stored)) {
+    : stored_(std::move(stored))
+    , has_undated_(stored_.recipients == undated_mark) {
   for (const client::log_position& at : stored_.positions) cursors_.push_back({at, stored_.at_ms});
 }
 

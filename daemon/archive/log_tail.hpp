@@ -5,6 +5,9 @@
 
 namespace quorumd::archive {
 
+/// In place of head::recipients, it keeps log_tail::has_undated() across a restart.
+inline constexpr std::uint64_t undated_mark = UINT64_MAX;
+
 /// Gathers the entries after the archive's head into the next piece. Does no I/O.
 class log_tail {
  public:

@@ -130,7 +130,7 @@ std::string audit_log::line_of(const node::audit_record& r, system_clock::time_p
   add_field(line, "outcome", !r.missing.empty() ? "refused" : !r.error.empty() ? "failed" : "done");
   add_field(line, "missing", r.missing);
   add_field(line, "error", r.error);
-  if (r.deleted_keys != 0) line += fmt::format(R"(,"deleted":{})", r.deleted_keys);
+  if (r.deleted_keys != 0) line += fmt::format(R"(,"deleted":{},"revision":{})", r.deleted_keys, r.deleted_at.value());
   if (r.entry) line += fmt::format(R"(,"entry":{})", r.entry.value());
   return line + "}\n";
 }

@@ -229,9 +229,9 @@ coro::task<roll_call> call_roll(coro::loop* l, const newcomer* who, const join_s
   co_return answers;
 }
 
-/// Tells another new data directory which cluster this node would begin. Only a member has a client address. It ignores
-/// members that dial it.
-coro::task<void> answer_roll_call(coro::stream* s, const wire::local_identity* self) {
+/// Tells another new data directory which cluster this node would begin. Only a member would add a client address. A
+/// member that dials gets no answer.
+coro::task<void> answer_roll_call(coro::stream* s, const wire::local_identity* self, std::atomic<bool>* is_dialed) {
   constexpr std::size_t hello_bytes_max = std::size_t{16} * 1024;
   wire::frame_reader reader(hello_bytes_max, hello_bytes_max);
   auto frame = reader.next();
@@ -246,8 +246,9 @@ coro::task<void> answer_roll_call(coro::stream* s, const wire::local_identity* s
   }
   if (!frame) co_return;
   const auto said = wire::decode_greeting(**frame);
-  if (const auto* h = said ? std::get_if<wire::hello>(&*said) : nullptr; h == nullptr || !h->asks_for_admission())
-    co_return;
+  const auto* const h = said ? std::get_if<wire::hello>(&*said) : nullptr;
+  if (h != nullptr && h->id && h->cluster_name == self->cluster_name) *is_dialed = true;
+  if (h == nullptr || !h->asks_for_admission()) co_return;
   wire::byte_buffer words;
   wire::encode_hello(words, {.cluster = self->cluster, .cluster_name = self->cluster_name});
   auto writing = coro::transfer_all(s, words.bytes());
@@ -269,12 +270,18 @@ bool may_found(const config::settings& settings, const wire::local_identity& sel
   newcomer who = newcomer_of(settings);
   who.founder = &self;
   add_listed_peers(who, self);
-  early_server port(s.clock, [&self](coro::stream* from) { return answer_roll_call(from, &self); });
+  std::atomic<bool> is_dialed{false};
+  early_server port(s.clock, [&](coro::stream* from) { return answer_roll_call(from, &self, &is_dialed); });
   bool listens = false;
+  // A list of one may be outdated. Other members would dial this node every second.
+  const coro::time_point alone_from = s.clock.now() + std::chrono::seconds(3);
   for (std::string said;; std::this_thread::sleep_for(between_questions)) {
     waiting();
     roll_call answers = ask_once(call_roll, who, s);
-    if (answers.has_begun || answers.missing.empty()) return !answers.has_begun;
+    if (who.peers.empty() && is_dialed)
+      answers.missing = "a member of this cluster dials it, but cluster.members lists no other. List them all";
+    const bool is_early = who.peers.empty() && s.clock.now() < alone_from;
+    if (answers.has_begun || (answers.missing.empty() && !is_early)) return !answers.has_begun;
     if (!listens) {
       auto a = s.peer_network.listen(port.loop(), endpoint_of(settings.listen.peer));
       listens = a.has_value();

@@ -59,8 +59,8 @@ struct log_event {
   std::vector<std::pair<std::string_view, log_value>> fields;
 };
 
-/// Each event becomes one line on standard error, under systemd with the journal's severity prefix. Call it once,
-/// before any logging. With `as_etcd`, advice names etcd's flags and commands.
+/// Each event becomes one line on standard error, under systemd with the journal's severity prefix. Call it before
+/// other threads log. With `as_etcd`, advice names etcd's flags and commands.
 void set_up_log(const config::log_settings& s, bool as_etcd = false);
 
 // From any thread.

@@ -235,7 +235,7 @@ class Faults(RecoveryTest):
 
     def test_one_wrong_clock_of_three_changes_nothing_and_of_two_leaves_a_gap(self):
         self.begin(nodes=3)
-        self.archiver()
+        archiver = self.archiver()
         self.write_with_clock(3600)
         self.caught_up()
         self.check(self.write_for(2), 2)
@@ -246,10 +246,19 @@ class Faults(RecoveryTest):
         eventually(lambda: self.verified()["keys"] == 5)
         next_second()
         then = next_second()
+        archiver.kill()
         self.c.start(2)
-        self.caught_up()
+        self.archiver()
         self.assertIn("last good time", self.archive("verify", "--to-time", then, check=False).stderr)
         self.assertEqual(len(self.objects("head")), 1)
+
+    def test_a_learner_does_not_make_the_time_unknown(self):
+        self.begin(nodes=2)
+        self.q("member", "demote", "n2")
+        self.write_with_clock(60)
+        self.q("status")
+        self.archiver()
+        self.assertEqual(self.verified()["keys"], 1)
 
     def test_undo_refuses_the_second_before_a_step_back(self):
         self.begin()

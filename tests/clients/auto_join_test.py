@@ -102,6 +102,13 @@ class AutoJoin(unittest.TestCase):
         eventually(lambda: self.q("put", "k", "v"))
         self.is_whole()
 
+    def test_an_outdated_list_of_one_begins_no_second_cluster(self):
+        self.lose(0)
+        self.c.nodes = 1
+        self.c.start(0)
+        eventually(lambda: "List them all" in self.c.log(0))
+        self.assertNotIn("ready:", self.c.log(0))
+
     def test_random_losses_and_kills(self):
         seed = int(os.environ.get("SEED") or random.randrange(1 << 30))
         print("SEED", seed)

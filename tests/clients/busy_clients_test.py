@@ -136,10 +136,11 @@ class Logs(Case):
     def test_a_transaction_logs_the_ranges_that_it_deleted(self):
         self.begin(nodes=1)
         self.fill("c%d", 100)
+        self.fill("e%d", 1)
         a, b, c, d = (base64.b64encode(bytes([letter])).decode() for letter in b"abcd")
         delete = lambda key, end: {"request_delete_range": {"key": key, "range_end": end}}
         txn = {"compare": [{"key": a, "version": 1}], "success": [delete(a, b)],
-               "failure": [delete(b, c), delete(c, d), {"request_put": {"key": a}}]}
+               "failure": [delete(b, c), delete(base64.b64encode(b"e0").decode(), ""), delete(c, d), {"request_put": {"key": a}}]}
         run(["curl", "-fs", "--noproxy", "*", "-d", json.dumps(txn), f"http://{self.c.client(0)}/v3/kv/txn"])
         self.assertEqual([(e["keys"], e["range"]) for e in self.events(0, "keys_deleted")], [(100, "c d")])
         self.assertNotIn("key", self.events(0, "deletion_requested")[0])
@@ -178,6 +179,13 @@ class Logs(Case):
         line.getresponse().read()
         self.assertIn(("del", "apply"), [(e["operation"], e["stage"]) for e in self.events(0, "slow_request")])
         self.assertGreater(self.metrics()["etcd_server_slow_apply_total"], 0)
+
+    def test_notes_about_the_flags_of_etcd_are_events(self):
+        self.begin(nodes=1)
+        said = run([QUORUMD, "etcd", "--logger=zap", "--snapshot-count=5", "--data-dir", self.c.file("etcd"),
+                    *(f"--{kind}-client-urls=http://{self.c.client(0)}" for kind in ("listen", "advertise"))], check=False).stderr
+        events = [json.loads(line)["event"] for line in said.splitlines()]
+        self.assertEqual((events[0], events[-1]), ("start_note", "listen_failed"))
 
     def test_the_flags_of_etcd_choose_the_format(self):
         for flags, is_json in (("", False), ("--logger=zap", True), ("--log-format=json", True), ("--logger=zap --log-format=console", False)):

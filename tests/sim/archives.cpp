@@ -146,8 +146,6 @@ coro::task<void> archives::conclude() {
   archive::directory_store store(disk_, entropy_, "/archive");
   const auto folders = co_await archive::history_folder::all_in(&store);
   for (const archive::history_folder& folder : folders.value()) {
-    const auto end = co_await folder.read_head();
-    if (!end.value()) continue;
     const complaint wrong = co_await check(folder);
     host_.complain("the archive", wrong);
   }
@@ -157,6 +155,7 @@ coro::task<void> archives::conclude() {
 
 coro::task<complaint> archives::check(archive::history_folder folder) {
   const auto all = co_await folder.read_chains();
+  if (all.value().bases().empty()) co_return complaint(); // its archivers were killed early
   const plan& p = host_.nodes().the_plan();
   const bool has_wrong_clocks = steps_clocks_ || p.links || p.lasting == lasting_fault::wrong_clock;
   std::vector<std::uint64_t> times{archive::latest};

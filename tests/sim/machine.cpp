@@ -74,6 +74,7 @@ void machine::on_handshake_refused(node_id who, const std::string&, const std::s
 
 void machine::bad_client(const std::string& remote, const std::string& why) {
   if (owner.the_plan().load.keyspaces != 0 && why.find("keyspace") != std::string::npos) return note("refuses: " + why);
+  if (owner.the_plan().maintenance && why.starts_with("an operator")) return note("closes " + remote + ": " + why);
   if (crashed || owner.network().has_left(remote)) return note("hears nothing more of " + remote + ": " + why);
   blame("takes " + remote + " for an invalid client: " + why);
 }

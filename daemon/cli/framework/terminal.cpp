@@ -2,6 +2,7 @@
 
 #include "config/exit_codes.hpp"
 #include "daemon/cli/framework/json_output.hpp"
+#include "daemon/telemetry/logging.hpp"
 #include "daemon/telemetry/plain_line.hpp"
 
 #include <sys/ioctl.h>
@@ -18,6 +19,7 @@ namespace {
 
 // A global, because every part of the command line prints messages, and a process runs one command.
 bool messages_are_json = false;
+bool messages_are_logged = false;
 
 } // namespace
 
@@ -51,6 +53,10 @@ void speak_json(bool json) {
   messages_are_json = json;
 }
 
+void speak_to_log() {
+  messages_are_logged = true;
+}
+
 bool speaks_json() {
   return messages_are_json;
 }
@@ -62,6 +68,7 @@ void write_message(std::string line) {
 }
 
 void complain(std::string_view message) {
+  if (messages_are_logged) return telemetry::critical("start_failed", "{error}", message);
   if (!messages_are_json) return write_message("quorumd: " + telemetry::plain_line(message));
   write_message(json_writer().begin_object().text("error", message).end_object().take());
 }
@@ -79,6 +86,7 @@ int complain(const error& e) {
 }
 
 void remark(std::string_view message) {
+  if (messages_are_logged) return telemetry::warn("start_note", "{detail}", message);
   if (!messages_are_json) return write_message("quorumd: note: " + telemetry::plain_line(message));
   write_message(json_writer().begin_object().text("note", message).end_object().take());
 }

@@ -18,6 +18,8 @@ namespace quorumd::cli {
 /// Whether messages on standard error are JSON, one object in each line. Set after the command line is parsed.
 void speak_json(bool json);
 [[nodiscard]] bool speaks_json();
+/// Errors and notes become events of the daemon's log, which must be set up.
+void speak_to_log();
 
 /// Prints an error to standard error, after `quorumd: `, or as JSON {"error": …}. It may quote a server, so
 /// control characters are escaped, as in notes and questions.

@@ -11,6 +11,7 @@
 #include "daemon/cli/local/srv_discovery.hpp"
 #include "daemon/node/state/recovery/offline.hpp"
 #include "daemon/server/daemon.hpp"
+#include "daemon/telemetry/logging.hpp"
 #include "daemon/version/version.hpp"
 #include "wire/tls/authority.hpp"
 #include "wire/tls/pem.hpp"
@@ -113,7 +114,10 @@ int run_etcd(const invocation& in) {
   if (!only_prints)
     if (const auto sent = send_log_to(flags->text("log-outputs", flags->text("log-output"))); !sent)
       return fail_as_etcd(sent.error());
-  speak_json(!only_prints && own->settings.log.format == config::log_format::json);
+  if (!only_prints && own->settings.log.format == config::log_format::json) {
+    telemetry::set_up_log(own->settings.log);
+    speak_to_log();
+  }
   for (const std::string& note : flags->notes) remark(note);
   for (const std::string& note : own->notes) remark(note);
   if (only_prints) return print(own->yaml);

@@ -100,9 +100,11 @@ calendar_bounds status_collector::calendar(std::uint64_t own_ms, coro::time_poin
     return m.first != seams_.self && raft::is_voter(all.members, m.first);
   };
   const calendar_bounds found = calendar_.bounds(own_ms, now);
-  // A single voter works without its learners, so it does not wait for their clocks.
-  const bool is_alone =
-      all.records.size() == 1 || (found.earliest_ms == 0 && std::ranges::none_of(all.records, is_other_voter));
+  // A single voter works without its learners, so it neither waits for their clocks nor lets them make its time
+  // unknown.
+  constexpr std::uint64_t doubt_ms_max = 5000;
+  const bool is_alone = all.records.size() == 1 || (found.latest_ms - found.earliest_ms > doubt_ms_max &&
+                                                    std::ranges::none_of(all.records, is_other_voter));
   return is_alone ? calendar_bounds{own_ms, own_ms} : found;
 }
 

@@ -209,7 +209,7 @@ void applier::audit(const entry& e, const kv::result<kv::reply>& r) {
 
 void applier::audit_deletion(const entry& e, const kv::reply& r) {
   audit_record record = audit_of_deletion(command_->what, r);
-  if (record.object.empty()) return;
+  if (record.deleted_keys < large_deletion_keys) return;
   record.user = name_of_caller(store(), command_->by);
   record.entry = e.index();
   observer_.audited(record);

@@ -94,10 +94,12 @@ std::uint64_t deleted_in(const Variant& reply) {
 
 /// A session may answer a command with the reply to another one, so their shapes can differ.
 template <class Request, class Reply>
-void add_deleted_ranges(std::string& to, const Request& request, const Reply& reply) {
+void add_deleted_ranges(audit_record& record, const Request& request, const Reply& reply) {
   constexpr std::size_t bytes_max = 256;
   const auto* const d = std::get_if<kv::delete_range>(&request);
-  if (d != nullptr && !d->range_end.empty() && deleted_in(reply) != 0 && !to.ends_with(" ...")) {
+  const std::uint64_t keys = d != nullptr && !d->range_end.empty() ? deleted_in(reply) : 0;
+  record.deleted_keys += keys;
+  if (std::string& to = record.object; keys != 0 && !to.ends_with(" ...")) {
     if (!to.empty()) to += ',';
     const bool fits = to.size() < bytes_max;
     add_word(to, fits ? d->key.substr(0, bytes_max) : "...");
@@ -108,7 +110,7 @@ void add_deleted_ranges(std::string& to, const Request& request, const Reply& re
   if (t == nullptr || done == nullptr) return;
   const std::vector<kv::operation>& ran = done->succeeded ? t->success : t->failure;
   for (std::size_t i = 0; i != std::min(ran.size(), done->responses.size()); ++i)
-    add_deleted_ranges(to, ran[i].what, done->responses[i].what);
+    add_deleted_ranges(record, ran[i].what, done->responses[i].what);
 }
 
 } // namespace
@@ -155,8 +157,7 @@ std::uint64_t deleted_by(const kv::reply& r) {
 
 audit_record audit_of_deletion(const kv::command& c, const kv::reply& r) {
   audit_record record = audit_of(&c);
-  add_deleted_ranges(record.object, c, r.body);
-  record.deleted_keys = deleted_by(r);
+  add_deleted_ranges(record, c, r.body);
   record.deleted_at = r.revision;
   return record;
 }

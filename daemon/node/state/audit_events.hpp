@@ -24,7 +24,7 @@ namespace quorumd::node {
 [[nodiscard]] std::string name_of_caller(const kv::store& s, const kv::caller& by);
 
 [[nodiscard]] std::uint64_t deleted_by(const kv::reply& r);
-/// Its object names the first ranges that have lost keys. It is empty if the command has deleted only single keys.
+/// Its object names the first ranges that have lost keys. Deletions of single keys do not count.
 [[nodiscard]] audit_record audit_of_deletion(const kv::command& c, const kv::reply& r);
 
 } // namespace quorumd::node

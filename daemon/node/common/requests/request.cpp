@@ -180,6 +180,10 @@ struct subject_finder {
 request_subject subject_of(const kv::command& c) {
   subject_finder finder;
   std::visit(finder, c);
+  const auto* const t = std::get_if<kv::txn>(&c);
+  // So a write has a range only if it may delete one.
+  if (t != nullptr && !finder.is_final && !finder.found.range_end.empty() && !kv::only_reads(*t))
+    finder.found.range_end = {};
   return finder.found;
 }
 

@@ -11,7 +11,12 @@ data:
     . /etc/quorumd/tasks.sh
     retry add_user root
     retry admin auth enable
+    {{- $names := list }}
     {{- range $user := .Values.auth.users }}
+    {{- if has .name $names }}
+    {{- fail (printf "auth.users has %s twice" .name) }}
+    {{- end }}
+    {{- $names = append $names .name }}
     retry add_user {{- include "quorumd.words" (list (required "each of auth.users needs a name" .name)) }}{{ if .certificate }} --no-password{{ end }}
     {{- $all := concat (.read | default list) (.write | default list) (.readwrite | default list) }}
     {{- if ne (len $all) (len (uniq $all)) }}
@@ -22,6 +27,9 @@ data:
     {{- fail (printf "auth.users: expected name, certificate, read, write or readwrite, got %s" $type) }}
     {{- end }}
     {{- range $prefixes }}
+    {{- if not (kindIs "string" .) }}
+    {{- fail (printf "auth.users: put the prefixes of %s in quotes" $user.name) }}
+    {{- end }}
     retry grant {{- include "quorumd.words" (list $user.name $type .) }}
     {{- end }}
     {{- end }}
