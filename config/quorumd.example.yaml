@@ -40,6 +40,10 @@ cluster:
   # Instead of cluster.join: the addresses or peer URLs that the members have for each other. The node then
   # needs no client port to join.
   join_peers: []
+  # A node with an empty data directory adds or replaces itself, if it has a certificate for tls.member_names
+  # and a majority is healthy. A new cluster then waits for all of cluster.members. Set it on every member.
+  # (false, true)
+  auto_join: false
   # The peer URLs that etcd's clients see for the first members. A member with several is dialed at each in
   # turn.
   peer_urls: []
@@ -417,6 +421,11 @@ admin:
 log:
   # Minimum level of log messages. They go to standard error. (trace, debug, info, warn, error)
   level: info
+  # With json, each line is an object with the event's name and its fields. (text, json)
+  format: text
+  # A request that takes this long is logged with its client, its keys and its slowest stage. 0s: none is.
+  # (0ms to 1h)
+  slow_request: 500ms
 
 # Shutdown.
 shutdown:

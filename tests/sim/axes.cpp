@@ -167,6 +167,8 @@ void draw_axes(plan& o, const seeds::of_plan& root) {
     if (takes_megabytes || f != lasting_fault::narrow_uplinks) have_lasting_fault(o, f);
   }
   o.group.answers_held_max = 1h; // so a client always reads its own write at the same member
+  // Otherwise the checkpoints of long leases follow each other within a round trip, and the log never rests.
+  o.group.leases.checkpoint_interval = std::max(o.group.leases.checkpoint_interval, 20 * o.network.delay_most);
   o.load.backups = root.fork(132).below(5) == 0;
   o.wal.start_room_bytes = 8192;
   o.xfs = root.fork(162).below(3) == 0;

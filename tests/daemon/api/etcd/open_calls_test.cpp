@@ -36,7 +36,10 @@ class bare_connection final : private api::connection_events,
 
   explicit bare_connection(node_rig& rig)
       : memory_(2 * replies_max, replies_max)
-      , service_({rig.home(), rig.the_node().the_group(), limiter_, memory_, measured_}, {}, *this, "client")
+      , neighbours_(rig.home())
+      , service_({rig.home(), rig.the_node().the_group(), limiter_, memory_, measured_, neighbours_, nobody_,
+                  std::make_shared<api::client_profile>(client::client_row(), kv::keyspace_id(), false)},
+                 {}, *this, "client")
       , calls_(service_, *this, routes_, events_) {}
 
   [[nodiscard]] api::service& the_service() { return service_; }
@@ -90,6 +93,8 @@ class bare_connection final : private api::connection_events,
   api::shared_memory memory_;
   api::session_metrics measured_;
   api::etcd::event_encoder events_;
+  api::loop_clients neighbours_;
+  api::observer nobody_;
   api::service service_;
   api::etcd::known_paths paths_{service_.options().etcd};
   api::http_router routes_{service_, *this, paths_, {}};
