@@ -14,10 +14,10 @@ constexpr std::chrono::seconds slow_report_pause{1};
 
 void request_log::wrote(const node::reply_to& to, const kv::reply& r) {
   auto* const t = static_cast<request_trace*>(to.timer);
-  if (t == nullptr || !t->is_write || t->range_end.view().empty()) return;
   const std::uint64_t keys = node::deleted_by(r);
+  if (keys <= 1 || t == nullptr || !t->is_write || t->range_end.view().empty()) return;
   const node::keyspace& space = session_.node.the_keyspace();
-  if (keys >= node::large_deletion_keys || (keys > 1 && !space.is_witness() && space.store().keys() == 0))
+  if (keys >= node::large_deletion_keys || (!space.is_witness() && space.store().keys() == 0))
     session_.watcher.deletion_answered(report_of(*t, space.now()), keys, r.revision);
 }
 
