@@ -168,7 +168,8 @@ class Guards(unittest.TestCase):
         self.guard()
         out = pathlib.Path(f"{c.folder}/events")
         with out.open("w", encoding="utf-8") as events:
-            watch = subprocess.Popen(["etcdctl", "--endpoints", c.client(0), "--user", "root:sesame", "watch", "k"],
+            watch = subprocess.Popen(["etcdctl", "--endpoints", c.client(0), "--user", "root:sesame", "watch", "k",
+                                      "--dial-timeout=30s"],  # it includes the first log-in, which yields to other work
                                      stdout=events, stderr=events)
         self.addCleanup(watch.kill)
 
@@ -176,7 +177,8 @@ class Guards(unittest.TestCase):
             self.admin("put", "k", value)
             return value in out.read_text(encoding="utf-8")
 
-        eventually(lambda: sees("before"))
+        eventually(lambda: watch.poll() is not None or sees("before"))
+        self.assertIsNone(watch.poll(), out.read_text(encoding="utf-8"))
         for i in range(3):
             c.kill(i)
         c.start(0)

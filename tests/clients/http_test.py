@@ -4,6 +4,7 @@ import base64
 import http.client
 import json
 import os
+import pathlib
 import shutil
 import signal
 import socket
@@ -121,7 +122,8 @@ class Profiles(unittest.TestCase):
     def test_curl(self):
         client = self.cluster.client(0)
         profile = os.path.join(self.cluster.folder, "profile")
-        if "made with a sanitizer" in self.curl(client, "profile?seconds=1"):
+        self.curl(client, "profile?seconds=1", "-o", profile)  # even an idle node may have a sample, which is binary
+        if b"made with a sanitizer" in pathlib.Path(profile).read_bytes():
             self.skipTest("a sanitizer's build has no profiler")
         for at in (client, self.watched):
             self.assertIn("/debug/pprof/heap", self.curl(at, ""))

@@ -107,9 +107,10 @@ TEST_CASE("library: writes, watches and locks of many threads stay exact while m
   std::mt19937 random(std::random_device{}());
   for (int round = 0; round < 6; ++round) {
     const std::size_t victim = round % 3 == 2 ? random() % 3 : c.wait_leader();
-    random() % 2 == 0 ? c.kill(victim) : c.pause(victim);
+    const bool dies = random() % 2 == 0;
+    dies ? c.kill(victim) : c.pause(victim);
     CHECK(eventually([&, before = puts.load()] { return puts > before + 100; }, seconds(60)));
-    c.running(victim) ? c.resume(victim) : c.start(victim);
+    dies ? c.start(victim) : c.resume(victim);
     c.wait_healthy(victim);
   }
   goes_on = false;

@@ -92,7 +92,8 @@ inline std::uint64_t bytes_of(world& w, node_id id, std::string_view kind) {
 
 /// Waits until that many bytes of the snapshot have arrived.
 inline bool arrived(world& w, node_id id, std::uint64_t bytes) {
-  for (int seconds = 0; seconds < 200 && bytes_of(w, id, ".part") < bytes; ++seconds) w.go_on(1s);
+  // A whole transfer may take under a second.
+  for (int looks = 0; looks < 2000 && bytes_of(w, id, ".part") < bytes; ++looks) w.go_on(100ms);
   return bytes_of(w, id, ".part") >= bytes;
 }
 
