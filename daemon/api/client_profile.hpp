@@ -40,7 +40,7 @@ class client_profile {
     field = to.substr(0, client::client_text_max);
   }
 
-  mutable std::mutex mutex_; ///< held for a copy
+  mutable std::mutex mutex_; ///< the group's loop sets the user, and other loops read it; held for a copy
   client::client_row row_;
 };
 

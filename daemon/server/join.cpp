@@ -275,6 +275,7 @@ bool may_found(const config::settings& settings, const wire::local_identity& sel
   bool listens = false;
   // A list of one may be outdated. Other members would dial this node every second.
   const coro::time_point alone_from = s.clock.now() + std::chrono::seconds(3);
+  // Nothing announces another member, so this polls. It blocks only the thread of the recovery.
   for (std::string said;; std::this_thread::sleep_for(between_questions)) {
     waiting();
     roll_call answers = ask_once(call_roll, who, s);

@@ -92,7 +92,7 @@ coro::task<void> archives::keep_time(coro::time_point until) {
       highest = std::max(highest, calendar_ += step);
       set_calendars();
     }
-    co_await host_.loop().timers().sleep_for(50ms);
+    co_await host_.loop().timers().sleep_for(50ms); // the interval of the samples, in virtual time
   }
 }
 

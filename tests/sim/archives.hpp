@@ -9,7 +9,7 @@ namespace quorumd::sim {
 
 /// Runs one or two archivers during the faults, on a store that is slow and fails, and kills them at random. Afterwards
 /// every time that the archive offers must restore to a state that the cluster had, with every earlier write and no
-/// later one. In half of the runs, all clocks step forwards and back.
+/// later one while the clocks are right. In half of the runs, all clocks step forwards and back.
 class archives final : public workload {
  public:
   explicit archives(client_host& h)
