@@ -91,7 +91,8 @@ class Chart(unittest.TestCase):
             self.start(3)
             self.has_voters(4)
             for value, said in (("replicas=2", "one at a time"), ("auth.users[0].read[0]=/app/", "a prefix twice"),
-                                ("auth.users[1].name=app", "app twice"), ("auth.users[0].read[0]=7", "in quotes")):
+                                ("auth.users[1].name=app", "app twice"), ("auth.users[0].read[0]=7", "in quotes"),
+                                ("auth.users[0].name=7", "name 7 in quotes"), ("auth.users[0].read=/a", "must be a list")):
                 self.assertIn(said, self.sh(f"helm upgrade db {CHART} -f db.yaml --set '{value}'", check=False).stderr)
             for n, is_lost in ((1, False), (2, True)):
                 self.delete(n, claims=is_lost)

@@ -13,11 +13,19 @@ data:
     retry admin auth enable
     {{- $names := list }}
     {{- range $user := .Values.auth.users }}
+    {{- if not (kindIs "string" (required "each of auth.users needs a name" .name)) }}
+    {{- fail (printf "auth.users: put the name %v in quotes" .name) }}
+    {{- end }}
+    {{- range $type, $prefixes := pick $user "read" "write" "readwrite" }}
+    {{- if not (kindIs "slice" ($prefixes | default list)) }}
+    {{- fail (printf "auth.users: %s of %s must be a list" $type $user.name) }}
+    {{- end }}
+    {{- end }}
     {{- if has .name $names }}
     {{- fail (printf "auth.users has %s twice" .name) }}
     {{- end }}
     {{- $names = append $names .name }}
-    retry add_user {{- include "quorumd.words" (list (required "each of auth.users needs a name" .name)) }}{{ if .certificate }} --no-password{{ end }}
+    retry add_user {{- include "quorumd.words" (list .name) }}{{ if .certificate }} --no-password{{ end }}
     {{- $all := concat (.read | default list) (.write | default list) (.readwrite | default list) }}
     {{- if ne (len $all) (len (uniq $all)) }}
     {{- fail (printf "auth.users: %s has a prefix twice. List it once, under readwrite" .name) }}
