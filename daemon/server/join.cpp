@@ -178,6 +178,7 @@ coro::task<told> ask(coro::loop* l, const newcomer* who, const join_seams* s) {
     if (answer->admission.refusal.empty() && for_clients)
       earlier.endpoints.push_back({.tcp = *for_clients, .socket_path = {}});
   }
+  if (!peers.empty()) t.why += ". If the cluster has lost its majority for good, see 'quorumd help recover'";
   if (earlier.endpoints.empty()) co_return t;
   auto asking = ask_at_client_ports(l, who, s, std::move(earlier));
   co_return co_await std::move(asking);

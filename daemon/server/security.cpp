@@ -4,6 +4,7 @@
 #include "daemon/server/options.hpp"
 #include "daemon/telemetry/logging.hpp"
 #include "wire/tls/authority.hpp"
+#include "wire/tls/chain_rules.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -121,6 +122,7 @@ std::shared_ptr<const tls::live_context> security::use(tls::context_options (*op
 std::string security::open(const config::settings& s, bool began_plain) {
   settings_ = s.tls;
   name_ = s.node.name;
+  if (s.advertise.more_peers.empty()) host_ = s.advertise.peer.host;
   if (!settings_.any()) return {};
   watch_files();
   workers_ = std::make_unique<tls::handshake_workers>(crypto_threads_of(s));
@@ -192,6 +194,18 @@ std::string security::read_all(const config::tls_settings& s) {
       return (*read)->expiring() + ": the certificate has expired, and the one in use has not";
     fresh.push_back(std::move(*read));
   }
+  // Open connections would hide such a mistake until the next restart. This member's rules stand for the others'.
+  const auto place_of = [this](auto options) {
+    return static_cast<std::size_t>(std::ranges::find(roles_, options, &role::options) - roles_.begin());
+  };
+  const std::size_t port = place_of(members_port_options);
+  const std::size_t dial = place_of(member_dial_options);
+  for (const auto& [judge, shown] : {std::pair(port, dial), std::pair(dial, port)})
+    if (port != roles_.size() && !tls::allows_certificate_of(*fresh[judge], *fresh[shown], name_, host_) &&
+        tls::allows_certificate_of(*fresh[judge], *roles_[shown].live->current(), name_, host_))
+      return fresh[shown]->options().certificate +
+             ": members would refuse the certificate. Its usage must allow "
+             "servers and clients, and its names must fit this member and tls.member_names";
   for (std::size_t i = 0; i < roles_.size(); ++i) roles_[i].live->replace(std::move(fresh[i]));
   return {};
 }

@@ -62,6 +62,7 @@ class security {
 
   coro::network& plain_;
   std::string name_; ///< this node's
+  std::string host_; ///< where members reach it; empty if it has several addresses
   config::tls_settings settings_;
   // Members have threads of their own, so that they never wait for the handshakes of clients.
   std::unique_ptr<tls::handshake_workers> workers_;

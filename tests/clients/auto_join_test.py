@@ -66,7 +66,7 @@ class AutoJoin(unittest.TestCase):
             eventually(lambda i=i: "only when all members answer" in self.c.log(i))
         self.c.start(0)
         for i in (1, 2):
-            eventually(lambda i=i: "cannot join yet" in self.c.log(i))
+            eventually(lambda i=i: re.search("cannot join yet.*lost its majority", self.c.log(i)))
             self.assertNotIn("ready:", self.c.log(i))
         self.c.stop(0)
         run([QUORUMD, "recover", "--config", self.c.file("n1.yaml"), "--force-new-cluster"])
@@ -87,6 +87,22 @@ class AutoJoin(unittest.TestCase):
         self.grow()
         eventually(lambda: "refused a stream" in self.c.log(0) and "only when all members answer" in self.c.log(5))
         self.assertNotIn("n6", self.q("member", "list"))
+
+    def test_a_renewed_certificate_that_members_would_refuse_is_not_taken(self):
+        c = SecureCluster("renew", settings=("tls.members=required", "tls.members_by_host=true", "tls.member_names=n1,n2,n3"),
+                          ip_offset=1)
+        self.addCleanup(c.close)
+        both, refused = "serverAuth,clientAuth", "members would refuse"
+        for name, usage, said in (("n1", "serverAuth", refused), ("n1", "clientAuth", refused), ("other", both, refused),
+                                  ("n2", both, refused), ("n1", both, "were read again")):
+            self.assertNotIn("were read again", c.log(0))
+            os.truncate(c.file("n1.log"), 0)
+            host = "" if name == "n2" else f",IP:{c.ip}"
+            run(["openssl", "req", "-x509", "-key", c.file("n1.key"), "-CA", c.file("ca.crt"), "-CAkey", c.file("ca.key"),
+                 "-subj", f"/CN={name}", "-addext", f"subjectAltName=DNS:{name}{host}", "-addext", f"extendedKeyUsage={usage}",
+                 "-addext", "basicConstraints=CA:false", "-out", c.file("n1.crt")])
+            run([QUORUMD, "--socket", c.file("n1.sock"), "reload"])
+            eventually(lambda said=said: said in c.log(0))
 
     def test_founders_with_different_lists_wait(self):
         for i in range(3):

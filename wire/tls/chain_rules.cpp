@@ -190,4 +190,13 @@ void expect_host(SSL* connection, const std::string* host) {
   SSL_set_app_data(connection, const_cast<std::string*>(host));
 }
 
+bool allows_certificate_of(const context& judge, const context& other, std::string_view name, std::string_view host) {
+  X509* const c = SSL_CTX_get0_certificate(other.native());
+  if (c == nullptr || judge.options().peer_certificate == demand::off) return true;
+  if (judge.options().member_names == naming::always && !host.empty())
+    if (const auto its = describe(c, user_name::none); !wire::has_name(its, name) && !wire::covers_host(its, host))
+      return false;
+  return check_usage(judge.options(), c) == X509_V_OK && check_names(judge, c, nullptr) == X509_V_OK;
+}
+
 } // namespace quorumd::tls
