@@ -212,9 +212,8 @@ void cluster_admin::read_dated_log(const client::log_request& r, cluster_id clus
   if (time.earliest_ms == 0)
     return done(
         {.error = wire::request_errc::no_quorum, .text = "this member has yet to compare its clock with the others"});
-  constexpr std::uint64_t doubt_ms_max = 5000; // the doubt includes a round trip
-  const auto complete = [*this, r, cluster, asked_ms = doubt_ms <= doubt_ms_max ? time.earliest_ms : 0,
-                         done = std::move(done)](node::log_answer a) {
+  const std::uint64_t asked_ms = doubt_ms <= node::calendar_bounds::doubt_ms_max ? time.earliest_ms : 0;
+  const auto complete = [*this, r, cluster, asked_ms, done = std::move(done)](node::log_answer a) {
     if (a.error != wire::request_errc::none) return done(a);
     // A member that lagged knows only now whether the entries are those of tenants, or of users.
     if (node::is_unproven_among_tenants(keyspace_.store(), by_))

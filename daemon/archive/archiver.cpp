@@ -135,7 +135,7 @@ coro::task<result<>> archiver::round() {
     has_more = b->tail.is_full();
     if (b->tail.has_piece()) done = co_await store_piece(b); // also the last words of a lost cluster
     if (done && gathered && gap_.empty() && seals && knows_time_) done = co_await seal(b);
-    if (done) done = co_await store_head(b);
+    if (done) done = co_await store_head(b, !gathered || has_more || !gap_.empty());
     if (!done || !gathered) co_return done ? gathered : done;
   }
   if (!gap_.empty() || (reported_ms_ == 0 && archived_ms_ != 0)) next_round_.set(with_.loop.now() + 100ms);
@@ -182,7 +182,10 @@ std::string archiver::why_broken(const branch& b, const client::log_reply& r) co
   if (r.is == client::log_reply::verdict::diverged) return "the cluster has lost entries that the archive has";
   if (r.is == client::log_reply::verdict::dropped)
     return "the archive fell behind, and " + with_.cluster.node_name() + " has dropped that part of its log";
-  if (r.unix_ms != 0 && b.tail.has_undated()) return "writes were made while the members' clocks disagreed";
+  // This member may know the time while the leader does not. A new chain would then break before it has a snapshot.
+  const bool is_settled =
+      r.unix_ms != 0 && with_.loop.now() > undated_at_ + std::max<coro::duration>(2s, 2 * options_.interval);
+  if (is_settled && b.tail.has_undated()) return "writes were made while the members' clocks disagreed";
   return r.latest_ms + setback_ms_max < b.tail.stored().at_ms ? "the cluster's clock was set back" : "";
 }
 
@@ -193,10 +196,11 @@ coro::task<result<>> archiver::gather(branch* b) {
     if (!reply) co_return reply.error();
     const auto entries = parse_entries(reply->entries, request->group);
     if (!entries) co_return entries.error();
-    tell("dating the log", knows_time_ ? result<>() : unavailable(clocks_disagree));
+    if (std::ranges::count(*entries, kv::undated, stamp_of) != 0) undated_at_ = with_.loop.now();
+    tell("dating the log", knows_time_ && !b->tail.has_undated() ? result<>() : unavailable(clocks_disagree));
     gap_ = why_broken(*b, *reply);
     const auto is_ahead = [this](const entry& e) {
-      return std::uint64_t{1000} * stamp_of(e) > cluster_ms_ + setback_ms_max;
+      return stamp_of(e) != kv::undated && std::uint64_t{1000} * stamp_of(e) > cluster_ms_ + setback_ms_max;
     };
     if (gap_.empty() && std::ranges::any_of(*entries, is_ahead)) gap_ = "a wrong clock has dated a write in the future";
     const head& last = b->tail.stored();
@@ -244,12 +248,17 @@ coro::task<result<>> archiver::seal(branch* b) {
   co_return written;
 }
 
-coro::task<result<>> archiver::store_head(branch* b) {
+coro::task<result<>> archiver::store_head(branch* b, bool is_behind) {
   head now = b->tail.stored();
   now.recipients = b->tail.has_undated() ? undated_mark : b->recipients;
   // The head of a chain without a snapshot would hide how far the last good chain reaches.
   if (!b->base || (!b->has_log && b->base->from != now.point)) co_return result<>();
   if (now.point != b->written.point || now.at_ms >= b->written.at_ms + idle_head_ms || is_stopping_ || !gap_.empty()) {
+    if (is_behind) { // another archiver may have continued meanwhile
+      const auto other = co_await b->folder.read_head();
+      if (!other) co_return other.error();
+      if (*other && (*other)->is_beyond(now.positions)) co_return result<>();
+    }
     const auto written = co_await b->folder.write_head(now);
     if (!written) co_return written;
     b->written = now;

@@ -75,7 +75,7 @@ class archiver {
   [[nodiscard]] coro::task<result<>> gather(branch* b);
   [[nodiscard]] coro::task<result<>> store_piece(branch* b);
   [[nodiscard]] coro::task<result<>> seal(branch* b);
-  [[nodiscard]] coro::task<result<>> store_head(branch* b);
+  [[nodiscard]] coro::task<result<>> store_head(branch* b, bool is_behind);
   [[nodiscard]] coro::task<void> look_after();
   [[nodiscard]] coro::task<result<>> review(branch* b);
   [[nodiscard]] coro::task<result<>> store_snapshot(branch* b);
@@ -88,6 +88,7 @@ class archiver {
   const archiver_options options_;
   const std::uint64_t reader_;
   coro::timers::alarm next_round_;
+  coro::time_point undated_at_; ///< when it last read an undated command
   coro::task_group tasks_;
   std::shared_ptr<branch> branch_;
   std::string gap_;              ///< why the branch cannot continue; empty if it can

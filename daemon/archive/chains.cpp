@@ -129,6 +129,16 @@ std::optional<chain> chains::chain_to(std::uint64_t at_ms) const {
   return found;
 }
 
+std::optional<chain> chains::chain_to_head() const {
+  const base* const b = head_ ? base_of(head_->point) : nullptr;
+  if (b == nullptr) return std::nullopt;
+  chain found{.snapshot = b->snapshot, .complete_ms = end_ms_};
+  for (point_id point = head_->point; point != b->snapshot.from; point = found.pieces.back().from)
+    found.pieces.push_back(pieces_[ending_at(point)]);
+  std::ranges::reverse(found.pieces);
+  return found;
+}
+
 const chains::base* chains::base_of(point_id point) const {
   for (std::uint32_t before = none;; point = pieces_[before].from) {
     if (const base* const b = base_at(point, latest)) return b;

@@ -81,6 +81,16 @@ bool head::is_of(const client::log_reply& r) const {
          (directories == r.directories || std::ranges::find_first_of(directories, r.directories) != directories.end());
 }
 
+bool head::is_beyond(std::span<const client::log_position> others) const {
+  if (positions.size() < others.size()) return false;
+  bool is_further = false;
+  for (std::size_t i = 0; i != others.size(); ++i) {
+    if (positions[i].term < others[i].term || positions[i].index < others[i].index) return false;
+    is_further = is_further || positions[i].index > others[i].index;
+  }
+  return is_further;
+}
+
 std::string head::encode() const {
   std::string out(archive_magic);
   append_words(out, {archive_version, cluster.value(), point.value(), at_ms, recipients, positions.size()});

@@ -5,6 +5,7 @@
 #include "daemon/protocol/log_shipping.hpp"
 
 #include <optional>
+#include <span>
 #include <vector>
 
 namespace quorumd::archive {
@@ -44,6 +45,8 @@ struct head {
   std::uint64_t recipients = 0;                  ///< a hash of the public keys of the newest snapshot
 
   [[nodiscard]] bool is_of(const client::log_reply& r) const;
+  /// Whether it is further in the log of some group, and behind in none.
+  [[nodiscard]] bool is_beyond(std::span<const client::log_position> others) const;
   [[nodiscard]] std::string encode() const;
   [[nodiscard]] static result<head> decode(std::string_view bytes);
 };

@@ -55,11 +55,11 @@ result<> log_tail::take(group_id group, const client::log_reply& r, std::span<co
     has_changes_ = has_changes_ || is_change(e);
     if (c.stamps.goes_back(e)) ++setbacks_;
     c.at = {e.index(), e.term()};
-    has_undated_ = has_undated_ || (r.unix_ms == 0 && stamp_of(e) != 0);
-    c.complete_ms = std::max(c.complete_ms, std::min(r.unix_ms, std::uint64_t{1000} * stamp_of(e)));
+    has_undated_ = has_undated_ || stamp_of(e) == kv::undated;
+    if (!has_undated_) c.complete_ms = std::max(c.complete_ms, std::min(r.unix_ms, std::uint64_t{1000} * stamp_of(e)));
   }
   c.is_due = c.at != r.end;
-  if (!c.is_due) c.complete_ms = std::max(c.complete_ms, r.unix_ms);
+  if (!c.is_due && !has_undated_) c.complete_ms = std::max(c.complete_ms, r.unix_ms);
   stored_.directories = r.directories;
   if (!has_changes_) stored_.at_ms = std::max(stored_.at_ms, gathered_ms());
   return {};

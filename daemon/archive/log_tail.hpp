@@ -17,7 +17,7 @@ class log_tail {
   /// Everything that was acknowledged before this time is stored or gathered.
   [[nodiscard]] std::uint64_t gathered_ms() const;
 
-  /// Whether it took time stamps while the clocks disagreed. Its time must not advance beyond them.
+  /// Whether it took a command with the stamp kv::undated. Its time does not advance beyond that.
   [[nodiscard]] bool has_undated() const { return has_undated_; }
   /// How often the time stamps went back.
   [[nodiscard]] std::uint64_t setbacks() const { return setbacks_; }

@@ -83,7 +83,8 @@ result<> restored::write(const byte_sink& to) {
 
 coro::task<result<restored>> restoration::run() {
   std::optional<failure> first;
-  while (const std::optional<chain> c = chains_.chain_to(options_.at_ms)) {
+  bool follows_head = false;
+  while (const std::optional<chain> c = follows_head ? chains_.chain_to_head() : chains_.chain_to(options_.at_ms)) {
     object_name last = c->snapshot;
     result<> done = co_await load(last);
     for (std::size_t n = 0; done && n != c->pieces.size(); ++n) {
@@ -91,6 +92,7 @@ coro::task<result<restored>> restoration::run() {
       last = c->pieces[n];
       done = co_await replay(last);
     }
+    if (done && is_short_of_head() && !std::exchange(follows_head, true)) continue;
     if (done) co_return finish(*c);
     const failure why{done.error().is, folder_.path_of(last) + ": " + done.error().text};
     if (why.is == failure::kind::unavailable) co_return why;
@@ -108,6 +110,14 @@ coro::task<result<restored>> restoration::run() {
   co_return no_chain({failure::kind::missing,
                       "no snapshot with an unbroken log leads to " +
                           (options_.at_ms == latest ? "the archive's end at " + end : coro::utc_text(options_.at_ms))});
+}
+
+/// The branch with the latest time need not be the longest, because pieces gain no time while the clocks disagree.
+bool restoration::is_short_of_head() const {
+  if (options_.at_ms != latest) return false;
+  std::vector<client::log_position> reached(groups_.size());
+  std::ranges::transform(groups_, reached.begin(), &group_replay::position);
+  return chains_.has_head_beyond(reached);
 }
 
 failure restoration::no_chain(failure why) const {

@@ -46,6 +46,7 @@ class restoration {
  private:
   [[nodiscard]] coro::task<result<>> load(object_name snapshot);
   [[nodiscard]] coro::task<result<>> replay(object_name piece);
+  [[nodiscard]] bool is_short_of_head() const;
   [[nodiscard]] restored finish(const chain& c);
   [[nodiscard]] failure no_chain(failure why) const;
 

@@ -23,7 +23,7 @@ class stamp_order {
   /// Takes the next entry. Two leaders may differ by a second.
   [[nodiscard]] bool goes_back(const entry& e) {
     const kv::unix_seconds at_s = stamp_of(e);
-    return at_s != 0 && at_s + 1 < std::exchange(last_s_, at_s);
+    return at_s != 0 && at_s != kv::undated && at_s + 1 < std::exchange(last_s_, at_s);
   }
 
  private:

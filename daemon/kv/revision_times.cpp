@@ -60,13 +60,14 @@ void revision_times::thin_out(std::size_t size, revision compacted) {
 
 void revision_times::note_deletion(revision at, std::uint64_t from_bytes, std::uint64_t to_bytes,
                                    std::uint64_t history_bytes_max) {
-  if (now() == 0) return;
   if (from_bytes >= decline_.from_bytes || now() - decline_.at_s > decline_s_max) decline_ = {at, now(), from_bytes};
   if (to_bytes + std::max(mass_bytes_least, std::min(decline_.from_bytes, history_bytes_max) / 10) >
       decline_.from_bytes)
     return;
   const revision first = std::exchange(decline_, {}).first;
-  time_span& its = *std::prev(std::ranges::upper_bound(list_, first, {}, &time_span::first));
+  if (list_.empty()) list_.push_back({first}); // its time is unknown
+  time_span& its =
+      *std::prev(std::ranges::upper_bound(list_, std::max(first, list_.front().first), {}, &time_span::first));
   if (!its.mass_deletion) its.mass_deletion = first;
   // That mark may be compacted already, so this revision gets one too.
   if (!list_.back().mass_deletion) list_.back().mass_deletion = at;

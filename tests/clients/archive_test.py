@@ -186,6 +186,7 @@ class Faults(RecoveryTest):
         self.c.stop(0)
         pathlib.Path(self.c.file("clock")).write_bytes(struct.pack("qqQ", ahead_s * 10**9, 0, 0))
         self.c.start(0)
+        del self.c.program  # the other members keep the right time
         eventually(lambda: self.q("put", f"c{ahead_s}", "v"))
 
     def test_a_clock_step_that_no_archiver_saw(self):
@@ -239,6 +240,7 @@ class Faults(RecoveryTest):
         self.write_with_clock(3600)
         self.caught_up()
         self.check(self.write_for(2), 2)
+        eventually(lambda: self.q("leader", "transfer", "n1"))
         self.c.stop(2)
         eventually(lambda: self.q("status") and "clocks disagree" in self.log.read_text().rsplit("dating the log", 1)[1])
         next_second()  # only the first write of a second has a stamp
@@ -251,6 +253,75 @@ class Faults(RecoveryTest):
         self.archiver()
         self.assertIn("last good time", self.archive("verify", "--to-time", then, check=False).stderr)
         self.assertEqual(len(self.objects("head")), 1)
+
+    def lead_with_clock(self, ahead_s, *settings):
+        self.begin(*settings, nodes=3)
+        self.write_with_clock(ahead_s)
+        eventually(lambda: self.q("leader", "transfer", "n1"))
+        self.q("status")
+
+    def write_in_dispute(self):
+        self.c.stop(2)
+        self.q("status")  # compares the clocks
+        next_second()  # only the first write of a second has a stamp
+        self.q("put", "undated", "v")
+
+    def test_a_disputed_clock_that_is_behind_dates_no_write(self):
+        self.lead_with_clock(-7)
+        self.archiver()
+        time.sleep(8)  # a stamp of that clock would then not go back
+        then = next_second()
+        self.caught_up()
+        self.write_in_dispute()
+        eventually(lambda: self.verified()["keys"] == 2)
+        self.assertEqual(self.verified("--to-time", then)["keys"], 1)
+        self.assertNotEqual(self.q("undo", "--prefix", "", "--to", then, "--dry-run", check=False).returncode, 0)
+
+    def test_a_dispute_that_no_archiver_saw_leaves_a_gap(self):
+        self.lead_with_clock(7)
+        self.archiver().kill()
+        self.write_in_dispute()
+        self.c.start(2)
+        then = next_second()
+        time.sleep(8)  # a stamp of that clock would then not be in the future
+        self.archiver()
+        self.assertIn("last good time", self.archive("verify", "--to-time", then, check=False).stderr)
+        self.check(self.write_for(1), 3)
+
+    def test_the_end_is_on_the_longest_branch_although_another_has_a_later_time(self):
+        self.lead_with_clock(60, "storage.snapshot_every_bytes=4MiB", "storage.segment_bytes=4MiB", "storage.trailing_entries=10")
+        paused = self.archiver()
+        paused.send_signal(signal.SIGSTOP)
+        cut_off = self.archiver(way=[QUORUMD, "--socket", self.c.file("n3.sock")])
+        outrun = self.archiver(way=[QUORUMD, "--socket", self.c.file("n2.sock")])
+        self.write_for(1)
+        outrun.send_signal(signal.SIGSTOP)
+        self.write_in_dispute()
+        paused.send_signal(signal.SIGCONT)
+        eventually(lambda: self.verified()["keys"] == 4)
+        for _ in range(55):  # n2 drops the log that its archiver needs
+            self.fill("a/", 10, 80_000)
+        self.q("put", "end", "v")
+        eventually(lambda: self.verified()["keys"] == 15)
+        for archiver in (cut_off, outrun):
+            archiver.terminate()
+            archiver.send_signal(signal.SIGCONT)
+            archiver.wait()
+            self.assertEqual(self.verified()["keys"], 15)
+        paused.kill()
+        max(self.objects("*.log.zst"), key=os.path.getmtime).unlink()
+        self.assertIn("last good time", self.archive("verify", check=False).stderr)
+
+    def test_a_mass_deletion_in_a_dispute_has_its_grace(self):
+        self.lead_with_clock(60, "history.bytes_max=1MiB", "history.deletion_grace=15s")
+        self.fill("a/", 300, 10_000)
+        self.write_in_dispute()
+        then = self.q("history", "undated").stdout.split()[0]
+        self.q("del", "--prefix", "a/")
+        undo = lambda: self.q("undo", "--prefix", "a/", "--to", then, "--dry-run", check=False)
+        eventually(lambda: "waits for history.deletion_grace" in self.c.log(0))
+        self.assertIn("restore 300 deleted keys", undo().stdout)
+        eventually(lambda: "compacted" in undo().stderr, 60)
 
     def test_a_learner_does_not_make_the_time_unknown(self):
         self.begin(nodes=2)

@@ -65,20 +65,29 @@ coro::task<void> kill_archiver(coro::loop* loop, coro::task_group* life, std::fu
 
 } // namespace
 
+archives::archives(client_host& h)
+    : host_(h)
+    , random_(h.clock().random().fork(6100))
+    , entropy_(random_.fork(1)) {
+  const plan& p = host_.nodes().the_plan();
+  if (p.charter || p.links) return; // these axes set the calendars
+  owns_clocks_ = p.lasting != lasting_fault::wrong_clock;
+  steps_clocks_ = owns_clocks_ && random_.coin();
+  // The right clocks must stay a majority of the members.
+  if (owns_clocks_ && !steps_clocks_ && p.nodes >= 3 && p.spares == 0) error_ = random_.pick(std::array{0s, 7s, -7s});
+  set_calendars(); // before the members compare them, or they would differ by many minutes
+}
+
 void archives::start(coro::time_point until) {
-  // Otherwise the calendars differ by many minutes. The other axes set their own.
-  if (const plan& p = host_.nodes().the_plan(); !p.charter && !p.links) {
-    set_calendars();
-    steps_clocks_ = p.lasting != lasting_fault::wrong_clock && random_.coin();
-    if (p.lasting != lasting_fault::wrong_clock) host_.spawn([this, until] { return keep_time(until); });
-  }
+  if (owns_clocks_) host_.spawn([this, until] { return keep_time(until); });
   for (std::uint64_t n = random_.between(1, 2); n != 0; --n) host_.spawn([this, until] { return work(until); });
 }
 
 void archives::set_calendars() {
   const plan& p = host_.nodes().the_plan();
   for (std::uint64_t id = 1; id <= p.nodes + p.spares; ++id)
-    host_.clock().set_calendar(id, calendar_ + std::chrono::milliseconds(random_.below(skew_ms)));
+    host_.clock().set_calendar(id, calendar_ + (id == 2 ? error_ : 0ms) +
+                                       std::chrono::milliseconds(random_.below(skew_ms)));
 }
 
 coro::task<void> archives::keep_time(coro::time_point until) {
@@ -170,7 +179,12 @@ coro::task<complaint> archives::check(archive::history_folder folder) {
     // The clocks of a leader and of the archiver's member differ a little.
     if (!state && state.error().text.find("newer than its name") != std::string::npos) continue;
     if (!state && state.error().text.find("ambiguous") != std::string::npos && has_wrong_clocks) continue;
+    // A step back may end a history whose last chain has no snapshot yet. conclude() requires the end of the newest.
+    if (!state && state.error().is == archive::failure::kind::missing && at_ms == archive::latest && has_wrong_clocks)
+      continue;
     if (!state) co_return state.error().text;
+    if (has_wrong_clocks)
+      std::erase_if(state->damage, [](const std::string& why) { return why.find("ambiguous") != std::string::npos; });
     if (complaint wrong = compare(*state); !wrong.empty()) co_return wrong;
     std::unique_ptr<kv::store>& store = state->groups.front().state.store;
     newest_restored_ = std::max(newest_restored_, store->current().value());
@@ -178,9 +192,15 @@ coro::task<complaint> archives::check(archive::history_folder folder) {
         later != committed_before_.begin() && store->current().value() < std::prev(later)->second)
       co_return "a restore to " + std::to_string(state->complete_ms) + " lacks an earlier write";
     // A snapshot may have writes that a wrong clock has dated later.
-    if (!has_wrong_clocks && std::uint64_t{1000} * store->times().of(store->current()).from_s >= at_ms)
+    const std::uint64_t index = state->groups.front().info.mark.index.value();
+    const bool is_replayed =
+        state->groups.size() == 1 &&
+        store->current().value() > host_.nodes().changes().revision_at(log_index(index - state->entries));
+    if ((!has_wrong_clocks || is_replayed) && std::uint64_t{1000} * store->times().of(store->current()).from_s >= at_ms)
       co_return "a restore has a later write";
-    if (!p.charter && store->current() > revision(1) && store->times().of(store->current()).from_s == 0)
+    const bool may_be_disputed = has_wrong_clocks || error_ != 0ms;
+    if (!p.charter && !may_be_disputed && store->current() > revision(1) &&
+        store->times().of(store->current()).from_s == 0)
       co_return "a revision has no time";
   }
   co_return complaint();

@@ -9,13 +9,11 @@ namespace quorumd::sim {
 
 /// Runs one or two archivers during the faults, on a store that is slow and fails, and kills them at random. Afterwards
 /// every time that the archive offers must restore to a state that the cluster had, with every earlier write and no
-/// later one while the clocks are right. In half of the runs, all clocks step forwards and back.
+/// later one while the clocks are right. In half of the runs, all clocks step forwards and back. In others, one clock
+/// is wrong, so a crash or a partition can leave the time in dispute.
 class archives final : public workload {
  public:
-  explicit archives(client_host& h)
-      : host_(h)
-      , random_(h.clock().random().fork(6100))
-      , entropy_(random_.fork(1)) {}
+  explicit archives(client_host& h);
 
   void start(coro::time_point until) override;
   void finish() override;
@@ -35,7 +33,9 @@ class archives final : public workload {
   sim_entropy entropy_;
   testing::memory_files disk_;
   std::chrono::milliseconds calendar_ = std::chrono::years(55); ///< ahead of virtual time
+  bool owns_clocks_ = false;                                    ///< no other axis changes them
   bool steps_clocks_ = false;
+  std::chrono::milliseconds error_{};                       ///< of the second member's clock
   std::map<std::uint64_t, std::uint64_t> committed_before_; ///< revisions, by a time that no clock had reached then
   std::uint64_t newest_restored_ = 0;
 };

@@ -41,10 +41,11 @@ result<revision> undo_revision(const std::string& text, const kv::history_facts&
                    coro::utc_text(now_ms));
     at = times.before(static_cast<kv::unix_seconds>(*then_ms / 1000), current);
     if (!at)
-      return error(config::exit_code::unavailable,
-                   "the cluster does not know its revision at " + coro::utc_text(*then_ms) +
-                       ", because etcd, HotStuff and earlier versions record no times. Find the mistake with 'quorumd "
-                       "history KEY', and give --to the revision before it");
+      return error(
+          config::exit_code::unavailable,
+          "the cluster does not know its revision at " + coro::utc_text(*then_ms) +
+              ", because the members' clocks disagreed, or because etcd, HotStuff and earlier versions "
+              "record no times. Find the mistake with 'quorumd history KEY', and give --to the revision before it");
     const auto is_later = [&](const kv::time_span& s) {
       return s.first > history.compacted && s.first <= *at && s.until_s >= *then_ms / 1000;
     };

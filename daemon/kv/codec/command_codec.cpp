@@ -25,6 +25,7 @@ constexpr std::uint16_t keyspace_bit = 0x8000;
 constexpr std::size_t version_offset = 10;
 constexpr std::size_t remarks_offset = 12;
 constexpr unix_seconds year_2020 = 1'577'836'800;
+static_assert(undated == year_2020 + INT32_MAX);
 
 /// Whether the root follows its pointer, and has a data section.
 bool has_remarks(std::span<const std::byte> payload) {

@@ -48,6 +48,8 @@ inline constexpr std::size_t keyspace_mark_bytes = 8;
 /// The keyspace of an encoded command, without decoding it. The payload may be anything.
 [[nodiscard]] keyspace_id keyspace_of(std::span<const std::byte> payload);
 
+/// The stamp of a leader that does not know the time. It is later than any other.
+inline constexpr unix_seconds undated = 3'725'320'447;
 /// The same command with a time stamp, which takes no further bytes. It gets none outside the years 2020 to 2087.
 [[nodiscard]] proposal with_time(chunk_arena& arena, std::span<const std::byte> payload, unix_seconds now);
 /// The time stamp of an encoded command; 0: none. The payload may be anything.

@@ -53,7 +53,8 @@ calendar_bounds cluster_calendar::bounds(std::uint64_t own_ms, coro::time_point 
   const std::uint64_t high_ms = latest[latest.size() / 2];
   return {shifted_time(low_ms, least), shifted_time(high_ms, most),
           shifted_time(std::max(low_ms, std::min(used_.own_ms, high_ms)),
-                       (now - used_.began) / std::chrono::milliseconds(1))};
+                       (now - used_.began) / std::chrono::milliseconds(1)),
+          earliest[earliest.size() / 2] > shifted_time(latest[(latest.size() - 1) / 2], calendar_bounds::doubt_ms_max)};
 }
 
 } // namespace quorumd::node

@@ -102,9 +102,9 @@ calendar_bounds status_collector::calendar(std::uint64_t own_ms, coro::time_poin
   const calendar_bounds found = calendar_.bounds(own_ms, now);
   // A single voter works without its learners, so it neither waits for their clocks nor lets them make its time
   // unknown.
-  constexpr std::uint64_t doubt_ms_max = 5000;
-  const bool is_alone = all.records.size() == 1 || (found.latest_ms - found.earliest_ms > doubt_ms_max &&
-                                                    std::ranges::none_of(all.records, is_other_voter));
+  const bool is_alone =
+      all.records.size() == 1 || (found.latest_ms - found.earliest_ms > calendar_bounds::doubt_ms_max &&
+                                  std::ranges::none_of(all.records, is_other_voter));
   return is_alone ? calendar_bounds{own_ms, own_ms} : found;
 }
 
@@ -122,6 +122,7 @@ void status_collector::end() {
 void status_collector::finish(coro::time_point now) {
   std::vector<client::status_row> rows = std::move(open_.rows);
   calendar_.end_round();
+  is_time_disputed_ = calendar(open_.calendar_ms, open_.began).is_disputed;
   is_open_ = false;
   log_index commit;
   for (const client::status_row& r : rows) commit = std::max(commit, r.commit);

@@ -56,6 +56,8 @@ class status_collector {
     return clocks_.from_median(seams_.self, calendar_ms, now).at(seams_.self);
   }
   [[nodiscard]] calendar_bounds calendar(std::uint64_t own_ms, coro::time_point now) const;
+  /// Whether it was disputed at the end of the last round.
+  [[nodiscard]] bool is_time_disputed() const { return is_time_disputed_; }
 
  private:
   struct collection {
@@ -74,6 +76,7 @@ class status_collector {
   clock_offsets clocks_;
   cluster_calendar calendar_;
   collection open_;
+  bool is_time_disputed_ = false;
   bool is_open_ = false;
   std::vector<status_receiver> asking_;  ///< for the open round
   std::vector<status_receiver> waiting_; ///< for the next one

@@ -40,10 +40,18 @@ void raft_cluster::follow_members() {
 bool raft_cluster::are_clocks_due(coro::time_point now) const {
   const coro::duration waited = now - status_.asked_at();
   if (waited >= compare_clocks_every) return true;
+  if (waited < std::chrono::seconds(2)) return false;
+  if (context_.leads() && status_.is_time_disputed()) return true; // its writes have no times meanwhile
   const kv::copies* const copies = context_.state.store().copies();
-  if (waited < std::chrono::seconds(2) || copies == nullptr || copies->all().empty()) return false;
+  if (copies == nullptr || copies->all().empty()) return false;
   const calendar_bounds time = calendar(context_.loop.timers().the_clock().calendar_ms());
   return time.latest_ms - time.earliest_ms > 1000;
+}
+
+void raft_cluster::learn_time() {
+  if (context_.admitted.is_closed() || calendar(context_.loop.timers().the_clock().calendar_ms()).earliest_ms != 0)
+    return;
+  status_.collect(context_.loop.now(), [](const std::vector<client::status_row>&) {});
 }
 
 void raft_cluster::maintain() {

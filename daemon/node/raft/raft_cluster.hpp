@@ -32,6 +32,9 @@ class raft_cluster final : public cluster_view, public status_source {
 
   /// Other members may be in force, or applied.
   void follow_members();
+  /// Compares the clocks, unless it has done so. A candidate gets the answers before the votes, and so before its first
+  /// time stamp.
+  void learn_time();
   /// Periodic work: answers requests, compares the states, and records data directories.
   void maintain();
   /// Tells the other groups of this node how this one stands.

@@ -144,6 +144,7 @@ void raft_ordering::follow(const raft::soft_state& s) {
     context_.machine.stopped_leading();
   }
   if (before.role != raft::role::leader && s.role == raft::role::leader) levels_.began_to_lead(context_.clock.ticks());
+  if (s.role == raft::role::candidate) cluster_.learn_time();
   if (s.leader)
     context_.leader.found();
   else if (before.leader)

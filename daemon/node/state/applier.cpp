@@ -143,7 +143,7 @@ bool applier::begin_command(const entry& e) {
   if (awaits_saved_commit()) return false;
   // Under HotStuff's rules, any member could have forged the time.
   if (const kv::unix_seconds now = kv::time_of(e.payload()); now != 0 && rules_ == nullptr)
-    store().times().begin(now, store().current(), store().compacted());
+    store().times().begin(now == kv::undated ? 0 : now, store().current(), store().compacted());
   audited_user_.reset();
   if (is_audited(command_->what)) audited_user_ = name_of_caller(store(), command_->by);
   state_.store->begin(e.index() + index_offset_, command_->what, somebody_waits(e), command_->call, command_->by);

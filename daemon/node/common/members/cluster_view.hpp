@@ -20,10 +20,14 @@ enum class snapshot_format : std::uint8_t { own, etcd };
 
 /// Bounds of the present Unix time that hold although a minority of the members' clocks is wrong.
 struct calendar_bounds {
+  static constexpr std::uint64_t doubt_ms_max = 5000; ///< wider bounds date nothing
+
   std::uint64_t earliest_ms = 0; ///< 0: unknown
   std::uint64_t latest_ms = 0;
   /// The best estimate, which ignores a step of this member's clock until the members compare theirs again.
   std::uint64_t likely_ms = latest_ms;
+  /// Half of the clocks differ from the other half by more than `doubt_ms_max`, so the estimate is a guess.
+  bool is_disputed = false;
 };
 
 using status_receiver = std::function<void(const std::vector<client::status_row>&)>;

@@ -53,22 +53,34 @@ bool history_limits::uses_less_than(std::uint64_t sixteenths) const {
          all_bytes < grace_.stores_bytes_max / 16 * sixteenths;
 }
 
+/// A mass deletion without a time counts from the moment when this leader first meets it.
+std::optional<kv::time_span> history_limits::oldest_in_grace(revision after, kv::unix_seconds now_s) {
+  const kv::revision_times& times = state_.store().times();
+  const kv::time_span* const dated = times.mass_deletion(now_s - grace_.length_s, now_s + grace_.length_s, after);
+  std::optional<kv::time_span> oldest = dated != nullptr ? std::optional(*dated) : std::nullopt;
+  first_seen_.erase(first_seen_.begin(), first_seen_.upper_bound(state_.store().compacted()));
+  for (const kv::time_span& s : times.all()) {
+    if (s.from_s != 0 || s.mass_deletion <= after) continue;
+    const kv::unix_seconds seen_s = first_seen_.try_emplace(s.mass_deletion, now_s).first->second;
+    if (std::max(seen_s, now_s) - std::min(seen_s, now_s) <= grace_.length_s && (!oldest || s.first < oldest->first))
+      oldest = {s.first, seen_s, seen_s, s.mass_deletion};
+  }
+  return oldest;
+}
+
 /// The history before a mass deletion stays too, because its exact time is rarely known. When space is short, that
 /// history goes first, and then one deletion after another.
 revision history_limits::spare_deleted(revision due) {
   const kv::store& store = state_.store();
   const auto now_s = static_cast<kv::unix_seconds>(loop_.timers().the_clock().calendar_ms() / 1000);
-  const auto oldest_after = [&](revision r) {
-    return store.times().mass_deletion(now_s - grace_.length_s, now_s + grace_.length_s, r);
-  };
-  const kv::time_span* deletion = grace_.length_s == 0 ? nullptr : oldest_after(store.compacted());
-  if (deletion == nullptr) return due;
+  auto deletion = grace_.length_s == 0 ? std::nullopt : oldest_in_grace(store.compacted(), now_s);
+  if (!deletion) return due;
   revision kept = deletion->mass_deletion.prev();
   if (uses_less_than(usual_grace_share)) {
     kept = store.times().before(deletion->from_s - grace_.length_s, deletion->first.prev()).value_or(revision());
   } else if (kept == store.compacted() && (deletion->until_s + fresh_s < now_s || !uses_less_than(fresh_grace_share))) {
-    deletion = oldest_after(deletion->mass_deletion);
-    if (deletion == nullptr) return due;
+    deletion = oldest_in_grace(deletion->mass_deletion, now_s);
+    if (!deletion) return due;
     kept = deletion->mass_deletion.prev();
   }
   if (kept < due) spared_ = deletion->mass_deletion;

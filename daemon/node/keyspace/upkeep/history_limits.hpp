@@ -7,6 +7,7 @@
 #include "daemon/node/state/memory_budget.hpp"
 #include "daemon/node/state/revision_ages.hpp"
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -54,6 +55,7 @@ class history_limits {
   }
 
  private:
+  [[nodiscard]] std::optional<kv::time_span> oldest_in_grace(revision after, kv::unix_seconds now_s);
   [[nodiscard]] revision spare_deleted(revision due);
   [[nodiscard]] bool uses_less_than(std::uint64_t sixteenths) const;
 
@@ -70,6 +72,7 @@ class history_limits {
   revision sampled_;                 ///< the store's revision at the last sample; 0: nothing is retained
   std::optional<revision> proposed_; ///< while this node leads
   revision spared_;
+  std::map<revision, kv::unix_seconds> first_seen_; ///< mass deletions without a time
 };
 
 } // namespace quorumd::node

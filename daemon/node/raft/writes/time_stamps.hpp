@@ -32,6 +32,7 @@ class time_stamps {
   chunk_arena arena_{4096};
   std::uint64_t correction_ms_ = 0; ///< from this member's clock to the cluster's, modulo 2^64
   std::uint64_t second_ = 0;
+  bool is_disputed_ = false;
   term term_;
   absl::flat_hash_set<kv::keyspace_id> stamped_; ///< in that second and term
 };
