@@ -63,13 +63,15 @@ class Restores(RecoveryTest):
                      f"age -d -i {right} {saved} | age -r {public} | {QUORUMD} snapshot status - --identity {right}"):
             run(["bash", "-o", "pipefail", "-c", line])
 
-    def test_an_archive_of_the_first_format_opens(self):
-        with tempfile.TemporaryDirectory() as folder:
-            with tarfile.open(next(pathlib.Path(__file__).parents[1].glob("cluster/fixtures/*-archive.tgz"))) as packed:
+    def test_archives_of_earlier_commits_open(self):
+        fixtures = list(pathlib.Path(__file__).parents[1].glob("cluster/fixtures/*-archive.tgz"))
+        self.assertTrue(fixtures)
+        for fixture in fixtures:
+            with self.subTest(fixture.name), tempfile.TemporaryDirectory() as folder, tarfile.open(fixture) as packed:
                 packed.extractall(folder)
-            self.place, self.store_options = f"{folder}/archive", ()
-            found = self.verified("--identity", f"{folder}/key")
-            self.assertEqual((found["keys"], found["keyspaces"]), (3, 2))
+                self.place, self.store_options = f"{folder}/archive", ()
+                found = self.verified("--identity", f"{folder}/key")
+                self.assertEqual((found["keys"], found["keyspaces"]), (3, 2))
 
     def test_a_lease_ends_only_by_its_entry(self):
         self.begin()
