@@ -35,7 +35,7 @@ class archives final : public workload {
   std::chrono::milliseconds calendar_ = std::chrono::years(55); ///< ahead of virtual time
   bool owns_clocks_ = false;                                    ///< no other axis changes them
   bool steps_clocks_ = false;
-  std::chrono::milliseconds error_{};                       ///< of the second member's clock
+  std::chrono::milliseconds error_{};                       ///< the second member's clock is ahead by this much
   std::map<std::uint64_t, std::uint64_t> committed_before_; ///< revisions, by a time that no clock had reached then
   std::uint64_t newest_restored_ = 0;
 };

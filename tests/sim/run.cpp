@@ -307,6 +307,15 @@ class run final : private cluster::listener {
     return std::all_of(members.begin(), members.end(), [this](node_id id) { return cluster_.up(id); });
   }
 
+  /// On a narrow network, the log can outrun a snapshot in transit, so that a second one follows.
+  [[nodiscard]] coro::duration snapshot_transfer_time() {
+    if (plan_.network.bytes_a_second == 0) return {};
+    std::uint64_t bytes = 0;
+    for (const node_id id : cluster_.members())
+      if (cluster_.up(id)) bytes = std::max(bytes, cluster_.the_node(id).the_keyspace().store().stored_bytes());
+    return std::chrono::milliseconds(1000 * bytes / plan_.network.bytes_a_second);
+  }
+
   void end() {
     network_options whole = cluster_.network().options();
     whole.short_per_mille = 0; // the rest is mostly heartbeats, and pieces of them only cost time
@@ -331,7 +340,8 @@ class run final : private cluster::listener {
     // Requests that clients gave up before their deadline must be answered by then.
     if (!until([&] { return cluster_.why_ports_hold().empty(); }, 10s)) cluster_.complain(cluster_.why_ports_hold());
     if (good()) leases_end();
-    if (!poll([&] { return cluster_.why_not_settled().empty(); }, 20s + plan_.view_changes_most()))
+    if (!poll([&] { return cluster_.why_not_settled().empty(); },
+              20s + plan_.view_changes_most() + 2 * snapshot_transfer_time()))
       cluster_.complain("the nodes do not agree after everything was healed: " + cluster_.why_not_settled());
     if (good() && !until([&] { return cluster_.why_nodes_hold().empty(); }, 5s + 20 * plan_.log_worker.most))
       cluster_.complain("memory is not given back: " + cluster_.why_nodes_hold());
