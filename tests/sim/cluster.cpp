@@ -383,7 +383,9 @@ void cluster::after_step() {
 }
 
 void cluster::applied(node_id id, const entry& e, const kv::store& store) {
-  if (!has_forgotten_) complain(changes_.applied(e, store, clock_.now()));
+  // Long work on one loop moves the clock of its whole machine ahead of virtual time, and leases end by that clock.
+  const coro::time_point now = std::max(clock_.now(), clock_.clock_of(id.value()).now());
+  if (!has_forgotten_) complain(changes_.applied(e, store, now));
   for (listener* const l : listeners_) l->applied(id, store);
 }
 
