@@ -98,8 +98,18 @@ int run_shrink(const arguments& a) {
   return 0;
 }
 
+/// Some pairs come once in thousands of seeds, so a sweep can miss them by chance. Runs later seeds that plan the pair.
+bool passes_in_later_seeds(const std::string& pair, const sweep_options& o) {
+  const std::string both = pair.substr(0, pair.find(' ')) + ',' + pair.substr(pair.rfind(' ') + 1);
+  if (!check_features(both).empty()) return false;
+  const sweep_result r =
+      sweep({.first = o.first, .last = o.first + 200'000, .at_most = {}, .jobs = o.jobs, .with = both, .runs_max = 5});
+  std::printf("%" PRIu64 " further seeds have %s\n", r.runs, pair.c_str());
+  return r.failures.empty() && std::ranges::count(r.pairs.missing(), pair) == 0;
+}
+
 /// Whether the sweep covered everything required, and nothing failed.
-bool good(const sweep_result& r) {
+bool good(const sweep_result& r, const sweep_options& o) {
   bool all = r.failures.empty();
   for (std::size_t i = 0; i < counter_infos.size() && r.runs >= long_enough; ++i) {
     if (r.counts.all()[i] != 0 || !counter_infos[i].must_happen) continue;
@@ -109,6 +119,7 @@ bool good(const sweep_result& r) {
   }
   if (r.runs < long_enough_for_pairs) return all;
   for (const std::string& pair : r.pairs.missing()) {
+    if (passes_in_later_seeds(pair, o)) continue;
     std::printf("FAILED: the sweep had no %s\n", pair.c_str());
     all = false;
   }
@@ -123,7 +134,7 @@ int run_sweep(const arguments& a, sweep_options o) {
   if (o.at_most) std::printf("%.0f seeds an hour\n", static_cast<double>(r.runs) / r.seconds * 3600);
   print(r.counts);
   std::puts(r.pairs.text().c_str());
-  const bool passes = a.with.empty() ? good(r) : r.failures.empty() && r.runs != 0;
+  const bool passes = a.with.empty() ? good(r, o) : r.failures.empty() && r.runs != 0;
   for (const sweep_failure& f : r.failures)
     std::printf("failed: seed %" PRIu64 "; replay: %s\n", f.seed, replay_command({f.seed, a.spec.mutant, {}}).c_str());
   return passes ? 0 : 1;

@@ -171,7 +171,9 @@ TEST_CASE("lists: of any size and in every order") {
         all.set_sort_target(target);
         all.set_sort_order(order);
         all.set_limit(limit);
-        const auto said = s.client.call(range_path, all);
+        // Under ThreadSanitizer on a busy machine, such an answer takes longer than call() waits.
+        const auto said =
+            s.client.wait(s.client.begin(range_path, testing::grpc_client::framed(all)), std::chrono::minutes(1));
         REQUIRE_MESSAGE(said.ok(), said.text);
         const auto r = said.as<pb::RangeResponse>();
         REQUIRE(r.kvs_size() == (limit == 0 ? 60 : limit));
