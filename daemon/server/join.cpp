@@ -4,8 +4,12 @@
 #include "consensus/storage/data_directory.hpp"
 #include "coro/certificate.hpp"
 #include "coro/loop.hpp"
+#include "coro/whole_io.hpp"
 #include "daemon/client/client.hpp"
+#include "daemon/node/common/members/beginning.hpp"
+#include "daemon/server/early_server.hpp"
 #include "daemon/server/options.hpp"
+#include "daemon/telemetry/logging.hpp"
 #include "wire/greeting.hpp"
 #include "wire/host_names.hpp"
 #include "wire/member_endpoints.hpp"
@@ -14,10 +18,6 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_future.hpp>
 
-#include "coro/whole_io.hpp"
-#include "daemon/node/common/members/beginning.hpp"
-#include "daemon/server/early_server.hpp"
-#include "daemon/telemetry/logging.hpp"
 #include <algorithm>
 #include <chrono>
 #include <iterator>
@@ -232,7 +232,7 @@ coro::task<roll_call> call_roll(coro::loop* l, const newcomer* who, const join_s
 
 /// Tells another new data directory which cluster this node would begin. Only a member would add a client address. A
 /// member that dials gets no answer.
-coro::task<void> answer_roll_call(coro::stream* s, const wire::local_identity* self, std::atomic<bool>* is_dialed) {
+coro::task<void> answer_roll_call(coro::stream* s, const wire::local_identity* self) {
   constexpr std::size_t hello_bytes_max = std::size_t{16} * 1024;
   wire::frame_reader reader(hello_bytes_max, hello_bytes_max);
   auto frame = reader.next();
@@ -248,7 +248,6 @@ coro::task<void> answer_roll_call(coro::stream* s, const wire::local_identity* s
   if (!frame) co_return;
   const auto said = wire::decode_greeting(**frame);
   const auto* const h = said ? std::get_if<wire::hello>(&*said) : nullptr;
-  if (h != nullptr && h->id && h->cluster_name == self->cluster_name) *is_dialed = true;
   if (h == nullptr || !h->asks_for_admission()) co_return;
   wire::byte_buffer words;
   wire::encode_hello(words, {.cluster = self->cluster, .cluster_name = self->cluster_name});
@@ -271,19 +270,13 @@ bool may_found(const config::settings& settings, const wire::local_identity& sel
   newcomer who = newcomer_of(settings);
   who.founder = &self;
   add_listed_peers(who, self);
-  std::atomic<bool> is_dialed{false};
-  early_server port(s.clock, [&](coro::stream* from) { return answer_roll_call(from, &self, &is_dialed); });
+  early_server port(s.clock, [&](coro::stream* from) { return answer_roll_call(from, &self); });
   bool listens = false;
-  // A list of one may be outdated. Other members would dial this node every second.
-  const coro::time_point alone_from = s.clock.now() + std::chrono::seconds(3);
   // Nothing announces another member, so this polls. It blocks only the thread of the recovery.
   for (std::string said;; std::this_thread::sleep_for(between_questions)) {
     waiting();
     roll_call answers = ask_once(call_roll, who, s);
-    if (who.peers.empty() && is_dialed)
-      answers.missing = "a member of this cluster dials it, but cluster.members lists no other. List them all";
-    const bool is_early = who.peers.empty() && s.clock.now() < alone_from;
-    if (answers.has_begun || (answers.missing.empty() && !is_early)) return !answers.has_begun;
+    if (answers.has_begun || answers.missing.empty()) return !answers.has_begun;
     if (!listens) {
       auto a = s.peer_network.listen(port.loop(), endpoint_of(settings.listen.peer));
       listens = a.has_value();
@@ -363,6 +356,12 @@ storage::result<void> found_or_join(const config::settings& settings, node::node
                                     const std::function<void()>& waiting) {
   const auto known = storage::read_identity(s.files, options.data_dir);
   const bool is_new = !known && known.error().code == storage::error_code::not_found;
+  // A list of one may be outdated, and then nobody could tell this node that its cluster exists.
+  if (is_new &&
+      std::ranges::all_of(options.self.members, [&](const wire::member& m) { return m.id == options.self.id; }))
+    return storage::error(storage::error_code::foreign, options.data_dir,
+                          "it holds no data, and cluster.members lists no other member to ask. List them all. To begin "
+                          "a new cluster of one member, start once without cluster.auto_join");
   const bool founds = is_new && settings.own_member() != nullptr && may_found(settings, options.self, s, waiting);
   options.ends_if_started_before = founds || !is_new;
   return founds ? storage::result<void>() : find_cluster(settings, options, s, waiting);

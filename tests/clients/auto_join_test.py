@@ -119,11 +119,18 @@ class AutoJoin(unittest.TestCase):
         self.is_whole()
 
     def test_an_outdated_list_of_one_begins_no_second_cluster(self):
+        self.is_whole()
+        for i in range(3):
+            self.c.stop(i)
         self.lose(0)
         self.c.nodes = 1
         self.c.start(0)
-        eventually(lambda: "List them all" in self.c.log(0))
-        self.assertNotIn("ready:", self.c.log(0))
+        self.assertNotEqual(self.c.processes[0].wait(60), 0)
+        self.assertIn("List them all", self.c.log(0))
+        self.c.nodes = 3
+        for i in range(3):
+            self.c.start(i)
+        self.is_whole()
 
     def test_random_losses_and_kills(self):
         seed = int(os.environ.get("SEED") or random.randrange(1 << 30))

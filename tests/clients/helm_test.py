@@ -123,6 +123,7 @@ class Chart(unittest.TestCase):
                 self.delete(*self.pods, claims=True)
 
     def test_the_defaults_run_and_mistakes_are_refused(self):
+        self.assertIn("without autoJoin", self.sh(f"helm install db {CHART} --set replicas=1,autoJoin=true,tls.secret=s", check=False).stderr)
         self.sh(f"helm install db {CHART}")
         self.assertIn(json.loads(self.sh("helm list -o json").stdout)[0]["app_version"], run([QUORUMD, "version"]).stdout)
         with self.running():

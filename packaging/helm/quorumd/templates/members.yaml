@@ -6,6 +6,9 @@
 {{- if and $restores .Release.IsUpgrade }}
 {{- fail "a restore needs 'helm install' and empty volumes. Afterwards uninstall it, and install without the restore" }}
 {{- end }}
+{{- if and .Values.autoJoin .Release.IsInstall (eq (int .Values.replicas) 1) }}
+{{- fail "install one replica without autoJoin. Set it with 'helm upgrade' before you raise replicas" }}
+{{- end }}
 {{- if gt (int .Values.replicas) 15 }}
 {{- fail "a cluster has at most 15 members" }}
 {{- end }}
