@@ -139,6 +139,12 @@ std::optional<chain> chains::chain_to_head() const {
   return found;
 }
 
+std::optional<chain> chains::chain_beside_head() const {
+  const auto good_ms = last_good(latest);
+  if (!good_ms || !head_ || head_->at_ms < end_ms_) return std::nullopt;
+  return chain_to(*good_ms);
+}
+
 const chains::base* chains::base_of(point_id point) const {
   for (std::uint32_t before = none;; point = pieces_[before].from) {
     if (const base* const b = base_at(point, latest)) return b;

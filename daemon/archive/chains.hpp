@@ -48,10 +48,10 @@ class chains {
   [[nodiscard]] std::optional<std::uint64_t> last_good(std::uint64_t at_ms) const;
   /// The chain with the newest snapshot that reaches the time.
   [[nodiscard]] std::optional<chain> chain_to(std::uint64_t at_ms) const;
-  [[nodiscard]] bool has_head_beyond(std::span<const client::log_position> reached) const {
-    return head_ && head_->is_beyond(reached);
-  }
+  [[nodiscard]] const std::optional<head>& stored_head() const { return head_; }
   [[nodiscard]] std::optional<chain> chain_to_head() const;
+  /// The chain that reaches the newest time, if the head is the archive's end. It may lack entries of the head.
+  [[nodiscard]] std::optional<chain> chain_beside_head() const;
   /// The nearest snapshot from which the pieces lead to the point; null if there is none.
   [[nodiscard]] const base* base_of(point_id point) const;
   /// The objects that no time from the cutoff on needs, nor an archiver at that point. Oldest first.

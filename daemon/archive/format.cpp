@@ -81,6 +81,13 @@ bool head::is_of(const client::log_reply& r) const {
          (directories == r.directories || std::ranges::find_first_of(directories, r.directories) != directories.end());
 }
 
+bool head::is_within(std::span<const client::log_position> others) const {
+  return !positions.empty() && positions.size() <= others.size() &&
+         std::equal(positions.begin(), positions.end(), others.begin(), [](const auto& own, const auto& other) {
+           return own.term <= other.term && own.index <= other.index;
+         });
+}
+
 bool head::is_beyond(std::span<const client::log_position> others) const {
   if (positions.size() < others.size()) return false;
   bool is_further = false;

@@ -47,6 +47,8 @@ struct head {
   [[nodiscard]] bool is_of(const client::log_reply& r) const;
   /// Whether it is further in the log of some group, and behind in none.
   [[nodiscard]] bool is_beyond(std::span<const client::log_position> others) const;
+  /// Whether the others have all its entries, in every group.
+  [[nodiscard]] bool is_within(std::span<const client::log_position> others) const;
   [[nodiscard]] std::string encode() const;
   [[nodiscard]] static result<head> decode(std::string_view bytes);
 };

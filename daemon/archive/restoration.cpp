@@ -82,9 +82,26 @@ result<> restored::write(const byte_sink& to) {
 }
 
 coro::task<result<restored>> restoration::run() {
-  std::optional<failure> first;
-  bool follows_head = false;
-  while (const std::optional<chain> c = follows_head ? chains_.chain_to_head() : chains_.chain_to(options_.at_ms)) {
+  found_chain found = co_await follow(way::by_time);
+  // Positions in the log judge a restore to the end, because pieces gain no time while the clocks disagree.
+  if (const std::optional<head>& end = chains_.stored_head(); end && options_.at_ms == latest) {
+    if (found && *found && end->is_beyond(reached())) found = co_await follow(way::to_head);
+    if (found && !*found) {
+      found = co_await follow(way::beside_head);
+      if (found && !end->is_within(reached())) found->reset();
+    }
+  }
+  if (!found) co_return found.error();
+  if (!*found) co_return with_good_time(why_no_chain());
+  co_return finish(**found);
+}
+
+coro::task<restoration::found_chain> restoration::follow(way w) {
+  for (;;) {
+    std::optional<chain> c = w == way::by_time   ? chains_.chain_to(options_.at_ms)
+                             : w == way::to_head ? chains_.chain_to_head()
+                                                 : chains_.chain_beside_head();
+    if (!c) co_return c;
     object_name last = c->snapshot;
     result<> done = co_await load(last);
     for (std::size_t n = 0; done && n != c->pieces.size(); ++n) {
@@ -92,35 +109,36 @@ coro::task<result<restored>> restoration::run() {
       last = c->pieces[n];
       done = co_await replay(last);
     }
-    if (done && is_short_of_head() && !std::exchange(follows_head, true)) continue;
-    if (done) co_return finish(*c);
+    if (done) co_return c;
     const failure why{done.error().is, folder_.path_of(last) + ": " + done.error().text};
     if (why.is == failure::kind::unavailable) co_return why;
-    first = first.value_or(why);
-    damage_.push_back(why.text);
+    damage_.push_back(why);
     chains_.exclude(last);
   }
-  if (first && first->is == failure::kind::damaged)
-    first->text += ". Move that object away, and the archiver stores a new snapshot if it needs one";
-  if (first) co_return no_chain(*first);
+}
+
+failure restoration::why_no_chain() const {
+  if (!damage_.empty()) {
+    failure first = damage_.front();
+    if (first.is == failure::kind::damaged)
+      first.text += ". Move that object away, and the archiver stores a new snapshot if it needs one";
+    return first;
+  }
   const std::string end = coro::utc_text(chains_.end_ms());
   if (options_.at_ms != latest && options_.at_ms > chains_.end_ms())
-    co_return no_chain(
-        {failure::kind::missing, "the archive ends at " + end + ". Leave out --to-time to get all that it has"});
-  co_return no_chain({failure::kind::missing,
-                      "no snapshot with an unbroken log leads to " +
-                          (options_.at_ms == latest ? "the archive's end at " + end : coro::utc_text(options_.at_ms))});
+    return {failure::kind::missing, "the archive ends at " + end + ". Leave out --to-time to get all that it has"};
+  return {failure::kind::missing,
+          "no snapshot with an unbroken log leads to " +
+              (options_.at_ms == latest ? "the archive's end at " + end : coro::utc_text(options_.at_ms))};
 }
 
-/// The branch with the latest time need not be the longest, because pieces gain no time while the clocks disagree.
-bool restoration::is_short_of_head() const {
-  if (options_.at_ms != latest) return false;
-  std::vector<client::log_position> reached(groups_.size());
-  std::ranges::transform(groups_, reached.begin(), &group_replay::position);
-  return chains_.has_head_beyond(reached);
+std::vector<client::log_position> restoration::reached() const {
+  std::vector<client::log_position> positions(groups_.size());
+  std::ranges::transform(groups_, positions.begin(), &group_replay::position);
+  return positions;
 }
 
-failure restoration::no_chain(failure why) const {
+failure restoration::with_good_time(failure why) const {
   if (const auto good_ms = chains_.last_good(options_.at_ms))
     why.text += ". The last good time is " + coro::utc_text(*good_ms);
   else if (const auto all = chains_.ranges(); !all.empty())
@@ -180,10 +198,8 @@ coro::task<result<>> restoration::replay(object_name piece) {
 }
 
 restored restoration::finish(const chain& c) {
-  restored r{.groups = {},
-             .complete_ms = std::min(c.complete_ms, options_.at_ms),
-             .pieces = c.pieces.size(),
-             .damage = damage_};
+  restored r{.groups = {}, .complete_ms = std::min(c.complete_ms, options_.at_ms), .pieces = c.pieces.size()};
+  for (const failure& f : damage_) r.damage.push_back(f.text);
   for (group_replay& g : groups_) {
     if (g.lacked_time()) r.complete_ms = timed_ms_;
     r.entries += g.entries();

@@ -44,17 +44,23 @@ class restoration {
   [[nodiscard]] coro::task<result<restored>> run();
 
  private:
+  enum class way : std::uint8_t { by_time, to_head, beside_head };
+  using found_chain = result<std::optional<chain>>;
+
+  /// Builds the state from the first such chain that has no damage.
+  [[nodiscard]] coro::task<found_chain> follow(way w);
   [[nodiscard]] coro::task<result<>> load(object_name snapshot);
   [[nodiscard]] coro::task<result<>> replay(object_name piece);
-  [[nodiscard]] bool is_short_of_head() const;
+  [[nodiscard]] std::vector<client::log_position> reached() const;
   [[nodiscard]] restored finish(const chain& c);
-  [[nodiscard]] failure no_chain(failure why) const;
+  [[nodiscard]] failure why_no_chain() const;
+  [[nodiscard]] failure with_good_time(failure why) const;
 
   const history_folder folder_;
   chains chains_;
   const options options_;
   std::deque<group_replay> groups_;
-  std::vector<std::string> damage_;
+  std::vector<failure> damage_;
   std::uint64_t timed_ms_ = 0; ///< the last piece that was replayed without a lack of time stamps
 };
 

@@ -1,10 +1,12 @@
 """`archive` with a directory as its store."""
 
 import contextlib
+import json
 import os
 import pathlib
 import random
 import re
+import shutil
 import signal
 import struct
 import tarfile
@@ -153,6 +155,27 @@ class Faults(RecoveryTest):
         piece.unlink()
         self.archiver()
         self.assertEqual(self.verified()["keys"], 5)
+
+    def test_the_log_of_a_second_archiver_replaces_any_piece(self):
+        self.begin()
+        self.archiver().kill()
+        before, places = self.objects("*.log.zst"), (self.place + "2", self.place)
+        shutil.copytree(self.place, places[0])
+        self.fill("k", 3)
+        for place in places:  # apart, so that neither continues the other's branch
+            self.place = place
+            archiver = self.archiver()
+            archiver.terminate()
+            archiver.wait()
+        shutil.copytree(*places, dirs_exist_ok=True, ignore=shutil.ignore_patterns("head"))
+        pieces = set(self.objects("*.log.zst")) - set(before)
+        self.assertGreater(len(pieces), 1)
+        for piece in pieces:
+            whole = piece.read_bytes()
+            for content in (None, whole[:-9]):
+                piece.unlink() if content is None else piece.write_bytes(content)
+                self.assertEqual(json.loads(self.archive("restore", self.c.file("s"), "--force", "-w", "json").stdout)["keys"], 3)
+            piece.write_bytes(whole)
 
     def test_a_snapshot_that_is_newer_than_its_name(self):
         self.begin()
