@@ -72,9 +72,7 @@ void translate_log(translation& t) {
   if (level == "warning") level = "warn";
   if (level == "dpanic" || level == "panic" || level == "fatal") level = "error";
   t.set("log.level", "log-level", level);
-  const std::string format = t.flags.text("log-format");
-  if (format == "json" || (format.empty() && t.flags.text("logger") == "zap"))
-    t.set("log.format", format.empty() ? "logger" : "log-format", "json");
+  if (asks_for_json_log(t.flags)) t.set("log.format", t.flags.has("log-format") ? "log-format" : "logger", "json");
   copy_duration(t, "log.slow_request", "warning-unary-request-duration", 1, 3'600'000);
 }
 
@@ -102,6 +100,11 @@ result<translated_flags> translate(const etcd_flags& flags, bool is_member, envi
   translate_log(t);
   translate_clients(t);
   return t.finish(env, container_bytes);
+}
+
+bool asks_for_json_log(const etcd_flags& flags) {
+  const std::string format = flags.text("log-format");
+  return format == "json" || (format.empty() && flags.text("logger") == "zap");
 }
 
 } // namespace quorumd::config

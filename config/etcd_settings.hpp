@@ -29,4 +29,6 @@ struct translated_flags {
 [[nodiscard]] result<translated_flags> translate(const etcd_flags& flags, bool is_member, environment env = {},
                                                  std::uint64_t container_bytes = 0);
 
+[[nodiscard]] bool asks_for_json_log(const etcd_flags& flags);
+
 } // namespace quorumd::config

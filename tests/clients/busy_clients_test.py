@@ -142,7 +142,8 @@ class Logs(Case):
         txn = {"compare": [{"key": a, "version": 1}], "success": [delete(a, b)],
                "failure": [delete(b, c), delete(base64.b64encode(b"e0").decode(), ""), delete(c, d), {"request_put": {"key": a}}]}
         run(["curl", "-fs", "--noproxy", "*", "-d", json.dumps(txn), f"http://{self.c.client(0)}/v3/kv/txn"])
-        self.assertEqual([(e["keys"], e["range"]) for e in self.events(0, "keys_deleted")], [(100, "c d")])
+        self.assertEqual([(e["keys"], e["range"]) for e in self.events(0, "keys_deleted")], [(101, "c d")])
+        self.assertEqual(self.events(0, "deletion_requested")[0]["keys"], 101)
         self.assertNotIn("key", self.events(0, "deletion_requested")[0])
 
     def paused(self, members, calls):
@@ -186,6 +187,8 @@ class Logs(Case):
                     *(f"--{kind}-client-urls=http://{self.c.client(0)}" for kind in ("listen", "advertise"))], check=False).stderr
         events = [json.loads(line)["event"] for line in said.splitlines()]
         self.assertEqual((events[0], events[-1]), ("start_note", "listen_failed"))
+        said = run([QUORUMD, "etcd", "--logger=zap", "--data-dir", self.c.file("n1.yaml")], check=False).stderr
+        self.assertIn("n1.yaml", json.loads(said)["msg"])
 
     def test_the_flags_of_etcd_choose_the_format(self):
         for flags, is_json in (("", False), ("--logger=zap", True), ("--log-format=json", True), ("--logger=zap --log-format=console", False)):

@@ -54,6 +54,11 @@ int fail_as_etcd(const Error& e, int code = etcd_failure) {
   return code;
 }
 
+void speak_json(const config::log_settings& s) {
+  telemetry::set_up_log(s);
+  speak_to_log();
+}
+
 /// The log goes to standard error, so this replaces that stream.
 result<void> send_log_to(const std::string& outputs) {
   for (const std::string_view to : config::parts_of(outputs, ',')) {
@@ -92,32 +97,33 @@ int run_etcd(const invocation& in) {
   if (flags->has("help")) return print(help_text(in.command()));
 
   const bool only_prints = flags->has("print-config") || flags->has("version");
+  const auto fail_early = [&](const auto& error) {
+    if (!only_prints && config::asks_for_json_log(*flags)) speak_json({.format = config::log_format::json});
+    return fail_as_etcd(error);
+  };
   const std::string founding_name = config::founding_name_of(*flags); // before the data directory overrides the flags
   etcd_data_dir directory(*flags);
   if (only_prints)
     directory.name_cluster(*flags);
   else if (const auto planned = directory.plan(*flags); !planned)
-    return fail_as_etcd(planned.error());
+    return fail_early(planned.error());
   const bool is_member = directory.resumes();
   if (is_member) directory.keep_name(*flags);
   if (!is_member && !flags->has("version")) {
     if (!flags->unless_member.empty()) return fail_as_etcd(config::mistakes(flags->unless_member), etcd_usage);
     if (flags->has("discovery-srv") && flags->text("initial-cluster", default_cluster) == default_cluster)
-      if (const auto found = discover_members(*flags); !found) return fail_as_etcd(found.error());
+      if (const auto found = discover_members(*flags); !found) return fail_early(found.error());
   }
   auto own = config::translate(*flags, is_member, config::quorumd_variables(environ), config::this_host().memory_bytes);
-  if (!own) return fail_as_etcd(own.error());
+  if (!own) return fail_early(own.error());
   own->settings.cluster.founding_name = founding_name;
   if (flags->has("version"))
     return print("etcd Version: " + own->settings.etcd.version + "\nGit SHA: " + std::string(version::commit()) +
                  "\nThis is " + version_text() + "\n");
   if (!only_prints)
     if (const auto sent = send_log_to(flags->text("log-outputs", flags->text("log-output"))); !sent)
-      return fail_as_etcd(sent.error());
-  if (!only_prints && own->settings.log.format == config::log_format::json) {
-    telemetry::set_up_log(own->settings.log);
-    speak_to_log();
-  }
+      return fail_early(sent.error());
+  if (!only_prints && own->settings.log.format == config::log_format::json) speak_json(own->settings.log);
   for (const std::string& note : flags->notes) remark(note);
   for (const std::string& note : own->notes) remark(note);
   if (only_prints) return print(own->yaml);
