@@ -63,6 +63,8 @@ void renewals::ask(std::size_t which, node_id of) {
   r.asked = up[random_.below(up.size())];
   r.waits = true;
   r.asked_at = clock_.now();
+  r.led = term_led_by(r.asked);
+  r.was_deposed = r.led < cluster_.changes().leases().committed_term();
   const coro::duration patience = random_.between(coro::duration(100ms), coro::duration(1s));
   r.deadline = clock_.now() + (of ? longest_pause : patience);
   ++r.generation;
@@ -125,7 +127,23 @@ void renewals::wrote(const node::reply_to& to, const kv::result<kv::reply>& answ
   if (told->ttl_s <= 0) return cluster_.complain(leases.said_to_be_gone(r->lease));
   ++counters_[counter::leases_renewed];
   cluster_.complain(leases.renewed(r->lease, r->asked_at));
+  check_leader(*r);
   if (--r->left != 0) later(*r, r->every);
+}
+
+term renewals::term_led_by(node_id id) const {
+  if (cluster_.the_plan().charter) return {};
+  const raft::soft_state s = cluster_.the_node(id).the_raft().soft();
+  return s.role == raft::role::leader ? s.term : term();
+}
+
+/// Sees the wrong step itself. A lease ends early by it only if no further renewal follows.
+void renewals::check_leader(const renewal& r) {
+  if (!r.led || r.led != term_led_by(r.asked)) return;
+  const std::string renewed = "lease " + std::to_string(r.lease) + " was renewed ";
+  if (r.was_deposed) cluster_.complain(renewed + "by a deposed leader");
+  const auto stored = cluster_.the_node(r.asked).the_keyspace().store().leases().find(lease_id(r.lease));
+  if (stored && stored->remaining_ms) cluster_.complain(renewed + "though the next leader would use its checkpoint");
 }
 
 void renewals::ranged(const node::reply_to&, const kv::result<kv::range_reply>&) {

@@ -38,12 +38,16 @@ class renewals final : private node::reply_sink {
     node_id asked;
     coro::time_point asked_at;
     coro::time_point deadline;
+    term led{};               ///< by the node when it was asked; 0 if it did not lead
+    bool was_deposed = false; ///< a later term had a committed entry by then
   };
 
   void later(renewal& r, coro::duration pause, node_id of = {});
   void ask(std::size_t which, node_id of);
   void wait_no_longer(std::size_t which, std::uint32_t generation);
   void failed(renewal& r);
+  [[nodiscard]] term term_led_by(node_id id) const;
+  void check_leader(const renewal& r);
   [[nodiscard]] renewal* waiting(const node::reply_to& to);
 
   void wrote(const node::reply_to& to, const kv::result<kv::reply>& r) override;

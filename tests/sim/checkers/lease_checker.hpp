@@ -39,6 +39,7 @@ class lease_checker {
   [[nodiscard]] complaint said_to_be_gone(std::uint64_t lease) const;
 
   [[nodiscard]] bool stands(std::uint64_t lease) const;
+  [[nodiscard]] term committed_term() const { return last_term_; }
   /// The number of existing leases.
   [[nodiscard]] std::size_t standing() const { return standing_; }
   /// The first existing lease with at most this time to live; 0 if there is none.
