@@ -19,6 +19,7 @@
 #include <boost/asio/use_future.hpp>
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <iterator>
 #include <memory>
@@ -216,6 +217,8 @@ coro::task<void> call_member(coro::loop* l, const newcomer* who, const join_seam
   const auto answer = co_await std::move(asking);
   if (!answer || answer->cluster_name != who->founder->cluster_name)
     into->missing = std::max(into->missing, answer ? why + "it has another cluster.name" : why);
+  else if (!answer->cluster)
+    into->missing = std::max(into->missing, why + "it waits until no unlisted member dials it");
   else if (answer->client_address.empty() && answer->cluster != who->founder->cluster)
     into->missing = std::max(into->missing, why + "it has no data either, and other cluster.members");
   else if (answer->cluster != who->founder->cluster || answer->members_index || answer->admission.id)
@@ -230,9 +233,30 @@ coro::task<roll_call> call_roll(coro::loop* l, const newcomer* who, const join_s
   co_return answers;
 }
 
-/// Tells another new data directory which cluster this node would begin. Only a member would add a client address. A
-/// member that dials gets no answer.
-coro::task<void> answer_roll_call(coro::stream* s, const wire::local_identity* self) {
+/// A list of members may be outdated, and the members that it lacks then dial once a second. So a node agrees to begin
+/// a cluster only after a time without such a call. The port's thread and that of the recovery share this.
+class quiet_time {
+ public:
+  explicit quiet_time(const coro::clock& c)
+      : clock_(c) {}
+
+  void begin() { until_ = clock_.now() + std::chrono::seconds(3); }
+  void interrupt() {
+    begin();
+    was_interrupted_ = true;
+  }
+  [[nodiscard]] bool is_over() const { return clock_.now() >= until_.load(); }
+  [[nodiscard]] bool is_prolonged() const { return was_interrupted_ && !is_over(); }
+
+ private:
+  const coro::clock& clock_;
+  std::atomic<coro::time_point> until_{coro::time_point::max()};
+  std::atomic<bool> was_interrupted_{false};
+};
+
+/// Tells another new data directory which cluster this node would begin, if any. Only a member would add a client
+/// address. A member that dials gets no answer.
+coro::task<void> answer_roll_call(coro::stream* s, const wire::local_identity* self, quiet_time* quiet) {
   constexpr std::size_t hello_bytes_max = std::size_t{16} * 1024;
   wire::frame_reader reader(hello_bytes_max, hello_bytes_max);
   auto frame = reader.next();
@@ -248,9 +272,13 @@ coro::task<void> answer_roll_call(coro::stream* s, const wire::local_identity* s
   if (!frame) co_return;
   const auto said = wire::decode_greeting(**frame);
   const auto* const h = said ? std::get_if<wire::hello>(&*said) : nullptr;
+  if (h != nullptr && h->id && h->cluster_name == self->cluster_name &&
+      std::ranges::count(self->members, h->name, &wire::member::name) == 0)
+    quiet->interrupt();
   if (h == nullptr || !h->asks_for_admission()) co_return;
   wire::byte_buffer words;
-  wire::encode_hello(words, {.cluster = self->cluster, .cluster_name = self->cluster_name});
+  wire::encode_hello(words,
+                     {.cluster = quiet->is_over() ? self->cluster : cluster_id(), .cluster_name = self->cluster_name});
   auto writing = coro::transfer_all(s, words.bytes());
   co_await std::move(writing);
 }
@@ -270,16 +298,19 @@ bool may_found(const config::settings& settings, const wire::local_identity& sel
   newcomer who = newcomer_of(settings);
   who.founder = &self;
   add_listed_peers(who, self);
-  early_server port(s.clock, [&](coro::stream* from) { return answer_roll_call(from, &self); });
+  quiet_time quiet(s.clock);
+  early_server port(s.clock, [&](coro::stream* from) { return answer_roll_call(from, &self, &quiet); });
   bool listens = false;
   // Nothing announces another member, so this polls. It blocks only the thread of the recovery.
   for (std::string said;; std::this_thread::sleep_for(between_questions)) {
     waiting();
     roll_call answers = ask_once(call_roll, who, s);
-    if (answers.has_begun || answers.missing.empty()) return !answers.has_begun;
+    if (quiet.is_prolonged()) answers.missing = "a member that cluster.members lacks dials this node. List them all";
+    if (answers.has_begun || (answers.missing.empty() && quiet.is_over())) return !answers.has_begun;
     if (!listens) {
       auto a = s.peer_network.listen(port.loop(), endpoint_of(settings.listen.peer));
       listens = a.has_value();
+      if (listens) quiet.begin();
       std::vector<std::unique_ptr<coro::acceptor>> one;
       if (a)
         one.push_back(std::move(*a));
@@ -287,7 +318,7 @@ bool may_found(const config::settings& settings, const wire::local_identity& sel
         answers.missing = "this node cannot listen on " + settings.listen.peer.text() + ": " + a.error().message();
       port.start(std::move(one));
     }
-    if (std::exchange(said, answers.missing) != answers.missing)
+    if (std::exchange(said, answers.missing) != answers.missing && !said.empty())
       telemetry::warn("founding_delayed",
                       "this node has no data, and begins a cluster only when all members answer: {reason}", said);
   }

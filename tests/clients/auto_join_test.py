@@ -132,6 +132,20 @@ class AutoJoin(unittest.TestCase):
             self.c.start(i)
         self.is_whole()
 
+    def test_an_outdated_list_begins_no_cluster_beside_a_running_member(self):
+        self.is_whole()
+        self.q("member", "remove", "n2")  # so only n1 is dialed
+        self.c.nodes = 2
+        for act in (self.lose, self.c.start):
+            for i in (0, 1):
+                act(i)
+        self.c.nodes = 3
+        eventually(lambda: "List them all" in self.c.log(0) and "no unlisted member" in self.c.log(1))
+        time.sleep(5)  # longer than a founder listens
+        self.assertNotIn("ready:", self.c.log(0) + self.c.log(1))
+        self.c.kill(2)
+        eventually(lambda: self.q("put", "k", "v"))
+
     def test_random_losses_and_kills(self):
         seed = int(os.environ.get("SEED") or random.randrange(1 << 30))
         print("SEED", seed)

@@ -6,7 +6,8 @@
 {{- if and $restores .Release.IsUpgrade }}
 {{- fail "a restore needs 'helm install' and empty volumes. Afterwards uninstall it, and install without the restore" }}
 {{- end }}
-{{- if and .Values.autoJoin .Release.IsInstall (eq (int .Values.replicas) 1) }}
+{{- $claim := printf "data-%s-0" .Release.Name }}
+{{- if and .Values.autoJoin .Release.IsInstall (eq (int .Values.replicas) 1) (not $restores) (not (lookup "v1" "PersistentVolumeClaim" .Release.Namespace $claim)) }}
 {{- fail "install one replica without autoJoin. Set it with 'helm upgrade' before you raise replicas" }}
 {{- end }}
 {{- if gt (int .Values.replicas) 15 }}
