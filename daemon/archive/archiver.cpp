@@ -249,15 +249,22 @@ coro::task<result<>> archiver::seal(branch* b) {
 }
 
 coro::task<result<>> archiver::store_head(branch* b, bool is_behind) {
-  head now = b->tail.stored();
-  now.recipients = b->tail.has_undated() ? undated_mark : b->recipients;
   // The head of a chain without a snapshot would hide how far the last good chain reaches.
-  if (!b->base || (!b->has_log && b->base->from != now.point)) co_return result<>();
+  if (!b->base) co_return result<>();
+  head now = b->tail.stored();
+  if (!b->has_log && b->base->from != now.point) { // the state has changed since the snapshot, which is the end
+    if (b->base->from != b->at_snapshot.point || b->base->from == b->written.point) co_return result<>();
+    now = b->at_snapshot;
+    is_behind = true;
+  }
+  now.recipients = b->tail.has_undated() ? undated_mark : b->recipients;
   if (now.point != b->written.point || now.at_ms >= b->written.at_ms + idle_head_ms || is_stopping_ || !gap_.empty()) {
     if (is_behind) { // another archiver may have continued meanwhile
       const auto other = co_await b->folder.read_head();
       if (!other) co_return other.error();
-      if (*other && (*other)->is_beyond(now.positions)) co_return result<>();
+      // A later head has fewer entries if the cluster has lost some.
+      const bool is_later = *other && (*other)->at_ms > now.at_ms && !b->tail.has_undated();
+      if (is_later || (*other && (*other)->is_beyond(now.positions))) co_return result<>();
     }
     const auto written = co_await b->folder.write_head(now);
     if (!written) co_return written;
@@ -319,6 +326,7 @@ coro::task<result<>> archiver::store_snapshot(branch* b) {
                              .id = draw_id(),
                              .is = object_name::kind::snapshot,
                              .is_encrypted = !options_.recipients.empty()};
+  const head at_snapshot = b->tail.stored();
   const std::uint64_t logged_bytes = b->logged_bytes;
   const std::uint64_t setbacks = b->tail.setbacks();
   std::uint64_t bytes = 0;
@@ -338,6 +346,7 @@ coro::task<result<>> archiver::store_snapshot(branch* b) {
     co_return done;
   }
   b->unsealed = snapshot;
+  b->at_snapshot = at_snapshot;
   b->setbacks = setbacks;
   b->snapshot_bytes = bytes;
   b->logged_bytes -= logged_bytes;

@@ -64,6 +64,7 @@ class archiver {
     std::uint64_t snapshot_bytes = 0;
     std::uint64_t logged_bytes = 0; ///< since that snapshot
     std::uint64_t setbacks = 0;     ///< before that snapshot. A replay to a time cannot cross one
+    head at_snapshot{};             ///< when its last snapshot began
     head written{};
     coro::time_point review_at{};
   };

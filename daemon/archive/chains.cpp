@@ -129,20 +129,32 @@ std::optional<chain> chains::chain_to(std::uint64_t at_ms) const {
   return found;
 }
 
-std::optional<chain> chains::chain_to_head() const {
-  const base* const b = head_ ? base_of(head_->point) : nullptr;
-  if (b == nullptr) return std::nullopt;
-  chain found{.snapshot = b->snapshot, .complete_ms = end_ms_};
-  for (point_id point = head_->point; point != b->snapshot.from; point = found.pieces.back().from)
-    found.pieces.push_back(pieces_[ending_at(point)]);
-  std::ranges::reverse(found.pieces);
-  return found;
+std::vector<point_id> chains::branch_ends() const {
+  constexpr std::size_t ends_max = 5; // each may cost a restore a whole replay
+  std::set<std::pair<std::uint64_t, point_id>, std::greater<>> by_time;
+  const auto add = [&](point_id point, std::uint64_t at_ms) {
+    if (best_from(point) == none) by_time.emplace(reach_ms(point, at_ms), point);
+  };
+  for (const object_name& piece : pieces_) add(piece.id, piece.at_ms);
+  for (const base& b : bases_) add(b.snapshot.from, b.snapshot.at_ms);
+  std::vector<point_id> ends;
+  if (head_) ends.push_back(head_->point);
+  for (const auto& [at_ms, point] : by_time)
+    if (ends.size() < ends_max && std::ranges::count(ends, point) == 0 && base_of(point) != nullptr)
+      ends.push_back(point);
+  return ends;
 }
 
-std::optional<chain> chains::chain_beside_head() const {
-  const auto good_ms = last_good(latest);
-  if (!good_ms || !head_ || head_->at_ms < end_ms_) return std::nullopt;
-  return chain_to(*good_ms);
+std::optional<chain> chains::chain_to(point_id end) const {
+  const base* const b = base_of(end);
+  if (b == nullptr) return std::nullopt;
+  chain found{.snapshot = b->snapshot, .complete_ms = std::max(b->snapshot.at_ms, current_ms(end))};
+  for (point_id point = end; point != b->snapshot.from; point = found.pieces.back().from) {
+    found.pieces.push_back(pieces_[ending_at(point)]);
+    found.complete_ms = std::max(found.complete_ms, found.pieces.back().at_ms);
+  }
+  std::ranges::reverse(found.pieces);
+  return found;
 }
 
 const chains::base* chains::base_of(point_id point) const {

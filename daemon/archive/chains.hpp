@@ -49,9 +49,9 @@ class chains {
   /// The chain with the newest snapshot that reaches the time.
   [[nodiscard]] std::optional<chain> chain_to(std::uint64_t at_ms) const;
   [[nodiscard]] const std::optional<head>& stored_head() const { return head_; }
-  [[nodiscard]] std::optional<chain> chain_to_head() const;
-  /// The chain that reaches the newest time, if the head is the archive's end. It may lack entries of the head.
-  [[nodiscard]] std::optional<chain> chain_beside_head() const;
+  /// The head's point, and then the ends of the few newest branches that have a snapshot.
+  [[nodiscard]] std::vector<point_id> branch_ends() const;
+  [[nodiscard]] std::optional<chain> chain_to(point_id end) const;
   /// The nearest snapshot from which the pieces lead to the point; null if there is none.
   [[nodiscard]] const base* base_of(point_id point) const;
   /// The objects that no time from the cutoff on needs, nor an archiver at that point. Oldest first.

@@ -3,6 +3,7 @@
 #include "consensus/storage/backup_file.hpp"
 #include "consensus/storage/snapshot_format.hpp"
 #include "coro/utc.hpp"
+#include "daemon/archive/log_tail.hpp"
 #include "daemon/node/state/snapshots/state_builder.hpp"
 #include "daemon/node/state/snapshots/state_writer.hpp"
 
@@ -82,25 +83,54 @@ result<> restored::write(const byte_sink& to) {
 }
 
 coro::task<result<restored>> restoration::run() {
-  found_chain found = co_await follow(way::by_time);
+  found_chain found = co_await follow(std::nullopt);
   // Positions in the log judge a restore to the end, because pieces gain no time while the clocks disagree.
-  if (const std::optional<head>& end = chains_.stored_head(); end && options_.at_ms == latest) {
-    if (found && *found && end->is_beyond(reached())) found = co_await follow(way::to_head);
-    if (found && !*found) {
-      found = co_await follow(way::beside_head);
-      if (found && !end->is_within(reached())) found->reset();
-    }
+  if (found && options_.at_ms == latest) {
+    if (chains_.stored_head())
+      found = co_await reach_head(*found);
+    else if (*found)
+      found = co_await reach_furthest(**found);
   }
   if (!found) co_return found.error();
   if (!*found) co_return with_good_time(why_no_chain());
   co_return finish(**found);
 }
 
-coro::task<restoration::found_chain> restoration::follow(way w) {
+coro::task<restoration::found_chain> restoration::reach_head(std::optional<chain> newest) {
+  const head end = *chains_.stored_head();
+  const bool is_outdated =
+      end.recipients != undated_mark && end.at_ms < (newest ? newest->snapshot.at_ms : chains_.end_ms());
+  if (is_outdated || (newest && !end.is_beyond(reached()))) co_return newest;
+  for (const point_id point : chains_.branch_ends()) {
+    found_chain other = co_await follow(point);
+    if (!other) co_return other;
+    if (!*other || (point != end.point && !end.is_within(reached()))) continue;
+    (*other)->complete_ms = std::max({(*other)->complete_ms, end.at_ms, newest ? newest->complete_ms : 0});
+    co_return other;
+  }
+  co_return std::optional<chain>();
+}
+
+coro::task<restoration::found_chain> restoration::reach_furthest(chain newest) {
+  std::vector<point_id> others = chains_.branch_ends();
+  head furthest{.point = newest.pieces.empty() ? newest.snapshot.from : newest.pieces.back().id,
+                .positions = reached()};
+  std::erase(others, furthest.point);
+  if (others.empty()) co_return std::optional(newest);
+  for (const point_id point : others) {
+    const found_chain other = co_await follow(point);
+    if (!other) co_return other;
+    // An older branch with right times is longer only if the cluster has given up its entries.
+    if (const head its{.point = point, .positions = reached()};
+        *other && met_undated_ && its.is_beyond(furthest.positions))
+      furthest = its;
+  }
+  co_return co_await follow(furthest.point);
+}
+
+coro::task<restoration::found_chain> restoration::follow(std::optional<point_id> end) {
   for (;;) {
-    std::optional<chain> c = w == way::by_time   ? chains_.chain_to(options_.at_ms)
-                             : w == way::to_head ? chains_.chain_to_head()
-                                                 : chains_.chain_beside_head();
+    std::optional<chain> c = end ? chains_.chain_to(*end) : chains_.chain_to(options_.at_ms);
     if (!c) co_return c;
     object_name last = c->snapshot;
     result<> done = co_await load(last);
@@ -149,6 +179,7 @@ failure restoration::with_good_time(failure why) const {
 coro::task<result<>> restoration::load(object_name snapshot) {
   groups_.clear();
   timed_ms_ = snapshot.at_ms;
+  met_undated_ = false;
   const auto no_scratch = [](const storage::error& e) {
     return unavailable("cannot keep a copy: " + e.message() + ". Set TMPDIR to another directory");
   };
@@ -190,6 +221,7 @@ coro::task<result<>> restoration::replay(object_name piece) {
   const auto sections = fetched ? parse_piece(content, piece) : fetched.error();
   if (!sections) co_return sections.error();
   for (const section& s : *sections) {
+    met_undated_ = met_undated_ || std::ranges::count(s.entries, kv::undated, stamp_of) != 0;
     while (groups_.size() < s.group.value()) groups_.emplace_back(new_group(groups_.size() + 1), 0, options_.at_ms);
     if (auto taken = groups_[s.group.value() - 1].take(s, piece.at_ms); !taken) co_return taken;
   }
@@ -199,6 +231,8 @@ coro::task<result<>> restoration::replay(object_name piece) {
 
 restored restoration::finish(const chain& c) {
   restored r{.groups = {}, .complete_ms = std::min(c.complete_ms, options_.at_ms), .pieces = c.pieces.size()};
+  r.lacks_head = options_.at_ms == latest && !chains_.stored_head();
+  r.may_lack_end = options_.at_ms == latest && c.complete_ms < chains_.end_ms();
   for (const failure& f : damage_) r.damage.push_back(f.text);
   for (group_replay& g : groups_) {
     if (g.lacked_time()) r.complete_ms = timed_ms_;

@@ -15,6 +15,8 @@ struct restored {
   std::uint64_t entries = 0;
   std::uint64_t hashes_compared = 0;
   std::vector<std::string> damage{}; ///< other objects stood in for these
+  bool lacks_head = false;           ///< so nothing proves where the archive ends
+  bool may_lack_end = false;         ///< it reaches the head, but another branch has a later time
 
   /// Keeps only that keyspace, as `default`.
   [[nodiscard]] result<> narrow_to(const std::string& keyspace);
@@ -44,11 +46,13 @@ class restoration {
   [[nodiscard]] coro::task<result<restored>> run();
 
  private:
-  enum class way : std::uint8_t { by_time, to_head, beside_head };
   using found_chain = result<std::optional<chain>>;
 
-  /// Builds the state from the first such chain that has no damage.
-  [[nodiscard]] coro::task<found_chain> follow(way w);
+  /// Builds the state from the first chain without damage that leads to the point, or else to the time.
+  [[nodiscard]] coro::task<found_chain> follow(std::optional<point_id> end);
+  /// These replace the state of the newest chain if another branch has more of the log.
+  [[nodiscard]] coro::task<found_chain> reach_head(std::optional<chain> newest);
+  [[nodiscard]] coro::task<found_chain> reach_furthest(chain newest);
   [[nodiscard]] coro::task<result<>> load(object_name snapshot);
   [[nodiscard]] coro::task<result<>> replay(object_name piece);
   [[nodiscard]] std::vector<client::log_position> reached() const;
@@ -61,6 +65,7 @@ class restoration {
   const options options_;
   std::deque<group_replay> groups_;
   std::vector<failure> damage_;
+  bool met_undated_ = false;
   std::uint64_t timed_ms_ = 0; ///< the last piece that was replayed without a lack of time stamps
 };
 

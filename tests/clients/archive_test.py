@@ -17,7 +17,7 @@ import urllib.request
 
 from archive_rig import RecoveryTest, next_second
 from cluster import QUORUMD, eventually, run
-from hotstuff_rig import Consortium
+from hotstuff_rig import Consortium, Load
 
 
 class Restores(RecoveryTest):
@@ -109,6 +109,19 @@ class Restores(RecoveryTest):
             eventually(lambda: self.verified()["hash"] != before)
             self.says("snapshots alone")
 
+    def test_the_loss_of_the_newest_snapshot_of_a_busy_hotstuff_cluster_is_noticed(self):
+        self.begin()
+        with contextlib.closing(Consortium(shared=("s/",))) as c:
+            leader = c.start().leader()
+            with contextlib.closing(Load.at([leader])):
+                archiver = self.archiver("--snapshot-every", "1s", way=[QUORUMD, "--endpoint", leader.endpoint], wait=False)
+                self.says("stored the snapshot", 3)
+                archiver.terminate()
+                archiver.wait()
+        self.verified()
+        self.objects("*.seal")[-1].unlink()
+        self.assertIn("last good time", self.archive("verify", check=False).stderr)
+
 
 class Faults(RecoveryTest):
     def write_for(self, seconds, between=lambda: None):
@@ -176,6 +189,27 @@ class Faults(RecoveryTest):
                 piece.unlink() if content is None else piece.write_bytes(content)
                 self.assertEqual(json.loads(self.archive("restore", self.c.file("s"), "--force", "-w", "json").stdout)["keys"], 3)
             piece.write_bytes(whole)
+
+    def test_a_late_archiver_brings_back_no_entries_that_the_cluster_has_lost(self):
+        self.begin()
+        late = self.archiver()
+        self.c.stop(0)
+        shutil.copytree(self.c.file("n1"), self.c.file("copy"))
+        self.c.start(0)
+        for n in range(20):
+            eventually(lambda n=n: self.q("put", f"lost{n}", "v"))
+        self.caught_up()
+        late.send_signal(signal.SIGSTOP)
+        self.lose_all_disks()
+        os.rename(self.c.file("copy"), self.c.file("n1"))
+        self.c.start(0)
+        eventually(lambda: self.q("put", "new", "v"))
+        self.archiver().kill()
+        self.c.kill(0)
+        late.terminate()
+        late.send_signal(signal.SIGCONT)
+        late.wait()
+        self.assertEqual(self.verified()["keys"], 1)
 
     def test_a_snapshot_that_is_newer_than_its_name(self):
         self.begin()
@@ -334,6 +368,11 @@ class Faults(RecoveryTest):
             archiver.wait()
             self.assertEqual(self.verified()["keys"], 15)
         paused.kill()
+        head, = self.objects("head")
+        aside = head.rename(self.c.file("head"))
+        said = self.archive("verify", "-w", "json", check=False)
+        self.assertEqual((json.loads(said.stdout)["keys"], "head is missing" in said.stderr, bool(said.returncode)), (15, True, True))
+        aside.rename(head)
         max(self.objects("*.log.zst"), key=os.path.getmtime).unlink()
         self.assertIn("last good time", self.archive("verify", check=False).stderr)
 

@@ -157,9 +157,40 @@ coro::task<void> archives::conclude() {
   for (const archive::history_folder& folder : folders.value()) {
     const complaint wrong = co_await check(folder);
     host_.complain("the archive", wrong);
+    const complaint unnoticed = co_await check_losses(&store, folder);
+    host_.complain("the archive", unnoticed);
   }
   if (newest_restored_ < std::max<std::uint64_t>(revision_before, 1))
     host_.complain("the archive", "its end lacks acknowledged writes");
+}
+
+coro::task<archive::result<archive::restored>> archives::restore(archive::history_folder folder, std::uint64_t at_ms) {
+  const auto all = co_await folder.read_chains();
+  const auto scratch = [this] { return disk_.open("/archive/scratch", storage::file_system::mode::truncate); };
+  archive::restoration one(folder, all.value(), {.at_ms = at_ms, .scratch = scratch});
+  co_return co_await one.run();
+}
+
+/// Removes some of the newest objects. A restore to the end must then reach the head, warn, or fail.
+coro::task<complaint> archives::check_losses(archive::object_store* store, archive::history_folder folder) {
+  const auto end = co_await folder.read_head();
+  std::vector<std::string> names;
+  const archive::object_store::visitor collect = [&names](std::string_view name) { names.emplace_back(name); };
+  (co_await store->list(folder.name(), collect)).value();
+  std::ranges::sort(names, std::greater());
+  for (int losses = 0; losses != 2 && end.value(); ++losses) {
+    const std::string lost = names[random_.below(std::min<std::size_t>(names.size(), 8))];
+    (void)co_await store->remove(folder.name() + '/' + lost);
+    auto state = co_await restore(folder, archive::latest);
+    if (!state) break;
+    std::vector<client::log_position> reached;
+    for (const archive::group_state& g : state->groups) reached.push_back({g.info.mark.index, g.info.mark.term});
+    if (host_.nodes().the_plan().charter) // its head has a revision instead of an index
+      reached = {{log_index(state->groups.front().state.store->current().value()), {}}};
+    if (!state->lacks_head && (*end)->is_beyond(reached)) co_return "the loss of " + lost + " is not noticed";
+    if (complaint wrong = compare(*state); !wrong.empty()) co_return wrong;
+  }
+  co_return complaint();
 }
 
 coro::task<complaint> archives::check(archive::history_folder folder) {
@@ -171,11 +202,7 @@ coro::task<complaint> archives::check(archive::history_folder folder) {
   for (const archive::time_range& r : all.value().ranges())
     times.insert(times.end(), {r.from_ms, r.until_ms, random_.between(r.from_ms, r.until_ms) / 1000 * 1000});
   for (const std::uint64_t at_ms : times) {
-    archive::restoration one(folder, *all, {.at_ms = at_ms, .scratch = [this] {
-                                              return disk_.open("/archive/scratch",
-                                                                storage::file_system::mode::truncate);
-                                            }});
-    auto state = co_await one.run();
+    auto state = co_await restore(folder, at_ms);
     // The clocks of a leader and of the archiver's member differ a little.
     if (!state && state.error().text.find("newer than its name") != std::string::npos) continue;
     if (!state && state.error().text.find("ambiguous") != std::string::npos && has_wrong_clocks) continue;

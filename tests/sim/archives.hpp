@@ -26,6 +26,9 @@ class archives final : public workload {
   [[nodiscard]] coro::task<void> live(std::optional<coro::time_point> until);
   [[nodiscard]] coro::task<void> conclude();
   [[nodiscard]] coro::task<complaint> check(archive::history_folder folder);
+  [[nodiscard]] coro::task<complaint> check_losses(archive::object_store* store, archive::history_folder folder);
+  [[nodiscard]] coro::task<archive::result<archive::restored>> restore(archive::history_folder folder,
+                                                                       std::uint64_t at_ms);
   [[nodiscard]] complaint compare(archive::restored& r);
 
   client_host& host_;

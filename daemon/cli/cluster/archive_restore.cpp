@@ -130,7 +130,8 @@ coro::task<int> restore_archive(const invocation* in, std::vector<archive_place:
   auto state = co_await restore_with_bar(*from, *how);
   if (!state) co_return complain(error_of(state.error()));
   for (const std::string& why : state->damage) remark(why + ". Other objects stood in for it");
-  if (how->at_ms != archive::latest && state->complete_ms < how->at_ms)
+  if (state->lacks_head) remark("the archive's head is missing or damaged, so its newest objects may be lost too");
+  if (state->may_lack_end || (how->at_ms != archive::latest && state->complete_ms < how->at_ms))
     remark("this state may lack writes from " + coro::utc_text(state->complete_ms) + " on");
   if (in->has("keyspace") || in->text("format") == "etcd") {
     if (!in->has("keyspace") && !state->groups.front().state.tenants.empty())
@@ -140,7 +141,7 @@ coro::task<int> restore_archive(const invocation* in, std::vector<archive_place:
   }
   int code = writes ? write_restored(*in, files, std::move(*file), *state) : config::exit_code::ok;
   if (code == config::exit_code::ok) code = print(restored_text(*state, (*from)->folder.name(), in->json()));
-  co_return writes || state->damage.empty() ? code : config::exit_code::corruption;
+  co_return writes || (state->damage.empty() && !state->lacks_head) ? code : config::exit_code::corruption;
 }
 
 } // namespace quorumd::cli
