@@ -97,7 +97,9 @@ int run_etcd(const invocation& in) {
   if (flags->has("help")) return print(help_text(in.command()));
 
   const bool only_prints = flags->has("print-config") || flags->has("version");
+  const std::string outputs = flags->text("log-outputs", flags->text("log-output"));
   const auto fail_early = [&](const auto& error) {
+    if (!only_prints) (void)send_log_to(outputs);
     if (!only_prints && config::asks_for_json_log(*flags)) speak_json({.format = config::log_format::json});
     return fail_as_etcd(error);
   };
@@ -121,8 +123,7 @@ int run_etcd(const invocation& in) {
     return print("etcd Version: " + own->settings.etcd.version + "\nGit SHA: " + std::string(version::commit()) +
                  "\nThis is " + version_text() + "\n");
   if (!only_prints)
-    if (const auto sent = send_log_to(flags->text("log-outputs", flags->text("log-output"))); !sent)
-      return fail_early(sent.error());
+    if (const auto sent = send_log_to(outputs); !sent) return fail_early(sent.error());
   if (!only_prints && own->settings.log.format == config::log_format::json) speak_json(own->settings.log);
   for (const std::string& note : flags->notes) remark(note);
   for (const std::string& note : own->notes) remark(note);

@@ -98,6 +98,7 @@ void add_deleted_ranges(audit_record& record, const Request& request, const Repl
   constexpr std::size_t bytes_max = 256;
   const auto* const d = std::get_if<kv::delete_range>(&request);
   const std::uint64_t keys = d != nullptr && !d->range_end.empty() ? deleted_in(reply) : 0;
+  record.deleted_keys += keys;
   if (std::string& to = record.object; keys != 0 && !to.ends_with(" ...")) {
     if (!to.empty()) to += ',';
     const bool fits = to.size() < bytes_max;
@@ -157,7 +158,7 @@ std::uint64_t deleted_by(const kv::reply& r) {
 audit_record audit_of_deletion(const kv::command& c, const kv::reply& r) {
   audit_record record = audit_of(&c);
   add_deleted_ranges(record, c, r.body);
-  if (!record.object.empty()) record.deleted_keys = deleted_by(r);
+  if (record.deleted_keys >= large_deletion_keys) record.deleted_keys = deleted_by(r); // as in the line with the client
   record.deleted_at = r.revision;
   return record;
 }
