@@ -217,7 +217,9 @@ cmd_upgrade() {
       die "upgrade: commit $name is missing: a shallow clone needs 'git fetch --unshallow'"
     export QUORUMD_OLD_PROGRAM=$PWD/build/old/$commit/build/release/quorumd QUORUMD_BIN=$PWD/build/release/quorumd
     [ -d "build/old/$commit" ] || git worktree add --detach "build/old/$commit" "$commit" >/dev/null
-    [ -x "$QUORUMD_OLD_PROGRAM" ] || (cd "build/old/$commit" && ./dev build quorumd)
+    # Optimizing would take most of this test's time. ccache does not see clang's variable, so it must keep nothing.
+    [ -x "$QUORUMD_OLD_PROGRAM" ] ||
+      (cd "build/old/$commit" && CCACHE_DISABLE=1 CCC_OVERRIDE_OPTIONS='#O0 x-g1' ./dev build quorumd)
     say "Upgrading from $(git log -1 --format='%h %s' "$commit")"
     build/release/tests/cluster/test_cluster --source-file='*upgrade_test*'
     git merge-base --is-ancestor 411709e7bbde "$commit" || continue # 0.5.0 has keyspaces, sites and HotStuff
