@@ -14,6 +14,7 @@
 #include "wire/host_names.hpp"
 #include "wire/member_endpoints.hpp"
 #include "wire/split.hpp"
+#include "wire/tls/error.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_future.hpp>
@@ -234,34 +235,30 @@ coro::task<roll_call> call_roll(coro::loop* l, const newcomer* who, const join_s
 }
 
 /// A list of members may be outdated, and the members that it lacks then dial once a second. So a node agrees to begin
-/// a cluster only after a time without such a call. The port's thread and that of the recovery share this.
-class quiet_time {
+/// a cluster only after some roll calls without such a dial. It counts no time, because a paused node hears nothing.
+class quiet_rounds {
  public:
-  explicit quiet_time(const coro::clock& c)
-      : clock_(c) {}
-
-  void begin() { until_ = clock_.now() + std::chrono::seconds(3); }
-  void interrupt() {
-    begin();
-    was_interrupted_ = true;
-  }
-  [[nodiscard]] bool is_over() const { return clock_.now() >= until_.load(); }
-  [[nodiscard]] bool is_prolonged() const { return was_interrupted_ && !is_over(); }
+  /// From the port's thread.
+  void interrupt() { left_ = after_dial; }
+  void count() { --left_; }
+  [[nodiscard]] bool is_over() const { return left_ <= 0; }
+  [[nodiscard]] bool is_prolonged() const { return left_ > at_start; }
 
  private:
-  const coro::clock& clock_;
-  std::atomic<coro::time_point> until_{coro::time_point::max()};
-  std::atomic<bool> was_interrupted_{false};
+  static constexpr int at_start = 3;
+  static constexpr int after_dial = 15;
+  std::atomic<int> left_{at_start};
 };
 
 /// Tells another new data directory which cluster this node would begin, if any. Only a member would add a client
 /// address. A member that dials gets no answer.
-coro::task<void> answer_roll_call(coro::stream* s, const wire::local_identity* self, quiet_time* quiet) {
+coro::task<void> answer_roll_call(coro::stream* s, const wire::local_identity* self, quiet_rounds* quiet) {
   constexpr std::size_t hello_bytes_max = std::size_t{16} * 1024;
   wire::frame_reader reader(hello_bytes_max, hello_bytes_max);
   auto frame = reader.next();
   for (; frame && !*frame; frame = reader.next()) {
     const auto n = s->read_some(reader.prepare());
+    if (!n && tls::is_unlisted(n.error())) quiet->interrupt();
     if (n)
       reader.commit(*n);
     else if (coro::would_block(n.error()))
@@ -298,19 +295,20 @@ bool may_found(const config::settings& settings, const wire::local_identity& sel
   newcomer who = newcomer_of(settings);
   who.founder = &self;
   add_listed_peers(who, self);
-  quiet_time quiet(s.clock);
+  quiet_rounds quiet;
   early_server port(s.clock, [&](coro::stream* from) { return answer_roll_call(from, &self, &quiet); });
   bool listens = false;
   // Nothing announces another member, so this polls. It blocks only the thread of the recovery.
   for (std::string said;; std::this_thread::sleep_for(between_questions)) {
     waiting();
+    if (listens) quiet.count();
     roll_call answers = ask_once(call_roll, who, s);
-    if (quiet.is_prolonged()) answers.missing = "a member that cluster.members lacks dials this node. List them all";
+    if (quiet.is_prolonged())
+      answers.missing = "a member that cluster.members or tls.member_names lacks dials this node. List them all";
     if (answers.has_begun || (answers.missing.empty() && quiet.is_over())) return !answers.has_begun;
     if (!listens) {
       auto a = s.peer_network.listen(port.loop(), endpoint_of(settings.listen.peer));
       listens = a.has_value();
-      if (listens) quiet.begin();
       std::vector<std::unique_ptr<coro::acceptor>> one;
       if (a)
         one.push_back(std::move(*a));

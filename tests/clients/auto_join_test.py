@@ -4,6 +4,7 @@ import os
 import random
 import re
 import shutil
+import signal
 import time
 import unittest
 
@@ -141,10 +142,18 @@ class AutoJoin(unittest.TestCase):
                 act(i)
         self.c.nodes = 3
         eventually(lambda: "List them all" in self.c.log(0) and "no unlisted member" in self.c.log(1))
-        time.sleep(5)  # longer than a founder listens
+        self.c.kill(0)
+        self.c.settings += ("tls.member_names=n1,n2",)
+        self.c.nodes = 2
+        self.c.start(0)
+        self.c.nodes = 3
+        eventually(lambda: self.c.log(0).count("List them all") > 1)
+        for sent in (signal.SIGSTOP, signal.SIGCONT):
+            self.c.processes[0].send_signal(sent)
+            time.sleep(4)  # longer than a founder listens
         self.assertNotIn("ready:", self.c.log(0) + self.c.log(1))
         self.c.kill(2)
-        eventually(lambda: self.q("put", "k", "v"))
+        eventually(lambda: self.q("put", "k", "v"), 60)
 
     def test_random_losses_and_kills(self):
         seed = int(os.environ.get("SEED") or random.randrange(1 << 30))

@@ -177,4 +177,8 @@ bool is_no_record(const boost::system::error_code& e) {
   return reason == SSL_R_WRONG_VERSION_NUMBER || reason == SSL_R_PACKET_LENGTH_TOO_LONG;
 }
 
+bool is_unlisted(const boost::system::error_code& e) {
+  return e == verification_error(X509_V_ERR_APPLICATION_VERIFICATION);
+}
+
 } // namespace quorumd::tls

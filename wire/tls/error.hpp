@@ -30,6 +30,8 @@ inline constexpr int verdict_only_for_clients = 1002;
 [[nodiscard]] boost::system::error_code certificate_error(const std::string& message);
 /// The oldest error that OpenSSL has queued for this thread. Clears the queue.
 [[nodiscard]] boost::system::error_code take_openssl_error();
+/// Whether a trusted certificate has none of the allowed names.
+[[nodiscard]] bool is_unlisted(const boost::system::error_code& e);
 /// Whether what came was no record of TLS.
 [[nodiscard]] bool is_no_record(const boost::system::error_code& e);
 
