@@ -26,34 +26,6 @@ std::uint64_t hash_of_keys(const age_keys& keys) {
   return sum;
 }
 
-/// Time only moves forward in a history, so one that ends in the future is not continued. Nobody knows which clock was
-/// right, so a restore then asks the operator.
-coro::task<result<std::pair<history_folder, std::optional<head>>>>
-find_history(object_store* store, client::log_reply now, coro::loop* loop, coro::time_point asked_at) {
-  const auto folders = co_await history_folder::all_in(store);
-  if (!folders) co_return folders.error();
-  const auto progress = [](const head& h) { return std::pair(h.positions.front().index, h.at_ms); };
-  std::string name;
-  std::optional<head> end;
-  std::uint64_t ahead = 0;
-  for (const history_folder& each : *folders) {
-    const auto its = co_await each.read_head();
-    if (!its) co_return its.error();
-    if (!*its || !(*its)->is_of(now)) continue;
-    const auto all = co_await each.read_chains(); // another archiver may have replaced a later head
-    if (!all) co_return all.error();
-    if (all->end_ms() > now.latest_ms + (loop->now() - asked_at) / 1ms + setback_ms_max)
-      ahead += kv::hash_of_text(each.name());
-    else if (!end || progress(**its) > progress(*end))
-      std::tie(name, end) = std::tie(each.name(), *its);
-  }
-  // Two archivers that begin together choose the same name.
-  if (!end)
-    name = hex64(
-        kv::hash_of(std::array{now.cluster.value(), now.directories.empty() ? 0 : now.directories.front(), ahead}));
-  co_return std::pair(history_folder(*store, name), end);
-}
-
 } // namespace
 
 coro::task<result<>> archiver::run() {
@@ -142,12 +114,52 @@ coro::task<result<>> archiver::round() {
   co_return done;
 }
 
+coro::task<result<bool>> archiver::has_lost(head end, std::size_t groups) {
+  if (groups == 0) co_return false; // there is no log
+  for (std::size_t n = 0; n != std::min(groups, end.positions.size()); ++n) {
+    const auto reply =
+        co_await ask({.group = group_id(n + 1), .after = end.positions[n], .stored = end.positions[n].index});
+    if (!reply) co_return reply.error();
+    if (reply->is == client::log_reply::verdict::diverged) co_return true;
+  }
+  co_return false;
+}
+
+/// A history is one log, whose time only moves forward. So it is not continued if the cluster has lost its last
+/// entries, or if it ends in the future. Nobody knows which history is right, so a restore then asks the operator.
+coro::task<result<archiver::history>> archiver::find_history(client::log_reply now, coro::time_point asked_at) {
+  const auto folders = co_await history_folder::all_in(&with_.store);
+  if (!folders) co_return folders.error();
+  const auto progress = [](const head& h) { return std::pair(h.positions.front().index, h.at_ms); };
+  std::string name;
+  std::optional<head> end;
+  std::uint64_t ended = 0;
+  for (const history_folder& each : *folders) {
+    const auto its = co_await each.read_head();
+    if (!its) co_return its.error();
+    if (!*its || !(*its)->is_of(now)) continue;
+    const auto all = co_await each.read_chains(); // another archiver may have replaced a later head
+    if (!all) co_return all.error();
+    const auto is_lost = co_await has_lost(**its, now.groups);
+    if (!is_lost) co_return is_lost.error();
+    if (*is_lost || all->end_ms() > now.latest_ms + (with_.loop.now() - asked_at) / 1ms + setback_ms_max)
+      ended += kv::hash_of_text(each.name());
+    else if (!end || progress(**its) > progress(*end))
+      std::tie(name, end) = std::tie(each.name(), *its);
+  }
+  // Two archivers that begin together choose the same name.
+  if (!end)
+    name = hex64(
+        kv::hash_of(std::array{now.cluster.value(), now.directories.empty() ? 0 : now.directories.front(), ended}));
+  co_return std::pair(history_folder(with_.store, name), end);
+}
+
 /// Continues at the head of the cluster's history. After a gap, it begins at the end of the logs.
 coro::task<result<>> archiver::attach() {
   const coro::time_point asked_at = with_.loop.now();
   const auto first = co_await ask({});
   if (!first) co_return first.error();
-  auto found = co_await find_history(&with_.store, *first, &with_.loop, asked_at);
+  auto found = co_await find_history(*first, asked_at);
   if (!found) co_return found.error();
   const history_folder& folder = found->first;
   std::optional<head>& end = found->second;
@@ -262,7 +274,7 @@ coro::task<result<>> archiver::store_head(branch* b, bool is_behind) {
     if (is_behind) { // another archiver may have continued meanwhile
       const auto other = co_await b->folder.read_head();
       if (!other) co_return other.error();
-      // A later head has fewer entries if the cluster has lost some.
+      // Without a log, only times order the heads.
       const bool is_later = *other && (*other)->at_ms > now.at_ms && !b->tail.has_undated();
       if (is_later || (*other && (*other)->is_beyond(now.positions))) co_return result<>();
     }

@@ -209,6 +209,7 @@ class Faults(RecoveryTest):
         late.terminate()
         late.send_signal(signal.SIGCONT)
         late.wait()
+        self.assertIn("several histories", self.archive("restore", self.c.file("no"), check=False).stderr)
         self.assertEqual(self.verified()["keys"], 1)
 
     def test_a_snapshot_that_is_newer_than_its_name(self):
