@@ -239,7 +239,10 @@ coro::task<roll_call> call_roll(coro::loop* l, const newcomer* who, const join_s
 class quiet_rounds {
  public:
   /// From the port's thread.
-  void interrupt() { left_ = after_dial; }
+  void interrupt(const coro::stream& by) {
+    if (left_.exchange(after_dial) <= at_start)
+      telemetry::warn("unlisted_node", "an unlisted node at {address} dials this one", by.remote());
+  }
   void count() { --left_; }
   [[nodiscard]] bool is_over() const { return left_ <= 0; }
   [[nodiscard]] bool is_prolonged() const { return left_ > at_start; }
@@ -258,7 +261,7 @@ coro::task<void> answer_roll_call(coro::stream* s, const wire::local_identity* s
   auto frame = reader.next();
   for (; frame && !*frame; frame = reader.next()) {
     const auto n = s->read_some(reader.prepare());
-    if (!n && tls::is_unlisted(n.error())) quiet->interrupt();
+    if (!n && tls::is_unlisted(n.error())) quiet->interrupt(*s);
     if (n)
       reader.commit(*n);
     else if (coro::would_block(n.error()))
@@ -271,7 +274,7 @@ coro::task<void> answer_roll_call(coro::stream* s, const wire::local_identity* s
   const auto* const h = said ? std::get_if<wire::hello>(&*said) : nullptr;
   if (h != nullptr && h->id && h->cluster_name == self->cluster_name &&
       std::ranges::count(self->members, h->name, &wire::member::name) == 0)
-    quiet->interrupt();
+    quiet->interrupt(*s);
   if (h == nullptr || !h->asks_for_admission()) co_return;
   wire::byte_buffer words;
   wire::encode_hello(words,
@@ -304,7 +307,8 @@ bool may_found(const config::settings& settings, const wire::local_identity& sel
     if (listens) quiet.count();
     roll_call answers = ask_once(call_roll, who, s);
     if (quiet.is_prolonged())
-      answers.missing = "a member that cluster.members or tls.member_names lacks dials this node. List them all";
+      answers.missing = "a node that cluster.members or tls.member_names lacks dials this one. Is it one of the "
+                        "members? List them all. Otherwise stop it";
     if (answers.has_begun || (answers.missing.empty() && quiet.is_over())) return !answers.has_begun;
     if (!listens) {
       auto a = s.peer_network.listen(port.loop(), endpoint_of(settings.listen.peer));
