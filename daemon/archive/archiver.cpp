@@ -114,13 +114,17 @@ coro::task<result<>> archiver::round() {
   co_return done;
 }
 
-coro::task<result<bool>> archiver::has_lost(head end, std::size_t groups) {
+/// The head then names no data directory, because a cluster cannot tell of the loss once it has dropped that log.
+coro::task<result<bool>> archiver::give_up_if_lost(history_folder folder, head end, std::size_t groups) {
   if (groups == 0) co_return false; // there is no log
   for (std::size_t n = 0; n != std::min(groups, end.positions.size()); ++n) {
     const auto reply =
         co_await ask({.group = group_id(n + 1), .after = end.positions[n], .stored = end.positions[n].index});
     if (!reply) co_return reply.error();
-    if (reply->is == client::log_reply::verdict::diverged) co_return true;
+    if (reply->is != client::log_reply::verdict::diverged) continue;
+    end.directories.clear();
+    const auto written = co_await folder.write_head(end);
+    co_return written ? result<bool>(true) : written.error();
   }
   co_return false;
 }
@@ -137,10 +141,12 @@ coro::task<result<archiver::history>> archiver::find_history(client::log_reply n
   for (const history_folder& each : *folders) {
     const auto its = co_await each.read_head();
     if (!its) co_return its.error();
+    const bool is_given_up = *its && (*its)->cluster == now.cluster && now.groups != 0 && (*its)->directories.empty();
+    if (is_given_up) ended += kv::hash_of_text(each.name());
     if (!*its || !(*its)->is_of(now)) continue;
     const auto all = co_await each.read_chains(); // another archiver may have replaced a later head
     if (!all) co_return all.error();
-    const auto is_lost = co_await has_lost(**its, now.groups);
+    const auto is_lost = co_await give_up_if_lost(each, **its, now.groups);
     if (!is_lost) co_return is_lost.error();
     if (*is_lost || all->end_ms() > now.latest_ms + (with_.loop.now() - asked_at) / 1ms + setback_ms_max)
       ended += kv::hash_of_text(each.name());
@@ -276,7 +282,8 @@ coro::task<result<>> archiver::store_head(branch* b, bool is_behind) {
       if (!other) co_return other.error();
       // Without a log, only times order the heads.
       const bool is_later = *other && (*other)->at_ms > now.at_ms && !b->tail.has_undated();
-      if (is_later || (*other && (*other)->is_beyond(now.positions))) co_return result<>();
+      const bool is_given_up = *other && b->has_log && (*other)->directories.empty();
+      if (is_later || is_given_up || (*other && (*other)->is_beyond(now.positions))) co_return result<>();
     }
     const auto written = co_await b->folder.write_head(now);
     if (!written) co_return written;

@@ -74,7 +74,7 @@ class archiver {
   [[nodiscard]] coro::task<result<client::log_reply>> ask(client::log_request r);
   [[nodiscard]] coro::task<void> follow();
   [[nodiscard]] coro::task<result<>> round();
-  [[nodiscard]] coro::task<result<bool>> has_lost(head end, std::size_t groups);
+  [[nodiscard]] coro::task<result<bool>> give_up_if_lost(history_folder folder, head end, std::size_t groups);
   [[nodiscard]] coro::task<result<history>> find_history(client::log_reply now, coro::time_point asked_at);
   [[nodiscard]] coro::task<result<>> attach();
   [[nodiscard]] coro::task<result<>> gather(branch* b);

@@ -191,7 +191,7 @@ class Faults(RecoveryTest):
             piece.write_bytes(whole)
 
     def test_a_late_archiver_brings_back_no_entries_that_the_cluster_has_lost(self):
-        self.begin()
+        self.begin("storage.snapshot_every_bytes=4MiB", "storage.segment_bytes=4MiB", "storage.trailing_entries=10")
         late = self.archiver()
         self.c.stop(0)
         shutil.copytree(self.c.file("n1"), self.c.file("copy"))
@@ -210,7 +210,13 @@ class Faults(RecoveryTest):
         late.send_signal(signal.SIGCONT)
         late.wait()
         self.assertIn("several histories", self.archive("restore", self.c.file("no"), check=False).stderr)
-        self.assertEqual(self.verified()["keys"], 1)
+        new = self.verified()
+        self.assertEqual(new["keys"], 1)
+        self.c.start(0)
+        for _ in range(55):  # the member drops the log that shows the loss
+            eventually(lambda: self.fill("a/", 10, 80_000) or True)
+        self.archiver()
+        self.assertEqual(self.verified()["history"], new["history"])
 
     def test_a_snapshot_that_is_newer_than_its_name(self):
         self.begin()
