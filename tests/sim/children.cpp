@@ -99,6 +99,8 @@ ended_child children::finish(child c, bool late) {
   if (c.out >= 0) ::close(c.out);
   int status = 0;
   ::waitpid(c.pid, &status, 0);
+  // AddressSanitizer warns about fibers in runs that pass too.
+  if (const std::size_t end = c.errors.find('\n'); c.errors.find("makecontext") < end) c.errors.erase(0, end + 1);
   ended_child e{c.tag, std::move(c.output), {}};
   if (late)
     e.why = "still running after " + std::to_string(patience_ms / 1000) + " s";

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <string_view>
 #include <vector>
+#include <map>
 
 namespace quorumd::sim {
 namespace {
@@ -29,8 +30,14 @@ std::string text(log_index index, term of) {
 } // namespace
 
 bool may_part(const configuration& one, const configuration& other) {
-  const quorumd::model::members a = quorumd::model::members_of(one);
-  const quorumd::model::members b = quorumd::model::members_of(other);
+  std::map<node_id, std::size_t> bits; // an id may be too large for a bit of its own
+  const auto set_of = [&bits](const std::vector<node_id>& ids) {
+    quorumd::model::node_set set = 0;
+    for (const node_id id : ids) set |= quorumd::model::node_set{1} << bits.try_emplace(id, bits.size()).first->second;
+    return set;
+  };
+  const quorumd::model::members a{.voters = set_of(one.voters), .outgoing = set_of(one.outgoing)};
+  const quorumd::model::members b{.voters = set_of(other.voters), .outgoing = set_of(other.outgoing)};
   const quorumd::model::node_set all = a.voters | a.outgoing | b.voters | b.outgoing;
   // Compare each subset with its complement.
   for (quorumd::model::node_set here = all; here != 0; here = (here - 1) & all)
