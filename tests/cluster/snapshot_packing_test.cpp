@@ -34,6 +34,9 @@ void leave_behind(cluster& c, std::vector<word>& words) {
   words.insert(words.end(), more.begin(), more.end());
   REQUIRE(c.anywhere({"import", "-"}, to_lines(more)).code == 0);
   REQUIRE(c.logged_within(leader, "snapshot taken at index", seconds(20)));
+  // A follower sends a snapshot only if its own is new enough. A backup makes it take one.
+  for (std::size_t i = 0; i < c.size(); ++i)
+    if (i != leader && i != away) done(c.at(i, {"snapshot", "save", "-"}));
   c.start(away);
   REQUIRE(c.logged_within(away, "snapshot installed at index", seconds(30)));
   c.check_all_hold(words);
@@ -75,7 +78,7 @@ TEST_CASE("a member that was away gets a compressed snapshot") {
   CHECK(sent.wire < sent.file / 2);
   // A follower sends it, because the leader has other work.
   const std::size_t leader = c.wait_leader();
-  CHECK(c.logged_within(leader, " has sent n", seconds(20)));
+  REQUIRE(c.logged_within(leader, " has sent n", seconds(20)));
   const command_result own = c.anywhere({"latency", "--node", c.node_name(leader), "--output", "json"});
   CHECK(reading(own.output, "snapshot.sent_bytes") == 0);
 }

@@ -3,9 +3,9 @@
 #include "tests/model/spec.hpp"
 
 #include <iterator>
+#include <map>
 #include <string_view>
 #include <vector>
-#include <map>
 
 namespace quorumd::sim {
 namespace {
