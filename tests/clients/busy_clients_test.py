@@ -189,6 +189,8 @@ class Logs(Case):
         self.assertEqual((events[0], events[-1]), ("start_note", "listen_failed"))
         said = run([QUORUMD, "etcd", "--logger=zap", "--data-dir", self.c.file("n1.yaml")], check=False).stderr
         self.assertIn("n1.yaml", json.loads(said)["msg"])
+        said = run([QUORUMD, "etcd", "--logger=zap", "--log-outputs=stdout", "--data-dir", self.c.file("n1.yaml")], check=False).stdout
+        self.assertIn("n1.yaml", json.loads(said)["msg"])
 
     def test_the_flags_of_etcd_choose_the_format(self):
         for flags, is_json in (("", False), ("--logger=zap", True), ("--log-format=json", True), ("--logger=zap --log-format=console", False)):

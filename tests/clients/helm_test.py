@@ -30,7 +30,9 @@ MONITORS = {"metadata": {"name": "servicemonitors.monitoring.coreos.com"}, "spec
     "group": "monitoring.coreos.com", "scope": "Namespaced", "names": {"plural": "servicemonitors", "kind": "ServiceMonitor"},
     "versions": [{"name": "v1", "served": True, "storage": True,
                   "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}]}}
-CLIENT = "quorumd --endpoint db-1.db-members.default.svc:2379 --cacert /etc/quorumd-tls/ca.crt"
+# The controller of StatefulSets would create it.
+CLAIM = {"metadata": {"name": "data-db-0"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}
+CLIENT = "quorumd --endpoint db-0.db-members.default.svc:2379 --cacert /etc/quorumd-tls/ca.crt"
 
 
 class Chart(unittest.TestCase):
@@ -67,9 +69,9 @@ class Chart(unittest.TestCase):
                 shutil.rmtree(self.folder / f"claims/data-db-{n}")
 
     @contextlib.contextmanager
-    def running(self):
+    def running(self, replicas=3):
         try:
-            self.start(0, 1, 2)
+            self.start(*range(replicas))
             yield
         finally:
             self.delete(*self.pods)
@@ -112,14 +114,17 @@ class Chart(unittest.TestCase):
             self.delete(*self.pods, claims=True)
         # No controller runs that Helm could wait for.
         restore, uninstall, install = (line.split(" --wait")[0] for line in page.take("Archive and restore").splitlines())
-        for source, value in ((f"time={then}", "before"), ("file=/var/backups/survivor", "after")):
-            self.sh(f"{uninstall}; {restore.replace('time=2027-01-31T17:00:05Z', source)}")
-            with self.running():
+        for source, value, replicas in ((f"time={then}", "before", 3), ("file=/var/backups/survivor", "after", 3),
+                                        (f"time={then}", "before", 1)):
+            self.sh(f"{uninstall}; {restore.replace('time=2027-01-31T17:00:05Z', source)} --set replicas={replicas}")
+            with self.running(replicas):
                 self.delete(0)
                 self.start(0)
-                self.sh(f"{uninstall}; {install}")
-            with self.running():
-                self.assertEqual(self.pods[2].exec(f"{CLIENT} --user app:secret get /app/k"), value)
+                if replicas == 1:
+                    self.api.ask("POST", "/api/v1/namespaces/default/persistentvolumeclaims", CLAIM)
+                self.sh(f"{uninstall}; {install} --set replicas={replicas}")
+            with self.running(replicas):
+                self.assertEqual(self.pods[replicas - 1].exec(f"{CLIENT} --user app:secret get /app/k"), value)
                 self.delete(*self.pods, claims=True)
 
     def test_the_defaults_run_and_mistakes_are_refused(self):
