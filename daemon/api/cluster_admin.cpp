@@ -238,10 +238,8 @@ void cluster_admin::read_dated_log(const client::log_request& r, cluster_id clus
   if (services_.keyspaces != nullptr) return services_.keyspaces->ship_log(r, complete);
   node::when_current(
       keyspace_, keyspace_.now() + std::chrono::seconds(4), [&k = keyspace_, complete](wire::request_errc e) {
-        complete(
-            {.error = e,
-             .text = node::describe(e),
-             .reply = {.end = {log_index(k.store().current().value()), term(k.store().content_hash() % number_max)}}});
+        const std::uint64_t hash = kv::hash_of(std::array{k.store().current().value(), k.store().content_hash()});
+        complete({.error = e, .text = node::describe(e), .reply = {.end = {k.store().applied(), term(), hash}}});
       });
 }
 

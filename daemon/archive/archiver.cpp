@@ -26,6 +26,11 @@ std::uint64_t hash_of_keys(const age_keys& keys) {
   return sum;
 }
 
+/// HotStuff's index also grows by commands that change nothing. Earlier members send their hash as the term.
+bool is_same_state(const client::log_position& a, const client::log_position& b) {
+  return a.term == b.term && a.fingerprint == b.fingerprint;
+}
+
 } // namespace
 
 coro::task<result<>> archiver::run() {
@@ -210,7 +215,7 @@ std::string archiver::why_broken(const branch& b, const client::log_reply& r) co
 coro::task<result<>> archiver::gather(branch* b) {
   b->tail.begin_round();
   while (const auto request = b->tail.next_request()) {
-    const auto reply = co_await ask(*request);
+    auto reply = co_await ask(*request);
     if (!reply) co_return reply.error();
     const auto entries = parse_entries(reply->entries, request->group);
     if (!entries) co_return entries.error();
@@ -222,7 +227,7 @@ coro::task<result<>> archiver::gather(branch* b) {
     };
     if (gap_.empty() && std::ranges::any_of(*entries, is_ahead)) gap_ = "a wrong clock has dated a write in the future";
     const head& last = b->tail.stored();
-    const bool has_changed = !b->has_log && reply->end != request->after;
+    const bool has_changed = !b->has_log && !is_same_state(reply->end, last.positions.front());
     if (!gap_.empty() || (has_changed && b->written.point == last.point))
       b->end = {.at_ms = last.at_ms, .from = last.point, .is = object_name::kind::end};
     if (!gap_.empty()) break;
@@ -233,6 +238,7 @@ coro::task<result<>> archiver::gather(branch* b) {
                           .at_ms = std::max(last.at_ms, reply->unix_ms)});
       break;
     }
+    if (!b->has_log) reply->end = last.positions.front();
     if (auto taken = b->tail.take(request->group, *reply, *entries); !taken) co_return taken;
   }
   co_return result<>();
@@ -280,10 +286,11 @@ coro::task<result<>> archiver::store_head(branch* b, bool is_behind) {
     if (is_behind) { // another archiver may have continued meanwhile
       const auto other = co_await b->folder.read_head();
       if (!other) co_return other.error();
-      // Without a log, only times order the heads.
       const bool is_later = *other && (*other)->at_ms > now.at_ms && !b->tail.has_undated();
-      const bool is_given_up = *other && b->has_log && (*other)->directories.empty();
-      if (is_later || is_given_up || (*other && (*other)->is_beyond(now.positions))) co_return result<>();
+      // Without a log, only times order the heads: a HotStuff cluster that began again keeps its history.
+      const bool is_outdone =
+          *other && b->has_log && ((*other)->directories.empty() || (*other)->is_beyond(now.positions));
+      if (is_later || is_outdone) co_return result<>();
     }
     const auto written = co_await b->folder.write_head(now);
     if (!written) co_return written;

@@ -14,7 +14,8 @@ namespace quorumd::archive {
 namespace {
 
 constexpr std::string_view archive_magic = "quorumdA";
-constexpr std::uint64_t archive_version = 1;
+constexpr std::uint64_t piece_version = 1;
+constexpr std::uint64_t head_version = 2;
 constexpr const char* name_time = "%Y-%m-%dT%H%M%E3SZ";
 constexpr std::size_t name_time_bytes = 22;
 constexpr std::size_t id_digits = 16;
@@ -34,10 +35,10 @@ std::uint64_t take_word(std::string_view& bytes) {
   return word;
 }
 
-result<> take_magic(std::string_view& bytes) {
+result<std::uint64_t> take_version(std::string_view& bytes, std::uint64_t newest) {
   if (!bytes.starts_with(archive_magic)) return damaged("it is no part of an archive");
   bytes.remove_prefix(archive_magic.size());
-  if (take_word(bytes) == archive_version) return {};
+  if (const std::uint64_t version = take_word(bytes); version != 0 && version <= newest) return version;
   return failure{failure::kind::version, "a later version of quorumd wrote it"};
 }
 
@@ -92,7 +93,7 @@ bool head::is_beyond(std::span<const client::log_position> others) const {
   if (positions.size() < others.size()) return false;
   bool is_further = false;
   for (std::size_t i = 0; i != others.size(); ++i) {
-    if (positions[i].term < others[i].term || positions[i].index < others[i].index) return false;
+    if ((positions[i].term && positions[i].term < others[i].term) || positions[i].index < others[i].index) return false;
     is_further = is_further || positions[i].index > others[i].index;
   }
   return is_further;
@@ -100,8 +101,8 @@ bool head::is_beyond(std::span<const client::log_position> others) const {
 
 std::string head::encode() const {
   std::string out(archive_magic);
-  append_words(out, {archive_version, cluster.value(), point.value(), at_ms, recipients, positions.size()});
-  for (const client::log_position& p : positions) append_words(out, {p.index.value(), p.term.value()});
+  append_words(out, {head_version, cluster.value(), point.value(), at_ms, recipients, positions.size()});
+  for (const client::log_position& p : positions) append_words(out, {p.index.value(), p.term.value(), p.fingerprint});
   for (const std::uint64_t hash : directories) append_words(out, {hash});
   append_words(out, {crc32c(bytes_in(out))});
   return out;
@@ -111,14 +112,16 @@ result<head> head::decode(std::string_view bytes) {
   std::string_view sum = bytes.substr(bytes.size() - std::min<std::size_t>(8, bytes.size()));
   bytes.remove_suffix(sum.size());
   if (take_word(sum) != crc32c(bytes_in(bytes))) return damaged("its checksum is wrong");
-  if (auto known = take_magic(bytes); !known) return known.error();
+  const auto version = take_version(bytes, head_version);
+  if (!version) return version.error();
   head h{.cluster = cluster_id(take_word(bytes)),
          .point = point_id(take_word(bytes)),
          .at_ms = take_word(bytes),
          .recipients = take_word(bytes)};
   const std::uint64_t groups = take_word(bytes);
   if (groups == 0 || groups > wire::groups_max) return damaged("its number of groups is wrong");
-  while (h.positions.size() != groups) h.positions.push_back({log_index(take_word(bytes)), term(take_word(bytes))});
+  while (h.positions.size() != groups)
+    h.positions.push_back({log_index(take_word(bytes)), term(take_word(bytes)), *version == 1 ? 0 : take_word(bytes)});
   while (!bytes.empty()) h.directories.push_back(take_word(bytes));
   return h;
 }
@@ -140,7 +143,7 @@ result<std::vector<entry>> parse_entries(std::string_view bytes, group_id group)
 
 std::string piece_header(const object_name& piece) {
   std::string out(archive_magic);
-  append_words(out, {archive_version, piece.at_ms, piece.from.value(), piece.id.value()});
+  append_words(out, {piece_version, piece.at_ms, piece.from.value(), piece.id.value()});
   return out;
 }
 
@@ -150,7 +153,7 @@ void append_section(std::string& out, group_id group, const client::log_reply& r
 }
 
 result<std::vector<section>> parse_piece(std::string_view bytes, const object_name& piece) {
-  if (auto known = take_magic(bytes); !known) return known.error();
+  if (auto known = take_version(bytes, piece_version); !known) return known.error();
   for (const std::uint64_t named : {piece.at_ms, piece.from.value(), piece.id.value()})
     if (take_word(bytes) != named) return damaged("its content belongs to another name");
   std::vector<section> all;

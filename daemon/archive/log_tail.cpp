@@ -1,6 +1,7 @@
 #include "daemon/archive/log_tail.hpp"
 
 #include "daemon/kv/codec/command_codec.hpp"
+#include "daemon/node/state/applier.hpp"
 #include "wire/peer_message.hpp"
 
 #include <algorithm>
@@ -48,17 +49,19 @@ result<> log_tail::take(group_id group, const client::log_reply& r, std::span<co
     stored_.positions.emplace_back();
   }
   cursor& c = cursors_[group.value() - 1];
-  if (entries.empty() ? r.end != c.at : entries.front().index() != c.at.index.next())
+  if (entries.empty() ? r.end.index != c.at.index : entries.front().index() != c.at.index.next())
     return unavailable("the member sends other entries than requested");
   if (!entries.empty()) append_section(sections_, group, r);
   for (const entry& e : entries) {
     has_changes_ = has_changes_ || is_change(e);
     if (c.stamps.goes_back(e)) ++setbacks_;
-    c.at = {e.index(), e.term()};
+    c.at = {e.index(), e.term(),
+            e.kind() == entry_kind::leader_start ? node::timeline_of(e).value() : c.at.fingerprint};
     has_undated_ = has_undated_ || stamp_of(e) == kv::undated;
     if (!has_undated_) c.complete_ms = std::max(c.complete_ms, std::min(r.unix_ms, std::uint64_t{1000} * stamp_of(e)));
   }
-  c.is_due = c.at != r.end;
+  c.is_due = c.at.index != r.end.index;
+  if (!c.is_due && c.at.fingerprint == 0) c.at = r.end;
   if (!c.is_due && !has_undated_) c.complete_ms = std::max(c.complete_ms, r.unix_ms);
   stored_.directories = r.directories;
   if (!has_changes_) stored_.at_ms = std::max(stored_.at_ms, gathered_ms());

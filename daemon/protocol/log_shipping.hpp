@@ -12,9 +12,10 @@ namespace quorumd::client {
 
 struct log_position {
   log_index index;
-  quorumd::term term;
-
-  friend bool operator==(const log_position&, const log_position&) = default;
+  quorumd::term term; ///< HotStuff: 0
+  /// The term's timeline, because a cluster that was rolled back repeats terms. HotStuff: a hash of the store. 0:
+  /// unknown.
+  std::uint64_t fingerprint = 0;
 };
 
 /// An archiver asks for the next committed entries of a group.
@@ -31,13 +32,13 @@ inline constexpr std::size_t log_directories_max = 256;
 struct log_reply {
   enum class verdict : std::uint8_t {
     continues = 0,
-    dropped = 1,  ///< a snapshot has replaced the entries
+    dropped = 1,  ///< a snapshot has replaced the entries, or the position's timeline
     diverged = 2, ///< the log never had that position
   };
 
   verdict is = verdict::continues;
   std::string entries{};     ///< in their portable form: about a MiB, or one entry
-  log_position end{};        ///< HotStuff: the store's revision, with its hash as the term
+  log_position end{};        ///< of the applied entries
   std::uint64_t unix_ms = 0; ///< everything that was acknowledged before this time is at or before `end`
   state_mark mark{};         ///< a recent hash of the group's state; index 0: none
   std::uint16_t groups = 0;  ///< 0: HotStuff, which ships no log

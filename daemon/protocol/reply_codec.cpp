@@ -84,7 +84,7 @@ log_reply read_log_reply(schema::LogReply::Reader from) {
           "a cluster has too many data directories");
   log_reply r{.is = enumerator(from.getVerdict(), log_reply::verdict::diverged),
               .entries = std::string(view(from.getEntries())),
-              .end = {number<log_index>(from.getEndIndex()), number<term>(from.getEndTerm())},
+              .end = {number<log_index>(from.getEndIndex()), number<term>(from.getEndTerm()), from.getEndFingerprint()},
               .unix_ms = from.getUnixMs(),
               .mark = {number<log_index>(from.getMarkIndex()), from.getMarkHash(), {}},
               .groups = from.getGroups(),
@@ -273,6 +273,7 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const log_reply& l) {
     log.setEntries(data(std::string_view(l.entries)));
     log.setEndIndex(l.end.index.value());
     log.setEndTerm(l.end.term.value());
+    log.setEndFingerprint(l.end.fingerprint);
     log.setUnixMs(l.unix_ms);
     log.setLatestMs(l.latest_ms);
     log.setMarkIndex(l.mark.index.value());

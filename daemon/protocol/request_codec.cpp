@@ -60,7 +60,7 @@ range_read read_range(schema::RangeRead::Reader from) {
 }
 
 log_request read_log_request(schema::LogRequest::Reader from) {
-  const log_position after{number<log_index>(from.getIndex()), number<term>(from.getTerm())};
+  const log_position after{number<log_index>(from.getIndex()), number<term>(from.getTerm()), from.getFingerprint()};
   return {.group = group_id(from.getGroup()),
           .after = from.getContinues() ? std::optional(after) : std::nullopt,
           .reader = from.getReader(),
@@ -242,6 +242,7 @@ void encode_request(byte_buffer& out, std::uint64_t id, request_limits limits, c
     log.setContinues(true);
     log.setIndex(l.after->index.value());
     log.setTerm(l.after->term.value());
+    log.setFingerprint(l.after->fingerprint);
   });
 }
 

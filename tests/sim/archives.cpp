@@ -174,6 +174,8 @@ coro::task<archive::result<archive::restored>> archives::restore(archive::histor
 /// Removes some of the newest objects. A restore to the end must then reach the head, warn, or fail.
 coro::task<complaint> archives::check_losses(archive::object_store* store, archive::history_folder folder) {
   const auto end = co_await folder.read_head();
+  if (end.value() && (*end)->directories.empty() && !host_.nodes().the_plan().charter)
+    co_return "a history was given up, although the cluster has lost nothing";
   std::vector<std::string> names;
   const archive::object_store::visitor collect = [&names](std::string_view name) { names.emplace_back(name); };
   (co_await store->list(folder.name(), collect)).value();
@@ -185,8 +187,6 @@ coro::task<complaint> archives::check_losses(archive::object_store* store, archi
     if (!state) break;
     std::vector<client::log_position> reached;
     for (const archive::group_state& g : state->groups) reached.push_back({g.info.mark.index, g.info.mark.term});
-    if (host_.nodes().the_plan().charter) // its head has a revision instead of an index
-      reached = {{log_index(state->groups.front().state.store->current().value()), {}}};
     if (!state->lacks_head && (*end)->is_beyond(reached)) co_return "the loss of " + lost + " is not noticed";
     if (complaint wrong = compare(*state); !wrong.empty()) co_return wrong;
   }

@@ -60,7 +60,7 @@ client_request sampler::request() {
     r.body = clients_request{clients_action::busiest, random_()};
     break;
   case 22:
-    r.body = log_request{group_id(below(17)), log_position{log_index(below(999)), term(below(9))}, random_(),
+    r.body = log_request{group_id(below(17)), log_position{log_index(below(999)), term(below(9)), random_()}, random_(),
                          log_index(below(999)), random_()};
     break;
   case 21:
@@ -184,7 +184,7 @@ client_reply sampler::reply() {
   case 16:
     r.body = log_reply{log_reply::verdict::dropped,
                        text(90),
-                       {log_index(below(999)), term(below(9))},
+                       {log_index(below(999)), term(below(9)), random_()},
                        random_(),
                        {log_index(below(999)), random_(), {}},
                        3,

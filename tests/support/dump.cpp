@@ -254,7 +254,7 @@ class out {
   out& operator<<(const metrics_request&) { return *this << "metrics"; }
   out& operator<<(const profile_request& p) { return *this << "profile" << p.kind << p.length.count(); }
   out& operator<<(const snapshot_request& s) { return *this << "snapshot" << s.handle << s.offset << s.at_least; }
-  out& operator<<(const client::log_position& p) { return *this << p.index << p.term; }
+  out& operator<<(const client::log_position& p) { return *this << p.index << p.term << p.fingerprint; }
   out& operator<<(const client::log_request& l) {
     return *this << "log" << l.group << l.after.has_value() << l.after.value_or(client::log_position()) << l.reader
                  << l.stored << l.archived_ms;

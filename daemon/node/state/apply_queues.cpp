@@ -62,7 +62,7 @@ applier::state apply_queues::replace(applier::state s) {
   if (s.store->is_outline() != root_.state->is_loading()) memory_->count_loading(s.store->is_outline());
   reached_ = s.store->applied();
   marks_.clear();
-  timeline_.reset();
+  timelines_ = {{reached_, s.store->timelines().newest()}};
   for (auto& [id, q] : others_) q.timeline.reset();
   std::vector<applier::tenant_store> stores = std::exchange(s.tenants, {});
   applier::state old = root_.state->replace(std::move(s));
@@ -83,7 +83,7 @@ void apply_queues::take(std::vector<entry>& committed) {
   if (root_.state->is_witness() || (!shared_ && std::ranges::all_of(committed, is_for_root))) {
     reached_ = committed.back().index();
     for (const entry& e : committed)
-      if (e.kind() == entry_kind::leader_start) timeline_ = timeline_of(e);
+      if (e.kind() == entry_kind::leader_start) begin_timeline(e);
     return root_.state->take(committed);
   }
   const bool is_light = std::max(committed.size(), busy_.size()) <= light_load_max;
@@ -93,7 +93,7 @@ void apply_queues::take(std::vector<entry>& committed) {
     QUORUMD_INVARIANT(index == reached_.next(), "entries are applied in order, without gaps");
     if (e.kind() == entry_kind::leader_start) {
       term_start_ = index;
-      timeline_ = timeline_of(e);
+      begin_timeline(e);
     }
     route(std::move(e));
     reached_ = index;
@@ -126,10 +126,15 @@ void apply_queues::route(entry e) {
   if (q.id) owner_->work_came(id);
 }
 
+void apply_queues::begin_timeline(const entry& leader_start) {
+  if (timelines_.size() == kv::timelines::size_max) timelines_.erase(timelines_.begin());
+  timelines_[leader_start.index()] = timeline_of(leader_start);
+}
+
 /// A tenant begins a leader's timeline with its first command, so an election wakes no idle keyspace. Its id is the
 /// tenant's own, because each keyspace counts its own revisions.
 void apply_queues::pass_timeline(queue& q) {
-  const kv::timeline_id of_group = timeline_.value_or(root_.state->store().timelines().newest());
+  const kv::timeline_id of_group = timelines_.rbegin()->second;
   if (std::exchange(q.timeline, of_group) == of_group) return;
   const kv::timeline_id own(of_group ? kv::hash_of(std::array{of_group.value(), q.id.value()}) : 0);
   q.state->at(reached_, [state = q.state, own] {

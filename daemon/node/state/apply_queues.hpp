@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -45,7 +46,8 @@ class apply_queues {
       , pending_(pending)
       , sinks_(sinks)
       , memory_(std::move(memory))
-      , reached_(root.applied()) {}
+      , reached_(root.applied())
+      , timelines_{{reached_, root.store().timelines().newest()}} {}
 
   // --- for the owner ---
   void set_owner(owner& o) { owner_ = &o; }
@@ -80,6 +82,9 @@ class apply_queues {
   [[nodiscard]] log_index reached() const { return shared_ ? reached_ : root_.state->applied(); }
   /// The first entry of the newest term, as far as the queues have come; 0 without a catalog.
   [[nodiscard]] log_index term_start() const { return term_start_; }
+  /// The timelines of the taken entries by their first index, after that of the state before them. A store's table
+  /// lacks those that made no revision in it.
+  [[nodiscard]] const std::map<log_index, kv::timeline_id>& timelines() const { return timelines_; }
   /// All keyspaces have applied the log up to here.
   [[nodiscard]] log_index applied() const;
   /// The ordering may count the entries up to here as applied, and hand out further ones.
@@ -118,6 +123,7 @@ class apply_queues {
     return queued_bytes_ < queued_bytes_max && (limit == 0 || queued_bytes_ <= limit / 32);
   }
   void route(entry e);
+  void begin_timeline(const entry& leader_start);
   void pass_timeline(queue& q);
   void begin_sharing();
   void make_busy(queue& q);
@@ -136,7 +142,7 @@ class apply_queues {
   bool outdated_snapshot_ = false;
   log_index reached_;
   log_index term_start_;
-  std::optional<kv::timeline_id> timeline_; ///< the last taken entry's; empty: the newest in the root's store
+  std::map<log_index, kv::timeline_id> timelines_;
   absl::node_hash_map<kv::keyspace_id, queue> others_;
   std::vector<queue*> busy_;
   std::size_t queued_bytes_ = 0;

@@ -94,6 +94,7 @@ struct LogRequest {  # see client::log_request
   reader @4 :UInt64;
   stored @5 :UInt64;
   archivedMs @6 :UInt64;
+  fingerprint @7 :UInt64;
 }
 
 struct LogReply {  # see client::log_reply
@@ -108,6 +109,7 @@ struct LogReply {  # see client::log_reply
   cluster @8 :UInt64;
   directories @9 :List(UInt64);
   latestMs @10 :UInt64;
+  endFingerprint @11 :UInt64;
 }
 
 struct ProfileRequest {

@@ -17,18 +17,31 @@ void log_shipper::ask(const client::log_request& r, const log_receiver& done) {
   if (state.reached().next() < context_.core.first_index())
     return done({.error = request_errc::no_quorum, .text = "this member is installing a snapshot"});
   log_answer a{.reply = {.end = {state.reached(), context_.core.term_at(state.reached())}}};
+  a.reply.end.fingerprint = state.timelines().rbegin()->second.value();
   hold_log(r);
   if (!r.after) return done(a);
   const log_index after = r.after->index;
-  if (after.next() < context_.core.first_index())
-    a.reply.is = client::log_reply::verdict::dropped;
-  else if (after > state.reached() || context_.core.term_at(after) != r.after->term)
-    a.reply.is = client::log_reply::verdict::diverged;
+  a.reply.is = judge(*r.after);
   if (a.reply.is != client::log_reply::verdict::continues || after == state.reached()) return done(a);
   if (waiting_.size() == archivers_max || !waiting_.emplace(r.reader, done).second)
     return done({.error = request_errc::overloaded, .text = "too many reads of the log wait at this member"});
   if (const auto marks = state.marks(); !marks.empty()) a.reply.mark = marks.back();
   context_.tasks.spawn(read(r.reader, after, std::move(a)));
+}
+
+client::log_reply::verdict log_shipper::judge(const client::log_position& p) const {
+  using enum client::log_reply::verdict;
+  const apply_queues& state = context_.machine.queues();
+  if (p.index.next() < context_.core.first_index()) return dropped;
+  if (p.index > state.reached() || context_.core.term_at(p.index) != p.term) return diverged;
+  const kv::timeline_id theirs(p.fingerprint);
+  if (!theirs || state.find({})->store().timelines().contains(theirs)) return continues;
+  auto own = state.timelines().upper_bound(p.index);
+  if (own != state.timelines().begin())
+    --own;
+  else if (context_.core.term_at(own->first) != p.term)
+    return dropped;
+  return !own->second || own->second == theirs ? continues : diverged;
 }
 
 void log_shipper::hold_log(const client::log_request& r) {

@@ -27,6 +27,7 @@ class log_shipper {
     coro::time_point until;
   };
 
+  [[nodiscard]] client::log_reply::verdict judge(const client::log_position& p) const;
   void hold_log(const client::log_request& r);
   [[nodiscard]] coro::task<void> read(std::uint64_t reader, log_index after, log_answer a);
 
