@@ -262,7 +262,7 @@ void nemesis::set_clock() {
   if (plan_.machines_sleep && random_.coin())
     return cluster_.sleep(who, random_.between(coro::duration(5ms), coro::duration(2s)));
   if (random_.coin() && plan_.load.leases == 0 && plan_.load.keyspaces == 0 && plan_.load.max_age == 0ms &&
-      !plan_.links)
+      !plan_.links && !plan_.locks)
     cluster_.stop_clock(who, random_.between(coro::duration(5ms), coro::duration(2s)));
   else
     cluster_.jump_clock(who, random_.between(coro::duration(1ms), coro::duration(1h)));
