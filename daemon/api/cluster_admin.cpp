@@ -236,11 +236,12 @@ void cluster_admin::read_dated_log(const client::log_request& r, cluster_id clus
     done(a);
   };
   if (services_.keyspaces != nullptr) return services_.keyspaces->ship_log(r, complete);
-  node::when_current(
-      keyspace_, keyspace_.now() + std::chrono::seconds(4), [&k = keyspace_, complete](wire::request_errc e) {
-        const std::uint64_t hash = kv::hash_of(std::array{k.store().current().value(), k.store().content_hash()});
-        complete({.error = e, .text = node::describe(e), .reply = {.end = {k.store().applied(), term(), hash}}});
-      });
+  node::when_current(keyspace_, keyspace_.now() + std::chrono::seconds(4),
+                     [&k = keyspace_, complete](wire::request_errc e) {
+                       complete({.error = e,
+                                 .text = node::describe(e),
+                                 .reply = {.end = {k.store().applied(), term(), k.store().content_hash()}}});
+                     });
 }
 
 } // namespace quorumd::api

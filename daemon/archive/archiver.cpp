@@ -5,6 +5,7 @@
 #include "daemon/kv/version.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace quorumd::archive {
 
@@ -18,12 +19,23 @@ constexpr std::uint64_t upload_ms_max = 86'400'000;
 /// A snapshot is due early after this much log and twice its own size, which bounds the time of a replay.
 constexpr std::uint64_t logged_bytes_least = std::uint64_t{512} * 1024 * 1024;
 
+constexpr const char* entries_lost = "the cluster has lost entries that the archive has";
 constexpr const char* clocks_disagree = "the members' clocks disagree: see 'quorumd status'";
 
 std::uint64_t hash_of_keys(const age_keys& keys) {
   std::uint64_t sum = 0;
   for (const age_key& key : keys) sum += kv::hash_of_text(text_in(std::as_bytes(std::span(key))));
   return sum;
+}
+
+/// Two archivers that begin together choose the same name. The members may have changed since a folder got its name.
+std::string name_of_history(const client::log_reply& r, std::uint64_t ended, const std::set<std::string>& headless) {
+  const auto name_by = [&](std::uint64_t directory) {
+    return hex64(kv::hash_of(std::array{r.cluster.value(), directory, ended}));
+  };
+  for (const std::uint64_t directory : r.directories)
+    if (headless.contains(name_by(directory))) return name_by(directory);
+  return name_by(r.directories.empty() ? 0 : r.directories.front());
 }
 
 /// HotStuff's index also grows by commands that change nothing. Earlier members send their hash as the term.
@@ -120,18 +132,30 @@ coro::task<result<>> archiver::round() {
 }
 
 /// The head then names no data directory, because a cluster cannot tell of the loss once it has dropped that log.
-coro::task<result<bool>> archiver::give_up_if_lost(history_folder folder, head end, std::size_t groups) {
-  if (groups == 0) co_return false; // there is no log
-  for (std::size_t n = 0; n != std::min(groups, end.positions.size()); ++n) {
-    const auto reply =
-        co_await ask({.group = group_id(n + 1), .after = end.positions[n], .stored = end.positions[n].index});
+coro::task<result<bool>> archiver::give_up_if_lost(history_folder folder, head end) {
+  for (std::size_t n = 0; n != end.positions.size(); ++n) {
+    const auto reply = co_await ask({.group = group_id(n + 1), .after = end.positions[n]});
     if (!reply) co_return reply.error();
-    if (reply->is != client::log_reply::verdict::diverged) continue;
+    if (reply->is != client::log_reply::verdict::diverged || !end.is_of(*reply)) continue;
     end.directories.clear();
     const auto written = co_await folder.write_head(end);
     co_return written ? result<bool>(true) : written.error();
   }
   co_return false;
+}
+
+/// A rollback ends every connection. It may spare this archiver's position, but not that of another one.
+coro::task<result<>> archiver::check_head(branch* b) {
+  const std::uint64_t connections = with_.cluster.counters().connections;
+  if (!b->has_log || !gap_.empty() || b->connections == connections) co_return result<>();
+  const auto end = co_await b->folder.read_head();
+  if (!end) co_return end.error();
+  result<bool> is_lost = *end && (*end)->directories.empty();
+  if (*end && !*is_lost) is_lost = co_await give_up_if_lost(b->folder, **end);
+  if (!is_lost) co_return is_lost.error();
+  if (*is_lost) gap_ = entries_lost;
+  b->connections = connections;
+  co_return result<>();
 }
 
 /// A history is one log, whose time only moves forward. So it is not continued if the cluster has lost its last
@@ -143,25 +167,24 @@ coro::task<result<archiver::history>> archiver::find_history(client::log_reply n
   std::string name;
   std::optional<head> end;
   std::uint64_t ended = 0;
+  std::set<std::string> headless;
   for (const history_folder& each : *folders) {
     const auto its = co_await each.read_head();
     if (!its) co_return its.error();
+    if (!*its) headless.insert(each.name());
     const bool is_given_up = *its && (*its)->cluster == now.cluster && now.groups != 0 && (*its)->directories.empty();
     if (is_given_up) ended += kv::hash_of_text(each.name());
     if (!*its || !(*its)->is_of(now)) continue;
     const auto all = co_await each.read_chains(); // another archiver may have replaced a later head
     if (!all) co_return all.error();
-    const auto is_lost = co_await give_up_if_lost(each, **its, now.groups);
+    const auto is_lost = co_await give_up_if_lost(each, **its);
     if (!is_lost) co_return is_lost.error();
     if (*is_lost || all->end_ms() > now.latest_ms + (with_.loop.now() - asked_at) / 1ms + setback_ms_max)
       ended += kv::hash_of_text(each.name());
     else if (!end || progress(**its) > progress(*end))
       std::tie(name, end) = std::tie(each.name(), *its);
   }
-  // Two archivers that begin together choose the same name.
-  if (!end)
-    name = hex64(
-        kv::hash_of(std::array{now.cluster.value(), now.directories.empty() ? 0 : now.directories.front(), ended}));
+  if (!end) name = name_of_history(now, ended, headless);
   co_return std::pair(history_folder(with_.store, name), end);
 }
 
@@ -202,7 +225,7 @@ coro::task<result<>> archiver::attach() {
 
 std::string archiver::why_broken(const branch& b, const client::log_reply& r) const {
   if (!b.tail.stored().is_of(r)) return "the cluster was restored or replaced";
-  if (r.is == client::log_reply::verdict::diverged) return "the cluster has lost entries that the archive has";
+  if (r.is == client::log_reply::verdict::diverged) return entries_lost;
   if (r.is == client::log_reply::verdict::dropped)
     return "the archive fell behind, and " + with_.cluster.node_name() + " has dropped that part of its log";
   // This member may know the time while the leader does not. A new chain would then break before it has a snapshot.
@@ -226,6 +249,8 @@ coro::task<result<>> archiver::gather(branch* b) {
       return stamp_of(e) != kv::undated && std::uint64_t{1000} * stamp_of(e) > cluster_ms_ + setback_ms_max;
     };
     if (gap_.empty() && std::ranges::any_of(*entries, is_ahead)) gap_ = "a wrong clock has dated a write in the future";
+    const result<> checked = co_await check_head(b);
+    if (!checked) co_return checked;
     const head& last = b->tail.stored();
     const bool has_changed = !b->has_log && !is_same_state(reply->end, last.positions.front());
     if (!gap_.empty() || (has_changed && b->written.point == last.point))

@@ -66,6 +66,7 @@ class archiver {
     std::uint64_t setbacks = 0;     ///< before that snapshot. A replay to a time cannot cross one
     head at_snapshot{};             ///< when its last snapshot began
     head written{};
+    std::uint64_t connections = 0; ///< the client's count when the stored head was last checked
     coro::time_point review_at{};
   };
 
@@ -74,7 +75,8 @@ class archiver {
   [[nodiscard]] coro::task<result<client::log_reply>> ask(client::log_request r);
   [[nodiscard]] coro::task<void> follow();
   [[nodiscard]] coro::task<result<>> round();
-  [[nodiscard]] coro::task<result<bool>> give_up_if_lost(history_folder folder, head end, std::size_t groups);
+  [[nodiscard]] coro::task<result<bool>> give_up_if_lost(history_folder folder, head end);
+  [[nodiscard]] coro::task<result<>> check_head(branch* b);
   [[nodiscard]] coro::task<result<history>> find_history(client::log_reply now, coro::time_point asked_at);
   [[nodiscard]] coro::task<result<>> attach();
   [[nodiscard]] coro::task<result<>> gather(branch* b);

@@ -30,6 +30,7 @@ class group_replay final : private node::apply_queues::owner {
   /// Skips the entries that the state has. `piece_ms` is the time of the section's piece.
   [[nodiscard]] result<> take(const section& s, std::uint64_t piece_ms);
   [[nodiscard]] client::log_position position() const { return {info_.mark.index, info_.mark.term}; }
+  [[nodiscard]] std::uint64_t root_hash() const { return root_.store().content_hash(); }
   [[nodiscard]] std::uint64_t entries() const { return entries_; }
   [[nodiscard]] std::uint64_t hashes_compared() const { return hashes_compared_; }
   /// Whether a command without a known time has ended it.

@@ -62,6 +62,7 @@ result<> log_tail::take(group_id group, const client::log_reply& r, std::span<co
   }
   c.is_due = c.at.index != r.end.index;
   if (!c.is_due && c.at.fingerprint == 0) c.at = r.end;
+  if (auto& its = stored_.positions[group.value() - 1]; its.term == c.at.term) its.fingerprint = c.at.fingerprint;
   if (!c.is_due && !has_undated_) c.complete_ms = std::max(c.complete_ms, r.unix_ms);
   stored_.directories = r.directories;
   if (!has_changes_) stored_.at_ms = std::max(stored_.at_ms, gathered_ms());

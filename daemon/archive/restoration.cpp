@@ -104,7 +104,11 @@ coro::task<restoration::found_chain> restoration::reach_head(std::optional<chain
   for (const point_id point : chains_.branch_ends()) {
     found_chain other = co_await follow(point);
     if (!other) co_return other;
-    if (!*other || (point != end.point && !end.is_within(reached()))) continue;
+    if (!*other) continue;
+    // A HotStuff cluster that was rolled back keeps its history, so a higher index proves nothing there.
+    const client::log_position& root = end.positions.front();
+    const bool has_end = root.term ? end.is_within(reached()) : groups_.front().root_hash() == root.fingerprint;
+    if (point != end.point && !has_end) continue;
     (*other)->complete_ms = std::max({(*other)->complete_ms, end.at_ms, newest ? newest->complete_ms : 0});
     co_return other;
   }

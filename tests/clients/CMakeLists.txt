@@ -3,7 +3,7 @@
 foreach(client advice advisories as_etcd certificates console differential etcd3gw etcd_answers etcd_snapshot etcdctl
                health host
                hotstuff_ledger
-               archive archive_s3 auto_join backups busy_clients helm undo
+               archive archive_rollback archive_s3 auto_join backups busy_clients helm undo
                go_clientv3 groups grpcpp guards hotstuff http invitation jwt keyspace_selection keyspaces mirror
                lock long_life
                leadership hotstuff_uplinks

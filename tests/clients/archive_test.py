@@ -1,7 +1,6 @@
 """`archive` with a directory as its store."""
 
 import contextlib
-import itertools
 import json
 import os
 import pathlib
@@ -218,38 +217,6 @@ class Faults(RecoveryTest):
             eventually(lambda: self.fill("a/", 10, 80_000) or True)
         self.archiver()
         self.assertEqual(self.verified()["history"], new["history"])
-
-    def test_a_rollback_that_repeats_the_term_begins_a_history_and_a_restart_does_not(self):
-        for keyspace, restarts in itertools.product(("default", "shop"), (0, 1)):
-            with self.subTest(keyspace=keyspace, restarts=restarts):
-                self.begin("keyspaces.groups=2")
-                self.q("keyspace", "create", "shop", "--open")
-                self.c.stop(0)
-                shutil.copytree(self.c.file("n1"), self.c.file("copy"))
-                histories = []
-                for keys, rolls_back in ((3, False), (6, False), (20, True)):
-                    if rolls_back:
-                        self.lose_all_disks()
-                        os.rename(self.c.file("copy"), self.c.file("n1"))
-                        self.serve_puts(keyspace, 3)
-                        self.c.stop(0)
-                    self.serve_puts(keyspace, keys)
-                    if rolls_back and restarts:
-                        self.c.stop(0)
-                        self.serve_puts(keyspace, 1)
-                    self.archiver().kill()
-                    found = self.verified()
-                    self.assertEqual(found["keys"], keys)
-                    histories.append(found["history"])
-                    self.c.stop(0)
-                self.assertEqual(histories[0], histories[1])
-                self.assertNotEqual(histories[1], histories[2], self.log.read_text())
-                self.assertNotIn("gap", self.log.read_text())
-
-    def serve_puts(self, keyspace, count):
-        self.c.start(0)
-        for n in range(count):
-            eventually(lambda n=n: self.q("put", f"k{n}", "v", "--keyspace", keyspace))
 
     def test_a_snapshot_that_is_newer_than_its_name(self):
         self.begin()

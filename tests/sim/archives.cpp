@@ -187,7 +187,10 @@ coro::task<complaint> archives::check_losses(archive::object_store* store, archi
     if (!state) break;
     std::vector<client::log_position> reached;
     for (const archive::group_state& g : state->groups) reached.push_back({g.info.mark.index, g.info.mark.term});
-    if (!state->lacks_head && (*end)->is_beyond(reached)) co_return "the loss of " + lost + " is not noticed";
+    const bool is_heads_state =
+        state->groups.front().state.store->content_hash() == (*end)->positions.front().fingerprint;
+    if (!state->lacks_head && !is_heads_state && (*end)->is_beyond(reached))
+      co_return "the loss of " + lost + " is not noticed";
     if (complaint wrong = compare(*state); !wrong.empty()) co_return wrong;
   }
   co_return complaint();

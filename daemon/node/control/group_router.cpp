@@ -190,9 +190,17 @@ void group_router::ship_log(const client::log_request& r, log_receiver done) {
   if (context_.turn.admitted.is_closed())
     return done({.error = request_errc::shutting_down, .text = "the node is stopping"});
   if (r.group == wire::first_group) return ship_when_current(context_.root, r, done);
-  const bool exists = r.group && r.group.value() <= context_.root.state().members().roster().groups.count;
-  group* const there = exists ? groups_.running(r.group) : nullptr;
-  if (there == nullptr) return done({.error = request_errc::no_quorum, .text = "this member does not run that group"});
+  keyspace& root = context_.root;
+  const auto exists = [&root, id = r.group] {
+    return id && id.value() <= root.state().members().roster().groups.count;
+  };
+  group* const there = exists() ? groups_.running(r.group) : nullptr;
+  if (there == nullptr)
+    return when_current(root, root.now() + majority_timeout, [exists, r, done = std::move(done)](request_errc failure) {
+      if (failure != request_errc::none || exists() || !r.after)
+        return done({.error = request_errc::no_quorum, .text = "this member does not run that group"});
+      done({.reply = {.is = client::log_reply::verdict::diverged}});
+    });
   const auto come_back = [this, its = std::make_shared<log_receiver>(std::move(done))](const log_answer& a) {
     context_.later([done = std::exchange(*its, nullptr), a] { done(a); });
   };

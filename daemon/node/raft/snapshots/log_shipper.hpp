@@ -27,9 +27,13 @@ class log_shipper {
     coro::time_point until;
   };
 
-  [[nodiscard]] client::log_reply::verdict judge(const client::log_position& p) const;
+  using verdict = client::log_reply::verdict;
+
+  /// Nothing: only the first entry of the position's term can tell.
+  [[nodiscard]] std::optional<verdict> judge(const client::log_position& p) const;
+  [[nodiscard]] coro::task<verdict> judge_by_term_start(client::log_position p) const;
   void hold_log(const client::log_request& r);
-  [[nodiscard]] coro::task<void> read(std::uint64_t reader, log_index after, log_answer a);
+  [[nodiscard]] coro::task<void> read(std::uint64_t reader, client::log_position after, bool is_judged, log_answer a);
 
   const raft_context& context_;
   // By log_request::reader.
