@@ -85,10 +85,13 @@ coro::task<bool> lock_contenders::renew(channel& by, claim& c) {
 }
 
 void lock_contenders::acquired(const claim& c, std::int64_t at) {
-  const coro::time_point now = host_.clock().now();
-  if (now >= c.safe_until) return; // the answer came too late to rely on it
+  // The leader's clock may be ahead of virtual time. The lease checker has judged each expiry by that clock.
+  const auto is_valid = [this](const claim& of) {
+    return host_.clock().now() < of.safe_until && leases_.stands(of.lease);
+  };
+  if (!is_valid(c)) return; // the answer came too late to rely on it
   const std::string who = "the lock's holder with lease " + std::to_string(c.lease);
-  if (now < holder_.safe_until) host_.complain(who, "lease " + std::to_string(holder_.lease) + " holds it too");
+  if (is_valid(holder_)) host_.complain(who, "lease " + std::to_string(holder_.lease) + " holds it too");
   if (at <= fence_) host_.complain(who, "its revision is not above " + std::to_string(fence_));
   holder_ = c;
   fence_ = at;
