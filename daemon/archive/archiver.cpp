@@ -121,6 +121,8 @@ coro::task<result<>> archiver::round() {
     // Only a later reply proves that a snapshot is of this history, and bounds its time.
     const bool seals = b->unsealed && !b->tail.is_full();
     const result<> gathered = co_await gather(b);
+    done = co_await check_head(b);
+    if (!done) co_return done;
     has_more = b->tail.is_full();
     if (b->tail.has_piece()) done = co_await store_piece(b); // also the last words of a lost cluster
     if (done && gathered && gap_.empty() && seals && knows_time_) done = co_await seal(b);
@@ -146,15 +148,18 @@ coro::task<result<bool>> archiver::give_up_if_lost(history_folder folder, head e
 
 /// A rollback ends every connection. It may spare this archiver's position, but not that of another one.
 coro::task<result<>> archiver::check_head(branch* b) {
-  const std::uint64_t connections = with_.cluster.counters().connections;
-  if (!b->has_log || !gap_.empty() || b->connections == connections) co_return result<>();
+  if (!b->trusted) co_return result<>();
   const auto end = co_await b->folder.read_head();
   if (!end) co_return end.error();
-  result<bool> is_lost = *end && (*end)->directories.empty();
-  if (*end && !*is_lost) is_lost = co_await give_up_if_lost(b->folder, **end);
+  result<bool> is_lost = gap_ == entries_lost || (*end && (*end)->directories.empty());
+  if (*end && !*is_lost && (*end)->point != b->written.point) is_lost = co_await give_up_if_lost(b->folder, **end);
   if (!is_lost) co_return is_lost.error();
-  if (*is_lost) gap_ = entries_lost;
-  b->connections = connections;
+  if (*is_lost || (!*end && b->written.point)) {
+    gap_ = *is_lost ? entries_lost : "its head was lost while the archiver had no connection";
+    b->tail = std::move(*b->trusted);
+    b->end_here();
+  }
+  b->trusted.reset();
   co_return result<>();
 }
 
@@ -240,6 +245,8 @@ coro::task<result<>> archiver::gather(branch* b) {
   while (const auto request = b->tail.next_request()) {
     auto reply = co_await ask(*request);
     if (!reply) co_return reply.error();
+    const std::uint64_t connections = with_.cluster.counters().connections;
+    if (std::exchange(b->connections, connections) != connections && b->has_log && !b->trusted) b->trusted = b->tail;
     const auto entries = parse_entries(reply->entries, request->group);
     if (!entries) co_return entries.error();
     if (std::ranges::count(*entries, kv::undated, stamp_of) != 0) undated_at_ = with_.loop.now();
@@ -249,12 +256,9 @@ coro::task<result<>> archiver::gather(branch* b) {
       return stamp_of(e) != kv::undated && std::uint64_t{1000} * stamp_of(e) > cluster_ms_ + setback_ms_max;
     };
     if (gap_.empty() && std::ranges::any_of(*entries, is_ahead)) gap_ = "a wrong clock has dated a write in the future";
-    const result<> checked = co_await check_head(b);
-    if (!checked) co_return checked;
     const head& last = b->tail.stored();
     const bool has_changed = !b->has_log && !is_same_state(reply->end, last.positions.front());
-    if (!gap_.empty() || (has_changed && b->written.point == last.point))
-      b->end = {.at_ms = last.at_ms, .from = last.point, .is = object_name::kind::end};
+    if (!gap_.empty() || (has_changed && b->written.point == last.point)) b->end_here();
     if (!gap_.empty()) break;
     if (has_changed) { // without a log, each change leads to a point without a chain
       b->tail = log_tail({.cluster = reply->cluster,

@@ -66,8 +66,11 @@ class archiver {
     std::uint64_t setbacks = 0;     ///< before that snapshot. A replay to a time cannot cross one
     head at_snapshot{};             ///< when its last snapshot began
     head written{};
-    std::uint64_t connections = 0; ///< the client's count when the stored head was last checked
     coro::time_point review_at{};
+    std::uint64_t connections = 0;     ///< the client's count at the last reply
+    std::optional<log_tail> trusted{}; ///< the tail before a new connection, until check_head() has passed
+
+    void end_here() { end = {.at_ms = tail.stored().at_ms, .from = tail.stored().point, .is = object_name::kind::end}; }
   };
 
   using history = std::pair<history_folder, std::optional<head>>;

@@ -2,9 +2,11 @@
 
 import contextlib
 import itertools
+import json
 import os
 import shutil
 import signal
+import time
 import unittest
 
 from archive_rig import RecoveryTest, next_second
@@ -19,12 +21,12 @@ class Rollbacks(RecoveryTest):
         self.c.start(0)
         eventually(lambda: self.c.healthy(0))
 
-    def copy(self):
-        shutil.copytree(self.c.file("n1"), self.c.file("copy"))
+    def copy(self, i=0):
+        shutil.copytree(self.c.file(f"n{i + 1}"), self.c.file(f"copy{i}"))
 
-    def roll_back(self):
-        shutil.rmtree(self.c.file("n1"))
-        os.rename(self.c.file("copy"), self.c.file("n1"))
+    def roll_back(self, i=0):
+        shutil.rmtree(self.c.file(f"n{i + 1}"))
+        os.rename(self.c.file(f"copy{i}"), self.c.file(f"n{i + 1}"))
 
     def put(self, count, keyspace="default"):
         for n in range(count):
@@ -52,6 +54,12 @@ class Rollbacks(RecoveryTest):
             self.doCleanups()
 
     def test_an_archiver_that_is_before_the_fork_notices_it(self):
+        self.assertEqual(self.keys_before_a_rollback(loses_head=False), 5)
+
+    def test_without_a_head_it_does_not_cover_the_lost_writes(self):
+        self.assertEqual(self.keys_before_a_rollback(loses_head=True), 5)
+
+    def keys_before_a_rollback(self, loses_head):
         self.begin()
         self.put(1)
         late = self.archiver()
@@ -62,23 +70,61 @@ class Rollbacks(RecoveryTest):
         self.archiver().kill()
         self.restart(self.roll_back)
         self.put(12)
+        if loses_head:
+            self.objects("head")[0].unlink()
         late.send_signal(signal.SIGCONT)
-        self.says("lost entries")
+        self.says("has a gap")
         self.caught_up()
-        self.assertEqual((self.verified("--to-time", then)["keys"], self.verified()["keys"]), (5, 12))
+        self.assertEqual(self.verified()["keys"], 12)
+        return self.verified("--to-time", then)["keys"]
+
+    def test_restarts_after_a_term_that_is_longer_than_the_log_cause_no_gap(self):
+        self.begin("keyspaces.groups=1", "storage.snapshot_every_entries=100", "storage.trailing_entries=200")
+        self.q("keyspace", "create", "shop", "--open")
+        self.restart()
+        self.put(220, "shop")
+        self.archiver().kill()
+        self.restart()
+        self.put(110, "shop")
+        self.restart()
+        self.archiver()
+        self.assertNotIn("gap", self.log.read_text())
+
+    def test_a_restart_during_an_outage_of_the_store_loses_no_last_writes(self):
+        self.begin()
+        self.archiver()
+        folder = self.objects("head")[0].parent
+        kept = folder.rename(self.c.file("away"))
+        folder.symlink_to(folder)
+        self.restart()
+        self.put(10)
+        time.sleep(5)  # nothing shows the archiver's reads while its store fails
+        self.c.kill(0)
+        folder.unlink()
+        kept.rename(folder)
+        eventually(lambda: self.verified()["keys"] == 10)
 
     def test_a_rollback_to_before_the_groups(self):
-        self.begin("keyspaces.groups=16")
-        self.restart(self.copy)
-        for _ in range(4):
-            self.archiver("--interval", "10ms")
-        self.q("keyspace", "create", "shop", "--open")
+        self.begin("keyspaces.groups=8", nodes=3)
+        self.archiver()
+        for i in range(3):
+            self.c.kill(i)
+            self.copy(i)
+        for i in range(3):
+            self.c.start(i)
+        eventually(lambda: self.q("keyspace", "create", "shop", "--open"))
         self.put(3, "shop")
         self.caught_up()
-        self.c.kill(0)  # within a round, so that a further group is asked first
-        self.roll_back()
-        self.c.start(0)
-        self.says("has a gap", 4)
+        # The archiver waits for a group of the frozen member, and will ask for that one first.
+        rows = json.loads(self.q("status", "--output", "json").stdout)
+        self.c.processes[2 if rows[1]["role"] == "leader" else 1].send_signal(signal.SIGSTOP)
+        time.sleep(0.2)
+        for i in range(3):
+            self.c.kill(i)
+            self.roll_back(i)
+        for i in range(3):
+            self.c.start(i)
+        self.says("has a gap")
 
     def test_no_abandoned_state_of_hotstuff_replaces_a_lost_snapshot(self):
         self.begin()

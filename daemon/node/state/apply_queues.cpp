@@ -22,6 +22,11 @@ kv::keyspace_id keyspace_of(const entry& e) {
   return e.kind() == entry_kind::command ? kv::keyspace_of(e.payload()) : kv::keyspace_id();
 }
 
+/// A tenant has ids of its own, because each keyspace counts its own revisions.
+kv::timeline_id timeline_in(kv::keyspace_id tenant, kv::timeline_id of_group) {
+  return kv::timeline_id(of_group ? kv::hash_of(std::array{of_group.value(), tenant.value()}) : 0);
+}
+
 /// The store learns that the entries up to the index were for other keyspaces.
 void skip_to(applier& state, log_index index) {
   if (state.store().applied() < index) state.store().skip(index);
@@ -126,17 +131,22 @@ void apply_queues::route(entry e) {
   if (q.id) owner_->work_came(id);
 }
 
+bool apply_queues::stores_have(kv::timeline_id id) const {
+  return root_.state->store().timelines().contains(id) || std::ranges::any_of(others_, [id](const auto& tenant) {
+           return tenant.second.state->store().timelines().contains(timeline_in(tenant.first, id));
+         });
+}
+
 void apply_queues::begin_timeline(const entry& leader_start) {
   if (timelines_.size() == kv::timelines::size_max) timelines_.erase(timelines_.begin());
   timelines_[leader_start.index()] = timeline_of(leader_start);
 }
 
-/// A tenant begins a leader's timeline with its first command, so an election wakes no idle keyspace. Its id is the
-/// tenant's own, because each keyspace counts its own revisions.
+/// A tenant begins a leader's timeline with its first command, so an election wakes no idle keyspace.
 void apply_queues::pass_timeline(queue& q) {
   const kv::timeline_id of_group = timelines_.rbegin()->second;
   if (std::exchange(q.timeline, of_group) == of_group) return;
-  const kv::timeline_id own(of_group ? kv::hash_of(std::array{of_group.value(), q.id.value()}) : 0);
+  const kv::timeline_id own = timeline_in(q.id, of_group);
   q.state->at(reached_, [state = q.state, own] {
     state->store().begin_timeline(own);
     return true;

@@ -85,6 +85,8 @@ class apply_queues {
   /// The timelines of the taken entries by their first index, after that of the state before them. A store's table
   /// lacks those that made no revision in it.
   [[nodiscard]] const std::map<log_index, kv::timeline_id>& timelines() const { return timelines_; }
+  /// Whether the table of any store has that timeline of the group. It visits all keyspaces.
+  [[nodiscard]] bool stores_have(kv::timeline_id id) const;
   /// All keyspaces have applied the log up to here.
   [[nodiscard]] log_index applied() const;
   /// The ordering may count the entries up to here as applied, and hand out further ones.

@@ -36,12 +36,12 @@ std::optional<log_shipper::verdict> log_shipper::judge(const client::log_positio
   if (p.index.next() < context_.core.first_index()) return dropped;
   if (p.index > state.reached() || context_.core.term_at(p.index) != p.term) return diverged;
   const kv::timeline_id theirs(p.fingerprint);
-  if (!theirs || state.find({})->store().timelines().contains(theirs)) return continues;
+  if (!theirs) return continues;
   auto own = state.timelines().upper_bound(p.index);
   if (own != state.timelines().begin())
     --own;
   else if (context_.core.term_at(own->first) != p.term)
-    return std::nullopt;
+    return state.stores_have(theirs) ? std::optional(continues) : std::nullopt;
   return !own->second || own->second == theirs ? continues : diverged;
 }
 
