@@ -38,7 +38,7 @@ struct log_reply {
 
   verdict is = verdict::continues;
   std::string entries{};     ///< in their portable form: about a MiB, or one entry
-  log_position end{};        ///< of the applied entries
+  log_position end{};        ///< the last applied entry
   std::uint64_t unix_ms = 0; ///< everything that was acknowledged before this time is at or before `end`
   state_mark mark{};         ///< a recent hash of the group's state; index 0: none
   std::uint16_t groups = 0;  ///< 0: HotStuff, which ships no log
