@@ -97,8 +97,12 @@ class Rollbacks(RecoveryTest):
         kept = folder.rename(self.c.file("away"))
         folder.symlink_to(folder)
         self.restart()
-        self.put(10)
-        time.sleep(5)  # nothing shows the archiver's reads while its store fails
+        self.put(9)
+        def has_read_the_last():  # while its store fails, only its traffic shows that
+            clients = json.loads(self.q("clients", "--output", "json").stdout)["clients"]
+            self.q("put", "last", "v" * 50_000)
+            return any(c["sent_bytes_per_second"] > 10_000 for c in clients)
+        eventually(has_read_the_last)
         self.c.kill(0)
         folder.unlink()
         kept.rename(folder)
