@@ -15,7 +15,8 @@ group_replay::group_replay(group_state from, std::uint64_t from_ms, std::uint64_
     , newest_s_(root_.store().times().now()) {
   queues_.set_owner(*this);
   for (const auto& t : first_tenants_) newest_s_ = std::max(newest_s_, t.store->times().now());
-  knows_time_ = newest_s_ != 0;
+  // The next entries may share the snapshot's last stamp, which a wrong clock has set.
+  knows_time_ = newest_s_ != 0 && !began_too_late();
   stamps_ = stamp_order(std::min(newest_s_, static_cast<kv::unix_seconds>(from_ms / 1000)));
   replace_stores(first_tenants_);
 }

@@ -221,11 +221,11 @@ coro::task<complaint> archives::check(archive::history_folder folder) {
     if (const auto later = committed_before_.lower_bound(state->complete_ms);
         later != committed_before_.begin() && store->current().value() < std::prev(later)->second)
       co_return "a restore to " + std::to_string(state->complete_ms) + " lacks an earlier write";
-    // A snapshot may have writes that a wrong clock has dated later.
+    // A snapshot may have a stamp that a wrong clock has set later. It dates all writes up to the next stamp.
     const std::uint64_t index = state->groups.front().info.mark.index.value();
     const bool is_replayed =
-        state->groups.size() == 1 &&
-        store->current().value() > host_.nodes().changes().revision_at(log_index(index - state->entries));
+        state->groups.size() == 1 && store->times().of(store->current()).first.value() >
+                                         host_.nodes().changes().revision_at(log_index(index - state->entries)) + 1;
     if ((!has_wrong_clocks || is_replayed) && std::uint64_t{1000} * store->times().of(store->current()).from_s >= at_ms)
       co_return "a restore has a later write";
     const bool may_be_disputed = has_wrong_clocks || error_ != 0ms;
