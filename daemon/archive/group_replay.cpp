@@ -15,8 +15,7 @@ group_replay::group_replay(group_state from, std::uint64_t from_ms, std::uint64_
     , newest_s_(root_.store().times().now()) {
   queues_.set_owner(*this);
   for (const auto& t : first_tenants_) newest_s_ = std::max(newest_s_, t.store->times().now());
-  // The next entries may share the snapshot's last stamp, which a wrong clock has set.
-  knows_time_ = newest_s_ != 0 && !began_too_late();
+  knows_time_ = newest_s_ != 0;
   stamps_ = stamp_order(std::min(newest_s_, static_cast<kv::unix_seconds>(from_ms / 1000)));
   replace_stores(first_tenants_);
 }
@@ -77,7 +76,10 @@ bool group_replay::ends_before(const entry& e, bool may_be_late) {
   if (e.kind() == entry_kind::leader_start) knows_time_ = false;
   if (e.kind() != entry_kind::command) return false;
   const std::uint64_t at_ms = std::uint64_t{1000} * kv::time_of(e.payload());
-  knows_time_ = knows_time_ || at_ms != 0;
+  // A command without a stamp shares the last one of its keyspace. If that is too late, a wrong clock has set it.
+  const auto tenant = tenants_.find(kv::keyspace_of(e.payload()));
+  const kv::store& its = (tenant != tenants_.end() ? *tenant->second : root_).store();
+  knows_time_ = at_ms != 0 || (knows_time_ && std::uint64_t{1000} * its.times().now() < until_ms_);
   return knows_time_ ? at_ms >= until_ms_ : may_be_late;
 }
 
