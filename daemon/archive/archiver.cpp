@@ -114,7 +114,8 @@ coro::task<result<>> archiver::round() {
     if (!done) co_return done;
     branch_->end.reset();
   }
-  if (!branch_ || !gap_.empty()) done = co_await attach();
+  // The log before a gap is stored first, because the cluster may no longer have it.
+  if (!branch_ || (!gap_.empty() && !branch_->tail.has_piece())) done = co_await attach();
   if (!done) co_return done;
   branch* const b = branch_.get();
   for (bool has_more = true; has_more;) {
@@ -241,6 +242,7 @@ std::string archiver::why_broken(const branch& b, const client::log_reply& r) co
 }
 
 coro::task<result<>> archiver::gather(branch* b) {
+  if (!gap_.empty()) co_return result<>();
   b->tail.begin_round();
   while (const auto request = b->tail.next_request()) {
     auto reply = co_await ask(*request);

@@ -66,9 +66,11 @@ std::uint32_t chains::ending_at(point_id point) const {
   return found.empty() ? none : found.front();
 }
 
-std::uint32_t chains::best_from(point_id point) const {
+/// The oldest branch that reaches the time is best: a later one may stem from a cluster that was rolled back.
+std::uint32_t chains::best_from(point_id point, std::uint64_t at_ms) const {
   const auto found = std::ranges::equal_range(by_from_, point, {}, [this](std::uint32_t i) { return pieces_[i].from; });
-  return found.empty() ? none : std::ranges::max(found, {}, [this](std::uint32_t i) { return reach_ms_[i]; });
+  const auto rank = [&](std::uint32_t i) { return std::pair(std::min(reach_ms_[i], at_ms), none - i); };
+  return found.empty() ? none : std::ranges::max(found, {}, rank);
 }
 
 /// 0 unless the head or an end names the point.
@@ -121,8 +123,9 @@ std::optional<chain> chains::chain_to(std::uint64_t at_ms) const {
   if (b == bases_.rend()) return std::nullopt;
   chain found{.snapshot = b->snapshot, .complete_ms = std::max(b->snapshot.at_ms, current_ms(b->snapshot.from))};
   // Renamed objects could form a cycle.
-  for (std::uint32_t i = best_from(b->snapshot.from);
-       i != none && found.complete_ms < at_ms && found.pieces.size() != pieces_.size(); i = best_from(pieces_[i].id)) {
+  for (std::uint32_t i = best_from(b->snapshot.from, at_ms);
+       i != none && found.complete_ms < at_ms && found.pieces.size() != pieces_.size();
+       i = best_from(pieces_[i].id, at_ms)) {
     found.pieces.push_back(pieces_[i]);
     found.complete_ms = std::max({found.complete_ms, pieces_[i].at_ms, current_ms(pieces_[i].id)});
   }

@@ -64,7 +64,7 @@ class chains {
 
   void index();
   [[nodiscard]] std::uint32_t ending_at(point_id point) const;
-  [[nodiscard]] std::uint32_t best_from(point_id point) const;
+  [[nodiscard]] std::uint32_t best_from(point_id point, std::uint64_t at_ms = latest) const;
   [[nodiscard]] std::uint64_t current_ms(point_id point) const;
   [[nodiscard]] std::uint64_t reach_ms(point_id point, std::uint64_t begun_ms) const;
   [[nodiscard]] time_range range_of(const base& b) const;

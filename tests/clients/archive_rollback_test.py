@@ -90,23 +90,60 @@ class Rollbacks(RecoveryTest):
         self.archiver()
         self.assertNotIn("gap", self.log.read_text())
 
-    def test_a_restart_during_an_outage_of_the_store_loses_no_last_writes(self):
-        self.begin()
-        self.archiver()
+    @contextlib.contextmanager
+    def outage(self):
         folder = self.objects("head")[0].parent
         kept = folder.rename(self.c.file("away"))
         folder.symlink_to(folder)
-        self.restart()
-        self.put(9)
-        def has_read_the_last():  # while its store fails, only its traffic shows that
+        yield folder.name
+        folder.unlink()
+        kept.rename(folder)
+
+    def let_it_read(self, keys):
+        """While its store fails, only the archiver's traffic shows what it has read."""
+        self.put(keys - 1)
+        def has_read_the_last():
             clients = json.loads(self.q("clients", "--output", "json").stdout)["clients"]
             self.q("put", "last", "v" * 50_000)
             return any(c["sent_bytes_per_second"] > 10_000 for c in clients)
         eventually(has_read_the_last)
-        self.c.kill(0)
-        folder.unlink()
-        kept.rename(folder)
+
+    def test_a_restart_during_an_outage_of_the_store_loses_no_last_writes(self):
+        self.begin()
+        self.archiver()
+        with self.outage():
+            self.restart()
+            self.let_it_read(10)
+            self.c.kill(0)
         eventually(lambda: self.verified()["keys"] == 10)
+
+    def test_a_rollback_during_an_outage_of_the_store_loses_no_last_writes(self):
+        self.begin()
+        self.restart(self.copy)
+        self.archiver()
+        with self.outage() as history:
+            self.let_it_read(10)
+            self.restart(self.roll_back)
+            eventually(lambda: json.loads(self.q("status", "--output", "json").stdout)[0].get("archived_unix_ms"))
+        self.says("has a gap")
+        self.assertEqual(self.verified("--history", history)["keys"], 10)
+
+    def test_a_rollback_hides_no_piece_that_the_head_lacks(self):
+        self.begin()
+        self.archiver().kill()
+        self.restart(self.copy)
+        head = self.objects("head")[0]
+        before = head.read_bytes()
+        self.put(5)
+        then = next_second()
+        killed = self.archiver()
+        killed.kill()
+        killed.wait()
+        head.write_bytes(before)
+        self.restart(self.roll_back)
+        self.put(2)
+        self.archiver()
+        self.assertEqual((self.verified("--to-time", then)["keys"], self.verified()["keys"]), (5, 2))
 
     def test_a_rollback_to_before_the_groups(self):
         self.begin("keyspaces.groups=8", nodes=3)
