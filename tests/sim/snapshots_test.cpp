@@ -235,6 +235,21 @@ TEST_CASE("a full member takes its snapshot as soon as its state is small") {
   CHECK(w.failures() == 0);
 }
 
+TEST_CASE("a large state gets its snapshot if the last entries become durable after they were applied") {
+  plan p = slow_snapshots();
+  p.snapshot_worker.per_mib = 5ms;
+  p.group.snapshots.large_state_bytes = 0;
+  world w(p);
+  const node_id slow = w.follower();
+  w.go_on(1s);
+  w.cluster().slow_disk_for_good(slow, 2s);
+  const std::string value(4096, 'v');
+  for (std::uint64_t n = 0; n != p.group.snapshots.every_entries; ++n)
+    w.add(kv::put{.key = "k", .value = value, .lease = {}});
+  w.submit();
+  CHECK(w.until([&] { return w.core(slow).first_index() > log_index(1); }, 60s));
+}
+
 // A receiver may be arbitrarily slow, and the log is kept for it meanwhile. The limit is the growth between three
 // snapshots, so that the next snapshot alone does not make the transfer useless.
 TEST_CASE("the log that is kept for a slow transfer is limited") {

@@ -53,7 +53,8 @@ void snapshot_taker::maintain() {
   // If none was taken since the start, the log may still hold entries that the recovered snapshot covers.
   const bool trails = !newest_.index && context_.core.first_index() <= schedule_.last();
   const bool worth = context_.machine.queues().reached() > schedule_.last() || (full && trails);
-  if (worth && (full || schedule_.is_due_by_bytes())) due_.set();
+  // Entries count as logged once they are durable, which may be after the last one was applied.
+  if (worth && (full || schedule_.is_due_by_bytes() || schedule_.is_due_by_entries())) due_.set();
 }
 
 bool snapshot_taker::is_urgent() const {
