@@ -134,12 +134,26 @@ coro::task<result<>> archiver::round() {
   co_return done;
 }
 
-/// The head then names no data directory, because a cluster cannot tell of the loss once it has dropped that log.
-coro::task<result<bool>> archiver::give_up_if_lost(history_folder folder, head end) {
+coro::task<result<bool>> archiver::has_lost(head end) {
   for (std::size_t n = 0; n != end.positions.size(); ++n) {
     const auto reply = co_await ask({.group = group_id(n + 1), .after = end.positions[n]});
     if (!reply) co_return reply.error();
-    if (reply->is != client::log_reply::verdict::diverged || !end.is_of(*reply)) continue;
+    if (reply->is == client::log_reply::verdict::diverged && end.is_of(*reply)) co_return true;
+  }
+  co_return false;
+}
+
+/// The head then names no data directory, because a cluster cannot tell of the loss once it has dropped that log.
+/// It does not ask about what the own branch has read, so the last piece of a dead cluster need not wait.
+coro::task<result<bool>> archiver::give_up_if_lost(history_folder folder, head end, const branch* own) {
+  auto ends = co_await folder.read_intents(end.at_ms);
+  if (!ends) co_return ends.error();
+  ends->push_back(end);
+  for (const head& each : *ends) {
+    if (own != nullptr && (each.point == own->written.point || own->tail.has_read(each))) continue;
+    const auto is_lost = co_await has_lost(each);
+    if (!is_lost) co_return is_lost.error();
+    if (!*is_lost) continue;
     end.directories.clear();
     const auto written = co_await folder.write_head(end);
     co_return written ? result<bool>(true) : written.error();
@@ -153,7 +167,7 @@ coro::task<result<>> archiver::check_head(branch* b) {
   const auto end = co_await b->folder.read_head();
   if (!end) co_return end.error();
   result<bool> is_lost = gap_ == entries_lost || (*end && (*end)->directories.empty());
-  if (*end && !*is_lost && (*end)->point != b->written.point) is_lost = co_await give_up_if_lost(b->folder, **end);
+  if (*end && !*is_lost) is_lost = co_await give_up_if_lost(b->folder, **end, b);
   if (!is_lost) co_return is_lost.error();
   if (*is_lost || (!*end && b->written.point)) {
     gap_ = *is_lost ? entries_lost : "its head was lost while the archiver had no connection";
@@ -183,7 +197,7 @@ coro::task<result<archiver::history>> archiver::find_history(client::log_reply n
     if (!*its || !(*its)->is_of(now)) continue;
     const auto all = co_await each.read_chains(); // another archiver may have replaced a later head
     if (!all) co_return all.error();
-    const auto is_lost = co_await give_up_if_lost(each, **its);
+    const auto is_lost = co_await give_up_if_lost(each, **its, nullptr);
     if (!is_lost) co_return is_lost.error();
     if (*is_lost || all->end_ms() > now.latest_ms + (with_.loop.now() - asked_at) / 1ms + setback_ms_max)
       ended += kv::hash_of_text(each.name());
@@ -277,6 +291,9 @@ coro::task<result<>> archiver::gather(branch* b) {
 
 coro::task<result<>> archiver::store_piece(branch* b) {
   object_name piece = b->tail.piece(draw_id());
+  const object_name intent{.at_ms = piece.at_ms, .from = piece.from, .id = piece.id, .is = object_name::kind::intent};
+  const auto announced = co_await b->folder.write(intent.name(), b->tail.head_after(piece).encode());
+  if (!announced) co_return announced;
   piece.is_encrypted = !options_.recipients.empty();
   packer packed(options_.recipients);
   packed.add(piece_header(piece));

@@ -78,7 +78,8 @@ class archiver {
   [[nodiscard]] coro::task<result<client::log_reply>> ask(client::log_request r);
   [[nodiscard]] coro::task<void> follow();
   [[nodiscard]] coro::task<result<>> round();
-  [[nodiscard]] coro::task<result<bool>> give_up_if_lost(history_folder folder, head end);
+  [[nodiscard]] coro::task<result<bool>> has_lost(head end);
+  [[nodiscard]] coro::task<result<bool>> give_up_if_lost(history_folder folder, head end, const branch* own);
   [[nodiscard]] coro::task<result<>> check_head(branch* b);
   [[nodiscard]] coro::task<result<history>> find_history(client::log_reply now, coro::time_point asked_at);
   [[nodiscard]] coro::task<result<>> attach();

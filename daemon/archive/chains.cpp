@@ -30,6 +30,7 @@ chains::chains(std::vector<object_name> all, std::optional<head> end)
       ends_[o.from] = o.at_ms;
       strays_.push_back(o);
     }
+    if (o.is == object_name::kind::intent) intents_.push_back(o);
     if (o.is != object_name::kind::seal) continue;
     if (const auto its = snapshots.extract(o.id))
       bases_.push_back({its.mapped(), o});
@@ -169,11 +170,13 @@ const chains::base* chains::base_of(point_id point) const {
 }
 
 std::vector<object_name> chains::expired(std::uint64_t cutoff_ms, point_id own) const {
-  // Nothing expires before a snapshot at the cutoff supersedes it.
+  std::vector<object_name> gone = intents_;
+  gone.resize(gone.size() - std::min(gone.size(), intents_max));
+  // Nothing else expires before a snapshot at the cutoff supersedes it.
   const auto later =
       std::ranges::lower_bound(bases_, floor_second(cutoff_ms - std::min<std::uint64_t>(cutoff_ms, 1000)), {},
                                [](const base& b) { return b.seal.at_ms; });
-  if (later == bases_.begin()) return {};
+  if (later == bases_.begin()) return gone;
   const std::uint64_t horizon_ms = std::prev(later)->seal.at_ms;
   std::vector<bool> is_kept(pieces_.size());
   std::set<const base*> needed;
@@ -191,7 +194,6 @@ std::vector<object_name> chains::expired(std::uint64_t cutoff_ms, point_id own) 
     if (at_ms >= horizon_ms) keep_way_to(point);
   for (const object_name& piece : pieces_)
     if (piece.at_ms >= horizon_ms) keep_way_to(piece.from);
-  std::vector<object_name> gone;
   for (std::size_t i = 0; i != pieces_.size(); ++i)
     if (!is_kept[i] && pieces_[i].at_ms < std::min(horizon_ms, std::prev(later)->snapshot.at_ms))
       gone.push_back(pieces_[i]);

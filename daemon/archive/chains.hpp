@@ -11,6 +11,8 @@ namespace quorumd::archive {
 
 /// As a time: the end of the archive.
 inline constexpr std::uint64_t latest = UINT64_MAX;
+/// Only the newest intents count. There are several, because the times of two archivers order them only roughly.
+inline constexpr std::size_t intents_max = 4;
 
 /// Whole seconds, both inclusive.
 struct time_range {
@@ -76,6 +78,7 @@ class chains {
   std::map<point_id, std::uint64_t> ends_; ///< the latest for each point
   std::vector<base> bases_;
   std::vector<object_name> strays_;     ///< ends, snapshots without seals, and the reverse
+  std::vector<object_name> intents_;    ///< ascending by time
   std::vector<object_name> pieces_;     ///< ascending by time, so each comes after its parent
   std::vector<std::uint64_t> reach_ms_; ///< for each piece: the newest time at which a branch from it ends
   // Positions in pieces_, and in bases_.

@@ -54,6 +54,7 @@ std::string object_name::name() const {
   const char* const suffix = is == kind::piece      ? ".log.zst"
                              : is == kind::snapshot ? ".snap.zst"
                              : is == kind::seal     ? ".seal"
+                             : is == kind::intent   ? ".intent"
                                                     : ".end";
   return absl::FormatTime(name_time, absl::FromUnixMillis(static_cast<std::int64_t>(at_ms)), absl::UTCTimeZone()) +
          '-' + hex64(from.value()) + '-' + hex64(id.value()) + suffix + (is_encrypted ? ".age" : "");
@@ -72,6 +73,7 @@ std::optional<object_name> object_name::named(std::string_view name) {
                           .is = suffix.starts_with(".log")    ? kind::piece
                                 : suffix.starts_with(".snap") ? kind::snapshot
                                 : suffix == ".seal"           ? kind::seal
+                                : suffix == ".intent"         ? kind::intent
                                                               : kind::end,
                           .is_encrypted = suffix.ends_with(".age")};
   return found.name() == name ? std::optional(found) : std::nullopt;

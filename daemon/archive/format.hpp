@@ -22,6 +22,8 @@ struct object_name {
     snapshot, ///< a state at or after the point `from`, begun at `at_ms`
     seal,     ///< empty; the snapshot with this `id` has nothing from after `at_ms`
     end,      ///< empty; no archiver continues after the point `from`, which was current until `at_ms`
+    intent,   ///< the head that follows the piece of this name. It is stored first, because only a restore can read
+              ///< pieces
   };
 
   std::uint64_t at_ms = 0;

@@ -2,6 +2,8 @@
 
 #include "consensus/types/hex.hpp"
 
+#include <set>
+
 namespace quorumd::archive {
 
 coro::task<result<std::vector<history_folder>>> history_folder::all_in(object_store* store) {
@@ -9,18 +11,36 @@ coro::task<result<std::vector<history_folder>>> history_folder::all_in(object_st
   const object_store::visitor collect = [&](std::string_view name) {
     if (name.size() == 16 && bytes_of_hex(name)) all.emplace_back(*store, std::string(name));
   };
-  const auto listed = co_await store->list("", collect);
+  const auto listed = co_await store->list("", "", collect);
   if (!listed) co_return listed.error();
   co_return all;
 }
 
-coro::task<result<std::optional<head>>> history_folder::read_head() const {
-  const auto bytes = co_await store_->read(name_ + "/head", 0);
+coro::task<result<std::optional<head>>> history_folder::read_as_head(std::string path) const {
+  const auto bytes = co_await store_->read(path, 0);
   const result<head> found = bytes ? head::decode(*bytes) : bytes.error();
   if (found) co_return std::optional(*found);
   if (found.error().is == failure::kind::missing || found.error().is == failure::kind::damaged)
     co_return std::optional<head>();
-  co_return failure{found.error().is, name_ + "/head: " + found.error().text};
+  co_return failure{found.error().is, path + ": " + found.error().text};
+}
+
+coro::task<result<std::vector<head>>> history_folder::read_intents(std::uint64_t after_ms) const {
+  std::set<object_name> newest;
+  const object_store::visitor collect = [&](std::string_view name) {
+    const auto o = object_name::named(name);
+    if (o && o->is == object_name::kind::intent && o->at_ms > after_ms) newest.insert(*o);
+    if (newest.size() > intents_max) newest.erase(newest.begin());
+  };
+  const auto listed = co_await store_->list(name_, object_name{.at_ms = after_ms}.name(), collect);
+  if (!listed) co_return listed.error();
+  std::vector<head> all;
+  for (const object_name& o : newest) {
+    const auto one = co_await read_as_head(path_of(o));
+    if (!one) co_return one.error();
+    if (*one) all.push_back(**one);
+  }
+  co_return all;
 }
 
 coro::task<result<chains>> history_folder::read_chains() const {
@@ -30,7 +50,7 @@ coro::task<result<chains>> history_folder::read_chains() const {
   const object_store::visitor collect = [&](std::string_view name) {
     if (const auto o = object_name::named(name)) all.push_back(*o);
   };
-  const auto listed = co_await store_->list(name_, collect);
+  const auto listed = co_await store_->list(name_, "", collect);
   if (!listed) co_return listed.error();
   co_return chains(std::move(all), std::move(*end));
 }

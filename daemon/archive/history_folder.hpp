@@ -19,7 +19,9 @@ class history_folder {
   [[nodiscard]] std::string path_of(const object_name& o) const { return name_ + '/' + o.name(); }
 
   /// Nothing if it is missing or damaged.
-  [[nodiscard]] coro::task<result<std::optional<head>>> read_head() const;
+  [[nodiscard]] coro::task<result<std::optional<head>>> read_head() const { return read_as_head(name_ + "/head"); }
+  /// The few newest intents after that time.
+  [[nodiscard]] coro::task<result<std::vector<head>>> read_intents(std::uint64_t after_ms) const;
   [[nodiscard]] coro::task<result<chains>> read_chains() const;
   /// Unpacks the object.
   [[nodiscard]] coro::task<result<>> read(object_name o, const age_keys* identities, byte_sink to) const;
@@ -33,6 +35,8 @@ class history_folder {
   [[nodiscard]] coro::task<result<>> prune(std::vector<object_name> expired, std::uint64_t uploads_before_ms) const;
 
  private:
+  [[nodiscard]] coro::task<result<std::optional<head>>> read_as_head(std::string path) const;
+
   object_store* store_;
   std::string name_;
 };

@@ -28,6 +28,16 @@ std::uint64_t log_tail::gathered_ms() const {
   return std::ranges::min(cursors_, {}, &cursor::complete_ms).complete_ms;
 }
 
+bool log_tail::has_read(const head& other) const {
+  const auto has_passed = [](const client::log_position& its, const cursor& c) {
+    const auto covers = [&its](const client::log_position& end) {
+      return end.term == its.term && end.fingerprint == its.fingerprint && end.index >= its.index;
+    };
+    return covers(c.at) || std::ranges::any_of(c.term_ends, covers);
+  };
+  return std::ranges::mismatch(other.positions, cursors_, has_passed).in1 == other.positions.end();
+}
+
 void log_tail::begin_round() {
   for (cursor& c : cursors_) c.is_due = true;
 }
@@ -55,6 +65,7 @@ result<> log_tail::take(group_id group, const client::log_reply& r, std::span<co
   for (const entry& e : entries) {
     has_changes_ = has_changes_ || is_change(e);
     if (c.stamps.goes_back(e)) ++setbacks_;
+    if (e.term() != c.at.term) c.term_ends.push_back(c.at);
     c.at = {e.index(), e.term(),
             e.kind() == entry_kind::leader_start ? node::timeline_of(e).value() : c.at.fingerprint};
     has_undated_ = has_undated_ || stamp_of(e) == kv::undated;
@@ -74,10 +85,17 @@ object_name log_tail::piece(point_id end) const {
   return {.at_ms = std::max(gathered_ms(), stored_.at_ms + 1), .from = stored_.point, .id = end};
 }
 
+head log_tail::head_after(const object_name& piece) const {
+  head next = stored_;
+  next.point = piece.id;
+  next.at_ms = piece.at_ms;
+  std::ranges::transform(cursors_, next.positions.begin(), &cursor::at);
+  return next;
+}
+
 void log_tail::piece_stored(const object_name& piece) {
-  stored_.point = piece.id;
-  stored_.at_ms = piece.at_ms;
-  std::ranges::transform(cursors_, stored_.positions.begin(), &cursor::at);
+  stored_ = head_after(piece);
+  for (cursor& c : cursors_) c.term_ends.clear();
   sections_.clear();
   has_changes_ = false;
 }

@@ -16,6 +16,8 @@ class log_tail {
   [[nodiscard]] const head& stored() const { return stored_; }
   /// Everything that was acknowledged before this time is stored or gathered.
   [[nodiscard]] std::uint64_t gathered_ms() const;
+  /// Whether the log is known to have the positions of that head.
+  [[nodiscard]] bool has_read(const head& other) const;
 
   /// Whether it took a command with the stamp kv::undated. Its time does not advance beyond that.
   [[nodiscard]] bool has_undated() const { return has_undated_; }
@@ -34,6 +36,7 @@ class log_tail {
   [[nodiscard]] bool has_piece() const { return has_changes_ || is_full(); }
   [[nodiscard]] object_name piece(point_id end) const;
   [[nodiscard]] std::string_view sections() const { return sections_; }
+  [[nodiscard]] head head_after(const object_name& piece) const;
   void piece_stored(const object_name& piece);
 
  private:
@@ -42,6 +45,7 @@ class log_tail {
     std::uint64_t complete_ms = 0;
     bool is_due = true;
     stamp_order stamps{0};
+    std::vector<client::log_position> term_ends{}; ///< since the last piece
   };
 
   head stored_;

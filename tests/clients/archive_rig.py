@@ -75,6 +75,23 @@ class RecoveryTest(unittest.TestCase):
     def objects(self, pattern):
         return sorted(pathlib.Path(self.place).glob(f"*/{pattern}"))
 
+    def restart(self, meanwhile=lambda: None):
+        self.c.stop(0)
+        meanwhile()
+        self.c.start(0)
+        eventually(lambda: self.c.healthy(0))
+
+    def copy(self, i=0):
+        shutil.copytree(self.c.file(f"n{i + 1}"), self.c.file(f"copy{i}"))
+
+    def roll_back(self, i=0):
+        shutil.rmtree(self.c.file(f"n{i + 1}"))
+        os.rename(self.c.file(f"copy{i}"), self.c.file(f"n{i + 1}"))
+
+    def put(self, count, keyspace="default"):
+        for n in range(count):
+            eventually(lambda n=n: self.q("put", f"k{n}", "v", "--keyspace", keyspace))
+
     def lose_all_disks(self):
         for i in range(self.c.nodes):
             self.c.kill(i)

@@ -3,7 +3,6 @@
 import contextlib
 import itertools
 import json
-import os
 import shutil
 import signal
 import time
@@ -15,23 +14,6 @@ from hotstuff_rig import Consortium
 
 
 class Rollbacks(RecoveryTest):
-    def restart(self, meanwhile=lambda: None):
-        self.c.stop(0)
-        meanwhile()
-        self.c.start(0)
-        eventually(lambda: self.c.healthy(0))
-
-    def copy(self, i=0):
-        shutil.copytree(self.c.file(f"n{i + 1}"), self.c.file(f"copy{i}"))
-
-    def roll_back(self, i=0):
-        shutil.rmtree(self.c.file(f"n{i + 1}"))
-        os.rename(self.c.file(f"copy{i}"), self.c.file(f"n{i + 1}"))
-
-    def put(self, count, keyspace="default"):
-        for n in range(count):
-            eventually(lambda n=n: self.q("put", f"k{n}", "v", "--keyspace", keyspace))
-
     def test_only_a_rollback_begins_a_history(self):
         for keyspace, rolls_back, later_terms in itertools.product(("default", "shop"), (False, True), (0, 1, 2)):
             with self.subTest(keyspace=keyspace, rolls_back=rolls_back, later_terms=later_terms):
@@ -129,21 +111,73 @@ class Rollbacks(RecoveryTest):
         self.assertEqual(self.verified("--history", history)["keys"], 10)
 
     def test_a_rollback_hides_no_piece_that_the_head_lacks(self):
+        for rolls_back, later_keys, survives in itertools.product((False, True), (0, 2), (False, True)):
+            with self.subTest(rolls_back=rolls_back, later_keys=later_keys, survives=survives):
+                self.begin()
+                first = self.archiver()
+                first.send_signal(signal.SIGSTOP if survives else signal.SIGKILL)
+                self.restart(self.copy)
+                then = self.archive_without_head(5)
+                history = self.verified()["history"]
+                self.restart(self.roll_back if rolls_back else lambda: None)
+                self.put(later_keys)
+                if survives:
+                    first.send_signal(signal.SIGCONT)
+                    self.caught_up()
+                else:
+                    self.archiver()
+                found = self.verified()
+                self.assertEqual((found["keys"], found["history"] != history), (later_keys if rolls_back else 5, rolls_back))
+                self.assertEqual(self.verified("--history", history)["keys"], 5)
+                self.assertEqual(self.verified("--to-time", then)["keys"], 5)
+            self.doCleanups()
+
+    def test_only_retention_removes_intents(self):
+        self.begin()
+        self.archiver("--keep-all")
+        for _ in range(6):
+            self.put(1)
+            self.caught_up()
+        intents = self.objects("*.intent")
+        self.assertEqual(len(intents), 6)
+        self.archiver()
+        eventually(lambda: self.objects("*.intent") == intents[-4:])
+
+    def test_the_intent_of_an_earlier_chain_begins_no_history(self):
         self.begin()
         self.archiver().kill()
         self.restart(self.copy)
+        self.archive_without_head(5)
+        self.objects("head")[0].unlink()
+        self.restart(self.roll_back)
+        self.archiver()
+        self.restart()
+        self.caught_up()
+        self.assertEqual(len(self.objects("head")), 1)
+
+    def test_the_intent_of_another_archiver_delays_no_last_writes(self):
+        self.begin()
+        survivor = self.archiver()
+        survivor.send_signal(signal.SIGSTOP)
+        self.archive_without_head(5)
+        with self.outage():
+            self.restart()
+            survivor.send_signal(signal.SIGCONT)
+            self.let_it_read(10)
+            self.c.kill(0)
+        eventually(lambda: self.verified()["keys"] == 10)
+
+    def archive_without_head(self, keys):
+        """As if the archiver died before its head, or a slow one replaced it. Returns a time after the writes."""
         head = self.objects("head")[0]
         before = head.read_bytes()
-        self.put(5)
+        self.put(keys)
         then = next_second()
         killed = self.archiver()
         killed.kill()
         killed.wait()
         head.write_bytes(before)
-        self.restart(self.roll_back)
-        self.put(2)
-        self.archiver()
-        self.assertEqual((self.verified("--to-time", then)["keys"], self.verified()["keys"]), (5, 2))
+        return then
 
     def test_a_rollback_to_before_the_groups(self):
         self.begin("keyspaces.groups=8", nodes=3)

@@ -7,6 +7,7 @@ import signal
 import socket
 import subprocess
 import threading
+import time
 import unittest
 import urllib.request
 
@@ -26,6 +27,7 @@ class Relay(http.server.BaseHTTPRequestHandler):
         if self.server.count % 3 == 0 or (self.server.full and self.command == "PUT"):
             self.send_error(507 if self.server.full else 503)
             return
+        self.server.before(self)
         request = urllib.request.Request(self.server.target + self.path, body or None, dict(self.headers), method=self.command)
         try:
             answer = urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request)
@@ -63,6 +65,44 @@ class S3(RecoveryTest):
         self.place, self.store_options = "s3://bucket/a b&c/d", ("--s3-cacert", str(folder / "ca.crt"))
         eventually(lambda: self.assertIn("holds no archive", self.archive("status", check=False).stderr) or True)
 
+    def archiver_behind_relay(self, *options):
+        relay = http.server.ThreadingHTTPServer(("127.0.0.1", free_port("127.0.0.1")), Relay)
+        relay.count, relay.full, relay.target, relay.before = 0, False, self.url, lambda _: None
+        relay.handle_error = lambda *_: None  # the archiver hangs up on a silent store
+        threading.Thread(target=relay.serve_forever, daemon=True).start()
+        return relay, self.archiver(*options, "--s3-endpoint", f"http://127.0.0.1:{relay.server_port}")
+
+    def test_a_rollback_is_noticed_after_a_late_head_and_a_failed_check(self):
+        self.begin()
+        self.serve("http")
+        relay, slow = self.archiver_behind_relay("--timeout", "2s")
+        is_held, may_go, has_killed = threading.Event(), threading.Event(), threading.Event()
+        def disturb(request):
+            if request.command == "PUT" and request.path.endswith("/head"):
+                is_held.set()
+                may_go.wait()
+            elif "start-after" in request.path and may_go.is_set() and not has_killed.is_set():
+                self.c.kill(0)
+                has_killed.set()
+        relay.before = disturb
+        self.put(1)
+        self.assertTrue(is_held.wait(30))
+        slow.send_signal(signal.SIGSTOP)
+        self.restart(self.copy)
+        self.put(5)
+        self.archiver().kill()
+        history = self.verified()["history"]
+        may_go.set()
+        self.restart(self.roll_back)
+        self.put(2)
+        slow.send_signal(signal.SIGCONT)
+        self.assertTrue(has_killed.wait(30))
+        time.sleep(3)  # its question times out, which it need not report
+        self.c.start(0)
+        self.says("has a gap")
+        self.caught_up()
+        self.assertEqual((self.verified("--history", history)["keys"], self.verified()["keys"]), (5, 2))
+
     def test_a_cluster_loses_all_its_disks_and_returns(self):
         self.begin(nodes=3)
         self.serve("https")
@@ -97,11 +137,7 @@ class S3(RecoveryTest):
     def test_a_full_store_and_a_silent_one(self):
         self.begin()
         self.serve("http")
-        relay = http.server.ThreadingHTTPServer(("127.0.0.1", free_port("127.0.0.1")), Relay)
-        relay.count, relay.full, relay.target = 0, False, self.url
-        relay.handle_error = lambda *_: None  # the archiver hangs up on a silent store
-        threading.Thread(target=relay.serve_forever, daemon=True).start()
-        self.archiver("--timeout", "1s", "--s3-endpoint", f"http://127.0.0.1:{relay.server_port}")
+        relay, _ = self.archiver_behind_relay("--timeout", "1s")
         relay.full = True
         self.q("put", "a", "v")
         self.says("status 507")

@@ -24,8 +24,8 @@ class unreliable_store final : public archive::object_store {
       , below_(below)
       , random_(random) {}
 
-  outcome list(std::string folder, visitor visit) override {
-    return disturb(below_.list(std::move(folder), std::move(visit)));
+  outcome list(std::string folder, std::string after, visitor visit) override {
+    return disturb(below_.list(std::move(folder), std::move(after), std::move(visit)));
   }
   coro::task<archive::result<std::string>> read(std::string name, std::uint64_t offset) override {
     return below_.read(std::move(name), offset);
@@ -178,7 +178,8 @@ coro::task<complaint> archives::check_losses(archive::object_store* store, archi
     co_return "a history was given up, although the cluster has lost nothing";
   std::vector<std::string> names;
   const archive::object_store::visitor collect = [&names](std::string_view name) { names.emplace_back(name); };
-  (co_await store->list(folder.name(), collect)).value();
+  (co_await store->list(folder.name(), "", collect)).value();
+  std::erase_if(names, [](const std::string& name) { return name.ends_with(".intent"); }); // no restore reads them
   std::ranges::sort(names, std::greater());
   for (int losses = 0; losses != 2 && end.value(); ++losses) {
     const std::string lost = names[random_.below(std::min<std::size_t>(names.size(), 8))];

@@ -13,10 +13,11 @@ constexpr const char* part_infix = ".part-";
 
 } // namespace
 
-coro::task<result<>> directory_store::list(std::string folder, visitor visit) {
+coro::task<result<>> directory_store::list(std::string folder, std::string after, visitor visit) {
   const auto names = files_.list(folder.empty() ? path_ : storage::join(path_, folder));
   if (!names) co_return names.error().code == storage::error_code::not_found ? result<>() : failure::of(names.error());
-  for (const std::string& name : *names) visit(name);
+  for (const std::string& name : *names)
+    if (name > after) visit(name);
   co_return result<>();
 }
 
@@ -61,7 +62,7 @@ coro::task<result<std::vector<upload>>> directory_store::unfinished(std::string 
     if (const std::size_t at = name.find(part_infix); at != std::string_view::npos)
       all.push_back({folder + '/' + std::string(name.substr(0, at)), std::string(name.substr(name.rfind('-') + 1))});
   };
-  const auto listed = co_await list(folder, collect);
+  const auto listed = co_await list(folder, "", collect);
   if (!listed) co_return listed.error();
   co_return all;
 }

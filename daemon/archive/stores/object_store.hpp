@@ -25,8 +25,8 @@ class object_store {
   using visitor = std::function<void(std::string_view name)>;
 
   virtual ~object_store() = default;
-  /// Visits the names in a folder, or with "" those of the folders.
-  [[nodiscard]] virtual coro::task<result<>> list(std::string folder, visitor visit) = 0;
+  /// Visits the names in a folder, or with "" those of the folders. It may omit names up to `after`.
+  [[nodiscard]] virtual coro::task<result<>> list(std::string folder, std::string after, visitor visit) = 0;
   /// Returns part_bytes, or fewer at the end.
   [[nodiscard]] virtual coro::task<result<std::string>> read(std::string name, std::uint64_t offset) = 0;
   /// Each part but the last has part_bytes. The last one makes the object durable, and replaces any of that name.

@@ -74,10 +74,11 @@ coro::task<result<>> s3_store::order(s3_request r) {
   co_return answer || (removes && answer.error().is == failure::kind::missing) ? result<>() : answer.error();
 }
 
-coro::task<result<>> s3_store::list(std::string folder, visitor visit) {
+coro::task<result<>> s3_store::list(std::string folder, std::string after, visitor visit) {
   s3_request r{
       .method = "GET",
       .query = {{"list-type", "2"}, {"delimiter", "/"}, {"prefix", at_.prefix + folder + (folder.empty() ? "" : "/")}}};
+  if (!after.empty()) r.query["start-after"] = r.query["prefix"] + after;
   for (;;) {
     const auto page = co_await call(r);
     if (!page) co_return page.error();

@@ -16,7 +16,7 @@ class s3_store final : public object_store {
       , at_(std::move(at))
       , http_(loop, network, at_.server, silence_max) {}
 
-  coro::task<result<>> list(std::string folder, visitor visit) override;
+  coro::task<result<>> list(std::string folder, std::string after, visitor visit) override;
   coro::task<result<std::string>> read(std::string name, std::uint64_t offset) override;
   coro::task<result<>> write(upload* to, std::string_view part, bool is_last) override;
   coro::task<result<>> remove(std::string name) override;

@@ -59,6 +59,17 @@ TEST_CASE("exactly the listed times have an unbroken chain, and retention keeps 
   CHECK(removed > 5000);
 }
 
+TEST_CASE("a restore follows the oldest branch that reaches its time") {
+  const point_id fork(1);
+  const object_name lost{3500, fork, point_id(3)};
+  const object_name later{9000, fork, point_id(4)};
+  const object_name snapshot{1000, fork, point_id(2), object_name::kind::snapshot};
+  const object_name seal{1100, fork, point_id(2), object_name::kind::seal};
+  const chains all({snapshot, seal, lost, later}, {});
+  CHECK(all.chain_to(3000).value().pieces == std::vector{lost});
+  CHECK(all.chain_to(latest).value().pieces == std::vector{later});
+}
+
 TEST_CASE("only exact names are objects") {
   const object_name one{1'798'000'000'123, point_id(10), point_id(255), object_name::kind::piece, true};
   CHECK(one.name() == "2026-12-23T042640.123Z-000000000000000a-00000000000000ff.log.zst.age");
