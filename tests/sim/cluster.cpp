@@ -384,7 +384,8 @@ void cluster::after_step() {
 
 void cluster::applied(node_id id, const entry& e, const kv::store& store) {
   // Long work on one loop moves the clock of its whole machine ahead of virtual time, and leases end by that clock.
-  const coro::time_point now = std::max(clock_.now(), clock_.clock_of(id.value()).now());
+  const coro::duration ahead = clock_.clock_of(id.value()).now() - clock_.at_owner(id.value(), clock_.now());
+  const coro::time_point now = clock_.now() + std::max(ahead, coro::duration());
   if (!has_forgotten_) complain(changes_.applied(e, store, now));
   for (listener* const l : listeners_) l->applied(id, store);
 }
