@@ -160,6 +160,14 @@ class Faults(Case):
         load.await_more()
         return c, load
 
+    def test_a_member_with_a_slow_quorum_refuses_no_read_early(self):
+        c = self.started(delay_s=0, settings={**SMALL, "hotstuff.timeout": "10s"})
+        for relay in c.relays:
+            relay.delay_s = 0.7  # a commit takes longer than a client waits for a member without a quorum
+        everyone = ",".join(m.endpoint for m in c.members)
+        c.members[0].cli("put", "m1/k", "v", "--timeout", "30s")
+        self.assertEqual(run([QUORUMD, "--endpoint", everyone, "get", "m1/k", "--timeout", "50s"]).stdout.strip(), "v")
+
     def test_a_killed_leader_loses_no_write(self):
         c, load = self.loaded()
         for _ in range(2):

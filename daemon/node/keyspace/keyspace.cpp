@@ -34,7 +34,7 @@ keyspace::keyspace(const keyspace_options& o, const turn_context& c, const depen
     , quota_(state_, c.observer)
     , accounts_(o.passwords, d.passwords, context_)
     , leases_(context_, o.leases)
-    , reads_(context_, accounts_, leases_, d.ready.recovered(), o.slice_cost, o.pins)
+    , reads_(context_, cluster_, accounts_, leases_, d.ready.recovered(), o.slice_cost, o.pins)
     , sessions_(state_, d.log, o.time_interval)
     , history_(c.loop, state_, d.log, o.compact_every, o.memory, o.grace)
     , joining_(d.ready.joined())

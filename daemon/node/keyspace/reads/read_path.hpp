@@ -1,6 +1,7 @@
 #pragma once
 
 #include "coro/boot_time.hpp"
+#include "daemon/node/common/members/cluster_view.hpp"
 #include "daemon/node/common/requests/request.hpp"
 #include "daemon/node/common/requests/request_queues.hpp"
 #include "daemon/node/keyspace/accounts/account_service.hpp"
@@ -20,8 +21,8 @@ class read_path final : public request_queue {
  public:
   /// This node knew at its start that everything up to `recovered` is committed: no stale read sees less. `slice_cost`:
   /// of one read, between two looks at the clock.
-  read_path(const keyspace_context& c, account_service& accounts, lease_service& leases, log_index recovered,
-            std::size_t slice_cost, const revision_pin_options& pins);
+  read_path(const keyspace_context& c, cluster_view& cluster, account_service& accounts, lease_service& leases,
+            log_index recovered, std::size_t slice_cost, const revision_pin_options& pins);
 
   void add(read_request r, coro::boot_point now);
   /// Serves the read in this turn: nothing has to be asked for it.
@@ -66,6 +67,7 @@ class read_path final : public request_queue {
   read_server::slice answer(const read_request& r, const kv::result<kv::range_reply>& found);
 
   const keyspace_context& context_;
+  cluster_view& cluster_;
   account_service& accounts_; ///< checks the callers, and answers questions about users
   lease_service& leases_;     ///< answers questions about leases
   const log_index recovered_;

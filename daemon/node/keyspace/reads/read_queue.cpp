@@ -54,12 +54,13 @@ void read_queue::retry() {
   refused_.clear();
 }
 
-void read_queue::expire(coro::time_point now, std::string_view detail) {
+void read_queue::expire(coro::time_point now, std::string_view detail, bool has_quorum) {
   const auto no_leader = [now](const read_request& r) { return std::min(r.leader_by, r.deadline) <= now; };
   const auto too_late = [now](const read_request& r) { return r.deadline <= now; };
+  const auto unconfirmed = [&](const read_request& r) { return has_quorum ? too_late(r) : no_leader(r); };
   expire_in(gathered_, no_leader, request_errc::no_quorum, detail);
   expire_in(refused_, no_leader, request_errc::no_quorum, detail);
-  for (batch& b : asked_) expire_in(b.reads, no_leader, request_errc::no_quorum, detail);
+  for (batch& b : asked_) expire_in(b.reads, unconfirmed, request_errc::no_quorum, detail);
   for (waiting_batch& w : waits_) expire_in(w.reads, too_late, request_errc::timeout, detail);
   std::erase_if(asked_, [](const batch& b) { return b.reads.empty(); });
   std::erase_if(waits_, [](const waiting_batch& w) { return w.reads.empty(); });

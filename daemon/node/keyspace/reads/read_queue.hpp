@@ -45,7 +45,8 @@ class read_queue {
   void retry();
   /// Fails reads past their deadline, and those whose client has left.
   /// `detail` says why the state keeps reads waiting, if that is known.
-  void expire(coro::time_point now, std::string_view detail = {});
+  /// With `has_quorum`, reads that have asked for their index wait beyond their `leader_by`.
+  void expire(coro::time_point now, std::string_view detail = {}, bool has_quorum = false);
   void clear(request_errc why);
   [[nodiscard]] std::size_t size() const { return size_of_asked() + gathered_.size() + refused_.size() + waiting(); }
 

@@ -1,5 +1,6 @@
 #include "daemon/node/keyspace/reads/read_path.hpp"
 
+#include "tests/daemon/node/group/group_rig.hpp"
 #include "tests/daemon/node/node_world.hpp"
 
 #include <chrono>
@@ -16,10 +17,11 @@ struct path_rig : state_world {
   client_sink client;
   keyspace_context context{turns, state, ready, log, no_entry};
   lease_service leases{context, {}};
+  lone_cluster alone;
   read_path reads;
 
   explicit path_rig(std::uint64_t recovered = 0, std::size_t slice_cost = 256)
-      : reads(context, accounts, leases, log_index(recovered), slice_cost, {}) {
+      : reads(context, alone, accounts, leases, log_index(recovered), slice_cost, {}) {
     leases.attach(state.store());
   }
   ~path_rig() override {

@@ -89,6 +89,21 @@ TEST_CASE("a refused read is repeated, and fails with no quorum at its deadline"
   CHECK(q.served() == std::vector<std::uint64_t>{2});
 }
 
+TEST_CASE("a read outlasts its wait for a leader only while the member has a quorum") {
+  const coro::time_point start;
+  read_rig q;
+  node::read_request r;
+  r.to = {.sink = &q.client, .id = 1};
+  r.leader_by = start + std::chrono::seconds(2);
+  r.deadline = start + std::chrono::seconds(9);
+  q.reads.add(std::move(r));
+  q.ask(at(0));
+  q.reads.expire(start + std::chrono::seconds(3), {}, true);
+  CHECK(q.failed.empty());
+  q.reads.expire(start + std::chrono::seconds(4), {}, false);
+  CHECK(q.failed == std::vector<std::pair<std::uint64_t, request_errc>>{{1, request_errc::no_quorum}});
+}
+
 // When the node stops, every read is answered, whatever its stage.
 TEST_CASE("clear answers reads in every stage") {
   read_rig q;
