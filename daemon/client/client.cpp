@@ -163,12 +163,14 @@ coro::task<call_result> client::call(client_body body, coro::time_point deadline
     if (learned.code() != request_errc::none) v.error = learned;
     if (c->end == call_end::replied) {
       const auto& e = std::get<client_error>(c->reply->body);
-      if (e.code == request_errc::not_leader && !e.leader.empty() && !options_.far)
+      if (needs_owner(e))
+        move_to(owner_);
+      else if (e.code == request_errc::not_leader && !e.leader.empty() && !options_.far)
         follow(e.leader);
       else if (v.again && e.code != request_errc::overloaded)
         move_on();
     }
-    if (needs_log_in(said) && v.again) log_in_again();
+    if (needs_log_in(said) && v.again) move_to(std::nullopt); // the next connection has another token
     if (needs_log_in(said) && options_.user.empty()) {
       refresh_token();
       v.again = token_changes_ != token_used;
@@ -204,6 +206,10 @@ client::verdict client::judge(client_call& c) const {
   case call_end::replied: {
     const auto* e = std::get_if<client_error>(&c.reply->body);
     if (e == nullptr) return {.succeeded = true};
+    if (owner_ && needs_owner(*e))
+      return {.again = true,
+              .error = call_error(request_errc::not_applied, owner_->name(),
+                                  "this member is unavailable, and no other may use its lease or session")};
     const bool logged_out = e->code == request_errc::store && needs_log_in(e->store.code());
     const bool again = worth_retrying(e->code) || (e->code == request_errc::unknown && !c.once) ||
                        (logged_out && !options_.user.empty());
@@ -397,10 +403,17 @@ bool client::is_silent(coro::time_point now) {
   return due && !held;
 }
 
-/// The only endpoint may be one slow server, and leaving it would waste its work. So the client first repeats the
-/// hello, which a server answers at once unless it is frozen.
+/// Whether no other server would do better than a slow one. If more HotStuff members are slow than may be faulty, the
+/// commits are slow at all of them.
+bool client::is_worth_waiting() const {
+  const std::size_t faulty_max = std::max<std::size_t>((options_.endpoints.size() - 1) / 3, 1);
+  return redials() || owner_ == current_ || (server_.hotstuff && silences_ >= faulty_max);
+}
+
+/// Leaving a slow server may only waste its work. Then the client first repeats the hello, which a server answers at
+/// once unless it is frozen.
 void client::end_silence(coro::time_point now) {
-  if (redials() && !moving_) {
+  if (is_worth_waiting() && !moving_) {
     if (!probe_deadline_) {
       repeat_hello();
       probe_deadline_ = now + probe_limit * patience();
@@ -410,6 +423,16 @@ void client::end_silence(coro::time_point now) {
   ++silences_;
   leave(redials() ? "the server did not answer, so the client dialed again"
                   : "the server did not answer, so the client moved to another endpoint");
+}
+
+void client::remember_owner() {
+  if (server_.hotstuff) owner_ = current_;
+}
+
+bool client::needs_owner(const client_error& e) const {
+  return owner_ && owner_ != current_ &&
+         (e.code == request_errc::denied ||
+          (e.code == request_errc::store && e.store.code() == kv::errc::session_unknown));
 }
 
 void client::hang_up() {

@@ -121,6 +121,7 @@ struct server_identity {
   std::string cluster_name;
   cluster_id cluster;
   boot_id boot;
+  bool hotstuff = false;
 };
 
 /// A session with the cluster over one connection at a time. Any number of coroutines may call at once: their requests
@@ -182,6 +183,9 @@ class client {
 
   /// Shows the newest token to the server, if it has changed. It counts for all later requests.
   void refresh_token();
+  /// Under HotStuff, a lease or a session works only at the member that made it. Call this just after that member's
+  /// answer: the client then takes requests back to it that others deny. Does nothing under Raft.
+  void remember_owner();
   /// Resets the connection, so that the next call dials the next endpoint. A dial under way continues.
   void hang_up();
   /// Ends the connection. Waiting calls fail.
@@ -198,7 +202,6 @@ class client {
   coro::task<std::string> establish(client_endpoint to);
   coro::task<std::string> await_hello();
   coro::task<std::string> log_in(std::chrono::milliseconds limit);
-  void log_in_again();
   void repeat_hello();
   coro::task<std::string> read_replies();
   coro::task<bool> wait_readable(std::shared_ptr<coro::stream> s);
@@ -218,6 +221,7 @@ class client {
   bool take_back(const client_call& c);
   [[nodiscard]] unsigned patience() const;
   [[nodiscard]] bool is_silent(coro::time_point now);
+  [[nodiscard]] bool is_worth_waiting() const;
   void end_silence(coro::time_point now);
   /// Whether another dial of the only endpoint may reach another member.
   [[nodiscard]] bool redials() const {
@@ -231,7 +235,9 @@ class client {
   void dial_failed(const client_endpoint& at, const std::string& why);
   void lose_connection(const std::string& why);
   void follow(std::string_view leader);
+  void move_to(std::optional<client_endpoint> first);
   void move_on();
+  [[nodiscard]] bool needs_owner(const client_error& e) const;
   void finish_move();
   [[nodiscard]] bool wanted() const { return calls_.open_count() != 0; }
   [[nodiscard]] verdict judge(client_call& c) const;
@@ -280,7 +286,8 @@ class client {
   // Where to dial next.
   std::size_t next_ = 0;
   std::optional<client_endpoint> redirect_;
-  std::optional<std::string> sent_away_; ///< a reply to submit() said to leave: the leader's address, or empty
+  std::optional<client_endpoint> owner_; ///< see remember_owner()
+  std::optional<std::string> sent_away_; ///< a reply without a caller said to leave: to this leader, if not empty
   unsigned redirects_ = 0;               ///< redirects followed since the last success
   unsigned rounds_ = 0;                  ///< rounds of dialing without success
   std::size_t failed_in_round_ = 0;

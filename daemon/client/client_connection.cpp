@@ -156,13 +156,6 @@ coro::task<std::string> client::log_in(std::chrono::milliseconds limit) {
   co_return failure;
 }
 
-/// The token has ended: the next connection has another one.
-void client::log_in_again() {
-  if (moving_ || !up_) return;
-  moving_ = true;
-  finish_move();
-}
-
 void client::refresh_token() {
   if (!up_ || !options_.token) return;
   std::string newest = options_.token();
@@ -204,7 +197,8 @@ coro::task<std::string> client::await_hello() {
       if (e != nullptr) co_return take_refusal(reply->id, *e);
       const auto* hello = std::get_if<hello_reply>(&reply->body);
       if (hello == nullptr) co_return std::string("the server did not answer the hello");
-      server_ = {std::string(hello->node_name), std::string(hello->cluster_name), hello->cluster, hello->boot};
+      server_ = {std::string(hello->node_name), std::string(hello->cluster_name), hello->cluster, hello->boot,
+                 hello->hotstuff};
       co_return std::string();
     }
     const std::shared_ptr<coro::stream> s = stream_;
@@ -285,6 +279,8 @@ std::string client::take_frames() {
 }
 
 void client::take_reply(client_reply reply) {
+  if (const auto* hello = std::get_if<hello_reply>(&reply.body); hello != nullptr && hello->lacks_quorum)
+    sent_away_.emplace(); // see end_silence()
   client_call* const c = calls_.find(reply.id);
   if (c == nullptr || !c->encoded || c->end != call_end::none) return; // the call has ended without it
   if (c->direct) {
@@ -383,7 +379,13 @@ void client::follow(std::string_view leader) {
   auto at = coro::parse_endpoint(leader);
   if (!at || at->port == 0) return;
   ++redirects_;
-  redirect_ = client_endpoint{std::move(*at), {}};
+  move_to(client_endpoint{std::move(*at), {}});
+}
+
+/// Dials `first` when no request is in flight. Without it, or if that fails, the client continues with its endpoints.
+void client::move_to(std::optional<client_endpoint> first) {
+  if (moving_ || !up_) return;
+  redirect_ = std::move(first);
   moving_ = true;
   finish_move();
 }

@@ -173,6 +173,8 @@ struct hello_reply {
   std::string_view cluster_name;
   cluster_id cluster{};
   boot_id boot{}; ///< changes with each start of the server; 0: its version knows no links
+  bool hotstuff = false;
+  bool lacks_quorum = false; ///< only with `hotstuff`
 };
 
 struct status_reply {

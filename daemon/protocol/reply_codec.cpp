@@ -43,7 +43,9 @@ hello_reply read_hello(schema::HelloReply::Reader from) {
           .node_name = text(from.getNodeName()),
           .cluster_name = text(from.getClusterName()),
           .cluster = cluster_id(from.getCluster()),
-          .boot = boot_id(from.getBoot())};
+          .boot = boot_id(from.getBoot()),
+          .hotstuff = from.getHotstuff(),
+          .lacks_quorum = from.getLacksQuorum()};
 }
 
 status_reply read_status(capnp::List<schema::StatusRow>::Reader from) {
@@ -182,6 +184,8 @@ void encode_reply(byte_buffer& out, std::uint64_t id, const hello_reply& h) {
     hello.setVersion(h.version);
     hello.setCluster(h.cluster.value());
     hello.setBoot(h.boot.value());
+    hello.setHotstuff(h.hotstuff);
+    hello.setLacksQuorum(h.lacks_quorum);
     copy_text(h.software, [&](unsigned n) { return hello.initSoftware(n); });
     copy_text(h.node_name, [&](unsigned n) { return hello.initNodeName(n); });
     copy_text(h.cluster_name, [&](unsigned n) { return hello.initClusterName(n); });

@@ -9,13 +9,15 @@ import signal
 import subprocess
 import sys
 import tarfile
+import threading
 import time
+import types
 import unittest
 import urllib.request
 
 from cluster import QUORUMD, eventually, need, run
 from hotstuff_fixture import KEYS
-from hotstuff_rig import SMALL, Consortium, Load, Member, edited, new_address
+from hotstuff_rig import SMALL, Consortium, Load, Member, Relay, edited, new_address
 from sites_rig import Single, converge, folder, spawn
 
 need("etcdctl")
@@ -153,20 +155,71 @@ class Api(Case):
         self.assertEqual(run([program, one, "elections", "0"]).stdout.splitlines()[-1], "seen three")
 
 
+class SeveralEndpoints(Case):
+    @staticmethod
+    def words(members, *words, timeout="50s"):
+        return [QUORUMD, "--endpoint", ",".join(m.endpoint for m in members), "--timeout", timeout, *words]
+
+    def test_a_client_leaves_one_slow_member_and_waits_at_the_second(self):
+        c = self.started(delay_s=0, settings={**SMALL, "hotstuff.timeout": "10s"})
+        for relay in c.relays:
+            relay.delay_s = 0.7  # a commit takes longer than a client waits for a member without a quorum
+        health = run(self.words(c.members, "health", "-w", "json"))
+        self.assertEqual(json.loads(health.stdout)["endpoint"], c.members[1].endpoint)
+        run(self.words(c.members, "lock", "--ttl", "120", "locks/a", "--", "true"))
+
+    def test_a_client_leaves_members_that_were_just_cut_off(self):
+        c = self.started(size=7, delay_s=0, settings={**SMALL, "hotstuff.timeout": "4s"})
+        cut = c.others(c.leader())[-2:]
+        for m in cut:
+            m.side = 1
+        run(self.words(cut + c.others(*cut)[:2], "put", "--retry", "locks/k", "v"))
+
+    def test_a_lock_is_released_after_a_restart_of_its_member(self):
+        c = self.started()
+        first = c.members[0]
+        holder = self.background(self.words(c.members, "lock", "--ttl", "120", "locks/a", "--", "kill", "-9", str(first.process.pid)))
+        first.process.wait(50)
+        c.members[1].put("locks/b", "v")
+        c.start([first])
+        self.assertEqual(holder.wait(50), 0)
+        self.assertEqual(first.keys("locks/a"), "")
+
+    def test_other_members_tell_of_a_loss_after_the_granting_one_died(self):
+        c = self.started()
+        first, second = c.members[:2]
+        holder = self.background(self.words(c.members, "lock", "--ttl", "600", "locks/a", timeout="10s"))
+        self.assertIn("locks/a/", holder.stdout.readline())
+        keeper = self.background(self.words(c.members, "lease", "keep-alive", first.cli("lease", "grant", "8").stdout.strip()))
+        self.assertIn("renewed", keeper.stdout.readline())
+        first.kill()
+        eventually(lambda: second.cli("del", "--prefix", "locks/a/"))
+        self.assertEqual((holder.wait(100), keeper.wait(100)), (2, 1))
+
+    def test_a_retry_waits_for_the_member_of_its_session(self):
+        c = self.started()
+        first, second = c.others(c.leader())[:2]
+        is_up = threading.Event()
+
+        def passes():  # holds back the answer to the put
+            return is_up.is_set() or not second.keys("locks/k")
+
+        door = types.SimpleNamespace(endpoint=new_address())
+        self.use(Relay(door.endpoint, lambda _: (first.endpoint, passes)))
+        writer = self.background(self.words([door, second], "put", "--retry", "locks/k", "v"))
+        eventually(lambda: second.cli("get", "locks/k"))
+        with self.assertRaises(subprocess.TimeoutExpired):
+            writer.wait(4)  # longer than its share of the time
+        is_up.set()
+        self.assertEqual(writer.wait(50), 0)
+
+
 class Faults(Case):
     def loaded(self, **how):
         c = self.started(**how)
         load = self.use(Load.at(c.members))
         load.await_more()
         return c, load
-
-    def test_a_member_with_a_slow_quorum_refuses_no_read_early(self):
-        c = self.started(delay_s=0, settings={**SMALL, "hotstuff.timeout": "10s"})
-        for relay in c.relays:
-            relay.delay_s = 0.7  # a commit takes longer than a client waits for a member without a quorum
-        everyone = ",".join(m.endpoint for m in c.members)
-        c.members[0].cli("put", "m1/k", "v", "--timeout", "30s")
-        self.assertEqual(run([QUORUMD, "--endpoint", everyone, "get", "m1/k", "--timeout", "50s"]).stdout.strip(), "v")
 
     def test_a_killed_leader_loses_no_write(self):
         c, load = self.loaded()

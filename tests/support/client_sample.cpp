@@ -205,7 +205,9 @@ client_reply sampler::reply() {
     r.body = hello_reply{.version = static_cast<std::uint16_t>(below(65536)),
                          .software = kept_.emplace_back(text(20)),
                          .node_name = kept_.emplace_back(text(20)),
-                         .cluster_name = kept_.emplace_back(text(20))};
+                         .cluster_name = kept_.emplace_back(text(20)),
+                         .hotstuff = below(2) == 0,
+                         .lacks_quorum = below(2) == 0};
     break;
   case 2: {
     const kv::result<kv::reply> outcome = result();

@@ -337,7 +337,8 @@ class out {
     return e.code == request_errc::store ? *this << e.store : *this;
   }
   out& operator<<(const hello_reply& h) {
-    return *this << "hello_reply" << h.version << h.software << h.node_name << h.cluster_name << h.cluster << h.boot;
+    return *this << "hello_reply" << h.version << h.software << h.node_name << h.cluster_name << h.cluster << h.boot
+                 << h.hotstuff << h.lacks_quorum;
   }
   out& operator<<(const status_reply& s) { return *this << "status_reply" << s.rows; }
   out& operator<<(const distribution& d) {

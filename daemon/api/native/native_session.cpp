@@ -213,7 +213,9 @@ void native_session::greet(std::uint64_t id, const client::client_hello& h) {
                                         .node_name = self.name,
                                         .cluster_name = self.cluster_name,
                                         .cluster = self.cluster,
-                                        .boot = self.boot});
+                                        .boot = self.boot,
+                                        .hotstuff = self.by_charter,
+                                        .lacks_quorum = self.by_charter && !s.node().leader().known()});
 }
 
 void native_session::encode(wire::byte_buffer& out, const node::reply_to& to, const kv::result<kv::reply>& r) {

@@ -44,7 +44,7 @@ command_spec health_command() {
   return {.name = "health",
           .summary = "check that this node can serve a linearizable read",
           .details = "For container health checks. Exits with 0 if it can, otherwise with 2 and the reason. Without\n"
-                     "--timeout, it waits up to 2 s.",
+                     "--timeout, it waits up to 2 s. Of several endpoints, it checks the first that answers.",
           .examples = {"quorumd health", "quorumd health --endpoint 127.0.0.1:12379 --timeout 1s"},
           .run = run_health};
 }

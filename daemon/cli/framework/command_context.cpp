@@ -223,6 +223,7 @@ coro::task<client::call_result> send(command_context* s, kv::command c, again a)
   client::client_session own(s->client, s->entropy);
   const auto opened = co_await own.open(deadline, session_idle_max);
   if (opened.has_error()) co_return opened.error();
+  s->client.remember_owner();
   const client::client_session::turn only = own.begin();
   client::call_result answer =
       co_await s->client.call(std::move(body), deadline, client::client::repeat::idempotent, only.call());

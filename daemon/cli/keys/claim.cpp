@@ -72,16 +72,28 @@ coro::task<client::call_result> claim::ask(client::client_body body, coro::time_
   return session_.client.call(std::move(body), deadline, client::client::repeat::idempotent);
 }
 
+/// With an id of its own, the grant can be repeated when a leader is lost. If its outcome stays unknown, the next step
+/// shows whether the lease exists. Under HotStuff it may then belong to a member that was left, so it is left to
+/// expire.
+coro::task<std::optional<int>> claim::take_lease() {
+  for (bool is_first = true;; is_first = false) {
+    const lease_id id(session_.entropy.next() >> 17 << 16 | claim_tag);
+    const coro::duration asked = client::uptime();
+    client::client_body grant = kv::command(kv::grant_lease{.id = id, .ttl_s = ttl_.count()});
+    const client::call_result granted = co_await ask(std::move(grant), session_.deadline());
+    if (granted.has_error() && granted.error().code() != wire::request_errc::unknown)
+      co_return complain(granted.error());
+    const auto* made = reply_of<kv::grant_lease_reply>(granted);
+    const bool may_be_foreign = session_.client.server().hotstuff && session_.client.counters().connections > 1;
+    if (made == nullptr && may_be_foreign && is_first && !asked_to_end()) continue;
+    session_.client.remember_owner();
+    life_ = keeper_.keep(id, asked, made == nullptr ? ttl_ : std::chrono::seconds(made->ttl_s));
+    co_return std::nullopt;
+  }
+}
+
 coro::task<std::optional<int>> claim::stand() {
-  // With an id of its own, the grant can be repeated when a leader is lost. If its outcome stays unknown, the next step
-  // shows whether the lease exists.
-  const lease_id id(session_.entropy.next() >> 17 << 16 | claim_tag);
-  const coro::duration asked = client::uptime();
-  client::client_body grant = kv::command(kv::grant_lease{.id = id, .ttl_s = ttl_.count()});
-  const client::call_result granted = co_await ask(std::move(grant), session_.deadline());
-  if (granted.has_error() && granted.error().code() != wire::request_errc::unknown) co_return complain(granted.error());
-  const auto* made = reply_of<kv::grant_lease_reply>(granted);
-  life_ = keeper_.keep(id, asked, made == nullptr ? ttl_ : std::chrono::seconds(made->ttl_s));
+  if (const auto failed = co_await take_lease()) co_return failed;
 
   // A renewal cannot move to another member while a watch waits.
   const auto hold_max =

@@ -49,6 +49,7 @@ class claim {
   using limits = client::lock_waiter::limits;
 
   [[nodiscard]] coro::task<client::call_result> ask(client::client_body body, coro::time_point deadline);
+  [[nodiscard]] coro::task<std::optional<int>> take_lease();
   [[nodiscard]] coro::task<std::string> holder(limits l);
   [[nodiscard]] coro::task<bool> predecessor_may_work(limits l);
 

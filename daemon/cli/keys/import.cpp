@@ -92,7 +92,7 @@ class importer {
  private:
   coro::task<void> begin() {
     const auto opened = co_await cluster_session_.open(session_.deadline(), session_idle_max);
-    if (!opened.has_error()) co_return;
+    if (!opened.has_error()) co_return session_.client.remember_owner();
     const auto code = opened.error().code();
     if (code != wire::request_errc::refused && code != wire::request_errc::invalid)
       fail(opened.error().message());

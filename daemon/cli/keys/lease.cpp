@@ -121,6 +121,7 @@ coro::task<int> keep_alive(command_context* s, lease_id id, bool once) {
     }
     lost = false;
     if (life.has_ended()) co_return no_such_lease(id);
+    s->client.remember_owner();
     std::string line = "renewed for " + std::to_string(*answer) + " s\n";
     if (s->json)
       line = json_writer().begin_object().number("ttl_s", static_cast<std::uint64_t>(*answer)).end_object().line();

@@ -30,6 +30,7 @@ coro::task<std::optional<int>> grant_own(command_context* s, put_options* o) {
   const auto* lease = reply_of<kv::grant_lease_reply>(answer);
   if (lease == nullptr) co_return complain(failure_of(*s, answer));
   o->lease = lease->id;
+  s->client.remember_owner();
   co_return std::nullopt;
 }
 

@@ -194,6 +194,11 @@ std::string hotstuff_cluster::trouble_elsewhere() const {
          std::to_string(driver_.journal_wait() / std::chrono::seconds(1)) + " s";
 }
 
+bool hotstuff_cluster::reads_await_commit() const {
+  const bool waits_for_disk = context_.runner.wants_snapshot() || !context_.outside.wal.has_room();
+  return has_quorum_ && !waits_for_disk && !snapshots_.is_pulling();
+}
+
 // --- status ---
 
 client::status_row hotstuff_cluster::own_row() const {

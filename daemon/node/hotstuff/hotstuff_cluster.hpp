@@ -48,6 +48,7 @@ class hotstuff_cluster final : public cluster_view, private charter_service, pri
   [[nodiscard]] client::links_reply links() const override;
   [[nodiscard]] bool has_space() const override { return context_.health.has_space(); }
   [[nodiscard]] std::string trouble_elsewhere() const override;
+  [[nodiscard]] bool reads_await_commit() const override;
   [[nodiscard]] client::members_reply members() const override;
   [[nodiscard]] client::members_reply applied_members() const override { return members(); }
   admin_services administration() override { return {.charter = this}; }

@@ -385,6 +385,8 @@ struct HelloReply {
   clusterName @3 :Text;
   cluster @4 :UInt64;  # its id
   boot @5 :UInt64;  # random at each start of the server; 0: an earlier version
+  hotstuff @6 :Bool;  # reads take as long as writes, and a lease works only at the member that granted it
+  lacksQuorum @7 :Bool;  # only with hotstuff
 }
 
 struct HealthReply {

@@ -32,8 +32,9 @@ bool gets_cursor(const read_request& r, std::size_t bytes) {
 
 } // namespace
 
-read_path::read_path(const keyspace_context& c, cluster_view& cluster, account_service& accounts, lease_service& leases,
-                     log_index recovered, std::size_t slice_cost, const revision_pin_options& pins)
+read_path::read_path(const keyspace_context& c, const cluster_view& cluster, account_service& accounts,
+                     lease_service& leases, log_index recovered, std::size_t slice_cost,
+                     const revision_pin_options& pins)
     : context_(c)
     , cluster_(cluster)
     , accounts_(accounts)
@@ -185,9 +186,7 @@ void read_path::begin_anew() {
 void read_path::expire(coro::time_point now) {
   const char* const why =
       context_.state.is_loading() ? "this member loads a snapshot: wait, or ask another member" : "";
-  // Under a charter a block confirms a read. That takes as long as a write, and no other member would be faster.
-  const bool has_quorum = context_.leader.known() && cluster_.administration().charter != nullptr;
-  queue_.expire(now, why, has_quorum);
+  queue_.expire(now, why, cluster_.reads_await_commit());
   ready_.expire(now, why);
 }
 

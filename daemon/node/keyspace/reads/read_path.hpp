@@ -21,7 +21,7 @@ class read_path final : public request_queue {
  public:
   /// This node knew at its start that everything up to `recovered` is committed: no stale read sees less. `slice_cost`:
   /// of one read, between two looks at the clock.
-  read_path(const keyspace_context& c, cluster_view& cluster, account_service& accounts, lease_service& leases,
+  read_path(const keyspace_context& c, const cluster_view& cluster, account_service& accounts, lease_service& leases,
             log_index recovered, std::size_t slice_cost, const revision_pin_options& pins);
 
   void add(read_request r, coro::boot_point now);
@@ -67,7 +67,7 @@ class read_path final : public request_queue {
   read_server::slice answer(const read_request& r, const kv::result<kv::range_reply>& found);
 
   const keyspace_context& context_;
-  cluster_view& cluster_;
+  const cluster_view& cluster_;
   account_service& accounts_; ///< checks the callers, and answers questions about users
   lease_service& leases_;     ///< answers questions about leases
   const log_index recovered_;
