@@ -144,6 +144,9 @@ coro::task<call_result> client::call(client_body body, coro::time_point deadline
     if (!connected()) co_await wait_for_connection(c);
     const std::uint64_t token_used = token_changes_;
     if (c->end == call_end::none) {
+      // A member without a quorum sees no changes. Its hello says so, and costs no commit.
+      if (server_.hotstuff && options_.lasting && !redials() && std::holds_alternative<watch_request>(body))
+        repeat_hello();
       encode(*c, body, as);
       co_await c->done.wait(loop_);
     }
@@ -403,11 +406,11 @@ bool client::is_silent(coro::time_point now) {
   return due && !held;
 }
 
-/// Whether no other server would do better than a slow one. If more HotStuff members are slow than may be faulty, the
-/// commits are slow at all of them.
+/// Whether no other server would do better than a slow one. If half of the HotStuff members are slow, the commits
+/// are probably slow at all of them.
 bool client::is_worth_waiting() const {
-  const std::size_t faulty_max = std::max<std::size_t>((options_.endpoints.size() - 1) / 3, 1);
-  return redials() || owner_ == current_ || (server_.hotstuff && silences_ >= faulty_max);
+  const std::size_t minority = std::max<std::size_t>((options_.endpoints.size() - 1) / 2, 1);
+  return redials() || owner_ == current_ || (server_.hotstuff && silences_ >= minority);
 }
 
 /// Leaving a slow server may only waste its work. Then the client first repeats the hello, which a server answers at

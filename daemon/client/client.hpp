@@ -186,6 +186,7 @@ class client {
   /// Under HotStuff, a lease or a session works only at the member that made it. Call this just after that member's
   /// answer: the client then takes requests back to it that others deny. Does nothing under Raft.
   void remember_owner();
+  [[nodiscard]] const std::optional<client_endpoint>& owner() const { return owner_; }
   /// Resets the connection, so that the next call dials the next endpoint. A dial under way continues.
   void hang_up();
   /// Ends the connection. Waiting calls fail.

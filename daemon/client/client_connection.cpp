@@ -280,7 +280,7 @@ std::string client::take_frames() {
 
 void client::take_reply(client_reply reply) {
   if (const auto* hello = std::get_if<hello_reply>(&reply.body); hello != nullptr && hello->lacks_quorum)
-    sent_away_.emplace(); // see end_silence()
+    sent_away_.emplace();
   client_call* const c = calls_.find(reply.id);
   if (c == nullptr || !c->encoded || c->end != call_end::none) return; // the call has ended without it
   if (c->direct) {

@@ -21,6 +21,12 @@ lock_waiter::lock_waiter(const access& a, std::string_view name, std::string val
     , place_(name, std::move(value), life->id())
     , life_(std::move(life)) {}
 
+lock_waiter::lock_waiter(const lock_waiter& other, client& c)
+    : cluster_{other.cluster_.loop, other.cluster_.detector, c, c, other.cluster_.timeout, other.cluster_.hold_max}
+    , place_(other.place_)
+    , life_(other.life_)
+    , looked_at_(other.looked_at_) {}
+
 coro::time_point lock_waiter::deadline(const limits& l) const {
   const coro::time_point now = cluster_.loop.now();
   const coro::time_point usual = now + cluster_.timeout;

@@ -44,6 +44,8 @@ class lock_waiter {
   static constexpr std::chrono::milliseconds retry_pause{300};
 
   lock_waiter(const access& a, std::string_view name, std::string value, std::shared_ptr<lease_life> life);
+  /// The same place in the queue, seen through another client.
+  lock_waiter(const lock_waiter& other, client& c);
 
   [[nodiscard]] coro::task<result<void>> enter();
   /// Returns `waits` only at the end of the time, or after an interruption. It can be called again, also after an

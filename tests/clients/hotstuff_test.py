@@ -160,6 +160,12 @@ class SeveralEndpoints(Case):
     def words(members, *words, timeout="50s"):
         return [QUORUMD, "--endpoint", ",".join(m.endpoint for m in members), "--timeout", timeout, *words]
 
+    def door_to(self, member, passes=lambda: True):
+        """A second endpoint of the member."""
+        door = types.SimpleNamespace(endpoint=new_address())
+        self.use(Relay(door.endpoint, lambda _: (member.endpoint, passes)))
+        return door
+
     def test_a_client_leaves_one_slow_member_and_waits_at_the_second(self):
         c = self.started(delay_s=0, settings={**SMALL, "hotstuff.timeout": "10s"})
         for relay in c.relays:
@@ -196,6 +202,17 @@ class SeveralEndpoints(Case):
         eventually(lambda: second.cli("del", "--prefix", "locks/a/"))
         self.assertEqual((holder.wait(100), keeper.wait(100)), (2, 1))
 
+    def test_a_holder_whose_member_is_cut_off_sees_its_key_go(self):
+        c = self.started(delay_s=0)
+        first, second = c.others(c.leader())[:2]
+        holder = self.background(self.words([first, self.door_to(first), second], "lock", "--ttl", "600", "locks/a", "--", "sh", "-c",
+                                            "trap 'echo ended; exit' TERM; echo holds; sleep 45 & wait"))
+        self.assertEqual(holder.stdout.readline(), "holds\n")
+        second.put("locks/b", "v")  # meanwhile, both watches begin
+        first.side = 1
+        eventually(lambda: second.cli("del", "--prefix", "locks/a/"))
+        self.assertEqual(holder.stdout.readline(), "ended\n")  # before its first renewal
+
     def test_a_retry_waits_for_the_member_of_its_session(self):
         c = self.started()
         first, second = c.others(c.leader())[:2]
@@ -204,9 +221,7 @@ class SeveralEndpoints(Case):
         def passes():  # holds back the answer to the put
             return is_up.is_set() or not second.keys("locks/k")
 
-        door = types.SimpleNamespace(endpoint=new_address())
-        self.use(Relay(door.endpoint, lambda _: (first.endpoint, passes)))
-        writer = self.background(self.words([door, second], "put", "--retry", "locks/k", "v"))
+        writer = self.background(self.words([self.door_to(first, passes), second], "put", "--retry", "locks/k", "v"))
         eventually(lambda: second.cli("get", "locks/k"))
         with self.assertRaises(subprocess.TimeoutExpired):
             writer.wait(4)  # longer than its share of the time

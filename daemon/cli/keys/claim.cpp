@@ -85,7 +85,7 @@ coro::task<std::optional<int>> claim::take_lease() {
       co_return complain(granted.error());
     const auto* made = reply_of<kv::grant_lease_reply>(granted);
     const bool may_be_foreign = session_.client.server().hotstuff && session_.client.counters().connections > 1;
-    if (made == nullptr && may_be_foreign && is_first && !asked_to_end()) continue;
+    if (made == nullptr && may_be_foreign && is_first) continue;
     session_.client.remember_owner();
     life_ = keeper_.keep(id, asked, made == nullptr ? ttl_ : std::chrono::seconds(made->ttl_s));
     co_return std::nullopt;
@@ -168,8 +168,22 @@ coro::task<std::optional<int>> claim::wait(coro::time_point until) {
     }
     co_await session_.loop.timers().sleep_for(pause);
   }
-  keeper_.add_guard(lock_waiter::guard(*waiter_, lock_waiter::detection::watch));
+  watch_key();
   co_return std::nullopt;
+}
+
+/// Under HotStuff, renewals keep the connection at the lease's member, even if that one is cut off or lags. So a second
+/// connection watches at another member.
+void claim::watch_key() {
+  using client::lock_waiter;
+  keeper_.add_guard(lock_waiter::guard(*waiter_, lock_waiter::detection::watch));
+  const std::optional<client::client_endpoint>& owner = session_.client.owner();
+  if (!owner) return;
+  client::client_options others = session_.options;
+  std::erase(others.endpoints, *owner);
+  if (others.endpoints.empty()) return;
+  client::client& second = other_members_.emplace(session_.loop, session_.network, session_.entropy, std::move(others));
+  keeper_.add_guard(lock_waiter::guard(lock_waiter(*waiter_, second), lock_waiter::detection::watch));
 }
 
 /// Whether the last key left the queue without an announcement. History has no times, so an old revocation counts too.
@@ -214,6 +228,7 @@ coro::task<void> claim::leave() {
   if (life_ && !is_running_out())
     keeper_.release(life_->id(), std::min<coro::duration>(session_.timeout, limit().kill_at - client::uptime()));
   co_await keeper_.stop();
+  if (other_members_) co_await other_members_->stop();
 }
 
 } // namespace quorumd::cli

@@ -52,6 +52,7 @@ class claim {
   [[nodiscard]] coro::task<std::optional<int>> take_lease();
   [[nodiscard]] coro::task<std::string> holder(limits l);
   [[nodiscard]] coro::task<bool> predecessor_may_work(limits l);
+  void watch_key();
 
   command_context& session_;
   const std::string name_;
@@ -59,6 +60,7 @@ class claim {
   const std::chrono::seconds ttl_;
   std::shared_ptr<client::lease_life> life_;
   client::restore_detector detector_;
+  std::optional<client::client> other_members_; ///< see watch_key()
   client::lease_keeper keeper_;
   std::optional<client::lock_waiter> waiter_;
 };
