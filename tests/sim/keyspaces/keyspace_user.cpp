@@ -110,7 +110,8 @@ coro::task<void> keyspace_user::write(bool compares) {
   t.success.push_back({put});
   const kv::command command = compares ? kv::command(t) : kv::command(put);
   const auto member_time = [this] { return host_.clock().clock_of(member_.value()).now(); };
-  const coro::time_point sent = member_time();
+  // The clock of a busy member is ahead of virtual time, and the client waits for that time too.
+  const coro::time_point sent = std::min(member_time(), host_.clock().at_owner(member_.value(), host_.clock().now()));
   const client::call_result answer = co_await send(command);
   if (!answer) co_return;
   const auto& r = std::get<kv::reply>(answer->reply.body);
@@ -119,8 +120,10 @@ coro::task<void> keyspace_user::write(bool compares) {
   if (!wrote) co_return;
   complain(history().shown(key, r.revision, value));
   if (compares) history().read(key, expected, r.revision - 1);
-  // A member that lags holds the answer only until its deadline, by its own clock. The client rounds that down.
-  if (member_time() - sent < request_time - 101ms) own_write_ = r.revision;
+  // A member that lags holds the answer only until its deadline, by its own clock. The client rounds that down, and
+  // subtracts the time of a dial by the client's clock.
+  const coro::duration drift = request_time * host_.nodes().the_plan().drift_most_per_mille / 1000;
+  if (member_time() - sent < request_time - 101ms - drift) own_write_ = r.revision;
 }
 
 void keyspace_user::check(const kv::key_value_view& v) {
