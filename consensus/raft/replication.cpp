@@ -144,11 +144,20 @@ void core::state::tell_transferee() {
   if (!l->transferee || l->transfer_told) return;
   if (peer(l->transferee)->match() != log.last_index()) return;
   l->transfer_told = true;
+  if (std::ranges::count(unfit, opt.self) != 0) yield_election(*l);
   l->lease_given_up = true; // permanent, because the message may arrive after the transfer was given up
-  // An unfit node with a fast disk would overtake a successor with a slow one, again and again.
-  constexpr std::uint64_t successor_timeouts = 8;
-  if (std::ranges::count(unfit, opt.self) != 0) yields_until = now + successor_timeouts * opt.election_ticks;
   send(l->transferee, timeout_now{current_term});
+}
+
+// An unfit node with a fast disk would overtake successors with slow ones, again and again. So it stays out of the
+// election, and twice as long if it has just won one anyway. The limit matters if no other node can win.
+void core::state::yield_election(const leader_role& l) {
+  const std::uint64_t least = std::uint64_t{8} * opt.election_ticks;
+  const std::uint64_t most = 8 * least;
+  const bool is_first_transfer = !l.lease_given_up;
+  if (is_first_transfer) yield_ticks = l.since < yields_until + most ? std::min(2 * yield_ticks, most) : least;
+  yield_ticks = std::max(yield_ticks, least);
+  yields_until = now + yield_ticks;
 }
 
 bool core::state::heard_lately(const follower_progress& p) const {

@@ -99,6 +99,7 @@ struct core::state {
   void advance_commit();
   bool transfer(node_id to);
   void tell_transferee();
+  void yield_election(const leader_role& l);
   [[nodiscard]] node_id transfer_target(std::span<const node_id> except = {}) const;
   [[nodiscard]] bool heard_lately(const follower_progress& p) const;
   void lead(ready& out);
@@ -172,6 +173,7 @@ struct core::state {
   std::uint64_t leader_heard = 0; ///< the tick of the leader's last message
   quorumd::term led_term;         ///< the newest term whose leader this node knew, or the term at the start
   std::uint64_t yields_until = 0; ///< until this tick, this node leaves the election to its successor
+  std::uint64_t yield_ticks = 0;  ///< how long it last did so
   std::uint64_t promised_until;   ///< until this tick, this node helps no other node become leader
   std::uint64_t clock_us = 0;     ///< the owner's clock
   std::uint32_t ticks_owed = 0;   ///< ticks that have passed by that clock and are not counted yet

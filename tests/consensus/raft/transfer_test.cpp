@@ -137,6 +137,28 @@ TEST_CASE("a leader that steps down never chooses a corrupt member") {
   CHECK(c[3].soft().serving);
 }
 
+TEST_CASE("transfer: an unfit node that wins again gives the next successor twice the time") {
+  subject s(options_of(1), state_with(3));
+  s.c.set_unfit({id(1)});
+  const std::uint32_t timeout = options_of(1).election_ticks;
+  std::uint64_t won = 0;
+  const auto expect_yield = [&](std::uint32_t timeouts) {
+    s.win(3);
+    ++won;
+    s.c.step(id(2), accepted(2 * won - 1, won));
+    REQUIRE(s.c.transfer_leadership(id(2)));
+    s.c.step(id(2), heartbeat_response{.term = term(2 * won), .round = 0});
+    s.settle();
+    s.tick(timeouts * timeout - 1);
+    CHECK(s.c.soft().role == role::follower);
+    s.tick(1);
+    CHECK(s.c.soft().role == role::pre_candidate);
+  };
+  for (const std::uint32_t timeouts : {8U, 16U, 32U, 64U, 64U}) expect_yield(timeouts);
+  s.tick(64 * timeout);
+  expect_yield(8);
+}
+
 TEST_CASE("transfer: an unfit node gives its successor more than one election timeout") {
   for (const bool is_unfit : {false, true}) {
     subject s(options_of(1), state_with(3));
