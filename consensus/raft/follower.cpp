@@ -28,6 +28,7 @@ bool core::state::admit_leader(node_id from, term t) {
   if (t < current_term) return false;
   QUORUMD_INVARIANT(t > current_term || leading() == nullptr, "a term has one leader");
   led_term = t;
+  if (yield_ticks != 0 && log.term_at(commit) == t) yields_until = yield_ticks = 0; // a successor serves
   auto* f = std::get_if<follower_role>(&role);
   if (t > current_term || f == nullptr) {
     become_follower(t, from);

@@ -159,6 +159,19 @@ TEST_CASE("transfer: an unfit node that wins again gives the next successor twic
   expect_yield(8);
 }
 
+TEST_CASE("transfer: an unfit node campaigns as usual once its successor has committed") {
+  cluster c(3);
+  c.elect(1);
+  c[1].set_unfit({id(1)});
+  REQUIRE(c[1].transfer_leadership(id(2)));
+  c.settle();
+  c.run(options_of(1).election_ticks);
+  REQUIRE(c[2].soft().serving);
+  c.isolate(1);
+  c.run(2 * options_of(1).election_ticks);
+  CHECK(c[1].soft().role == role::pre_candidate);
+}
+
 TEST_CASE("transfer: an unfit node gives its successor more than one election timeout") {
   for (const bool is_unfit : {false, true}) {
     subject s(options_of(1), state_with(3));
