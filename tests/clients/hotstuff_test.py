@@ -168,8 +168,10 @@ class SeveralEndpoints(Case):
 
     def test_a_client_leaves_one_slow_member_and_waits_at_the_second(self):
         c = self.started(delay_s=0, settings={**SMALL, "hotstuff.timeout": "10s"})
+        c.members[0].put("m1/k", "v")
         for relay in c.relays:
             relay.delay_s = 0.7  # a commit takes longer than a client waits for a member without a quorum
+        self.assertEqual(run(self.words(c.members, "get", "m1/k")).stdout.strip(), "v")
         health = run(self.words(c.members, "health", "-w", "json"))
         self.assertEqual(json.loads(health.stdout)["endpoint"], c.members[1].endpoint)
         run(self.words(c.members, "lock", "--ttl", "120", "locks/a", "--", "true"))

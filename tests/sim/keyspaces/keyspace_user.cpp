@@ -120,10 +120,8 @@ coro::task<void> keyspace_user::write(bool compares) {
   if (!wrote) co_return;
   complain(history().shown(key, r.revision, value));
   if (compares) history().read(key, expected, r.revision - 1);
-  // A member that lags holds the answer only until its deadline, by its own clock. The client rounds that down, and
-  // subtracts the time of a dial by the client's clock.
-  const coro::duration drift = request_time * host_.nodes().the_plan().drift_most_per_mille / 1000;
-  if (member_time() - sent < request_time - 101ms - drift) own_write_ = r.revision;
+  // A member that lags holds the answer only until its deadline, by its own clock. The client rounds that down.
+  if (member_time() - sent < request_time - 101ms) own_write_ = r.revision;
 }
 
 void keyspace_user::check(const kv::key_value_view& v) {
