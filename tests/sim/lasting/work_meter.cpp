@@ -39,10 +39,7 @@ complaint work_meter::check() const {
   const std::uint64_t entries_most =
       100 + probes_.requests() + (p.lasting == lasting_fault::moving_leader ? 10 * seconds : 0) +
       (1 + std::min<std::uint64_t>(p.load.keyspaces, 5)) * static_cast<std::uint64_t>(time / upkeep);
-  // Each lease that the load has abandoned gets checkpoints at its own times. Those within 50 ms share an entry.
-  const auto rounds = static_cast<std::uint64_t>(time / p.group.leases.checkpoint_interval);
-  const std::uint64_t checkpoints = std::min(leases_before_ * rounds, static_cast<std::uint64_t>(time / 50ms));
-  if (entries > 2 * entries_most + checkpoints) return "the logs grew by " + std::to_string(entries) + " entries";
+  if (entries > 2 * entries_most) return "the logs grew by " + std::to_string(entries) + " entries";
   const std::uint64_t entry_bytes = p.charter ? 1024 * members : 512; // with its certificates
   const std::uint64_t data = probes_.bytes() + (entries + 2 * seconds) * entry_bytes;
   const node::snapshot_policy& s = p.group.snapshots;
