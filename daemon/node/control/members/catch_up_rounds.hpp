@@ -3,8 +3,10 @@
 #include "consensus/types/ids.hpp"
 #include "coro/clock.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <map>
+#include <span>
 #include <utility>
 
 namespace quorumd::node {
@@ -33,6 +35,10 @@ class catch_up_rounds {
     // A learner that lost its disk has less than before, and one that lags is in a long round.
     const bool near = r.was_short && match >= r.held && now - r.since <= short_round;
     return near || match >= committed_before;
+  }
+  /// Forgets former learners. One that returns with an empty disk must not be measured against the log of that time.
+  void keep_only(std::span<const node_id> learners) {
+    std::erase_if(rounds_, [&](const auto& each) { return std::ranges::count(learners, each.first) == 0; });
   }
   /// This node no longer leads.
   void clear() { rounds_.clear(); }

@@ -343,6 +343,7 @@ void member_admin::transfer(const client::leader_transfer& t, coro::time_point d
 // --- the end of a change ---
 
 void member_admin::members_changed() {
+  rounds_.keep_only(in_force_.members.learners);
   // By the next maintain(), the term may be over, and a snapshot may have replaced the first step of a change.
   for (waiter& w : waiting_) note_progress(w, context_.loop.now());
 }

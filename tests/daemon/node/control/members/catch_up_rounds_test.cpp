@@ -63,6 +63,13 @@ TEST_CASE("a learner that stops or loses its disk has not caught up any more") {
     for (int i = 0; i < 40; ++i) (void)g.look(match);
     CHECK_FALSE(g.look(match));
   }
+  SUBCASE("it was a voter for an hour, and has only the entries from before") {
+    const std::uint64_t match = g.end();
+    g.rounds.keep_only({});
+    g.now += 1h;
+    CHECK_FALSE(g.look(match));
+    CHECK_FALSE(g.look(match));
+  }
   SUBCASE("another leads, which begins with a round of its own") {
     g.rounds.clear();
     CHECK_FALSE(g.look(g.end()));
