@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-// Whole nodes on virtual time: the cost of many status requests.
+// Whole nodes on virtual time: what members learn from the status of the others, and what that costs.
 namespace quorumd::sim {
 namespace {
 
@@ -72,6 +72,33 @@ TEST_CASE("many status requests cause only a few requests to each member") {
   CHECK(rows == clients * w.setting.nodes);
   CHECK(w.sent() - before <
         30'000); // includes heartbeats; with two requests and answers for each client it would be 500 kB
+}
+
+TEST_CASE("a new leader has compared its clock, although it still waited for the status of the former one") {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    CAPTURE(seed);
+    plan p;
+    p.seed = seed;
+    test_cluster w(p);
+    sim::cluster& c = w.cluster();
+    const node_id former = c.leader();
+    std::vector<node_id> others = c.ids();
+    std::erase(others, former);
+    for (const node_id id : others) c.crash(id, false, 1h, "it forgets the others' clocks");
+    REQUIRE(w.until([&] { return c.down(others[0]) && c.down(others[1]); }, 1s));
+    c.come_back(others[0]);
+    REQUIRE(w.until([&] { return bool(c.the_node(others[0]).the_raft().soft().leader); }, 10s));
+    for (const node_id id : others) {
+      c.network().block(id.value(), former.value());
+      c.network().block(former.value(), id.value());
+    }
+    c.the_node(others[0]).call([](node::keyspace& k) { k.cluster().collect_status([](const auto&) {}); });
+    w.go_on(10ms);
+    c.come_back(others[1]);
+    REQUIRE(w.until([&] { return c.leader() && c.leader() != former; }, 10s));
+    const std::uint64_t own_ms = c.clock().clock_of(c.leader().value()).calendar_ms();
+    CHECK(c.the_node(c.leader()).the_keyspace().cluster().calendar(own_ms).earliest_ms != 0);
+  }
 }
 
 TEST_CASE("the leader refuses puts for a follower's memory, until that grows") {

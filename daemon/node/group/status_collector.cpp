@@ -40,7 +40,8 @@ void status_collector::collect(coro::time_point now, status_receiver r) {
 
 /// Begins a round for everybody who waits.
 void status_collector::begin(coro::time_point now) {
-  asking_.swap(waiting_);
+  for (status_receiver& r : waiting_) asking_.push_back(std::move(r));
+  waiting_.clear();
   is_open_ = true;
   open_ = {};
   collection& c = open_;

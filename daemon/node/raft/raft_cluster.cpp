@@ -51,7 +51,7 @@ bool raft_cluster::are_clocks_due(coro::time_point now) const {
 void raft_cluster::learn_time() {
   if (context_.admitted.is_closed() || calendar(context_.loop.timers().the_clock().calendar_ms()).earliest_ms != 0)
     return;
-  status_.collect(context_.loop.now(), [](const std::vector<client::status_row>&) {});
+  status_.ask_again(context_.loop.now());
 }
 
 void raft_cluster::maintain() {
