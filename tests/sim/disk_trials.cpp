@@ -109,6 +109,7 @@ struct whole_batches {
   std::vector<std::uint64_t> at;
   std::uint64_t end = 0;
   std::uint64_t oldest = 0;
+  std::uint64_t previous_end = 0; ///< the end of the previous segment
 };
 
 whole_batches batches_of(memory_files& disk, const segment& s) {
@@ -118,6 +119,7 @@ whole_batches batches_of(memory_files& disk, const segment& s) {
   const storage::segment_header h = (*reader)->header().header;
   if (h.sequence != s.sequence) return all;
   all.oldest = h.oldest;
+  all.previous_end = h.previous_end;
   std::uint64_t number = h.first_number;
   for (all.end = storage::block_bytes;; ++number) {
     const auto b = (*reader)->read(all.end, {h.id, number});
@@ -135,8 +137,12 @@ place last_batch(memory_files& disk, const std::vector<segment>& all) {
 }
 
 /// Whether the offset is in a batch that a starting node reads.
-bool is_read(memory_files& disk, const place& last, const segment& s, std::uint64_t offset) {
+bool is_read(memory_files& disk, const std::vector<segment>& all, const segment& s, std::uint64_t offset) {
+  const place last = last_batch(disk, all);
   if (last.of == nullptr || s.sequence < batches_of(disk, *last.of).oldest) return false;
+  // A start copies the last batch into a new segment. It may have crashed before it cut the original off.
+  if (const auto next = std::ranges::find(all, s.sequence + 1, &segment::sequence); next != all.end())
+    if (const whole_batches b = batches_of(disk, *next); !b.at.empty() && offset >= b.previous_end) return false;
   const whole_batches b = batches_of(disk, s);
   return !b.at.empty() && offset >= b.at.front() && offset < b.end;
 }
@@ -221,7 +227,7 @@ std::string disk_trials::flip_in_log(const memory_files& disk, const wire::local
 
   const auto sound = disk.copy();
   const place last = last_batch(*sound, all);
-  const bool is_seen = is_read(*sound, last, hit, offset);
+  const bool is_seen = is_read(*sound, all, hit, offset);
   const auto before = recover(*sound, options_, entropy);
   if (!before) return {}; // it would not start anyway, and the node reports that itself
   const auto damaged = disk.copy();
