@@ -52,7 +52,9 @@ void location::role_changed(node_id id, raft::role now) {
   if (std::exchange(leads_[id], leads) == leads) return;
   // A link must do no harm if it runs on beside the next leader's.
   const bool lingers = !leads && random_.coin();
-  clock_.after(std::chrono::milliseconds(lingers ? random_.below(15'000) : 0), [this, id] { update_links(id); });
+  const std::chrono::milliseconds delay(lingers ? random_.below(15'000) : 0);
+  lingers_until_ = std::max(lingers_until_, clock_.now() + delay);
+  clock_.after(delay, [this, id] { update_links(id); });
 }
 
 void location::applied(node_id id, const kv::store& store) {

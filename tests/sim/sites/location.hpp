@@ -30,6 +30,8 @@ class location final : cluster::listener, link::observer {
   void run_links(bool yes);
   void move_calendar(std::chrono::milliseconds by);
   [[nodiscard]] bool has_calendar_fallen() const { return calendar_fell_ || nodes.the_plan().charter; }
+  /// Whether the simulator may still keep the links of a former leader running.
+  [[nodiscard]] bool has_lingering_links() const { return clock_.now() < lingers_until_; }
   /// Checks the ages that every member reports now.
   void check_ages();
   /// The links that the leader calls good.
@@ -60,6 +62,7 @@ class location final : cluster::listener, link::observer {
   std::map<std::string, copy_size> sizes_;
   std::chrono::milliseconds calendar_{};
   bool calendar_fell_ = false;
+  coro::time_point lingers_until_;
   bool runs_links_ = true;
 };
 

@@ -23,6 +23,10 @@ coro::task<client::call_result> site_clients::send(kv::command c) {
 }
 
 coro::task<client::call_result> site_clients::call(client::client_body body) {
+  // With users, only the admin socket admits this client, and a redirect to the leader leaves it.
+  if (client_ != nullptr && at_.nodes.the_plan().load.users &&
+      client_->endpoint().ends_with(":" + std::to_string(client_endpoint_of(node_id(1)).port)))
+    client_ = nullptr;
   if (client_ == nullptr) client_ = &host_.open({.endpoints = at_.endpoints(), .patient = true});
   return client_->call(std::move(body), host_.clock().now() + 3s + 10 * at_.nodes.the_plan().log_worker.most,
                        client::client::repeat::idempotent);

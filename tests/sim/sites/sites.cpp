@@ -169,6 +169,8 @@ void sites::settle() {
   for (const copied_prefix& c : copies_) {
     if (!c.checker.may_stop()) continue;
     host_.wait(8 * check_every_); // the link gets its chance to follow the wrong source
+    // The checker sees the mark on an old disk only with the next revision, which may wait for the end of a cut.
+    (void)host_.until([&] { return c.checker.mark().has_value(); }, 10s + 20 * check_every_);
     if (!c.checker.needs_operator()) continue;
     const bool at_home = random_.coin();
     // After a clock was set back, a link trusts only an acceptance that it sees arrive. So the cuts must end first.
@@ -286,11 +288,13 @@ void sites::expect_rest() {
   constexpr std::uint64_t checks = 5;
   const change_history& centre = locations_.front().nodes.changes().history();
   std::size_t next = centre.size();
+  const bool has_extra_links = std::ranges::any_of(locations_, &location::has_lingering_links);
   host_.wait(checks * check_every_);
   std::uint64_t puts = 0;
   for (; next != centre.size(); ++next) puts += centre[next].key.find("site/") != std::string::npos ? 1 : 0;
-  if (puts > (locations_.size() - 1) * (checks * 2 + 4))
-    main_.complain("idle links wrote " + std::to_string(puts) + " keys at the centre in five checks");
+  if (puts <= (locations_.size() - 1) * (checks * 2 + 4)) return;
+  if (has_extra_links) return expect_rest();
+  main_.complain("idle links wrote " + std::to_string(puts) + " keys at the centre in five checks");
 }
 
 void sites::shut_down() {
