@@ -62,8 +62,12 @@ void have_keyspaces(plan& o, prng p) {
   if (o.network.delay_most > 100ms) o.load.keyspaces = std::min<std::uint64_t>(o.load.keyspaces, 3);
   o.group.groups = p.between(1, 4);
   if (o.has_groups() && o.spares != 0) o.spares += 2; // a member's number is never used again
-  // A further group shares its loop with the streams, and a turn of slow visits silences them.
-  if (o.has_groups() && o.visit_cost > 1us) o.group.raft.election_ticks = 30;
+  // A further group shares its loop with the streams, and a turn of slow visits silences them. Each part of a
+  // loaded keyspace is charged a whole slice, however small it is.
+  if (o.has_groups() && o.visit_cost > 1us) {
+    o.group.raft.election_ticks = 30;
+    o.group.slice_cost = std::min<std::size_t>(o.group.slice_cost, 64);
+  }
   o.routes = p.below(3) == 0;
   o.closes_default = o.routes && !o.load.users && !o.links && p.coin();
   if (o.closes_default) o.load.lines = o.load.api_clients = o.load.informers = 0; // they have no certificates
