@@ -168,6 +168,7 @@ bool degradation::watch(coro::duration length) {
 }
 
 void degradation::ask_status() {
+  full_disks_asked_ = counters_[counter::full_disks];
   for (const node_id id : voters_) {
     const auto answered = [this, id](const std::vector<client::status_row>& rows) {
       verdict& v = verdicts_[id];
@@ -245,6 +246,8 @@ void degradation::test_promise() {
   // The weights of a charter rotate, and a verdict speaks of the present row.
   const coro::duration age = plan_.charter ? 25s : verdict_age;
   const node_id lost = random_.pick(voters_);
+  // The verdicts are a second old. If a disk has filled since, the members must be asked again.
+  if (counters_[counter::full_disks] != full_disks_asked_ && !watch(1s)) return;
   const auto promise = std::ranges::find_if(verdicts_, [&](const auto& one) {
     const verdict& v = one.second;
     return v.spare_since.contains(lost) && v.last - v.spare_since.at(lost) >= age && v.last + 2s > clock_.now();

@@ -55,6 +55,7 @@ class degradation {
   std::optional<other_settings> settings_;
   std::uint64_t transfers_ = 0; ///< leadership transfers since the count of terms began
   const std::uint64_t full_disks_before_ = counters_[counter::full_disks];
+  std::uint64_t full_disks_asked_ = 0; ///< at the last ask_status()
   bool can_commit_ = true;
   std::string situation_;
   struct verdict {
