@@ -91,6 +91,7 @@ complaint committed_changes::leases_changed(const entry& e, const kv::store& s, 
   if (e.kind() != entry_kind::command || (s.leases().size() == 0 && leases_.standing() == 0)) return {};
   const auto command = kv::decode_command(e.payload());
   if (!command) return {};
+  if (std::holds_alternative<kv::checkpoint_leases>(command->what)) ++checkpoints_;
   if (std::holds_alternative<kv::grant_lease>(command->what)) {
     for (auto l = s.leases().next({}); l; l = s.leases().next(l->id)) {
       if (l->granted != e.index()) continue;

@@ -50,6 +50,8 @@ class committed_changes {
   [[nodiscard]] std::uint64_t keys_at(revision r) const { return keys_.at(r); }
   /// The last entry that any store has applied.
   [[nodiscard]] log_index last() const { return last_; }
+  /// The number of entries that recorded the remaining time of leases.
+  [[nodiscard]] std::uint64_t checkpoints() const { return checkpoints_; }
   [[nodiscard]] lease_checker& leases() { return leases_; }
   /// A client requests a compaction. Unless the run reaches a limit in the settings, nothing else may compact the
   /// history.
@@ -64,6 +66,7 @@ class committed_changes {
 
   const bool by_calendar_;
   log_index last_;
+  std::uint64_t checkpoints_ = 0;
   acknowledgement_checker acknowledgements_;
   std::set<std::uint64_t> revocations_;
   std::function<void(std::uint64_t)> on_foreign_;

@@ -307,13 +307,15 @@ class run final : private cluster::listener {
     return std::all_of(members.begin(), members.end(), [this](node_id id) { return cluster_.up(id); });
   }
 
-  /// On a narrow network, the log can outrun a snapshot in transit, so that a second one follows.
+  /// On a narrow network, the log can outrun a snapshot in transit, so that a second one follows. The receiver
+  /// loads each slice in a job, which takes half of its limit on average.
   [[nodiscard]] coro::duration snapshot_transfer_time() {
     if (plan_.network.bytes_a_second == 0) return {};
     std::uint64_t bytes = 0;
     for (const node_id id : cluster_.members())
       if (cluster_.up(id)) bytes = std::max(bytes, cluster_.the_node(id).the_keyspace().store().stored_bytes());
-    return std::chrono::milliseconds(1000 * bytes / plan_.network.bytes_a_second);
+    return std::chrono::milliseconds(1000 * bytes / plan_.network.bytes_a_second) +
+           plan_.snapshot_worker.most / 2 * static_cast<std::int64_t>(bytes / plan_.group.snapshots.slice_bytes);
   }
 
   void end() {

@@ -39,7 +39,11 @@ complaint work_meter::check() const {
   const std::uint64_t entries_most =
       100 + probes_.requests() + (p.lasting == lasting_fault::moving_leader ? 10 * seconds : 0) +
       (1 + std::min<std::uint64_t>(p.load.keyspaces, 5)) * static_cast<std::uint64_t>(time / upkeep);
-  if (entries > 2 * entries_most) return "the logs grew by " + std::to_string(entries) + " entries";
+  // Each lease that earlier clients have left behind gets one checkpoint in an interval.
+  const std::uint64_t checkpoints =
+      std::min(cluster_.changes().checkpoints() - checkpoints_before_,
+               leases_before_ * static_cast<std::uint64_t>(time / p.group.leases.checkpoint_interval));
+  if (entries > 2 * entries_most + checkpoints) return "the logs grew by " + std::to_string(entries) + " entries";
   const std::uint64_t entry_bytes = p.charter ? 1024 * members : 512; // with its certificates
   const std::uint64_t data = probes_.bytes() + (entries + 2 * seconds) * entry_bytes;
   const node::snapshot_policy& s = p.group.snapshots;
@@ -49,9 +53,13 @@ complaint work_meter::check() const {
 
   const std::uint32_t beat_ticks = p.measures_timing() ? 2 : p.group.raft.heartbeat_ticks; // it follows the timeout
   const std::uint64_t heartbeats = groups * static_cast<std::uint64_t>(time / (p.group.tick * beat_ticks));
-  // Each member is asked for the status of all once a second. One that lags may need a snapshot every few seconds.
+  // Each member is asked for the status of all once a second, and each of its groups asks for a consistency check.
+  const coro::duration check_every = p.group.consistency.every;
+  const std::uint64_t checks = check_every > 0s ? groups * static_cast<std::uint64_t>(time / check_every) : 0;
+  const std::uint64_t status_bytes = std::max(4096 * seconds, 1024 * (seconds + checks));
+  // A member that lags may need a snapshot every few seconds.
   const std::uint64_t sent_most =
-      members * (2 * data + 512 * heartbeats + 4096 * members * seconds) + seconds / 2 * state;
+      members * (2 * data + 512 * heartbeats + members * status_bytes) + seconds / 2 * state;
   const std::uint64_t syncs = p.charter ? 4 * (entries + 2 * seconds) : entries; // HotStuff saves each vote
   const auto attempts = static_cast<std::uint64_t>(p.lasting == lasting_fault::full_disk ? time / s.retry_after : 0);
   // A sync writes whole pages, and a segment is cleared before its use.
