@@ -242,7 +242,7 @@ void sites::finish() {
                             std::ranges::any_of(charter->members, &member_plan::lies);
   if (check_every_ <= 3s && !liar_returns && !host_.until(are_good, 120 * check_every_))
     main_.complain("the links are not good long after they converged");
-  expect_rest();
+  expect_rest(clock_.now());
   expect_reports();
   for (location& l : locations_) l.run_links(false);
 }
@@ -284,7 +284,7 @@ void sites::expect_convergence() {
 }
 
 /// Each check writes one mark, and a link that turns strained checks twice as often.
-void sites::expect_rest() {
+void sites::expect_rest(coro::time_point began) {
   constexpr std::uint64_t checks = 5;
   const change_history& centre = locations_.front().nodes.changes().history();
   std::size_t next = centre.size();
@@ -293,7 +293,7 @@ void sites::expect_rest() {
   std::uint64_t puts = 0;
   for (; next != centre.size(); ++next) puts += centre[next].key.find("site/") != std::string::npos ? 1 : 0;
   if (puts <= (locations_.size() - 1) * (checks * 2 + 4)) return;
-  if (has_extra_links) return expect_rest();
+  if (has_extra_links && clock_.now() < began + 30s + checks * check_every_) return expect_rest(began);
   main_.complain("idle links wrote " + std::to_string(puts) + " keys at the centre in five checks");
 }
 

@@ -43,7 +43,7 @@ class sites final : public workload {
   void lose_copied_writes(lost_history& l);
   void wander(lost_history& l);
   void expect_convergence();
-  void expect_rest();
+  void expect_rest(coro::time_point began);
   void expect_reports();
   void limit_copies(std::uint64_t bytes);
 
