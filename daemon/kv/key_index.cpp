@@ -63,11 +63,11 @@ double key_index::share_of(const part& p) {
   return std::sqrt(1 + 3 * end) - std::sqrt(1 + 3 * first);
 }
 
-void key_index::fill(const key_tree& tree) {
-  for (std::size_t i = 0; i < parts_.size(); ++i) // NOLINT(modernize-loop-convert): split() adds parts
+key_tree::iterator key_index::fill(const key_tree& tree, key_tree::iterator at, std::size_t count) {
+  for (std::size_t i = 0; at == tree.begin() && i < parts_.size(); ++i) // split() adds parts
     while (share_of(parts_[i]) * static_cast<double>(tree.size()) > table_records_max) split(parts_[i]);
   // In batches, so that the cache misses in the tables overlap.
-  for (key_tree::iterator at = tree.begin(); at != tree.end();) {
+  for (std::size_t added = 0; added < count && at != tree.end(); added += batch_max) {
     std::array<std::size_t, batch_max> hashes{};
     std::size_t n = 0;
     for (key_tree::iterator ahead = at; n < batch_max && ahead != tree.end(); ++ahead, ++n) {
@@ -76,6 +76,7 @@ void key_index::fill(const key_tree& tree) {
     }
     for (std::size_t i = 0; i < n; ++i, ++at) insert(*at, hashes[i]);
   }
+  return at;
 }
 
 std::size_t key_index::slots() const {

@@ -56,7 +56,9 @@ class key_index {
   /// Adds a record. Its key must not be present yet.
   void insert(record& r) { insert(r, hash_of(r.key())); }
   /// Adds all records of the tree to an empty index. It makes the tables first: one that is split reads its records.
-  void fill(const key_tree& tree);
+  void fill(const key_tree& tree) { (void)fill(tree, tree.begin(), tree.size()); }
+  /// Does so in slices: adds about `count` records, and returns where to continue.
+  [[nodiscard]] key_tree::iterator fill(const key_tree& tree, key_tree::iterator at, std::size_t count);
   void erase(const record& r);
 
   /// The number of records that all tables have room for, and that the largest one has room for.

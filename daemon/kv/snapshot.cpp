@@ -3,10 +3,7 @@
 #include "consensus/types/copy_prefix.hpp"
 #include "consensus/types/invariant.hpp"
 
-#include <boost/sort/pdqsort/pdqsort.hpp>
-
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 namespace quorumd::kv {
@@ -232,7 +229,7 @@ void store_builder::note_change(const version& v, std::uint64_t hash) {
   if (how_.outline)
     store_->changes_.count(left);
   else
-    changes_.push_back({v.mod, v.sub, last_, left, hash});
+    changes_.add({v.mod, v.sub, last_, left, hash});
 }
 
 result<void> store_builder::close_record() {
@@ -256,11 +253,15 @@ result<void> store_builder::close_record() {
   return {};
 }
 
-/// Whether the sorted changes begin with all those of the compacted revision.
-bool store_builder::has_floor_changes() const {
-  for (std::size_t i = 0; i < changes_.size() && changes_[i].at == header_.compacted; ++i)
-    if (changes_[i].sub != i) return false;
-  return !header_.lacks_floor_deletions;
+bool store_builder::finish_some(std::size_t count) {
+  const key_tree& tree = store_->tree_;
+  unindexed_ = store_->index_.fill(tree, unindexed_.value_or(tree.begin()), count);
+  for (; count != 0 && !changes_.empty(); --count) { // the store's list takes the memory that the sorter frees
+    const change_sorter::item c = changes_.take();
+    if (c.at == header_.compacted && c.sub != floor_changes_++) lacks_floor_changes_ = true;
+    store_->changes_.push_back(c.at, *c.of, c.left_behind, c.hash);
+  }
+  return *unindexed_ != tree.end() || !changes_.empty();
 }
 
 result<std::unique_ptr<store>> store_builder::finish() {
@@ -271,16 +272,8 @@ result<std::unique_ptr<store>> store_builder::finish() {
   if (!revision_times::is_sound(header_.times, header_.current)) return error(errc::snapshot_record);
   if (!how_.as_of && !how_.other_hash && store_->content_hash() != header_.content_hash)
     return error(errc::snapshot_hash);
-  store_->index_.fill(store_->tree_);
-  // After an import, the changes are nearly sorted. That is a worst case of std::sort.
-  boost::sort::pdqsort(changes_.begin(), changes_.end(), [](const read_change& a, const read_change& b) {
-    return std::tie(a.at, a.sub) < std::tie(b.at, b.sub);
-  });
-  if (header_.compacted && !has_floor_changes()) store_->history_from_ = header_.compacted.next();
-  for (; !changes_.empty(); changes_.pop_front()) { // the store's list takes the memory that this one frees
-    const read_change& c = changes_.front();
-    store_->changes_.push_back(c.at, *c.of, c.left_behind, c.hash);
-  }
+  (void)finish_some(SIZE_MAX);
+  if (header_.compacted && lacks_floor_changes_) store_->history_from_ = header_.compacted.next();
   store_->changed_ = store_->now_;
   if (how_.without_sessions) {
     store_->sessions_ = {};

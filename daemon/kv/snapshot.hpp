@@ -1,12 +1,12 @@
 #pragma once
 
+#include "daemon/kv/change_sorter.hpp"
 #include "daemon/kv/result.hpp"
 #include "daemon/kv/spared_versions.hpp"
 #include "daemon/kv/store.hpp"
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <span>
@@ -148,21 +148,16 @@ class store_builder {
   /// Copies the record's bytes.
   [[nodiscard]] result<void> add(const record_view& r) { return add(prepared_record(r)); }
   [[nodiscard]] result<void> add(prepared_record p);
+  /// For a caller that must not block. After the last record, it does the work of finish() for about so many keys and
+  /// changes. Returns whether more are left.
+  [[nodiscard]] bool finish_some(std::size_t count);
   /// Returns the store. Its content_hash() equals the header's. Call it once, after the last record.
   [[nodiscard]] result<std::unique_ptr<store>> finish();
 
  private:
-  struct read_change {
-    revision at;
-    std::uint32_t sub;
-    record* of;
-    superseded left_behind;
-    std::uint64_t hash;
-  };
   [[nodiscard]] bool sound(const record_view& r) const;
   [[nodiscard]] bool opens(const record_view& r) const;
   [[nodiscard]] bool follows(const version& before, const record_view& r) const;
-  [[nodiscard]] bool has_floor_changes() const;
   void open_record(std::string_view key);
   void note_change(const version& v, std::uint64_t hash);
   [[nodiscard]] result<void> close_record();
@@ -173,7 +168,10 @@ class store_builder {
   record* last_ = nullptr;
   record::owner omitted_;    ///< owns last_ if the outline omits that key
   key_tree::iterator place_; ///< the position of last_
-  std::deque<read_change> changes_;
+  change_sorter changes_;
+  std::optional<key_tree::iterator> unindexed_; ///< the first record that the index lacks
+  std::uint32_t floor_changes_ = 0;             ///< how many changes of the compacted revision the store has
+  bool lacks_floor_changes_ = header_.lacks_floor_deletions;
 };
 
 } // namespace quorumd::kv

@@ -1,3 +1,4 @@
+#include "daemon/kv/history.hpp"
 #include "daemon/kv/snapshot.hpp"
 #include "tests/daemon/kv/text.hpp"
 
@@ -56,6 +57,26 @@ const std::vector<std::string> history_records{"a=1 c5 m5 s0 v1", "a= c0 m6 s1 v
                                                "b=2 c2 m4 s0 v2", "b=3 c2 m6 s0 v3", "c=1 c3 m3 s0 v1"};
 
 } // namespace
+
+TEST_CASE("a large store is finished in slices, with all keys and with its changes in order") {
+  machine m;
+  for (int n = 0; n != 40'000; ++n) m(put{.key = std::to_string(n * 7919 % 30'000), .value = "v"});
+  snapshot_cursor c(m.s);
+  store_builder b(options{}, c.header());
+  while (!c.done())
+    for (const record_view& r : c.next(65'536)) REQUIRE(b.add(r).has_value());
+  int slices = 1;
+  while (b.finish_some(1000)) ++slices;
+  CHECK(slices == 40);
+  const std::unique_ptr<store> built = b.finish().value();
+  const kv::history expected(m.s);
+  const kv::history found(*built);
+  REQUIRE(found.size() == expected.size());
+  for (std::size_t i = 0; i != found.size(); ++i) {
+    REQUIRE(found.key(i) == expected.key(i));
+    REQUIRE(built->range({.key = found.key(i)})->kvs.size() == 1);
+  }
+}
 
 // A snapshot yields everything that can be read: history and tombstones above the floor. It omits compacted versions,
 // whether or not they were freed.

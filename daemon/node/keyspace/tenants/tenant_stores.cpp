@@ -56,14 +56,16 @@ std::string part_key(std::uint32_t part) {
 }
 
 bool part_reader::read_on(kv::store& parts) {
-  const std::string key = part_key(next_++);
+  const std::string key = part_key(next_);
   const auto found = parts.range({.key = key});
   if (found && !found->kvs.empty()) {
     if (!(is_whole_ ? builder_ : check_).take(std::as_bytes(std::span(found->kvs.front().value)))) return false;
     if (is_whole_) parts.discard_value(key);
+    ++next_;
     return true;
   }
-  if (is_whole_) return false;
+  constexpr std::size_t slice_keys = 2048;
+  if (is_whole_) return builder_.finish_some(slice_keys);
   const auto outline = check_.finish();
   is_whole_ = outline && outline->store->applied() <= loaded_index_max;
   next_ = 0;

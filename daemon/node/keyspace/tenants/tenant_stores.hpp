@@ -32,7 +32,7 @@ class part_reader {
       , builder_({.as_of = {}, .without_sessions = true}, o)
       , quota_bytes_(quota_bytes) {}
 
-  /// Reads the next part. False: there are no more.
+  /// Reads the next part. After the last one, it indexes a slice of the keys. False: no work is left.
   [[nodiscard]] bool read_on(kv::store& parts);
   /// Call it once, after the last part. Null if the parts are no whole snapshot. The store's applied() is not 0.
   [[nodiscard]] std::unique_ptr<kv::store> finish();

@@ -41,6 +41,8 @@ class state_builder {
   [[nodiscard]] const membership& members() const { return state_.members; }
   /// The feature level, which stands in the first block too.
   [[nodiscard]] std::uint16_t level() const { return level_; }
+  /// After the last block: see kv::store_builder::finish_some().
+  [[nodiscard]] bool finish_some(std::size_t count) { return store_ && store_->finish_some(count); }
   /// Returns the state. Call this once, after the last block.
   [[nodiscard]] storage::result<applier::state> finish();
 

@@ -1,4 +1,5 @@
 #include "daemon/node/control/group_router.hpp"
+#include "daemon/node/keyspace/tenants/tenant_stores.hpp"
 #include "daemon/node/state/snapshots/state_builder.hpp"
 #include "daemon/node/state/snapshots/state_writer.hpp"
 #include "tests/daemon/node/group/group_rig.hpp"
@@ -186,6 +187,20 @@ TEST_CASE("keyspaces: a loaded one keeps its revisions, and counts entries above
 
   blocks.pop_back();
   CHECK(r.load("green", blocks).text.starts_with("the parts are no whole snapshot"));
+}
+
+TEST_CASE("keyspaces: the keys of a loaded one are indexed in several steps") {
+  kv::store from({});
+  for (int n = 0; n != 30'000; ++n) (void)from.apply(from.applied().next(), kv::put{.key = std::to_string(n)});
+  kv::store parts({});
+  std::uint32_t count = 0;
+  for (const std::string& block : blocks_of(from))
+    REQUIRE(parts.apply(parts.applied().next(), kv::put{.key = part_key(count++), .value = block}).has_value());
+  part_reader reader({}, 100'000'000);
+  std::uint32_t steps = 0;
+  while (reader.read_on(parts)) ++steps;
+  CHECK(steps > 2 * count + 10); // it reads each part twice
+  CHECK(reader.finish()->keys_hash() == from.keys_hash());
 }
 
 TEST_CASE("keyspaces: a snapshot has all of them as they were when it began") {
