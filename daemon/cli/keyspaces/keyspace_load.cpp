@@ -67,7 +67,7 @@ coro::task<keyspace_result> send_parts(command_context* s, client::keyspace_requ
 
 void warn_of_remains(const std::string& name) {
   remark("the keyspace " + shown(name) + " may remain incomplete. Check it with 'quorumd keyspace show " + name +
-         "', and remove it with 'quorumd keyspace delete " + name + "'");
+         "'. Unless it is ready, remove it with 'quorumd keyspace delete " + name + "'");
 }
 
 std::string some_keyspaces(const std::vector<std::string>& names) {
@@ -93,9 +93,9 @@ result<std::unique_ptr<kv::store>> store_to_load(const invocation& in) {
     return usage(has + "the keyspaces " + some_keyspaces(read->names) + ". Choose one with --from-keyspace NAME");
   if (read->store) return std::move(read->store);
   if (read->names.size() == 1)
-    return usage(has + "only one keyspace, and does not call it " + shown(choice.name) +
+    return usage(has + "only one complete keyspace, and does not call it " + shown(choice.name) +
                  ". To load that one, leave out --from-keyspace");
-  return usage(has + "no keyspace " + shown(choice.name) + ", only " + some_keyspaces(read->names));
+  return usage(has + "no complete keyspace " + shown(choice.name) + ", only " + some_keyspaces(read->names));
 }
 
 coro::task<keyspace_result> load_keyspace(command_context* s, std::string name, client::keyspace_settings settings,
