@@ -61,20 +61,30 @@ const std::vector<std::string> history_records{"a=1 c5 m5 s0 v1", "a= c0 m6 s1 v
 TEST_CASE("a large store is finished in slices, with all keys and with its changes in order") {
   machine m;
   for (int n = 0; n != 40'000; ++n) m(put{.key = std::to_string(n * 7919 % 30'000), .value = "v"});
+  m(delete_range{.key = "0", .range_end = "a"}); // one revision with 30,000 changes
+  int expected_slices = 70;
+  SUBCASE("with its whole history") {}
+  SUBCASE("compacted at the deletion") {
+    m(compact{.revision = m.s.current()});
+    m.finish_compaction();
+    expected_slices = 30;
+  }
   snapshot_cursor c(m.s);
   store_builder b(options{}, c.header());
   while (!c.done())
     for (const record_view& r : c.next(65'536)) REQUIRE(b.add(r).has_value());
   int slices = 1;
   while (b.finish_some(1000)) ++slices;
-  CHECK(slices == 40);
+  CHECK(slices == expected_slices);
   const std::unique_ptr<store> built = b.finish().value();
   const kv::history expected(m.s);
   const kv::history found(*built);
+  CHECK(built->history_floor() == m.s.history_floor());
   REQUIRE(found.size() == expected.size());
   for (std::size_t i = 0; i != found.size(); ++i) {
     REQUIRE(found.key(i) == expected.key(i));
-    REQUIRE(built->range({.key = found.key(i)})->kvs.size() == 1);
+    if (!m.s.compacted())
+      REQUIRE(built->range({.key = found.key(i), .revision = m.s.current().prev()})->kvs.size() == 1);
   }
 }
 
