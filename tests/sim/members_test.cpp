@@ -194,15 +194,32 @@ TEST_CASE("a new member votes only after it has caught up") {
   test_cluster w(p);
   const node_id leader = w.cluster().leader();
   const node_id fourth(4);
-  const std::string value(1000, 'v');
-  for (int i = 0; i < 5000; ++i) w.add(kv::put{.key = "k", .value = value, .lease = {}});
-  w.submit();
-  REQUIRE(w.until([&] { return w.all_answered(); }, 300s));
-  client::member_change added = change(member_action::add, name_of(fourth), address_of(fourth));
-  added.promote = true;
-  REQUIRE(asked(w, leader, added).error == request_errc::none);
-  join(w, fourth);
-  REQUIRE(w.until([&] { return raft::is_voter(w.core(leader).members(), fourth); }, 600s));
+  const auto write = [&](int count) {
+    const std::string value(1000, 'v');
+    for (int i = 0; i < count; ++i) w.add(kv::put{.key = "k", .value = value, .lease = {}});
+    w.submit();
+    REQUIRE(w.until([&] { return w.all_answered(); }, 300s));
+  };
+  const auto admit = [&](member_action action) {
+    client::member_change c = change(action, name_of(fourth), address_of(fourth));
+    c.promote = true;
+    const node::member_answer answer = asked(w, leader, c);
+    REQUIRE_MESSAGE(answer.error == request_errc::none, answer.text);
+    join(w, fourth);
+    REQUIRE(w.until([&] { return raft::is_voter(w.core(leader).members(), fourth); }, 600s));
+  };
+  SUBCASE("for the first time") {
+    write(5000);
+    admit(member_action::add);
+  }
+  SUBCASE("with an empty disk, within a second after it had caught up with a short log") {
+    w.go_on(2s);
+    admit(member_action::add);
+    w.go_on(50ms); // the promotion ends
+    w.cluster().expel(fourth, "its disk is lost");
+    write(500);
+    admit(member_action::replace);
+  }
   CHECK(w.core(leader).last_index() - w.core(fourth).last_index() < 100);
 }
 
