@@ -49,6 +49,10 @@ std::size_t log_engine::encoded_bytes_max(const storage::write& w) {
   return heads_bytes_max + entries_bytes(w.entries) + (w.install ? 8 * members(*w.install) : 0);
 }
 
+std::size_t log_engine::rest_bytes() const {
+  return options_.segment_bytes - std::min<std::uint64_t>(options_.segment_bytes, end_ + batch_header_bytes);
+}
+
 bool log_engine::must_roll(std::size_t records_bytes) const {
   if (end_ + batch_bytes(records_bytes) <= options_.segment_bytes) return false;
   // A new segment does not help if this one is still empty and the batch exceeds any empty segment.

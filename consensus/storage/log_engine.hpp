@@ -43,6 +43,9 @@ class log_engine {
   /// durable yet.
   [[nodiscard]] result<outcome> write(std::span<const storage::write> writes, std::vector<truncation>& truncations);
 
+  /// How many bytes of writes still fit into the current segment. Runs on the log's worker.
+  [[nodiscard]] std::size_t rest_bytes() const;
+
   /// Whether a new segment would free enough old segments to be worth it, or an erasure needs one.
   [[nodiscard]] bool roll_would_free() const;
   /// Whether an otherwise empty batch should be written for that, and can be.

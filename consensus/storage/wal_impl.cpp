@@ -174,13 +174,28 @@ void wal::impl::wake_prepare() {
   prepare_->submit(prepare_job_, *home_);
 }
 
+/// Returns the limit for the next batch, and splits the first write if that helps to fill the segment. Otherwise a
+/// member with large batches would need more disk space than the others for the same log.
+std::size_t wal::impl::fit_to_segment() {
+  constexpr std::size_t rest_bytes_least = std::size_t{64} * 1024; // less is not worth a sync of its own
+  const std::size_t rest = engine_.rest_bytes();
+  if (queue_.empty() || rest < rest_bytes_least || rest >= batch_bytes_max()) return batch_bytes_max();
+  const auto bytes_at = [&](std::size_t i) { return log_engine::encoded_bytes_max(queue_[i]); };
+  if (const std::size_t whole = bytes_at(0); whole > rest && queue_.front().entries.size() > 1) {
+    write first = split_off(queue_.front(), rest);
+    queue_.insert(queue_.begin(), std::move(first));
+    queued_bytes_ += bytes_at(0) + bytes_at(1) - whole;
+  }
+  return bytes_at(0) <= rest ? rest : batch_bytes_max();
+}
+
 void wal::impl::take_batch() {
   const std::lock_guard lock(mutex_);
   truncating_.insert(truncating_.end(), std::make_move_iterator(truncations_.begin()),
                      std::make_move_iterator(truncations_.end()));
   truncations_.clear();
   if (!active_.empty()) return; // the batch still waits for a segment
-  const std::size_t most = batch_bytes_max();
+  const std::size_t most = fit_to_segment();
   std::size_t taken = 0;
   if (!queue_.empty()) { // the wait of the remaining writes belongs to the next batch, so it counts from now
     const coro::time_point now = clock_->now();

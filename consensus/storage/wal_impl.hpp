@@ -96,6 +96,7 @@ class wal::impl {
 
   // Run on the log's worker:
   void run_batch();
+  [[nodiscard]] std::size_t fit_to_segment(); // under the mutex
   void take_batch();
   void keep_truncations(); // under the mutex
   // Run on the preparation worker:

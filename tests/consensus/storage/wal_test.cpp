@@ -404,6 +404,31 @@ TEST_CASE("a write that exceeds a segment is stored in several batches") {
   CHECK((*log)->recovered().front().last == log_index(60));
 }
 
+// Otherwise a follower, whose batches are larger, uses up its reserve while the leader still accepts puts.
+TEST_CASE("the same entries fill the same number of segments, however they arrive") {
+  wal_options options;
+  options.segment_bytes = options.reserve_bytes = std::size_t{1} << 20;
+  constexpr std::uint64_t count = 60; // ten in each segment
+  for (const std::uint64_t in_a_write : {1U, 3U, 4U, 12U})
+    for (const std::uint64_t writes_at_once : {1U, 3U, 4U}) {
+      CAPTURE(in_a_write);
+      CAPTURE(writes_at_once);
+      memory_files disk;
+      auto log = start_wal(disk, 1, options);
+      for (std::uint64_t n = 1; n <= count / in_a_write; ++n) {
+        (*log)->submit(append(g1, n, 1, (n - 1) * in_a_write + 1, in_a_write, 100'000));
+        if (n % writes_at_once == 0) log->pump();
+      }
+      log->pump();
+      CHECK(log->done.persisted[g1] == raft::write_number(count / in_a_write));
+      CHECK((*log)->stats().segments_opened == count / 10);
+      CHECK((*log)->stats().queued_bytes == 0);
+      log.reset();
+      disk.crash(1, memory_files::loss::everything);
+      CHECK((*start_wal(disk, 2, options))->recovered().front().last == log_index(count));
+    }
+}
+
 // After a failed write or sync, the content of the disk is unknown.
 TEST_CASE("a failed write or sync is reported once, acknowledges nothing and is not repeated") {
   for (const memory_files::call which : {memory_files::call::write, memory_files::call::sync}) {
