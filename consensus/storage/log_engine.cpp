@@ -50,7 +50,8 @@ std::size_t log_engine::encoded_bytes_max(const storage::write& w) {
 }
 
 std::size_t log_engine::rest_bytes() const {
-  return options_.segment_bytes - std::min<std::uint64_t>(options_.segment_bytes, end_ + batch_header_bytes);
+  constexpr std::size_t rest_bytes_least = std::size_t{64} * 1024;
+  return end_ + rest_bytes_least > options_.segment_bytes ? 0 : options_.segment_bytes - end_ - batch_header_bytes;
 }
 
 bool log_engine::must_roll(std::size_t records_bytes) const {
@@ -130,10 +131,13 @@ void log_engine::encode(const piece& p) {
 
 result<log_engine::outcome> log_engine::write(std::span<const storage::write> writes,
                                               std::vector<truncation>& truncations) {
-  const std::optional<piece> moving = take_piece(!writes.empty() || wants_move());
-  std::size_t bytes = moving ? heads_bytes_max + moving->bytes.size() : 0;
+  std::size_t bytes = 0;
   for (const storage::write& w : writes) bytes += encoded_bytes_max(w);
   for (const truncation& t : truncations) bytes += encoded_bytes_max({.install = t.mark, .entries = {}});
+  // Moved entries wait for the next segment instead of pushing the writes out of this one.
+  const std::size_t beside = !writes.empty() && bytes <= rest_bytes() ? rest_bytes() - bytes : SIZE_MAX;
+  const std::optional<piece> moving = take_piece(!writes.empty() || wants_move(), beside);
+  if (moving) bytes += heads_bytes_max + moving->bytes.size();
   const bool must = must_roll(bytes);
   std::optional<roll> opening;
   if (must || wants_roll()) opening = begin_roll();
@@ -338,10 +342,10 @@ result<void> log_engine::read_piece(file_system& fs) {
 }
 
 /// The entries that were read, if their positions are still the same.
-std::optional<log_engine::piece> log_engine::take_piece(bool writing) {
+std::optional<log_engine::piece> log_engine::take_piece(bool writing, std::size_t bytes_max) {
   const std::lock_guard lock(mutex_);
   // If no writes arrive, the log does not grow, so nothing needs to move.
-  if (!piece_ || !writing) return std::nullopt;
+  if (!piece_ || !writing || heads_bytes_max + piece_->bytes.size() > bytes_max) return std::nullopt;
   std::optional<piece> taken = std::exchange(piece_, std::nullopt);
   const group_log& log = groups_.by_id.at(taken->group);
   if (pool_.is_erasing() && taken->first <= log.start().index) return std::nullopt; // it has dropped entries

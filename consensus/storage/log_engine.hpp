@@ -43,7 +43,8 @@ class log_engine {
   /// durable yet.
   [[nodiscard]] result<outcome> write(std::span<const storage::write> writes, std::vector<truncation>& truncations);
 
-  /// How many bytes of writes still fit into the current segment. Runs on the log's worker.
+  /// How many bytes of writes still fit into the current segment; 0 if they are not worth a sync of their own.
+  /// Runs on the log's worker.
   [[nodiscard]] std::size_t rest_bytes() const;
 
   /// Whether a new segment would free enough old segments to be worth it, or an erasure needs one.
@@ -91,7 +92,7 @@ class log_engine {
   [[nodiscard]] bool must_roll(std::size_t records_bytes) const;
   [[nodiscard]] segment_header next_header(std::uint64_t sequence);
   [[nodiscard]] bool oldest_should_move() const; // under the mutex
-  [[nodiscard]] std::optional<piece> take_piece(bool writing);
+  [[nodiscard]] std::optional<piece> take_piece(bool writing, std::size_t bytes_max);
   void encode_openings();
   void encode(const piece& p);
   void encode_truncations(std::vector<truncation>& truncations);

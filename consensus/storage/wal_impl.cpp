@@ -177,9 +177,8 @@ void wal::impl::wake_prepare() {
 /// Returns the limit for the next batch, and splits the first write if that helps to fill the segment. Otherwise a
 /// member with large batches would need more disk space than the others for the same log.
 std::size_t wal::impl::fit_to_segment() {
-  constexpr std::size_t rest_bytes_least = std::size_t{64} * 1024; // less is not worth a sync of its own
   const std::size_t rest = engine_.rest_bytes();
-  if (queue_.empty() || rest < rest_bytes_least || rest >= batch_bytes_max()) return batch_bytes_max();
+  if (queue_.empty() || rest == 0 || rest >= batch_bytes_max()) return batch_bytes_max();
   const auto bytes_at = [&](std::size_t i) { return log_engine::encoded_bytes_max(queue_[i]); };
   if (const std::size_t whole = bytes_at(0); whole > rest && queue_.front().entries.size() > 1) {
     write first = split_off(queue_.front(), rest);

@@ -35,6 +35,27 @@ std::unique_ptr<running_wal> busy_beside_resting(memory_files& disk, const wal_o
 
 } // namespace
 
+TEST_CASE("moved entries push no batch out of its segment") {
+  wal_options options;
+  options.segment_bytes = options.reserve_bytes = std::size_t{1} << 20;
+  constexpr std::size_t entry_bytes = 100'000; // ten in each segment
+  memory_files disk;
+  auto log = start_wal(disk, 1, options, {g1, g2});
+  for (std::uint64_t n = 1; n <= 20; ++n) (*log)->submit(append(g2, n, 1, n, 1, entry_bytes));
+  (*log)->submit(append(g1, 1, 1, 1, 150, entry_bytes));
+  log->pump();
+  (*log)->truncate_prefix(g1, {log_index(150), term(1), {{node_id(1)}, {}, {}}}, log_index(151));
+  log->pump();
+  const std::uint64_t before = (*log)->stats().segments_opened;
+  for (std::uint64_t n = 0; n < 10; ++n) {
+    (*log)->submit(append(g1, 2 + n, 1, 151 + 2 * n, 2, entry_bytes));
+    log->pump();
+  }
+  const wal_stats s = (*log)->stats();
+  CHECK(s.moved_bytes / entry_bytes >= 9); // the last one may still wait
+  CHECK(s.segments_opened - before == 3);
+}
+
 // Its entries move to the end of the log, so that old segments of the other groups can be freed.
 TEST_CASE("the entries of an idle group keep no segments of the others") {
   memory_files disk;
