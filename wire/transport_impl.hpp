@@ -69,6 +69,8 @@ struct transport_peer final : peer_stream_events {
   coro::event changed;               ///< wakes the coroutine that runs the streams
   coro::event lost;                  ///< wakes the coroutine that dials: the stream ended or the address changed
   unsigned failures = 0;             ///< consecutive ones
+  /// While this node's greeting is unanswered: when it counts as hanging, and no longer keeps the member's dials out.
+  coro::time_point answer_due = coro::time_point::min();
   // The last complaints, about dialing the member and about its own dialing. Repeated ones are not reported.
   std::string dial_complaint;
   std::string accept_complaint;

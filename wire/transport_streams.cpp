@@ -37,6 +37,10 @@ bool news(std::string& last, const std::string& complaint) {
   return true;
 }
 
+goodbye duplicate_goodbye() {
+  return {goodbye::cause::duplicate, "another stream between the two nodes is in use", {}};
+}
+
 bool must_name_member(const coro::stream& s) {
   const coro::secured* const tls = coro::as_secured(s);
   return tls != nullptr && tls->must_name_member();
@@ -147,13 +151,14 @@ coro::task<void> transport::impl::ask_for_members(transport_peer* p) {
 
 /// A newer boot of the member replaces the stream at once. Between streams of the same boot, the one that the smaller
 /// id dialed stays. If the same end dialed both, the newer one stays, because that end would not have dialed with a
-/// working stream.
+/// working stream. A stream that is about to be replaced is not taken, because its messages would be lost with it.
 transport::impl::verdict transport::impl::judge(const transport_peer& p, boot_id boot, bool dialed_here) const {
   const peer_stream* holder = p.incumbent();
-  if (holder == nullptr || holder->info().boot != boot) return verdict::take;
-  if (holder->dialed_here() == dialed_here) return verdict::take;
   const bool dialed_by_smaller = dialed_here == (options_.self.id < p.id);
-  return dialed_by_smaller ? verdict::take : verdict::duplicate;
+  if (dialed_by_smaller) return verdict::take;
+  if (!dialed_here && loop.now() < p.answer_due) return verdict::duplicate;
+  if (holder == nullptr || holder->info().boot != boot) return verdict::take;
+  return holder->dialed_here() == dialed_here ? verdict::take : verdict::duplicate;
 }
 
 bool transport::impl::adopt(transport_peer& p, greeting& g, const hello& other, bool dialed_here) {
@@ -287,7 +292,7 @@ coro::task<void> transport::impl::answer(greeting& g, hello other) {
       p = &find_or_add(other.id);
   }
   if (!bye && judge(*p, other.boot, false) == verdict::duplicate) {
-    bye = goodbye{goodbye::cause::duplicate, "another stream between the two nodes is in use", {}};
+    bye = duplicate_goodbye();
     // The member would not have dialed if that stream worked for it, so probe it now.
     if (p->current && !p->current->ended()) p->current->probe();
   }
@@ -377,6 +382,12 @@ coro::task<bool> transport::impl::greet(transport_peer* p, stream_ptr s) {
     co_await std::move(refused);
     co_return p->has_stream();
   }
+  if (p->incumbent() != nullptr) { // the member's own dial was faster
+    coro::task<void> refused = refuse(g, p->id, duplicate_goodbye());
+    co_await std::move(refused);
+    co_return true;
+  }
+  p->answer_due = loop.now() + options_.election_timeout;
   byte_buffer words;
   encode_hello(words, make_hello(options_.self, p->id));
   coro::task<std::string> said = g.say(std::move(words));
@@ -387,6 +398,7 @@ coro::task<bool> transport::impl::greet(transport_peer* p, stream_ptr s) {
     heard = co_await std::move(answer);
     error = heard.error;
   }
+  p->answer_due = coro::time_point::min();
   if (const auto* bye = std::get_if<goodbye>(&heard.first)) {
     if (bye->why == goodbye::cause::refused && news(p->dial_complaint, bye->reason))
       observer_.on_refused_by_peer(p->id, g.remote(), bye->reason);

@@ -154,14 +154,20 @@ TEST_CASE("the stream of the smaller id stays") {
   CHECK(a.seen.count("down n2") == 0);
 }
 
-// Here that stream comes second, and replaces the one that the greater id dialed.
+// Here that stream's greeting hangs. It keeps the greater id out for a while, and replaces its stream in the end.
 TEST_CASE("the stream of the smaller id replaces the other") {
-  world w;
+  stepped_world w;
   raw_listener listener;
   w.net.set("n2", listener.port());
-  rig_node a(w.loop, w.net, options_for(1));
+  transport_options o = options_for(1);
+  o.election_timeout = std::chrono::milliseconds(10);
+  rig_node a(w.loop, w.net, o);
   const auto dialed = listener.accept();
   REQUIRE(dialed->hear_hello().has_value());
+  raw_peer early(a.port());
+  early.say_hello(greeting_of(2, 1));
+  CHECK(early.hear_goodbye() == "another stream between the two nodes is in use");
+  w.pass(o.election_timeout);
   raw_peer second(a.port());
   second.say_hello(greeting_of(2, 1));
   REQUIRE(second.hear_hello().has_value());
