@@ -9,6 +9,7 @@
 
 #include <atomic>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -69,8 +70,9 @@ struct transport_peer final : peer_stream_events {
   coro::event changed;               ///< wakes the coroutine that runs the streams
   coro::event lost;                  ///< wakes the coroutine that dials: the stream ended or the address changed
   unsigned failures = 0;             ///< consecutive ones
-  /// While this node's greeting is unanswered: when it counts as hanging, and no longer keeps the member's dials out.
-  coro::time_point answer_due = coro::time_point::min();
+  bool awaits_answer = false;        ///< to this node's greeting
+  /// When such a greeting first kept the member's own dial out. A dial of this node that succeeds resets it.
+  std::optional<coro::time_point> kept_out_since;
   // The last complaints, about dialing the member and about its own dialing. Repeated ones are not reported.
   std::string dial_complaint;
   std::string accept_complaint;

@@ -19,6 +19,9 @@ constexpr std::size_t greeting_read_bytes = std::size_t{16} * 1024;
 /// A stream that lasted this long does not count as a failure.
 constexpr auto lasting = std::chrono::seconds(1);
 
+/// How long unanswered greetings keep a member's dials out. Its direction may be the only one that works.
+constexpr auto kept_out_max = std::chrono::milliseconds(100);
+
 /// The most addresses of a node that joins.
 constexpr std::size_t addresses_max = 128;
 
@@ -156,7 +159,8 @@ transport::impl::verdict transport::impl::judge(const transport_peer& p, boot_id
   const peer_stream* holder = p.incumbent();
   const bool dialed_by_smaller = dialed_here == (options_.self.id < p.id);
   if (dialed_by_smaller) return verdict::take;
-  if (!dialed_here && loop.now() < p.answer_due) return verdict::duplicate;
+  const bool waited_enough = p.kept_out_since && loop.now() - *p.kept_out_since >= kept_out_max;
+  if (p.awaits_answer && !waited_enough) return verdict::duplicate;
   if (holder == nullptr || holder->info().boot != boot) return verdict::take;
   return holder->dialed_here() == dialed_here ? verdict::take : verdict::duplicate;
 }
@@ -180,7 +184,10 @@ bool transport::impl::adopt(transport_peer& p, greeting& g, const hello& other, 
                                          p, p.counters);
   p.dial_complaint.clear();
   p.accept_complaint.clear();
-  if (dialed_here) absent.forget(p.id); // otherwise the dialer may still refuse
+  if (dialed_here) {
+    absent.forget(p.id); // otherwise the dialer may still refuse
+    p.kept_out_since.reset();
+  }
   p.changed.set();
   return true;
 }
@@ -293,6 +300,7 @@ coro::task<void> transport::impl::answer(greeting& g, hello other) {
   }
   if (!bye && judge(*p, other.boot, false) == verdict::duplicate) {
     bye = duplicate_goodbye();
+    if (p->awaits_answer && !p->kept_out_since) p->kept_out_since = loop.now();
     // The member would not have dialed if that stream worked for it, so probe it now.
     if (p->current && !p->current->ended()) p->current->probe();
   }
@@ -387,7 +395,7 @@ coro::task<bool> transport::impl::greet(transport_peer* p, stream_ptr s) {
     co_await std::move(refused);
     co_return true;
   }
-  p->answer_due = loop.now() + options_.election_timeout;
+  p->awaits_answer = true;
   byte_buffer words;
   encode_hello(words, make_hello(options_.self, p->id));
   coro::task<std::string> said = g.say(std::move(words));
@@ -398,7 +406,7 @@ coro::task<bool> transport::impl::greet(transport_peer* p, stream_ptr s) {
     heard = co_await std::move(answer);
     error = heard.error;
   }
-  p->answer_due = coro::time_point::min();
+  p->awaits_answer = false;
   if (const auto* bye = std::get_if<goodbye>(&heard.first)) {
     if (bye->why == goodbye::cause::refused && news(p->dial_complaint, bye->reason))
       observer_.on_refused_by_peer(p->id, g.remote(), bye->reason);

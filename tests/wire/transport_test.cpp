@@ -159,15 +159,17 @@ TEST_CASE("the stream of the smaller id replaces the other") {
   stepped_world w;
   raw_listener listener;
   w.net.set("n2", listener.port());
-  transport_options o = options_for(1);
-  o.election_timeout = std::chrono::milliseconds(10);
-  rig_node a(w.loop, w.net, o);
-  const auto dialed = listener.accept();
+  rig_node a(w.loop, w.net, options_for(1));
+  auto dialed = listener.accept();
   REQUIRE(dialed->hear_hello().has_value());
   raw_peer early(a.port());
   early.say_hello(greeting_of(2, 1));
   CHECK(early.hear_goodbye() == "another stream between the two nodes is in use");
-  w.pass(o.election_timeout);
+  dialed.reset();
+  REQUIRE(a.seen.saw("dial failed n2"));
+  w.pass(std::chrono::milliseconds(100));
+  dialed = listener.accept(); // another dial does not prolong the wait
+  REQUIRE(dialed->hear_hello().has_value());
   raw_peer second(a.port());
   second.say_hello(greeting_of(2, 1));
   REQUIRE(second.hear_hello().has_value());
