@@ -70,9 +70,8 @@ struct transport_peer final : peer_stream_events {
   coro::event changed;               ///< wakes the coroutine that runs the streams
   coro::event lost;                  ///< wakes the coroutine that dials: the stream ended or the address changed
   unsigned failures = 0;             ///< consecutive ones
-  bool awaits_answer = false;        ///< to this node's greeting
-  /// When such a greeting first kept the member's own dial out. A dial of this node that succeeds resets it.
-  std::optional<coro::time_point> kept_out_since;
+  /// Set while this node's greeting is unanswered. After that time, it counts as hanging.
+  std::optional<coro::time_point> answer_due;
   // The last complaints, about dialing the member and about its own dialing. Repeated ones are not reported.
   std::string dial_complaint;
   std::string accept_complaint;
@@ -130,10 +129,11 @@ class transport::impl {
   // dialing
   [[nodiscard]] coro::task<void> run_dialer(transport_peer* p);
   [[nodiscard]] coro::task<bool> dial(transport_peer* p);
-  [[nodiscard]] coro::task<bool> greet(transport_peer* p, std::unique_ptr<coro::stream> s);
+  [[nodiscard]] coro::task<bool> greet(transport_peer* p, std::unique_ptr<coro::stream> s, std::string address);
   [[nodiscard]] coro::duration backoff(unsigned failures);
   // streams
   [[nodiscard]] coro::task<void> run_streams(transport_peer* p);
+  [[nodiscard]] coro::task<void> await_own_dial(node_id id);
   /// Makes the stream the current one, unless a better one exists. Returns whether it did.
   bool adopt(transport_peer& p, greeting& g, const hello& other, bool dialed_here);
   [[nodiscard]] coro::task<void> run_inbox();

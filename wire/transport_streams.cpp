@@ -19,8 +19,8 @@ constexpr std::size_t greeting_read_bytes = std::size_t{16} * 1024;
 /// A stream that lasted this long does not count as a failure.
 constexpr auto lasting = std::chrono::seconds(1);
 
-/// How long unanswered greetings keep a member's dials out. Its direction may be the only one that works.
-constexpr auto kept_out_max = std::chrono::milliseconds(100);
+/// The longest time for which an unanswered greeting delays the member's own dial.
+constexpr coro::duration answer_wait_max = std::chrono::seconds(1);
 
 /// The most addresses of a node that joins.
 constexpr std::size_t addresses_max = 128;
@@ -154,15 +154,25 @@ coro::task<void> transport::impl::ask_for_members(transport_peer* p) {
 
 /// A newer boot of the member replaces the stream at once. Between streams of the same boot, the one that the smaller
 /// id dialed stays. If the same end dialed both, the newer one stays, because that end would not have dialed with a
-/// working stream. A stream that is about to be replaced is not taken, because its messages would be lost with it.
+/// working stream.
 transport::impl::verdict transport::impl::judge(const transport_peer& p, boot_id boot, bool dialed_here) const {
   const peer_stream* holder = p.incumbent();
-  const bool dialed_by_smaller = dialed_here == (options_.self.id < p.id);
-  if (dialed_by_smaller) return verdict::take;
-  const bool waited_enough = p.kept_out_since && loop.now() - *p.kept_out_since >= kept_out_max;
-  if (p.awaits_answer && !waited_enough) return verdict::duplicate;
   if (holder == nullptr || holder->info().boot != boot) return verdict::take;
-  return holder->dialed_here() == dialed_here ? verdict::take : verdict::duplicate;
+  if (holder->dialed_here() == dialed_here) return verdict::take;
+  const bool dialed_by_smaller = dialed_here == (options_.self.id < p.id);
+  return dialed_by_smaller ? verdict::take : verdict::duplicate;
+}
+
+/// Waits for the answer to a greeting whose stream would replace the member's, and lose its messages. A refusal would
+/// count as a failure of the member's dial, although its direction may be the only one that works.
+coro::task<void> transport::impl::await_own_dial(node_id id) {
+  const transport_peer* const p = find(id);
+  if (p == nullptr || id < options_.self.id) co_return;
+  const std::optional<coro::time_point> due = p->answer_due;
+  while (due && p->answer_due == due && loop.now() < *due) { // polls, because an event has one waiter only
+    coro::task<void> moment = loop.timers().sleep_for(std::chrono::milliseconds(5));
+    co_await std::move(moment);
+  }
 }
 
 bool transport::impl::adopt(transport_peer& p, greeting& g, const hello& other, bool dialed_here) {
@@ -184,10 +194,7 @@ bool transport::impl::adopt(transport_peer& p, greeting& g, const hello& other, 
                                          p, p.counters);
   p.dial_complaint.clear();
   p.accept_complaint.clear();
-  if (dialed_here) {
-    absent.forget(p.id); // otherwise the dialer may still refuse
-    p.kept_out_since.reset();
-  }
+  if (dialed_here) absent.forget(p.id); // otherwise the dialer may still refuse
   p.changed.set();
   return true;
 }
@@ -289,6 +296,8 @@ coro::task<void> transport::impl::answer_question(greeting& g, hello other) {
 
 /// `g` belongs to the caller, which waits.
 coro::task<void> transport::impl::answer(greeting& g, hello other) {
+  coro::task<void> dialed = await_own_dial(other.id);
+  co_await std::move(dialed);
   std::optional<goodbye> bye = objection(g.stream(), other, node_id());
   if (bye && bye->split) note_refusal(other.id, *bye); // this node may never dial the other side
   transport_peer* p = find(other.id);
@@ -300,7 +309,6 @@ coro::task<void> transport::impl::answer(greeting& g, hello other) {
   }
   if (!bye && judge(*p, other.boot, false) == verdict::duplicate) {
     bye = duplicate_goodbye();
-    if (p->awaits_answer && !p->kept_out_since) p->kept_out_since = loop.now();
     // The member would not have dialed if that stream worked for it, so probe it now.
     if (p->current && !p->current->ended()) p->current->probe();
   }
@@ -376,12 +384,12 @@ coro::task<bool> transport::impl::dial(transport_peer* p) {
     if (news(p->dial_complaint, reason)) observer_.on_dial_failed(p->id, address, reason);
     co_return false;
   }
-  coro::task<bool> greeted = greet(p, std::move(*connected));
+  coro::task<bool> greeted = greet(p, std::move(*connected), address);
   co_return co_await std::move(greeted);
 }
 
 /// Returns true if the member has a stream afterwards, this one or another.
-coro::task<bool> transport::impl::greet(transport_peer* p, stream_ptr s) {
+coro::task<bool> transport::impl::greet(transport_peer* p, stream_ptr s, std::string address) {
   greeting g(greetings_, loop.now() + options_.handshake_timeout, std::move(s), greeting_read_bytes);
   // Only the member itself hears the greeting, and only its answer counts.
   if (std::optional<std::string> reason = check_dialed(g.stream(), options_.self, reachable_, p->id)) {
@@ -395,7 +403,7 @@ coro::task<bool> transport::impl::greet(transport_peer* p, stream_ptr s) {
     co_await std::move(refused);
     co_return true;
   }
-  p->awaits_answer = true;
+  p->answer_due = loop.now() + std::min(options_.election_timeout / 2, answer_wait_max);
   byte_buffer words;
   encode_hello(words, make_hello(options_.self, p->id));
   coro::task<std::string> said = g.say(std::move(words));
@@ -406,7 +414,7 @@ coro::task<bool> transport::impl::greet(transport_peer* p, stream_ptr s) {
     heard = co_await std::move(answer);
     error = heard.error;
   }
-  p->awaits_answer = false;
+  p->answer_due.reset();
   if (const auto* bye = std::get_if<goodbye>(&heard.first)) {
     if (bye->why == goodbye::cause::refused && news(p->dial_complaint, bye->reason))
       observer_.on_refused_by_peer(p->id, g.remote(), bye->reason);
@@ -418,7 +426,7 @@ coro::task<bool> transport::impl::greet(transport_peer* p, stream_ptr s) {
   const auto* other = std::get_if<hello>(&heard.first);
   if (other == nullptr) {
     absent.note(p->id, {absence::cause::silent, error}, loop.now());
-    if (news(p->dial_complaint, error)) observer_.on_dial_failed(p->id, p->address, error);
+    if (news(p->dial_complaint, error)) observer_.on_dial_failed(p->id, address, error);
     co_return p->has_stream();
   }
   // The members may have changed during the wait.

@@ -154,21 +154,15 @@ TEST_CASE("the stream of the smaller id stays") {
   CHECK(a.seen.count("down n2") == 0);
 }
 
-// Here that stream's greeting hangs. It keeps the greater id out for a while, and replaces its stream in the end.
+// Here that stream's greeting hangs. The greater id's first dial still succeeds, and is replaced in the end.
 TEST_CASE("the stream of the smaller id replaces the other") {
-  stepped_world w;
+  world w;
   raw_listener listener;
   w.net.set("n2", listener.port());
-  rig_node a(w.loop, w.net, options_for(1));
-  auto dialed = listener.accept();
-  REQUIRE(dialed->hear_hello().has_value());
-  raw_peer early(a.port());
-  early.say_hello(greeting_of(2, 1));
-  CHECK(early.hear_goodbye() == "another stream between the two nodes is in use");
-  dialed.reset();
-  REQUIRE(a.seen.saw("dial failed n2"));
-  w.pass(std::chrono::milliseconds(100));
-  dialed = listener.accept(); // another dial does not prolong the wait
+  transport_options o = options_for(1);
+  o.election_timeout = std::chrono::minutes(1);
+  rig_node a(w.loop, w.net, o);
+  const auto dialed = listener.accept();
   REQUIRE(dialed->hear_hello().has_value());
   raw_peer second(a.port());
   second.say_hello(greeting_of(2, 1));
@@ -179,6 +173,17 @@ TEST_CASE("the stream of the smaller id replaces the other") {
   CHECK(second.hear_goodbye() == "another stream of the pair took its place");
   CHECK(a.seen.count("replaced n2") == 1);
   CHECK(a.seen.count("ended n2") == 0); // an operator need not look into this
+}
+
+TEST_CASE("a failed greeting names the URL that was dialed") {
+  world w;
+  raw_listener listener;
+  w.net.set("second", listener.port());
+  transport_options o = options_for(1);
+  o.self.members[1].urls = "http://n2:1,http://second:1";
+  rig_node a(w.loop, w.net, o);
+  REQUIRE(listener.accept()->hear_hello().has_value());
+  CHECK(a.seen.saw("dial failed n2 second:1"));
 }
 
 // Nodes with different member lists refuse each other, and both report the difference.
