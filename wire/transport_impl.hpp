@@ -133,7 +133,7 @@ class transport::impl {
   [[nodiscard]] coro::duration backoff(unsigned failures);
   // streams
   [[nodiscard]] coro::task<void> run_streams(transport_peer* p);
-  [[nodiscard]] coro::task<void> await_own_dial(node_id id);
+  [[nodiscard]] coro::task<bool> await_own_dial(node_id id);
   /// Makes the stream the current one, unless a better one exists. Returns whether it did.
   bool adopt(transport_peer& p, greeting& g, const hello& other, bool dialed_here);
   [[nodiscard]] coro::task<void> run_inbox();

@@ -165,14 +165,16 @@ transport::impl::verdict transport::impl::judge(const transport_peer& p, boot_id
 
 /// Waits for the answer to a greeting whose stream would replace the member's, and lose its messages. A refusal would
 /// count as a failure of the member's dial, although its direction may be the only one that works.
-coro::task<void> transport::impl::await_own_dial(node_id id) {
+/// Returns whether that stream came. It is then newer than the member's greeting, whatever their boots.
+coro::task<bool> transport::impl::await_own_dial(node_id id) {
   const transport_peer* const p = find(id);
-  if (p == nullptr || id < options_.self.id) co_return;
-  const std::optional<coro::time_point> due = p->answer_due;
-  while (due && p->answer_due == due && loop.now() < *due) { // polls, because an event has one waiter only
+  if (p == nullptr || id < options_.self.id || !p->answer_due) co_return false;
+  const coro::time_point due = *p->answer_due;
+  while (p->answer_due == due && loop.now() < due) { // polls, because an event has one waiter only
     coro::task<void> moment = loop.timers().sleep_for(std::chrono::milliseconds(5));
     co_await std::move(moment);
   }
+  co_return p->incumbent() != nullptr && p->incumbent()->dialed_here();
 }
 
 bool transport::impl::adopt(transport_peer& p, greeting& g, const hello& other, bool dialed_here) {
@@ -296,8 +298,8 @@ coro::task<void> transport::impl::answer_question(greeting& g, hello other) {
 
 /// `g` belongs to the caller, which waits.
 coro::task<void> transport::impl::answer(greeting& g, hello other) {
-  coro::task<void> dialed = await_own_dial(other.id);
-  co_await std::move(dialed);
+  coro::task<bool> dialed = await_own_dial(other.id);
+  const bool is_overtaken = co_await std::move(dialed);
   std::optional<goodbye> bye = objection(g.stream(), other, node_id());
   if (bye && bye->split) note_refusal(other.id, *bye); // this node may never dial the other side
   transport_peer* p = find(other.id);
@@ -307,7 +309,7 @@ coro::task<void> transport::impl::answer(greeting& g, hello other) {
     else
       p = &find_or_add(other.id);
   }
-  if (!bye && judge(*p, other.boot, false) == verdict::duplicate) {
+  if (!bye && (is_overtaken || judge(*p, other.boot, false) == verdict::duplicate)) {
     bye = duplicate_goodbye();
     // The member would not have dialed if that stream worked for it, so probe it now.
     if (p->current && !p->current->ended()) p->current->probe();

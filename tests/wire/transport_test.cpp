@@ -175,6 +175,25 @@ TEST_CASE("the stream of the smaller id replaces the other") {
   CHECK(a.seen.count("ended n2") == 0); // an operator need not look into this
 }
 
+TEST_CASE("a greeting that waited does not replace the stream of a later boot") {
+  stepped_world w;
+  raw_listener listener;
+  w.net.set("n2", listener.port());
+  transport_options o = options_for(1);
+  o.election_timeout = std::chrono::minutes(1);
+  rig_node a(w.loop, w.net, o);
+  const auto dialed = listener.accept();
+  REQUIRE(dialed->hear_hello().has_value());
+  raw_peer old(a.port());
+  old.say_hello(greeting_of(2, 1, 500));
+  w.pass(std::chrono::milliseconds(50));
+  dialed->say_hello(greeting_of(2, 1, 501));
+  REQUIRE(a.seen.saw("up n2 boot 501"));
+  w.pass(std::chrono::milliseconds(50));
+  CHECK(old.hear_goodbye() == "another stream between the two nodes is in use");
+  CHECK(a.seen.count("down n2") == 0);
+}
+
 TEST_CASE("a failed greeting names the URL that was dialed") {
   world w;
   raw_listener listener;
