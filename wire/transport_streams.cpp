@@ -165,7 +165,7 @@ transport::impl::verdict transport::impl::judge(const transport_peer& p, boot_id
 
 /// Waits for the answer to a greeting whose stream would replace the member's, and lose its messages. A refusal would
 /// count as a failure of the member's dial, although its direction may be the only one that works.
-/// Returns whether that stream came. It is then newer than the member's greeting, whatever their boots.
+/// Returns whether that stream came. It then stays, whatever the greeting's boot: a member that still runs dials again.
 coro::task<bool> transport::impl::await_own_dial(node_id id) {
   const transport_peer* const p = find(id);
   if (p == nullptr || id < options_.self.id || !p->answer_due) co_return false;

@@ -28,6 +28,7 @@ class dialing_member final : wire::peer_handler, wire::peer_observer {
     options_.election_timeout = 300ms;
   }
 
+  /// `delay` and `length` are simulated time.
   coro::task<void> run(coro::loop* l, coro::network* net, coro::duration delay, coro::duration length) {
     co_await l->timers().sleep_for(delay);
     wire::transport t(*l, *net, random_, options_, *this, *this);
