@@ -17,7 +17,7 @@
 
 namespace quorumd::client {
 
-/// Nobody counts on a member whose status_row::log_backlog_s has reached this.
+/// Nobody counts on a member whose status_row::log_backlog_s has reached this, or that lacks commits of this age.
 inline constexpr std::uint32_t serious_backlog_s = 5;
 
 /// The hash of a member's state (kv::store::content_hash) after it applied an entry. If two members have different
@@ -101,6 +101,7 @@ struct status_row {
   voter_state votes = voter_state::sound; ///< a HotStuff member's measurement of its own votes
   bool loading = false;                   ///< it loads the keys of a received snapshot, and serves no reads meanwhile
   std::uint64_t archived_ms = 0;          ///< an archive has everything before this time; 0: no archiver has told it
+  log_index earlier_commit{};             ///< `commit` of at least serious_backlog_s ago; 0: it does not say
 
   /// Whether the row has the figures of the store. In a keyspace, only the row of the answering node has them.
   [[nodiscard]] bool has_store() const { return error.empty() && (!of_keyspace || revision); }

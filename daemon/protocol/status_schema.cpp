@@ -184,6 +184,7 @@ void fill(schema::StatusRow::Builder to, const status_row& r) {
   copy_text(r.default_closure, [&](unsigned n) { return to.initDefaultClosure(n); });
   to.setSoleCopy(r.sole_copy);
   to.setLoading(r.loading);
+  to.setEarlierCommit(r.earlier_commit.value());
   to.setLogBacklogS(r.log_backlog_s);
   to.setCalendarMs(r.calendar_ms);
   to.setArchivedMs(r.archived_ms);
@@ -265,7 +266,8 @@ status_row read(schema::StatusRow::Reader from) {
           .clock_skew_ms = std::max(from.getClockSkewMs(), -INT64_MAX),
           .votes = voter_state_of(from.getVotes()),
           .loading = from.getLoading(),
-          .archived_ms = from.getArchivedMs()};
+          .archived_ms = from.getArchivedMs(),
+          .earlier_commit = number<log_index>(from.getEarlierCommit())};
 }
 
 } // namespace quorumd::client::detail

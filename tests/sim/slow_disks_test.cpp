@@ -48,13 +48,17 @@ term newest_term(test_cluster& w) {
   return newest;
 }
 
-std::string verdict_at_leader(test_cluster& w) {
+std::string verdict_at(test_cluster& w, node_id asked) {
   std::string text;
-  w.cluster().the_node(w.cluster().leader()).call([&](node::keyspace& k) {
+  w.cluster().the_node(asked).call([&](node::keyspace& k) {
     k.cluster().collect_status([&](const std::vector<client::status_row>& rows) { text = cli::verdict_of(rows); });
   });
   REQUIRE(w.until([&] { return !text.empty(); }, 2s));
   return text;
+}
+
+std::string verdict_at_leader(test_cluster& w) {
+  return verdict_at(w, w.cluster().leader());
 }
 
 node::member_answer change_at_leader(test_cluster& w, const client::member_change& c) {
@@ -135,6 +139,32 @@ TEST_CASE("`status` does not count on a follower whose disk falls behind") {
   CHECK(keeps_sound_follower(w));
   w.cluster().heal();
   w.go_on(30s);
+  CHECK(verdict_at_leader(w).starts_with("healthy"));
+}
+
+TEST_CASE("`status` does not count on a follower whose backlog waits at the leader") {
+  plan p = with_syncs_of(1ms);
+  p.group.raft.append_bytes_max = p.group.raft.inflight_bytes_max = 4096;
+  test_cluster w(p);
+  w.go_on(1s);
+  const node_id slow = w.follower();
+  w.cluster().slow_disk_for_good(slow, 1s);
+  const std::string value(3000, 'v');
+  for (int i = 0; i != 60; ++i) w.add(kv::put{.key = "k", .value = value, .lease = {}});
+  w.submit();
+  w.go_on(2s);
+  REQUIRE(w.answered() == 60);
+  CHECK(verdict_at_leader(w).starts_with("healthy"));
+  w.go_on(5s);
+  for (const node_id asked : w.cluster().voters()) {
+    CHECK(verdict_at(w, asked).starts_with("degraded: " + name_of(slow) + " lags."));
+    CHECK(verdict_at(w, asked).ends_with("cannot lose a voter"));
+  }
+  w.cluster().crash(node_id(6 - slow.value() - w.cluster().leader().value()), false, 5s, "the test stops it");
+  w.go_on(1s);
+  CHECK(verdict_at_leader(w).starts_with("unavailable: " + name_of(slow) + " lags."));
+  w.cluster().heal();
+  w.go_on(10s);
   CHECK(verdict_at_leader(w).starts_with("healthy"));
 }
 

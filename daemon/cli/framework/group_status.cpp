@@ -27,6 +27,22 @@ const client::status_row* leader_of_group(std::span<const client::status_row> ro
   return leader;
 }
 
+/// Whether a further group can commit only after a voter has caught up.
+bool waits_for_laggard(std::span<const client::status_row> rows, std::size_t number, const client::status_row& leader) {
+  std::size_t voters = 0;
+  std::size_t answer = 0;
+  std::size_t current = 0;
+  for (const client::status_row& r : rows) {
+    if (r.learner) continue;
+    ++voters;
+    if (!r.error.empty() || number > r.further.size() + 1) continue;
+    ++answer;
+    const client::group_report& g = r.further[number - 2];
+    if (g.ready || g.commit >= leader.further[number - 2].commit) ++current;
+  }
+  return answer > voters / 2 && current <= voters / 2;
+}
+
 } // namespace
 
 std::string group_leaders(std::span<const client::status_row> rows) {
@@ -58,7 +74,14 @@ std::vector<trouble> group_troubles(std::span<const client::status_row> rows) {
   std::vector<trouble> all;
   std::vector<std::string> leaderless;
   for (std::size_t n = 2; n <= client::groups_in(rows); ++n)
-    if (leader_of_group(rows, n) == nullptr) leaderless.push_back(std::to_string(n));
+    if (const client::status_row* const leader = leader_of_group(rows, n); leader == nullptr)
+      leaderless.push_back(std::to_string(n));
+    else if (waits_for_laggard(rows, n, *leader))
+      all.push_back({.how = trouble::severity::stops,
+                     .title = "Group " + std::to_string(n) + " needs a voter that lags",
+                     .text = "Writes wait in the keyspaces there.",
+                     .advice = "Start the members that are down, or wait until it has caught up.",
+                     .commands = {"quorumd status --output json"}});
   if (!leaderless.empty())
     all.push_back(
         {.how = trouble::severity::stops,

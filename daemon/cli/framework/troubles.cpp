@@ -15,11 +15,13 @@ namespace {
 struct quorum {
   std::size_t voters = 0;
   std::size_t answer = 0;
+  std::size_t slow = 0;      ///< those that answer, but lag or have a backlog
   std::size_t sound = 0;     ///< those that answer, and can help to commit
   std::size_t with_data = 0; ///< the sound ones that are no witnesses
   bool has_sole_copy = false;
   [[nodiscard]] std::size_t needed() const { return voters / 2 + 1; }
   [[nodiscard]] bool lost() const { return answer < needed(); }
+  [[nodiscard]] bool needs_slow_voter() const { return answer < needed() + slow; }
   [[nodiscard]] std::size_t failures_survived() const {
     return sound <= needed() || with_data == 0 || has_sole_copy ? 0 : std::min(sound - needed(), with_data - 1);
   }
@@ -28,17 +30,33 @@ struct quorum {
   }
 };
 
+bool are_partitioned(const client::status_row& a, const client::status_row& b) {
+  return std::ranges::count(a.unreached, b.id) != 0 && std::ranges::count(b.unreached, a.id) != 0;
+}
+
 /// A member in an earlier row that has no connection to this one, although both answer; null if there is none.
 const client::status_row* partitioned_from(const client::status_row& r, std::span<const client::status_row> rows) {
   for (const client::status_row* other = rows.data(); other != &r; ++other)
-    if (std::ranges::count(r.unreached, other->id) != 0 && std::ranges::count(other->unreached, r.id) != 0)
-      return other;
+    if (are_partitioned(r, *other)) return other;
   return nullptr;
 }
 
 /// A commit that needed this member would take longer than clients wait by default.
 bool has_backlog(const client::status_row& r) {
   return r.log_backlog_s >= client::serious_backlog_s;
+}
+
+/// A commit that needed this member would wait until it has caught up. A partition counts as a fault of its own.
+bool lags(const client::status_row& r, std::span<const client::status_row> rows) {
+  const auto is_its_leader = [&](const auto& l) { return l.role == raft::role::leader && !are_partitioned(r, l); };
+  if (!r.error.empty() || r.role == raft::role::leader || std::ranges::none_of(rows, is_its_leader)) return false;
+  // A leader that has just started knows no earlier commit, so all members count.
+  return std::ranges::any_of(rows, [&](const auto& other) { return r.commit < other.earlier_commit; });
+}
+
+/// Whether it lags, and no other trouble names the cause.
+bool only_lags(const client::status_row& r, std::span<const client::status_row> rows) {
+  return r.accepting && !has_backlog(r) && !r.loading && r.corrupt.empty() && lags(r, rows);
 }
 
 quorum quorum_of(std::span<const client::status_row> rows) {
@@ -49,7 +67,9 @@ quorum quorum_of(std::span<const client::status_row> rows) {
     if (!r.error.empty()) continue;
     ++q.answer;
     q.has_sole_copy = q.has_sole_copy || r.sole_copy;
-    if (!r.accepting || has_backlog(r) || r.loading) continue;
+    const bool is_slow = has_backlog(r) || lags(r, rows);
+    if (is_slow) ++q.slow;
+    if (!r.accepting || is_slow || r.loading) continue;
     if (!r.corrupt.empty() || !serves_all_groups(r, rows) || partitioned_from(r, rows) != nullptr) continue;
     ++q.sound;
     if (!r.witness) ++q.with_data;
@@ -149,8 +169,7 @@ void add_member(std::vector<trouble>& all, const client::status_row& r, const qu
 }
 
 void add_backlogs(std::vector<trouble>& all, std::span<const client::status_row> rows, const quorum& q) {
-  const auto slow_voters = std::ranges::count_if(rows, [](const auto& r) { return !r.learner && has_backlog(r); });
-  const bool stops = q.answer < q.needed() + static_cast<std::size_t>(slow_voters);
+  const bool stops = q.needs_slow_voter();
   for (const client::status_row& r : rows)
     if (has_backlog(r) && r.accepting) // otherwise an earlier trouble names the cause
       all.push_back({.how = stops && !r.learner ? trouble::severity::stops : trouble::severity::threatens,
@@ -159,6 +178,20 @@ void add_backlogs(std::vector<trouble>& all, std::span<const client::status_row>
                      .text = "Its writes wait for " + std::to_string(r.log_backlog_s) + " s.",
                      .advice = "Repair or relieve that disk before you stop another member.",
                      .commands = {"iostat -x 1"}});
+}
+
+trouble lagging_member(const client::status_row& r, const quorum& q) {
+  trouble t{.how = r.learner ? trouble::severity::note : trouble::severity::threatens,
+            .member = r.name,
+            .title = escaped_text(r.name) + " lags",
+            .text = "It lacks writes that committed seconds ago.",
+            .advice = "Let it catch up before you stop another member. If this lasts, check its disk and network.",
+            .commands = {"quorumd latency"}};
+  if (r.learner || !q.needs_slow_voter()) return t;
+  t.how = trouble::severity::stops;
+  t.text = "Writes wait until it has caught up. " + q.text() + ".";
+  if (q.answer < q.voters) t.advice = "Start the members that are down.";
+  return t;
 }
 
 void add_replication(std::vector<trouble>& all, std::span<const client::status_row> rows, const quorum& q) {
@@ -170,8 +203,9 @@ void add_replication(std::vector<trouble>& all, std::span<const client::status_r
                      .text = "Both run, but neither can follow the other.",
                      .advice = "Repair the network between them. Their logs say how the connections fail.",
                      .commands = {"journalctl -u quorumd -n 50"}});
-  // Otherwise an earlier trouble names the cause.
-  if (const auto r = std::ranges::find_if(rows, &client::status_row::sole_copy); r != rows.end() && q.with_data > 1)
+  const auto is_late_copy = [&](const auto& r) { return !r.learner && !r.witness && only_lags(r, rows); };
+  const bool has_named_cause = q.with_data <= 1 && std::ranges::none_of(rows, is_late_copy);
+  if (const auto r = std::ranges::find_if(rows, &client::status_row::sole_copy); r != rows.end() && !has_named_cause)
     all.push_back({.how = trouble::severity::threatens,
                    .member = r->name,
                    .title = "Only " + escaped_text(r->name) + " has the newest writes",
@@ -207,6 +241,8 @@ std::vector<trouble> raft_troubles(std::span<const client::status_row> rows, std
   for (const client::status_row& r : rows) add_member(all, r, q);
   add_replication(all, rows, q);
   add_backlogs(all, rows, q);
+  for (const client::status_row& r : rows)
+    if (only_lags(r, rows)) all.push_back(lagging_member(r, q));
   add_memory_alarm(all, rows);
   for (trouble& t : group_troubles(rows)) all.push_back(std::move(t));
   return all;

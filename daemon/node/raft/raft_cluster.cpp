@@ -56,6 +56,7 @@ void raft_cluster::learn_time() {
 
 void raft_cluster::maintain() {
   const coro::time_point now = context_.loop.now();
+  commits_.record(context_.core.commit(), now);
   status_.expire(now);
   if (tracker_.forget_removed(context_.clock.ticks())) supervisor_->members_changed();
   supervisor_->maintain();
@@ -117,6 +118,7 @@ client::status_row raft_cluster::own_status() const {
   row.leader = soft.leader;
   row.term = soft.term;
   row.commit = context_.core.commit();
+  row.earlier_commit = commits_.earlier();
   row.clock_skew_ms = status_.own_skew_ms(row.calendar_ms, context_.loop.now());
   row.timing = timing_.report();
   for (const auto& [id, a] : context_.outside.transport.absent()) {

@@ -2,6 +2,7 @@
 
 #include "daemon/node/common/members/cluster_view.hpp"
 #include "daemon/node/group/status_collector.hpp"
+#include "daemon/node/raft/commit_history.hpp"
 #include "daemon/node/raft/consistency.hpp"
 #include "daemon/node/raft/members/incarnation_recorder.hpp"
 #include "daemon/node/raft/members/member_tracker.hpp"
@@ -99,6 +100,7 @@ class raft_cluster final : public cluster_view, public status_source {
   status_collector status_;
   consistency consistency_;
   group_standing standing_;
+  commit_history commits_;
 };
 
 } // namespace quorumd::node

@@ -351,6 +351,7 @@ struct StatusRow {
   votes @45 :UInt8;  # a HotStuff member's measurement of its own votes, as Seat.state
   loading @46 :Bool;  # it loads the keys of a received snapshot, and serves no reads meanwhile
   archivedMs @47 :UInt64;  # an archive has everything before this time; 0: no archiver has told this node
+  earlierCommit @48 :UInt64;  # its commit index of at least five seconds ago; 0: it does not say
 }
 
 struct Routes {

@@ -205,6 +205,46 @@ TEST_CASE("alarms say what to do, the worst first") {
   CHECK(troubles_in(rows) == std::vector<std::string>{"n2 is corrupt", "n3 does not answer"});
 }
 
+TEST_CASE("the verdict does not count on a voter that lags") {
+  std::vector<client::status_row> rows;
+  for (std::uint64_t n = 1; n <= 3; ++n) {
+    rows.push_back(seen_member(n, n == 1 ? raft::role::leader : raft::role::follower, 1s, 0, 0).row);
+    rows.back().id = node_id(n);
+    rows.back().commit = log_index(n == 3 ? 10 : 30);
+  }
+  rows[1].earlier_commit = log_index(20); // the leader has just started
+  CHECK(verdict_of(rows).starts_with("degraded: n3 lags."));
+  CHECK(verdict_of(rows).ends_with("cannot lose a voter"));
+  SUBCASE("it is a learner") {
+    rows[2].learner = true;
+    CHECK(verdict_of(rows).starts_with("healthy"));
+  }
+  SUBCASE("the leader commits with a witness") {
+    rows[0].sole_copy = rows[1].witness = true;
+    CHECK(troubles_in(rows) == std::vector<std::string>{"Only n1 has the newest writes", "n3 lags"});
+  }
+  SUBCASE("a partition is the cause") {
+    rows[0].unreached = {node_id(3)};
+    rows[2].unreached = {node_id(1)};
+    CHECK(troubles_in(rows) == std::vector<std::string>{"n1 and n3 cannot reach each other"});
+  }
+  SUBCASE("the other follower is down") {
+    std::swap(rows[0].earlier_commit, rows[1].earlier_commit);
+    rows[1].error = "unreachable";
+    CHECK(verdict_of(rows) == "unavailable: n3 lags. Writes wait until it has caught up. 2 of 3 voters answer. Start "
+                              "the members that are down.");
+  }
+  SUBCASE("it lags only in a further group") {
+    rows[1].earlier_commit = {};
+    for (client::status_row& r : rows)
+      r.further = {
+          {.leader = node_id(1), .term = term(1), .commit = r.commit, .applied = r.commit, .ready = r.name != "n3"}};
+    CHECK(verdict_of(rows).starts_with("degraded: n3 lags in a group."));
+    rows[1].error = "unreachable";
+    CHECK(verdict_of(rows).starts_with("unavailable: Group 2 needs a voter that lags."));
+  }
+}
+
 TEST_CASE("the verdict names the worst problem, and the failures that the cluster survives") {
   std::vector<client::status_row> rows;
   for (std::uint64_t n = 1; n <= 5; ++n)

@@ -18,6 +18,7 @@ client::status_row without_store(const client::status_row& whole) {
   row.leader = whole.leader;
   row.term = whole.term;
   row.commit = whole.commit;
+  row.earlier_commit = whole.earlier_commit;
   row.applied = whole.applied;
   row.lag = whole.lag;
   row.error = whole.error;
