@@ -47,6 +47,7 @@ struct group_report {
   bool ready = false;              ///< the replica runs, has a leader, and keeps up with it
   std::vector<state_mark> marks{}; ///< the last few of status_row::marks
   std::string corrupt{};           ///< why the replica's state is corrupt; empty if it is not
+  log_index earlier_commit{};      ///< see status_row
 
   friend bool operator==(const group_report&, const group_report&) = default;
 };
@@ -101,7 +102,7 @@ struct status_row {
   voter_state votes = voter_state::sound; ///< a HotStuff member's measurement of its own votes
   bool loading = false;                   ///< it loads the keys of a received snapshot, and serves no reads meanwhile
   std::uint64_t archived_ms = 0;          ///< an archive has everything before this time; 0: no archiver has told it
-  log_index earlier_commit{};             ///< `commit` of at least serious_backlog_s ago; 0: it does not say
+  log_index earlier_commit{};             ///< `commit` of serious_backlog_s ago, or at its start; 0: it does not say
 
   /// Whether the row has the figures of the store. In a keyspace, only the row of the answering node has them.
   [[nodiscard]] bool has_store() const { return error.empty() && (!of_keyspace || revision); }

@@ -81,6 +81,7 @@ void fill_group(schema::GroupReport::Builder to, const group_report& g) {
   to.setCommit(g.commit.value());
   to.setApplied(g.applied.value());
   to.setReady(g.ready);
+  to.setEarlierCommit(g.earlier_commit.value());
   fill_marks(to, g.marks);
   copy_text(g.corrupt, [&](unsigned n) { return to.initCorrupt(n); });
 }
@@ -95,7 +96,8 @@ std::vector<group_report> read_groups(capnp::List<schema::GroupReport>::Reader f
                    .applied = number<log_index>(g.getApplied()),
                    .ready = g.getReady(),
                    .marks = read_marks(g.getMarks()),
-                   .corrupt = std::string(text(g.getCorrupt()))});
+                   .corrupt = std::string(text(g.getCorrupt())),
+                   .earlier_commit = number<log_index>(g.getEarlierCommit())});
   return all;
 }
 

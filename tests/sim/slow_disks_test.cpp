@@ -160,9 +160,19 @@ TEST_CASE("`status` does not count on a follower whose backlog waits at the lead
     CHECK(verdict_at(w, asked).starts_with("degraded: " + name_of(slow) + " lags."));
     CHECK(verdict_at(w, asked).ends_with("cannot lose a voter"));
   }
-  w.cluster().crash(node_id(6 - slow.value() - w.cluster().leader().value()), false, 5s, "the test stops it");
-  w.go_on(1s);
-  CHECK(verdict_at_leader(w).starts_with("unavailable: " + name_of(slow) + " lags."));
+  const node_id sound(6 - slow.value() - w.cluster().leader().value());
+  SUBCASE("the other follower stops") {
+    w.cluster().crash(sound, false, 5s, "the test stops it");
+    w.go_on(1s);
+    CHECK(verdict_at_leader(w).starts_with("unavailable: " + name_of(slow) + " lags."));
+  }
+  SUBCASE("both other members restart") {
+    REQUIRE(acknowledged(w, 1, 1s) == 1); // the logs now hold the commit index of the large writes
+    for (const node_id id : {sound, w.cluster().leader()}) w.cluster().crash(id, false, 100ms, "the test restarts it");
+    w.go_on(3s);
+    REQUIRE(served(w));
+    CHECK(verdict_at_leader(w).starts_with("degraded: " + name_of(slow) + " lags."));
+  }
   w.cluster().heal();
   w.go_on(10s);
   CHECK(verdict_at_leader(w).starts_with("healthy"));

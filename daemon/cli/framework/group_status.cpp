@@ -2,6 +2,7 @@
 
 #include "consensus/types/hex.hpp"
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/group_progress.hpp"
 #include "daemon/protocol/verification.hpp"
 
 #include <algorithm>
@@ -10,47 +11,13 @@
 #include <map>
 
 namespace quorumd::cli {
-namespace {
-
-/// The member that says that it leads the group, in the highest term; null if none does.
-const client::status_row* leader_of_group(std::span<const client::status_row> rows, std::size_t number) {
-  const client::status_row* leader = nullptr;
-  term highest;
-  for (const client::status_row& r : rows) {
-    if (!r.error.empty() || number > r.further.size() + 1) continue;
-    const bool leads = number == 1 ? r.role == raft::role::leader : r.further[number - 2].leader == r.id;
-    const term its = number == 1 ? r.term : r.further[number - 2].term;
-    if (!leads || its < highest) continue;
-    leader = &r;
-    highest = its;
-  }
-  return leader;
-}
-
-/// Whether a further group can commit only after a voter has caught up.
-bool waits_for_laggard(std::span<const client::status_row> rows, std::size_t number, const client::status_row& leader) {
-  std::size_t voters = 0;
-  std::size_t answer = 0;
-  std::size_t current = 0;
-  for (const client::status_row& r : rows) {
-    if (r.learner) continue;
-    ++voters;
-    if (!r.error.empty() || number > r.further.size() + 1) continue;
-    ++answer;
-    const client::group_report& g = r.further[number - 2];
-    if (g.ready || g.commit >= leader.further[number - 2].commit) ++current;
-  }
-  return answer > voters / 2 && current <= voters / 2;
-}
-
-} // namespace
 
 std::string group_leaders(std::span<const client::status_row> rows) {
   const std::size_t groups = client::groups_in(rows);
   if (groups == 1) return {};
   std::map<std::string, std::vector<std::string>> led;
   for (std::size_t n = 1; n <= groups; ++n) {
-    const client::status_row* const leader = leader_of_group(rows, n);
+    const client::status_row* const leader = group_progress(rows, n).leader();
     led[leader != nullptr ? escaped_text(leader->name) : "no member"].push_back(std::to_string(n));
   }
   std::string line;
@@ -74,14 +41,7 @@ std::vector<trouble> group_troubles(std::span<const client::status_row> rows) {
   std::vector<trouble> all;
   std::vector<std::string> leaderless;
   for (std::size_t n = 2; n <= client::groups_in(rows); ++n)
-    if (const client::status_row* const leader = leader_of_group(rows, n); leader == nullptr)
-      leaderless.push_back(std::to_string(n));
-    else if (waits_for_laggard(rows, n, *leader))
-      all.push_back({.how = trouble::severity::stops,
-                     .title = "Group " + std::to_string(n) + " needs a voter that lags",
-                     .text = "Writes wait in the keyspaces there.",
-                     .advice = "Start the members that are down, or wait until it has caught up.",
-                     .commands = {"quorumd status --output json"}});
+    if (group_progress(rows, n).leader() == nullptr) leaderless.push_back(std::to_string(n));
   if (!leaderless.empty())
     all.push_back(
         {.how = trouble::severity::stops,

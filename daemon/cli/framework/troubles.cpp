@@ -1,6 +1,7 @@
 #include "daemon/cli/framework/troubles.hpp"
 
 #include "daemon/cli/framework/escapes.hpp"
+#include "daemon/cli/framework/group_progress.hpp"
 #include "daemon/cli/framework/group_status.hpp"
 #include "daemon/cli/framework/hotstuff_status.hpp"
 #include "daemon/cli/framework/status_notes.hpp"
@@ -15,13 +16,12 @@ namespace {
 struct quorum {
   std::size_t voters = 0;
   std::size_t answer = 0;
-  std::size_t slow = 0;      ///< those that answer, but lag or have a backlog
   std::size_t sound = 0;     ///< those that answer, and can help to commit
   std::size_t with_data = 0; ///< the sound ones that are no witnesses
   bool has_sole_copy = false;
+  bool stalls = false; ///< in any group
   [[nodiscard]] std::size_t needed() const { return voters / 2 + 1; }
   [[nodiscard]] bool lost() const { return answer < needed(); }
-  [[nodiscard]] bool needs_slow_voter() const { return answer < needed() + slow; }
   [[nodiscard]] std::size_t failures_survived() const {
     return sound <= needed() || with_data == 0 || has_sole_copy ? 0 : std::min(sound - needed(), with_data - 1);
   }
@@ -30,10 +30,6 @@ struct quorum {
   }
 };
 
-bool are_partitioned(const client::status_row& a, const client::status_row& b) {
-  return std::ranges::count(a.unreached, b.id) != 0 && std::ranges::count(b.unreached, a.id) != 0;
-}
-
 /// A member in an earlier row that has no connection to this one, although both answer; null if there is none.
 const client::status_row* partitioned_from(const client::status_row& r, std::span<const client::status_row> rows) {
   for (const client::status_row* other = rows.data(); other != &r; ++other)
@@ -41,17 +37,8 @@ const client::status_row* partitioned_from(const client::status_row& r, std::spa
   return nullptr;
 }
 
-/// A commit that needed this member would take longer than clients wait by default.
-bool has_backlog(const client::status_row& r) {
-  return r.log_backlog_s >= client::serious_backlog_s;
-}
-
-/// A commit that needed this member would wait until it has caught up. A partition counts as a fault of its own.
 bool lags(const client::status_row& r, std::span<const client::status_row> rows) {
-  const auto is_its_leader = [&](const auto& l) { return l.role == raft::role::leader && !are_partitioned(r, l); };
-  if (!r.error.empty() || r.role == raft::role::leader || std::ranges::none_of(rows, is_its_leader)) return false;
-  // A leader that has just started knows no earlier commit, so all members count.
-  return std::ranges::any_of(rows, [&](const auto& other) { return r.commit < other.earlier_commit; });
+  return std::ranges::any_of(group_progress::of_all(rows), [&](const group_progress& g) { return g.lags(r); });
 }
 
 /// Whether it lags, and no other trouble names the cause.
@@ -60,7 +47,7 @@ bool only_lags(const client::status_row& r, std::span<const client::status_row> 
 }
 
 quorum quorum_of(std::span<const client::status_row> rows) {
-  quorum q;
+  quorum q{.stalls = std::ranges::any_of(group_progress::of_all(rows), &group_progress::stalls)};
   for (const client::status_row& r : rows) {
     if (r.learner) continue;
     ++q.voters;
@@ -68,7 +55,6 @@ quorum quorum_of(std::span<const client::status_row> rows) {
     ++q.answer;
     q.has_sole_copy = q.has_sole_copy || r.sole_copy;
     const bool is_slow = has_backlog(r) || lags(r, rows);
-    if (is_slow) ++q.slow;
     if (!r.accepting || is_slow || r.loading) continue;
     if (!r.corrupt.empty() || !serves_all_groups(r, rows) || partitioned_from(r, rows) != nullptr) continue;
     ++q.sound;
@@ -111,7 +97,7 @@ trouble silent_member(const client::status_row& r, const quorum& q) {
   trouble t{.how = trouble::severity::threatens, .member = r.name, .title = {}, .text = {}};
   t.title = escaped_text(r.name) + " does not answer";
   t.text = r.error + ".";
-  if (!r.learner && !q.lost())
+  if (!r.learner && !q.stalls)
     t.text += q.answer == q.needed() ? " The cluster serves, and survives no further failure." : " The cluster serves.";
   if (q.lost()) {
     t.advice = "Start the member. Keep its data directory: it may have writes that the others lack.";
@@ -169,10 +155,9 @@ void add_member(std::vector<trouble>& all, const client::status_row& r, const qu
 }
 
 void add_backlogs(std::vector<trouble>& all, std::span<const client::status_row> rows, const quorum& q) {
-  const bool stops = q.needs_slow_voter();
   for (const client::status_row& r : rows)
     if (has_backlog(r) && r.accepting) // otherwise an earlier trouble names the cause
-      all.push_back({.how = stops && !r.learner ? trouble::severity::stops : trouble::severity::threatens,
+      all.push_back({.how = q.stalls && !r.learner ? trouble::severity::stops : trouble::severity::threatens,
                      .member = r.name,
                      .title = "The disk of " + escaped_text(r.name) + " does not keep up",
                      .text = "Its writes wait for " + std::to_string(r.log_backlog_s) + " s.",
@@ -180,18 +165,25 @@ void add_backlogs(std::vector<trouble>& all, std::span<const client::status_row>
                      .commands = {"iostat -x 1"}});
 }
 
-trouble lagging_member(const client::status_row& r, const quorum& q) {
+void add_lag(std::vector<trouble>& all, const client::status_row& r, std::span<const client::status_row> rows,
+             const quorum& q) {
+  if (!only_lags(r, rows)) return;
   trouble t{.how = r.learner ? trouble::severity::note : trouble::severity::threatens,
             .member = r.name,
             .title = escaped_text(r.name) + " lags",
             .text = "It lacks writes that committed seconds ago.",
             .advice = "Let it catch up before you stop another member. If this lasts, check its disk and network.",
             .commands = {"quorumd latency"}};
-  if (r.learner || !q.needs_slow_voter()) return t;
-  t.how = trouble::severity::stops;
-  t.text = "Writes wait until it has caught up. " + q.text() + ".";
-  if (q.answer < q.voters) t.advice = "Start the members that are down.";
-  return t;
+  const auto waits_for_it = [&](const group_progress& g) { return g.lags(r) && g.stalls(); };
+  if (!r.learner && std::ranges::any_of(group_progress::of_all(rows), waits_for_it)) {
+    t.how = trouble::severity::stops;
+    t.text = "Writes wait until it has caught up. " + q.text() + ".";
+    t.advice = q.answer < q.voters ? "Start the members that are down, or repair the network."
+                                   : "Check the members' links to the leader, and their disks.";
+  } else if (!serves_all_groups(r, rows)) {
+    return; // group_troubles() names it
+  }
+  all.push_back(std::move(t));
 }
 
 void add_replication(std::vector<trouble>& all, std::span<const client::status_row> rows, const quorum& q) {
@@ -241,8 +233,7 @@ std::vector<trouble> raft_troubles(std::span<const client::status_row> rows, std
   for (const client::status_row& r : rows) add_member(all, r, q);
   add_replication(all, rows, q);
   add_backlogs(all, rows, q);
-  for (const client::status_row& r : rows)
-    if (only_lags(r, rows)) all.push_back(lagging_member(r, q));
+  for (const client::status_row& r : rows) add_lag(all, r, rows, q);
   add_memory_alarm(all, rows);
   for (trouble& t : group_troubles(rows)) all.push_back(std::move(t));
   return all;

@@ -13,6 +13,9 @@ namespace quorumd::node {
 /// it depends on the load. Their age does.
 class commit_history {
  public:
+  explicit commit_history(log_index recovered)
+      : earlier_(recovered) {}
+
   /// Called a few times a second.
   void record(log_index commit, coro::time_point now) {
     if (recent_.empty() || now - recent_.back().at >= std::chrono::milliseconds(500)) recent_.push_back({now, commit});

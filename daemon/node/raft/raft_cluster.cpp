@@ -24,7 +24,8 @@ raft_cluster::raft_cluster(const raft_context& c, timing_service& timing, snapsh
     , incarnations_(c)
     , tracker_(c, logged)
     , status_({.self = c.self(), .group = c.group(), .transport = c.outside.transport, .source = *this})
-    , consistency_(c, status_, snapshots) {}
+    , consistency_(c, status_, snapshots)
+    , commits_(c.core.commit()) {}
 
 void raft_cluster::follow_members() {
   std::vector<node_id> others;
@@ -76,6 +77,7 @@ void raft_cluster::post_standing(bool is_ready) {
   standing_.leader = context_.soft.leader;
   standing_.term = context_.soft.term;
   standing_.commit = context_.core.commit();
+  standing_.earlier_commit = commits_.earlier();
   standing_.applied = context_.machine.queues().applied();
   standing_.ready = is_ready;
   standing_.corrupt = context_.admitted.corrupt().substr(0, corruption_text_max);

@@ -351,7 +351,7 @@ struct StatusRow {
   votes @45 :UInt8;  # a HotStuff member's measurement of its own votes, as Seat.state
   loading @46 :Bool;  # it loads the keys of a received snapshot, and serves no reads meanwhile
   archivedMs @47 :UInt64;  # an archive has everything before this time; 0: no archiver has told this node
-  earlierCommit @48 :UInt64;  # its commit index of at least five seconds ago; 0: it does not say
+  earlierCommit @48 :UInt64;  # its commit index of five seconds ago, or at its start; 0: it does not say
 }
 
 struct Routes {
@@ -377,6 +377,7 @@ struct GroupReport {
   ready @4 :Bool;  # the replica runs, has a leader, and keeps up with it
   marks @5 :List(StateMark);
   corrupt @6 :Text;
+  earlierCommit @7 :UInt64;  # see StatusRow
 }
 
 struct HelloReply {

@@ -231,17 +231,27 @@ TEST_CASE("the verdict does not count on a voter that lags") {
   SUBCASE("the other follower is down") {
     std::swap(rows[0].earlier_commit, rows[1].earlier_commit);
     rows[1].error = "unreachable";
-    CHECK(verdict_of(rows) == "unavailable: n3 lags. Writes wait until it has caught up. 2 of 3 voters answer. Start "
-                              "the members that are down.");
+    CHECK(verdict_of(rows).starts_with(
+        "unavailable: n3 lags. Writes wait until it has caught up. 2 of 3 voters answer."));
+    CHECK(troubles_of(rows).back().text == "unreachable.");
+  }
+  SUBCASE("the other follower is cut off from the leader") {
+    rows[0].unreached = {node_id(2)};
+    rows[1].unreached = {node_id(1)};
+    CHECK(verdict_of(rows).starts_with("unavailable: n3 lags."));
+    CHECK(verdict_of(rows).ends_with("links to the leader, and their disks."));
   }
   SUBCASE("it lags only in a further group") {
     rows[1].earlier_commit = {};
     for (client::status_row& r : rows)
       r.further = {
           {.leader = node_id(1), .term = term(1), .commit = r.commit, .applied = r.commit, .ready = r.name != "n3"}};
+    rows[0].further[0].earlier_commit = log_index(20);
     CHECK(verdict_of(rows).starts_with("degraded: n3 lags in a group."));
+    rows[2].witness = rows[2].further[0].ready = true; // a witness is always ready
+    CHECK(verdict_of(rows).starts_with("degraded: n3 lags."));
     rows[1].error = "unreachable";
-    CHECK(verdict_of(rows).starts_with("unavailable: Group 2 needs a voter that lags."));
+    CHECK(verdict_of(rows).starts_with("unavailable: n3 lags."));
   }
 }
 
