@@ -12,14 +12,6 @@ constexpr std::string_view no_end{"\0", 1};
 std::string register_key(std::uint64_t n) {
   return std::string(register_prefix) + std::to_string(n);
 }
-
-/// A leader ends a lease by its machine's clock. While one of its loops works, that clock already shows the end of the
-/// work to its other loops, so it is ahead of the clients' time.
-coro::time_point latest_time(client_host& host) {
-  coro::time_point latest = host.clock().now();
-  for (const node_id id : host.nodes().ids()) latest = std::max(latest, host.clock().clock_of(id.value()).now());
-  return latest;
-}
 } // namespace
 
 std::string keyspace_name(std::uint64_t number) {
@@ -180,7 +172,7 @@ coro::task<void> keyspace_user::lease() {
   const std::chrono::seconds ttl(2 * id.value());
   const client::call_result granted = co_await send(kv::command(kv::grant_lease{id, ttl.count()}));
   if (granted) {
-    complain(history().lease_missing(id, began_, latest_time(host_)));
+    complain(history().lease_missing(id, began_, now()));
     history().lease_promised(id, now(), began_ + ttl);
     if (random_.below(4) == 0) co_await host_.loop().timers().sleep_until(began_ + ttl - 200ms);
   }
@@ -188,7 +180,7 @@ coro::task<void> keyspace_user::lease() {
   const client::call_result asked = co_await send(kv::command(kv::lease_question{.what = what, .id = id}));
   if (!asked) co_return;
   const auto& a = std::get<kv::lease_answer>(std::get<kv::reply>(asked->reply.body).body);
-  if (a.ttl_s < 0) complain(history().lease_missing(id, began_, latest_time(host_)));
+  if (a.ttl_s < 0) complain(history().lease_missing(id, began_, now()));
   if (a.ttl_s > 0 && !granted) history().lease_promised(id, now(), began_ + ttl);
 }
 
