@@ -1,4 +1,5 @@
 #include "daemon/node/group/group.hpp"
+#include "tests/sim/client_host.hpp"
 #include "tests/sim/cluster.hpp"
 #include "tests/sim/test_cluster.hpp"
 
@@ -46,6 +47,23 @@ struct questioned {
   scheduler clock;
   sim::cluster nodes;
 };
+
+coro::task<void> create_keyspaces(client_host* h, std::size_t count) {
+  client::client& c = h->open("", admin_endpoint_of(h->nodes().leader()));
+  for (std::size_t i = 0; i < count; ++i) {
+    const client::keyspace_request r{
+        .action = client::keyspace_action::create, .name = "k" + std::to_string(i), .settings = {.open = true}};
+    const client::call_result answer = co_await c.call(r, h->clock().now() + 10s);
+    CHECK(answer.has_value());
+  }
+}
+
+std::vector<client::status_row> status_in(test_cluster& w, node::keyspace_host& host) {
+  std::vector<client::status_row> rows;
+  host.call([&](node::keyspace& k) { k.cluster().collect_status([&](const auto& all) { rows = all; }); });
+  REQUIRE(w.until([&] { return !rows.empty(); }, 2s));
+  return rows;
+}
 
 } // namespace
 
@@ -98,6 +116,36 @@ TEST_CASE("a new leader has compared its clock, although it still waited for the
     REQUIRE(w.until([&] { return c.leader() && c.leader() != former; }, 10s));
     const std::uint64_t own_ms = c.clock().clock_of(c.leader().value()).calendar_ms();
     CHECK(c.the_node(c.leader()).the_keyspace().cluster().calendar(own_ms).earliest_ms != 0);
+  }
+}
+
+TEST_CASE("all members report their earlier commit index for further groups, and to tenants") {
+  plan p;
+  p.seed = 1;
+  p.load.keyspaces = p.group.groups = 2;
+  test_cluster w(p);
+  w.go_on(2s);
+  client_host host(w.clock(), w.cluster(), std::bind_front(&test_cluster::until, &w));
+  host.spawn([&] { return create_keyspaces(&host, 2); });
+  REQUIRE(host.finish("the keyspaces"));
+  w.go_on(10s);
+  const node::node& asked = w.cluster().the_node(w.follower());
+  const std::vector<client::status_row> before = status_in(w, asked.the_group());
+  w.go_on(7s);
+
+  const std::vector<client::status_row> after = status_in(w, asked.the_group());
+  for (std::size_t i = 0; i < p.nodes; ++i) {
+    const log_index earlier = before.at(i).further.at(0).commit;
+    REQUIRE(earlier > log_index());
+    CHECK(after.at(i).further.at(0).earlier_commit >= earlier);
+  }
+  for (const char* name : {"k0", "k1"}) {
+    const auto tenant = asked.keyspaces().find(name);
+    REQUIRE(tenant);
+    for (const client::status_row& row : status_in(w, *tenant->host)) {
+      CHECK(row.earlier_commit > log_index());
+      CHECK(row.earlier_commit <= row.commit);
+    }
   }
 }
 
