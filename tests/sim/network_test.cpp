@@ -104,6 +104,34 @@ TEST_CASE("network: bytes arrive in order, however they are split") {
   }
 }
 
+TEST_CASE("network: no bytes arrive before the time that their sender's clock showed") {
+  network_options o;
+  SUBCASE("without a limit") {}
+  SUBCASE("on a slow line") {
+    o.bytes_a_second = 10'000;
+  }
+  two_hosts h(1, o);
+  h.clock.set_visit_cost(1ms);
+  const auto busy = h.clock.make_loop("busy", 1);
+  auto listening = h.right_net->listen(*h.right, second);
+  received got;
+  error_code error;
+  coro::time_point shown;
+  h.spawn_right(receive_all(listening->get(), h.right.get(), &got));
+  busy->post([&] {
+    busy->worked(200);
+    shown = busy->now();
+    h.spawn_left(send_all(h.left_net.get(), h.left.get(), "done", &error, false));
+  });
+  h.run(199ms);
+  CHECK(h.left->now() >= shown);
+  CHECK(h.right->now() < shown);
+  CHECK(got.bytes.empty());
+  h.run(10ms);
+  CHECK(got.bytes == "done");
+  h.clock.release(*busy);
+}
+
 // Two connections share the bytes a second of the line, and all bytes arrive.
 TEST_CASE("network: connections share a slow line") {
   network_options o;

@@ -148,6 +148,12 @@ void scheduler::note_work(runner& r) {
   if (worked_ == coro::duration::zero()) return;
   longest_work_ = std::max(longest_work_, worked_);
   r.busy_until = now_ + std::exchange(worked_, coro::duration::zero());
+  r.clock->works_until = std::max(r.clock->works_until, r.busy_until);
+}
+
+coro::time_point scheduler::earliest_output(std::uint64_t owner) const {
+  const auto found = clocks_.find(owner);
+  return found == clocks_.end() ? now() : std::max(now(), found->second.works_until);
 }
 
 coro::time_point scheduler::next_deadline() const {

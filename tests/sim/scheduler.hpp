@@ -50,6 +50,9 @@ class scheduler final : public coro::clock {
   void stand_still(std::uint64_t owner, coro::time_point until) { clock(owner).stand_still(until); }
   /// Adds work to the current handler. Its loop runs no other handler in that time.
   void worked(std::size_t visits) const override { worked_ += visit_cost_ * static_cast<std::int64_t>(visits); }
+  /// The earliest time at which data can leave the owner's machine. A handler runs in one step, so the owner's other
+  /// loops know its results, and the time of its end, while it still works. Other machines must not.
+  [[nodiscard]] coro::time_point earliest_output(std::uint64_t owner) const;
   /// Sets the time for one visited record.
   void set_visit_cost(coro::duration d) { visit_cost_ = d; }
   [[nodiscard]] coro::duration elapsed() const { return now_ - start_; }
@@ -143,6 +146,7 @@ class scheduler final : public coro::clock {
     coro::time_point slept_from;
     coro::time_point stands_at;
     coro::time_point stands_until;
+    coro::time_point works_until; ///< on any loop
   };
   [[nodiscard]] owners_clock& clock(std::uint64_t owner) {
     return clocks_.try_emplace(owner, *this, owner).first->second;

@@ -177,9 +177,10 @@ coro::time_point fabric::sent(host_id from, host_id to, std::size_t bytes) {
   const bool by_uplink = from != to && std::max(from, to) <= last_narrow_;
   const std::size_t usual = are_far(from, to) ? wide_.bytes_a_second : options_.bytes_a_second;
   const std::size_t rate = by_uplink ? uplink_bytes_a_second_ : usual;
-  if (rate == 0) return clock_.now();
+  const coro::time_point ready = clock_.earliest_output(from);
+  if (rate == 0) return ready;
   coro::time_point& free_at = free_at_[{from, by_uplink ? 0 : to}];
-  free_at = std::max(free_at, clock_.now()) + coro::duration(std::chrono::seconds(1)) * bytes / rate;
+  free_at = std::max(free_at, ready) + coro::duration(std::chrono::seconds(1)) * bytes / rate;
   return free_at;
 }
 

@@ -12,6 +12,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::size_t keys = 12'800;
+constexpr coro::duration visit_cost = 100us;
 constexpr std::string_view rest{"\0", 1};
 
 /// A record takes 100 us, so a pass over all records takes four times the election timeout.
@@ -21,13 +22,18 @@ plan slow_records(coro::duration turn_budget, std::size_t slice_cost) {
   p.wal.segment_bytes = std::size_t{1} << 20;
   p.wal.reserve_bytes = 65536;
   p.group.snapshots.every_entries = 1'000'000;
-  p.visit_cost = 100us;
+  p.visit_cost = visit_cost;
   p.group.turn_budget = turn_budget;
   p.group.slice_cost = slice_cost;
   return p;
 }
 plan in_slices() {
   return slow_records(2ms, 8);
+}
+plan without_budget() {
+  plan p = slow_records(10min, 10'000'000);
+  p.visit_cost = {}; // until the keys are there: their puts alone could end the leadership
+  return p;
 }
 
 class world final : public test_cluster {
@@ -38,6 +44,7 @@ class world final : public test_cluster {
     submit();
     REQUIRE(until([&] { return all_answered(); }, 60s));
     go_on(1s); // includes the followers
+    clock().set_visit_cost(visit_cost);
     term_ = core(cluster().leader()).hard().term;
   }
 
@@ -78,7 +85,7 @@ TEST_CASE("a deletion of all keys does not cost the leader its leadership") {
   CHECK(w.stays_calm());
   CHECK(w.clock().longest_work() < 10ms);
   // Without a budget, the deletion runs in one turn.
-  world endless(slow_records(10min, 10'000'000));
+  world endless(without_budget());
   endless.add(kv::command(kv::delete_range{.key = "k", .range_end = rest}));
   (void)endless.stays_calm();
   CHECK(endless.clock().longest_work() > 1s);
@@ -113,7 +120,7 @@ TEST_CASE("reads of all keys and compaction do not cost the leader its leadershi
   CHECK(w.stays_calm());
   CHECK(w.clock().longest_work() < 10ms);
   // Only the leader reads. Without a budget it loses its leadership.
-  world endless(slow_records(10min, 10'000'000));
+  world endless(without_budget());
   ask(endless);
   CHECK_FALSE(endless.stays_calm());
 }
