@@ -73,6 +73,8 @@ bool raft_ordering::propose_for(kv::keyspace_id id, std::span<const kv::command>
   std::vector<proposal> batch;
   // Clients may propose some of these commands too. The caller says that this one is a member's, which needs no user.
   const bool has_callers = id || state_.store().level() >= kv::auth_level;
+  // An entry that is not applied yet may raise the level. The store could then refuse a command without a caller.
+  if (!has_callers && !levels_.is_settled() && !std::ranges::all_of(commands, kv::is_members_own)) return false;
   for (const kv::command& c : commands) {
     const bool says_so = has_callers && !kv::is_members_own(c);
     batch.push_back(kv::encode_command(arena_, c, {}, says_so ? kv::the_member_itself : kv::caller()));

@@ -123,6 +123,8 @@ std::string raft_checker::why_not_settled() const {
     if (!cluster_.up(id)) return name_of(id) + " is not up";
     const std::vector<replica> all = replicas_of(at(id).host.proc->the_node());
     if (all.size() < roster().groups.count) return name_of(id) + " lacks a group";
+    if (std::ranges::count(cluster_.with_data(), id) != 0 && !cluster_.the_node(id).the_keyspace().store().settings())
+      return name_of(id) + " lacks the cluster's settings";
     for (const replica& r : all) {
       const auto it = [&](const std::string& what) {
         return name_of(id) + what + " in group " + std::to_string(r.id.value());

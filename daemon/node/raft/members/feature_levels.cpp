@@ -45,6 +45,10 @@ std::string feature_levels::why_not_at_leader(std::uint16_t level) const {
   return must_upgrade(context_.peers.at(context_.soft.leader).name, feature_of(level).second);
 }
 
+bool feature_levels::is_settled() const {
+  return is_known() && (proposed_in_ != context_.soft.term || proposed_ <= context_.state.store().level());
+}
+
 std::string feature_levels::raise(std::uint16_t level, std::uint64_t tick) {
   const bool proposed = proposed_in_ == context_.soft.term && proposed_ >= level;
   if (proposed || !is_known()) return {};

@@ -20,6 +20,8 @@ class feature_levels {
   void began_to_lead(std::uint64_t tick) { led_since_ = tick; }
   /// Whether this node has applied everything that earlier leaders did.
   [[nodiscard]] bool is_known() const { return context_.core.term_at(context_.state.applied()) == context_.soft.term; }
+  /// Whether a new entry will be applied at the level that the state has now.
+  [[nodiscard]] bool is_settled() const;
   /// Proposes the level, at most once a term. Why it cannot be raised; empty: it is under way, so ask again later.
   [[nodiscard]] std::string raise(std::uint16_t level, std::uint64_t tick);
 
