@@ -37,4 +37,43 @@ TEST_CASE("a new cluster gets its settings, although its first keyspace is creat
   }
 }
 
+TEST_CASE("a change of one setting at a cluster's start keeps the other configured values") {
+  plan p;
+  p.seed = 1;
+  p.group.initial = {.history_bytes_max = 2 << 20, .quota_bytes = 8 << 20, .keep_for_ms = 1000};
+  test_cluster w(p);
+  const kv::store& store = w.cluster().the_node(w.cluster().leader()).the_keyspace().store();
+  REQUIRE_FALSE(store.settings());
+  w.add(kv::configure{.keep_revisions = 77});
+  SUBCASE("at the leader") {
+    w.submit();
+  }
+  SUBCASE("at a follower") {
+    w.submit_to(w.follower());
+  }
+  REQUIRE(w.until([&] { return w.answered() == 1; }, 1s));
+  p.group.initial.keep_revisions = 77;
+  CHECK(store.settings() == p.group.initial);
+  CHECK_FALSE(store.is_lenient());
+}
+
+TEST_CASE("a leader that enforces its settings adds the limit of age when the last member arrives") {
+  plan p;
+  p.seed = 1;
+  p.group.enforces_settings = true;
+  p.group.initial.keep_for_ms = 1000;
+  const node_id late(3);
+  test_cluster w(p, 10s, [&](cluster& c) { c.crash(late, false, 6s, "it starts late"); });
+  const node_id leader = w.cluster().leader();
+  const kv::store& store = w.cluster().the_node(leader).the_keyspace().store();
+  w.add(kv::configure{.keep_revisions = 77});
+  w.submit();
+  REQUIRE(w.until([&] { return w.answered() == 1; }, 4s));
+  CHECK(store.settings()->keep_for_ms == 0);
+  w.go_on(6s);
+  CHECK(w.cluster().leader() == leader);
+  p.group.initial.keep_revisions = 77;
+  CHECK(store.settings() == p.group.initial);
+}
+
 } // namespace quorumd::sim

@@ -21,12 +21,14 @@ namespace quorumd::sim {
 /// A cluster with a leader that a test controls.
 class test_cluster : private node::reply_sink {
  public:
-  explicit test_cluster(plan p, coro::duration leader_within = std::chrono::seconds(10))
+  explicit test_cluster(plan p, coro::duration leader_within = std::chrono::seconds(10),
+                        const std::function<void(sim::cluster&)>& after_boot = {})
       : plan_(std::move(p))
       , clock_(plan_.seed, false, coro::duration::zero())
       , cluster_(clock_, plan_, counters_) {
     clock_.set_visit_cost(plan_.visit_cost);
     cluster_.boot_all();
+    if (after_boot) after_boot(cluster_);
     REQUIRE(until([this] { return bool(cluster_.leader()); }, leader_within));
   }
   ~test_cluster() override { cluster_.shut_down(); }

@@ -127,7 +127,8 @@ void keyspace_set::maintain() {
   maintain_memory();
   table_.maintain();
   settings_.maintain();
-  if (const term leads_in = context_.log.serving_term()) settings_.begin(leads_in);
+  const term leads_in = context_.log.serving_term();
+  if (leads_in && context_.log.leads_and_is_current()) settings_.begin(leads_in); // it builds on the stored ones
 }
 
 void keyspace_set::follow_standing() {

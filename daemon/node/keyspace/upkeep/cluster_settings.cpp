@@ -27,7 +27,17 @@ std::uint64_t cluster_settings::history_bytes() const {
   return quota_bytes() == 0 ? kept : std::min(kept, quota_bytes() / 2);
 }
 
+void cluster_settings::add_age_limit() {
+  kv::configure c;
+  c.keep_for_ms = initial_.keep_for_ms;
+  if (state_.store().level() < kv::age_level)
+    (void)log_.raise_level(kv::age_level); // the next call tries again
+  else if (log_.propose(kv::command(c)))
+    owes_age_limit_ = false;
+}
+
 void cluster_settings::begin(term leads_in) {
+  if (proposed_in_ == leads_in && owes_age_limit_) add_age_limit();
   const auto& in_force = state_.store().settings();
   if ((in_force && !enforced_) || proposed_in_ == leads_in) return;
   kv::configure c{.keep_revisions = initial_.keep_revisions,
@@ -41,7 +51,9 @@ void cluster_settings::begin(term leads_in) {
     else if (log_.raise_level(kv::age_level).empty())
       return; // until the level is applied. If a member does not support it, the cluster begins without that limit
   }
-  if (log_.propose(kv::command(c))) proposed_in_ = leads_in;
+  if (!log_.propose(kv::command(c))) return;
+  proposed_in_ = leads_in;
+  owes_age_limit_ = enforced_ && initial_.keep_for_ms != 0 && !c.keep_for_ms;
 }
 
 } // namespace quorumd::node

@@ -16,6 +16,13 @@ std::size_t payload_bytes(const write_request& r) {
   return r.command.payload().size();
 }
 
+/// A client's change would take the place of the leader's first settings, with defaults for the other values.
+bool awaits_first_settings(const write_request& r, const raft_context& c) {
+  if (c.state.store().settings() || r.keyspace || !c.leads()) return false;
+  const auto command = kv::decode_command(r.command.payload());
+  return command && std::holds_alternative<kv::configure>(command->what);
+}
+
 } // namespace
 
 write_path::write_path(const raft_context& c, feature_levels& levels, time_stamps& stamps)
@@ -191,7 +198,7 @@ void write_path::propose() {
       context_.machine.answer_question(remove(*r));
     else if (!has_its_level(*r))
       continue;
-    else if (reserve_reply(*r))
+    else if (!awaits_first_settings(*r, context_) && reserve_reply(*r))
       send_on(remove(*r));
     else
       waiting_.block();
