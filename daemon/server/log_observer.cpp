@@ -230,8 +230,8 @@ void log_observer::settings_changed(const kv::settings& s) {
                     "Lower it with 'quorumd settings storage.quota_bytes=…'",
                     config::format_size(s.quota_bytes), memory / 1024 / 1024);
   if (as_etcd_ && configured_.keep_for_ms != 0 && s.keep_for_ms == 0)
-    telemetry::warn("retention_waits", "--auto-compaction-retention has no effect yet: the leader needs this flag, and "
-                                       "must have met every member");
+    telemetry::warn("retention_waits", "--auto-compaction-retention takes effect when the leader has this flag and has "
+                                       "met every member. 'quorumd settings' then shows it as history.keep_for");
   if (as_etcd_) return; // the leader's flags count, so a rolling restart ends any difference
   const auto differs = [](std::string_view name, const std::string& here, const std::string& there) {
     if (here == there) return;

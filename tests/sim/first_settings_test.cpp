@@ -70,10 +70,34 @@ TEST_CASE("a leader that enforces its settings adds the limit of age when the la
   w.submit();
   REQUIRE(w.until([&] { return w.answered() == 1; }, 4s));
   CHECK(store.settings()->keep_for_ms == 0);
+  SUBCASE("alone") {}
+  SUBCASE("a client that sets that limit at once has the last word") {
+    REQUIRE(w.until([&] { return store.level() >= kv::age_level; }, 6s));
+    REQUIRE(store.settings()->keep_for_ms == 0);
+    p.group.initial.keep_for_ms = 5000;
+    w.add(kv::configure{.keep_for_ms = 5000});
+    w.submit();
+  }
   w.go_on(6s);
   CHECK(w.cluster().leader() == leader);
   p.group.initial.keep_revisions = 77;
   CHECK(store.settings() == p.group.initial);
+}
+
+TEST_CASE("a new leader that enforces its settings does not undo a change that it has acknowledged") {
+  plan p;
+  p.seed = 1;
+  p.group.enforces_settings = true;
+  test_cluster w(p);
+  w.go_on(1s);
+  const node_id former = w.cluster().leader();
+  w.cluster().crash(former, false, 1h, "for an election");
+  REQUIRE(w.until([&] { return w.cluster().leader() && w.cluster().leader() != former; }, 10s));
+  w.add(kv::configure{.keep_revisions = 77});
+  w.submit();
+  w.go_on(1s);
+  CHECK(w.answered() == 1);
+  CHECK(w.cluster().the_node(w.cluster().leader()).the_keyspace().store().settings()->keep_revisions == 77);
 }
 
 } // namespace quorumd::sim

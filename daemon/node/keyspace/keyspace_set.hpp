@@ -120,6 +120,7 @@ class keyspace_set final : public state_machine {
   pending_table& pending() override { return pending_; }
   [[nodiscard]] const readiness& ready() const override { return ready_; }
   account_service& accounts() override { return root_.accounts(); }
+  [[nodiscard]] bool has_due_settings() const override { return settings_.are_due(context_.log.serving_term()); }
   void answer_question(write_request r) override;
   void reads_confirmed(std::uint64_t number, std::optional<log_index> index) override;
   void retry_reads() override;

@@ -31,6 +31,8 @@ class state_machine {
   [[nodiscard]] virtual const readiness& ready() const = 0;
   /// Decides who may change the cluster.
   [[nodiscard]] virtual account_service& accounts() = 0;
+  /// As leader: whether this member is about to propose settings of its configuration.
+  [[nodiscard]] virtual bool has_due_settings() const = 0;
 
   /// Takes a write that another member forwarded.
   virtual void admit(write_request r) = 0;

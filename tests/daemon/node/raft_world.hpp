@@ -19,6 +19,7 @@ struct bare_machine final : state_machine {
   pending_table& pending() override { return world.pending; }
   [[nodiscard]] const readiness& ready() const override { return world.ready; }
   account_service& accounts() override { return world.accounts; }
+  [[nodiscard]] bool has_due_settings() const override { return false; }
   void admit(write_request) override { FAIL_CHECK("an unexpected write"); }
   void answer_question(write_request r) override { questions.push_back(r.to.id); }
   void reads_confirmed(std::uint64_t, std::optional<log_index>) override {}

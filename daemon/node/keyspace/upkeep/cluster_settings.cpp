@@ -36,10 +36,15 @@ void cluster_settings::add_age_limit() {
     owes_age_limit_ = false;
 }
 
+bool cluster_settings::are_due(term leads_in) const {
+  if (proposed_in_ == leads_in) return owes_age_limit_ && state_.store().level() >= kv::age_level;
+  return enforced_ || !state_.store().settings();
+}
+
 void cluster_settings::begin(term leads_in) {
-  if (proposed_in_ == leads_in && owes_age_limit_) add_age_limit();
+  if (proposed_in_ == leads_in && owes_age_limit_) return add_age_limit();
+  if (!are_due(leads_in)) return;
   const auto& in_force = state_.store().settings();
-  if ((in_force && !enforced_) || proposed_in_ == leads_in) return;
   kv::configure c{.keep_revisions = initial_.keep_revisions,
                   .history_bytes_max = history_bytes(),
                   .quota_bytes = quota_bytes(),

@@ -33,6 +33,7 @@ class cluster_settings {
   void maintain();
   /// As the leader of that term: proposes the settings if they are due.
   void begin(term leads_in);
+  [[nodiscard]] bool are_due(term leads_in) const;
 
  private:
   [[nodiscard]] std::uint64_t quota_bytes() const;

@@ -16,9 +16,9 @@ std::size_t payload_bytes(const write_request& r) {
   return r.command.payload().size();
 }
 
-/// A client's change would take the place of the leader's first settings, with defaults for the other values.
-bool awaits_first_settings(const write_request& r, const raft_context& c) {
-  if (c.state.store().settings() || r.keyspace || !c.leads()) return false;
+/// A client's change of settings follows the leader's own. Otherwise one of them would be lost.
+bool awaits_leaders_settings(const write_request& r, const raft_context& c) {
+  if (r.keyspace || !c.leads() || !c.machine.has_due_settings()) return false;
   const auto command = kv::decode_command(r.command.payload());
   return command && std::holds_alternative<kv::configure>(command->what);
 }
@@ -198,7 +198,7 @@ void write_path::propose() {
       context_.machine.answer_question(remove(*r));
     else if (!has_its_level(*r))
       continue;
-    else if (!awaits_first_settings(*r, context_) && reserve_reply(*r))
+    else if (!awaits_leaders_settings(*r, context_) && reserve_reply(*r))
       send_on(remove(*r));
     else
       waiting_.block();

@@ -35,13 +35,6 @@ struct write_rig : raft_world {
                 .deadline = time.now() + 1s,
                 .command = kv::encode_command(arena, kv::put{.key = key, .value = value})});
   }
-  /// Commits the first settings, as a leader does by itself.
-  void set_quota(std::uint64_t bytes) {
-    proposal first =
-        kv::encode_command(arena, kv::configure{.history_bytes_max = kv::history_bytes_least, .quota_bytes = bytes});
-    REQUIRE(core.propose({&first, 1}).has_value());
-    settle();
-  }
   /// Returns how many writes have left the queue.
   std::size_t turn() {
     const std::size_t before = writes.size();
@@ -217,7 +210,14 @@ TEST_CASE("write path: writes beyond the store's quota are refused, and then the
   write_rig r;
   r.lead();
   constexpr std::uint64_t quota = 2 * kv::history_bytes_least;
-  r.set_quota(quota);
+  r.writes.add({.to = {.sink = &r.client, .id = 1},
+                .deadline = r.time.now() + 1s,
+                .command = kv::encode_command(
+                    r.arena, kv::configure{.history_bytes_max = kv::history_bytes_least, .quota_bytes = quota}),
+                .grows = false});
+  r.turn();
+  r.settle();
+  CHECK(r.client.heard() == answers{"wrote 1"});
   std::size_t value_bytes = 0;
   SUBCASE("small values") {
     value_bytes = 4096;
@@ -241,7 +241,13 @@ TEST_CASE("write path: writes that only might fill the store wait for those ahea
   write_rig r;
   r.lead();
   constexpr std::uint64_t quota = 2 * kv::history_bytes_least;
-  r.set_quota(quota);
+  r.writes.add({.to = {},
+                .deadline = r.time.now() + 1s,
+                .command = kv::encode_command(
+                    r.arena, kv::configure{.history_bytes_max = kv::history_bytes_least, .quota_bytes = quota}),
+                .grows = false});
+  r.turn();
+  r.settle();
   const std::string value(quota / 3, 'v');
   const kv::txn never{.compares = {}, .success = {}, .failure = {{kv::put{.key = "key", .value = value}}}};
   for (std::uint64_t id = 1; id <= 4; ++id)
