@@ -302,10 +302,10 @@ coro::task<std::unique_ptr<connection>> client_port::welcome(place* p, std::uniq
   const bool invited = !silent && begun.protocol == spoken::invitation;
   if (invited && !o.only_watched && at->keyspace.empty() && !begun.keyspace) co_await hand_out_invitation(p, s.get());
   p->arriving.erase(among);
-  if (here.dismissed) co_return nullptr;
+  if (here.dismissed || p->closing) co_return nullptr;
   if (silent && silent != boost::asio::error::eof && coro::as_secured(*s))
     observer_.bad_client(s->remote(), silent.message());
-  if (silent || p->closing) co_return nullptr;
+  if (silent) co_return nullptr;
   if (o.only_watched && (begun.protocol != spoken::http_1 || begun.keyspace)) {
     observer_.bad_client(s->remote(), "only HTTP/1.1 is spoken at listen.metrics");
     co_return nullptr;

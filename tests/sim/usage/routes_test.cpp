@@ -45,7 +45,36 @@ coro::task<void> put_with_certificate(client_host* h, node_id at) {
   CHECK_FALSE(is_written);
 }
 
+/// Sends a long handshake byte by byte, and stops the member meanwhile.
+coro::task<void> shake_hands_during_stop(client_host* h, node_id at) {
+  const coro::endpoint port{name_of(at), uneven_routes::tls_port};
+  const auto dialed = co_await h->network().connect(h->loop(), port, 1s);
+  REQUIRE(dialed.has_value());
+  co_await h->loop().timers().sleep_for(10ms);
+  h->nodes().stop(at, 1s, 1h);
+  const std::byte letter{'a'};
+  for (int sent = 0; sent < 1000 && (*dialed)->write_some({&letter, 1}); ++sent) co_await h->loop().yield();
+}
+
 } // namespace
+
+TEST_CASE("a member that stops does not blame the clients whose handshakes it ends") {
+  for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+    CAPTURE(seed);
+    plan p;
+    p.seed = seed;
+    p.network.delay_least = p.network.delay_most = {};
+    uneven_routes routes;
+    test_cluster w(p); // it fails if a member reports a bad client
+    const node_id member = w.follower();
+    w.cluster().add_listener(routes);
+    w.cluster().crash(member, false, 100ms, "for its routes");
+    w.go_on(1s);
+    client_host host(w.clock(), w.cluster(), std::bind_front(&test_cluster::until, &w));
+    host.spawn([&] { return shake_hands_during_stop(&host, member); });
+    CHECK(w.until([&] { return w.cluster().down(member); }, 5s));
+  }
+}
 
 TEST_CASE("a lagging member that asks for no certificates writes no tenant's key to `default`") {
   plan p;
