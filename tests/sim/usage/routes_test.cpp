@@ -50,7 +50,7 @@ coro::task<void> shake_hands_during_stop(client_host* h, node_id at) {
   const coro::endpoint port{name_of(at), uneven_routes::tls_port};
   const auto dialed = co_await h->network().connect(h->loop(), port, 1s);
   REQUIRE(dialed.has_value());
-  co_await h->loop().timers().sleep_for(10ms);
+  co_await h->loop().timers().sleep_for(10ms); // virtual time, in which the member accepts the connection
   h->nodes().stop(at, 1s, 1h);
   const std::byte letter{'a'};
   for (int sent = 0; sent < 1000 && (*dialed)->write_some({&letter, 1}); ++sent) co_await h->loop().yield();
