@@ -1,6 +1,7 @@
 #include "daemon/node/group/group.hpp"
 #include "tests/sim/client_host.hpp"
 #include "tests/sim/cluster.hpp"
+#include "tests/sim/create_keyspace.hpp"
 #include "tests/sim/test_cluster.hpp"
 
 #include <doctest/doctest.h>
@@ -47,16 +48,6 @@ struct questioned {
   scheduler clock;
   sim::cluster nodes;
 };
-
-coro::task<void> create_keyspaces(client_host* h, std::size_t count) {
-  client::client& c = h->open("", admin_endpoint_of(h->nodes().leader()));
-  for (std::size_t i = 0; i < count; ++i) {
-    const client::keyspace_request r{
-        .action = client::keyspace_action::create, .name = "k" + std::to_string(i), .settings = {.open = true}};
-    const client::call_result answer = co_await c.call(r, h->clock().now() + 10s);
-    CHECK(answer.has_value());
-  }
-}
 
 std::vector<client::status_row> status_in(test_cluster& w, node::keyspace_host& host) {
   std::vector<client::status_row> rows;
@@ -126,8 +117,10 @@ TEST_CASE("all members report their earlier commit index for further groups, and
   test_cluster w(p);
   w.go_on(2s);
   client_host host(w.clock(), w.cluster(), std::bind_front(&test_cluster::until, &w));
-  host.spawn([&] { return create_keyspaces(&host, 2); });
-  REQUIRE(host.finish("the keyspaces"));
+  for (const char* name : {"k0", "k1"}) {
+    host.spawn([&] { return create_keyspace(&host, name); });
+    REQUIRE(host.finish("the keyspaces"));
+  }
   w.go_on(10s);
   const node::node& asked = w.cluster().the_node(w.follower());
   const std::vector<client::status_row> before = status_in(w, asked.the_group());

@@ -1,3 +1,4 @@
+#include "tests/sim/create_keyspace.hpp"
 #include "tests/sim/test_cluster.hpp"
 #include "tests/sim/usage/channel.hpp"
 #include "tests/sim/usage/proven_streams.hpp"
@@ -27,14 +28,6 @@ struct uneven_routes final : cluster::listener, process::extension {
 
   node_id lax{3};
 };
-
-coro::task<void> create_at_leader(client_host* h, std::string name, std::vector<std::string> certificates) {
-  client::keyspace_request r{.action = client::keyspace_action::create, .name = name, .settings = {.open = true}};
-  r.settings.certificates = std::move(certificates);
-  client::client& c = h->open("", admin_endpoint_of(h->nodes().leader()));
-  const client::call_result answer = co_await c.call(r, h->clock().now() + 5s);
-  CHECK(answer.has_value());
-}
 
 coro::task<void> put_with_certificate(client_host* h, node_id at) {
   channel by(*h, {{name_of(at), uneven_routes::tls_port}, handshake_with("", "late")});
@@ -85,12 +78,12 @@ TEST_CASE("a lagging member that asks for no certificates writes no tenant's key
   for (const node_id id : w.cluster().ids()) w.cluster().crash(id, false, id == routes.lax ? 3s : 1s, "for its routes");
   w.go_on(5s);
   client_host host(w.clock(), w.cluster(), std::bind_front(&test_cluster::until, &w));
-  host.spawn([&] { return create_at_leader(&host, "first", {}); });
+  host.spawn([&] { return create_keyspace(&host, "first"); });
   w.go_on(3s);
 
   const node_id leader = w.cluster().leader();
   const log_index before = w.core(leader).last_index();
-  host.spawn([&] { return create_at_leader(&host, "late", {"late"}); });
+  host.spawn([&] { return create_keyspace(&host, "late", {"late"}); });
   REQUIRE(w.until([&] { return w.core(leader).last_index() > before; }, 2s)); // all members had to answer first
   w.cluster().network().block(leader.value(), routes.lax.value());
   REQUIRE(w.until([&] { return w.cluster().the_node(leader).keyspaces().has_claims(); }, 2s));
