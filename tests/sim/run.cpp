@@ -307,15 +307,19 @@ class run final : private cluster::listener {
     return std::all_of(members.begin(), members.end(), [this](node_id id) { return cluster_.up(id); });
   }
 
-  /// On a narrow network, the log can outrun a snapshot in transit, so that a second one follows. The receiver
-  /// loads each slice in a job, which takes half of its limit on average.
+  /// The log can outrun a snapshot in transit, so that a second one follows. On a wide network, the sender's one
+  /// worker sets the pace: it reads each slice for each receiver in a job. On a narrow one, the receiver's jobs add to
+  /// the line's time. A job takes half of its limit on average.
   [[nodiscard]] coro::duration snapshot_transfer_time() {
-    if (plan_.network.bytes_a_second == 0) return {};
     std::uint64_t bytes = 0;
     for (const node_id id : cluster_.members())
       if (cluster_.up(id)) bytes = std::max(bytes, cluster_.the_node(id).the_keyspace().store().stored_bytes());
+    const coro::duration job = plan_.snapshot_worker.most / 2;
+    const std::uint64_t receivers = cluster_.members().size() - 1;
+    if (plan_.network.bytes_a_second == 0)
+      return job * static_cast<std::int64_t>(receivers * bytes / plan_.group.transfers.slice_bytes);
     return std::chrono::milliseconds(1000 * bytes / plan_.network.bytes_a_second) +
-           plan_.snapshot_worker.most / 2 * static_cast<std::int64_t>(bytes / plan_.group.snapshots.slice_bytes);
+           job * static_cast<std::int64_t>(bytes / plan_.group.snapshots.slice_bytes);
   }
 
   void end() {
