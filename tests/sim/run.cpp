@@ -308,8 +308,8 @@ class run final : private cluster::listener {
   }
 
   /// The log can outrun a snapshot in transit, so that a second one follows. On a wide network, the sender's one
-  /// worker sets the pace: it reads each slice for each receiver in a job. On a narrow one, the receiver's jobs add to
-  /// the line's time. A job takes half of its limit on average.
+  /// worker reads each slice for each receiver in a job, and each window takes a round trip. On a narrow one, the
+  /// receiver's jobs add to the line's time. A job or a delay takes half of its limit on average.
   [[nodiscard]] coro::duration snapshot_transfer_time() {
     std::uint64_t bytes = 0;
     for (const node_id id : cluster_.members())
@@ -317,7 +317,8 @@ class run final : private cluster::listener {
     const coro::duration job = plan_.snapshot_worker.most / 2;
     const std::uint64_t receivers = cluster_.members().size() - 1;
     if (plan_.network.bytes_a_second == 0)
-      return job * static_cast<std::int64_t>(receivers * bytes / plan_.group.transfers.slice_bytes);
+      return job * static_cast<std::int64_t>(receivers * bytes / plan_.group.transfers.slice_bytes) +
+             plan_.network.delay_most * static_cast<std::int64_t>(bytes / plan_.group.transfers.window_bytes);
     return std::chrono::milliseconds(1000 * bytes / plan_.network.bytes_a_second) +
            job * static_cast<std::int64_t>(bytes / plan_.group.snapshots.slice_bytes);
   }
