@@ -8,7 +8,7 @@ import unittest
 from unittest import mock
 
 from cluster import eventually
-from hotstuff_rig import Consortium, Member
+from hotstuff_rig import Consortium, Member, edited
 
 DAY_S = 86_400
 
@@ -66,6 +66,24 @@ class Quotas(unittest.TestCase):
         m1.stop()
         self.cluster.start([m1])
         self.assertEqual(m1.seats("used_bytes")["m1"], 100_148)
+
+
+class Memory(unittest.TestCase):
+    def test_the_advice_of_a_full_member_frees_it(self) -> None:
+        cluster = Consortium(settings={})
+        self.addCleanup(cluster.close)
+        cluster.members[0].settings["runtime.memory_bytes"] = "32MiB"
+        m1, m2, *_ = cluster.start().members
+        m2.cli("import", "-", stdin="".join(f"m2/{n}\t{'v' * 100_000}\n" for n in range(120)))
+        eventually(lambda: "that m1 can hold" in put_large(m1, "m1/a").stderr)
+        m2.cli("del", "m2/", "--prefix")
+        eventually(lambda: "m2/0" not in m1.keys())
+        self.assertIn("the charter's history_bytes_max", put_large(m1, "m1/a").stderr)
+        file = cluster.folder / "next.yaml"
+        file.write_text(edited(m1.cli("charter", "next").stdout, history_bytes_max="1MiB"))
+        for m in cluster.members[:3]:
+            m.cli("charter", "approve", file)
+        eventually(lambda: put_large(m1, "m1/a").returncode == 0)
 
 
 def set_clock(m: Member, ahead_s: int) -> None:

@@ -43,7 +43,8 @@ std::string memory_budget::objection() const {
   const std::uint64_t limit = least_limit_;
   return "the cluster's data has reached the " + std::to_string(capacity_of(limit) >> 20) + " MiB that " +
          smallest_member_ + " can hold within its memory limit of " + std::to_string(limit >> 20) +
-         " MiB; delete keys, or raise that limit";
+         " MiB; delete keys, or raise that limit. Under HotStuff, deleted keys stay up to the charter's "
+         "history_bytes_max";
 }
 
 } // namespace quorumd::node

@@ -82,6 +82,11 @@ void other_settings::fill_memory() {
   if (!host_.until([&] { return is_overfilled_ || !fits(); }, 5min))
     return host_.complain(name_of(member_), "writes do not end within its memory limit");
   if (!fits()) host_.complain(name_of(member_), "its stores outgrow their " + std::to_string(capacity) + " bytes");
+  // The deleted ballast stays in HotStuff's history, so the member is right to stop a link until it gets more memory.
+  if (cluster_.the_plan().charter && cluster_.the_plan().links && cluster_.up(member_)) {
+    memory_bytes_ *= 4;
+    cluster_.the_node(member_).set_memory_limit(memory_bytes_);
+  }
 }
 
 coro::task<void> other_settings::overfill() {
