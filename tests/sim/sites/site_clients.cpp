@@ -28,7 +28,8 @@ coro::task<client::call_result> site_clients::call(client::client_body body) {
       client_->endpoint().ends_with(":" + std::to_string(client_endpoint_of(node_id(1)).port)))
     client_ = nullptr;
   if (client_ == nullptr) client_ = &host_.open({.endpoints = at_.endpoints(), .patient = true});
-  return client_->call(std::move(body), host_.clock().now() + 3s + 10 * at_.nodes.the_plan().log_worker.most,
+  const plan& p = at_.nodes.the_plan();
+  return client_->call(std::move(body), host_.clock().now() + 3s + 10 * (p.log_worker.most + p.network.delay_most),
                        client::client::repeat::idempotent);
 }
 
