@@ -177,8 +177,12 @@ void book::begin_epoch(std::shared_ptr<const charter> c, const hotstuff::block& 
 std::optional<std::uint64_t> book::needs_clock_at(node_id id) const {
   const std::uint64_t latest = clock_of(id);
   if (successor_ && latest <= successor_->since_ms) return successor_->since_ms + 1;
-  if (charter_->period_ms == 0) return std::nullopt;
-  return (std::max(slot_, charter_->slot_at(latest)) + 1) * charter_->period_ms;
+  std::optional<std::uint64_t> due_ms;
+  if (charter_->period_ms != 0) due_ms = (std::max(slot_, charter_->slot_at(latest)) + 1) * charter_->period_ms;
+  if (!successor_ || successor_->next->period_ms == 0) return due_ms;
+  // The successor's next row may have a quorum without the members that it waits for now.
+  const charter& next = *successor_->next;
+  return std::min(due_ms.value_or(UINT64_MAX), (next.slot_at(latest) + 1) * next.period_ms);
 }
 
 std::optional<book::delay> book::delayed() const {

@@ -133,6 +133,23 @@ TEST_CASE("a cluster that has missed rows continues with the current one") {
   CHECK(r.kept.anchor().members.seats == rotating().seats_in(8));
 }
 
+TEST_CASE("in an idle cluster, a charter that waits for a silent member takes effect with its next row") {
+  book_rig r;
+  charter next = test::successor_of(test::toy_charter());
+  next.members.push_back(toy_member(4));
+  next.weights = {{1, 1, 1, 1, 1}, {1, 1, 1, 1, 0}};
+  next.period_ms = 1000;
+  const auto report_clocks = [&r] {
+    for (std::size_t seat = 0; seat < 3; ++seat)
+      if (const auto due_ms = r.kept.needs_clock_at(toy_member(seat).id())) r.clock(seat, *due_ms);
+  };
+  for (std::size_t seat = 0; seat < 3; ++seat) r.approve(seat, encode(next));
+  report_clocks();
+  CHECK(r.kept.delayed().value().silent == std::vector{toy_member(3).id(), toy_member(4).id()});
+  report_clocks();
+  CHECK(*r.kept.in_force() == next);
+}
+
 TEST_CASE("a charter takes effect when a quorum has approved it, and its own quorum has reported later clocks") {
   book_rig r;
   charter next = test::successor_of(test::toy_charter());
