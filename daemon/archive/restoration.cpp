@@ -98,8 +98,11 @@ coro::task<result<restored>> restoration::run() {
 
 coro::task<restoration::found_chain> restoration::reach_head(std::optional<chain> newest) {
   const head end = *chains_.stored_head();
-  const bool is_outdated =
-      end.recipients != undated_mark && end.at_ms < (newest ? newest->snapshot.at_ms : chains_.end_ms());
+  // Clocks may have stepped back. So a later time outweighs a higher index only under HotStuff, whose history continues
+  // after a rollback.
+  const bool may_roll_back = !end.positions.front().term;
+  const bool is_outdated = (may_roll_back || !newest) && end.recipients != undated_mark &&
+                           end.at_ms < (newest ? newest->snapshot.at_ms : chains_.end_ms());
   if (is_outdated || (newest && !end.is_beyond(reached()))) co_return newest;
   for (const point_id point : chains_.branch_ends()) {
     found_chain other = co_await follow(point);

@@ -266,6 +266,21 @@ class Faults(RecoveryTest):
         self.assertIn("last good time", self.archive("verify", "--to-time", then, check=False).stderr)
         self.check(self.write_for(1), 3)
 
+    def test_the_end_is_the_head_although_an_older_snapshot_has_a_later_time(self):
+        self.begin()
+        self.archiver().kill()
+        older = self.objects("*.snap.zst") + self.objects("*.seal")
+        for ahead_s in (3600, 0):  # causes a gap
+            self.write_with_clock(ahead_s)
+        archiver = self.archiver()
+        self.says("stored the snapshot", 2)
+        self.caught_up()
+        archiver.terminate()
+        archiver.wait()
+        for file in older:  # as if the clocks had stepped back since
+            file.rename(file.with_name(f"{int(file.name[:4]) + 1}-01-01{file.name[10:]}"))
+        self.assertEqual(self.verified()["keys"], 2)
+
     def test_after_a_wrong_clock_no_time_is_guessed(self):
         self.begin()
         self.archiver()
