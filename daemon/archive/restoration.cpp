@@ -98,21 +98,24 @@ coro::task<result<restored>> restoration::run() {
 
 coro::task<restoration::found_chain> restoration::reach_head(std::optional<chain> newest) {
   const head end = *chains_.stored_head();
-  // Clocks may have stepped back. So a later time outweighs a higher index only under HotStuff, whose history continues
-  // after a rollback.
-  const bool may_roll_back = !end.positions.front().term;
-  const bool is_outdated = (may_roll_back || !newest) && end.recipients != undated_mark &&
-                           end.at_ms < (newest ? newest->snapshot.at_ms : chains_.end_ms());
-  if (is_outdated || (newest && !end.is_beyond(reached()))) co_return newest;
-  for (const point_id point : chains_.branch_ends()) {
+  const client::log_position& root = end.positions.front();
+  const bool is_earlier =
+      end.recipients != undated_mark && end.at_ms < (newest ? newest->snapshot.at_ms : chains_.end_ms());
+  // A HotStuff cluster that was rolled back keeps its history, so a higher index proves nothing there.
+  if (is_earlier && (!newest || !root.term)) co_return newest;
+  if (newest && !end.is_beyond(reached())) co_return newest;
+  // If the head is earlier but further, the clocks have probably stepped back. Its chain may continue after it, and
+  // keeps its own time, so that the operator is warned of the other chain.
+  std::vector<point_id> ends = chains_.branch_ends();
+  if (is_earlier) std::ranges::rotate(ends, ends.begin() + 1);
+  const std::uint64_t covered_ms = newest && !is_earlier ? newest->complete_ms : 0;
+  for (const point_id point : ends) {
     found_chain other = co_await follow(point);
     if (!other) co_return other;
     if (!*other) continue;
-    // A HotStuff cluster that was rolled back keeps its history, so a higher index proves nothing there.
-    const client::log_position& root = end.positions.front();
     const bool has_end = root.term ? end.is_within(reached()) : groups_.front().root_hash() == root.fingerprint;
     if (point != end.point && !has_end) continue;
-    (*other)->complete_ms = std::max({(*other)->complete_ms, end.at_ms, newest ? newest->complete_ms : 0});
+    (*other)->complete_ms = std::max({(*other)->complete_ms, end.at_ms, covered_ms});
     co_return other;
   }
   co_return std::optional<chain>();

@@ -275,11 +275,18 @@ class Faults(RecoveryTest):
         archiver = self.archiver()
         self.says("stored the snapshot", 2)
         self.caught_up()
+        head = self.objects("head")[0]
+        late_head = head.read_bytes()
+        self.q("put", "last", "v")
+        self.caught_up()
         archiver.terminate()
         archiver.wait()
         for file in older:  # as if the clocks had stepped back since
             file.rename(file.with_name(f"{int(file.name[:4]) + 1}-01-01{file.name[10:]}"))
-        self.assertEqual(self.verified()["keys"], 2)
+        for content in (head.read_bytes(), late_head):
+            head.write_bytes(content)
+            self.assertEqual(self.verified()["keys"], 3)
+            self.assertIn("may lack writes", self.archive("verify").stderr)
 
     def test_after_a_wrong_clock_no_time_is_guessed(self):
         self.begin()
