@@ -101,9 +101,7 @@ coro::task<restoration::found_chain> restoration::reach_head(std::optional<chain
   const client::log_position& root = end.positions.front();
   const bool is_earlier =
       end.recipients != undated_mark && end.at_ms < (newest ? newest->snapshot.at_ms : chains_.end_ms());
-  // A HotStuff cluster that was rolled back keeps its history, so a higher index proves nothing there.
-  if (is_earlier && (!newest || !root.term)) co_return newest;
-  if (newest && !end.is_beyond(reached())) co_return newest;
+  if (newest ? !end.is_beyond(reached()) : is_earlier) co_return newest;
   // If the head is earlier but further, the clocks have probably stepped back. Its chain may continue after it, and
   // keeps its own time, so that the operator is warned of the other chain.
   std::vector<point_id> ends = chains_.branch_ends();

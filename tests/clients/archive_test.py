@@ -266,6 +266,12 @@ class Faults(RecoveryTest):
         self.assertIn("last good time", self.archive("verify", "--to-time", then, check=False).stderr)
         self.check(self.write_for(1), 3)
 
+    @staticmethod
+    def postdate(objects):
+        """As if the clocks had stepped back since these objects were stored."""
+        for file in objects:
+            file.rename(file.with_name(f"{int(file.name[:4]) + 1}-01-01{file.name[10:]}"))
+
     def test_the_end_is_the_head_although_an_older_snapshot_has_a_later_time(self):
         self.begin()
         self.archiver().kill()
@@ -281,12 +287,28 @@ class Faults(RecoveryTest):
         self.caught_up()
         archiver.terminate()
         archiver.wait()
-        for file in older:  # as if the clocks had stepped back since
-            file.rename(file.with_name(f"{int(file.name[:4]) + 1}-01-01{file.name[10:]}"))
+        self.postdate(older)
         for content in (head.read_bytes(), late_head):
             head.write_bytes(content)
             self.assertEqual(self.verified()["keys"], 3)
             self.assertIn("may lack writes", self.archive("verify").stderr)
+
+    def test_the_end_is_the_head_under_hotstuff_too(self):
+        self.begin()
+        with contextlib.closing(Consortium(shared=("s/",))) as c:
+            way = [QUORUMD, "--endpoint", c.start().leader().endpoint]
+            for keys in (1, 2):
+                older = self.objects("*.snap.zst") + self.objects("*.seal")
+                run([*way, "put", f"s/{keys}", "v"])
+                archiver = self.archiver("--snapshot-every", "1s", way=way, wait=False)
+                eventually(lambda keys=keys: self.verified()["keys"] == keys)
+                self.says("stored the snapshot", len(self.objects("*.seal")))
+                archiver.terminate()
+                archiver.wait()
+        self.assertNotIn("may lack writes", self.archive("verify").stderr)
+        self.postdate(older)
+        self.assertEqual(self.verified()["keys"], 2)
+        self.assertIn("may lack writes", self.archive("verify").stderr)
 
     def test_after_a_wrong_clock_no_time_is_guessed(self):
         self.begin()
