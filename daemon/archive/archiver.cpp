@@ -252,7 +252,8 @@ std::string archiver::why_broken(const branch& b, const client::log_reply& r) co
   const bool is_settled =
       r.unix_ms != 0 && with_.loop.now() > undated_at_ + std::max<coro::duration>(2s, 2 * options_.interval);
   if (is_settled && b.tail.has_undated()) return "writes were made while the members' clocks disagreed";
-  return r.latest_ms + setback_ms_max < b.tail.stored().at_ms ? "the cluster's clock was set back" : "";
+  const std::uint64_t reached_ms = std::max(b.tail.stored().at_ms, b.others_ms);
+  return r.latest_ms + setback_ms_max < reached_ms ? "the cluster's clock was set back" : "";
 }
 
 coro::task<result<>> archiver::gather(branch* b) {
@@ -335,6 +336,7 @@ coro::task<result<>> archiver::store_head(branch* b, bool is_behind) {
       const auto other = co_await b->folder.read_head();
       if (!other) co_return other.error();
       const bool is_later = *other && (*other)->at_ms > now.at_ms && !b->tail.has_undated();
+      if (is_later) b->others_ms = (*other)->at_ms;
       // Without a log, only times order the heads: a HotStuff cluster that began again keeps its history.
       const bool is_outdone =
           *other && b->has_log && ((*other)->directories.empty() || (*other)->is_beyond(now.positions));

@@ -66,6 +66,7 @@ class archiver {
     std::uint64_t setbacks = 0;     ///< before that snapshot. A replay to a time cannot cross one
     head at_snapshot{};             ///< when its last snapshot began
     head written{};
+    std::uint64_t others_ms = 0; ///< the time of another archiver's head, which this one has left in place
     coro::time_point review_at{};
     std::uint64_t connections = 0;     ///< the client's count at the last reply
     std::optional<log_tail> trusted{}; ///< the tail before a new connection, until check_head() has passed

@@ -49,6 +49,10 @@ std::unique_ptr<kv::store> take_tenant(node::applier::state& from, const std::st
   return std::move(std::ranges::find(from.tenants, item->id, &node::applier::tenant_store::id)->store);
 }
 
+failure no_chain_to(const std::string& goal) {
+  return {failure::kind::missing, "no snapshot with an unbroken log leads to " + goal};
+}
+
 } // namespace
 
 result<> restored::narrow_to(const std::string& keyspace) {
@@ -116,6 +120,8 @@ coro::task<restoration::found_chain> restoration::reach_head(std::optional<chain
     (*other)->complete_ms = std::max({(*other)->complete_ms, end.at_ms, covered_ms});
     co_return other;
   }
+  if (is_earlier && damage_.empty())
+    co_return with_good_time(no_chain_to("the archive's head at " + coro::utc_text(end.at_ms)));
   co_return std::optional<chain>();
 }
 
@@ -165,9 +171,7 @@ failure restoration::why_no_chain() const {
   const std::string end = coro::utc_text(chains_.end_ms());
   if (options_.at_ms != latest && options_.at_ms > chains_.end_ms())
     return {failure::kind::missing, "the archive ends at " + end + ". Leave out --to-time to get all that it has"};
-  return {failure::kind::missing,
-          "no snapshot with an unbroken log leads to " +
-              (options_.at_ms == latest ? "the archive's end at " + end : coro::utc_text(options_.at_ms))};
+  return no_chain_to(options_.at_ms == latest ? "the archive's end at " + end : coro::utc_text(options_.at_ms));
 }
 
 std::vector<client::log_position> restoration::reached() const {
@@ -241,6 +245,10 @@ restored restoration::finish(const chain& c) {
   restored r{.groups = {}, .complete_ms = std::min(c.complete_ms, options_.at_ms), .pieces = c.pieces.size()};
   r.lacks_head = options_.at_ms == latest && !chains_.stored_head();
   r.may_lack_end = options_.at_ms == latest && c.complete_ms < chains_.end_ms();
+  // This chain also serves the second after its end.
+  if (const std::uint64_t good_ms = chains_.last_good(latest).value_or(0);
+      r.may_lack_end && good_ms > c.complete_ms + 1000)
+    r.other_ms = good_ms;
   for (const failure& f : damage_) r.damage.push_back(f.text);
   for (group_replay& g : groups_) {
     if (g.lacked_time()) r.complete_ms = timed_ms_;

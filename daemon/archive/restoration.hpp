@@ -17,6 +17,7 @@ struct restored {
   std::vector<std::string> damage{}; ///< other objects stood in for these
   bool lacks_head = false;           ///< so nothing proves where the archive ends
   bool may_lack_end = false;         ///< it reaches the head, but another branch has a later time
+  std::uint64_t other_ms = 0;        ///< the second that restores that branch, or 0
 
   /// Keeps only that keyspace, as `default`.
   [[nodiscard]] result<> narrow_to(const std::string& keyspace);

@@ -14,6 +14,7 @@ import tempfile
 import time
 import unittest
 import urllib.request
+from unittest import mock
 
 from archive_rig import RecoveryTest, next_second
 from cluster import QUORUMD, eventually, run
@@ -308,7 +309,36 @@ class Faults(RecoveryTest):
         self.assertNotIn("may lack writes", self.archive("verify").stderr)
         self.postdate(older)
         self.assertEqual(self.verified()["keys"], 2)
-        self.assertIn("may lack writes", self.archive("verify").stderr)
+        other = re.search(r"may lack writes.*--to-time (\S+)", self.archive("verify").stderr, re.DOTALL)[1]
+        self.assertEqual(self.verified("--to-time", other)["keys"], 1)
+        for seal in self.objects("*.seal"):
+            if not seal.name.startswith(other[:4]):
+                seal.unlink()
+        self.assertIn("the archive's head", self.archive("verify", check=False).stderr)
+
+    @unittest.skipUnless(os.environ.get("CLOCK_SHIM"), "needs the clock shim")
+    def test_a_head_from_the_future_hides_no_snapshot_of_a_busy_cluster(self):
+        self.begin()
+        with contextlib.closing(Consortium()) as c, open(self.c.file("clock"), "wb") as clock:
+            set_ahead = lambda seconds: os.pwrite(clock.fileno(), struct.pack("qqQ", seconds * 10**9, 0, 0), 0)
+            set_ahead(0)
+            with mock.patch.dict(os.environ, LD_PRELOAD=os.environ["CLOCK_SHIM"], CLOCK_SHIM_FILE=clock.name):
+                way = [QUORUMD, "--endpoint", c.start().leader().endpoint]
+            paused = self.archiver("--snapshot-every", "1s", way=way, wait=False)
+            eventually(lambda: self.objects("head"))
+            paused.send_signal(signal.SIGSTOP)
+            set_ahead(120)
+            with contextlib.closing(Load.at(c.members)) as load:
+                load.await_more()
+                other = self.archiver("--snapshot-every", "1s", way=way, wait=False)
+                self.says("stored the snapshot", 4)
+                other.terminate()
+                other.wait()
+                set_ahead(0)
+                load.await_more(count=200)
+                keys = len(load.acknowledged)
+                paused.send_signal(signal.SIGCONT)
+                eventually(lambda: any(self.verified("--history", h.parent.name)["keys"] >= keys for h in self.objects("head")), 30)
 
     def test_after_a_wrong_clock_no_time_is_guessed(self):
         self.begin()

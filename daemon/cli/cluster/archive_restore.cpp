@@ -133,6 +133,9 @@ coro::task<int> restore_archive(const invocation* in, std::vector<archive_place:
   if (state->lacks_head) remark("the archive's head is missing or damaged, so its newest objects may be lost too");
   if (state->may_lack_end || (how->at_ms != archive::latest && state->complete_ms < how->at_ms))
     remark("this state may lack writes from " + coro::utc_text(state->complete_ms) + " on");
+  if (state->other_ms != 0)
+    remark("another chain has a later time, as after a rollback or a step of the clocks. Compare with --to-time " +
+           coro::utc_text(state->other_ms));
   if (in->has("keyspace") || in->text("format") == "etcd") {
     if (!in->has("keyspace") && !state->groups.front().state.tenants.empty())
       remark("etcd's format holds only the keyspace 'default'. --keyspace chooses another");
