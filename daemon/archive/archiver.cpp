@@ -336,7 +336,8 @@ coro::task<result<>> archiver::store_head(branch* b, bool is_behind) {
       const auto other = co_await b->folder.read_head();
       if (!other) co_return other.error();
       const bool is_later = *other && (*other)->at_ms > now.at_ms && !b->tail.has_undated();
-      if (is_later) b->others_ms = (*other)->at_ms;
+      // An archiver with a log replaces a head from the future once it has caught up. One without may never catch up.
+      if (is_later && !b->has_log) b->others_ms = (*other)->at_ms;
       // Without a log, only times order the heads: a HotStuff cluster that began again keeps its history.
       const bool is_outdone =
           *other && b->has_log && ((*other)->directories.empty() || (*other)->is_beyond(now.positions));

@@ -246,12 +246,17 @@ class Faults(RecoveryTest):
         self.assertIn("several histories", self.archive("restore", self.c.file("no"), check=False).stderr)
         self.check(times)
 
+    def set_clock(self, ahead_s):
+        """Running members read the file, so it is not truncated."""
+        with open(os.open(self.c.file("clock"), os.O_WRONLY | os.O_CREAT, 0o600), "wb") as clock:
+            clock.write(struct.pack("qqQ", ahead_s * 10**9, 0, 0))
+
     def write_with_clock(self, ahead_s):
         if not os.environ.get("CLOCK_SHIM"):
             self.skipTest("needs the clock shim")
         self.c.program = lambda: ("env", f"LD_PRELOAD={os.environ['CLOCK_SHIM']}", f"CLOCK_SHIM_FILE={self.c.file('clock')}", QUORUMD)
         self.c.stop(0)
-        pathlib.Path(self.c.file("clock")).write_bytes(struct.pack("qqQ", ahead_s * 10**9, 0, 0))
+        self.set_clock(ahead_s)
         self.c.start(0)
         del self.c.program  # the other members keep the right time
         eventually(lambda: self.q("put", f"c{ahead_s}", "v"))
@@ -319,26 +324,41 @@ class Faults(RecoveryTest):
     @unittest.skipUnless(os.environ.get("CLOCK_SHIM"), "needs the clock shim")
     def test_a_head_from_the_future_hides_no_snapshot_of_a_busy_cluster(self):
         self.begin()
-        with contextlib.closing(Consortium()) as c, open(self.c.file("clock"), "wb") as clock:
-            set_ahead = lambda seconds: os.pwrite(clock.fileno(), struct.pack("qqQ", seconds * 10**9, 0, 0), 0)
-            set_ahead(0)
-            with mock.patch.dict(os.environ, LD_PRELOAD=os.environ["CLOCK_SHIM"], CLOCK_SHIM_FILE=clock.name):
+        with contextlib.closing(Consortium()) as c:
+            self.set_clock(0)
+            with mock.patch.dict(os.environ, LD_PRELOAD=os.environ["CLOCK_SHIM"], CLOCK_SHIM_FILE=self.c.file("clock")):
                 way = [QUORUMD, "--endpoint", c.start().leader().endpoint]
             paused = self.archiver("--snapshot-every", "1s", way=way, wait=False)
             eventually(lambda: self.objects("head"))
             paused.send_signal(signal.SIGSTOP)
-            set_ahead(120)
+            self.set_clock(3600)
             with contextlib.closing(Load.at(c.members)) as load:
                 load.await_more()
                 other = self.archiver("--snapshot-every", "1s", way=way, wait=False)
                 self.says("stored the snapshot", 4)
                 other.terminate()
                 other.wait()
-                set_ahead(0)
+                self.assertIn("ends in the future", self.archive("verify").stderr)
+                self.set_clock(0)
                 load.await_more(count=200)
                 keys = len(load.acknowledged)
                 paused.send_signal(signal.SIGCONT)
                 eventually(lambda: any(self.verified("--history", h.parent.name)["keys"] >= keys for h in self.objects("head")), 30)
+
+    def test_a_head_from_the_future_costs_no_backlog(self):
+        self.begin()
+        self.write_with_clock(0)
+        paused, other = self.archiver(), self.archiver()
+        self.says("continues after")
+        paused.send_signal(signal.SIGSTOP)
+        self.set_clock(3600)
+        eventually(lambda: "ends in the future" in self.archive("verify").stderr)
+        other.kill()
+        self.set_clock(0)
+        self.fill("backlog/", 240, 100_000)
+        paused.send_signal(signal.SIGCONT)
+        eventually(lambda: self.verified()["keys"] == 241, 60)
+        self.assertNotIn("has a gap", self.log.read_text())
 
     def test_after_a_wrong_clock_no_time_is_guessed(self):
         self.begin()

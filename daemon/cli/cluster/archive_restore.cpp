@@ -130,6 +130,8 @@ coro::task<int> restore_archive(const invocation* in, std::vector<archive_place:
   auto state = co_await restore_with_bar(*from, *how);
   if (!state) co_return complain(error_of(state.error()));
   for (const std::string& why : state->damage) remark(why + ". Other objects stood in for it");
+  if ((*from)->is_ahead)
+    remark("this history ends in the future, so newer writes may have earlier times: see 'quorumd archive status'");
   if (state->lacks_head) remark("the archive's head is missing or damaged, so its newest objects may be lost too");
   if (state->may_lack_end || (how->at_ms != archive::latest && state->complete_ms < how->at_ms))
     remark("this state may lack writes from " + coro::utc_text(state->complete_ms) + " on");
