@@ -408,6 +408,7 @@ coro::task<void> client_port::stop_reading() {
   for (auto& a : acceptors_) a->close();
   co_await accepting_.join();
   co_await tell_connections(&connection::stop_reading);
+  co_await survey_.close(&home_);
 }
 
 coro::task<void> client_port::stop(coro::duration at_most) {

@@ -34,12 +34,28 @@ struct client_survey::round {
   }
 };
 
-void client_survey::ask(const client::clients_request& r, scope within, receiver done) const {
+bool client_survey::ask(const client::clients_request& r, scope within, receiver done) const {
+  ++rounds_; // before the check, so that close() cannot miss this round
+  if (is_closed_) {
+    --rounds_;
+    return false;
+  }
   visit(std::make_shared<round>(round{r, within, std::move(done)}), 0);
+  return true;
+}
+
+coro::task<void> client_survey::close(coro::loop* l) {
+  is_closed_ = true;
+  // Rounds end on another loop within a few turns, and a member stops once, so this polls.
+  while (rounds_ != 0) co_await l->timers().sleep_for(std::chrono::milliseconds(1));
 }
 
 void client_survey::visit(const std::shared_ptr<round>& r, std::size_t next) const {
-  if (next == loops_.size()) return r->done(r->finish());
+  if (next == loops_.size()) {
+    r->done(r->finish());
+    --rounds_;
+    return;
+  }
   loops_[next]->loop.post([this, r, next] {
     r->look_at(*loops_[next]);
     visit(r, next + 1);

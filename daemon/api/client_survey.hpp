@@ -3,6 +3,7 @@
 #include "coro/loop.hpp"
 #include "daemon/api/traffic_sketch.hpp"
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <optional>
@@ -39,14 +40,18 @@ class client_survey {
 
   /// Before the first question.
   void add(loop_clients& l) { loops_.push_back(&l); }
-  /// Calls `done` later, on one of the loops.
-  void ask(const client::clients_request& r, scope within, receiver done) const;
+  /// Calls `done` later, on one of the loops. Returns false instead after close().
+  [[nodiscard]] bool ask(const client::clients_request& r, scope within, receiver done) const;
+  /// Waits on the loop `l` for the answers that are under way. They return to a group, which must not end before.
+  [[nodiscard]] coro::task<void> close(coro::loop* l);
 
  private:
   struct round;
   void visit(const std::shared_ptr<round>& r, std::size_t next) const;
 
   std::vector<loop_clients*> loops_;
+  mutable std::atomic<std::size_t> rounds_{0};
+  std::atomic<bool> is_closed_{false};
 };
 
 } // namespace quorumd::api

@@ -88,13 +88,14 @@ void send_clients(const cluster_admin& admin, const group_reply& reply, const cl
   if (!within)
     return send_error(reply, wire::request_errc::refused,
                       "this member does not know the users, so only an admin socket shows its clients");
-  survey.ask(r, *within, [admin, reply, r](client::clients_reply found) {
+  const bool is_asked = survey.ask(r, *within, [admin, reply, r](client::clients_reply found) {
     reply.node().call([admin, reply, r, found = std::move(found)](node::keyspace&) mutable {
       admin.hide_prefixes(found);
       admin.audit_closing(r, found);
       send_body(reply, found);
     });
   });
+  if (!is_asked) send_error(reply, wire::request_errc::shutting_down, "the node is stopping");
 }
 
 void send_log(const cluster_admin& admin, const group_reply& reply, const client::log_request& r) {

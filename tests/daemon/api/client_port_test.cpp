@@ -2,7 +2,9 @@
 
 #include <doctest/doctest.h>
 
+#include <atomic>
 #include <chrono>
+#include <functional>
 #include <future>
 #include <map>
 #include <memory>
@@ -226,6 +228,24 @@ TEST_CASE("a stop does not wait for a client that never reads") {
     releases.join();
     CHECK(rig.connections() == 0);
   }
+}
+
+// An answer that reached its group after the end would hold the connection, and so the stop (seed 2657).
+TEST_CASE("no survey of the clients outlasts the first step of a stop") {
+  node_rig rig(with(2));
+  std::atomic<int> open{0};
+  const std::function<void()> ask_again = [&] {
+    ++open;
+    const auto done = [&](const client::clients_reply&) {
+      ask_again();
+      --open;
+    };
+    if (!rig.survey().ask({}, {}, done)) --open;
+  };
+  ask_again();
+  REQUIRE(open != 0);
+  rig.stop_reading();
+  CHECK(open == 0);
 }
 
 // The disk does not return. At the stop, every write is answered with `unknown` before the node waits for the disk.
