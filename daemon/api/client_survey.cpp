@@ -34,13 +34,20 @@ struct client_survey::round {
   }
 };
 
-bool client_survey::ask(const client::clients_request& r, scope within, receiver done) const {
+void client_survey::ask(const client::clients_request& r, scope within, receiver done) const {
+  visit(std::make_shared<round>(round{r, within, std::move(done)}), 0);
+}
+
+bool client_survey::try_ask(const client::clients_request& r, scope within, receiver done) const {
   ++rounds_; // before the check, so that close() cannot miss this round
   if (is_closed_) {
     --rounds_;
     return false;
   }
-  visit(std::make_shared<round>(round{r, within, std::move(done)}), 0);
+  ask(r, within, [this, done = std::move(done)](client::clients_reply found) {
+    done(std::move(found));
+    --rounds_;
+  });
   return true;
 }
 
@@ -51,11 +58,7 @@ coro::task<void> client_survey::close(coro::loop* l) {
 }
 
 void client_survey::visit(const std::shared_ptr<round>& r, std::size_t next) const {
-  if (next == loops_.size()) {
-    r->done(r->finish());
-    --rounds_;
-    return;
-  }
+  if (next == loops_.size()) return r->done(r->finish());
   loops_[next]->loop.post([this, r, next] {
     r->look_at(*loops_[next]);
     visit(r, next + 1);

@@ -40,9 +40,11 @@ class client_survey {
 
   /// Before the first question.
   void add(loop_clients& l) { loops_.push_back(&l); }
-  /// Calls `done` later, on one of the loops. Returns false instead after close().
-  [[nodiscard]] bool ask(const client::clients_request& r, scope within, receiver done) const;
-  /// Waits on the loop `l` for the answers that are under way. They return to a group, which must not end before.
+  /// Calls `done` later, on one of the loops.
+  void ask(const client::clients_request& r, scope within, receiver done) const;
+  /// For a client of this member, whose connection stays until it has the answer. Returns false after close().
+  [[nodiscard]] bool try_ask(const client::clients_request& r, scope within, receiver done) const;
+  /// Waits on the loop `l` for the answers to try_ask(). They return to a group, which must not end before.
   [[nodiscard]] coro::task<void> close(coro::loop* l);
 
  private:

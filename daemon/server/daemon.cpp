@@ -192,11 +192,8 @@ class server final : private node::process_reports {
     return collector_->report(l, true, done);
   }
   void survey(const client::clients_request& r, coro::loop& l, const node::relayed_receiver& done) const override {
-    const bool is_asked = clients_->survey().ask(
+    clients_->survey().ask(
         r, {}, [&l, done](client::clients_reply found) { l.post([done, found = std::move(found)] { done(found); }); });
-    if (!is_asked)
-      done(client::client_error{
-          .code = wire::request_errc::shutting_down, .text = "the node is stopping", .leader = {}, .store = {}});
   }
   [[nodiscard]] client::links_reply links() const override {
     const node::keyspace& space = node_->the_keyspace();

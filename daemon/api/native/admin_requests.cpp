@@ -88,7 +88,7 @@ void send_clients(const cluster_admin& admin, const group_reply& reply, const cl
   if (!within)
     return send_error(reply, wire::request_errc::refused,
                       "this member does not know the users, so only an admin socket shows its clients");
-  const bool is_asked = survey.ask(r, *within, [admin, reply, r](client::clients_reply found) {
+  const bool is_asked = survey.try_ask(r, *within, [admin, reply, r](client::clients_reply found) {
     reply.node().call([admin, reply, r, found = std::move(found)](node::keyspace&) mutable {
       admin.hide_prefixes(found);
       admin.audit_closing(r, found);

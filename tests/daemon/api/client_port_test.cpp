@@ -231,7 +231,7 @@ TEST_CASE("a stop does not wait for a client that never reads") {
 }
 
 // An answer that reached its group after the end would hold the connection, and so the stop (seed 2657).
-TEST_CASE("no survey of the clients outlasts the first step of a stop") {
+TEST_CASE("no survey for a client outlasts the first step of a stop") {
   node_rig rig(with(2));
   std::atomic<int> open{0};
   const std::function<void()> ask_again = [&] {
@@ -240,12 +240,17 @@ TEST_CASE("no survey of the clients outlasts the first step of a stop") {
       ask_again();
       --open;
     };
-    if (!rig.survey().ask({}, {}, done)) --open;
+    if (!rig.survey().try_ask({}, {}, done)) --open;
   };
   ask_again();
   REQUIRE(open != 0);
   rig.stop_reading();
   CHECK(open == 0);
+  // Other members still see the clients that hold up the stop.
+  const auto relayed = std::make_shared<std::promise<void>>();
+  const std::future<void> answer = relayed->get_future();
+  rig.survey().ask({}, {}, [relayed](const client::clients_reply&) { relayed->set_value(); });
+  CHECK(answer.wait_for(10s) == std::future_status::ready);
 }
 
 // The disk does not return. At the stop, every write is answered with `unknown` before the node waits for the disk.
