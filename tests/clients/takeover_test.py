@@ -217,12 +217,13 @@ class Members(TakeoverTest):
         self.assertEqual(c.state(), (A, 2, [("m0", [1])]))
 
     def test_a_removed_member_does_not_start(self):
-        c = self.used_by_etcd(flags=["--strict-reconfig-check=false"])
-        own = c.ctl("member", "list").stdout.split(",")[0]
-        c.ctl("member", "add", "m1", "--peer-urls", c.url(1, 1), "--learner")
-        c.ctl("member", "remove", own, "--command-timeout=5s", check=False)
-        c.processes[0].wait(PATIENCE)
-        self.refused(c, "this member was removed from its cluster")
+        for interval in ("1ms", "1h"):  # with 1h, only etcd's log has the last write
+            c = self.used_by_etcd(flags=["--strict-reconfig-check=false", f"--backend-batch-interval={interval}"])
+            own = c.ctl("member", "list").stdout.split(",")[0]
+            c.ctl("member", "add", "m1", "--peer-urls", c.url(1, 1), "--learner")
+            c.ctl("member", "remove", own, "--command-timeout=5s", check=False)
+            c.processes[0].wait(PATIENCE)
+            self.refused(c, "this member was removed from its cluster")
 
 
 class Runbooks(TakeoverTest):

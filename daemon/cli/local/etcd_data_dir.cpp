@@ -29,6 +29,7 @@ namespace {
 
 constexpr const char* without_member =
     "move the folder 'member' away, and list all members in --initial-cluster on each of them";
+constexpr const char* was_removed = "this member was removed from its cluster. Move the folder 'member' away";
 
 storage::error not_inherited(const config::etcd_flags& flags, const std::string& why) {
   return {storage::error_code::foreign, flags.data_dir(), "it has the data of an etcd, but " + why};
@@ -45,8 +46,7 @@ std::string objection_to(const etcd_files::etcd_member& m, std::set<std::string>
 }
 
 storage::result<void> inherit_members(etcd_files::etcd_directory d, config::etcd_flags& flags) {
-  if (!d.members.contains(d.self))
-    return not_inherited(flags, "this member was removed from its cluster. Move the folder 'member' away");
+  if (!d.members.contains(d.self)) return not_inherited(flags, was_removed);
   if (flags.has("force-new-cluster")) {
     flags.notes.emplace_back("this node becomes the only member. Remove --force-new-cluster before the next start");
     std::erase_if(d.members, [&](const auto& m) { return m.first != d.self; });
@@ -90,7 +90,9 @@ storage::result<void> inherit_from_member(storage::file_system& files, const etc
   if (d->members.empty())
     return not_inherited(flags, "its log is not in " + member.log_folder() +
                                     ". Give etcd's --wal-dir. If the database is a snapshot, move it to " + import);
-  if (d->was_led && d->members.size() > 1 && d->members.contains(d->self) && !flags.has("force-new-cluster"))
+  // The advice below needs a running etcd, and etcd does not serve as a removed member.
+  if (!d->members.contains(d->self)) return not_inherited(flags, was_removed);
+  if (d->was_led && d->members.size() > 1 && !flags.has("force-new-cluster"))
     return not_inherited(flags, "other members may have later writes. Start etcd again, stop its writers, run 'etcdctl "
                                 "snapshot save', and put that one file on every member as " +
                                     import);
