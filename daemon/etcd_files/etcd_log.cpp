@@ -41,7 +41,7 @@ class log_reader {
   etcd_log finish() { return std::move(log_); }
 
  private:
-  enum record_kind : std::uint8_t { owner = 1, entry = 2, checksum = 4, snapshot = 5 };
+  enum record_kind : std::uint8_t { owner = 1, entry = 2, state = 3, checksum = 4, snapshot = 5 };
 
   /// One checksum runs through all files. Each file begins with its value so far.
   bool take_record(const std::string& bytes) {
@@ -50,6 +50,7 @@ class log_reader {
     crc_ = r.type() == checksum && crc_ == 0 ? r.crc() : crc32c(std::as_bytes(std::span(r.data())), crc_);
     if (crc_ != r.crc()) return false;
     if (r.type() == owner) return take_owner(r.data());
+    if (r.type() == state) return take_state(r.data());
     if (r.type() == snapshot) return take_snapshot(r.data());
     return r.type() != entry || take_entry(r.data());
   }
@@ -59,6 +60,13 @@ class log_reader {
     if (!o.ParseFromString(bytes)) return false;
     log_.cluster = o.cluster();
     log_.self = o.member();
+    return true;
+  }
+
+  bool take_state(const std::string& bytes) {
+    stored::LogState s;
+    if (!s.ParseFromString(bytes)) return false;
+    log_.commit = s.commit();
     return true;
   }
 

@@ -24,7 +24,8 @@ struct etcd_log {
 
   std::uint64_t cluster = 0;
   std::uint64_t self = 0;
-  bool was_led = false; ///< false after a restore, until the cluster elects its first leader
+  std::uint64_t commit = 0; ///< may lag after a crash, because etcd does not sync it
+  bool was_led = false;     ///< false after a restore, until the cluster elects its first leader
   bool has_v2_writes = false;
   std::vector<snapshot> snapshots;
   std::vector<entry> member_changes;

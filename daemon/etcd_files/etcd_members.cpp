@@ -81,7 +81,8 @@ class member_history {
     stored::MemberChange change;
     if (!change.ParseFromString(e.data)) return false;
     if (change.kind() == stored::MemberChange::REMOVE) {
-      members_.erase(change.id());
+      const bool committed = e.index <= log_.commit || !database_.members.contains(change.id());
+      if (committed) members_.erase(change.id());
       return true;
     }
     stored::Member told;

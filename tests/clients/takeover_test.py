@@ -16,6 +16,7 @@ from etcd_like import AS_ETCD, ETCD, EtcdLike, EtcdLikeTest, delete, etcdctl, gr
 need("strace", "setpriv")
 
 QUICK = ["--heartbeat-interval=20", "--election-timeout=200"]  # for single members
+ANY_REMOVAL = "--strict-reconfig-check=false"
 A, AB = {b"a": b"1"}, {b"a": b"1", b"b": b"2"}
 
 
@@ -72,6 +73,10 @@ class Site(EtcdLike):
         listed = json.loads(self.ctl("member", "list", "-w", "json").stdout)["members"]
         return sorted((m.get("name"), [int(url.rsplit(":", 1)[1]) % 100 for url in m["peerURLs"]]) for m in listed)
 
+    def member_id(self, i=0):
+        header = json.loads(self.ctl("member", "list", "-w", "json", at=i).stdout)["header"]
+        return f"{header['member_id']:x}"
+
     def state(self):
         return self.client().pairs(), self.client().revision(), self.members()
 
@@ -115,11 +120,11 @@ class TakeoverTest(EtcdLikeTest):
         c.stop()
         return saved
 
-    def agree(self, runbook, nodes=1):
+    def agree(self, runbook, nodes=1, flags=()):
         """Runs it with either program, and returns the outcome."""
         outcomes = []
         for program in (ETCD, AS_ETCD):
-            c = self.site(program, nodes)
+            c = self.site(program, nodes, flags)
             outcomes.append(runbook(c))
             c.stop()
         self.assertEqual(outcomes[1], outcomes[0])
@@ -218,12 +223,41 @@ class Members(TakeoverTest):
 
     def test_a_removed_member_does_not_start(self):
         for interval in ("1ms", "1h"):  # with 1h, only etcd's log has the last write
-            c = self.used_by_etcd(flags=["--strict-reconfig-check=false", f"--backend-batch-interval={interval}"])
-            own = c.ctl("member", "list").stdout.split(",")[0]
+            c = self.used_by_etcd(flags=[ANY_REMOVAL, f"--backend-batch-interval={interval}"])
+            own = c.member_id()
             c.ctl("member", "add", "m1", "--peer-urls", c.url(1, 1), "--learner")
             c.ctl("member", "remove", own, "--command-timeout=5s", check=False)
             c.processes[0].wait(PATIENCE)
             self.refused(c, "this member was removed from its cluster")
+
+    def test_a_removal_without_a_quorum_does_not_count(self):
+        def runbook(c):
+            program = c.program
+            c.as_(ETCD).start().write(A)
+            leader = c.leader()
+            own = c.member_id(leader)
+            c.kill(1 - leader)
+            c.ctl("member", "remove", own, "--command-timeout=1s", at=leader, check=False)
+            c.halt().as_(program).launch(leader, "--force-new-cluster")
+            c.wait_ready(leader)
+            return c.client(leader).pairs()
+        self.assertEqual(self.agree(runbook, 2, [ANY_REMOVAL]), A)
+
+    def test_a_member_that_missed_its_removal_warns(self):
+        c = self.used_by_etcd(3, [ANY_REMOVAL])
+        leader = c.leader()
+        absent = (leader + 1) % 3
+        removed = c.member_id(absent)
+        self.assertEqual(c.client(absent).pairs(), A)  # so it has applied the names of all members
+        c.processes[absent].terminate()
+        c.processes[absent].wait(PATIENCE)
+        c.ctl("member", "remove", removed, at=leader)
+        c.ctl("snapshot", "save", c.folder / "saved.db", at=leader)
+        c.halt().put_import(c.folder / "saved.db")
+        for i in (leader, absent):
+            c.launch(i)
+            eventually(lambda i=i: ") starting" in c.log(i))
+            self.assertEqual("import.db does not list this member" in c.log(i), i == absent)
 
 
 class Runbooks(TakeoverTest):

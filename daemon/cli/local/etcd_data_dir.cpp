@@ -29,7 +29,9 @@ namespace {
 
 constexpr const char* without_member =
     "move the folder 'member' away, and list all members in --initial-cluster on each of them";
-constexpr const char* was_removed = "this member was removed from its cluster. Move the folder 'member' away";
+constexpr const char* was_removed =
+    "this member was removed from its cluster. To join again, run 'etcdctl member add', move the folder 'member' away, "
+    "and start with the settings that the command prints";
 
 storage::error not_inherited(const config::etcd_flags& flags, const std::string& why) {
   return {storage::error_code::foreign, flags.data_dir(), "it has the data of an etcd, but " + why};
@@ -129,6 +131,9 @@ storage::result<void> inherit_from_snapshot(storage::file_system& files, const e
   warn_of_v2(*d, flags);
   // A single etcd that the snapshot does not list is not its source. A package may have started it once.
   if (d->members.size() <= 1 && !d->copy_has_self) return {};
+  if (d->was_led && !d->copy_has_self)
+    flags.notes.emplace_back(
+        "warning: import.db does not list this member. If it was removed while it was down, stop it");
   return inherit_members(*d, flags);
 }
 
