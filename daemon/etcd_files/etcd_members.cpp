@@ -81,8 +81,10 @@ class member_history {
     stored::MemberChange change;
     if (!change.ParseFromString(e.data)) return false;
     if (change.kind() == stored::MemberChange::REMOVE) {
-      const bool committed = e.index <= log_.commit || !database_.members.contains(change.id());
-      if (committed) members_.erase(change.id());
+      // After a crash, a committed removal may seem uncommitted. So only this member's own removal needs the proof:
+      // it ends the takeover of what may be the last copy.
+      const bool surely_committed = e.index <= log_.commit || !database_.members.contains(change.id());
+      if (surely_committed || change.id() != log_.self) members_.erase(change.id());
       return true;
     }
     stored::Member told;

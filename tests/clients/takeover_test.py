@@ -243,6 +243,17 @@ class Members(TakeoverTest):
             return c.client(leader).pairs()
         self.assertEqual(self.agree(runbook, 2, [ANY_REMOVAL]), A)
 
+    def test_a_removal_just_before_a_crash_counts(self):
+        c = self.used_by_etcd(2, [ANY_REMOVAL, "--backend-batch-interval=1h"])
+        leader = c.leader()
+        self.assertEqual(c.client(leader).pairs(), A)
+        c.ctl("snapshot", "save", c.folder / "saved.db", at=leader)  # flushes the database
+        c.ctl("member", "remove", c.member_id(1 - leader), at=leader)
+        c.kill(leader)
+        c.halt().launch(leader)
+        c.wait_ready(leader)
+        self.assertEqual(c.client(leader).pairs(), A)
+
     def test_a_member_that_missed_its_removal_warns(self):
         c = self.used_by_etcd(3, [ANY_REMOVAL])
         leader = c.leader()

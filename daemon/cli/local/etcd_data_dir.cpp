@@ -30,8 +30,8 @@ namespace {
 constexpr const char* without_member =
     "move the folder 'member' away, and list all members in --initial-cluster on each of them";
 constexpr const char* was_removed =
-    "this member was removed from its cluster. To join again, run 'etcdctl member add', move the folder 'member' away, "
-    "and start with the settings that the command prints";
+    "this member was removed from its cluster. To join again, run 'etcdctl member add', move away the folder 'member' "
+    "and any import.db, and start with the settings that the command prints";
 
 storage::error not_inherited(const config::etcd_flags& flags, const std::string& why) {
   return {storage::error_code::foreign, flags.data_dir(), "it has the data of an etcd, but " + why};
