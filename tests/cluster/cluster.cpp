@@ -48,6 +48,18 @@ bool every_thread_stopped(pid_t pid) {
   });
 }
 
+/// Whether a thread blocks SIGTERM. Every version of the server does so early in its start, to handle the signal.
+bool handles_sigterm(pid_t pid) {
+  const std::filesystem::directory_iterator threads("/proc/" + std::to_string(pid) + "/task");
+  return std::any_of(begin(threads), end(threads), [](const std::filesystem::directory_entry& t) {
+    std::ifstream status(t.path() / "status");
+    std::uint64_t blocked = 0;
+    for (std::string word; status >> word;)
+      if (word == "SigBlk:") status >> std::hex >> blocked;
+    return ((blocked >> (SIGTERM - 1)) & 1U) != 0;
+  });
+}
+
 /// A number that nobody else uses, for names that may differ between runs.
 unsigned next_number() {
   static unsigned n = 0;
@@ -222,6 +234,8 @@ void cluster::kill_all(std::uint64_t seed) {
 }
 
 int cluster::stop(std::size_t i) {
+  const bool loaded = eventually([&] { return !node(i).running() || handles_sigterm(node(i).pid()); }, seconds(30));
+  REQUIRE_MESSAGE(loaded, node_name(i) << " does not handle SIGTERM after 30 s");
   node(i).signal(SIGTERM);
   const auto code = node(i).wait(seconds(30));
   REQUIRE_MESSAGE(code.has_value(), node_name(i) << " still runs 30 s after SIGTERM");

@@ -83,7 +83,7 @@ class cluster {
   /// Waits until the node has died at its moment, and loses its unsynced data like kill(). Fails the test after a time
   /// limit.
   void wait_death(std::size_t i, std::uint64_t seed = 0);
-  /// Sends SIGTERM and returns the exit code.
+  /// Sends SIGTERM and returns the exit code. It first waits until the program is loaded: an earlier signal kills it.
   int stop(std::size_t i);
   void pause(std::size_t i);
   void resume(std::size_t i);

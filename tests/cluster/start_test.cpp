@@ -84,6 +84,16 @@ TEST_CASE("the error for a port in use has a hint") {
   REQUIRE(c.logged(1, "Is another daemon running?"));
 }
 
+TEST_CASE("the daemon can be stopped right after its start") {
+  cluster c("start_stopped", {.nodes = 1});
+  for (int round = 0; round < 10; ++round) {
+    c.start(0);
+    REQUIRE(c.stop(0) == 0);
+  }
+  c.start(0);
+  c.wait_healthy(0);
+}
+
 // The disk blocks while a snapshot is loaded. The daemon can still be stopped.
 TEST_CASE("the daemon can be stopped during recovery") {
   cluster c("start_hangs", {.nodes = 1});
