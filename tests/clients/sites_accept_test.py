@@ -33,7 +33,10 @@ class Case(unittest.TestCase):
         self.assertIn("config/b", self.site.keys("config/"))
 
     def drops(self) -> None:
-        eventually(lambda: not self.site.keys("config/b") and self.site.link("config/")["mode"] != "cut off", 20)
+        try:
+            eventually(lambda: not self.site.keys("config/b") and self.site.link("config/")["mode"] != "cut off", 20)
+        except AssertionError:
+            self.fail(f"the site keeps its copy: {self.site.link('config/')}\n{self.site.keys(MARK)}{self.site.log()}")
 
 
 class Pair(Case):
@@ -223,8 +226,12 @@ class Centres(Case):
     def test_a_restored_hotstuff_cluster(self) -> None:
         first = Consortium(shared=("config/",))
         self.addCleanup(first.close)
-        member, backup = first.start().members[0], folder() / "backup"
+        member, backup = first.members[0], folder() / "backup"
+        member.start()
+        eventually(lambda: member.cli("status", check=False).stdout)  # it finds no clock to compare its own with
+        first.start(first.others(member))
         self.site = self.reader_of(member.endpoint)
+        self.assertIn("followed_ms", self.site.keys(MARK))
         member.cli("link", "accept")
         member.cli("snapshot", "save", backup)
         member.put("config/b", "the only copy")

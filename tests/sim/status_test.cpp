@@ -110,6 +110,34 @@ TEST_CASE("a new leader has compared its clock, although it still waited for the
   }
 }
 
+TEST_CASE("a follower compares its clock when it joins, although its last round of status got no answer") {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    CAPTURE(seed);
+    plan p;
+    p.seed = seed;
+    test_cluster w(p);
+    sim::cluster& c = w.cluster();
+    const node_id alone = w.follower();
+    c.crash(alone, false, 1h, "it forgets the others' clocks");
+    REQUIRE(w.until([&] { return c.down(alone); }, 1s));
+    const bool meets_follower = seed % 2 == 0; // then the answer is lost; otherwise there is nobody to ask
+    for (const node_id id : c.ids())
+      if (id == c.leader() || !meets_follower) c.network().block(id.value(), alone.value());
+    c.come_back(alone);
+    w.go_on(1s);
+    for (const node_id id : c.ids()) c.network().block(id.value(), alone.value());
+    node::node& n = c.the_node(alone);
+    status_in(w, n.the_group());
+    const auto knows_time = [&] { return n.the_keyspace().calendar().earliest_ms != 0; };
+    REQUIRE(!knows_time());
+
+    for (const node_id id : c.ids()) c.network().cut(id.value(), alone.value());
+    c.network().unblock_all();
+    REQUIRE(w.until([&] { return bool(n.the_raft().soft().leader); }, 10s));
+    CHECK(w.until(knows_time, 300ms));
+  }
+}
+
 TEST_CASE("all members report their earlier commit index for further groups, and to tenants") {
   plan p;
   p.seed = 1;

@@ -43,8 +43,11 @@ class status_collector {
 
   /// The receiver gets the rows, sorted by name, when all members have answered or half a second has passed.
   void collect(coro::time_point now, status_receiver r);
-  /// Begins a round at once. It replaces an open one, which has asked only the members that were connected then.
-  void ask_again(coro::time_point now) { begin(now); }
+  /// Begins a round at once if the cluster's time is unknown. It replaces an open round, which has asked only the
+  /// members that were connected then.
+  void learn_time(std::uint64_t own_ms, coro::time_point now) {
+    if (calendar(own_ms, now).earliest_ms == 0) begin(now);
+  }
   void asked_by(node_id from, const wire::status_query& m) const;
   void answered(coro::time_point now, node_id from, std::uint64_t question, wire::decoded<client::status_row> answer);
   void expire(coro::time_point now);

@@ -131,6 +131,8 @@ void hotstuff_cluster::follow() {
   if (std::exchange(has_quorum_, bool(leader())) != bool(leader())) {
     writes_.set_quorum(has_quorum_);
     has_quorum_ ? context_.leader.found() : context_.leader.lost(context_.now());
+    // Links need the cluster's time for their first checkpoint.
+    if (has_quorum_ && !context_.admitted.is_closed()) status_.learn_time(context_.calendar_ms(), context_.now());
   }
   if (core == nullptr) return;
   if (accused_.size() != core->accusations().size() || core->members().epoch != epoch_) {

@@ -48,6 +48,7 @@ void peer_dispatcher::begin_stream(peer_event& e, peer_state& p) {
   snapshots_.peer_began(e.from);
   context_.core.stream_began(e.from);
   timing_.stream_began(e.from, e.boot);
+  cluster_.stream_began();
   cluster_.supervisor().stream_changed(e);
   // A member may lose its first disk before that is on record, and come again with another one.
   if (another_disk && !p.refused) context_.core.replaced(e.from);

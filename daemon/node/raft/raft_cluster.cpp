@@ -50,9 +50,8 @@ bool raft_cluster::are_clocks_due(coro::time_point now) const {
 }
 
 void raft_cluster::learn_time() {
-  if (context_.admitted.is_closed() || calendar(context_.loop.timers().the_clock().calendar_ms()).earliest_ms != 0)
-    return;
-  status_.ask_again(context_.loop.now());
+  if (context_.admitted.is_closed()) return;
+  status_.learn_time(context_.loop.timers().the_clock().calendar_ms(), context_.loop.now());
 }
 
 void raft_cluster::maintain() {
@@ -63,8 +62,10 @@ void raft_cluster::maintain() {
   supervisor_->maintain();
   if (!context_.admitted.is_closed() && !context_.options.raft.witness) consistency_.maintain(now);
   const bool needs_time = context_.group() == wire::first_group || context_.leads(); // for its time stamps
-  if (needs_time && !context_.admitted.is_closed() && are_clocks_due(now) && context_.soft.leader)
-    status_.collect(now, [](const std::vector<client::status_row>&) {});
+  if (needs_time && !context_.admitted.is_closed() && context_.soft.leader) {
+    if (std::exchange(has_new_stream_, false)) learn_time();
+    if (are_clocks_due(now)) status_.collect(now, [](const std::vector<client::status_row>&) {});
+  }
   if (context_.soft.serving) incarnations_.maintain(context_.clock.ticks());
 }
 

@@ -36,6 +36,8 @@ class raft_cluster final : public cluster_view, public status_source {
   /// Compares the clocks, unless it has done so. A candidate gets the answers before the votes, and so before its first
   /// time stamp.
   void learn_time();
+  /// A member has connected. No earlier question about its clock will get an answer.
+  void stream_began() { has_new_stream_ = true; }
   /// Periodic work: answers requests, compares the states, and records data directories.
   void maintain();
   /// Tells the other groups of this node how this one stands.
@@ -101,6 +103,7 @@ class raft_cluster final : public cluster_view, public status_source {
   consistency consistency_;
   group_standing standing_;
   commit_history commits_;
+  bool has_new_stream_ = false;
 };
 
 } // namespace quorumd::node
