@@ -38,6 +38,12 @@ void status_collector::collect(coro::time_point now, status_receiver r) {
   if (!is_open_) begin(now);
 }
 
+void status_collector::learn_time(std::uint64_t own_ms, coro::time_point now) {
+  if (calendar(own_ms, now).earliest_ms != 0) return;
+  calendar_waits_until_ = now;
+  begin(now);
+}
+
 /// Begins a round for everybody who waits.
 void status_collector::begin(coro::time_point now) {
   for (status_receiver& r : waiting_) asking_.push_back(std::move(r));
@@ -70,17 +76,23 @@ void status_collector::begin(coro::time_point now) {
     }
     c.rows.push_back(std::move(row));
   }
-  calendar_.begin_round(c.calendar_ms, now);
+  // Clients may begin rounds faster than distant members answer.
+  if (now >= calendar_waits_until_ || calendar(c.calendar_ms, now).earliest_ms != 0) {
+    calendar_.begin_round(c.calendar_ms, now);
+    calendar_round_ = c.id;
+    calendar_waits_until_ = c.missing == 0 ? now : now + std::chrono::milliseconds(calendar_bounds::doubt_ms_max);
+  }
   std::sort(c.rows.begin(), c.rows.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
   if (c.missing == 0) finish(now);
 }
 
 void status_collector::answered(coro::time_point now, node_id from, std::uint64_t question,
                                 wire::decoded<client::status_row> answer) {
-  if (open_.id == 0 || open_.id != question) return;
+  if (open_.id == 0) return;
+  if (answer.has_value() && question == calendar_round_) calendar_.answered(from, answer->calendar_ms, now);
+  if (open_.id != question) return;
   // Over a long distance, every answer comes after its round.
   if (answer.has_value() && answer->calendar_ms != 0) clocks_.measured(from, answer->calendar_ms, open_.began, now);
-  if (answer.has_value()) calendar_.answered(from, answer->calendar_ms, now);
   if (!is_open_) return;
   const auto row = std::find_if(open_.rows.begin(), open_.rows.end(), [&](const auto& r) { return r.id == from; });
   if (row == open_.rows.end() || row->error.empty()) return;

@@ -45,9 +45,7 @@ class status_collector {
   void collect(coro::time_point now, status_receiver r);
   /// Begins a round at once if the cluster's time is unknown. It replaces an open round, which has asked only the
   /// members that were connected then.
-  void learn_time(std::uint64_t own_ms, coro::time_point now) {
-    if (calendar(own_ms, now).earliest_ms == 0) begin(now);
-  }
+  void learn_time(std::uint64_t own_ms, coro::time_point now);
   void asked_by(node_id from, const wire::status_query& m) const;
   void answered(coro::time_point now, node_id from, std::uint64_t question, wire::decoded<client::status_row> answer);
   void expire(coro::time_point now);
@@ -80,6 +78,8 @@ class status_collector {
   const seams seams_;
   clock_offsets clocks_;
   cluster_calendar calendar_;
+  std::uint64_t calendar_round_ = 0;      ///< the id of the round whose answers it takes
+  coro::time_point calendar_waits_until_; ///< for that round, if the time is unknown
   collection open_;
   bool is_time_disputed_ = false;
   bool is_open_ = false;

@@ -6,6 +6,38 @@
 #include <doctest/doctest.h>
 
 namespace quorumd::node {
+namespace {
+
+/// Its clock is an hour ahead of those of the two other members.
+struct wrong_member : status_source {
+  static constexpr std::uint64_t right = 10'000'000;
+  static constexpr std::uint64_t wrong = right + 3'600'000;
+
+  wrong_member() {
+    for (const node_id id : {node_id(2), node_id(3)}) {
+      all.records[id] = {};
+      peers.up.insert(id);
+    }
+  }
+  [[nodiscard]] const roster& listed() const override { return all; }
+  [[nodiscard]] client::status_row own_row() const override { return row_at(wrong); }
+  static client::status_row row_at(std::uint64_t calendar_ms) {
+    client::status_row row;
+    row.calendar_ms = calendar_ms;
+    return row;
+  }
+  void answer_first_round() {
+    const std::uint64_t question = peers.take<wire::status_query>().at(0).id;
+    for (const node_id id : peers.up) status.answered(now, id, question, row_at(right));
+  }
+
+  roster all = roster_of({{.id = node_id(1), .name = "n1", .address = "n1:2380"}});
+  test::fake_transport peers;
+  status_collector status{{.self = node_id(1), .group = group_id(1), .transport = peers, .source = *this}};
+  coro::time_point now;
+};
+
+} // namespace
 
 TEST_CASE("the cluster's calendar includes the true time, whichever clock is wrong") {
   constexpr std::uint64_t right = 10'000'000;
@@ -32,34 +64,29 @@ TEST_CASE("the cluster's calendar includes the true time, whichever clock is wro
     }
 }
 
-TEST_CASE("learners outvote the wrong clock of a single voter, which does not wait for them") {
-  constexpr std::uint64_t right = 10'000'000;
-  constexpr std::uint64_t wrong = right + 3'600'000;
-  struct single_voter final : status_source {
-    roster all = roster_of({{.id = node_id(1), .name = "n1", .address = "n1:2380"}});
-    [[nodiscard]] const roster& listed() const override { return all; }
-    [[nodiscard]] client::status_row own_row() const override { return row_at(wrong); }
-    static client::status_row row_at(std::uint64_t calendar_ms) {
-      client::status_row row;
-      row.calendar_ms = calendar_ms;
-      return row;
-    }
-  } voter;
-  test::fake_transport peers;
-  voter.all.members.learners = {node_id(2), node_id(3)};
-  for (const node_id id : voter.all.members.learners) {
-    voter.all.records[id] = {};
-    peers.up.insert(id);
-  }
-  status_collector status({.self = node_id(1), .group = group_id(1), .transport = peers, .source = voter});
-  const coro::time_point now;
+TEST_CASE_FIXTURE(wrong_member, "learners outvote the wrong clock of a single voter, which does not wait for them") {
+  all.members.learners = {node_id(2), node_id(3)};
   status.collect(now, [](const auto&) {});
   CHECK(status.calendar(wrong, now).earliest_ms == wrong);
 
-  const std::uint64_t question = peers.take<wire::status_query>().at(0).id;
-  for (const node_id id : peers.up) status.answered(now, id, question, single_voter::row_at(right));
+  answer_first_round();
   CHECK(status.calendar(wrong, now).earliest_ms <= right);
   CHECK(status.calendar(wrong, now).latest_ms - right < 10);
+}
+
+TEST_CASE_FIXTURE(wrong_member, "a member learns the time from answers that arrive during later rounds") {
+  all.members.voters = {node_id(1), node_id(2), node_id(3)};
+  for (int round = 0; round != 4; ++round) {
+    status.collect(now, [](const auto&) {});
+    now += std::chrono::milliseconds(500);
+    status.expire(now);
+  }
+  CHECK(status.calendar(wrong + 2000, now).earliest_ms == 0);
+
+  answer_first_round();
+  const calendar_bounds time = status.calendar(wrong + 2000, now);
+  CHECK(right - time.earliest_ms < 10);
+  CHECK(time.latest_ms - (right + 2000) < 10);
 }
 
 } // namespace quorumd::node
