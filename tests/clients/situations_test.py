@@ -388,7 +388,9 @@ class Discovery(Situation):
     def in_namespaces(self):
         run(["ip", "link", "set", "lo", "up"])
         c = self.cluster(AS_ETCD)
-        for name, text in (("resolv.conf", "nameserver 127.0.0.1\n"), ("hosts", f"{c.ip} a.test b.test c.test\n")):
+        # With further sources in nsswitch.conf, etcd does not find a name with a final dot in `hosts`.
+        for name, text in (("resolv.conf", "nameserver 127.0.0.1\n"), ("nsswitch.conf", "hosts: files dns\n"),
+                           ("hosts", f"{c.ip} a.test b.test c.test\n")):
             (c.folder / name).write_text(text)
             run(["mount", "--bind", str(c.folder / name), f"/etc/{name}"])
         server = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
