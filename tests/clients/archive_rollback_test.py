@@ -9,7 +9,7 @@ import time
 import unittest
 
 from archive_rig import RecoveryTest, next_second
-from cluster import QUORUMD, eventually
+from cluster import QUORUMD, eventually, freeze
 from hotstuff_rig import Consortium
 
 
@@ -45,7 +45,7 @@ class Rollbacks(RecoveryTest):
         self.begin()
         self.put(1)
         late = self.archiver()
-        late.send_signal(signal.SIGSTOP)
+        freeze(late)
         self.restart(self.copy)
         self.put(5)
         then = next_second()
@@ -115,7 +115,9 @@ class Rollbacks(RecoveryTest):
             with self.subTest(rolls_back=rolls_back, later_keys=later_keys, survives=survives):
                 self.begin()
                 first = self.archiver()
-                first.send_signal(signal.SIGSTOP if survives else signal.SIGKILL)
+                freeze(first)
+                if not survives:
+                    first.kill()
                 self.restart(self.copy)
                 then = self.archive_without_head(5)
                 history = self.verified()["history"]
@@ -158,7 +160,7 @@ class Rollbacks(RecoveryTest):
     def test_the_intent_of_another_archiver_delays_no_last_writes(self):
         self.begin()
         survivor = self.archiver()
-        survivor.send_signal(signal.SIGSTOP)
+        freeze(survivor)
         self.archive_without_head(5)
         with self.outage():
             self.restart()
@@ -192,7 +194,7 @@ class Rollbacks(RecoveryTest):
         self.caught_up()
         # The archiver waits for a group of the frozen member, and will ask for that one first.
         rows = json.loads(self.q("status", "--output", "json").stdout)
-        self.c.processes[2 if rows[1]["role"] == "leader" else 1].send_signal(signal.SIGSTOP)
+        freeze(self.c.processes[2 if rows[1]["role"] == "leader" else 1])
         time.sleep(0.2)
         for i in range(3):
             self.c.kill(i)

@@ -12,7 +12,7 @@ import unittest
 import urllib.request
 
 from archive_rig import RecoveryTest
-from cluster import QUORUMD, eventually, free_port, need, run
+from cluster import QUORUMD, eventually, free_port, freeze, need, run
 
 MINIO = os.environ.get("MINIO") or str(pathlib.Path(__file__).resolve().parents[2] / "build/minio/bin/minio")
 USER, SECRET = "tester", "a/secret+word"
@@ -87,7 +87,7 @@ class S3(RecoveryTest):
         relay.before = disturb
         self.put(1)
         self.assertTrue(is_held.wait(30))
-        slow.send_signal(signal.SIGSTOP)
+        freeze(slow)
         self.restart(self.copy)
         self.put(5)
         self.archiver().kill()
@@ -144,7 +144,7 @@ class S3(RecoveryTest):
         self.says("The last good time")
         relay.full = False
         self.caught_up()
-        self.minio.send_signal(signal.SIGSTOP)
+        freeze(self.minio)
         self.q("put", "b", "v")
         self.says("copying the log fails", 2)
         self.assertIn("timed out", self.archive("status", "--timeout", "200ms", check=False).stderr)

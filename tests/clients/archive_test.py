@@ -17,7 +17,7 @@ import urllib.request
 from unittest import mock
 
 from archive_rig import RecoveryTest, next_second
-from cluster import QUORUMD, eventually, run
+from cluster import QUORUMD, eventually, freeze, run
 from hotstuff_rig import Consortium, Load
 
 
@@ -200,7 +200,7 @@ class Faults(RecoveryTest):
         for n in range(20):
             eventually(lambda n=n: self.q("put", f"lost{n}", "v"))
         self.caught_up()
-        late.send_signal(signal.SIGSTOP)
+        freeze(late)
         self.lose_all_disks()
         os.rename(self.c.file("copy"), self.c.file("n1"))
         self.c.start(0)
@@ -330,7 +330,7 @@ class Faults(RecoveryTest):
                 way = [QUORUMD, "--endpoint", c.start().leader().endpoint]
             paused = self.archiver("--snapshot-every", "1s", way=way, wait=False)
             eventually(lambda: self.objects("head"))
-            paused.send_signal(signal.SIGSTOP)
+            freeze(paused)
             self.set_clock(3600)
             with contextlib.closing(Load.at(c.members)) as load:
                 load.await_more()
@@ -350,7 +350,7 @@ class Faults(RecoveryTest):
         self.write_with_clock(0)
         paused, other = self.archiver(), self.archiver()
         self.says("continues after")
-        paused.send_signal(signal.SIGSTOP)
+        freeze(paused)
         self.set_clock(3600)
         eventually(lambda: "ends in the future" in self.archive("verify").stderr)
         other.kill()
@@ -451,11 +451,11 @@ class Faults(RecoveryTest):
     def test_the_end_is_on_the_longest_branch_although_another_has_a_later_time(self):
         self.lead_with_clock(60, "storage.snapshot_every_bytes=4MiB", "storage.segment_bytes=4MiB", "storage.trailing_entries=10")
         paused = self.archiver()
-        paused.send_signal(signal.SIGSTOP)
+        freeze(paused)
         cut_off = self.archiver(way=[QUORUMD, "--socket", self.c.file("n3.sock")])
         outrun = self.archiver(way=[QUORUMD, "--socket", self.c.file("n2.sock")])
         self.write_for(1)
-        outrun.send_signal(signal.SIGSTOP)
+        freeze(outrun)
         self.write_in_dispute()
         paused.send_signal(signal.SIGCONT)
         eventually(lambda: self.verified()["keys"] == 4)
@@ -520,7 +520,7 @@ class Faults(RecoveryTest):
         next_second()
         idle = next_second()
         self.caught_up()
-        archiver.send_signal(signal.SIGSTOP)
+        freeze(archiver)
         for _ in range(50):
             self.fill("a/", 1000, 1000)
         next_second()

@@ -8,7 +8,7 @@ import subprocess
 import time
 import unittest
 
-from cluster import QUORUMD, STEADY, Cluster, eventually, run
+from cluster import QUORUMD, STEADY, Cluster, eventually, freeze, run
 
 
 class Case(unittest.TestCase):
@@ -148,7 +148,7 @@ class Logs(Case):
 
     def paused(self, members, calls):
         for i in members:
-            self.c.processes[i].send_signal(signal.SIGSTOP)
+            freeze(self.c.processes[i])
         lines = calls()
         time.sleep(0.8)  # over log.slow_request, and under the election timeout
         for i in members:

@@ -36,6 +36,12 @@ def eventually(holds, patience=PATIENCE, pause=0.1):
         time.sleep(pause)
 
 
+def freeze(process):
+    """Stops a child until SIGCONT. One thread takes SIGSTOP, and the others work on until that one gets a processor."""
+    process.send_signal(signal.SIGSTOP)
+    os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+
+
 def run(words, check=True, stdin="", timeout=60, env=None):
     """Runs a program, which must succeed unless `check` is false."""
     done = subprocess.run(words, input=stdin, capture_output=True, text=True, timeout=timeout, check=False,

@@ -14,7 +14,7 @@ import urllib.error
 import urllib.request
 from collections.abc import Callable
 
-from cluster import QUORUMD, Cluster, eventually, run
+from cluster import QUORUMD, Cluster, eventually, freeze, run
 from hotstuff_rig import Consortium, Member, edited, new_address
 from hotstuff_test import Case
 from sites_rig import spawn
@@ -79,7 +79,7 @@ class Health(Case):
         await_healthy(c)
         observer, paused, _ = c.others(c.leader())
         await_healthy(c)
-        paused.process.send_signal(signal.SIGSTOP)
+        freeze(paused.process)
         self.refused(observer.cli, "status --check", "survives no further")
         paused.process.send_signal(signal.SIGCONT)
         await_healthy(c)

@@ -15,7 +15,7 @@ import types
 import unittest
 import urllib.request
 
-from cluster import QUORUMD, eventually, need, run
+from cluster import QUORUMD, eventually, freeze, need, run
 from hotstuff_fixture import KEYS
 from hotstuff_rig import SMALL, Consortium, Load, Member, Relay, edited, new_address
 from sites_rig import Single, converge, folder, spawn
@@ -265,7 +265,7 @@ class Faults(Case):
         c, load = self.loaded()
         leader = c.leader()
         other, view = c.others(leader)[0], leader.report()["view"]
-        leader.process.send_signal(signal.SIGSTOP)
+        freeze(leader.process)
         load.await_more(other.name)
         self.assertGreater(other.report()["view"], view)
         leader.process.send_signal(signal.SIGCONT)

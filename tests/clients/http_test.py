@@ -14,7 +14,7 @@ import time
 import unittest
 import urllib.parse
 
-from cluster import QUORUMD, Cluster, ClusterTest, eventually, free_port, need, run
+from cluster import QUORUMD, Cluster, ClusterTest, eventually, free_port, freeze, need, run
 
 need("curl", "nghttp", "h2load")
 
@@ -70,9 +70,8 @@ class Http(ClusterTest):
         node, address = self.cluster.processes[0], (self.cluster.ip, self.cluster.port(0))
         accepted = socket.create_connection(address)
         self.post("/v3/kv/range", {"key": b64("given up")})  # the node accepts in order
-        node.send_signal(signal.SIGSTOP)
+        freeze(node)
         try:
-            os.waitid(os.P_PID, node.pid, os.WSTOPPED)
             for connection in (accepted, socket.create_connection(address)):
                 connection.sendall(request)
                 connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))

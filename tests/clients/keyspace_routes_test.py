@@ -10,7 +10,7 @@ import signal
 import subprocess
 import unittest
 
-from cluster import QUORUMD, eventually, run
+from cluster import QUORUMD, eventually, freeze, run
 from keyspace_selection_test import TLS, TlsCase, TlsCluster
 from keyspaces_test import ENV, UNKNOWN, PortCluster, b64
 from tenants_rig import ByPort
@@ -258,7 +258,7 @@ class Routes(TlsCase):
         eventually(lambda: c.admin("keyspace", "update", "green", "--open", node=1))
         eventually(lambda: c.admin("keyspace", "create", "blue", "--open", node=1))
         for other in c.processes[1:]:
-            other.send_signal(signal.SIGSTOP)
+            freeze(other)
         c.start(0)
         for name in ("blue", "green"):
             self.assertEqual(eventually(lambda: c.ask(name, "/version"))[0], 503)

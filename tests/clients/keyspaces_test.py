@@ -14,7 +14,7 @@ import socket
 import subprocess
 import unittest
 
-from cluster import QUORUMD, Cluster, eventually, need, run
+from cluster import QUORUMD, Cluster, eventually, freeze, need, run
 
 need("curl", "etcdctl")
 ENV = {"ETCDCTL_API": "3"}
@@ -272,7 +272,7 @@ class Tenants(Case):
                 for line in deaf:
                     line.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
                     line.connect((host, int(port)))
-                c.processes[node].send_signal(signal.SIGSTOP)  # so that the requests arrive together
+                freeze(c.processes[node])  # so that the requests arrive together
                 for line in deaf:
                     line.sendall(f"POST /v3/{path} HTTP/1.1\r\nHost: x\r\nContent-Length: {len(text)}\r\n\r\n{text}".encode())
                 c.processes[node].send_signal(signal.SIGCONT)

@@ -14,7 +14,7 @@ import time
 import unittest
 import urllib.request
 
-from cluster import eventually, need, run
+from cluster import eventually, freeze, need, run
 from groups_test import GROUPS, SLOW, GroupCluster
 
 
@@ -160,7 +160,7 @@ class Leadership(unittest.TestCase):
             c.write(value)
             for i in range(2):
                 c.expect(value, node=i)
-            c.processes[2].send_signal(signal.SIGSTOP)
+            freeze(c.processes[2])
             c.cut = True
             eventually(lambda: c.leaders(0) == c.leaders(1) == [None] * GROUPS)
             c.processes[2].send_signal(signal.SIGCONT)

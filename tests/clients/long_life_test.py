@@ -6,13 +6,12 @@ import json
 import os
 import pathlib
 import shutil
-import signal
 import subprocess
 import time
 import unittest
 
 from balancer import Balancer
-from cluster import PATIENCE, QUORUMD, Cluster, GuardedCluster, SecureCluster, eventually, run
+from cluster import PATIENCE, QUORUMD, Cluster, GuardedCluster, SecureCluster, eventually, freeze, run
 
 SECRET = "0123456789abcdef" * 4
 
@@ -122,7 +121,7 @@ class LongLife(unittest.TestCase):
         renewer = self.start(*cli, "lease", "keep-alive", lease)
         self.expect(watch, "before")
         self.expect(renewer, "renewed")
-        c.processes[frozen].send_signal(signal.SIGSTOP)
+        freeze(c.processes[frozen])
         way.target = leader
         self.assertRegex(db("put k after"), r"^\d+$")
         self.assertIn("after", db(f"watch k {position}"))

@@ -6,7 +6,7 @@ import threading
 import time
 import unittest
 
-from cluster import PATIENCE, eventually, run
+from cluster import PATIENCE, eventually, freeze, run
 from etcd_like import AS_ETCD, ETCD, delete, put, quorumd, rpc
 from mirror_rig import (MARK, MirrorTest, back_up, caught_up, keys_of, leases_of, lock, mark_of, mirror, restore, revoke,
                         status)
@@ -71,7 +71,10 @@ class Equal(MirrorTest):
                 caught_up(source, target)
                 if when == "ended":
                     switch(source, target)
-                first.send_signal(signal.SIGSTOP if when == "running" else signal.SIGKILL)
+                if when == "running":
+                    freeze(first)
+                else:
+                    first.kill()
                 restore(source)
                 self.refuses(mirror(source, target, "--status"), 2, "gone back")
                 a = source.client()
@@ -229,7 +232,7 @@ class Leases(MirrorTest):
     def killed_switch(self, source, target, moment):
         line = self.slow(target, 0)
         killed = self.started(source, line, "--until-equal")
-        line.before(moment, lambda: killed.send_signal(signal.SIGSTOP))  # the target still takes that request
+        line.before(moment, lambda: freeze(killed))  # the target still takes that request
         b = target.client()
         eventually(lambda: line.tripwire is None and mark_of(b)[0] == "switching" and
                    (moment != ATTACHING or all(kv.lease for kv in keys_of(b).values())))

@@ -9,7 +9,7 @@ import sys
 import tempfile
 import unittest
 
-from cluster import QUORUMD, ClusterTest, eventually, run
+from cluster import QUORUMD, ClusterTest, eventually, freeze, run
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "docs/examples"
 
@@ -61,7 +61,7 @@ class Recipes:
         self.restart(self.cluster.leader())
         self.ask("put", "--retry", "settings/b", "2")
         eventually(lambda: program.lines()[-1] == "settings/a=1 settings/b=2")
-        program.process.send_signal(signal.SIGSTOP)  # it misses a deletion that is compacted
+        freeze(program.process)  # it misses a deletion that is compacted
         for i in range(3):
             self.restart(i)
         self.ask("del", "settings/a")
@@ -71,7 +71,7 @@ class Recipes:
         program.process.send_signal(signal.SIGCONT)
         eventually(lambda: program.lines()[-1] == "settings/b=2 settings/c=3")
         for i in range(3):  # one of them has its watch
-            self.cluster.processes[i].send_signal(signal.SIGSTOP)
+            freeze(self.cluster.processes[i])
             try:
                 self.ask("put", "--retry", "settings/c", f"v{i}")
                 eventually(lambda i=i: program.lines()[-1].endswith(f"c=v{i}"), patience=60)

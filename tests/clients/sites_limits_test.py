@@ -11,7 +11,7 @@ import unittest
 import unittest.mock
 from typing import Any
 
-from cluster import STEADY, GuardedCluster, eventually, run
+from cluster import STEADY, GuardedCluster, eventually, freeze, run
 from hotstuff_rig import Consortium
 from sites_fleet_test import QUICK, sites
 from sites_history_test import pass_and_compact
@@ -93,7 +93,7 @@ class Limits(unittest.TestCase):
         site = self.use(site_of(centre, link_writes="", link_check_every="2s"))
         eventually(lambda: site.link("config/")["mode"] == "good", 90, 0.5)
         before = site.revision()
-        site.process.send_signal(signal.SIGSTOP)
+        freeze(site.process)
         centre.load((f"config/{n:04}", "v" * 500) for n in range(2000))
         site.process.send_signal(signal.SIGCONT)
         converge(centre, site, "config/")

@@ -11,7 +11,7 @@ import threading
 import time
 import unittest
 
-from cluster import PATIENCE, QUORUMD, Cluster, SecureCluster, eventually, need, run
+from cluster import PATIENCE, QUORUMD, Cluster, SecureCluster, eventually, freeze, need, run
 from groups_test import GroupCluster
 
 need("curl")
@@ -232,7 +232,7 @@ class Replay(StartTest):
             groups = eventually(lambda: json.loads(c.admin("status", "-w", "json").stdout)[0]["further_groups"],
                                 pause=0)
             extensions.setdefault(groups[-1]["applied"], len(heard))
-            c.processes[0].send_signal(signal.SIGSTOP)  # stretches the replay
+            freeze(c.processes[0])  # stretches the replay
             time.sleep(0.15)
             c.processes[0].send_signal(signal.SIGCONT)
         counts = list(extensions.values())
