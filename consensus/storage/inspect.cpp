@@ -133,11 +133,10 @@ class wal_walk {
  private:
   /// A segment without a header was never started, unless a batch follows. Then the header existed and was damaged.
   result<void> without_header(segment_reader& reader) {
-    const result<std::optional<std::uint64_t>> proof = reader.find_proof_without_header(std::nullopt);
+    const result<std::optional<std::uint64_t>> proof = reader.find_proof_without_header();
     if (!proof) return proof.error();
     if (*proof)
-      tell(inspected_kind::problem, reader.path(), 0, block_bytes,
-           "the header of the segment is damaged, but batches follow it");
+      tell(inspected_kind::problem, reader.path(), 0, block_bytes, damaged_header_text);
     else
       tell(inspected_kind::end, reader.path(), 0, 0, "no segment header: prepared and never started");
     return {};

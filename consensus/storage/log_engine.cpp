@@ -62,7 +62,7 @@ bool log_engine::must_roll(std::size_t records_bytes) const {
 }
 
 segment_header log_engine::next_header(std::uint64_t sequence) {
-  return {.id = random_.next(),
+  return {.id = next_segment_id(segment_id_, random_.next()),
           .sequence = sequence,
           .oldest = groups_.uses.oldest().value_or(sequence), // the new segment repeats every group's state
           .first_number = next_number_,

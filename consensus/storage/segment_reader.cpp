@@ -101,16 +101,16 @@ result<std::optional<std::uint64_t>> segment_reader::find_proof(std::uint64_t of
     const result<std::span<const std::byte>> head = view(offset, batch_header_bytes);
     if (!head) return head.error();
     const std::optional<batch_header> h = peek_batch_header(*head);
-    if (!h || h->segment_id != segment_id || h->durable < number || h->number <= number) continue;
-    const result<batch> b = read(offset, {segment_id, std::nullopt});
+    if (!h || !is_same_log(h->segment_id, segment_id) || h->durable < number || h->number <= number) continue;
+    const result<batch> b = read(offset, {});
     if (!b) return b.error();
     if (b->state == found::good) return std::optional<std::uint64_t>(offset);
   }
   return std::optional<std::uint64_t>();
 }
 
-result<std::optional<std::uint64_t>> segment_reader::find_proof_without_header(std::optional<std::uint64_t> number) {
-  const result<batch> first = read(block_bytes, {std::nullopt, number});
+result<std::optional<std::uint64_t>> segment_reader::find_proof_without_header() {
+  const result<batch> first = read(block_bytes, {});
   if (!first) return first.error();
   if (first->state != found::good) return std::optional<std::uint64_t>();
   return find_proof(block_bytes + first->padded, first->header.segment_id, first->header.number);

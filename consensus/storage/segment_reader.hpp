@@ -13,6 +13,8 @@
 
 namespace quorumd::storage {
 
+inline constexpr const char* damaged_header_text = "the header of the segment is damaged, but batches follow it";
+
 /// Reads a segment's file from front to back, with only a small window in memory. For recovery and tools. It never
 /// changes the file.
 class segment_reader {
@@ -53,15 +55,14 @@ class segment_reader {
   /// Reads such a batch after read() found damage. Nothing if other parts are damaged.
   [[nodiscard]] result<std::optional<damaged_batch>> read_damaged(std::uint64_t offset, expected e);
 
-  /// Searches from the offset on for a whole batch of that segment which proves that batch `number` was durable.
-  /// Returns its offset. Only the segment's id makes it a proof, because clients may have written bytes that look like
+  /// Searches from the offset on for a whole batch of that segment's log which proves that batch `number` was durable.
+  /// Returns its offset. Only the id makes it a proof, because clients may have written bytes that look like
   /// any batch, in this or an earlier use of the file.
   [[nodiscard]] result<std::optional<std::uint64_t>> find_proof(std::uint64_t offset, std::uint64_t segment_id,
                                                                 std::uint64_t number);
-  /// The same for a segment with a damaged header. Its first batch contains the id. That batch must be whole and have
-  /// `number` (nothing: any). Its position never holds clients' bytes. Returns the offset of a later batch which proves
-  /// that it was durable.
-  [[nodiscard]] result<std::optional<std::uint64_t>> find_proof_without_header(std::optional<std::uint64_t> number);
+  /// The same for a segment with a damaged header. Its first batch contains the id. That batch must be whole.
+  /// Its position never holds clients' bytes. Returns the offset of a later batch which proves that it was durable.
+  [[nodiscard]] result<std::optional<std::uint64_t>> find_proof_without_header();
 
   /// The first entry with a whole header between the offsets. It identifies the damaged part.
   [[nodiscard]] result<std::optional<entry_header>> find_entry(std::uint64_t from, std::uint64_t to);

@@ -34,9 +34,20 @@ inline constexpr std::uint32_t wal_format_version = 3; ///< 1 and 2 hold entries
 /// The file that holds the reserve.
 inline constexpr const char* reserve_name = "reserve";
 
+/// The upper bits of a segment's id are random for each log, and no client knows them. So they identify the log's
+/// batches in a file whose beginning is lost. The lower bits are random for each segment.
+inline constexpr std::uint64_t log_id_mask = ~std::uint64_t{0} << 24;
+[[nodiscard]] constexpr bool is_same_log(std::uint64_t id, std::uint64_t other_id) {
+  return ((id ^ other_id) & log_id_mask) == 0;
+}
+/// `previous_id` is 0 for a log's first segment.
+[[nodiscard]] constexpr std::uint64_t next_segment_id(std::uint64_t previous_id, std::uint64_t random) {
+  return previous_id == 0 ? random : (previous_id & log_id_mask) | (random & ~log_id_mask);
+}
+
 /// The first block of a segment.
 struct segment_header {
-  std::uint64_t id = 0;           ///< random; batches of the file's earlier segments contain other ids
+  std::uint64_t id = 0;           ///< batches of the file's earlier segments contain other ids
   std::uint64_t sequence = 0;     ///< without gaps; also in the file name
   std::uint64_t oldest = 0;       ///< the log needs no segment below this sequence
   std::uint64_t first_number = 0; ///< number of the segment's first batch

@@ -183,8 +183,7 @@ result<std::vector<recovered_group>> recovery::check(std::span<const group_snaps
 }
 
 segment_header recovery::fresh_header(const group_logs& groups) {
-  segment_header h{.id = random_.next(),
-                   .sequence = fresh_sequence(),
+  segment_header h{.sequence = fresh_sequence(),
                    .oldest = std::min(fresh_sequence(), groups.uses.oldest().value_or(fresh_sequence())),
                    .first_number = pending_number_ != 0 ? pending_number_ : 1,
                    .previous_id = 0,
@@ -196,6 +195,7 @@ segment_header recovery::fresh_header(const group_logs& groups) {
     h.previous_id = all_.at(last_).header.header.id;
     h.previous_end = pending_offset_;
   }
+  h.id = next_segment_id(h.previous_id, random_.next());
   return h;
 }
 

@@ -75,7 +75,7 @@ class recovery {
                                    std::uint64_t end_at_least);
   [[nodiscard]] error refuse(segment_reader& reader, const found_segment& s, std::uint64_t offset,
                              const std::string& why, const std::string& proof) const;
-  result<void> check_next_file(segment_reader& reader, const found_segment& s, std::uint64_t offset);
+  result<void> check_later_files();
   result<bool> take_damaged(segment_reader& reader, const found_segment& s, std::uint64_t offset,
                             const segment_reader::expected& e);
   result<void> take_batch(const found_segment& s, std::uint64_t offset, std::span<const std::byte> records);

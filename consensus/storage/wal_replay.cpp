@@ -104,9 +104,9 @@ result<void> recovery::check_never_started() {
   for (const auto& [sequence, s] : all_) {
     const result<std::unique_ptr<segment_reader>> reader = open_segment(s.where.path);
     if (!reader) return reader.error();
-    const result<std::optional<std::uint64_t>> proof = (*reader)->find_proof_without_header(std::nullopt);
+    const result<std::optional<std::uint64_t>> proof = (*reader)->find_proof_without_header();
     if (!proof) return proof.error();
-    if (*proof) return corrupt_log(s.where.path, 0, "the header of the segment is damaged, but batches follow it");
+    if (*proof) return corrupt_log(s.where.path, 0, damaged_header_text);
   }
   return {};
 }
@@ -169,7 +169,7 @@ result<void> recovery::replay_segment(const found_segment& s, std::uint64_t end_
       if (!proof) return proof.error();
       if (proof->empty()) {
         if (b->state == segment_reader::found::damaged) torn_ += 1;
-        return check_next_file(**reader, s, offset);
+        return check_later_files();
       }
       const result<bool> taken = take_damaged(**reader, s, offset, e);
       if (!taken) return taken.error();
@@ -224,22 +224,24 @@ result<bool> recovery::take_damaged(segment_reader& reader, const found_segment&
   return true;
 }
 
-/// The next batch may be in a file that looks as if it was never started.
-result<void> recovery::check_next_file(segment_reader& reader, const found_segment& s, std::uint64_t offset) {
+/// The log may continue in a file that looks as if it was never started.
+result<void> recovery::check_later_files() {
   // A segment with a damaged header looks as if it was never started. A file that still has the header of an earlier
   // use was never started.
-  const auto next = all_.find(s.where.sequence + 1);
-  if (next == all_.end() || next->second.header.state == header_state::good) return {};
-  const result<std::unique_ptr<segment_reader>> beyond = open_segment(next->second.where.path);
-  if (!beyond) return beyond.error();
-  // That segment begins with the next number. If the end of this segment was not cut off durably, it begins with the
-  // last number.
-  for (const std::uint64_t first : {next_number_, next_number_ - 1}) {
-    const result<std::optional<std::uint64_t>> there = (*beyond)->find_proof_without_header(first);
-    if (!there) return there.error();
-    if (*there)
-      return refuse(reader, s, offset, "a batch is damaged",
-                    "the batch at offset " + std::to_string(**there) + " of " + next->second.where.path);
+  for (const auto& [sequence, later] : all_) {
+    if (sequence <= last_ || later.header.state == header_state::good) continue;
+    const result<std::unique_ptr<segment_reader>> reader = open_segment(later.where.path);
+    if (!reader) return reader.error();
+    const result<segment_reader::batch> first = (*reader)->read(block_bytes, {});
+    if (!first) return first.error();
+    const bool is_whole = first->state == segment_reader::found::good;
+    // Before 0.7.0, the ids of a log had nothing in common.
+    const std::uint64_t id = is_whole ? first->header.segment_id : all_.at(last_).header.header.id;
+    // The first batch is written with the header, so it proves only the loss of an earlier batch.
+    const bool follows_gap = is_whole && first->header.durable >= next_number_;
+    const auto proof = (*reader)->find_proof(follows_gap ? block_bytes : 2 * block_bytes, id, next_number_ - 1);
+    if (!proof) return proof.error();
+    if (*proof) return corrupt_log(later.where.path, 0, damaged_header_text);
   }
   return {};
 }

@@ -112,6 +112,56 @@ TEST_CASE("case 83: damage in the middle is refused at every sector, and the end
   CHECK(refused > 40);
 }
 
+TEST_CASE("no pair or run of damaged blocks loses an entry that a whole batch calls durable") {
+  struct block {
+    std::string path;
+    std::uint64_t offset = 0;
+    std::uint64_t durable = 0; ///< the last entry that its batch calls durable
+  };
+  wal_options options = small_options();
+  options.segment_bytes = 6 * block_bytes;
+  constexpr std::uint64_t entries = 12;
+  for (const std::uint64_t restart_after : {1, 8, 9, 11}) {
+    memory_files whole;
+    { fill(*start_wal(whole, 1, options), 1, restart_after); }
+    { fill(*start_wal(whole, 2, options), restart_after + 1, entries); }
+    std::vector<block> blocks;
+    for (const std::string& path : segments_of(whole)) {
+      const std::vector<std::byte> bytes = whole.contents(path);
+      for (std::uint64_t at = 0; at < bytes.size(); at += block_bytes) {
+        const auto batch = peek_batch_header(std::span(bytes).subspan(at));
+        // Batch 1 has no entry.
+        if (batch || at == 0) blocks.push_back({path, at, batch && batch->durable != 0 ? batch->durable - 1 : 0});
+      }
+    }
+    REQUIRE(std::ranges::max(blocks, {}, &block::durable).durable == entries - 1);
+    const auto check_without = [&](const auto& is_hit, std::byte filler) {
+      const auto disk = whole.copy();
+      std::uint64_t durable = 0;
+      for (std::size_t i = 0; i < blocks.size(); ++i) {
+        if (!is_hit(i)) {
+          durable = std::max(durable, blocks[i].durable);
+          continue;
+        }
+        std::vector<std::byte> bytes = disk->contents(blocks[i].path);
+        std::ranges::fill(std::span(bytes).subspan(blocks[i].offset, block_bytes), filler);
+        disk->set_contents(blocks[i].path, std::move(bytes));
+      }
+      if (const std::optional<error> e = open_error(*disk->copy()))
+        CHECK(e->code == error_code::corrupt);
+      else
+        CHECK(last_of(*disk, options) >= log_index(durable));
+    };
+    for (std::size_t from = 0; from < blocks.size(); ++from)
+      for (std::size_t to = from; to < blocks.size(); ++to)
+        for (const std::byte filler : {std::byte{0}, std::byte{0xff}}) {
+          INFO("restart after " << restart_after << ", blocks " << from << " and " << to);
+          check_without([&](std::size_t i) { return i == from || i == to; }, filler);
+          check_without([&](std::size_t i) { return i >= from && i <= to; }, filler);
+        }
+  }
+}
+
 // An operator or fsck removed a file. The newest segments contain acknowledged entries and votes too, and the rest of
 // the log does not mention them.
 TEST_CASE("a missing segment is refused, also one of the newest") {
