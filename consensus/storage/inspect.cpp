@@ -138,7 +138,8 @@ class wal_walk {
     if (*proof)
       tell(inspected_kind::problem, reader.path(), 0, block_bytes, damaged_header_text);
     else
-      tell(inspected_kind::end, reader.path(), 0, 0, "no segment header: prepared and never started");
+      tell(inspected_kind::end, reader.path(), 0, 0,
+           "no segment header: prepared and never started, as far as this file shows");
     return {};
   }
 

@@ -96,12 +96,12 @@ result<std::optional<segment_reader::damaged_batch>> segment_reader::read_damage
 }
 
 result<std::optional<std::uint64_t>> segment_reader::find_proof(std::uint64_t offset, std::uint64_t segment_id,
-                                                                std::uint64_t number) {
+                                                                std::uint64_t number, std::uint64_t id_mask) {
   for (; offset < bytes_; offset += block_bytes) {
     const result<std::span<const std::byte>> head = view(offset, batch_header_bytes);
     if (!head) return head.error();
     const std::optional<batch_header> h = peek_batch_header(*head);
-    if (!h || !is_same_log(h->segment_id, segment_id) || h->durable < number || h->number <= number) continue;
+    if (!h || ((h->segment_id ^ segment_id) & id_mask) != 0 || h->durable < number || h->number <= number) continue;
     const result<batch> b = read(offset, {});
     if (!b) return b.error();
     if (b->state == found::good) return std::optional<std::uint64_t>(offset);

@@ -55,11 +55,11 @@ class segment_reader {
   /// Reads such a batch after read() found damage. Nothing if other parts are damaged.
   [[nodiscard]] result<std::optional<damaged_batch>> read_damaged(std::uint64_t offset, expected e);
 
-  /// Searches from the offset on for a whole batch of that segment's log which proves that batch `number` was durable.
-  /// Returns its offset. Only the id makes it a proof, because clients may have written bytes that look like
-  /// any batch, in this or an earlier use of the file.
-  [[nodiscard]] result<std::optional<std::uint64_t>> find_proof(std::uint64_t offset, std::uint64_t segment_id,
-                                                                std::uint64_t number);
+  /// Searches from the offset on for a whole batch of that segment which proves that batch `number` was durable.
+  /// Returns its offset. Only the segment's id makes it a proof, because clients may have written bytes that look like
+  /// any batch, in this or an earlier use of the file. `id_mask` has the bits of the id that are known.
+  [[nodiscard]] result<std::optional<std::uint64_t>>
+  find_proof(std::uint64_t offset, std::uint64_t segment_id, std::uint64_t number, std::uint64_t id_mask = UINT64_MAX);
   /// The same for a segment with a damaged header. Its first batch contains the id. That batch must be whole.
   /// Its position never holds clients' bytes. Returns the offset of a later batch which proves that it was durable.
   [[nodiscard]] result<std::optional<std::uint64_t>> find_proof_without_header();

@@ -34,15 +34,13 @@ inline constexpr std::uint32_t wal_format_version = 3; ///< 1 and 2 hold entries
 /// The file that holds the reserve.
 inline constexpr const char* reserve_name = "reserve";
 
-/// The upper bits of a segment's id are random for each log, and no client knows them. So they identify the log's
-/// batches in a file whose beginning is lost. The lower bits are random for each segment.
-inline constexpr std::uint64_t log_id_mask = ~std::uint64_t{0} << 24;
-[[nodiscard]] constexpr bool is_same_log(std::uint64_t id, std::uint64_t other_id) {
-  return ((id ^ other_id) & log_id_mask) == 0;
-}
+/// The lower bits of a segment's id are random. The others come from the previous id, so they identify the batches of a
+/// file whose beginning is lost. An id that a client has learned is shifted out after three segments.
+inline constexpr unsigned new_id_bits = 24;
+inline constexpr std::uint64_t inherited_id_mask = UINT64_MAX << new_id_bits;
 /// `previous_id` is 0 for a log's first segment.
 [[nodiscard]] constexpr std::uint64_t next_segment_id(std::uint64_t previous_id, std::uint64_t random) {
-  return previous_id == 0 ? random : (previous_id & log_id_mask) | (random & ~log_id_mask);
+  return previous_id == 0 ? random : previous_id << new_id_bits | (random & ~inherited_id_mask);
 }
 
 /// The first block of a segment.

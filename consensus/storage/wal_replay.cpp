@@ -224,22 +224,22 @@ result<bool> recovery::take_damaged(segment_reader& reader, const found_segment&
   return true;
 }
 
-/// The log may continue in a file that looks as if it was never started.
+/// A segment with a damaged header looks as if it was never started, although the log continues in it.
 result<void> recovery::check_later_files() {
-  // A segment with a damaged header looks as if it was never started. A file that still has the header of an earlier
-  // use was never started.
+  std::uint64_t previous_id = 0;
   for (const auto& [sequence, later] : all_) {
-    if (sequence <= last_ || later.header.state == header_state::good) continue;
+    if (later.started()) previous_id = later.header.header.id;
+    if (sequence <= last_ || later.started()) continue;
     const result<std::unique_ptr<segment_reader>> reader = open_segment(later.where.path);
     if (!reader) return reader.error();
     const result<segment_reader::batch> first = (*reader)->read(block_bytes, {});
     if (!first) return first.error();
-    const bool is_whole = first->state == segment_reader::found::good;
-    // Before 0.7.0, the ids of a log had nothing in common.
-    const std::uint64_t id = is_whole ? first->header.segment_id : all_.at(last_).header.header.id;
+    const bool has_id = first->state == segment_reader::found::good && first->header.number >= pending_number_;
     // The first batch is written with the header, so it proves only the loss of an earlier batch.
-    const bool follows_gap = is_whole && first->header.durable >= next_number_;
-    const auto proof = (*reader)->find_proof(follows_gap ? block_bytes : 2 * block_bytes, id, next_number_ - 1);
+    const std::uint64_t from = has_id && first->header.durable >= next_number_ ? block_bytes : 2 * block_bytes;
+    const auto proof =
+        has_id ? (*reader)->find_proof(from, first->header.segment_id, pending_number_)
+               : (*reader)->find_proof(from, next_segment_id(previous_id, 0), pending_number_, inherited_id_mask);
     if (!proof) return proof.error();
     if (*proof) return corrupt_log(later.where.path, 0, damaged_header_text);
   }

@@ -3,6 +3,7 @@
 #include "tests/support/planted_bug.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace quorumd::storage::test {
 
@@ -135,7 +136,7 @@ TEST_CASE("no pair or run of damaged blocks loses an entry that a whole batch ca
       }
     }
     REQUIRE(std::ranges::max(blocks, {}, &block::durable).durable == entries - 1);
-    const auto check_without = [&](const auto& is_hit, std::byte filler) {
+    const auto check_without = [&](const auto& is_hit, std::span<const std::byte> filler) {
       const auto disk = whole.copy();
       std::uint64_t durable = 0;
       for (std::size_t i = 0; i < blocks.size(); ++i) {
@@ -144,7 +145,7 @@ TEST_CASE("no pair or run of damaged blocks loses an entry that a whole batch ca
           continue;
         }
         std::vector<std::byte> bytes = disk->contents(blocks[i].path);
-        std::ranges::fill(std::span(bytes).subspan(blocks[i].offset, block_bytes), filler);
+        std::ranges::copy(filler.first(block_bytes), std::span(bytes).subspan(blocks[i].offset).begin());
         disk->set_contents(blocks[i].path, std::move(bytes));
       }
       if (const std::optional<error> e = open_error(*disk->copy()))
@@ -152,14 +153,26 @@ TEST_CASE("no pair or run of damaged blocks loses an entry that a whole batch ca
       else
         CHECK(last_of(*disk, options) >= log_index(durable));
     };
+    // The last one is a valid header, as after a misdirected write.
+    const std::array fillers{std::vector(block_bytes, std::byte{0}), std::vector(block_bytes, std::byte{0xff}),
+                             whole.contents(blocks.front().path)};
     for (std::size_t from = 0; from < blocks.size(); ++from)
       for (std::size_t to = from; to < blocks.size(); ++to)
-        for (const std::byte filler : {std::byte{0}, std::byte{0xff}}) {
+        for (const std::vector<std::byte>& filler : fillers) {
           INFO("restart after " << restart_after << ", blocks " << from << " and " << to);
           check_without([&](std::size_t i) { return i == from || i == to; }, filler);
-          check_without([&](std::size_t i) { return i >= from && i <= to; }, filler);
+          // Nothing identifies a segment that has lost both its beginning and the whole segment before it.
+          if (std::ranges::count(std::span(blocks).subspan(from, to - from), 0U, &block::offset) < 2)
+            check_without([&](std::size_t i) { return i >= from && i <= to; }, filler);
         }
   }
+}
+
+TEST_CASE("a segment's id tells nothing about the third one after it") {
+  const auto third_after = [](std::uint64_t id) {
+    return next_segment_id(next_segment_id(next_segment_id(id, 1), 2), 3);
+  };
+  CHECK(third_after(0x5555555555555555) == third_after(0xaaaaaaaaaaaaaaaa));
 }
 
 // An operator or fsck removed a file. The newest segments contain acknowledged entries and votes too, and the rest of
