@@ -3,7 +3,7 @@
 #include "tests/support/planted_bug.hpp"
 
 #include <algorithm>
-#include <array>
+#include <set>
 
 namespace quorumd::storage::test {
 
@@ -31,6 +31,32 @@ std::vector<std::string> segments_of(const memory_files& disk) {
   std::vector<std::string> all = disk.paths();
   std::erase_if(all, [](const std::string& path) { return !path.ends_with(".log"); });
   return all;
+}
+
+struct written_block {
+  std::string path;
+  std::uint64_t offset = 0;
+  std::vector<std::byte> bytes;
+  std::uint64_t durable = 0; ///< the last entry that its batch calls durable
+};
+
+/// The headers and batches of a log that fill() wrote.
+std::vector<written_block> blocks_of(const memory_files& disk) {
+  std::vector<written_block> blocks;
+  for (const std::string& path : segments_of(disk)) {
+    const std::vector<std::byte> bytes = disk.contents(path);
+    if (parse_segment_header(bytes).state != header_state::good) continue;
+    for (std::uint64_t at = 0; at < bytes.size(); at += block_bytes) {
+      const auto block = std::span(bytes).subspan(at, block_bytes);
+      const auto batch = peek_batch_header(block);
+      std::uint64_t durable = 0;
+      record_reader records(block.subspan(batch_header_bytes, batch ? batch->length : 0));
+      while (const std::optional<record> r = records.next())
+        if (const auto* entries = std::get_if<entries_record>(&r->body)) durable = entries->first.value() - 1;
+      if (batch || at == 0) blocks.push_back({path, at, {block.begin(), block.end()}, durable});
+    }
+  }
+  return blocks;
 }
 
 log_index last_of(memory_files& disk, wal_options o = small_options()) {
@@ -113,58 +139,47 @@ TEST_CASE("case 83: damage in the middle is refused at every sector, and the end
   CHECK(refused > 40);
 }
 
-TEST_CASE("no pair or run of damaged blocks loses an entry that a whole batch calls durable") {
-  struct block {
-    std::string path;
-    std::uint64_t offset = 0;
-    std::uint64_t durable = 0; ///< the last entry that its batch calls durable
-  };
+TEST_CASE("several damaged blocks lose no entry that a whole batch calls durable") {
   wal_options options = small_options();
   options.segment_bytes = 6 * block_bytes;
   constexpr std::uint64_t entries = 12;
-  for (const std::uint64_t restart_after : {1, 8, 9, 11}) {
+  options.slack_segments = entries; // no entry moves, so each keeps its block
+  counting_entropy random(1);
+  for (std::uint64_t history = 0; history < 30; ++history) {
     memory_files whole;
-    { fill(*start_wal(whole, 1, options), 1, restart_after); }
-    { fill(*start_wal(whole, 2, options), restart_after + 1, entries); }
-    std::vector<block> blocks;
-    for (const std::string& path : segments_of(whole)) {
-      const std::vector<std::byte> bytes = whole.contents(path);
-      for (std::uint64_t at = 0; at < bytes.size(); at += block_bytes) {
-        const auto batch = peek_batch_header(std::span(bytes).subspan(at));
-        // Batch 1 has no entry.
-        if (batch || at == 0) blocks.push_back({path, at, batch && batch->durable != 0 ? batch->durable - 1 : 0});
-      }
+    for (std::uint64_t written = 0; written < entries;) {
+      const std::uint64_t first = written + 1;
+      written = std::min(entries, first + random.next() % 6);
+      fill(*start_wal(whole, random.next(), options), first, written);
     }
-    REQUIRE(std::ranges::max(blocks, {}, &block::durable).durable == entries - 1);
-    const auto check_without = [&](const auto& is_hit, std::span<const std::byte> filler) {
+    const std::vector<written_block> blocks = blocks_of(whole);
+    REQUIRE(blocks.size() > entries);
+    REQUIRE(std::ranges::max(blocks, {}, &written_block::durable).durable == entries - 1);
+    for (int trial = 0; trial < 200; ++trial) {
+      // Damage far from the end would be refused first.
+      std::set<std::size_t> hit;
+      for (int i = 0; i < 3; ++i) hit.insert(blocks.size() - 1 - random.next() % 9);
       const auto disk = whole.copy();
       std::uint64_t durable = 0;
       for (std::size_t i = 0; i < blocks.size(); ++i) {
-        if (!is_hit(i)) {
+        if (!hit.contains(i)) {
           durable = std::max(durable, blocks[i].durable);
           continue;
         }
         std::vector<std::byte> bytes = disk->contents(blocks[i].path);
-        std::ranges::copy(filler.first(block_bytes), std::span(bytes).subspan(blocks[i].offset).begin());
+        const auto place = std::span(bytes).subspan(blocks[i].offset, block_bytes);
+        if (random.next() % 2 == 0)
+          std::ranges::fill(place, std::byte{0});
+        else // a misdirected write
+          std::ranges::copy(blocks[i - 1 - random.next() % 4].bytes, place.begin());
         disk->set_contents(blocks[i].path, std::move(bytes));
       }
+      INFO("history " << history << ", trial " << trial);
       if (const std::optional<error> e = open_error(*disk->copy()))
         CHECK(e->code == error_code::corrupt);
       else
         CHECK(last_of(*disk, options) >= log_index(durable));
-    };
-    // The last one is a valid header, as after a misdirected write.
-    const std::array fillers{std::vector(block_bytes, std::byte{0}), std::vector(block_bytes, std::byte{0xff}),
-                             whole.contents(blocks.front().path)};
-    for (std::size_t from = 0; from < blocks.size(); ++from)
-      for (std::size_t to = from; to < blocks.size(); ++to)
-        for (const std::vector<std::byte>& filler : fillers) {
-          INFO("restart after " << restart_after << ", blocks " << from << " and " << to);
-          check_without([&](std::size_t i) { return i == from || i == to; }, filler);
-          // Nothing identifies a segment that has lost both its beginning and the whole segment before it.
-          if (std::ranges::count(std::span(blocks).subspan(from, to - from), 0U, &block::offset) < 2)
-            check_without([&](std::size_t i) { return i >= from && i <= to; }, filler);
-        }
+    }
   }
 }
 
