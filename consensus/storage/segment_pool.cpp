@@ -47,6 +47,7 @@ void segment_pool::adopt(std::uint64_t next_sequence, std::vector<segment> spare
 void segment_pool::log_reached(std::uint64_t bytes) {
   const std::lock_guard lock(mutex_);
   used_ = bytes;
+  starting_ = false;
 }
 
 bool segment_pool::fill_due() const {
@@ -65,12 +66,14 @@ std::optional<segment_pool::prepared> segment_pool::take() {
   if (ready_.empty()) return std::nullopt;
   prepared p = std::move(ready_.front());
   ready_.pop_front();
+  starting_ = true;
   return p;
 }
 
 void segment_pool::give_back(prepared p) {
   const std::lock_guard lock(mutex_);
   ready_.push_front(std::move(p));
+  starting_ = false;
 }
 
 bool segment_pool::has_ready() const {
@@ -118,7 +121,7 @@ segment_pool::work segment_pool::choose() const {
   if (filling_ && fill_due()) return work::fill;
   if (ready_.empty() && !filling_) {
     // Spare segments need hardly any space.
-    if (!spares_.empty() && !spare_blocked_) return work::open_spare;
+    if (!spares_.empty() && !spare_blocked_ && !starting_) return work::open_spare;
     if (spares_.empty()) {
       if (recyclable() < freed_.size()) return work::recycle;
       if (!blocked_) return work::create;

@@ -32,7 +32,7 @@ class segment_pool {
     segment where;
     std::unique_ptr<storage::file> file;
   };
-  /// The log has written `bytes` of its segment. The pool prepares the next segment slightly faster than this one
+  /// The log has synced `bytes` of its segment. The pool prepares the next segment slightly faster than this one
   /// fills.
   void log_reached(std::uint64_t bytes);
   enum class need : std::uint8_t {
@@ -128,6 +128,7 @@ class segment_pool {
   std::uint64_t filled_ = 0;             ///< bytes of the segment that is being filled
   std::uint64_t used_ = 0;               ///< bytes of the segment that the log writes
   std::optional<std::uint64_t> reserve_; ///< bytes in the reserve; nothing: not checked yet
+  bool starting_ = false;                ///< the taken segment has no durable batch, so the extent must not pass it
   bool wanted_ = false;                  ///< the next segment is needed now
   bool log_waits_ = false;               ///< it is wanted, and the log cannot continue without it
   bool full_ = false;

@@ -226,10 +226,11 @@ result<bool> recovery::take_damaged(segment_reader& reader, const found_segment&
 
 /// A segment with a damaged header looks as if it was never started, although the log continues in it.
 result<void> recovery::check_later_files() {
-  std::vector<std::uint64_t> earlier_ids;
+  const std::uint64_t next_id = next_segment_id(all_.at(last_).header.header.id, 0);
+  // The extent passes a segment only when that has started. Then there is damage, and batches of any id count.
+  const std::uint64_t id_mask = reached_ > last_ + 1 ? 0 : inherited_id_mask;
   for (const auto& [sequence, later] : all_) {
-    if (later.started()) earlier_ids = {later.header.header.id};
-    if (sequence <= last_ || later.started()) continue;
+    if (sequence <= last_ || sequence > std::max(reached_, last_ + 1) || later.started()) continue;
     const result<std::unique_ptr<segment_reader>> reader = open_segment(later.where.path);
     if (!reader) return reader.error();
     const result<segment_reader::batch> first = (*reader)->read(block_bytes, {});
@@ -237,15 +238,11 @@ result<void> recovery::check_later_files() {
     const bool has_id = first->state == segment_reader::found::good && first->header.number >= pending_number_;
     // The first batch is written with the header, so it proves only the loss of an earlier batch.
     const std::uint64_t from = has_id && first->header.durable >= next_number_ ? block_bytes : 2 * block_bytes;
-    // A misdirected write may have put that batch there, so the inherited bits count as well.
-    result<std::optional<std::uint64_t>> proof = std::optional<std::uint64_t>();
-    if (has_id) proof = (*reader)->find_proof(from, first->header.segment_id, pending_number_);
-    for (const std::uint64_t id : earlier_ids)
-      if (proof && !*proof)
-        proof = (*reader)->find_proof(from, next_segment_id(id, 0), pending_number_, inherited_id_mask);
+    auto proof = (*reader)->find_proof(from, next_id, pending_number_, id_mask);
+    // Before 0.7.0, ids inherited nothing.
+    if (proof && !*proof && has_id) proof = (*reader)->find_proof(from, first->header.segment_id, pending_number_);
     if (!proof) return proof.error();
     if (*proof) return corrupt_log(later.where.path, 0, damaged_header_text);
-    if (has_id) earlier_ids.push_back(first->header.segment_id);
   }
   return {};
 }

@@ -1,3 +1,5 @@
+#include "consensus/storage/log_extent.hpp"
+#include "consensus/storage/segment_pool.hpp"
 #include "consensus/storage/wal_format.hpp"
 #include "tests/consensus/storage/wal_rig.hpp"
 #include "tests/support/planted_bug.hpp"
@@ -155,10 +157,14 @@ TEST_CASE("several damaged blocks lose no entry that a whole batch calls durable
     const std::vector<written_block> blocks = blocks_of(whole);
     REQUIRE(blocks.size() > entries);
     REQUIRE(std::ranges::max(blocks, {}, &written_block::durable).durable == entries - 1);
+    if (history % 2 == 0) { // the next segment is not ready yet
+      const segment_header newest = parse_segment_header(whole.contents(blocks.back().path)).header;
+      REQUIRE(log_extent(whole, wal_directory).set(newest.sequence).has_value());
+    }
     for (int trial = 0; trial < 200; ++trial) {
       // Damage far from the end would be refused first.
       std::set<std::size_t> hit;
-      for (int i = 0; i < 3; ++i) hit.insert(blocks.size() - 1 - random.next() % 9);
+      for (int i = 0; i < 2 + trial % 10; ++i) hit.insert(blocks.size() - 1 - random.next() % 9);
       const auto disk = whole.copy();
       std::uint64_t durable = 0;
       for (std::size_t i = 0; i < blocks.size(); ++i) {
@@ -181,6 +187,24 @@ TEST_CASE("several damaged blocks lose no entry that a whole batch calls durable
         CHECK(last_of(*disk, options) >= log_index(durable));
     }
   }
+}
+
+TEST_CASE("the extent does not pass a segment before its first batch is durable") {
+  memory_files disk;
+  REQUIRE(disk.make_directory(wal_directory).has_value());
+  const wal_options options = small_options();
+  segment_pool pool(disk, wal_directory, options);
+  pool.adopt(1, {}, {});
+  const auto extent_after_work = [&] {
+    pool.want_segment(segment_pool::need::to_continue);
+    while (pool.has_work()) REQUIRE(pool.step().has_value());
+    return log_extent(disk, wal_directory).read()->value_or(0);
+  };
+  CHECK(extent_after_work() == 1);
+  REQUIRE(pool.take().has_value());
+  CHECK(extent_after_work() == 1);
+  pool.log_reached(2 * block_bytes);
+  CHECK(extent_after_work() == 2);
 }
 
 TEST_CASE("a segment's id tells nothing about the third one after it") {
