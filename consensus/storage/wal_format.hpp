@@ -38,9 +38,11 @@ inline constexpr const char* reserve_name = "reserve";
 /// file whose beginning is lost. An id that a client has learned is shifted out after three segments.
 inline constexpr unsigned new_id_bits = 24;
 inline constexpr std::uint64_t inherited_id_mask = UINT64_MAX << new_id_bits;
-/// `previous_id` is 0 for a log's first segment.
+/// `previous_id` is 0 for a log's first segment. Its id begins with zeros, which distinguish it from a wholly random
+/// one.
 [[nodiscard]] constexpr std::uint64_t next_segment_id(std::uint64_t previous_id, std::uint64_t random) {
-  return previous_id == 0 ? random : previous_id << new_id_bits | (random & ~inherited_id_mask);
+  return previous_id == 0 ? random & (UINT64_MAX >> new_id_bits)
+                          : previous_id << new_id_bits | (random & ~inherited_id_mask);
 }
 
 /// The first block of a segment.

@@ -64,7 +64,7 @@ class recovery {
     return segment_reader::open(fs_, path, oldest_version_);
   }
   result<void> check_never_started();
-  /// Checks that no segment is missing up to the log's extent.
+  /// Checks that no segment is missing or lost up to the log's extent.
   result<void> check_extent();
   /// Finds the last started segment. The first batch of the newest one may be incomplete.
   result<void> find_last();

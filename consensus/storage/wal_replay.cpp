@@ -46,7 +46,12 @@ result<void> recovery::check_extent() {
     if (!all_.contains(sequence))
       return corrupt_log(path_of(sequence), 0,
                          "the segment is missing, and it may have held acknowledged entries and votes");
-  return {};
+  if (reached_ <= last_ + 1) return {};
+  // The extent passes a segment only when its first batch is durable. Versions with wholly random ids did not wait.
+  const segment_header& h = all_.at(last_).header.header;
+  if (h.id != next_segment_id(h.previous_id, h.id)) return {};
+  return corrupt_log(path_of(last_ + 1), 0,
+                     "the header or the first batch of the segment is damaged, but both were durable");
 }
 
 result<bool> recovery::opening_is_torn(const found_segment& s) {
@@ -227,10 +232,8 @@ result<bool> recovery::take_damaged(segment_reader& reader, const found_segment&
 /// A segment with a damaged header looks as if it was never started, although the log continues in it.
 result<void> recovery::check_later_files() {
   const std::uint64_t next_id = next_segment_id(all_.at(last_).header.header.id, 0);
-  // The extent passes a segment only when that has started. Then there is damage, and batches of any id count.
-  const std::uint64_t id_mask = reached_ > last_ + 1 ? 0 : inherited_id_mask;
   for (const auto& [sequence, later] : all_) {
-    if (sequence <= last_ || sequence > std::max(reached_, last_ + 1) || later.started()) continue;
+    if (sequence <= last_ || later.started()) continue;
     const result<std::unique_ptr<segment_reader>> reader = open_segment(later.where.path);
     if (!reader) return reader.error();
     const result<segment_reader::batch> first = (*reader)->read(block_bytes, {});
@@ -238,7 +241,7 @@ result<void> recovery::check_later_files() {
     const bool has_id = first->state == segment_reader::found::good && first->header.number >= pending_number_;
     // The first batch is written with the header, so it proves only the loss of an earlier batch.
     const std::uint64_t from = has_id && first->header.durable >= next_number_ ? block_bytes : 2 * block_bytes;
-    auto proof = (*reader)->find_proof(from, next_id, pending_number_, id_mask);
+    auto proof = (*reader)->find_proof(from, next_id, pending_number_, inherited_id_mask);
     // Before 0.7.0, ids inherited nothing.
     if (proof && !*proof && has_id) proof = (*reader)->find_proof(from, first->header.segment_id, pending_number_);
     if (!proof) return proof.error();

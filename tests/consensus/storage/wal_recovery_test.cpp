@@ -207,6 +207,25 @@ TEST_CASE("the extent does not pass a segment before its first batch is durable"
   CHECK(extent_after_work() == 2);
 }
 
+TEST_CASE("the extent proves the loss of a whole segment, unless an earlier version wrote the log") {
+  for (const bool is_earlier : {false, true}) {
+    memory_files disk;
+    REQUIRE(start_wal(disk, 1));
+    if (is_earlier) {
+      const segment_header h{.id = 0x5555555555555555, .sequence = 1, .oldest = 1, .first_number = 1};
+      batch_builder builder;
+      builder.begin();
+      const std::span<const std::byte> bytes = builder.finish({.segment_id = h.id, .number = 1}, &h);
+      disk.set_contents(segment_path(1), {bytes.begin(), bytes.end()});
+    }
+    for (const std::uint64_t sequence : {2, 3})
+      REQUIRE(disk.open(segment_path(sequence), file_system::mode::truncate).has_value());
+    REQUIRE(log_extent(disk, wal_directory).set(3).has_value());
+    const std::optional<error> e = open_error(disk);
+    CHECK((e ? e->path : "") == (is_earlier ? "" : segment_path(2)));
+  }
+}
+
 TEST_CASE("a segment's id tells nothing about the third one after it") {
   const auto third_after = [](std::uint64_t id) {
     return next_segment_id(next_segment_id(next_segment_id(id, 1), 2), 3);
