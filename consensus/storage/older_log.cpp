@@ -143,7 +143,7 @@ result<std::vector<recovered_group>> upgrade_log(file_system& fs, const std::str
 
   result<std::unique_ptr<file>> f = fs.open(to, file_system::mode::truncate);
   if (!f) return f.error();
-  segment_writer out(std::move(*f), random.next() | 1);
+  segment_writer out(std::move(*f), next_segment_id(0, random.next() | 1));
   for (const auto& [group, log] : logs->by_id) {
     opening_record o = log.opening();
     o.commit = o.start.index; // the entries follow, so none of them overwrites a committed one

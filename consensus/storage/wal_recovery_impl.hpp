@@ -65,14 +65,16 @@ class recovery {
   }
   result<void> check_never_started();
   /// Checks that no segment is missing or lost up to the log's extent.
-  result<void> check_extent();
+  result<void> check_extent() const;
+  /// `nearest` is the header of that segment, or of the one before it.
+  [[nodiscard]] bool extent_proves_start(std::uint64_t sequence, const segment_header& nearest) const;
   /// Finds the last started segment. The first batch of the newest one may be incomplete.
   result<void> find_last();
   result<bool> opening_is_torn(const found_segment& s);
   result<void> check_chain();
   result<void> replay_segment(const found_segment& s, std::uint64_t end_at_least, bool is_last);
   result<std::string> find_durable(segment_reader& reader, const found_segment& s, std::uint64_t offset,
-                                   std::uint64_t end_at_least);
+                                   std::uint64_t number);
   [[nodiscard]] error refuse(segment_reader& reader, const found_segment& s, std::uint64_t offset,
                              const std::string& why, const std::string& proof) const;
   result<void> check_later_files();

@@ -27,6 +27,9 @@ result<void> recovery::scan() {
                             : ": use the version that wrote it"));
     all_[*sequence] = {{*sequence, path_of(*sequence), (*reader)->bytes()}, header};
   }
+  const result<std::optional<std::uint64_t>> reached = extent_.read();
+  if (!reached) return reached.error();
+  reached_ = reached->value_or(0);
   const result<void> found = find_last();
   if (!found) return found.error();
   const result<void> whole = check_extent();
@@ -34,22 +37,22 @@ result<void> recovery::scan() {
   return check_chain();
 }
 
-result<void> recovery::check_extent() {
-  const result<std::optional<std::uint64_t>> reached = extent_.read();
-  if (!reached) return reached.error();
-  reached_ = reached->value_or(0);
+/// The extent passes a segment only when its first batch is durable. Versions with wholly random ids did not wait.
+bool recovery::extent_proves_start(std::uint64_t sequence, const segment_header& nearest) const {
+  return reached_ > sequence && nearest.id == next_segment_id(nearest.previous_id, nearest.id);
+}
+
+result<void> recovery::check_extent() const {
   if (last_ == 0 && reached_ != 0)
-    return corrupt_log(directory_, 0,
-                       "the log is missing. It had reached segment " + segment_name(reached_) +
-                           ": bring it back if it was moved away");
+    return corrupt_log(
+        directory_, 0,
+        std::string("the log is missing") + (all_.empty() ? "" : ", or the beginning of each segment is damaged") +
+            ". It had reached segment " + segment_name(reached_) + ": bring back any files that were moved away");
   for (std::uint64_t sequence = last_ + 1; sequence <= reached_; ++sequence)
-    if (!all_.contains(sequence))
+    if (!all_.contains(sequence) || all_.at(sequence).where.bytes == 0)
       return corrupt_log(path_of(sequence), 0,
-                         "the segment is missing, and it may have held acknowledged entries and votes");
-  if (reached_ <= last_ + 1) return {};
-  // The extent passes a segment only when its first batch is durable. Versions with wholly random ids did not wait.
-  const segment_header& h = all_.at(last_).header.header;
-  if (h.id != next_segment_id(h.previous_id, h.id)) return {};
+                         "the segment is missing or empty, and it may have held acknowledged entries and votes");
+  if (last_ == 0 || !extent_proves_start(last_ + 1, all_.at(last_).header.header)) return {};
   return corrupt_log(path_of(last_ + 1), 0,
                      "the header or the first batch of the segment is damaged, but both were durable");
 }
@@ -61,15 +64,15 @@ result<bool> recovery::opening_is_torn(const found_segment& s) {
   const result<segment_reader::batch> b = (*reader)->read(block_bytes, {h.id, h.first_number});
   if (!b) return b.error();
   if (b->state == segment_reader::found::good) return false;
-  const result<std::optional<std::uint64_t>> proof = (*reader)->find_proof(block_bytes, h.id, h.first_number);
+  const result<std::string> proof = find_durable(**reader, s, block_bytes, h.first_number);
   if (!proof) return proof.error();
-  if (!*proof) return true;
+  if (proof->empty()) return true;
   const auto readable = (*reader)->read_damaged(block_bytes, {h.id, h.first_number});
   if (!readable) return readable.error();
   if (*readable) return false;
   return corrupt_log(s.where.path, block_bytes,
-                     b->why + ", but the batch at offset " + std::to_string(**proof) + " says that batch " +
-                         std::to_string(h.first_number) + " was durable");
+                     b->why + ", but " + *proof + " says that batch " + std::to_string(h.first_number) +
+                         " was durable");
 }
 
 result<void> recovery::find_last() {
@@ -170,7 +173,8 @@ result<void> recovery::replay_segment(const found_segment& s, std::uint64_t end_
       const result<void> taken = take_batch(s, offset, b->records);
       if (!taken) return taken.error();
     } else {
-      const result<std::string> proof = find_durable(**reader, s, offset, end_at_least);
+      const result<std::string> proof =
+          offset < end_at_least ? std::string("the next segment") : find_durable(**reader, s, offset, next_number_);
       if (!proof) return proof.error();
       if (proof->empty()) {
         if (b->state == segment_reader::found::damaged) torn_ += 1;
@@ -190,12 +194,12 @@ result<void> recovery::replay_segment(const found_segment& s, std::uint64_t end_
   return {};
 }
 
-/// Describes the proof that the batch at this offset was durable: the next segment, or a later batch in this one. Empty
+/// Describes the proof that the batch at this offset was durable: the extent, or a later batch in this segment. Empty
 /// if there is no proof.
 result<std::string> recovery::find_durable(segment_reader& reader, const found_segment& s, std::uint64_t offset,
-                                           std::uint64_t end_at_least) {
-  if (offset < end_at_least) return std::string("the next segment");
-  const result<std::optional<std::uint64_t>> proof = reader.find_proof(offset, s.header.header.id, next_number_);
+                                           std::uint64_t number) {
+  if (offset == block_bytes && extent_proves_start(s.where.sequence, s.header.header)) return extent_.name();
+  const result<std::optional<std::uint64_t>> proof = reader.find_proof(offset, s.header.header.id, number);
   if (!proof) return proof.error();
   return *proof ? "the batch at offset " + std::to_string(**proof) : std::string();
 }

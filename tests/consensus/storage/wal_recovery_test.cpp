@@ -218,8 +218,10 @@ TEST_CASE("the extent proves the loss of a whole segment, unless an earlier vers
       const std::span<const std::byte> bytes = builder.finish({.segment_id = h.id, .number = 1}, &h);
       disk.set_contents(segment_path(1), {bytes.begin(), bytes.end()});
     }
-    for (const std::uint64_t sequence : {2, 3})
+    for (const std::uint64_t sequence : {2, 3}) {
       REQUIRE(disk.open(segment_path(sequence), file_system::mode::truncate).has_value());
+      disk.set_contents(segment_path(sequence), std::vector<std::byte>(small_options().segment_bytes));
+    }
     REQUIRE(log_extent(disk, wal_directory).set(3).has_value());
     const std::optional<error> e = open_error(disk);
     CHECK((e ? e->path : "") == (is_earlier ? "" : segment_path(2)));
@@ -251,6 +253,27 @@ TEST_CASE("a missing segment is refused, also one of the newest") {
       CHECK(e->message().find("missing") != std::string::npos);
       CHECK(e->message().find("treat this member as lost") != std::string::npos);
     }
+}
+
+TEST_CASE("an emptied segment is refused before the next one is ready") {
+  memory_files disk;
+  { fill(*start_wal(disk, 1), 1, 4, 1000); }
+  REQUIRE(log_extent(disk, wal_directory).set(2).has_value());
+  disk.set_contents(segment_path(2), {});
+  const std::optional<error> e = open_error(disk);
+  REQUIRE(e.has_value());
+  CHECK(e->path == segment_path(2));
+  CHECK(e->message().find("empty") != std::string::npos);
+}
+
+TEST_CASE("the error for the only segment names damage as a cause") {
+  memory_files disk;
+  { fill(*start_wal(disk, 1), 1, 2); }
+  disk.flip(segment_path(1), 0);
+  disk.flip(segment_path(1), block_bytes);
+  const std::optional<error> e = open_error(disk);
+  REQUIRE(e.has_value());
+  CHECK(e->message().find("is damaged") != std::string::npos);
 }
 
 // Starts remove segments themselves, and so do interrupted starts.

@@ -106,6 +106,29 @@ TEST_CASE("only payloads of a damaged batch are repaired") {
   CHECK(std::all_of(met.begin(), met.end(), [](int n) { return n > 20; }));
 }
 
+// No later batch proves that this one was durable, but the extent does.
+TEST_CASE("the only batch of the newest segment is repaired too") {
+  const auto whole = log_of(3);
+  REQUIRE(batches_of(*whole, 2).size() == 2);
+  int repaired = 0;
+  for (std::uint64_t at = block_bytes; at < 2 * block_bytes; at += 7) {
+    auto disk = whole->copy();
+    disk->flip(segment_path(2), at);
+    INFO("byte " << at << " of the segment");
+    other_member other{*whole, *disk};
+    auto opened = open_with(*disk, other.repair());
+    if (other.asked.empty() && !is_padding(*whole, 2, at)) {
+      REQUIRE(opened.has_error());
+      CHECK(opened.error().path == segment_path(2));
+      continue;
+    }
+    repaired += other.asked.empty() ? 0 : 1;
+    check_entries(std::move(opened), 1, 3);
+    CHECK_FALSE(open_error(*disk));
+  }
+  CHECK(repaired >= 1000 / 7);
+}
+
 // No other member is reachable or has the entry. The message names the entry and the file.
 TEST_CASE("the error for a payload that cannot be repaired names the entry") {
   const auto disk = log_of(5);
