@@ -22,6 +22,7 @@ class group_observer final : public observer {
   void audited(const audit_record& r) override { next_.audited(r); }
   void keyspace_nearly_full(const std::string& name, bool is) override { next_.keyspace_nearly_full(name, is); }
   void corruption_marker_failed(const std::string& why) override { next_.corruption_marker_failed(why); }
+  void ordering_trouble(const std::string& what) override { next_.group_trouble(group_, what); }
   void role_changed(const raft::soft_state& s) override;
   void snapshot_failed(const std::string& why) override;
   void snapshot_send_ended(node_id to, log_index, const std::string& why) override;

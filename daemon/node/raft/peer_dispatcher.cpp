@@ -1,6 +1,7 @@
 #include "daemon/node/raft/peer_dispatcher.hpp"
 
 #include <chrono>
+#include <optional>
 #include <variant>
 
 namespace quorumd::node {
@@ -62,9 +63,22 @@ void peer_dispatcher::end_stream(node_id peer) {
   context_.core.stream_reset(peer);
 }
 
+/// The core takes the refusal of an acknowledged entry for a stale message, so it would never send that entry again.
+/// But streams keep their order, and the follower has lost the entry.
+void peer_dispatcher::check_refusal(node_id from, const raft::append_response& refusal) {
+  const std::optional<raft::peer_progress> p = cluster_.tracker().progress_of(from);
+  if (!p || refusal.term != context_.core.hard().term || refusal.rejected > p->match) return;
+  context_.core.replaced(from);
+  context_.observer.ordering_trouble(cluster_.listed().name_of(from) +
+                                     " has lost log entries that it had acknowledged, and gets them again. "
+                                     "Check its disk, and whether its data directory was replaced by an older copy");
+}
+
 void peer_dispatcher::receive(node_id from, wire::raft_message m) {
   if (m.group != group_) return;
-  if (const auto* r = std::get_if<raft::append_response>(&m.body); r != nullptr && r->accepted) {
+  const auto* r = std::get_if<raft::append_response>(&m.body);
+  if (r != nullptr && !r->accepted) check_refusal(from, *r);
+  if (r != nullptr && r->accepted) {
     const std::chrono::microseconds held(r->held_us);
     context_.stages.acknowledged(from, r->match, held);
     if (r->held_us != 0) context_.peers[from].slow_disk = held > context_.slow_write();

@@ -30,6 +30,7 @@ class peer_dispatcher {
  private:
   void begin_stream(peer_event& e, peer_state& p);
   void end_stream(node_id peer);
+  void check_refusal(node_id from, const raft::append_response& refusal);
   void receive(node_id from, wire::raft_message m);
   void receive(node_id from, wire::forward_request m);
   void receive(node_id from, wire::forward_reply m) { writes_.take(from, std::move(m)); }

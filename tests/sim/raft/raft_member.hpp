@@ -72,7 +72,9 @@ class raft_member final : public node::observer {
   void group_trouble(group_id in, const std::string& what) override {
     group_changed(in, what);
     if (what.starts_with("this member is corrupt")) corrupt(what);
+    if (what.find("has lost log entries") != std::string::npos) ordering_trouble(what);
   }
+  void ordering_trouble(const std::string& what) override { cluster_.complain(name_of(id) + " reports: " + what); }
   void patience_changed(std::chrono::microseconds before, const client::timing_report& t) override;
   void snapshot_failed(const std::string& why) override { host.note("snapshot failed: " + why); }
   void snapshot_sending(node_id to, log_index index) override;
