@@ -201,6 +201,7 @@ segment_header recovery::fresh_header(const group_logs& groups) {
 
 /// Writes the new segment under the next free name. Renames it over the last segment if it replaces that one. Durable.
 result<std::unique_ptr<file>> recovery::put_fresh(std::span<const std::byte> bytes) {
+  if (const result<void> restored = restore_pending(); !restored) return restored.error();
   if (const result<void> room = make_room(); !room) return room.error();
   // Prepared segments are renamed now. So lower the extent first: if this start is interrupted, fewer segments may
   // exist.

@@ -91,6 +91,7 @@ class recovery {
   [[nodiscard]] std::uint64_t fresh_sequence() const { return replaces_last() ? last_ : last_ + 1; }
   result<group_logs> next_groups(batch_builder& b, std::span<const group_snapshot> snapshots);
   segment_header fresh_header(const group_logs& groups);
+  result<void> restore_pending();
   result<std::unique_ptr<file>> put_fresh(std::span<const std::byte> bytes);
   result<void> sort_segments(const segment_header& h, opened_log& o);
   void collect_records(batch_builder& b) const;
@@ -130,8 +131,9 @@ class recovery {
   std::vector<lost_entry> needed_; ///< those that the log needs
   std::vector<error> damage_;      ///< one for each damaged batch that was used nevertheless
 
-  group_logs groups_;              ///< the groups before the pending batch
-  std::vector<std::byte> pending_; ///< the records of the last good batch
+  group_logs groups_;               ///< the groups before the pending batch
+  std::vector<std::byte> pending_;  ///< the records of the last good batch
+  std::vector<std::byte> restored_; ///< that whole batch with clean padding, if it is damaged on the disk
   std::uint64_t pending_number_ = 0;
   std::uint64_t pending_segment_ = 0;
   std::uint64_t pending_offset_ = 0; ///< offset of that batch

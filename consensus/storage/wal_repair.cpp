@@ -43,6 +43,17 @@ result<void> recovery::check_lost(const group_logs& groups) {
       .of(first.header.group, first.header.index);
 }
 
+/// A start removes the proofs that the last batch was durable. If it is interrupted, the next start must not take
+/// damaged padding for an unfinished write. The payloads are whole, because check_lost() has passed.
+result<void> recovery::restore_pending() {
+  if (restored_.empty()) return {};
+  const result<std::unique_ptr<file>> f = fs_.open(path_of(pending_segment_), file_system::mode::write);
+  if (!f) return f.error();
+  const result<void> written = (*f)->write(pending_offset_, restored_);
+  if (!written) return written;
+  return (*f)->sync();
+}
+
 bool recovery::is_lost(group_id group, const entry& e) const {
   return std::ranges::any_of(lost_, [&](const lost_place& l) {
     return l.entry.header.group == group && l.entry.header.index == e.index() && l.entry.header.term == e.term();

@@ -230,6 +230,7 @@ result<bool> recovery::take_damaged(segment_reader& reader, const found_segment&
   const std::span<const std::byte> all((*d)->bytes);
   const result<void> taken = take_batch(s, offset, all.subspan(batch_header_bytes, peek_batch_header(all)->length));
   if (!taken) return taken.error();
+  restored_ = (*d)->bytes;
   return true;
 }
 
@@ -270,6 +271,7 @@ result<void> recovery::take_batch(const found_segment& s, std::uint64_t offset, 
   const result<void> applied = apply_pending();
   if (!applied) return applied.error();
   pending_.assign(records.begin(), records.end());
+  restored_.clear();
   pending_number_ = next_number_++;
   pending_segment_ = s.where.sequence;
   pending_offset_ = offset;

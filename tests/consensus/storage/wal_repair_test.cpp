@@ -129,6 +129,28 @@ TEST_CASE("the only batch of the newest segment is repaired too") {
   CHECK(repaired >= 1000 / 7);
 }
 
+TEST_CASE("an interrupted start loses no last batch that it could read or repair") {
+  const auto whole = log_of(3);
+  const std::vector<std::byte> bytes = whole->contents(segment_path(2));
+  const auto in_payload =
+      static_cast<std::uint64_t>(std::ranges::search_n(bytes, 100, std::byte{'d'}).end() - bytes.begin());
+  for (const std::uint64_t damaged : {in_payload, std::uint64_t{2 * block_bytes - 1}})
+    for (std::uint64_t at = 1, seed = 0;; at += ++seed % 4 == 0 ? 1 : 0) {
+      INFO("byte " << damaged << " is damaged, and the start stops at operation " << at);
+      auto disk = whole->copy();
+      disk->flip(segment_path(2), damaged);
+      other_member other{*whole, *disk};
+      const std::uint64_t stop = disk->count().operations + at;
+      disk->set_hook([stop](const memory_files::operation& op) {
+        return op.changes() && op.number >= stop ? memory_files::fault::freeze : memory_files::fault::none;
+      });
+      if (open_with(*disk, other.repair()).has_value()) break;
+      disk->set_hook({});
+      disk->crash(seed);
+      check_entries(open_with(*disk, other.repair()), 1, 3);
+    }
+}
+
 // No other member is reachable or has the entry. The message names the entry and the file.
 TEST_CASE("the error for a payload that cannot be repaired names the entry") {
   const auto disk = log_of(5);
