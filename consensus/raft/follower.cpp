@@ -128,8 +128,9 @@ void core::state::receive(node_id from, const heartbeat& m) {
     tell_term(from);
     return;
   }
-  // A leader's heartbeat names only entries that this log has matched. Ignore any other index.
-  if (m.commit <= log.last_index()) commit_to(m.commit);
+  // The leader relies on acknowledgements. But damage may have cut this log's end and brought back overwritten entries.
+  // Only a last entry of the leader's term proves that the logs match.
+  if (m.commit <= log.last_index() && log.last_term() == m.term) commit_to(m.commit);
   if (m.is_notice) return;
   heartbeat_response answer{.term = current_term, .round = m.round, .sent_us = m.sent_us, .promise_us = 0};
   if (m.sent_us != 0 && opt.lease_ticks != 0) {

@@ -81,6 +81,18 @@ TEST_CASE("case 31: a heartbeat's commit never exceeds what the follower matched
   CHECK(f.c.commit() == log_index(2));
 }
 
+// The follower had acknowledged the leader's entry 2, and has lost the write that replaced its own entry 2.
+TEST_CASE("a heartbeat commits no entry that the leader has overwritten before") {
+  subject f(options_of(1), state_with(3, {1, 1, 1}, 2, 1));
+  const heartbeat beat{.term = term(2), .commit = log_index(2), .round = 0};
+  f.c.step(id(2), beat);
+  CHECK(f.c.commit() == log_index(1));
+  f.c.step(id(2), append(2, 1, 1, {2}, 1));
+  f.c.step(id(2), beat);
+  CHECK(f.c.commit() == log_index(2));
+  CHECK(terms_of(f.c) == terms{1, 2});
+}
+
 // The entry is missing or has another term.
 TEST_CASE("case 32: a missing previous entry is refused with a hint") {
   subject s(options_of(1), state_with(3, {1, 2, 2, 2}));
