@@ -98,7 +98,10 @@ result<void> recovery::find_last() {
     break;
   }
   if (last_ == 0 && tail_end_ == 0) return check_never_started();
-  if (last_ == 0) return corrupt_log(directory_, 0, "the segments before the newest one are missing");
+  if (last_ == 0)
+    return corrupt_log(
+        directory_, 0,
+        "the first batch of the newest segment is damaged, and the segments before it are freed or missing");
   if (newest_torn_) {
     const auto next = all_.find(last_ + 1);
     if (next == all_.end() || !next->second.started() ||
@@ -122,6 +125,9 @@ result<void> recovery::check_never_started() {
 result<void> recovery::check_chain() {
   for (std::uint64_t sequence = oldest_; last_ != 0 && sequence <= last_; ++sequence) {
     const auto it = all_.find(sequence);
+    if (it == all_.end() && newest_torn_ && sequence < all_.at(last_ + 1).header.header.oldest)
+      return corrupt_log(path_of(last_ + 1), block_bytes,
+                         "the first batch is damaged, and the log has already freed segments before it");
     if (it == all_.end())
       return corrupt_log(path_of(sequence), 0,
                          "the segment is missing, and segment " + segment_name(last_) + " needs it");

@@ -276,6 +276,30 @@ TEST_CASE("the error for the only segment names damage as a cause") {
   CHECK(e->message().find("is damaged") != std::string::npos);
 }
 
+TEST_CASE("a damaged first batch is named if the log has freed segments after writing it") {
+  for (const std::uint64_t keep_from : {10, 14}) { // some earlier segments stay, or none
+    memory_files disk;
+    const std::vector<group_snapshot> snapshots{{g1, {log_index(13), term(1), {{node_id(1)}, {}, {}}}}};
+    {
+      auto log = start_wal(disk, 1);
+      fill(*log, 1, 13, 1000);
+      (*log)->truncate_prefix(g1, snapshots.front().mark, log_index(keep_from));
+      log->pump();
+    }
+    std::uint64_t newest = 0;
+    for (const std::string& path : segments_of(disk))
+      newest = std::max(newest, parse_segment_header(disk.contents(path)).header.sequence);
+    REQUIRE(batches_of(disk, newest).size() == 2);
+    REQUIRE(log_extent(disk, wal_directory).set(newest).has_value());
+    disk.flip(segment_path(newest), block_bytes);
+    const std::optional<error> e = open_error(disk, small_options(), snapshots);
+    REQUIRE(e.has_value());
+    INFO(e->message());
+    CHECK(e->message().find("the first batch") != std::string::npos);
+    CHECK(e->message().find("freed") != std::string::npos);
+  }
+}
+
 // Starts remove segments themselves, and so do interrupted starts.
 TEST_CASE("a start never reports segments that starts have removed") {
   memory_files whole;
