@@ -153,13 +153,16 @@ class Profiles(unittest.TestCase):
             return subprocess.Popen(["curl", "-s", f"http://{client}/debug/pprof/profile?seconds=200"],
                                     stdout=subprocess.DEVNULL)
 
+        def status():
+            return self.curl(client, "profile?seconds=1", "-o", os.devnull)  # a profile is binary
+
         longer = begin()
 
         def is_under_way():
             nonlocal longer
             if longer.poll() is not None:  # it found the other profile under way
                 longer = begin()
-            return self.curl(client, "profile?seconds=1").endswith("503")
+            return status() == "503"
 
         try:
             eventually(is_under_way)
@@ -170,7 +173,7 @@ class Profiles(unittest.TestCase):
         finally:
             longer.kill()
             longer.wait()
-        eventually(lambda: self.curl(client, "profile?seconds=1").endswith("200"))
+        eventually(lambda: status() == "200")
 
 
 if __name__ == "__main__":
