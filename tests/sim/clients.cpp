@@ -161,7 +161,7 @@ void clients::send_command(client& c, const kv::command& command) {
   batch[0].to = {this, c.number, c.generation, history_.size()};
   const coro::time_point now = shown(c, clock_.now());
   batch[0].arrival = {.received = now, .handed = now};
-  batch[0].deadline = shown(c, c.deadline);
+  batch[0].deadline = c.shown_deadline = shown(c, c.deadline);
   batch[0].command = kv::encode_command(arena_, command, call, plan_.direct_caller());
   batch[0].grows = node::may_grow(command);
   batch[0].answers = node::answers_much(command);
@@ -198,7 +198,7 @@ void clients::send_read(client& c, const operation& o) {
   r.to = {this, c.number, c.generation, o.id};
   const coro::time_point now = shown(c, clock_.now());
   r.arrival = {.received = now, .handed = now};
-  r.deadline = shown(c, c.deadline);
+  r.deadline = c.shown_deadline = shown(c, c.deadline);
   r.stale = o.what == operation::kind::stale_read;
   if (r.stale) history_[c.current].not_below = known_at(c);
   if (r.stale && plan_.load.max_age.count() != 0) {
@@ -300,7 +300,7 @@ void clients::answered(client& c) {
                         " was acknowledged before, by this node or for long, " + describe(o));
   }
   // The clock of a node is ahead while one of its loops is in a long step.
-  if (c.asked && o.answered_at < c.deadline && clock_.clock_of(c.asked.value()).now() < shown(c, c.deadline))
+  if (c.asked && o.answered_at < c.deadline && clock_.clock_of(c.asked.value()).now() < c.shown_deadline)
     c.told[c.asked] = {cluster_.starts(c.asked), o.revision};
 }
 

@@ -54,6 +54,8 @@ class clients final : private node::reply_sink {
     bool busy = false;
     node_id asked; ///< 0: any node, through the client port
     coro::time_point deadline;
+    /// The deadline that the node got, by its clock. shown() gives a later one if the node wakes early from a sleep.
+    coro::time_point shown_deadline;
     std::size_t current = 0;   ///< position in the history
     std::uint64_t command = 0; ///< hash of the command that it sent
     kv::session_call call;     ///< its newest command; without a session if it has none
