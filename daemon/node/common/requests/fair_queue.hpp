@@ -121,7 +121,8 @@ class fair_queue {
   [[nodiscard]] bool empty() const { return size_ == 0; }
 
  private:
-  using key = std::tuple<const reply_sink*, std::uint32_t, bool>;
+  /// The sink's id, the slot, and whether it is bulk. A lane with debts outlives its sink.
+  using key = std::tuple<std::uint64_t, std::uint32_t, bool>;
   struct lane {
     key of;
     bool bulk = false;
@@ -156,7 +157,7 @@ class fair_queue {
   }
 
   lane& lane_of(const Request& r) {
-    const key of{r.to.sink, r.to.slot, r.bulk};
+    const key of{sink_id(r.to), r.to.slot, r.bulk};
     if (last_ != nullptr && last_->of == of && last_->there) return *last_;
     const auto [at, is_new] = index_.try_emplace(of, nullptr);
     if (is_new) at->second = spare();

@@ -4,6 +4,7 @@
 #include "daemon/kv/codec/command_codec.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -76,7 +77,15 @@ struct weight {
   }
 };
 
+std::uint64_t next_sink_id() {
+  static std::atomic<std::uint64_t> next = 1;
+  return next.fetch_add(1, std::memory_order_relaxed);
+}
+
 } // namespace
+
+reply_sink::reply_sink()
+    : id_(next_sink_id()) {}
 
 read_under_way::read_under_way(kv::store& s, const read_request& r)
     : range_(r.range) {

@@ -70,6 +70,9 @@ struct reply_to {
 /// Takes answers, on the group's loop. The views in an answer are valid only during the call.
 class reply_sink {
  public:
+  reply_sink();
+  reply_sink(const reply_sink&) = delete;
+  reply_sink& operator=(const reply_sink&) = delete;
   virtual ~reply_sink() = default;
   virtual void wrote(const reply_to& to, const kv::result<kv::reply>& r) = 0;
   virtual void ranged(const reply_to& to, const kv::result<kv::range_reply>& r) = 0;
@@ -93,8 +96,16 @@ class reply_sink {
 
  private:
   friend class sink_set;
+  friend std::uint64_t sink_id(const reply_to& to);
+  const std::uint64_t id_;
   bool touched_ = false;
 };
+
+/// Identifies the sink in state that may outlive it; 0 if there is no sink. Its address does not: the next connection
+/// may get that of a closed one.
+[[nodiscard]] inline std::uint64_t sink_id(const reply_to& to) {
+  return to.sink != nullptr ? to.sink->id_ : 0;
+}
 
 /// A reply with at most so many bytes of keys and values does not wait for the memory that large replies hold.
 inline constexpr std::size_t small_reply_bytes = 4096;

@@ -1,10 +1,14 @@
 #include "daemon/node/common/requests/fair_queue.hpp"
 
+#include "tests/daemon/node/failure_sink.hpp"
+
 #include <doctest/doctest.h>
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 using namespace quorumd;
@@ -121,6 +125,21 @@ TEST_CASE("a client with one large request at a time pays for it too") {
     alone.spent(8 * queue::quantum, true);
     REQUIRE(alone.next() == nullptr);
   }
+}
+
+TEST_CASE("a new connection does not inherit the debts of a closed one at its address") {
+  queue q;
+  std::optional<node::test::failure_sink> connection;
+  const auto connect_and_ask = [&] {
+    read_request r = from(1, 1);
+    r.to.sink = &connection.emplace();
+    q.add(std::move(r));
+  };
+  connect_and_ask();
+  for (std::uint64_t id = 1; id <= 100; ++id) q.add(from(2, id));
+  REQUIRE(serve(q, 1, 50 * queue::quantum).contains(1));
+  connect_and_ask();
+  CHECK(serve(q, 2, queue::quantum).contains(1));
 }
 
 // A request that must wait again stays before its client's later requests.
