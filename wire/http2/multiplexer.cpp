@@ -322,11 +322,16 @@ void multiplexer::take_settings(const frame_head& h, std::span<const std::byte> 
   }
   // Apply only the last value of the frame, because each change affects the windows of all streams.
   const std::int64_t more = first_window - std::exchange(first_window_, first_window);
+  std::vector<std::int32_t> changed;
   for (auto& [id, s] : streams_) {
     if (more == 0) break;
     s->window += more;
     if (s->window > window_max) return fail(error_code::flow_control_error);
-    make_ready(*s);
+    changed.push_back(id);
+  }
+  std::ranges::sort(changed); // makes the order the same in every run
+  for (const std::int32_t id : changed) {
+    if (stream* const s = find(id)) make_ready(*s);
     handler_.window_changed(id);
   }
   say(frame_type::settings, flag_ack, 0, {});

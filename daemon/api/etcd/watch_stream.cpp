@@ -68,11 +68,10 @@ void watch_stream::rights_lost() {
   if (the_keyspace().store().accounts().enabled() && the_keyspace().accounts().gate().is_late(options_.by))
     return end({grpc_code::unavailable, "etcdserver: this member does not know the token yet: watch again"});
   std::vector<std::pair<std::int64_t, std::string>> lost;
-  for (const auto& [id, w] : watches_) {
-    const auto [key, range_end] = the_keyspace().watching().hub().range_of(w.id);
+  for (const std::int64_t id : sorted_ids()) {
+    const auto [key, range_end] = the_keyspace().watching().hub().range_of(watches_.at(id).id);
     if (const auto allowed = allows(key, range_end); !allowed) lost.emplace_back(id, reason_of(allowed.error()));
   }
-  std::sort(lost.begin(), lost.end());
   for (const auto& [id, reason] : lost) end_watch(id, reason);
 }
 
@@ -240,6 +239,15 @@ void watch_stream::cancelled(std::uint64_t tag, revision floor) {
   if (turn_.is_of(id)) end_turn();
 }
 
+/// The order of the hash table differs between processes, so it must have no effect.
+std::vector<std::int64_t> watch_stream::sorted_ids() const {
+  std::vector<std::int64_t> ids;
+  ids.reserve(watches_.size());
+  for (const auto& [id, w] : watches_) ids.push_back(id);
+  std::ranges::sort(ids);
+  return ids;
+}
+
 void watch_stream::forget(std::int64_t id) {
   const auto found = watches_.find(id);
   outbox().session().memory.watches.give(found->second.held);
@@ -250,7 +258,8 @@ void watch_stream::forget(std::int64_t id) {
 void watch_stream::give_up() {
   node::watches& all = the_keyspace().watching();
   all.forget(*this);
-  for (auto& [id, w] : watches_) {
+  for (const std::int64_t id : sorted_ids()) {
+    const watch& w = watches_.at(id);
     all.hub().cancel(w.id);
     outbox().session().memory.watches.give(w.held);
     --outbox().session().profile->watches;
@@ -323,7 +332,8 @@ void watch_stream::send_progress(coro::time_point now) {
   kv::watch_hub& hub = the_keyspace().watching().hub();
   const revision latest(current());
   bool anybody = false;
-  for (auto& [id, w] : watches_) {
+  for (const std::int64_t id : sorted_ids()) {
+    watch& w = watches_.at(id);
     if (!w.progress_notify) continue;
     anybody = true;
     if (std::exchange(w.quiet, true) && w.starts <= latest && hub.progress(w.id) == latest &&

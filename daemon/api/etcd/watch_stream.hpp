@@ -151,6 +151,7 @@ class watch_stream final : public call_stream, private node::watch_client {
   [[nodiscard]] bool join(std::span<const std::byte> events, revision of);
   void drop_joined();
   void end_turn();
+  [[nodiscard]] std::vector<std::int64_t> sorted_ids() const;
   void forget(std::int64_t id);
   void cancel_too_large();
   void answer_progress(coro::time_point now);

@@ -76,6 +76,7 @@ applier::state apply_queues::replace(applier::state s) {
   old.tenants = std::move(stores);
   make_busy(root_);
   for (auto& [id, q] : others_) make_busy(q);
+  std::ranges::sort(busy_, {}, &queue::id); // makes the order the same in every run
   look();
   return old;
 }

@@ -194,6 +194,24 @@ TEST_CASE("http2: a body is sent only as far as the other end accepts") {
   CHECK(r.streams.at(1).closed);
 }
 
+TEST_CASE("http2: streams that a setting gives a window continue in the order of their ids") {
+  rig r({.streams_max = 20, .stream_window = 1 << 16, .connection_window = 1 << 18});
+  REQUIRE(r.say({frame_type::settings, 0, 0, setting(4, 0)}));
+  std::vector<std::int32_t> waiting;
+  for (std::int32_t id = 1; id < 40; id += 2) {
+    REQUIRE(r.say(request(id)));
+    r.s.begin_answer(id, {{":status", "200"}});
+    add(r.s, id, 10);
+    waiting.push_back(id);
+  }
+  r.sent();
+  REQUIRE(r.say({frame_type::settings, 0, 0, setting(4, 1000)}));
+  std::vector<std::int32_t> continued;
+  for (const frame& f : r.sent())
+    if (f.type == frame_type::data) continued.push_back(f.stream);
+  CHECK(continued == waiting);
+}
+
 TEST_CASE("http2: a stream is reset while it waits for a window") {
   rig r;
   REQUIRE(r.say({frame_type::window_update, 0, 0, number(10'000)}));

@@ -117,6 +117,21 @@ TEST_CASE("watch: progress, asked for and by itself") {
   while (text(p) != "-1 |4") p = w.ask(s, progress());
 }
 
+TEST_CASE("watch: progress notifications come in the order of the ids") {
+  watch_rig w({.loops = 1, .clients = {.session = {.progress_interval = std::chrono::milliseconds(200)}}});
+  const auto s = w.open();
+  constexpr int watches = 20;
+  auto notified = create("k");
+  notified.mutable_create_request()->set_progress_notify(true);
+  for (int i = 0; i < watches; ++i) w.client.say(s, notified);
+  for (int of_last = 0; of_last != 2;) { // its creation, and the end of the first round with all watches
+    const pb::WatchResponse r = w.next(s);
+    REQUIRE(r.has_header());
+    of_last += r.watch_id() == watches - 1 ? 1 : 0;
+  }
+  for (int id = 0; id < watches; ++id) CHECK(text(w.next(s)) == std::to_string(id) + " |1");
+}
+
 TEST_CASE("watch: a client that does not read costs little, and catches up") {
   watch_rig w({.loops = 2, .clients = {.session = {.queue_bytes_max = std::size_t{4} << 20}}}, 0);
   const auto s = w.open();
