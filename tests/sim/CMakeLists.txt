@@ -43,6 +43,10 @@ quorumd_library(sim_cluster
           features.cpp archives.cpp backups.cpp operator_acts.cpp quota_filler.cpp lasting/degradation.cpp lasting/probes.cpp lasting/work_meter.cpp
           hotstuff/charter_change.cpp sites/copy_checker.cpp sites/location.cpp sites/lost_history.cpp sites/site_clients.cpp sites/sites.cpp
   USES quorumd_sim_clients quorumd_sim_usage quorumd_bug_names quorumd_cli)
+if(NOT QUORUMD_SANITIZE) # sanitizers must keep their own allocator
+  find_library(TCMALLOC_DEBUG tcmalloc_minimal_debug REQUIRED)
+  target_compile_definitions(quorumd_sim_cluster PRIVATE QUORUMD_OTHER_ALLOCATOR="${TCMALLOC_DEBUG}")
+endif()
 
 quorumd_test(sim
   SOURCES checkers/linearizability_test.cpp checkers/cluster_checkers_test.cpp checkers/watch_checker_test.cpp checkers/list_checker_test.cpp

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cinttypes>
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <map>
 #include <utility>
@@ -25,8 +26,12 @@ struct report {
   fault_set faults = 0;
 };
 
-/// Runs the seed in a newly started program.
+/// Runs the seed in a newly started program, with an allocator that fills new memory and reuses freed memory late. So
+/// the trace differs if it depends on uninitialized memory, or on an object that got the address of an earlier one.
 void execute(std::uint64_t seed, const std::string& mutant, int out) {
+#ifdef QUORUMD_OTHER_ALLOCATOR
+  ::setenv("LD_PRELOAD", QUORUMD_OTHER_ALLOCATOR, 1);
+#endif
   ::dup2(out, STDOUT_FILENO);
   const std::string number = std::to_string(seed);
   const char* const last = mutant.empty() ? nullptr : mutant.c_str();
