@@ -21,7 +21,7 @@ void move_replies(wire::byte_buffer& from, wire::byte_buffer& to) {
 /// The group keeps the revision of a list for its later pages. A client that has left asks for none.
 template <class Reply>
 void reply_outbox::encode_or_drop(const node::reply_to& to, const Reply& r) {
-  if (gone_) return session_.node.the_keyspace().answer_ended(to);
+  if (gone_) return session_.node.the_keyspace().answer_ended(node::answer_id::of(to));
   // As text, because the error names the home, and earlier clients do not know these codes.
   if (!r && r.error().code() >= kv::errc::is_copy) [[unlikely]]
     return encoder_->encode(staged_, to, node::request_errc::refused,
@@ -33,7 +33,7 @@ void reply_outbox::wrote(const node::reply_to& to, const kv::result<kv::reply>& 
   if (r) log_.wrote(to, *r);
   if (const std::size_t more = node::unreserved_bytes(to, r); more != 0) {
     if (session_.memory.replies.is_overdrawn()) {
-      session_.node.the_keyspace().answer_ended(to);
+      session_.node.the_keyspace().answer_ended(node::answer_id::of(to));
       return failed(to, node::request_errc::unknown, wire::reply_dropped);
     }
     replies_.expect(more);

@@ -213,8 +213,8 @@ void service::next_page(std::uint64_t id, std::uint32_t slot, const node::creden
 }
 
 void service::list_ended(std::uint64_t id) {
-  session_.node.call(
-      [to = node::reply_to{.sink = &outbox_, .id = id}](node::keyspace& space) { space.answer_ended(to); });
+  const auto ended = node::answer_id::of({.sink = &outbox_, .id = id}); // the call may outlive the outbox
+  session_.node.call([ended](node::keyspace& space) { space.answer_ended(ended); });
 }
 
 bool service::call(std::uint64_t id, std::uint32_t slot, std::size_t held, bool urgent, access a, question ask) {

@@ -31,7 +31,7 @@ void answer_encoder::complete(wire::byte_buffer& out, const node::reply_to& to, 
                               std::uint64_t bytes) {
   if (bytes <= answer_bytes_max) return stage_rest(out, record, responses_.gaps());
   out.erase(record, out.size() - record);
-  node_.the_keyspace().answer_ended(to); // no page of this answer will be read
+  node_.the_keyspace().answer_ended(node::answer_id::of(to)); // no page of this answer will be read
   stage_end(out, to.id, answer_too_large(bytes));
 }
 

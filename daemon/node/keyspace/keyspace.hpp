@@ -101,7 +101,7 @@ class keyspace final : public request_queue, private request_entry {
   /// Flushes the sink when this turn ends: for answers that it makes itself.
   void flush_later(reply_sink& s) { context_.sinks.add(s); }
   /// The client needs no further page of that answer (kv::paging).
-  void answer_ended(const reply_to& to) { reads_.answer_ended(to); }
+  void answer_ended(const answer_id& a) { reads_.answer_ended(a); }
   [[nodiscard]] bool is_witness() const { return state_.is_witness(); }
   /// Whether this member was added to a running cluster and is not ready yet (see readiness). From any thread.
   [[nodiscard]] bool is_joining() const { return joining_.load(); }

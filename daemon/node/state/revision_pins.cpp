@@ -11,12 +11,12 @@ std::uint64_t history_of(const kv::store& s) {
 }
 } // namespace
 
-revision_pins::pin* revision_pins::find(revision r, const answer& of) {
+revision_pins::pin* revision_pins::find(revision r, const answer_id& of) {
   const auto found = std::find_if(pins_.begin(), pins_.end(), [&](const pin& p) { return p.at == r && p.of == of; });
   return found != pins_.end() ? &*found : nullptr;
 }
 
-void revision_pins::keep(kv::store& s, revision r, coro::time_point now, coro::duration how_long, const answer& of) {
+void revision_pins::keep(kv::store& s, revision r, coro::time_point now, coro::duration how_long, const answer_id& of) {
   const coro::time_point until = now + std::min(how_long, options_.keep_max);
   if (pin* const found = find(r, of)) {
     found->until = std::max(found->until, until);
@@ -29,14 +29,14 @@ void revision_pins::keep(kv::store& s, revision r, coro::time_point now, coro::d
 
 void revision_pins::keep(kv::store& s, const read_request& r, revision current, coro::time_point now) {
   if (r.keep <= r.keep.zero()) return;
-  const answer of = r.to.continues ? answer{r.to.sink, r.to.id} : answer();
+  const answer_id of = r.to.continues ? answer_id::of(r.to) : answer_id();
   keep(s, r.range.revision ? r.range.revision : current, now, r.keep, of);
 }
 
 void revision_pins::keep_rest(kv::store& s, const read_request& r, const kv::range_reply& made, coro::time_point now) {
   if (made.rest.keys == 0 || pins_.size() >= options_.pins_max) return;
   const revision at = made.asked->revision ? made.asked->revision : made.revision;
-  const answer of{r.to.sink, r.to.id};
+  const answer_id of = answer_id::of(r.to);
   if (find(at, of) != nullptr) return;
   r.under_way->reading().pin(at);
   pins_.push_back({at, now + options_.keep_max, history_of(s), of});
@@ -59,16 +59,16 @@ void revision_pins::keep_rest(kv::store& s, const read_request& r, const kv::res
   if (made) keep_rest(s, r, std::get<kv::txn_reply>(made->body), now);
 }
 
-void revision_pins::release(kv::store& s, const reply_to& of) {
+void revision_pins::release(kv::store& s, const answer_id& of) {
   std::erase_if(pins_, [&](const pin& p) {
-    if (p.of != answer{of.sink, of.id}) return false;
+    if (p.of != of) return false;
     s.unpin(p.at);
     return true;
   });
 }
 
 bool revision_pins::has_answers() const {
-  return std::any_of(pins_.begin(), pins_.end(), [](const pin& p) { return p.of != answer(); });
+  return std::any_of(pins_.begin(), pins_.end(), [](const pin& p) { return p.of != answer_id(); });
 }
 
 void revision_pins::expire(kv::store& s, coro::time_point now) {

@@ -34,7 +34,7 @@ class revision_pins {
   void keep_rest(kv::store& s, const read_request& r, const kv::result<kv::range_reply>& made, coro::time_point now);
   void keep_rest(kv::store& s, const read_request& r, const kv::result<kv::reply>& made, coro::time_point now);
   /// The answer was sent completely, or its client has left.
-  void release(kv::store& s, const reply_to& of);
+  void release(kv::store& s, const answer_id& of);
   /// Gives up the pins that are due.
   void expire(kv::store& s, coro::time_point now);
   /// Gives up all pins. Call this before the store goes.
@@ -44,22 +44,16 @@ class revision_pins {
   [[nodiscard]] bool has_answers() const;
 
  private:
-  /// The answer that a pin belongs to. The default is none.
-  struct answer {
-    const reply_sink* sink = nullptr;
-    std::uint64_t id = 0;
-    friend bool operator==(const answer&, const answer&) = default;
-  };
   struct pin {
     revision at;
     coro::time_point until;
     std::uint64_t history_bytes = 0; ///< when it began
-    answer of;
+    answer_id of;
   };
-  void keep(kv::store& s, revision r, coro::time_point now, coro::duration how_long, const answer& of);
+  void keep(kv::store& s, revision r, coro::time_point now, coro::duration how_long, const answer_id& of);
   void keep_rest(kv::store& s, const read_request& r, const kv::range_reply& made, coro::time_point now);
   void keep_rest(kv::store& s, const read_request& r, const kv::txn_reply& made, coro::time_point now);
-  [[nodiscard]] pin* find(revision r, const answer& of);
+  [[nodiscard]] pin* find(revision r, const answer_id& of);
 
   revision_pin_options options_;
   std::vector<pin> pins_;

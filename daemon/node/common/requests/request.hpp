@@ -107,6 +107,15 @@ class reply_sink {
   return to.sink != nullptr ? to.sink->id_ : 0;
 }
 
+/// Identifies the answer to a request, also after its sink is gone. The default is none.
+struct answer_id {
+  std::uint64_t sink = 0;
+  std::uint64_t id = 0;
+
+  [[nodiscard]] static answer_id of(const reply_to& to) { return {sink_id(to), to.id}; }
+  friend bool operator==(const answer_id&, const answer_id&) = default;
+};
+
 /// A reply with at most so many bytes of keys and values does not wait for the memory that large replies hold.
 inline constexpr std::size_t small_reply_bytes = 4096;
 

@@ -45,7 +45,7 @@ class read_path final : public request_queue {
   /// pages fails if the snapshot lacks its revision.
   void begin_anew();
   /// The client of that answer needs no further page of it.
-  void answer_ended(const reply_to& to) { pins_.release(context_.state.store(), to); }
+  void answer_ended(const answer_id& a) { pins_.release(context_.state.store(), a); }
   /// Gives up revisions that nobody has read for long; called a few times a second.
   void maintain() { pins_.expire(context_.state.store(), context_.loop.now()); }
   /// Whether a client is in the middle of an answer of several pages.

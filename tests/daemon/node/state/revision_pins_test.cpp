@@ -1,9 +1,12 @@
 #include "daemon/node/state/revision_pins.hpp"
 
+#include "tests/daemon/node/failure_sink.hpp"
+
 #include <doctest/doctest.h>
 
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <string>
 
 using namespace quorumd;
@@ -99,8 +102,10 @@ TEST_CASE("the revision of an answer stays readable until its last page") {
   r.index = r.index.next();
   REQUIRE(r.store.apply(r.index, kv::put{.key = "later", .value = "left"}).has_value());
   const revision then = r.store.current();
+  std::optional<node::test::failure_sink> connection;
+  const auto of_closed_connection = node::answer_id::of({.sink = &connection.emplace(), .id = 5});
   node::read_request asked;
-  asked.to.id = 5;
+  asked.to = {.sink = &connection.emplace(), .id = 5}; // at the same address
   asked.range = {.key = "key", .range_end = "z"};
   asked.paging = {.measure = [](const kv::key_value_view& kv) { return kv.value.size(); }, .room = 1};
   asked.under_way = std::make_unique<node::read_under_way>(r.store, asked);
@@ -119,11 +124,10 @@ TEST_CASE("the revision of an answer stays readable until its last page") {
   r.put("newer");
   r.compact();
   CHECK(r.read(then) == "3");
-  node::reply_to other;
-  other.id = 6;
-  pins.release(r.store, other);
+  pins.release(r.store, node::answer_id::of({.sink = &*connection, .id = 6}));
+  pins.release(r.store, of_closed_connection);
   CHECK(r.read(then) == "3");
-  pins.release(r.store, asked.to);
+  pins.release(r.store, node::answer_id::of(asked.to));
   CHECK_FALSE(pins.has_answers());
   CHECK(r.read(then) == "none");
 }
