@@ -323,7 +323,8 @@ void watch_stream::answer_progress(coro::time_point now) {
   respond({.revision = current(), .id = no_watch});
 }
 
-/// Only for watches that have caught up and got nothing since the last notification.
+/// Only for watches that have caught up and got nothing since the last notification. A round that runs out of room
+/// does not wait for more, because events need it. The next round begins with the watches that it left out.
 void watch_stream::send_progress(coro::time_point now) {
   if (!turn_.is_free()) {
     next_progress_ = now + progress_pause;
@@ -332,13 +333,19 @@ void watch_stream::send_progress(coro::time_point now) {
   kv::watch_hub& hub = the_keyspace().watching().hub();
   const revision latest(current());
   bool anybody = false;
-  for (const std::int64_t id : sorted_ids()) {
-    watch& w = watches_.at(id);
+  std::vector<std::int64_t> due;
+  for (auto& [id, w] : watches_) {
     if (!w.progress_notify) continue;
     anybody = true;
-    if (std::exchange(w.quiet, true) && w.starts <= latest && hub.progress(w.id) == latest &&
-        call_stream::has_room(response_overhead))
-      respond({.revision = latest.value(), .id = id});
+    if (std::exchange(w.quiet, true) && w.starts <= latest && hub.progress(w.id) == latest) due.push_back(id);
+  }
+  std::ranges::sort(due);
+  if (unnotified_) std::ranges::rotate(due, std::ranges::lower_bound(due, *unnotified_));
+  for (const std::int64_t id : due) {
+    unnotified_ = id;
+    if (!call_stream::has_room(response_overhead)) break;
+    unnotified_.reset();
+    respond({.revision = latest.value(), .id = id});
   }
   next_progress_ = anybody ? now + interval() : coro::time_point::max();
 }

@@ -171,6 +171,7 @@ class watch_stream final : public call_stream, private node::watch_client {
   std::optional<revision> large_; ///< a revision with too many events for the current watch, which must be cancelled
   bool joins_ = false;            ///< the memory for joined_ is reserved
   bool progress_asked_ = false;
+  std::optional<std::int64_t> unnotified_; ///< the first watch whose progress notification found no room
   coro::time_point ask_again_ = coro::time_point::max();
   coro::time_point next_progress_ = coro::time_point::max();
 };

@@ -132,6 +132,30 @@ TEST_CASE("watch: progress notifications come in the order of the ids") {
   for (int id = 0; id < watches; ++id) CHECK(text(w.next(s)) == std::to_string(id) + " |1");
 }
 
+TEST_CASE("watch: more progress notifications than the queue holds reach every watch") {
+  watch_rig w({.loops = 1,
+               .clients = {.session = {.queue_bytes_max = std::size_t{32} << 10,
+                                       .progress_interval = std::chrono::milliseconds(200)}}});
+  const auto s = w.open();
+  constexpr std::size_t watches = 400;
+  auto notified = create("k");
+  notified.mutable_create_request()->set_progress_notify(true);
+  for (std::size_t i = 0; i < watches; ++i) {
+    w.client.say(s, notified);
+    for (pb::WatchResponse r; !r.created();) {
+      r = w.next(s);
+      REQUIRE(r.has_header());
+    }
+  }
+  std::set<std::int64_t> reached;
+  for (std::size_t i = 0; i < 2 * watches; ++i) { // the rest of one round, and then each watch once
+    const pb::WatchResponse r = w.next(s);
+    REQUIRE(r.has_header());
+    reached.insert(r.watch_id());
+  }
+  CHECK(reached.size() == watches);
+}
+
 TEST_CASE("watch: a client that does not read costs little, and catches up") {
   watch_rig w({.loops = 2, .clients = {.session = {.queue_bytes_max = std::size_t{4} << 20}}}, 0);
   const auto s = w.open();
