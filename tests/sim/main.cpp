@@ -234,7 +234,7 @@ int main(int argc, char** argv) {
   if (a.what == arguments::task::mutants || !a.spec.mutant.empty()) quorumd::require_mutants();
   switch (a.what) {
   case arguments::task::report:
-    write_report(a.spec, STDOUT_FILENO);
+    write_second_report(a.spec, STDOUT_FILENO);
     return 0;
   case arguments::task::explain:
     return run_explain(a);

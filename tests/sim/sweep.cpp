@@ -1,5 +1,6 @@
 #include "tests/sim/sweep.hpp"
 
+#include <dlfcn.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -28,6 +29,7 @@ struct report {
 
 /// Runs the seed in a newly started program, with an allocator that fills new memory and reuses freed memory late. So
 /// the trace differs if it depends on uninitialized memory, or on an object that got the address of an earlier one.
+/// A build with a sanitizer keeps the sanitizer's allocator.
 void execute(std::uint64_t seed, const std::string& mutant, int out) {
 #ifdef QUORUMD_OTHER_ALLOCATOR
   ::setenv("LD_PRELOAD", QUORUMD_OTHER_ALLOCATOR, 1);
@@ -104,7 +106,8 @@ class sweeper {
 
   void compare(std::uint64_t seed, const run_result& r) {
     if (r.complaint.empty() && r.hash == hashes_[seed]) return;
-    result_.failures.push_back({seed, "not deterministic: a second process had another trace " + r.complaint});
+    result_.failures.push_back({seed, r.complaint.empty() ? "not deterministic: a second process had another trace"
+                                                          : "only a second process failed: " + r.complaint});
     if (!options_.quiet) std::printf("seed %" PRIu64 " FAILED: %s\n", seed, result_.failures.back().why.c_str());
   }
 
@@ -129,6 +132,18 @@ class sweeper {
 
 void write_report(const run_spec& s, int fd, std::vector<fault> earlier) {
   write_report(run_seed(s, {}, std::move(earlier)), fd);
+}
+
+void write_second_report(const run_spec& s, int fd) {
+#ifdef QUORUMD_OTHER_ALLOCATOR
+  // The loader ignores a library that it cannot preload.
+  if (::dlopen(QUORUMD_OTHER_ALLOCATOR, RTLD_NOLOAD | RTLD_LAZY) == nullptr) {
+    run_result refused;
+    refused.complaint = "could not preload " QUORUMD_OTHER_ALLOCATOR;
+    return write_report(refused, fd);
+  }
+#endif
+  write_report(s, fd);
 }
 
 void write_report(const run_result& r, int fd) {

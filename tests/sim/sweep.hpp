@@ -45,6 +45,8 @@ struct sweep_result {
 
 /// For child processes: runs it and writes the result, without the history, to the file descriptor.
 void write_report(const run_spec& s, int fd, std::vector<fault> earlier = {});
+/// Likewise for the newly executed process of a sweep. The run fails if that process lacks the other allocator.
+void write_second_report(const run_spec& s, int fd);
 /// Writes the result of a finished run.
 void write_report(const run_result& r, int fd);
 /// Reads the result that write_report() wrote. If the process ended otherwise, that is a complaint.
