@@ -563,6 +563,8 @@ std::uint64_t segment_pool::free_bytes_wanted() const {
 void segment_pool::report_no_space(const error& why, std::uint64_t needed) {
   const std::lock_guard lock(mutex_);
   now_full(why, needed);
+  // A short segment grows with the blocks of a reserve that is too small to become the next one.
+  if (needed != 0 && reserve_.value_or(0) < options_.segment_bytes) release_blocks(needed);
 }
 
 void segment_pool::want_blocks(const error& why, std::uint64_t bytes) {

@@ -79,6 +79,21 @@ result<void> recovery::drop_reserve() {
   return {};
 }
 
+/// Other programs may take whatever stays free, and the next start would then find no room. So the space that this start
+/// has freed and does not need goes back to the reserve, up to one segment.
+result<void> recovery::refill_reserve() {
+  const result<std::uint64_t> free = fs_.free_bytes(directory_);
+  if (!free) return free.error();
+  const std::uint64_t unneeded = *free - std::min<std::uint64_t>(*free, options_.start_room_bytes);
+  const auto bytes =
+      std::min<std::uint64_t>({unneeded - unneeded % block_bytes, options_.segment_bytes, options_.reserve_bytes});
+  if (bytes == 0) return {};
+  const result<std::unique_ptr<file>> f = fs_.open(join(directory_, reserve_name), file_system::mode::create);
+  const result<void> made = f ? (*f)->allocate(bytes) : result<void>(f.error());
+  if (made) return (*f)->sync();
+  return made.error().code == error_code::no_space ? drop_reserve() : made;
+}
+
 result<void> recovery::fill_fresh(file& f) {
   static const std::vector<std::byte> zeros(std::size_t{1} << 20);
   const result<void> cleared = clear_beginning(f);
@@ -99,7 +114,8 @@ result<void> recovery::fill_fresh(file& f) {
 /// Gives the new segment its size, durably, because its header will state that size.
 result<void> recovery::size_fresh(file& f, std::uint64_t first_bytes) {
   result<void> filled = fill_fresh(f);
-  if (!filled && filled.error().code == error_code::no_space) {
+  const bool takes_reserve = !filled && filled.error().code == error_code::no_space;
+  if (takes_reserve) {
     const result<void> dropped = drop_reserve();
     if (!dropped) return dropped.error();
     filled = fill_fresh(f);
@@ -112,7 +128,8 @@ result<void> recovery::size_fresh(file& f, std::uint64_t first_bytes) {
   if (filled) filled = make_room(); // for the files that the rest of the start creates
   if (filled) filled = shorten_for_room(fs_, f.path(), first_bytes, options_.start_room_bytes);
   if (filled) filled = f.allocate(first_bytes); // the first batch may be larger than a segment
-  return filled ? f.sync() : filled;
+  if (filled) filled = f.sync();
+  return filled && takes_reserve ? refill_reserve() : filled;
 }
 
 result<std::unique_ptr<file>> recovery::fresh_file(const std::string& path) {

@@ -114,6 +114,7 @@ class recovery {
   result<void> fill_fresh(file& f);
   result<void> size_fresh(file& f, std::uint64_t first_bytes);
   result<void> drop_reserve();
+  result<void> refill_reserve();
   result<void> make_room();
   result<void> shorten_last();
   result<void> renumber_spares(std::uint64_t next);

@@ -249,6 +249,24 @@ TEST_CASE("a log opens on a full volume without a reserve, and grows as far as p
   CHECK((*log)->accepting_puts());
 }
 
+TEST_CASE("a start on a full volume leaves only its own room to a neighbour, so the log opens again and again") {
+  memory_files disk;
+  wal_options o = small_options();
+  o.segment_bytes = o.reserve_bytes = 64 * block_bytes;
+  o.start_room_bytes = 4 * block_bytes;
+  start_watched(disk, o, 1);
+  for (std::uint64_t term = 2; term < 12; ++term) {
+    CAPTURE(term);
+    disk.set_capacity(disk.used_bytes()); // the neighbour takes what is free
+    const std::uint64_t before = disk.used_bytes();
+    auto log = start_watched(disk, o, term);
+    vote(*log, 1, term);
+    second(*log);
+    CHECK(log->done.persisted[g1] == raft::write_number(1));
+    CHECK(disk.used_bytes() + o.start_room_bytes + o.segment_bytes / 8 >= before);
+  }
+}
+
 // Only a snapshot can free the segments that the log needs. So there is always room for a snapshot, and for the segment
 // that the log then continues in.
 TEST_CASE("a snapshot frees a full volume without extra room") {
