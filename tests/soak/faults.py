@@ -164,7 +164,10 @@ class Faults:
                 pause.wait()
 
     def neighbour(self) -> None:
-        """Another program on a member's volume copies the data directory, fills the volume, or does both."""
+        """Another program on a member's volume copies the data directory, fills the volume, or does both.
+
+        The member may restart meanwhile, and the program then takes what has become free.
+        """
         i = self._draws.choice(self._present())
         volume, copies, fills = self._members.volumes[i], self._draws.maybe(0.6), self._draws.maybe(0.8)
         files = volume.path / "neighbour"
@@ -177,8 +180,15 @@ class Faults:
             if fills:
                 volume.fill(files / "filler")
             self._situation.sleep(self._draws.between(1, 5))
+            for number in range(self._draws.choice((0, 0, 1, 3)) if i not in self._members.damaged else 0):
+                self._stop(i)
+                if fills:
+                    volume.fill(files / f"filler{number}")
+                self._start(i)
+                self._situation.wait_for(lambda: self._has_served(i), 1.5)
         finally:
             shutil.rmtree(files, ignore_errors=True)
+        self.await_service()
 
     def move(self) -> None:
         """Hands the leadership over. The target may lag or fail meanwhile, so a refusal is no finding."""
